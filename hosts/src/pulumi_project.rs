@@ -4,6 +4,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 
 use denobridge_process::user_file;
+use semver::Version;
 use serde_yaml_ng::Value as Yaml;
 
 /// The names of a project file, in the order that they are searched.
@@ -78,6 +79,26 @@ impl ProjectFile {
         runtime.as_str().or(runtime["name"].as_str())
     }
 
+    /// The folder that `plugins.providers` specifies for a plugin.
+    pub fn plugin_dir(&self, name: &str, wanted: Option<&Version>) -> Option<PathBuf> {
+        for provider in self.document["plugins"]["providers"].as_sequence()? {
+            if provider["name"].as_str() != Some(name) {
+                continue;
+            }
+            if let Some(wanted) = wanted
+                && let Some(version) = provider["version"].as_str().and_then(parse_version)
+                && version != *wanted
+            {
+                continue;
+            }
+
+            let path = provider["path"].as_str()?;
+            return Some(self.path.parent()?.join(path));
+        }
+
+        None
+    }
+
     /// Returns the name and source of each entry in `packages`, without any `@VERSION` suffix.
     pub fn packages(&self) -> impl Iterator<Item = (&str, &str)> {
         let entries = self.document["packages"].as_mapping().into_iter().flatten();
@@ -100,6 +121,11 @@ pub fn package_plugin(entry: &Yaml) -> Option<(&str, Option<&str>)> {
     let plugin = parts.next()?.rsplit('/').next()?;
     let version = entry["version"].as_str().or(parts.next());
     Some((plugin, version))
+}
+
+/// Parses a plugin version, which may start with `v`.
+pub fn parse_version(text: &str) -> Option<Version> {
+    text.trim_start_matches('v').parse().ok()
 }
 
 #[cfg(test)]

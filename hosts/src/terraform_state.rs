@@ -1,60 +1,141 @@
-//! Reads the resources in a Terraform state file.
+//! Version 4 of Terraform's state format. Unknown fields are preserved.
 
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use serde_json::Value as Json;
+use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value as Json};
+use thiserror::Error;
 
-#[derive(Deserialize)]
-struct State<A> {
-    /// The resources and data sources. Encrypted state lacks this field, and therefore fails to parse.
-    resources: Vec<Resource<A>>,
+const VERSION: u64 = 4;
+
+/// A state file. `A` selects the attributes to read.
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default, bound(deserialize = "A: Default + Deserialize<'de>"))]
+pub struct State<A> {
+    pub version: u64,
+    pub serial: u64,
+    pub lineage: String,
+    pub outputs: Map<String, Json>,
+    pub resources: Vec<Resource<A>>,
+    #[serde(flatten)]
+    pub other: Map<String, Json>,
 }
 
-/// A resource or data source. `A` selects the attributes to read.
-#[derive(Deserialize)]
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default, bound(deserialize = "A: Default + Deserialize<'de>"))]
 pub struct Resource<A> {
-    #[serde(default)]
-    pub mode: String,
-    #[serde(default, rename = "type")]
-    pub type_name: String,
-    #[serde(default)]
-    pub name: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub module: Option<String>,
-    #[serde(default = "Vec::new")]
+    pub mode: String,
+    #[serde(rename = "type")]
+    pub type_name: String,
+    pub name: String,
+    /// Absent if OpenTofu's `for_each` selects a provider for each instance.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub provider: Option<String>,
     pub instances: Vec<Instance<A>>,
+    #[serde(flatten)]
+    pub other: Map<String, Json>,
 }
 
-#[derive(Deserialize)]
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default, bound(deserialize = "A: Default + Deserialize<'de>"))]
 pub struct Instance<A> {
-    pub index_key: Option<Json>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub index_key: Option<InstanceKey>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub status: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deposed: Option<String>,
+    pub schema_version: i64,
+    /// Absent in state from Terraform 0.11 that has not been refreshed since.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub attributes: Option<A>,
-    #[serde(default)]
-    pub sensitive_attributes: Vec<Vec<PathStep>>,
+    pub sensitive_attributes: Vec<Json>,
+    pub identity_schema_version: i64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub identity: Option<Json>,
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub private: String,
+    pub dependencies: Vec<String>,
+    pub create_before_destroy: bool,
+    /// The instance's provider. Only set if the provider has `for_each`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub provider: Option<String>,
+    #[serde(flatten)]
+    pub other: Map<String, Json>,
 }
 
-/// An attribute name, or a key or index with its type.
-#[derive(Deserialize)]
-pub struct PathStep {
-    pub value: Json,
+/// The key of an instance under `count` or `for_each`.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(try_from = "Json", into = "Json")]
+pub enum InstanceKey {
+    Index(i64),
+    Name(String),
 }
 
-/// Parses the resources in a state file. Returns `None` if it is encrypted or invalid. An empty file has no resources.
-#[must_use]
-pub fn parse_resources<A: DeserializeOwned>(bytes: &[u8]) -> Option<Vec<Resource<A>>> {
-    if bytes.trim_ascii().is_empty() {
-        return Some(Vec::new());
+impl TryFrom<Json> for InstanceKey {
+    type Error = &'static str;
+
+    fn try_from(json: Json) -> Result<Self, Self::Error> {
+        match json {
+            Json::String(name) => Ok(Self::Name(name)),
+            _ => json.as_i64().map(Self::Index).ok_or("invalid instance key"),
+        }
     }
+}
 
-    let state: State<A> = serde_json::from_slice(bytes).ok()?;
-    Some(state.resources)
+impl From<InstanceKey> for Json {
+    fn from(key: InstanceKey) -> Self {
+        match key {
+            InstanceKey::Index(index) => index.into(),
+            InstanceKey::Name(name) => name.into(),
+        }
+    }
+}
+
+#[derive(Debug, Error)]
+pub enum StateError {
+    /// The source can quote a secret.
+    #[error("the Terraform state has an unknown format")]
+    Invalid(#[from] serde_json::Error),
+    /// An encrypted state has no version, and counts as version 0.
+    #[error("the Terraform state has version {0}, but only {VERSION} is supported")]
+    UnsupportedVersion(u64),
+}
+
+impl<A: Default + DeserializeOwned> State<A> {
+    /// Parses a state file. An empty file has no resources.
+    pub fn from_slice(bytes: &[u8]) -> Result<Self, StateError> {
+        if bytes.trim_ascii().is_empty() {
+            return Ok(Self { version: VERSION, ..Self::default() });
+        }
+
+        let state: Self = serde_json::from_slice(bytes)?;
+        if state.version == VERSION { Ok(state) } else { Err(StateError::UnsupportedVersion(state.version)) }
+    }
 }
 
 impl<A> Resource<A> {
+    pub fn is_managed(&self) -> bool {
+        self.mode == "managed"
+    }
+
     /// The address of a managed instance.
-    pub fn address(&self, instance: &Instance<A>) -> String {
+    pub fn instance_address(&self, instance: &Instance<A>) -> String {
         let module = self.module.as_deref().map(|module| format!("{module}.")).unwrap_or_default();
-        let key = instance.index_key.as_ref().map(|key| format!("[{key}]")).unwrap_or_default();
+        let key = instance.index_key.clone().map(|key| format!("[{}]", Json::from(key))).unwrap_or_default();
 
         format!("{module}{}.{}{key}", self.type_name, self.name)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rejects_unknown_version() {
+        let state = State::<Json>::from_slice(br#"{"version": 5, "resources": []}"#);
+        assert!(matches!(state, Err(StateError::UnsupportedVersion(5))));
     }
 }

@@ -4,9 +4,11 @@ use std::path::{Path, PathBuf};
 
 use denobridge_core::hinted::Hinted;
 use denobridge_hosts::terraform_backend::{Backend, data_dir};
+use denobridge_hosts::terraform_command::CommandLine;
+use denobridge_hosts::tool::is_terraform;
 
 use crate::run_state::{HostProcess, is_test_command};
-use crate::saved_plan::{CommandLine, Flag, query_command};
+use crate::saved_plan::query_command;
 
 /// The location of the state that the host's command uses.
 pub(crate) struct StateSource {
@@ -42,15 +44,12 @@ impl StateSource {
         };
         let file = state_flag.map(PathBuf::from).or(configured_file);
 
-        let variables =
-            line.iter().flat_map(|line| &line.flags).filter(|flag| flag.is_variable()).map(Flag::to_argument).collect();
-
         Some(Self {
             file: file.map(|file| root.join(file)),
             is_overridden: state_flag.is_some(),
             root: root.to_owned(),
             host: host.clone(),
-            variables,
+            variables: line.as_ref().map(CommandLine::variable_flags).unwrap_or_default(),
         })
     }
 
@@ -83,7 +82,7 @@ impl StateSource {
     /// Returns the parent's executable if it is Terraform or OpenTofu. No other program may be run with `state pull`.
     fn host_executable(&self) -> Option<PathBuf> {
         let name = self.host.program()?;
-        if !["terraform", "tofu", "opentofu"].iter().any(|tool| name.starts_with(tool)) {
+        if !is_terraform(name.as_ref()) {
             return None;
         }
 

@@ -15,7 +15,6 @@ pub mod configuration;
 #[doc(hidden)]
 pub mod enforcement;
 mod engine;
-mod go_flags;
 mod hook;
 mod hooks;
 mod layer;

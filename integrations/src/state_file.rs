@@ -4,7 +4,7 @@ use std::collections::HashMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use denobridge_hosts::terraform_state::parse_resources;
+use denobridge_hosts::terraform_state::State;
 use serde::Deserialize;
 use serde_json::Value as Json;
 
@@ -23,7 +23,7 @@ pub(crate) struct ResourceAddress {
     pub(crate) name: Arc<str>,
 }
 
-#[derive(Deserialize)]
+#[derive(Default, Deserialize)]
 struct RawAttributes {
     id: Option<Json>,
 }
@@ -40,14 +40,14 @@ impl AddressIndex {
     /// Indexes a state file. A missing or unreadable file gives an empty index.
     pub(crate) fn read(path: Option<&Path>) -> Self {
         let Some(contents) = path.and_then(read_if_small) else { return Self::default() };
-        let resources = parse_resources::<RawAttributes>(&contents).unwrap_or_default();
+        let state = State::<RawAttributes>::from_slice(&contents).unwrap_or_default();
 
         let mut addresses = HashMap::new();
-        for resource in resources.iter().filter(|resource| resource.mode == "managed") {
+        for resource in state.resources.iter().filter(|resource| resource.is_managed()) {
             for instance in &resource.instances {
                 let Some(RawAttributes { id: Some(Json::String(id)) }) = &instance.attributes else { continue };
                 let address = ResourceAddress {
-                    address: resource.address(instance).into(),
+                    address: resource.instance_address(instance).into(),
                     module: resource.module.as_deref().map(Into::into),
                     name: resource.name.as_str().into(),
                 };

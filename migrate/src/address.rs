@@ -3,38 +3,10 @@
 use std::fmt::{self, Display};
 
 use denobridge_core::cty::{Path, PathStep};
+pub(crate) use denobridge_hosts::terraform_state::InstanceKey;
 use hcl_edit::expr::{Expression, TraversalOperator};
-use serde::{Deserialize, Serialize};
 
 use crate::hcl_writer::quoted;
-
-/// The key of an instance under `count` or `for_each`.
-#[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(try_from = "serde_json::Value", into = "serde_json::Value")]
-pub(crate) enum InstanceKey {
-    Index(i64),
-    Name(String),
-}
-
-impl TryFrom<serde_json::Value> for InstanceKey {
-    type Error = &'static str;
-
-    fn try_from(json: serde_json::Value) -> Result<Self, Self::Error> {
-        match json {
-            serde_json::Value::String(name) => Ok(Self::Name(name)),
-            _ => json.as_i64().map(Self::Index).ok_or("invalid instance key"),
-        }
-    }
-}
-
-impl From<InstanceKey> for serde_json::Value {
-    fn from(key: InstanceKey) -> Self {
-        match key {
-            InstanceKey::Index(index) => index.into(),
-            InstanceKey::Name(name) => name.into(),
-        }
-    }
-}
 
 /// A module call or resource name, with its instance key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]

@@ -46,7 +46,7 @@ use denobridge_pulumi::{Parameter, ServedPackage};
 use thiserror::Error;
 
 #[doc(hidden)]
-pub use import::{ImportOptions, ImportTarget, import};
+pub use import::{ImportOptions, import};
 pub use terraform::Flavor;
 pub use to_pulumi::{to_pulumi, to_pulumi_with};
 pub use to_terraform::{to_terraform, to_terraform_with};

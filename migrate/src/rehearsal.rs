@@ -2,11 +2,11 @@
 //!
 //! A rehearsal is a plan or preview of the destination against a scratch copy of its future state.
 
+use denobridge_hosts::pulumi_state::MASKED_SECRET;
 use denobridge_pulumi::property_value::wire::UNKNOWN;
 use serde_json::Value as Json;
 
 use crate::console::Console;
-use crate::pulumi::deployment::MASKED_SECRET;
 use crate::{Error, Result};
 
 /// A resource that a plan or preview would change.

@@ -48,10 +48,7 @@ impl Layers {
     /// Fails if recording cannot start. Integration errors are deferred until the provider is configured, because a
     /// plugin that fails to start cannot report diagnostics.
     pub fn of_process(kind: HostKind, plugin: Option<&PluginIdentity>) -> Result<Self, LayersError> {
-        let tool = match kind {
-            HostKind::Terraform => "terraform",
-            HostKind::Pulumi => "pulumi",
-        };
+        let tool = kind.tool().executable_name();
         let recorder = recorder::from_environment(tool, plugin)?;
 
         Ok(Self {

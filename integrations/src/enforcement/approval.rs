@@ -3,13 +3,14 @@
 use std::fs::File;
 use std::io::{self, Read as _, Write as _};
 
+use denobridge_hosts::terraform_command::CommandLine;
+
 use super::RunError;
 use super::child::Termination;
 use super::runner::{CommandRunner, EarlyExit};
 use super::terraform::{fail_with, root_module};
 use crate::protocol::HostKind;
 use crate::run_state::RunLocation;
-use crate::saved_plan::CommandLine;
 
 pub(super) async fn confirm(runner: &mut CommandRunner<'_>, line: &CommandLine) -> Result<(), EarlyExit> {
     let (question, name) = if line.subcommand == "destroy" || line.is_set("destroy") {

@@ -3,11 +3,12 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use denobridge_process::program;
+use denobridge_hosts::tool::{Tool, is_terraform};
+use denobridge_hosts::{pulumi_command, terraform_command};
 use thiserror::Error;
 
+use super::shim::original_env_var;
 use crate::configuration::{AmbiguousConfigError, ConfigSearch, Discovery, GATE, VARIABLE};
-use crate::saved_plan::is_terraform;
 
 /// The reason no configuration file can be used.
 #[derive(Debug, Error)]
@@ -66,40 +67,23 @@ fn find_config_from(
 }
 
 /// Returns the directory from Terraform's `-chdir=DIR`, or Pulumi's `-C DIR` or `--cwd DIR`.
-fn chdir_arg(words: &[String]) -> Option<&str> {
+fn chdir_arg(words: &[String]) -> Option<String> {
     let (program, arguments) = words.split_first()?;
-    let program = Path::new(program);
 
-    if is_terraform(program) {
-        // Terraform accepts the flag only before the subcommand.
-        return arguments
-            .iter()
-            .take_while(|word| word.starts_with('-'))
-            .find_map(|word| word.trim_start_matches('-').strip_prefix("chdir="));
+    match Tool::from_program(program.as_ref())? {
+        Tool::Terraform | Tool::OpenTofu => terraform_command::chdir(arguments).map(str::to_owned),
+        Tool::Pulumi => pulumi_command::CommandLine::parse(arguments, original_env_var).option("cwd"),
     }
-
-    if program::normalized_name(program)? != "pulumi" {
-        return None;
-    }
-
-    arguments.iter().enumerate().find_map(|(index, word)| {
-        if word == "-C" || word == "--cwd" {
-            arguments.get(index + 1).map(String::as_str)
-        } else if let Some(path) = word.strip_prefix("-C") {
-            Some(path.trim_start_matches('='))
-        } else {
-            word.strip_prefix("--cwd=")
-        }
-    })
 }
 
 /// Returns `true` if the command streams JSON events to stdout, as Terraform does with `-json`.
 pub(super) fn emits_json_events(words: &[String]) -> bool {
-    let Some(program) = words.first() else { return false };
+    let Some((program, arguments)) = words.split_first() else { return false };
+    let Some(line) = terraform_command::CommandLine::parse(arguments, original_env_var) else { return false };
 
     is_terraform(program.as_ref())
-        && words.iter().any(|word| matches!(word.as_str(), "-json" | "--json" | "-json=true" | "--json=true"))
-        && words.iter().any(|word| matches!(word.as_str(), "plan" | "apply" | "destroy" | "refresh"))
+        && line.is_set("json")
+        && matches!(line.subcommand.as_str(), "plan" | "apply" | "destroy" | "refresh")
 }
 
 #[cfg(test)]
@@ -112,7 +96,7 @@ mod tests {
 
     #[test]
     fn reads_directory_from_tool_flags() {
-        let of = |line: &str| chdir_arg(&split_args(line)).map(str::to_owned);
+        let of = |line: &str| chdir_arg(&split_args(line));
         assert_eq!(of("terraform -chdir=a/b plan").as_deref(), Some("a/b"));
         assert_eq!(of("/usr/bin/tofu -version -chdir=x").as_deref(), Some("x"));
         assert_eq!(of("opentofu -chdir=x plan").as_deref(), Some("x"));
@@ -131,6 +115,7 @@ mod tests {
             ("terraform apply -json", true),
             ("tofu plan --json", true),
             ("terraform plan", false),
+            ("terraform plan -json -json=false", false),
             ("terraform show -json", false),
             ("pulumi up --json", false),
         ] {

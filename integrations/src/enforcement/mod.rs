@@ -28,7 +28,7 @@ use crate::supervisor::{Supervisor, SupervisorOptions};
 use child::{SignalListener, Termination};
 use discovery::DiscoveryError;
 use pipe::Pipe;
-use runner::{CommandRunner, RunPolicy, Tool};
+use runner::{CommandRunner, RunPolicy, detect_tool};
 
 #[cfg(unix)]
 #[doc(hidden)]
@@ -166,7 +166,7 @@ async fn run_command(
     };
 
     // Check a known tool directly. For any other program, shims on `PATH` check the tools that it starts.
-    let termination = match Tool::detect(runner.program) {
+    let termination = match detect_tool(runner.program) {
         Some(tool) => runner.run_tool(tool).await,
         None => runner.run_script().await,
     };

@@ -6,7 +6,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use denobridge_process::program;
+use denobridge_hosts::tool::Tool;
 use serde::{Deserialize, Serialize};
 
 use super::child::{self, SignalListener, Termination};
@@ -14,7 +14,6 @@ use super::pipe::Pipe;
 use super::{CiWrapper, PulumiSupport, RunError, print_line, pulumi, shim, terraform};
 use crate::configuration::VARIABLE;
 use crate::run_state::{COMMAND_ENV_VAR, CommandDir, RUN_VARIABLE, RunFolder, has_bypass};
-use crate::saved_plan::is_terraform;
 use crate::supervisor::{CheckResult, CheckSubject, CheckedCommand};
 
 /// The enforcement settings that apply to every command in a run.
@@ -34,33 +33,12 @@ pub(super) struct RunPolicy {
     pub(super) includes_provider_settings: bool,
 }
 
-/// A program whose commands can be checked.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Tool {
-    Terraform,
-    Pulumi,
-}
-
-impl Tool {
-    /// Recognizes a program by its name, or by the name of the file that it links to.
-    pub(super) fn detect(program: &Path) -> Option<Self> {
-        if let Some(tool) = Self::from_name(program) {
-            return Some(tool);
-        }
-
+/// Recognizes a program by its name, or by the name of the file that it links to.
+pub(super) fn detect_tool(program: &Path) -> Option<Tool> {
+    Tool::from_program(program).or_else(|| {
         let target = which::which(program).ok()?.canonicalize().ok()?;
-        Self::from_name(&target)
-    }
-
-    fn from_name(program: &Path) -> Option<Self> {
-        if program::normalized_name(program)? == "pulumi" {
-            Some(Self::Pulumi)
-        } else if is_terraform(program) {
-            Some(Self::Terraform)
-        } else {
-            None
-        }
-    }
+        Tool::from_program(&target)
+    })
 }
 
 /// Why a command ends before its last step.
@@ -107,7 +85,7 @@ impl CommandRunner<'_> {
         }
 
         let result = match tool {
-            Tool::Terraform => terraform::run(&mut self).await,
+            Tool::Terraform | Tool::OpenTofu => terraform::run(&mut self).await,
             Tool::Pulumi => pulumi::run(&mut self).await,
         };
 

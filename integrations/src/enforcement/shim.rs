@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::child::{self, SignalListener, Termination};
 use super::pipe::Pipe;
-use super::runner::{CommandRunner, RunPolicy, Tool};
+use super::runner::{CommandRunner, RunPolicy, detect_tool};
 use super::{CiWrapper, PulumiSupport, RunError, ci_wrapper, discovery};
 use crate::configuration::VARIABLE;
 use crate::run_state::{COMMAND_ENV_VAR, HostProcess, RUN_VARIABLE, RunFolder, UNCHECKED};
@@ -173,7 +173,7 @@ impl Shim {
         // Without a hard integration, a script can exclude a command by changing the run's variables.
         let is_inherited = |name: &str, expected: &Path| std::env::var_os(name).is_some_and(|value| value == expected);
         let is_excluded = !is_inherited(RUN_VARIABLE, run.path()) || !is_inherited(VARIABLE, &policy.file);
-        let tool = if policy.enforces || !is_excluded { Tool::detect(&program) } else { None };
+        let tool = if policy.enforces || !is_excluded { detect_tool(&program) } else { None };
 
         // Run an excluded or unrecognized program unchecked, with the shims removed from its environment.
         let Some(tool) = tool else {
@@ -248,14 +248,16 @@ pub(super) fn link(executable: &Path, name: &Path) -> io::Result<()> {
 
 #[cfg(test)]
 mod tests {
+    use denobridge_hosts::tool::Tool;
+
     use super::*;
 
     #[test]
     fn tool_names_ignore_case() {
-        for (name, tool) in [("Tofu", Tool::Terraform), ("TERRAFORM.EXE", Tool::Terraform), ("Pulumi", Tool::Pulumi)] {
+        for (name, tool) in [("Tofu", Tool::OpenTofu), ("TERRAFORM.EXE", Tool::Terraform), ("Pulumi", Tool::Pulumi)] {
             let program = Path::new(SHIM_DIR).join(name);
             assert!(Shim::detect(&program).is_some(), "{name}");
-            assert_eq!(Tool::detect(&program), Some(tool));
+            assert_eq!(detect_tool(&program), Some(tool));
         }
     }
 }

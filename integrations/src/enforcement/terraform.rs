@@ -4,15 +4,15 @@ use std::io::{self, IsTerminal as _};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use denobridge_hosts::terraform_backend::{Backend, data_dir};
+use denobridge_hosts::terraform_command::{CommandLine, Flag};
 use serde_json::Value as Json;
-
-use denobridge_hosts::terraform_backend::data_dir;
 
 use super::child::Termination;
 use super::pipe::Pipe;
 use super::runner::{CommandRunner, EarlyExit, Session};
 use super::{EXIT_HAS_CHANGES, RunError, approval, print_line, shim};
-use crate::saved_plan::{CommandLine, Flag, Invocation, mute_step_outputs};
+use crate::saved_plan::{Invocation, mute_step_outputs};
 use crate::supervisor::CheckSubject;
 
 /// The flags of `apply` that `plan` rejects.
@@ -85,11 +85,8 @@ pub(super) fn root_module(line: &CommandLine) -> &Path {
 
 /// Returns `true` if `init` has configured a backend that can run operations on a server.
 fn has_remote_backend(line: &CommandLine) -> bool {
-    let path = data_dir(root_module(line), shim::original_env_var).join("terraform.tfstate");
-    let contents = std::fs::read(path).unwrap_or_default();
-    let state: Json = serde_json::from_slice(&contents).unwrap_or_default();
-
-    matches!(state["backend"]["type"].as_str(), Some("remote" | "cloud"))
+    let data_dir = data_dir(root_module(line), shim::original_env_var);
+    matches!(Backend::read(&data_dir), Backend::Cloud)
 }
 
 /// Copies the variable files that can be read only once, such as `<(sops -d FILE)`, because several commands read them.

@@ -27,6 +27,7 @@ use std::time::Instant;
 use denobridge_core::hinted::Hinted;
 use denobridge_core::schema::SchemaCatalog;
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, DynamicValue};
+use denobridge_hosts::tool::Tool;
 use parking_lot::Mutex;
 
 use crate::Hook;
@@ -46,7 +47,6 @@ use previews::PreviewTracker;
 use repeated_plans::RepeatTracker;
 use secrets::StoredSecrets;
 use stages::StageTracker;
-pub(crate) use subject::parse_urn;
 use subject::{ComponentCache, RequestSubject};
 
 /// Describes a provider and its host.
@@ -126,11 +126,7 @@ impl Hooks {
     #[must_use]
     pub fn new(engine: Arc<Engine>, options: HooksOptions) -> Self {
         let HooksOptions { provider, alias_hint, kind, host, directory } = options;
-        let fallback = match kind {
-            HostKind::Terraform => "terraform",
-            HostKind::Pulumi => "pulumi",
-        };
-        let name = host.program().unwrap_or_else(|| fallback.to_owned());
+        let name = host.program().unwrap_or_else(|| kind.tool().executable_name().to_owned());
 
         let variable = |name: &str| std::env::var(name).ok();
         let location = RunLocation::of(kind, &directory, variable);
@@ -150,7 +146,7 @@ impl Hooks {
             kind,
             location,
             stack: OnceLock::new(),
-            operation: infer_operation(host.arguments()),
+            operation: infer_operation(Tool::from_program(name.as_ref()), host.arguments()),
             previews: PreviewTracker::default(),
             has_waited: AtomicBool::new(false),
             host: Mutex::new(Host { name, version: None, kind }),

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::schema::{Block, Schema, SchemaKind};
 use denobridge_core::{Call, DynamicValue};
+use denobridge_hosts::pulumi_state::parse_urn;
 use parking_lot::Mutex;
 use serde_json::Value as Json;
 
@@ -149,27 +150,5 @@ impl Hooks {
         {
             let _ = self.stack.set(stack.into());
         }
-    }
-}
-
-/// Returns the type and the name in a URN: `urn:pulumi:STACK::PROJECT::PARENT$TYPE::NAME`.
-pub(crate) fn parse_urn(urn: &str) -> Option<(&str, &str)> {
-    let mut parts = urn.splitn(4, "::").skip(2);
-    let types = parts.next()?;
-    let name = parts.next()?;
-
-    let resource_type = types.rsplit('$').next().unwrap_or(types);
-    Some((resource_type, name))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::parse_urn;
-
-    #[test]
-    fn parses_urn_type_and_name() {
-        assert_eq!(parse_urn("urn:pulumi:dev::shop::a:b:C$d:e:F::web::1"), Some(("d:e:F", "web::1")));
-        assert_eq!(parse_urn("urn:pulumi:dev::shop::d:e:F::web"), Some(("d:e:F", "web")));
-        assert_eq!(parse_urn("aws_instance.web"), None);
     }
 }

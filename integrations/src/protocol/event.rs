@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use denobridge_hosts::tool::Tool;
 use schemars::JsonSchema;
 use serde::ser::SerializeMap;
 use serde::{Deserialize, Serialize, Serializer};
@@ -45,6 +46,17 @@ pub enum HostKind {
     Terraform,
     /// The Pulumi engine.
     Pulumi,
+}
+
+impl HostKind {
+    /// The tool that defines the protocol.
+    #[doc(hidden)]
+    pub fn tool(self) -> Tool {
+        match self {
+            Self::Terraform => Tool::Terraform,
+            Self::Pulumi => Tool::Pulumi,
+        }
+    }
 }
 
 /// The context of one Terraform or Pulumi command.

@@ -3,23 +3,10 @@
 use std::collections::HashMap;
 use std::io::BufRead;
 
-use serde::Deserialize;
+use denobridge_hosts::pulumi_preview::{EngineEvent, Step, StepEvent, default_provider_package};
 use serde_json::{Value as Json, json};
 
-use super::{Preview, Step, default_provider_package};
-
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-struct EngineEvent {
-    resource_pre_event: Option<StepEvent>,
-    res_outputs_event: Option<StepEvent>,
-    summary_event: Option<Json>,
-}
-
-#[derive(Deserialize)]
-struct StepEvent {
-    metadata: Step,
-}
+use super::{Preview, ResourceState};
 
 /// Reads an event log, and returns the preview along with a document in the format of `pulumi preview --json`.
 ///
@@ -53,11 +40,34 @@ pub(crate) fn read_event_log(log: impl BufRead) -> Result<(Preview, Json), Strin
     let summary = summary.ok_or("the event log is incomplete")?;
 
     // `pulumi preview --json` omits default providers.
-    let listed_steps: Vec<_> = steps.iter().filter(|step| default_provider_package(&step.urn).is_none()).collect();
+    let listed_steps: Vec<_> =
+        steps.iter().filter(|step| default_provider_package(&step.urn).is_none()).map(step_json).collect();
     let document = json!({"steps": listed_steps, "changeSummary": summary["resourceChanges"]});
 
     let preview = Preview::new(steps, outputs, HashMap::new())?;
     Ok((preview, document))
+}
+
+/// Formats the fields of a step that both of Pulumi's formats have.
+fn step_json(step: &Step) -> Json {
+    let state_json = |state: &ResourceState| {
+        json!({
+            "urn": state.urn, "id": state.id, "inputs": state.inputs, "outputs": state.outputs, "type": state.token,
+            "parent": state.parent, "provider": state.provider, "custom": state.custom, "protect": state.protect,
+            "retainOnDelete": state.retain_on_delete,
+        })
+    };
+
+    let fields = [
+        ("op", json!(step.op)),
+        ("urn", json!(step.urn)),
+        ("provider", json!(step.provider)),
+        ("oldState", step.old_state.as_ref().map(state_json).into()),
+        ("newState", step.new_state.as_ref().map(state_json).into()),
+        ("diffReasons", json!(step.diff_reasons)),
+        ("replaceReasons", json!(step.replace_reasons)),
+    ];
+    fields.into_iter().filter(|(_, value)| !value.is_null()).collect()
 }
 
 #[cfg(test)]

@@ -5,22 +5,17 @@ mod event_log;
 
 use std::collections::{HashMap, HashSet};
 
-use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
-use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value as Json};
+use denobridge_hosts::pulumi_preview::{Step, is_provider};
+use denobridge_hosts::pulumi_state::{Resource, urn_token};
 
-use crate::hooks::parse_urn;
 use crate::protocol::Action;
 
 pub use crate::saved_plan::{PreviewState, PreviewStep};
-pub(crate) use digest::Digest;
+pub use denobridge_hosts::pulumi_state::{MASKED_SECRET, Properties};
 pub(crate) use event_log::read_event_log;
 
-/// The inputs or outputs of a resource.
-pub type Properties = Map<String, Json>;
-
-/// The text that Pulumi prints in place of a secret.
-pub const SECRET_PLACEHOLDER: &str = "[secret]";
+/// The state of a resource in a step.
+pub type ResourceState = Resource<Option<Properties>>;
 
 /// A finished preview.
 #[derive(Debug)]
@@ -66,69 +61,12 @@ impl ResourceChange {
 
     #[must_use]
     pub fn token(&self) -> &str {
-        type_token(&self.urn)
+        urn_token(&self.urn)
     }
 
     #[must_use]
     pub fn package(&self) -> &str {
         self.token().split(':').next().unwrap_or_default()
-    }
-}
-
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[serde(default, rename_all = "camelCase")]
-pub struct ResourceState {
-    pub urn: String,
-    pub id: String,
-    pub inputs: Option<Properties>,
-    pub outputs: Option<Properties>,
-    #[serde(rename = "type")]
-    token: String,
-    parent: String,
-    /// `URN::ID` of the provider instance.
-    provider: String,
-    custom: bool,
-    protect: bool,
-    retain_on_delete: bool,
-    #[serde(skip_serializing)]
-    pending_replacement: bool,
-}
-
-/// A step in the format of `pulumi preview --json`. The aliases are the names in the event log.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub(crate) struct Step {
-    op: String,
-    pub(crate) urn: String,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    provider: Option<String>,
-    #[serde(alias = "old", skip_serializing_if = "Option::is_none")]
-    pub(crate) old_state: Option<ResourceState>,
-    #[serde(alias = "new", skip_serializing_if = "Option::is_none")]
-    pub(crate) new_state: Option<ResourceState>,
-    #[serde(alias = "diffs", skip_serializing_if = "Option::is_none")]
-    diff_reasons: Option<Vec<String>>,
-    #[serde(alias = "keys", skip_serializing_if = "Option::is_none")]
-    replace_reasons: Option<Vec<String>>,
-}
-
-impl Step {
-    fn state(&self) -> Option<&ResourceState> {
-        self.new_state.as_ref().or(self.old_state.as_ref())
-    }
-
-    fn provider_urn(&self) -> Option<&str> {
-        let (urn, _) = self.state()?.provider.rsplit_once("::")?;
-        Some(urn)
-    }
-
-    fn is_managed_by_provider(&self) -> bool {
-        !is_provider(&self.urn) && self.new_state.iter().chain(&self.old_state).any(|state| state.custom)
-    }
-
-    /// Returns the URN and ID that identify the existing object.
-    fn object_key(&self) -> (&str, Option<&str>) {
-        (&self.urn, self.old_state.as_ref().map(|old| old.id.as_str()))
     }
 }
 
@@ -216,18 +154,4 @@ fn decide_actions(steps: &[Step]) -> Result<Vec<(&Step, Action)>, String> {
     }
 
     Ok(actions)
-}
-
-fn type_token(urn: &str) -> &str {
-    parse_urn(urn).map_or("", |(token, _)| token)
-}
-
-pub(crate) fn is_provider(urn: &str) -> bool {
-    type_token(urn).starts_with(PROVIDER_TOKEN_PREFIX)
-}
-
-/// Returns the package if `urn` names a default provider. Pulumi reserves the name prefix `default` for those.
-fn default_provider_package(urn: &str) -> Option<&str> {
-    let (token, name) = parse_urn(urn)?;
-    if name.starts_with("default") { token.strip_prefix(PROVIDER_TOKEN_PREFIX) } else { None }
 }

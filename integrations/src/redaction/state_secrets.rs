@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use denobridge_core::cty::Value;
 use denobridge_core::mask::is_long;
-use denobridge_hosts::terraform_state::{PathStep, parse_resources};
+use denobridge_hosts::terraform_state::State;
 use serde_json::Value as Json;
 
 use super::KnownSecrets;
@@ -16,7 +16,7 @@ use super::known_secrets::leaf_text;
 use super::secrets::{SecrecyLevel, SecretOrigin, for_each_leaf};
 
 /// Returns the value at `path`, looking through the wrappers of dynamic values.
-fn resolve_path<'j>(path: &[PathStep], attributes: &'j Json) -> Option<&'j Json> {
+fn resolve_path<'j>(path: &[Json], attributes: &'j Json) -> Option<&'j Json> {
     let mut value = attributes;
     for step in path {
         value = resolve_step(step, unwrap_dynamic(value)).or_else(|| resolve_step(step, value))?;
@@ -24,8 +24,8 @@ fn resolve_path<'j>(path: &[PathStep], attributes: &'j Json) -> Option<&'j Json>
     Some(value)
 }
 
-fn resolve_step<'j>(step: &PathStep, parent: &'j Json) -> Option<&'j Json> {
-    match unwrap_dynamic(&step.value) {
+fn resolve_step<'j>(step: &Json, parent: &'j Json) -> Option<&'j Json> {
+    match unwrap_dynamic(&step["value"]) {
         Json::String(name) => parent.get(name),
         Json::Number(number) => {
             let index = usize::try_from(number.as_u64()?).ok()?;
@@ -67,14 +67,14 @@ impl KnownSecrets {
     /// state is encrypted or invalid.
     pub(crate) fn register_state(&self, state: &[u8]) -> Option<ShortSecrets> {
         let mut short_secrets = ShortSecrets::default();
-        let resources = parse_resources::<Json>(state)?;
+        let state = State::<Json>::from_slice(state).ok()?;
 
-        for instance in resources.iter().flat_map(|resource| &resource.instances) {
+        for instance in state.resources.iter().flat_map(|resource| &resource.instances) {
             let Some(attributes) = &instance.attributes else { continue };
             let id = attributes["id"].as_str().unwrap_or_default();
 
-            for path in &instance.sensitive_attributes {
-                let name = path.first().and_then(|step| step.value.as_str()).unwrap_or_default();
+            for path in instance.sensitive_attributes.iter().filter_map(Json::as_array) {
+                let name = path.first().and_then(|step| step["value"].as_str()).unwrap_or_default();
                 let Some(value) = resolve_path(path, attributes) else { continue };
 
                 // A short value could match unrelated text, so it is redacted only from the object that contains it.

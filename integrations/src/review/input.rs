@@ -5,8 +5,10 @@ use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use denobridge_hosts::pulumi_preview::Digest;
 use denobridge_hosts::pulumi_project;
 use denobridge_hosts::terraform_backend::data_dir;
+use denobridge_hosts::terraform_plan::Plan;
 use denobridge_process::user_file;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
@@ -17,9 +19,9 @@ use super::{Finding, Findings, Level, ProjectPackages, ReviewOptions};
 use crate::configuration::{DynamicMode, Inclusion};
 use crate::engine::Engine;
 use crate::protocol::{Action, Host, HostKind, Operation};
-use crate::pulumi_preview::Digest;
+use crate::pulumi_preview::Preview;
 use crate::run_state::RunLocation;
-use crate::saved_plan::{PlanCommand, PlanJson, SavedPlan};
+use crate::saved_plan::{PlanCommand, SavedPlan};
 use crate::supervisor::{PlanOrigin, Purpose};
 use crate::unit::Unit;
 
@@ -121,7 +123,7 @@ impl PlanReader<'_> {
     }
 
     async fn read_json(&self, text: &str, path: &Path, file: &Arc<str>, dir: &Path) -> Result<Input, String> {
-        let plan: PlanJson = parse(text)?;
+        let plan: Plan = parse(text)?;
         let mut input = if plan.is_plan() {
             self.decode_plan(&plan, dir)?
         } else {
@@ -142,8 +144,8 @@ impl PlanReader<'_> {
         Ok(input)
     }
 
-    fn decode_plan(&self, json: &PlanJson, dir: &Path) -> Result<Input, String> {
-        let plan = json.decode_without_schemas()?;
+    fn decode_plan(&self, json: &Plan, dir: &Path) -> Result<Input, String> {
+        let plan = SavedPlan::decode_without_schemas(json)?;
 
         for integration in &self.engine.configuration().integrations {
             if integration.dynamic == DynamicMode::Omit && plan.is_in_scope(integration) {
@@ -216,7 +218,7 @@ impl PlanReader<'_> {
         }
 
         let omits_unchanged = digest.omits_unchanged();
-        let preview = digest.into_preview()?;
+        let preview = Preview::from_digest(digest)?;
         let origin = PlanOrigin::for_pulumi(&preview.urn_prefix, Operation::Plan, Purpose::Review);
 
         if preview.changes.iter().any(|change| change.new.is_some() && change.action != Action::NoOp) {

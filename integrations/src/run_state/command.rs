@@ -1,47 +1,52 @@
 //! Infers the operation from the host's command line.
 
-use crate::go_flags;
+use denobridge_hosts::pulumi_command::{self, Subcommand};
+use denobridge_hosts::terraform_command;
+use denobridge_hosts::tool::{Tool, is_terraform};
+
 use crate::protocol::Operation;
 
-pub(crate) fn infer_operation(arguments: &[String]) -> Operation {
-    if has_flag(arguments, "destroy") {
-        return Operation::Destroy;
-    }
-    if has_flag(arguments, "refresh-only") {
-        return Operation::Refresh;
-    }
-
-    arguments.iter().find_map(|argument| parse_operation(argument)).unwrap_or(Operation::Unknown)
+/// Infers the operation from the arguments of `tool`, or of an unknown program.
+pub(crate) fn infer_operation(tool: Option<Tool>, arguments: &[String]) -> Operation {
+    let operation = match tool {
+        Some(Tool::Terraform | Tool::OpenTofu) => terraform_operation(arguments),
+        Some(Tool::Pulumi) => pulumi_operation(arguments),
+        // A wrapper such as Terragrunt passes its last arguments on to a tool.
+        None => (0..arguments.len())
+            .map(|start| &arguments[start..])
+            .find_map(|tail| pulumi_operation(tail).or_else(|| terraform_operation(tail))),
+    };
+    operation.unwrap_or(Operation::Unknown)
 }
 
-/// Returns `true` if `arguments` enable a boolean flag. As in Go, a flag has one hyphen or two, and its last value wins.
-fn has_flag(arguments: &[String], name: &str) -> bool {
-    for argument in arguments.iter().rev() {
-        let (flag, value) = argument.split_once('=').unwrap_or((argument, "true"));
-        if flag.starts_with('-') && flag.trim_start_matches('-') == name {
-            return go_flags::is_true(value);
-        }
-    }
+fn terraform_operation(arguments: &[String]) -> Option<Operation> {
+    let line = terraform_command::CommandLine::parse(arguments, |name| std::env::var(name).ok())?;
 
-    false
+    match line.subcommand.as_str() {
+        "plan" | "apply" if line.is_set("destroy") => Some(Operation::Destroy),
+        "plan" | "apply" if line.is_set("refresh-only") => Some(Operation::Refresh),
+        "plan" => Some(Operation::Plan),
+        "apply" => Some(Operation::Apply),
+        "refresh" => Some(Operation::Refresh),
+        "destroy" => Some(Operation::Destroy),
+        _ => None,
+    }
+}
+
+fn pulumi_operation(arguments: &[String]) -> Option<Operation> {
+    match pulumi_command::CommandLine::parse(arguments, |_| None).subcommand()? {
+        Subcommand::Preview => Some(Operation::Plan),
+        Subcommand::Up => Some(Operation::Apply),
+        Subcommand::Refresh => Some(Operation::Refresh),
+        Subcommand::Destroy => Some(Operation::Destroy),
+        Subcommand::Watch => None,
+    }
 }
 
 /// Returns `true` if the command is `terraform test` or `tofu test`, which can plan and apply repeatedly.
 pub(crate) fn is_test_command(program: &str, arguments: &[String]) -> bool {
-    let is_terraform = ["terraform", "tofu", "opentofu"].iter().any(|name| program.starts_with(name));
-    let subcommand = arguments.iter().find(|argument| !argument.starts_with('-'));
-
-    is_terraform && subcommand.is_some_and(|subcommand| subcommand == "test")
-}
-
-fn parse_operation(word: &str) -> Option<Operation> {
-    Some(match word {
-        "plan" | "preview" | "pre" => Operation::Plan,
-        "apply" | "up" | "update" => Operation::Apply,
-        "refresh" => Operation::Refresh,
-        "destroy" | "down" | "dn" => Operation::Destroy,
-        _ => return None,
-    })
+    let line = terraform_command::CommandLine::parse(arguments, |_| None);
+    is_terraform(program.as_ref()) && line.is_some_and(|line| line.subcommand == "test")
 }
 
 #[cfg(test)]
@@ -51,8 +56,8 @@ mod tests {
     #[test]
     fn infers_operation_from_arguments() {
         let of = |line: &str| {
-            let arguments: Vec<String> = line.split(' ').skip(1).map(str::to_owned).collect();
-            infer_operation(&arguments)
+            let words: Vec<String> = line.split(' ').map(str::to_owned).collect();
+            infer_operation(Tool::from_program(words[0].as_ref()), &words[1..])
         };
         assert_eq!(of("terraform plan -out p"), Operation::Plan);
         assert_eq!(of("terraform -chdir=x apply -auto-approve"), Operation::Apply);
@@ -61,6 +66,8 @@ mod tests {
         assert_eq!(of("terraform apply -destroy=true"), Operation::Destroy);
         assert_eq!(of("terraform apply -refresh-only=1"), Operation::Refresh);
         assert_eq!(of("terraform apply -refresh-only -refresh-only=false"), Operation::Apply);
+        assert_eq!(of("terragrunt run --all apply -destroy"), Operation::Destroy);
+        assert_eq!(of("pulumi --stack preview up"), Operation::Apply);
         assert_eq!(of("pulumi dn"), Operation::Destroy);
         assert_eq!(of("pulumi up --yes"), Operation::Apply);
         assert_eq!(of("pulumi preview"), Operation::Plan);

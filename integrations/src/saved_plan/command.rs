@@ -11,7 +11,6 @@ use serde::{Deserialize, Serialize};
 
 use super::SavedPlan;
 use super::arguments::{PlanArgs, PlanUsage};
-use super::document::PlanJson;
 use super::schemas::ProviderSchemas;
 use crate::configuration::VARIABLE;
 use crate::enforcement::CiWrapper;
@@ -62,14 +61,6 @@ impl From<&std::process::Command> for Invocation {
             environment: environment.into_iter().collect(),
         }
     }
-}
-
-/// Returns `true` if a program is Terraform or OpenTofu, judging by its name. The name may end in a version.
-#[must_use]
-pub(crate) fn is_terraform(program: &Path) -> bool {
-    let name = program::normalized_name(program).unwrap_or_default();
-    let unversioned = name.trim_end_matches(|c: char| c.is_ascii_digit() || "-_.v".contains(c));
-    matches!(unversioned.trim_end_matches("-bin"), "terraform" | "tofu" | "opentofu")
 }
 
 impl PlanCommand {
@@ -141,7 +132,7 @@ impl PlanCommand {
         // Schemas are optional: `providers schema` needs the configuration, but a plan can be applied without it.
         let schemas: ProviderSchemas = schemas.and_then(|schemas| schemas.parse()).unwrap_or_default();
 
-        let mut plan = document.parse::<PlanJson>()?.decode(&schemas)?;
+        let mut plan = SavedPlan::decode(&document.parse()?, &schemas)?;
         plan.needs_variables |= document.needs_variables;
         if keeps_document {
             plan.document = document.parse()?;

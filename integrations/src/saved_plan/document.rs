@@ -1,13 +1,12 @@
-//! The output of `show -json` for a plan file.
+//! Decodes the output of `show -json` for a plan file.
 
 use std::collections::HashMap;
 use std::sync::Arc;
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::schema::Block;
-use serde::Deserialize;
-use serde::de::IgnoredAny;
-use serde_json::{Map, Value as Json};
+use denobridge_hosts::terraform_plan::{ActionInvocation, Change, Plan, PlanAction, ResourceChange};
+use serde_json::Value as Json;
 
 use super::schemas::{ProviderSchemas, dynamic_block, inferred_block};
 use super::values::{self, EncodedValue};
@@ -21,302 +20,215 @@ const DYNAMIC_PROVIDERS: [&str; 2] = ["/builtin/terraform", "/denobridge"];
 /// The first version that accepts variable flags together with a plan file.
 const VARIABLE_FLAGS_VERSION: [u32; 2] = [1, 10];
 
-#[derive(Default, Deserialize)]
-#[serde(default)]
-pub(crate) struct PlanJson {
-    errored: bool,
-    resource_drift: Vec<IgnoredAny>,
-    output_changes: HashMap<String, ChangeJson>,
-    format_version: String,
-    terraform_version: Option<String>,
-    /// Distinguishes a plan from a state file, which `show` also accepts but which lacks this field.
-    planned_values: Option<IgnoredAny>,
-    resource_changes: Vec<ResourceChange>,
-    action_invocations: Vec<ActionInvocation>,
-    variables: Map<String, Json>,
-    configuration: Json,
-    prior_state: Json,
-}
-
-#[derive(Deserialize)]
-struct ResourceChange {
-    address: Arc<str>,
-    previous_address: Option<Arc<str>>,
-    module_address: Option<Arc<str>>,
-    mode: String,
-    #[serde(rename = "type")]
-    type_name: Arc<str>,
-    name: Arc<str>,
-    provider_name: Arc<str>,
-    deposed: Option<Arc<str>>,
-    action_reason: Option<String>,
-    change: ChangeJson,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct ActionInvocation {
-    address: Arc<str>,
-    #[serde(rename = "type")]
-    type_name: Arc<str>,
-    name: Arc<str>,
-    provider_name: Arc<str>,
-    config_values: Json,
-    config_sensitive: Json,
-    config_unknown: Json,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct ChangeJson {
-    actions: Vec<String>,
-    importing: Option<IgnoredAny>,
-    before: Json,
-    after: Json,
-    after_unknown: Json,
-    before_sensitive: Json,
-    after_sensitive: Json,
-    replace_paths: Vec<Vec<Json>>,
-}
-
-impl PlanJson {
-    pub(crate) fn is_plan(&self) -> bool {
-        self.planned_values.is_some()
-    }
-
-    pub(crate) fn decode_without_schemas(&self) -> Result<SavedPlan, String> {
-        self.decode(&ProviderSchemas::default())
+impl SavedPlan {
+    pub(crate) fn decode_without_schemas(plan: &Plan) -> Result<Self, String> {
+        Self::decode(plan, &ProviderSchemas::default())
     }
 
     /// Decodes the plan. An unsupported format or action is an error, because policies could miss a change.
-    pub(super) fn decode(&self, schemas: &ProviderSchemas) -> Result<SavedPlan, String> {
-        if !self.is_plan() {
-            return Err("the file is not a plan".to_owned());
-        }
-        if !matches!(self.format_version.split('.').next(), Some("0" | "1")) {
-            return Err(format!("version {:?} of the JSON plan format is not supported", self.format_version));
-        }
-        if self.errored {
-            return Err("the plan is incomplete, because planning failed".to_owned());
-        }
+    pub(super) fn decode(plan: &Plan, schemas: &ProviderSchemas) -> Result<Self, String> {
+        plan.validate().map_err(|error| error.to_string())?;
 
-        let changes = self.decode_changes(schemas)?;
-        let invocations = self.action_invocations.iter().map(|invocation| invocation.decode(schemas));
-        let providers = self.provider_blocks().filter_map(|(_, block)| block["full_name"].as_str().map(Arc::from));
+        let changes = decode_changes(plan, schemas)?;
+        let invocations = plan.action_invocations.iter().map(|invocation| decode_invocation(invocation, schemas));
+        let providers = plan.provider_blocks().filter_map(|(_, block)| block["full_name"].as_str().map(Arc::from));
 
-        Ok(SavedPlan {
-            version: self.terraform_version.clone(),
+        Ok(Self {
+            version: plan.terraform_version.clone(),
             providers: providers.chain(changes.iter().map(|change| Arc::clone(&change.resource.provider))).collect(),
             changes,
             invocations: invocations.collect::<Result<_, _>>()?,
-            other_values: self.other_values(),
+            other_values: other_values(plan),
             types: schemas.type_names(),
-            needs_variables: self.accepts_variable_flags(),
-            has_changes: self.has_changes(),
-            has_drift: !self.resource_drift.is_empty(),
-            ..SavedPlan::default()
+            needs_variables: accepts_variable_flags(plan),
+            has_changes: plan.has_changes(),
+            has_drift: !plan.resource_drift.is_empty(),
+            ..Self::default()
         })
-    }
-
-    fn decode_changes(&self, schemas: &ProviderSchemas) -> Result<Vec<Arc<InstanceChange>>, String> {
-        let mut declarations = HashMap::new();
-        index_resources(&self.configuration["root_module"], "", &mut declarations);
-
-        let mut settings = HashMap::new();
-        for (key, provider) in self.provider_blocks() {
-            let schema = provider["full_name"].as_str().and_then(|name| schemas.provider_block(name));
-            let decoded = ProviderSettings::from_expressions(&provider["expressions"], schema.as_ref());
-            settings.insert(key.as_str(), Arc::new(decoded));
-        }
-
-        // Decode each type's schema only once. Without a schema, infer one from the values of each resource.
-        let mut blocks = HashMap::new();
-        let mut changes = Vec::new();
-        for resource in &self.resource_changes {
-            let ResourceChange { provider_name, type_name, mode, .. } = resource;
-            let block = blocks
-                .entry((provider_name, type_name, mode))
-                .or_insert_with(|| schemas.block(provider_name, type_name, mode != "managed").map(Arc::new))
-                .clone()
-                .unwrap_or_else(|| Arc::new(resource.infer_block()));
-
-            // All instances of a resource share one declaration, which has their expressions and names their provider
-            // block.
-            let declaration = declarations.get(&without_instance_keys(&resource.address));
-            let mut change = resource.decode(block, declaration.map(|declaration| &declaration["expressions"]))?;
-
-            let provider_key = declaration.and_then(|declaration| declaration["provider_config_key"].as_str());
-            if let Some(settings) = provider_key.and_then(|key| settings.get(key)) {
-                change.provider_settings = Arc::clone(settings);
-            }
-            changes.push(Arc::new(change));
-        }
-
-        // Sort deposed objects first, so that an integration that stores changes by address keeps the current object.
-        changes.sort_by_key(|change| change.resource.deposed_key.is_none());
-        Ok(changes)
-    }
-
-    fn provider_blocks(&self) -> impl Iterator<Item = (&String, &Json)> {
-        self.configuration["provider_config"].as_object().into_iter().flatten()
-    }
-
-    fn has_changes(&self) -> bool {
-        self.resource_changes.iter().any(|resource| resource.previous_address.is_some() || resource.change.has_effect())
-            || self.output_changes.values().any(ChangeJson::has_effect)
-            || !self.action_invocations.is_empty()
-    }
-
-    /// Returns `true` if the version that wrote the plan accepts `-var` and `-var-file` together with a plan file.
-    ///
-    /// These versions also require the flags: a plan omits ephemeral variables, and OpenTofu rejects a plan whose other
-    /// variables differ from those in `terraform.tfvars` and the environment.
-    fn accepts_variable_flags(&self) -> bool {
-        self.terraform_version.as_ref().is_some_and(|version| is_at_least(version, VARIABLE_FLAGS_VERSION))
-    }
-
-    /// Decodes the input variables, outputs and prior state with their sensitivity marks, to find the secrets in them.
-    fn other_values(&self) -> Vec<Value> {
-        let decode =
-            |known, flags| EncodedValue { known, unknown: &Json::Null, sensitive: [flags; 2] }.decode(&Type::Dynamic);
-        let mut values = Vec::new();
-
-        let declarations = &self.configuration["root_module"]["variables"];
-        for (name, variable) in &self.variables {
-            values.push(decode(&variable["value"], &declarations[name]["sensitive"]));
-        }
-
-        // Collect only string outputs. An object output must be declared sensitive if any of its fields is, so its
-        // other fields may not be secrets.
-        for output in self.output_changes.values() {
-            if output.before.is_string() {
-                values.push(decode(&output.before, &output.before_sensitive));
-            }
-            if output.after.is_string() {
-                values.push(decode(&output.after, &output.after_sensitive));
-            }
-        }
-
-        let mut modules = vec![&self.prior_state["values"]["root_module"]];
-        while let Some(module) = modules.pop() {
-            modules.extend(module["child_modules"].as_array().into_iter().flatten());
-            for resource in module["resources"].as_array().into_iter().flatten() {
-                values.push(decode(&resource["values"], &resource["sensitive_values"]));
-            }
-        }
-
-        values
     }
 }
 
-impl ChangeJson {
-    fn has_effect(&self) -> bool {
-        // OpenTofu lists ephemeral resources with the action `open`, which changes nothing.
-        self.importing.is_some() || (self.actions != ["no-op"] && self.actions != ["open"])
-    }
-}
+fn decode_changes(plan: &Plan, schemas: &ProviderSchemas) -> Result<Vec<Arc<InstanceChange>>, String> {
+    let mut declarations = HashMap::new();
+    index_resources(&plan.configuration["root_module"], "", &mut declarations);
 
-impl ActionInvocation {
-    fn decode(&self, schemas: &ProviderSchemas) -> Result<InstanceChange, String> {
-        let block = schemas
-            .action_block(&self.provider_name, &self.type_name)
-            .unwrap_or_else(|| dynamic_block(&[&self.config_values, &self.config_unknown]));
-
-        // Represent the invocation as a resource change whose planned state is the action's configuration.
-        let change = ResourceChange {
-            address: Arc::clone(&self.address),
-            previous_address: None,
-            module_address: self.address.rsplit_once(".action.").map(|(module, _)| module.into()),
-            mode: "action".to_owned(),
-            type_name: Arc::clone(&self.type_name),
-            name: Arc::clone(&self.name),
-            provider_name: Arc::clone(&self.provider_name),
-            deposed: None,
-            action_reason: None,
-            change: ChangeJson {
-                after: self.config_values.clone(),
-                after_unknown: self.config_unknown.clone(),
-                after_sensitive: self.config_sensitive.clone(),
-                ..ChangeJson::default()
-            },
-        };
-
-        change.decode(Arc::new(block), None)
-    }
-}
-
-impl ResourceChange {
-    fn infer_block(&self) -> Block {
-        let change = &self.change;
-
-        // Old versions of Terraform mark no sensitive values. Treat their attributes as dynamic, so that secrets are
-        // still recognized by name.
-        let has_marks = !change.before_sensitive.is_null() || !change.after_sensitive.is_null();
-        let is_dynamic = !has_marks || DYNAMIC_PROVIDERS.iter().any(|suffix| self.provider_name.ends_with(suffix));
-
-        inferred_block(&[&change.before, &change.after, &change.after_unknown], |_| is_dynamic)
+    let mut settings = HashMap::new();
+    for (key, provider) in plan.provider_blocks() {
+        let schema = provider["full_name"].as_str().and_then(|name| schemas.provider_block(name));
+        let decoded = ProviderSettings::from_expressions(&provider["expressions"], schema.as_ref());
+        settings.insert(key.as_str(), Arc::new(decoded));
     }
 
-    fn decode(&self, block: Arc<Block>, expressions: Option<&Json>) -> Result<InstanceChange, String> {
-        let diff = &self.change;
-        if [&diff.before, &diff.after].iter().any(|state| !state.is_object() && !state.is_null()) {
-            return Err(format!("the values of {} are not an object", self.address));
+    // Decode each type's schema only once. Without a schema, infer one from the values of each resource.
+    let mut blocks = HashMap::new();
+    let mut changes = Vec::new();
+    for resource in &plan.resource_changes {
+        let ResourceChange { provider_name, type_name, mode, .. } = resource;
+        let block = blocks
+            .entry((provider_name, type_name, mode))
+            .or_insert_with(|| schemas.block(provider_name, type_name, mode != "managed").map(Arc::new))
+            .clone()
+            .unwrap_or_else(|| Arc::new(infer_block(resource)));
+
+        // All instances of a resource share one declaration, which has their expressions and names their provider
+        // block.
+        let declaration = declarations.get(&without_instance_keys(&resource.address));
+        let mut change = decode_resource(resource, block, declaration.map(|declaration| &declaration["expressions"]))?;
+
+        let provider_key = declaration.and_then(|declaration| declaration["provider_config_key"].as_str());
+        if let Some(settings) = provider_key.and_then(|key| settings.get(key)) {
+            change.provider_settings = Arc::clone(settings);
         }
-
-        let ty = block.implied_type();
-        let sensitive = [&diff.before_sensitive, &diff.after_sensitive];
-        let is_removal = diff.actions == ["forget"];
-        let prior = EncodedValue { known: &diff.before, unknown: &Json::Null, sensitive }.decode(&ty);
-        let planned = if is_removal {
-            // The object only leaves the state. It is not destroyed, so its values stay the same.
-            prior.clone()
-        } else {
-            EncodedValue { known: &diff.after, unknown: &diff.after_unknown, sensitive }.decode(&ty)
-        };
-
-        Ok(InstanceChange {
-            resource: Resource {
-                type_name: Arc::clone(&self.type_name),
-                name: Some(Arc::clone(&self.name)),
-                address: Some(Arc::clone(&self.address)),
-                address_source: AddressSource::Stream,
-                module_path: self.module_address.clone(),
-                deposed_key: self.deposed.clone(),
-                urn: None,
-                id: None,
-                identity: None,
-                provider: Arc::clone(&self.provider_name),
-            },
-            // Data sources and action invocations do not change a resource.
-            action: if self.mode == "managed" { Some(self.action()?) } else { None },
-            reason: self.action_reason.clone(),
-            proposed: reconstruct_proposed_state(&block, &prior, &planned, expressions),
-            requires_replace: diff.replace_paths.iter().map(|steps| values::decode_path(steps, &ty)).collect(),
-            previous: self.previous_address.as_ref().map(|address| PreviousAddress {
-                name: without_instance_keys(address).rsplit('.').next().unwrap_or_default().into(),
-                address: Arc::clone(address),
-            }),
-            is_import: diff.importing.is_some(),
-            is_removal,
-            // `decode_changes` fills in the settings if it finds the provider block.
-            provider_settings: Arc::new(ProviderSettings::unknown()),
-            block,
-            prior,
-            planned,
-        })
+        changes.push(Arc::new(change));
     }
 
-    fn action(&self) -> Result<Action, String> {
-        let actions: Vec<&str> = self.change.actions.iter().map(String::as_str).collect();
-        Ok(match actions[..] {
-            ["no-op" | "forget"] => Action::NoOp,
-            ["create"] => Action::Create,
-            ["update"] => Action::Update,
-            ["delete"] => Action::Delete,
-            // Even if the old object is only forgotten, the new one may overwrite it.
-            ["delete" | "forget", "create"] | ["create", "delete" | "forget"] => Action::Replace,
-            _ => return Err(format!("the planned action {actions:?} for {} is not supported", self.address)),
-        })
+    // Sort deposed objects first, so that an integration that stores changes by address keeps the current object.
+    changes.sort_by_key(|change| change.resource.deposed_key.is_none());
+    Ok(changes)
+}
+
+/// Returns `true` if the version that wrote the plan accepts `-var` and `-var-file` together with a plan file.
+///
+/// These versions also require the flags: a plan omits ephemeral variables, and OpenTofu rejects a plan whose other
+/// variables differ from those in `terraform.tfvars` and the environment.
+fn accepts_variable_flags(plan: &Plan) -> bool {
+    plan.terraform_version.as_ref().is_some_and(|version| is_at_least(version, VARIABLE_FLAGS_VERSION))
+}
+
+/// Decodes the input variables, outputs and prior state with their sensitivity marks, to find the secrets in them.
+fn other_values(plan: &Plan) -> Vec<Value> {
+    let decode =
+        |known, flags| EncodedValue { known, unknown: &Json::Null, sensitive: [flags; 2] }.decode(&Type::Dynamic);
+    let mut values = Vec::new();
+
+    let declarations = &plan.configuration["root_module"]["variables"];
+    for (name, variable) in &plan.variables {
+        values.push(decode(&variable["value"], &declarations[name]["sensitive"]));
+    }
+
+    // Collect only string outputs. An object output must be declared sensitive if any of its fields is, so its
+    // other fields may not be secrets.
+    for output in plan.output_changes.values() {
+        if output.before.is_string() {
+            values.push(decode(&output.before, &output.before_sensitive));
+        }
+        if output.after.is_string() {
+            values.push(decode(&output.after, &output.after_sensitive));
+        }
+    }
+
+    let mut modules = vec![&plan.prior_state["values"]["root_module"]];
+    while let Some(module) = modules.pop() {
+        modules.extend(module["child_modules"].as_array().into_iter().flatten());
+        for resource in module["resources"].as_array().into_iter().flatten() {
+            values.push(decode(&resource["values"], &resource["sensitive_values"]));
+        }
+    }
+
+    values
+}
+
+fn decode_invocation(invocation: &ActionInvocation, schemas: &ProviderSchemas) -> Result<InstanceChange, String> {
+    let block = schemas
+        .action_block(&invocation.provider_name, &invocation.type_name)
+        .unwrap_or_else(|| dynamic_block(&[&invocation.config_values, &invocation.config_unknown]));
+
+    // Represent the invocation as a resource change whose planned state is the action's configuration.
+    let change = ResourceChange {
+        address: Arc::clone(&invocation.address),
+        previous_address: None,
+        module_address: invocation.address.rsplit_once(".action.").map(|(module, _)| module.into()),
+        mode: "action".to_owned(),
+        type_name: Arc::clone(&invocation.type_name),
+        name: Arc::clone(&invocation.name),
+        provider_name: Arc::clone(&invocation.provider_name),
+        deposed: None,
+        action_reason: None,
+        change: Change {
+            after: invocation.config_values.clone(),
+            after_unknown: invocation.config_unknown.clone(),
+            after_sensitive: invocation.config_sensitive.clone(),
+            ..Change::default()
+        },
+    };
+
+    decode_resource(&change, Arc::new(block), None)
+}
+
+fn infer_block(resource: &ResourceChange) -> Block {
+    let change = &resource.change;
+
+    // Old versions of Terraform mark no sensitive values. Treat their attributes as dynamic, so that secrets are
+    // still recognized by name.
+    let has_marks = !change.before_sensitive.is_null() || !change.after_sensitive.is_null();
+    let is_dynamic = !has_marks || DYNAMIC_PROVIDERS.iter().any(|suffix| resource.provider_name.ends_with(suffix));
+
+    inferred_block(&[&change.before, &change.after, &change.after_unknown], |_| is_dynamic)
+}
+
+fn decode_resource(
+    resource: &ResourceChange,
+    block: Arc<Block>,
+    expressions: Option<&Json>,
+) -> Result<InstanceChange, String> {
+    let diff = &resource.change;
+    if [&diff.before, &diff.after].iter().any(|state| !state.is_object() && !state.is_null()) {
+        return Err(format!("the values of {} are not an object", resource.address));
+    }
+
+    let ty = block.implied_type();
+    let sensitive = [&diff.before_sensitive, &diff.after_sensitive];
+    let is_removal = diff.action() == Some(PlanAction::Forget);
+    let prior = EncodedValue { known: &diff.before, unknown: &Json::Null, sensitive }.decode(&ty);
+    let planned = if is_removal {
+        // The object only leaves the state. It is not destroyed, so its values stay the same.
+        prior.clone()
+    } else {
+        EncodedValue { known: &diff.after, unknown: &diff.after_unknown, sensitive }.decode(&ty)
+    };
+
+    Ok(InstanceChange {
+        resource: Resource {
+            type_name: Arc::clone(&resource.type_name),
+            name: Some(Arc::clone(&resource.name)),
+            address: Some(Arc::clone(&resource.address)),
+            address_source: AddressSource::Stream,
+            module_path: resource.module_address.clone(),
+            deposed_key: resource.deposed.clone(),
+            urn: None,
+            id: None,
+            identity: None,
+            provider: Arc::clone(&resource.provider_name),
+        },
+        // Data sources and action invocations do not change a resource.
+        action: if resource.mode == "managed" { Some(decode_action(resource)?) } else { None },
+        reason: resource.action_reason.clone(),
+        proposed: reconstruct_proposed_state(&block, &prior, &planned, expressions),
+        requires_replace: diff.replace_paths.iter().map(|steps| values::decode_path(steps, &ty)).collect(),
+        previous: resource.previous_address.as_ref().map(|address| PreviousAddress {
+            name: without_instance_keys(address).rsplit('.').next().unwrap_or_default().into(),
+            address: Arc::clone(address),
+        }),
+        is_import: diff.importing.is_some(),
+        is_removal,
+        // `decode_changes` fills in the settings if it finds the provider block.
+        provider_settings: Arc::new(ProviderSettings::unknown()),
+        block,
+        prior,
+        planned,
+    })
+}
+
+fn decode_action(resource: &ResourceChange) -> Result<Action, String> {
+    match resource.change.action() {
+        Some(PlanAction::NoOp | PlanAction::Forget) => Ok(Action::NoOp),
+        Some(PlanAction::Create) => Ok(Action::Create),
+        Some(PlanAction::Update) => Ok(Action::Update),
+        Some(PlanAction::Delete) => Ok(Action::Delete),
+        Some(PlanAction::Replace) => Ok(Action::Replace),
+        Some(PlanAction::Read | PlanAction::Open) | None => {
+            Err(format!("the planned action {:?} for {} is not supported", resource.change.actions, resource.address))
+        }
     }
 }
 

@@ -28,10 +28,7 @@ use crate::redaction::KnownSecrets;
 use crate::unit::Unit;
 
 pub(crate) use arguments::PlanUsage;
-pub(crate) use arguments::{CommandLine, Flag};
-pub(crate) use command::{Invocation, is_terraform};
-pub(crate) use command::{PlanCommand, mute_step_outputs, query_command};
-pub(crate) use document::PlanJson;
+pub(crate) use command::{Invocation, PlanCommand, mute_step_outputs, query_command};
 pub use preview::{PreviewState, PreviewStep};
 pub(crate) use provider_settings::ProviderSettings;
 

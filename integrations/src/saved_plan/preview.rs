@@ -3,13 +3,13 @@
 use std::sync::Arc;
 
 use denobridge_core::cty::{Path, Type, Value, json};
+use denobridge_hosts::pulumi_state::parse_urn;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::schemas::inferred_block;
 use super::values::EncodedValue;
 use super::{InstanceChange, PreviousAddress, ProviderSettings, SavedPlan};
-use crate::hooks::parse_urn;
 use crate::protocol::{Action, AddressSource, Resource};
 
 /// The Pulumi engine's planned step for one resource.

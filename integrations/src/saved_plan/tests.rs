@@ -2,7 +2,6 @@ use serde_json::{Value as Json, json};
 
 use super::SavedPlan;
 use super::arguments::{PlanArgs, PlanUsage};
-use super::document::PlanJson;
 use crate::protocol::Action;
 use crate::redaction::{KnownSecrets, View, path_text, project};
 
@@ -62,7 +61,7 @@ fn decode(document: &Json) -> Result<SavedPlan, String> {
         "tags": {"type": ["map", "string"]},
         "ports": {"type": ["list", "number"]},
     }}}}}}});
-    serde_json::from_value::<PlanJson>(document.clone()).unwrap().decode(&serde_json::from_value(schemas).unwrap())
+    SavedPlan::decode(&serde_json::from_value(document.clone()).unwrap(), &serde_json::from_value(schemas).unwrap())
 }
 
 fn replacement_plan() -> SavedPlan {
@@ -143,10 +142,7 @@ fn decodes_action_invocations() {
         "address": "module.m.action.box_wipe.all", "type": "box_wipe", "name": "all", "provider_name": "acme",
         "config_values": {"key": "secret"}, "config_sensitive": {"key": true}, "config_unknown": {"host": true},
     }]);
-    let plan = serde_json::from_value::<PlanJson>(document)
-        .unwrap()
-        .decode(&super::schemas::ProviderSchemas::default())
-        .unwrap();
+    let plan = SavedPlan::decode_without_schemas(&serde_json::from_value(document).unwrap()).unwrap();
     let [invocation] = &plan.invocations[..] else { panic!("expected one invocation") };
     assert_eq!(invocation.resource.module_path.as_deref(), Some("module.m"));
     assert!(invocation.has_sensitive_values() && !invocation.planned.attribute("host").unwrap().is_known());
@@ -159,7 +155,7 @@ fn plan_without_schemas_hides_only_marked_values() {
         "after": {"metadata_options": [{"http_tokens": "optional"}], "tags": {"pin": "1"}},
         "after_sensitive": {"tags": {"pin": true}},
     }));
-    let plan = serde_json::from_value::<PlanJson>(document).unwrap().decode_without_schemas().unwrap();
+    let plan = SavedPlan::decode_without_schemas(&serde_json::from_value(document).unwrap()).unwrap();
     let change = &plan.changes[0];
 
     let view = View { values: Default::default(), attributes: None, dynamic: Default::default() };

@@ -7,13 +7,13 @@ use std::collections::HashMap;
 use denobridge_core::cty::Type;
 use denobridge_core::schema::Block;
 use denobridge_core::url::redact_urls;
+use denobridge_hosts::pulumi_preview::is_provider;
 use serde_json::{Map, Value as Json, json};
 
 use super::schemas::dynamic_block;
 use super::values::EncodedValue;
 use super::{InstanceChange, SavedPlan};
 use crate::configuration::{DynamicMode, Integration, ValueMode};
-use crate::pulumi_preview::is_provider;
 use crate::redaction::{self, KnownSecrets, View};
 
 const PLAN_FIELDS: &[&str] =

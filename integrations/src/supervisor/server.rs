@@ -10,6 +10,7 @@ use std::time::Duration;
 use denobridge_core::Diagnostic;
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_core::hinted::Hinted;
+use denobridge_hosts::tool::is_terraform;
 use parking_lot::Mutex;
 use tokio::io::AsyncWriteExt as _;
 use tokio::sync::{mpsc, watch};
@@ -31,7 +32,7 @@ use crate::hooks::denial_error;
 use crate::process::{Framing, Segment};
 use crate::protocol::{Action, ShutdownReason};
 use crate::run_state::{CommandDir, infer_operation};
-use crate::saved_plan::{Invocation, PlanCommand, PlanUsage, is_terraform};
+use crate::saved_plan::{Invocation, PlanCommand, PlanUsage};
 use crate::{Hook, HookTiming};
 
 /// How long to wait for providers to disconnect after the command exits.
@@ -122,7 +123,7 @@ impl Supervisor {
         let output = stream.as_ref().map(|(stream, _)| Arc::clone(stream));
         let operation = Arc::new(StageTracker::new(
             Arc::clone(&engine),
-            infer_operation(&arguments),
+            infer_operation(None, &arguments),
             Arc::clone(&reporter),
             output.clone(),
         ));

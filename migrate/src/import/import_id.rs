@@ -8,11 +8,12 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use denobridge_core::cty::Value;
+use denobridge_hosts::tool::Tool;
 use denobridge_pulumi::conversion::{ResourceConverter, TerraformObject};
 use serde_json::{Map, Value as Json};
 
 use super::project::Project;
-use super::{ImportTarget, text_attribute};
+use super::text_attribute;
 use crate::terraform::configuration::configuration_files;
 use crate::{Error, Result};
 
@@ -43,7 +44,7 @@ impl IdPolicy {
 
         if project.needs_import_ids() {
             Self::Required
-        } else if is_existing && project.options.target == ImportTarget::Terraform {
+        } else if is_existing && project.options.target != Tool::Pulumi {
             Self::Preferred
         } else {
             Self::Fallback

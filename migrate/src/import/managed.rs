@@ -7,6 +7,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use denobridge_core::cty::Value;
+use denobridge_hosts::pulumi_state::{Deployment, ResourceEntry, is_default_provider, urn_name};
 use denobridge_process::user_file;
 use denobridge_pulumi::conversion::{Converter, ImportKey, PulumiObject, ResourceConverter, TerraformObject};
 use denobridge_pulumi::property_value::{PropertyValue, json};
@@ -20,11 +21,11 @@ use crate::address::Address;
 use crate::console::Console;
 use crate::hcl_writer::MIN_DISTINCTIVE_LENGTH;
 use crate::program::token_class;
-use crate::pulumi::deployment::{Deployment, ResourceEntry, is_default_provider, urn_name};
+use crate::pulumi::parse_deployment;
 use crate::terraform::Workspace;
 use crate::terraform::configuration::Configuration;
 use crate::terraform::sensitivity::mark_without_schema;
-use crate::terraform::state::State;
+use crate::terraform::state::{ResourceExt as _, State, StateExt as _};
 use crate::terraform::syntax::{argument_names, argument_source, literal_string, strip_interpolation};
 use crate::{Error, Overrides, Result};
 
@@ -141,7 +142,7 @@ impl ManagedObjects {
         let document: Json = serde_json::from_str(&text).unwrap_or_default();
 
         if document["deployment"].is_object() {
-            let deployment = Deployment::parse(&text).map_err(Error::io("read", path))?;
+            let deployment = parse_deployment(&text).map_err(Error::io("read", path))?;
             self.add_stack(&deployment, location, converter).await;
             return Ok(());
         }

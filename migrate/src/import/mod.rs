@@ -40,6 +40,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use denobridge_core::cty::Value;
+use denobridge_hosts::tool::Tool;
 use denobridge_pulumi::conversion::{ImportKey, TerraformObject, Verification};
 use denobridge_sdk_gen::matches_filter;
 
@@ -52,17 +53,6 @@ use crate::address::{Address, AddressStep, ModulePath};
 use crate::console::Console;
 use crate::{Flavor, Host, Options, Overrides, Result};
 
-/// The tool to generate code for.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub enum ImportTarget {
-    /// Terraform or OpenTofu.
-    #[default]
-    Terraform,
-    /// Pulumi.
-    Pulumi,
-}
-
 /// The settings of an import. All paths are absolute. `denobridge import --help` describes each field.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
@@ -71,7 +61,7 @@ pub struct ImportOptions {
     pub provider: String,
     pub version: Option<String>,
     pub package_arguments: Vec<String>,
-    pub target: ImportTarget,
+    pub target: Tool,
     pub folder: PathBuf,
     /// The tool for the Terraform project in `folder`.
     pub flavor: Option<Flavor>,

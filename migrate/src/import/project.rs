@@ -2,19 +2,20 @@
 
 use std::collections::HashSet;
 
+use denobridge_hosts::pulumi_state::Deployment;
+use denobridge_hosts::tool::Tool;
 use denobridge_pulumi::conversion::Converter;
 use denobridge_pulumi::property_value::PropertyMap;
 
 use super::selection::{Selection, Target, select_for_pulumi, select_for_terraform, without_includes};
-use super::{ImportOptions, ImportTarget, root_address};
+use super::{ImportOptions, root_address};
 use crate::address::{Address, ModulePath};
 use crate::console::Console;
-use crate::pulumi::deployment::Deployment;
 use crate::pulumi::project::Project as PulumiProject;
 use crate::pulumi::{ResolvedStack, Stack};
 use crate::terraform::Workspace;
 use crate::terraform::configuration::{Configuration, configuration_files};
-use crate::terraform::state::{ProviderAddress, State};
+use crate::terraform::state::{ProviderAddress, State, StateExt as _};
 use crate::{Error, Host, Options, Overrides, Result};
 
 /// The Terraform workspace and the Pulumi stack of a folder. Either can be empty.
@@ -83,8 +84,8 @@ impl<'a> Project<'a> {
     ) -> Result<(Self, Converter)> {
         let states = ProjectStates::read(paths, &options.overrides, options.write).await?;
         match options.target {
-            ImportTarget::Terraform => states.workspace.print(console).await?,
-            ImportTarget::Pulumi => {
+            Tool::Terraform | Tool::OpenTofu => states.workspace.print(console).await?,
+            Tool::Pulumi => {
                 states.stack.enter_environment().await?;
                 states.stack.print(states.pulumi.as_ref(), states.deployment.is_some(), console);
             }
@@ -92,8 +93,8 @@ impl<'a> Project<'a> {
 
         console.print_step(&format!("Loading the provider {}", options.provider));
         let Selection { arguments, converter, source, target } = match options.target {
-            ImportTarget::Terraform => select_for_terraform(host, options, &states).await?,
-            ImportTarget::Pulumi => select_for_pulumi(host, options, &states).await?,
+            Tool::Terraform | Tool::OpenTofu => select_for_terraform(host, options, &states).await?,
+            Tool::Pulumi => select_for_pulumi(host, options, &states).await?,
         };
 
         let actual = &converter.package().version;

@@ -3,10 +3,11 @@
 use std::collections::HashMap;
 
 use denobridge_core::cty::Value;
+use denobridge_hosts::tool::Tool;
 
 use super::managed::{ManagedObject, ManagedObjects};
 use super::project::Project;
-use super::{ImportTarget, VerifiedObject, text_attribute};
+use super::{VerifiedObject, text_attribute};
 use crate::address::Address;
 use crate::terraform::sensitivity::is_sensitive;
 use crate::to_pulumi::ImportedResources;
@@ -55,8 +56,8 @@ impl<'a> ReferenceTarget<'a> {
 /// Returns the project's resources that are in scope for new code.
 pub(super) fn managed_targets<'a>(project: &Project<'_>, managed: &'a ManagedObjects) -> Vec<ReferenceTarget<'a>> {
     match project.options.target {
-        ImportTarget::Terraform => root_module_targets(project, managed),
-        ImportTarget::Pulumi => program_targets(project, managed),
+        Tool::Terraform | Tool::OpenTofu => root_module_targets(project, managed),
+        Tool::Pulumi => program_targets(project, managed),
     }
 }
 

@@ -1,6 +1,5 @@
 //! Reads and writes a Pulumi stack.
 
-pub(crate) mod deployment;
 mod environment;
 pub(crate) mod project;
 mod resolve;
@@ -9,12 +8,13 @@ pub(crate) mod scratch;
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use denobridge_hosts::pulumi_preview::{Digest, Step};
+use denobridge_hosts::pulumi_state::{Deployment, DeploymentError, Properties, STACK_TYPE, urn_name, urn_token};
 use denobridge_process::shell::Shell;
 use denobridge_pulumi::property_value::{PropertyMap, PropertyValue};
 use serde::Deserialize;
 use serde_json::Value as Json;
 
-use self::deployment::{Deployment, ResourceEntry, STACK_TYPE, urn_name};
 pub(crate) use self::resolve::ResolvedStack;
 use crate::command::Command;
 use crate::rehearsal::PlannedChange;
@@ -66,38 +66,35 @@ pub(crate) fn default_provider_settings(config: &StackConfig, package: &str) -> 
     settings
 }
 
-/// A step of a preview.
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub(crate) struct PreviewStep {
-    pub op: String,
-    pub urn: String,
-    /// The state after this step, with secrets replaced by `[secret]`.
-    pub new_state: Option<ResourceEntry>,
-    #[serde(default)]
-    diff_reasons: Vec<String>,
+/// Parses the output of `pulumi stack export`.
+pub(crate) fn parse_deployment(text: &str) -> Result<Deployment> {
+    Deployment::parse(text).map_err(|error| match error {
+        DeploymentError::Invalid(error) => Error::invalid_json("the Pulumi state", &error),
+        DeploymentError::UnsupportedVersion(_) => Error::new(error),
+    })
 }
 
-impl PreviewStep {
-    pub(crate) fn to_change(&self) -> Option<PlannedChange> {
+pub(crate) type PreviewStep = Step<Properties>;
+
+impl PlannedChange {
+    pub(crate) fn from_step(step: &PreviewStep) -> Option<Self> {
         // Skip steps that change nothing, and the `create-replacement` and `delete-replaced` steps that duplicate a
         // `replace`.
-        if matches!(self.op.as_str(), "same" | "read" | "refresh") || self.op.contains("-replace") {
+        if matches!(step.op.as_str(), "same" | "read" | "refresh") || step.op.contains("-replace") {
             return None;
         }
 
-        // The URN has the form `urn:pulumi:STACK::PROJECT::PARENT_TYPE$TYPE::NAME`.
-        let token = self.urn.split("::").nth(2).and_then(|types| types.rsplit('$').next()).unwrap_or_default();
+        let token = urn_token(&step.urn);
         if token == STACK_TYPE {
             return None;
         }
 
-        Some(PlannedChange {
-            action: self.op.clone(),
-            id: self.urn.clone(),
-            title: format!("{token} {}", urn_name(&self.urn)),
-            properties: self.diff_reasons.clone(),
-            after: self.new_state.as_ref().map(|entry| entry.inputs.clone()).into(),
+        Some(Self {
+            action: step.op.clone(),
+            id: step.urn.clone(),
+            title: format!("{token} {}", urn_name(&step.urn)),
+            properties: step.diff_reasons.clone().unwrap_or_default(),
+            after: step.new_state.as_ref().map(|entry| entry.inputs.clone()).into(),
             unknown: Vec::new(),
         })
     }
@@ -128,7 +125,7 @@ impl<'a> Stack<'a> {
     pub(crate) async fn export(&self) -> Result<Option<Deployment>> {
         let output = self.command("stack export").args(["--show-secrets"]).output().await?;
         if output.succeeded {
-            Deployment::parse(&output.stdout).map(Some)
+            parse_deployment(&output.stdout).map(Some)
         } else if output.stderr.contains("no stack named") {
             Ok(None)
         } else {
@@ -208,20 +205,13 @@ impl<'a> Stack<'a> {
 }
 
 async fn run_preview(preview: Command, refreshes: bool) -> Result<Vec<PreviewStep>> {
-    #[derive(Default, Deserialize)]
-    #[serde(default)]
-    struct PreviewOutput {
-        steps: Vec<PreviewStep>,
-        diagnostics: Vec<Json>,
-    }
-
     let mut arguments = vec!["--json", "--show-sames"];
     if refreshes {
         arguments.push("--refresh");
     }
 
     let output = preview.args(arguments).output().await?;
-    let parsed = serde_json::from_str::<PreviewOutput>(&output.stdout);
+    let parsed = serde_json::from_str::<Digest<Properties>>(&output.stdout);
     if output.succeeded {
         let preview = parsed.map_err(|error| Error::invalid_json("the output of `pulumi preview`", &error))?;
         return Ok(preview.steps);

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use denobridge_hosts::pulumi_project::{self, ProjectFile, package_plugin};
+use denobridge_hosts::pulumi_state::Deployment;
 use denobridge_process::user_file;
 use serde::{Deserialize, Serialize};
 use serde_yaml_ng::Value as Yaml;
 
-use super::deployment::Deployment;
 use crate::package::SUPPORTED_PLUGINS;
 use crate::{Error, Result};
 
@@ -105,9 +105,9 @@ impl Project {
     pub(super) fn add_native_packages(&mut self, deployment: &Deployment) {
         for entry in &deployment.resources {
             let Some(package) = entry.provided_package() else { continue };
-            let plugin = entry.inputs.get("__internal").and_then(|internal| internal["name"].as_str());
+            let Some((plugin, _)) = entry.plugin() else { continue };
 
-            if !SUPPORTED_PLUGINS.contains(&plugin.unwrap_or(package)) {
+            if !SUPPORTED_PLUGINS.contains(&plugin) {
                 self.native_packages.insert(package.to_owned());
             }
         }

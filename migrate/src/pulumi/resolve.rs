@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
+use denobridge_hosts::pulumi_state::Deployment;
 use serde_json::Value as Json;
 
-use super::deployment::Deployment;
 use super::project::Project;
 use super::{Stack, command};
 use crate::console::Console;

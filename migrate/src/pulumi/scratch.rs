@@ -9,12 +9,12 @@ use std::path::{Path, PathBuf};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use denobridge_hosts::pulumi_state::Deployment;
 use denobridge_pulumi::property_value::json::is_secret;
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, Nonce, UnboundKey};
 use serde_json::{Map, Value as Json, json};
 use tempfile::TempDir;
 
-use super::deployment::Deployment;
 use super::{PreviewStep, Stack, StackConfig, command, random_uuid, run_preview};
 use crate::work_dir::private_temp_dir;
 use crate::{Error, Result};

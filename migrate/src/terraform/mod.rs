@@ -14,6 +14,7 @@ pub(crate) mod variables;
 use std::path::{Path, PathBuf};
 
 use denobridge_hosts::terraform_backend::{self, Backend};
+use denobridge_hosts::tool::Tool;
 use denobridge_process::files::write_atomically;
 use denobridge_process::shell::Shell;
 use serde_json::Value as Json;
@@ -37,8 +38,8 @@ pub enum Flavor {
 impl Flavor {
     pub(crate) fn program(self) -> &'static str {
         match self {
-            Self::Terraform => "terraform",
-            Self::OpenTofu => "tofu",
+            Self::Terraform => Tool::Terraform.executable_name(),
+            Self::OpenTofu => Tool::OpenTofu.executable_name(),
         }
     }
 

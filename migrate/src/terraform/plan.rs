@@ -1,7 +1,7 @@
 //! Runs a plan, and finds the attributes that it changes.
 
 use denobridge_hosts::terraform_backend::Backend;
-use serde::Deserialize;
+use denobridge_hosts::terraform_plan::{Plan, PlanAction, ResourceChange};
 use serde_json::Value as Json;
 
 use super::Workspace;
@@ -11,27 +11,6 @@ use crate::command::Command;
 use crate::rehearsal::PlannedChange;
 use crate::work_dir::private_temp_dir;
 use crate::{Error, Result};
-
-#[derive(Deserialize)]
-struct SavedPlan {
-    #[serde(default)]
-    resource_changes: Vec<ResourceChange>,
-}
-
-#[derive(Deserialize)]
-struct ResourceChange {
-    address: String,
-    change: ChangeDetails,
-}
-
-#[derive(Default, Deserialize)]
-#[serde(default)]
-struct ChangeDetails {
-    actions: Vec<String>,
-    before: Json,
-    after: Json,
-    after_unknown: Json,
-}
 
 impl Workspace<'_> {
     /// Runs a plan with these flags. `prepare` adds to the environment of each command.
@@ -90,7 +69,9 @@ impl Workspace<'_> {
         // The events have no attribute values, so read those from the saved plan.
         let show = self.command("show").args(["-json"]).args(self.early_variable_flags()).args([&file]);
         let json = prepare(show).run().await?;
-        let saved: SavedPlan = serde_json::from_str(&json).map_err(|error| Error::invalid_json("the plan", &error))?;
+        let saved: Plan = serde_json::from_str(&json).map_err(|error| Error::invalid_json("the plan", &error))?;
+        saved.validate().map_err(Error::new)?;
+
         Ok(saved.resource_changes.into_iter().filter_map(convert_change).collect())
     }
 }
@@ -105,12 +86,11 @@ fn format_diagnostic(diagnostic: &Json) -> String {
     format!("{}\n", parts.join(": "))
 }
 
-fn convert_change(ResourceChange { address, change }: ResourceChange) -> Option<PlannedChange> {
-    let action = match change.actions.as_slice() {
-        [action] if action == "no-op" || action == "read" => return None,
-        [action] => action.clone(),
-        // A replacement is listed as two actions, such as `delete` and `create`.
-        _ => "replace".to_owned(),
+fn convert_change(ResourceChange { address, change, .. }: ResourceChange) -> Option<PlannedChange> {
+    let action = match change.action() {
+        Some(PlanAction::NoOp | PlanAction::Read | PlanAction::Open) => return None,
+        Some(PlanAction::Replace) => "replace".to_owned(),
+        _ => change.actions.join(", "),
     };
 
     // Attributes can only be compared if the object exists both before and after the change.
@@ -136,9 +116,9 @@ fn convert_change(ResourceChange { address, change }: ResourceChange) -> Option<
     // Normalize the address, since callers look up changes by a formatted `Address`.
     let id = match Address::parse(&address) {
         Some(parsed) => parsed.to_string(),
-        None => address.clone(),
+        None => address.to_string(),
     };
-    Some(PlannedChange { action, id, title: address, properties, after: change.after, unknown })
+    Some(PlannedChange { action, id, title: address.to_string(), properties, after: change.after, unknown })
 }
 
 fn has_unknown(marks: &Json) -> bool {

@@ -1,91 +1,41 @@
-//! Version 4 of Terraform's state format. Unknown fields are preserved.
+//! Interprets the addresses and metadata in a Terraform state.
 
 use std::collections::HashSet;
 use std::fmt::{self, Display};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use denobridge_hosts::terraform_state::{self, StateError};
 use denobridge_pulumi::state::{StateMetadata, StoredIdentity};
-use serde::{Deserialize, Serialize};
-use serde_json::{Map, Value as Json};
+use serde_json::Value as Json;
 
 use crate::address::{Address, AddressStep, InstanceKey, ModulePath};
 use crate::{Error, Result};
 
-const STATE_VERSION: u64 = 4;
-
 pub(crate) const TAINTED: &str = "tainted";
 
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct State {
-    version: u64,
-    pub serial: u64,
-    lineage: String,
-    pub outputs: Map<String, Json>,
-    pub resources: Vec<Resource>,
-    #[serde(flatten)]
-    other: Map<String, Json>,
-}
+pub(crate) type State = terraform_state::State<Json>;
+pub(crate) type Resource = terraform_state::Resource<Json>;
+pub(crate) type Instance = terraform_state::Instance<Json>;
 
-#[derive(Default, Serialize, Deserialize)]
-pub(crate) struct Resource {
-    #[serde(skip_serializing_if = "Option::is_none")]
-    module: Option<String>,
-    mode: String,
-    #[serde(rename = "type")]
-    type_name: String,
-    name: String,
-    /// Absent if OpenTofu's `for_each` selects a provider for each instance.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    provider: Option<String>,
-    #[serde(default)]
-    pub instances: Vec<Instance>,
-    #[serde(flatten)]
-    other: Map<String, Json>,
-}
-
-#[derive(Default, Serialize, Deserialize)]
-#[serde(default)]
-pub(crate) struct Instance {
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub index_key: Option<InstanceKey>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub status: Option<String>,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub deposed: Option<String>,
-    pub schema_version: i64,
-    /// Absent in state from Terraform 0.11 that has not been refreshed since.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub attributes: Option<Json>,
-    pub sensitive_attributes: Vec<Json>,
-    pub identity_schema_version: i64,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub identity: Option<Json>,
-    #[serde(skip_serializing_if = "String::is_empty")]
-    pub private: String,
-    pub dependencies: Vec<String>,
-    pub create_before_destroy: bool,
-    /// The instance's provider. Only set if the provider has `for_each`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub provider: Option<String>,
-    #[serde(flatten)]
-    pub other: Map<String, Json>,
-}
-
-impl State {
+pub(crate) trait StateExt: Sized {
     /// Parses the output of `terraform state pull`. Without a state, this starts a new lineage.
-    pub(crate) fn parse(text: &str) -> Result<Self> {
-        let mut state = match text.trim() {
-            "" => Self { version: STATE_VERSION, ..Self::default() },
-            text => serde_json::from_str(text).map_err(|error| Error::invalid_json("the Terraform state", &error))?,
-        };
+    fn parse(text: &str) -> Result<Self>;
+    /// Returns the lineage and serial, which identify a revision of the state. The text itself cannot be compared,
+    /// since it has no stable order.
+    fn revision(text: &str) -> Result<Option<(String, u64)>>;
+    /// Serializes this state without the `removed` instances.
+    fn to_json_without(&self, removed: &HashSet<Address>) -> Result<String>;
+    /// Returns every instance of a managed resource, including deposed objects.
+    fn instances(&self) -> Result<Vec<(Address, &Resource, &Instance)>>;
+}
 
-        let version = state.version;
-        if version != STATE_VERSION {
-            let message = format!("the Terraform state has version {version}, but only {STATE_VERSION} is supported");
-            return Err(Error::new(message));
-        }
+impl StateExt for State {
+    fn parse(text: &str) -> Result<Self> {
+        let mut state = Self::from_slice(text.as_bytes()).map_err(|error| match error {
+            StateError::Invalid(error) => Error::invalid_json("the Terraform state", &error),
+            StateError::UnsupportedVersion(_) => Error::new(error),
+        })?;
 
         if state.lineage.is_empty() {
             state.lineage = crate::pulumi::random_uuid();
@@ -93,9 +43,7 @@ impl State {
         Ok(state)
     }
 
-    /// Returns the lineage and serial, which identify a revision of the state. The text itself cannot be compared,
-    /// since it has no stable order.
-    pub(crate) fn revision(text: &str) -> Result<Option<(String, u64)>> {
+    fn revision(text: &str) -> Result<Option<(String, u64)>> {
         let state = Self::parse(text)?;
 
         // A state that was never written has no revision, even if Terraform reports a newly generated lineage for it.
@@ -105,8 +53,7 @@ impl State {
         Ok(Some((state.lineage, state.serial)))
     }
 
-    /// Serializes this state without the `removed` instances.
-    pub(crate) fn to_json_without(&self, removed: &HashSet<Address>) -> Result<String> {
+    fn to_json_without(&self, removed: &HashSet<Address>) -> Result<String> {
         // Copy the state by serializing and parsing it.
         let text = serde_json::to_string(self).map_err(Error::new)?;
         let mut state = Self::parse(&text)?;
@@ -122,8 +69,7 @@ impl State {
         serde_json::to_string(&state).map_err(Error::new)
     }
 
-    /// Returns every instance of a managed resource, including deposed objects.
-    pub(crate) fn instances(&self) -> Result<Vec<(Address, &Resource, &Instance)>> {
+    fn instances(&self) -> Result<Vec<(Address, &Resource, &Instance)>> {
         let mut instances = Vec::new();
         for resource in self.resources.iter().filter(|resource| resource.is_managed()) {
             let mut address = resource.address()?;
@@ -136,9 +82,16 @@ impl State {
     }
 }
 
-impl Resource {
+pub(crate) trait ResourceExt: Sized {
     /// Creates a managed resource without instances.
-    pub(crate) fn new(address: &Address) -> Self {
+    fn new(address: &Address) -> Self;
+    fn add_instance(&mut self, instance: Instance, provider: &ProviderAddress);
+    fn instance_provider(&self, instance: &Instance) -> Option<ProviderAddress>;
+    fn address(&self) -> Result<Address>;
+}
+
+impl ResourceExt for Resource {
+    fn new(address: &Address) -> Self {
         Self {
             module: address.module.to_state_string(),
             mode: "managed".to_owned(),
@@ -148,7 +101,7 @@ impl Resource {
         }
     }
 
-    pub(crate) fn add_instance(&mut self, mut instance: Instance, provider: &ProviderAddress) {
+    fn add_instance(&mut self, mut instance: Instance, provider: &ProviderAddress) {
         // A provider with `for_each` is recorded on each instance. Any other provider is recorded once, on the
         // resource.
         if provider.key.is_some() || self.instances.iter().any(|other| other.provider.is_some()) {
@@ -159,15 +112,11 @@ impl Resource {
         self.instances.push(instance);
     }
 
-    pub(crate) fn instance_provider(&self, instance: &Instance) -> Option<ProviderAddress> {
+    fn instance_provider(&self, instance: &Instance) -> Option<ProviderAddress> {
         ProviderAddress::parse(instance.provider.as_ref().or(self.provider.as_ref())?)
     }
 
-    pub(crate) fn is_managed(&self) -> bool {
-        self.mode == "managed"
-    }
-
-    pub(crate) fn address(&self) -> Result<Address> {
+    fn address(&self) -> Result<Address> {
         let module = match &self.module {
             Some(path) => {
                 let (module, _) = ModulePath::parse_prefix(path)
@@ -180,9 +129,14 @@ impl Resource {
     }
 }
 
-impl Instance {
+pub(crate) trait InstanceExt: Sized {
     /// Returns the schema version, private data and identity.
-    pub(crate) fn metadata(&self) -> Result<StateMetadata> {
+    fn metadata(&self) -> Result<StateMetadata>;
+    fn new(attributes: Json, metadata: StateMetadata) -> Self;
+}
+
+impl InstanceExt for Instance {
+    fn metadata(&self) -> Result<StateMetadata> {
         let private = STANDARD.decode(&self.private).map_err(|_| Error::new("its private data is not base64"))?;
         let identity =
             self.identity.clone().map(|raw| StoredIdentity { schema_version: self.identity_schema_version, raw });
@@ -195,7 +149,7 @@ impl Instance {
         })
     }
 
-    pub(crate) fn new(attributes: Json, metadata: StateMetadata) -> Self {
+    fn new(attributes: Json, metadata: StateMetadata) -> Self {
         Self {
             schema_version: metadata.schema_version,
             attributes: Some(attributes),

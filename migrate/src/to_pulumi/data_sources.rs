@@ -19,6 +19,7 @@ use crate::console::Console;
 use crate::report::MigrationReport;
 use crate::terraform::evaluation::{Form, SourceKind, Term};
 use crate::terraform::sensitivity::mark_paths;
+use crate::terraform::state::ResourceExt as _;
 use crate::{Error, Result};
 
 pub(super) struct DataSource {

@@ -3,12 +3,12 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
+use denobridge_hosts::pulumi_state::{Deployment, ResourceEntry};
 use denobridge_pulumi::property_value::{PropertyMap, json};
 use denobridge_sdk_gen::PackageNames;
 
 use super::plan::{EntriesByName, Resource, index_by_name};
 use crate::address::Address;
-use crate::pulumi::deployment::{Deployment, ResourceEntry};
 use crate::{Error, Result};
 
 /// The resources that the stack has, or will have.

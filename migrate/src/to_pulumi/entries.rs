@@ -4,6 +4,9 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::path::Path;
 
 use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
+use denobridge_hosts::pulumi_state::{
+    Deployment, MASKED_SECRET, ResourceEntry, STACK_TYPE, is_default_provider, urn_name,
+};
 use denobridge_pulumi::property_value::{Output, PropertyMap, PropertyValue, json, wire};
 use serde_json::{Map, Value as Json, json};
 
@@ -11,7 +14,6 @@ use super::plan::{MigrationPlan, Provider, Resource, index_by_name};
 use super::variables::ConfigVariable;
 use crate::package::{Plugin, StoredParameter};
 use crate::program::ConfigType;
-use crate::pulumi::deployment::{Deployment, MASKED_SECRET, ResourceEntry, STACK_TYPE, is_default_provider, urn_name};
 use crate::pulumi::{PreviewStep, StackConfig, default_provider_settings, random_uuid};
 use crate::toposort;
 use crate::{Error, Result};
@@ -55,7 +57,7 @@ pub(super) struct NewEntries {
 impl NewEntries {
     pub(super) fn add_to(&self, deployment: &mut Deployment) -> Result<()> {
         deployment.set_provider_parameters(&self.parameters);
-        deployment.add_entries(&self.entries)
+        deployment.add_entries(&self.entries).map_err(Error::new)
     }
 }
 

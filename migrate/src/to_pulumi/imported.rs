@@ -5,6 +5,7 @@ use std::path::Path;
 
 use denobridge_core::cty::Value;
 use denobridge_core::cty::json::to_json;
+use denobridge_hosts::pulumi_state::{Deployment, ResourceEntry};
 use denobridge_pulumi::conversion::{TerraformObject, Verification};
 use denobridge_pulumi::property_value::PropertyMap;
 use denobridge_sdk_gen::ComponentKind;
@@ -26,7 +27,6 @@ use crate::hcl_writer::Body;
 use crate::import::ignored;
 use crate::program::Language;
 use crate::pulumi::Stack;
-use crate::pulumi::deployment::{Deployment, ResourceEntry};
 use crate::pulumi::project::PackageEntry;
 use crate::rehearsal::print_changes;
 use crate::report::MigrationReport;

@@ -28,6 +28,8 @@ mod variables;
 
 use std::collections::HashSet;
 
+use denobridge_hosts::pulumi_state::Deployment;
+
 use self::entries::EntryBuilder;
 pub(crate) use self::imported::{ImportedResources, write_imported};
 use self::plan::MigrationPlan;
@@ -38,14 +40,13 @@ use self::source::SourceWorkspace;
 use crate::console::Console;
 use crate::partial::Exclusions;
 use crate::program::Language;
-use crate::pulumi::deployment::Deployment;
+use crate::pulumi::ResolvedStack;
 use crate::pulumi::project::Project;
-use crate::pulumi::{PreviewStep, ResolvedStack};
 use crate::rehearsal::{PlannedChange, print_changes, rehearsal_error};
 use crate::report::MigrationReport;
 use crate::rollback::Rollback;
 use crate::terraform::Workspace;
-use crate::terraform::state::State;
+use crate::terraform::state::{State, StateExt as _};
 use crate::work_dir::{WorkDir, concurrent_change_error};
 use crate::{Error, Host, Options, Overrides, Result};
 
@@ -145,7 +146,7 @@ async fn migrate(
     } else if options.verify {
         console.print_step("Running `pulumi preview`");
         let steps = stack.preview(false).await?;
-        Some(Ok(steps.iter().filter_map(PreviewStep::to_change).collect()))
+        Some(Ok(steps.iter().filter_map(PlannedChange::from_step).collect()))
     } else {
         None
     };

@@ -20,7 +20,7 @@ use crate::rehearsal::PlannedChange;
 use crate::report::MigrationReport;
 use crate::terraform::origins::{Selector, ValueOrigins};
 use crate::terraform::scratch::ScratchBackend;
-use crate::terraform::state::Instance;
+use crate::terraform::state::{Instance, StateExt as _};
 
 /// An argument that has a stored value, but may be null.
 struct NullCandidate {

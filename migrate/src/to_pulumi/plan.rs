@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use denobridge_core::cty::Path;
 use denobridge_core::mask::{Secrets, is_long};
+use denobridge_hosts::pulumi_state::{Deployment, ResourceEntry, urn_name};
 use denobridge_pulumi::conversion::{PulumiObject, ResourceConverter, TerraformObject};
 use denobridge_pulumi::property_value::PropertyMap;
 use denobridge_pulumi::state::StateMetadata;
@@ -23,13 +24,12 @@ use super::source::SourceWorkspace;
 use crate::address::Address;
 use crate::console::Console;
 use crate::portability::{describe_inexact_number, describe_unreachable_path};
-use crate::pulumi::deployment::{Deployment, ResourceEntry, urn_name};
 use crate::report::{MigrationReport, ReportRow};
 use crate::terraform::evaluation::Term;
 use crate::terraform::lifecycle::Lifecycle;
 use crate::terraform::origins::Tracer;
 use crate::terraform::sensitivity;
-use crate::terraform::state::{self, Instance, ProviderAddress, TAINTED};
+use crate::terraform::state::{self, Instance, InstanceExt as _, ProviderAddress, ResourceExt as _, TAINTED};
 use crate::{Error, Result};
 
 const PROVISIONER_WARNING: &str = "Pulumi does not run provisioners, so a deployment that needs their result, such as a \

@@ -2,11 +2,12 @@
 
 use std::collections::HashMap;
 
+use denobridge_hosts::pulumi_state::Deployment;
+
 use super::entries::NewEntries;
 use super::plan::{MigrationPlan, Resource};
 use crate::address::Address;
 use crate::console::Console;
-use crate::pulumi::deployment::Deployment;
 use crate::pulumi::scratch::ScratchBackend;
 use crate::pulumi::{PreviewStep, Stack, StackConfig};
 use crate::rehearsal::{PlannedChange, ensure_unchanged, values_may_match};
@@ -67,7 +68,7 @@ impl Rehearsal<'_> {
 
         steps
             .iter()
-            .filter_map(PreviewStep::to_change)
+            .filter_map(PlannedChange::from_step)
             .filter(|change| change.action != "update" || providers.iter().all(|entry| entry.urn != change.id))
             .collect()
     }

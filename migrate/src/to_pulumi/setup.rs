@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use denobridge_hosts::pulumi_state::{Deployment, is_default_provider};
 use denobridge_process::files::write_atomically;
 use denobridge_process::shell::Shell;
 
@@ -16,7 +17,6 @@ use crate::console::Console;
 use crate::names::snake_case;
 use crate::package::Plugin;
 use crate::program::{ConfigType, Language, pcl_source};
-use crate::pulumi::deployment::{Deployment, is_default_provider};
 use crate::pulumi::project::{PackageEntry, Project};
 use crate::pulumi::{Stack, StackConfig, command};
 use crate::rollback::Rollback;

@@ -11,7 +11,7 @@ use crate::terraform::configuration::Configuration;
 use crate::terraform::evaluation::{Assignment, Evaluation, StoredObject, read_assignments};
 use crate::terraform::lifecycle::Lifecycle;
 use crate::terraform::origins::Tracer;
-use crate::terraform::state::{Instance, Resource, State};
+use crate::terraform::state::{Instance, Resource, ResourceExt as _, State, StateExt as _};
 use crate::terraform::variables::VariableSources;
 use crate::{Error, Host, Options, Result};
 

@@ -3,15 +3,15 @@
 use std::collections::HashMap;
 
 use denobridge_core::planning::same_value;
+use denobridge_hosts::pulumi_state::{Deployment, ResourceEntry};
 use denobridge_pulumi::conversion::{ResourceConverter, TerraformObject};
 use serde_json::Value as Json;
 
 use crate::address::{Address, AddressStep, ModulePath};
 use crate::hcl_writer::is_identifier;
 use crate::names::{IdentifierAllocator, NameMap, snake_case};
-use crate::pulumi::deployment::{Deployment, ResourceEntry};
 use crate::terraform::configuration::Configuration;
-use crate::terraform::state::{Instance, State};
+use crate::terraform::state::{Instance, State, StateExt as _};
 use crate::{Error, Result};
 
 /// The instances that the workspace has, or will have.

@@ -8,7 +8,7 @@ use crate::names::snake_case;
 use crate::terraform::configuration::Configuration;
 use crate::terraform::lifecycle::Lifecycle;
 use crate::terraform::sensitivity;
-use crate::terraform::state::{Instance, Resource, State, TAINTED};
+use crate::terraform::state::{Instance, InstanceExt as _, Resource, ResourceExt as _, State, TAINTED};
 
 /// Adds the new resources of `plan` to `state` and increments its serial. Existing instances are unchanged.
 pub(super) fn add_to_state(mut state: State, plan: &MigrationPlan<'_>, configuration: &Configuration) -> Result<State> {

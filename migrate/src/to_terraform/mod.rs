@@ -19,7 +19,7 @@ use crate::rollback::Rollback;
 use crate::terraform::Workspace;
 use crate::terraform::configuration::{Configuration, configuration_files};
 use crate::terraform::scratch::ScratchBackend;
-use crate::terraform::state::State;
+use crate::terraform::state::{State, StateExt as _};
 use crate::terraform::variables::VariableSources;
 use crate::work_dir::{WorkDir, concurrent_change_error, private_temp_dir};
 use crate::{Error, Host, Options, Overrides, Result};

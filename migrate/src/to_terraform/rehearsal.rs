@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use super::plan::{MigrationPlan, Resource};
 use crate::Result;
 use crate::console::Console;
-use crate::pulumi::{PreviewStep, Stack};
+use crate::pulumi::Stack;
 use crate::rehearsal::{PlannedChange, ensure_unchanged, values_may_match};
 
 /// Fails if a moving resource has a change that Pulumi's preview does not show.
@@ -39,7 +39,7 @@ pub(super) async fn ensure_changes_expected(
     // Terraform refreshes before it plans, so its changes include drift.
     console.print_step("Running `pulumi preview --refresh` to compare the changes");
     let steps = stack.preview(true).await;
-    let source = steps.map(|steps| steps.iter().filter_map(PreviewStep::to_change).collect::<Vec<_>>());
+    let source = steps.map(|steps| steps.iter().filter_map(PlannedChange::from_step).collect::<Vec<_>>());
     let by_urn: HashMap<_, _> = source.iter().flatten().map(|change| (&change.id, change)).collect();
 
     let mut unexpected = Vec::new();

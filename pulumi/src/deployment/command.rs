@@ -1,5 +1,6 @@
 //! The options of the `pulumi` command that started the plugin, which the provider protocol does not carry.
 
+use denobridge_hosts::pulumi_command::{CommandLine, Subcommand};
 use denobridge_process::inspect;
 use serde_json::Value as Json;
 
@@ -21,50 +22,26 @@ pub(crate) struct EngineCommand {
 impl EngineCommand {
     /// Reads the parent's arguments, and the `PULUMI_OPTION_*` variables that Pulumi treats as flags.
     pub(super) fn from_parent_process() -> Self {
-        let variables = std::env::vars_os().filter_map(|(name, value)| {
-            let flag = name.to_str()?.strip_prefix("PULUMI_OPTION_")?.to_lowercase().replace('_', "-");
-            Some(format!("--{flag}={}", value.to_str()?))
-        });
-        let parent_arguments = inspect::parent_id().map(inspect::arguments).unwrap_or_default();
+        let words = inspect::parent_id().map(inspect::arguments).unwrap_or_default();
+        let arguments = words.get(1..).unwrap_or_default();
 
-        let arguments: Vec<_> = variables.chain(parent_arguments.into_iter().skip(1)).collect();
-        Self::parse(&arguments)
+        Self::new(&CommandLine::parse(arguments, |name| std::env::var(name).ok()))
     }
 
-    fn parse(arguments: &[impl AsRef<str>]) -> Self {
-        const SUBCOMMANDS: [&str; 9] =
-            ["up", "update", "preview", "pre", "watch", "refresh", "destroy", "down", "import"];
+    fn new(line: &CommandLine) -> Self {
+        // `--target-replace URN` is shorthand for `--target URN --replace URN`.
+        let with_shorthand = |name| [line.values(name), line.values("target-replace")].concat();
 
-        let subcommand = arguments.iter().map(AsRef::as_ref).find(|word| SUBCOMMANDS.contains(word));
-        let is_update = matches!(subcommand, Some("up" | "update" | "preview" | "pre" | "watch"));
-        let mut command = Self { is_update, ..Self::default() };
-
-        let mut arguments = arguments.iter().map(AsRef::as_ref);
-        while let Some(argument) = arguments.next() {
-            let (flag, attached) = split_flag(argument);
-            // A boolean flag only takes an attached value. Other flags can also consume the next argument.
-            let is_enabled = !matches!(attached, Some("false" | "0"));
-            let mut value = || attached.or_else(|| arguments.next()).map(str::to_owned);
-
-            match flag {
-                "--target" | "-t" => command.targets.extend(value()),
-                "--exclude" | "-x" => command.excludes.extend(value()),
-                "--replace" => command.replacements.extend(value()),
-                "--plan" => command.plan = value(),
-                // Shorthand for `--target URN --replace URN`.
-                "--target-replace" => {
-                    let urn = value();
-                    command.targets.extend(urn.clone());
-                    command.replacements.extend(urn);
-                }
-                "--target-dependents" => command.target_dependents = is_enabled,
-                "--exclude-dependents" => command.exclude_dependents = is_enabled,
-                "--refresh" | "-r" => command.refreshes = is_enabled,
-                _ => {}
-            }
+        Self {
+            is_update: matches!(line.subcommand(), Some(Subcommand::Up | Subcommand::Preview | Subcommand::Watch)),
+            refreshes: line.is_set("refresh"),
+            targets: with_shorthand("target"),
+            excludes: line.values("exclude"),
+            replacements: with_shorthand("replace"),
+            plan: line.option("plan"),
+            target_dependents: line.is_set("target-dependents"),
+            exclude_dependents: line.is_set("exclude-dependents"),
         }
-
-        command
     }
 
     /// Returns `true` if the command is limited to some of the resources.
@@ -106,20 +83,6 @@ impl EngineCommand {
     }
 }
 
-/// Separates the value from `--flag=VALUE`, `-f=VALUE` and `-tVALUE`.
-fn split_flag(argument: &str) -> (&str, Option<&str>) {
-    if let Some((flag @ ("-t" | "-x"), value)) = argument.split_at_checked(2)
-        && !value.is_empty()
-    {
-        return (flag, Some(value.trim_start_matches('=')));
-    }
-
-    match argument.split_once('=') {
-        Some((flag, value)) => (flag, Some(value)),
-        None => (argument, None),
-    }
-}
-
 /// Matches a URN pattern. `*` matches any string, although the engine stops a single `*` at a colon.
 fn matches_urn_pattern(pattern: &str, urn: &str) -> bool {
     let Some((first, rest)) = pattern.split_once('*') else { return pattern == urn };
@@ -141,7 +104,8 @@ mod tests {
     const URN: &str = "urn:pulumi:dev::app::vault:index/mount:Mount::store";
 
     fn parse(line: &str) -> EngineCommand {
-        EngineCommand::parse(&line.replace("URN", URN).split(' ').collect::<Vec<_>>())
+        let arguments: Vec<_> = line.split(' ').map(|word| word.replace("URN", URN)).collect();
+        EngineCommand::new(&CommandLine::parse(&arguments, |_| None))
     }
 
     #[test]

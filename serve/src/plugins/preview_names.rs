@@ -6,7 +6,7 @@ use std::sync::Arc;
 use denobridge_core::Call;
 use denobridge_core::cty::{Marks, Type, Value, json};
 use denobridge_integrations::pulumi_preview::{
-    PreviewState, PreviewStep, Properties, ResourceChange, ResourceState, SECRET_PLACEHOLDER,
+    MASKED_SECRET, PreviewState, PreviewStep, Properties, ResourceChange, ResourceState,
 };
 use denobridge_pulumi::property_value::PropertyValue;
 use denobridge_pulumi::property_value::json::{decode, encode_value, is_secret};
@@ -224,7 +224,7 @@ fn filter_secret_outputs(outputs: &Properties, state: &ResourceState) -> Propert
 
 /// Returns `true` if Pulumi has replaced the value because it is a secret.
 fn is_hidden(json: &Json) -> bool {
-    json == SECRET_PLACEHOLDER || json.as_object().is_some_and(is_secret)
+    json == MASKED_SECRET || json.as_object().is_some_and(is_secret)
 }
 
 fn has_secret(json: &Json) -> bool {

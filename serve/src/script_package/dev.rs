@@ -9,15 +9,14 @@ use std::time::Duration;
 use async_trait::async_trait;
 use denobridge_core::provider::{GetProviderSchemaRequest, GetProviderSchemaResponse};
 use denobridge_core::{Call, CallError, Diagnostic, Provider};
+use denobridge_hosts::tool::Tool;
 use denobridge_process::files::{without_dots, write_atomically};
 use denobridge_registry::EXECUTABLE_PREFIX;
 use denobridge_scripts::generic::Runtime;
 use denobridge_scripts::package::unavailable::{guarded_provider, placeholder_scripts};
 use serde::{Deserialize, Serialize};
 
-use super::folder::{
-    HostTool, LoadOptions, LoadedPackage, ScriptIndex, SkippedFiles, open_unvalidated, remove_invalid_scripts,
-};
+use super::folder::{LoadOptions, LoadedPackage, ScriptIndex, SkippedFiles, open_unvalidated, remove_invalid_scripts};
 use super::load_error::LoadError;
 use super::{CollectorOptions, PackageScript, RecordedScripts, Release, ScriptPackage};
 use crate::layers::Layers;
@@ -136,7 +135,7 @@ impl DevPackage {
         // Validation is slow for a large package, so skip it if the scripts match the already validated snapshot.
         let mut placeholders = Vec::new();
         if !skipped.is_empty() || snapshot.as_ref() != Some(&package) {
-            remove_invalid_scripts(&call, &mut package, &known, HostTool::Terraform, &mut skipped).await;
+            remove_invalid_scripts(&call, &mut package, &known, Tool::Terraform, &mut skipped).await;
             placeholders = self.update_snapshot(&package, &skipped);
         }
 

@@ -19,6 +19,7 @@ use denobridge_core::call::LogLevel;
 use denobridge_core::provider::schema_of;
 use denobridge_core::url::redact_urls;
 use denobridge_core::{Call, Provider};
+use denobridge_hosts::tool::Tool;
 use denobridge_process::shell;
 use denobridge_pulumi::{Conventions, PackageError, PackageOptions, SdkContext, ServedPackage};
 use denobridge_registry::Environment;
@@ -32,7 +33,7 @@ use denobridge_sdk_gen::{BasePlugin, SdkLanguage};
 use self::source::NewPackage;
 use super::api_summary::{ApiChanges, ApiSummary};
 use super::embedded::{EmbeddedScripts, differs_from_folder};
-use super::folder::{self, HostTool, LoadOptions, LoadedPackage, Manifest, ScriptIndex, SkippedFiles};
+use super::folder::{self, LoadOptions, LoadedPackage, Manifest, ScriptIndex, SkippedFiles};
 use super::load_error::LoadError;
 use super::parameter::{ScriptParameter, StoredMetadata};
 use super::{Collector, CollectorOptions, RecordedScripts, ScriptPackage, provider};
@@ -241,7 +242,7 @@ impl ScriptPackages {
 
             let scripts = metadata.known_scripts();
             let (opened, skipped) =
-                folder::open_lenient(call, &path, load_options, &options, &scripts, HostTool::Pulumi).await?;
+                folder::open_lenient(call, &path, load_options, &options, &scripts, Tool::Pulumi).await?;
             return Ok(PinnedPackage { opened, pin: None, skipped });
         }
 

@@ -21,7 +21,7 @@ use thiserror::Error;
 
 use self::projects::Projects;
 use super::build::{PackageArgs, StderrLogger, print_warning};
-use super::hosts::{SystemEnv, Tool};
+use super::hosts::{SystemEnv, Tool, tool_parser};
 use super::plugin_files::copy_packaged_deno;
 use super::print_result;
 use crate::script_package::folder::LoadedPackage;
@@ -39,7 +39,7 @@ pub(crate) struct DevArgs {
     #[arg(long, value_name = "FOLDER")]
     mirror: Option<PathBuf>,
     /// Set up only this tool. Defaults to each tool that has a project in the current folder.
-    #[arg(long, value_name = "TOOL")]
+    #[arg(long, value_name = "TOOL", value_parser = tool_parser(&Tool::ALL))]
     only: Option<Tool>,
     /// Do not write the script library or its import map.
     #[arg(long)]

@@ -64,6 +64,7 @@ mod tests {
     use denobridge_test_support::write_executable;
 
     use super::*;
+    use crate::cli::hosts::system_with_home;
 
     #[test]
     fn selects_tools_by_files() {
@@ -84,7 +85,7 @@ mod tests {
             std::fs::create_dir(dir.path().join("bin")).unwrap();
             write_executable(&dir.path().join("bin/pulumi"), "").unwrap();
 
-            let system = SystemEnv { working_dir: dir.path().join(working_dir), ..SystemEnv::with_home(dir.path()) };
+            let system = SystemEnv { working_dir: dir.path().join(working_dir), ..system_with_home(dir.path()) };
             let detected = Projects::detect(&system, Path::new(package), false);
             assert_eq!(detected, Projects { terraform, pulumi }, "{files}");
         }

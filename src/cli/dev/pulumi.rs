@@ -85,7 +85,7 @@ fn add_package(pulumi: &Path, project: &Project, entry: &Entry, version: &Versio
     let command_line = Shell::current().format_command(["pulumi"].into_iter().chain(arguments.iter().copied()));
     print_report(&format!("Running `{command_line}`\n"));
 
-    let original = fs::read(&project.file).map_err(|error| read_error(&project.file)(error).to_hinted())?;
+    let original = fs::read(&project.file.path).map_err(|error| read_error(&project.file.path)(error).to_hinted())?;
 
     // The plugin is installed locally, so Pulumi needs neither its registry nor a login.
     let output = Command::new(pulumi)
@@ -98,8 +98,8 @@ fn add_package(pulumi: &Path, project: &Project, entry: &Entry, version: &Versio
     print_report(&String::from_utf8_lossy(&output.stdout));
 
     // Pulumi rewrites even an unchanged entry, and reformats the file.
-    if entry.is_recorded && fs::read(&project.file).is_ok_and(|content| content != original) {
-        fs::write(&project.file, original).map_err(|error| write_error(&project.file)(error).to_hinted())?;
+    if entry.is_recorded && fs::read(&project.file.path).is_ok_and(|content| content != original) {
+        fs::write(&project.file.path, original).map_err(|error| write_error(&project.file.path)(error).to_hinted())?;
     }
 
     let log = String::from_utf8_lossy(&output.stderr).into_owned();

@@ -13,8 +13,8 @@ use denobridge_scripts::package::location::{is_local, local};
 use semver::Version;
 
 use crate::bridged::parameters_command;
-use crate::cli::hosts::SystemEnv;
 use crate::cli::hosts::pulumi_project::{DeclaredPackage, Project};
+use crate::cli::hosts::{SystemEnv, terraform_env};
 use crate::script_package::ScriptParameter;
 use crate::script_package::folder::MANIFEST;
 
@@ -44,7 +44,7 @@ pub(super) fn select(
         .ok_or_else(|| Hinted::new(format!("the path {} is not valid Unicode", path.display())))?;
 
     // Recorded paths are relative to the project.
-    let environment = SystemEnv { working_dir: project.dir.clone(), ..system.clone() }.terraform_env();
+    let environment = terraform_env(&SystemEnv { working_dir: project.dir.clone(), ..system.clone() });
 
     // The project file takes precedence, as in `pulumi install`. An SDK can also exist without an entry.
     let mut declared = project.listed_packages();

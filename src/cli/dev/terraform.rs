@@ -131,7 +131,7 @@ impl Installation<'_> {
         system.working_dir.push(self.project);
 
         let mut sources = BTreeSet::from([self.mirror.to_owned(), data_dir(&system).join("providers")]);
-        for tool in [Tool::Terraform, Tool::Opentofu] {
+        for tool in [Tool::Terraform, Tool::OpenTofu] {
             let search = load_provider_search(&system, tool)?;
             if let Some(cache) = search.plugin_cache() {
                 sources.insert(cache.to_owned());

@@ -7,18 +7,18 @@ use denobridge_deno::version::query_version;
 use denobridge_deno::{Deno, FindError};
 use denobridge_registry::Platform;
 
-use super::probe::{capture_stdout, parse_version};
+use super::probe::{capture_stdout, deno_search, parse_version};
 use super::{CheckResult, CheckStatus, plugins, project};
 use crate::cli::hosts::{SystemEnv, Tool};
 use crate::identity::VERSION;
 
 /// Runs all checks in dependency order.
 pub(super) async fn run_all(system: &SystemEnv) -> Vec<CheckResult> {
-    let deno = Deno::from(system.deno_search()).locate().await;
+    let deno = Deno::from(deno_search(system)).locate().await;
 
     let mut findings =
         vec![check_denobridge(system), check_deno(system, &deno).await, check_deno_cache(deno.as_deref().ok())];
-    for tool in [Tool::Terraform, Tool::Opentofu, Tool::Pulumi] {
+    for tool in Tool::ALL {
         findings.extend(check_host(system, tool));
     }
     findings
@@ -43,7 +43,7 @@ async fn check_deno(system: &SystemEnv, deno: &Result<PathBuf, FindError>) -> Ch
             Err(error) => CheckResult::new(CheckStatus::Failed, subject, error.to_string()).with_hint(error.advice()),
         },
         // Deno is downloaded on demand if there is a cache folder.
-        Err(FindError::NotAllowed { wish: requested, found: installed }) if system.deno_search().cache.is_some() => {
+        Err(FindError::NotAllowed { wish: requested, found: installed }) if deno_search(system).cache.is_some() => {
             let summary = format!("no installed version matches {requested}{installed}");
             CheckResult::new(CheckStatus::Limited, subject, summary).with_hint(
                 "Deno will be downloaded when the first script runs. To avoid the download, install Deno 2 \
@@ -103,7 +103,7 @@ fn check_writable(dir: &Path) -> std::io::Result<bool> {
 fn check_host(system: &SystemEnv, tool: Tool) -> Vec<CheckResult> {
     let (subject, minimum_version) = match tool {
         Tool::Terraform => ("Terraform", [1, 11, 0]),
-        Tool::Opentofu => ("OpenTofu", [1, 11, 0]),
+        Tool::OpenTofu => ("OpenTofu", [1, 11, 0]),
         Tool::Pulumi => ("Pulumi", [3, 200, 0]),
     };
 
@@ -144,6 +144,7 @@ mod tests {
     use denobridge_registry_testing::write_executable;
 
     use super::*;
+    use crate::cli::hosts::system_with_home;
     use crate::cli::hosts::terraform::{go_provider_address, provider_dir, user_mirror_dir};
     use crate::cli::plugin_files::provider_path;
 
@@ -157,7 +158,7 @@ mod tests {
             let dir = tempfile::tempdir().unwrap();
             let home = dir.path().to_owned();
             std::fs::create_dir(home.join("bin")).unwrap();
-            let mut system = SystemEnv::with_home(&home);
+            let mut system = system_with_home(&home);
             system.variables.insert("DENOBRIDGE_CACHE".to_owned(), home.join("downloads").into());
             Self { dir, system }
         }
@@ -203,7 +204,7 @@ mod tests {
         fake.write_program("tofu", "echo OpenTofu v1.12.6");
         fake.write_program("pulumi", "echo v3.274.1");
         fake.install_plugin(Tool::Terraform, "0.4.1", "denobridge");
-        fake.install_plugin(Tool::Opentofu, VERSION, "denobridge");
+        fake.install_plugin(Tool::OpenTofu, VERSION, "denobridge");
         fake.install_plugin(Tool::Pulumi, VERSION, "denobridge");
         insta::assert_snapshot!(fake.report().await);
     }

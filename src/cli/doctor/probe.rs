@@ -14,19 +14,17 @@ use crate::cli::hosts::SystemEnv;
 /// The timeout for a version command. A first start on a slow disk takes seconds.
 const TIMEOUT: Duration = Duration::from_secs(20);
 
-impl SystemEnv {
-    /// A provider's default search for Deno, with downloads disabled.
-    pub(super) fn deno_search(&self) -> DenoSearch {
-        let packaged = PackagedDeno::new(self.program.as_deref(), &|name| self.var(name).cloned());
-        let source = DenoSource {
-            configured: None,
-            variable: self.var(denobridge_deno::find::ENVIRONMENT_VARIABLE).cloned(),
-            search_path: packaged.append_to(self.var("PATH").cloned()),
-        };
+/// A provider's default search for Deno, with downloads disabled.
+pub(super) fn deno_search(system: &SystemEnv) -> DenoSearch {
+    let packaged = PackagedDeno::new(system.program.as_deref(), &|name| system.var(name).cloned());
+    let source = DenoSource {
+        configured: None,
+        variable: system.var(denobridge_deno::find::ENVIRONMENT_VARIABLE).cloned(),
+        search_path: packaged.append_to(system.var("PATH").cloned()),
+    };
 
-        let cache = cache_folder_of(std::env::consts::OS, &|name| self.var(name).cloned());
-        DenoSearch { source, version: VersionRequest::Any, download: None, cache, download_limit: TIMEOUT }
-    }
+    let cache = cache_folder_of(std::env::consts::OS, &|name| system.var(name).cloned());
+    DenoSearch { source, version: VersionRequest::Any, download: None, cache, download_limit: TIMEOUT }
 }
 
 /// Runs a command and returns its stdout.

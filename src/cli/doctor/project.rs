@@ -40,7 +40,7 @@ fn check_pulumi(system: &SystemEnv) -> Result<Vec<CheckResult>, HostError> {
 
     let mut findings = Vec::new();
     for (name, version) in requirements {
-        let selection = pulumi::resolve_plugin(system, Some(&project), name, version.as_ref())?;
+        let selection = pulumi::resolve_plugin(system, Some(&project.file), name, version.as_ref())?;
 
         // Choose the verdict and the hint to use if the plugin does not resolve to this build.
         let (verdict, hint) = match (name, &selection.outcome) {

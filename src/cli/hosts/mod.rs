@@ -1,127 +1,42 @@
-//! How Terraform, OpenTofu and Pulumi select a plugin executable. Shared by `install`, `switch` and `doctor`.
+//! Connects the model of the hosts to denobridge's own plugins, and to the provider registry.
 
-mod binary;
 pub(super) mod lock_file;
-pub(super) mod pulumi;
 pub(super) mod pulumi_project;
-mod resolution;
-mod system_env;
 pub(super) mod terraform;
 
-use std::fmt::Display;
-use std::io;
-use std::path::{Path, PathBuf};
+use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+pub(super) use denobridge_hosts::plugins::{
+    BinaryKind, HostError, PluginStatus, ResolvedPlugin, SystemEnv, file_name, pulumi, read_error, remove_path,
+    sorted_entries, write_error,
+};
+pub(super) use denobridge_hosts::tool::Tool;
+use denobridge_registry::Environment;
 
-use clap::ValueEnum;
-use denobridge_core::hinted::Hinted;
-use denobridge_registry::ConfigurationError;
-use thiserror::Error;
-
-pub(super) use binary::BinaryKind;
-pub(super) use resolution::{PluginStatus, ResolvedPlugin};
-pub(super) use system_env::SystemEnv;
-
-/// A tool that loads denobridge as a plugin.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-pub(super) enum Tool {
-    Terraform,
-    #[value(alias = "tofu")]
-    Opentofu,
-    Pulumi,
+/// Parses an argument that names one of `tools`.
+pub(super) fn tool_parser(tools: &[Tool]) -> impl TypedValueParser<Value = Tool> + use<> {
+    let names = tools.iter().map(|tool| PossibleValue::new(tool.cli_name()).alias(tool.executable_name()));
+    PossibleValuesParser::new(names).try_map(|name| Tool::from_name(&name).ok_or("unknown tool"))
 }
 
-impl Tool {
-    /// The tool's name on denobridge's command line.
-    pub(super) fn cli_name(self) -> &'static str {
-        if self == Self::Opentofu { "opentofu" } else { self.executable_name() }
+/// The environment for reading the Terraform CLI configuration.
+pub(super) fn terraform_env(system: &SystemEnv) -> Environment {
+    let variables = system.variables.iter().filter_map(|(name, value)| {
+        let value = value.to_str()?;
+        Some((name.clone(), value.to_owned()))
+    });
+    Environment::new(variables, &system.working_dir)
+}
+
+/// A machine whose home folder, working folder and denobridge executable are in `home`.
+#[cfg(test)]
+pub(super) fn system_with_home(home: &std::path::Path) -> SystemEnv {
+    let program = home.join("denobridge");
+    std::fs::write(&program, "this build").unwrap();
+    let variables = [("HOME", home.to_owned()), ("APPDATA", home.to_owned()), ("PATH", home.join("bin"))];
+    SystemEnv {
+        variables: variables.into_iter().map(|(name, path)| (name.to_owned(), path.into())).collect(),
+        account_home: Some(home.to_owned()),
+        working_dir: home.to_owned(),
+        program: Some(program),
     }
-
-    /// The name of the tool's executable.
-    pub(super) fn executable_name(self) -> &'static str {
-        match self {
-            Self::Terraform => "terraform",
-            Self::Opentofu => "tofu",
-            Self::Pulumi => "pulumi",
-        }
-    }
-}
-
-/// A failure to read or change a tool's files.
-#[derive(Debug, Error)]
-#[error("{}", self.to_hinted())]
-pub(super) enum HostError {
-    /// The home folder is unknown. Holds the environment variable that would locate the plugin folder.
-    NoHome(&'static str),
-    NoProgram,
-    Read {
-        path: PathBuf,
-        reason: String,
-    },
-    Write {
-        path: PathBuf,
-        reason: io::Error,
-    },
-    /// A package named `denobridge` hides the other denobridge packages in this Pulumi project file.
-    HiddenPackages(PathBuf),
-    #[error(transparent)]
-    Configuration(#[from] ConfigurationError),
-}
-
-impl HostError {
-    /// The message and its hint.
-    pub(super) fn to_hinted(&self) -> Hinted {
-        match self {
-            Self::NoHome(variable) => Hinted::new("failed to determine the plugin folder: the home folder is unknown")
-                .or_hint(format!("set {variable}")),
-            Self::NoProgram => Hinted::new("failed to locate the denobridge executable"),
-            Self::Read { path, reason } => Hinted::new(format!("failed to read {}: {reason}", path.display())),
-            Self::Write { path, reason } => Hinted::new(format!("failed to write {}: {reason}", path.display())),
-            Self::HiddenPackages(file) => {
-                let message = format!(
-                    "`pulumi install` skips the other denobridge packages in {}, because one package is named \
-                     `denobridge`",
-                    file.display()
-                );
-                Hinted::new(message).or_hint(
-                    "under `packages`, rename the key `denobridge` to `denobridge-generic`; programs are not affected",
-                )
-            }
-            Self::Configuration(error) => Hinted::new(error.to_string()),
-        }
-    }
-}
-
-/// Converts a failure to read or parse `path`.
-pub(super) fn read_error<E: Display>(path: &Path) -> impl Fn(E) -> HostError {
-    move |reason| HostError::Read { path: path.to_owned(), reason: reason.to_string() }
-}
-
-/// Converts a failure to change `path`.
-pub(super) fn write_error(path: &Path) -> impl Fn(io::Error) -> HostError {
-    move |reason| HostError::Write { path: path.to_owned(), reason }
-}
-
-/// The sorted entries of a folder. A missing or unreadable folder has none.
-pub(super) fn sorted_entries(dir: &Path) -> Vec<PathBuf> {
-    let Ok(entries) = dir.read_dir() else { return Vec::new() };
-
-    let mut paths: Vec<_> = entries.filter_map(Result::ok).map(|entry| entry.path()).collect();
-    paths.sort();
-    paths
-}
-
-/// The last component of a path, or an empty string if that is not valid Unicode.
-pub(super) fn file_name(path: &Path) -> &str {
-    path.file_name().and_then(|name| name.to_str()).unwrap_or_default()
-}
-
-/// Removes a file, link or folder if it exists. Links are not followed.
-pub(super) fn remove_path(path: &Path) -> Result<(), HostError> {
-    let removed = match path.symlink_metadata() {
-        Ok(metadata) if metadata.is_file() => std::fs::remove_file(path),
-        Ok(_) => std::fs::remove_dir_all(path),
-        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
-        Err(error) => Err(error),
-    };
-    removed.map_err(write_error(path))
 }

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
-use denobridge_hosts::pulumi_project::{self, ProjectFile};
+use denobridge_hosts::pulumi_project::{self, ProjectFile, parse_version};
+use denobridge_hosts::pulumi_state::{ResourceEntry, checkpoint_resources};
 use denobridge_process::user_file;
 use denobridge_pulumi::{LifecycleOptions, PLAIN_RESULTS_ENV_VAR, Parameter};
 use denobridge_scripts::generic::PROVIDER_NAME;
@@ -41,37 +41,16 @@ pub(in crate::cli) struct DeclaredPackage {
 
 /// A Pulumi project.
 pub(in crate::cli) struct Project {
-    pub file: PathBuf,
+    pub file: ProjectFile,
     pub dir: PathBuf,
-    document: Yaml,
 }
 
 impl Project {
     /// Finds the project that contains the working folder.
     pub(crate) fn find(system: &SystemEnv) -> Result<Option<Self>, HostError> {
         let Some((dir, file)) = pulumi_project::find_nearest(&system.working_dir) else { return Ok(None) };
-        let document = ProjectFile::load(&file).map_err(read_error(&file))?.document;
-        Ok(Some(Self { file, dir: dir.to_owned(), document }))
-    }
-
-    /// The folder that `plugins.providers` specifies for a plugin.
-    pub(crate) fn plugin_dir(&self, name: &str, wanted: Option<&Version>) -> Option<PathBuf> {
-        for provider in self.document["plugins"]["providers"].as_sequence()? {
-            if provider["name"].as_str() != Some(name) {
-                continue;
-            }
-            if let Some(wanted) = wanted
-                && let Some(version) = provider["version"].as_str().and_then(parse_version)
-                && version != *wanted
-            {
-                continue;
-            }
-
-            let path = provider["path"].as_str()?;
-            return Some(self.dir.join(path));
-        }
-
-        None
+        let file = ProjectFile::load(&file).map_err(read_error(&file))?;
+        Ok(Some(Self { file, dir: dir.to_owned() }))
     }
 
     /// Whether the program is written in Go and receives secrets from its functions.
@@ -80,18 +59,18 @@ impl Project {
         let options = LifecycleOptions::default().with_environment_plain_results(variable);
         let is_plain = options.is_ok_and(|options| options.plain_results);
 
-        !is_plain && ProjectFile::read(self.file.clone()).runtime() == Some("go")
+        !is_plain && self.file.runtime() == Some("go")
     }
 
     /// Detects a `packages` entry named `denobridge` next to packages that denobridge serves. `pulumi install` substitutes
     /// that entry for every `source: denobridge`, and so generates none of their SDKs.
     pub(crate) fn check_package_names(&self) -> Result<(), HostError> {
-        let packages = &self.document["packages"];
+        let packages = &self.file.document["packages"];
         let mut entries = packages.as_mapping().into_iter().flatten();
         let is_hidden = entries.any(|(name, package)| name != PROVIDER_NAME && package["source"] == PROVIDER_NAME);
 
         if is_hidden && packages.get(PROVIDER_NAME).is_some() {
-            return Err(HostError::HiddenPackages(self.file.clone()));
+            return Err(HostError::HiddenPackages(self.file.path.clone()));
         }
         Ok(())
     }
@@ -99,7 +78,7 @@ impl Project {
     /// The plugins that the project file, the SDKs and the stacks in a local backend require.
     pub(crate) fn requirements(&self, system: &SystemEnv) -> BTreeSet<Requirement> {
         let mut requirements = BTreeSet::new();
-        if let Some(packages) = self.document["packages"].as_mapping() {
+        if let Some(packages) = self.file.document["packages"].as_mapping() {
             requirements.extend(packages.values().filter_map(package_requirement));
         }
 
@@ -111,7 +90,7 @@ impl Project {
         }
 
         // A YAML program can use the generic package without an SDK.
-        if let Some(resources) = self.document["resources"].as_mapping() {
+        if let Some(resources) = self.file.document["resources"].as_mapping() {
             requirements.extend(resources.values().filter_map(resource_requirement));
         }
 
@@ -137,18 +116,18 @@ impl Project {
 
     /// The parameterized entries of `packages` whose plugin can be denobridge.
     pub(crate) fn listed_packages(&self) -> Vec<DeclaredPackage> {
-        let entries = self.document["packages"].as_mapping().into_iter().flatten();
+        let entries = self.file.document["packages"].as_mapping().into_iter().flatten();
         entries.filter_map(|(name, entry)| listed_package(name, entry)).collect()
     }
 
     /// Whether `packages` has an entry with this key, for any plugin.
     pub(crate) fn lists_package(&self, name: &str) -> bool {
-        self.document["packages"].get(name).is_some()
+        self.file.document["packages"].get(name).is_some()
     }
 
     fn stack_files(&self, system: &SystemEnv) -> Vec<PathBuf> {
         let variable = system.var("PULUMI_BACKEND_URL").and_then(|url| url.to_str());
-        let url = variable.or(self.document["backend"]["url"].as_str());
+        let url = variable.or(self.file.document["backend"]["url"].as_str());
         let Some(path) = url.and_then(|url| url.strip_prefix("file://")?.split('?').next()) else { return Vec::new() };
 
         let backend = if let Some(rest) = path.strip_prefix('~')
@@ -159,14 +138,10 @@ impl Project {
             self.dir.join(path)
         };
 
-        let project_name = self.document["name"].as_str().unwrap_or_default();
+        let project_name = self.file.name().unwrap_or_default();
         let stacks = backend.join(".pulumi/stacks").join(project_name);
         sorted_entries(&stacks).into_iter().filter(|file| file_name(file).ends_with(".json")).collect()
     }
-}
-
-fn parse_version(text: &str) -> Option<Version> {
-    text.trim_start_matches('v').parse().ok()
 }
 
 fn plugin_names() -> impl Iterator<Item = &'static str> {
@@ -249,28 +224,16 @@ fn listed_package(name: &Yaml, entry: &Yaml) -> Option<DeclaredPackage> {
 /// The plugins of a stack's providers, which Pulumi starts to refresh or delete existing resources.
 fn stack_requirements(file: &Path) -> Vec<Requirement> {
     let Ok(bytes) = std::fs::read(file) else { return Vec::new() };
-    let stack: Json = serde_json::from_slice(&bytes).unwrap_or_default();
-    let Some(resources) = stack["checkpoint"]["latest"]["resources"].as_array() else { return Vec::new() };
+    let resources = checkpoint_resources(&bytes);
 
-    resources
-        .iter()
-        .filter_map(|resource| {
-            let package = resource["type"].as_str()?.strip_prefix(PROVIDER_TOKEN_PREFIX)?;
-            let inputs = &resource["inputs"];
-            let internal = &inputs["__internal"];
-
-            // A parameterized provider records its base plugin in `__internal`. Otherwise, the package is the plugin.
-            match internal["name"].as_str() {
-                Some(plugin) => parse_requirement(plugin, internal["version"].as_str()),
-                None => parse_requirement(package, inputs["version"].as_str()),
-            }
-        })
-        .collect()
+    let plugins = resources.iter().filter_map(ResourceEntry::plugin);
+    plugins.filter_map(|(plugin, version)| parse_requirement(plugin, version)).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cli::hosts::system_with_home;
 
     #[test]
     fn collects_project_sdk_and_stack_requirements() {
@@ -297,7 +260,7 @@ mod tests {
         ] {
             denobridge_process::files::write_if_changed(&dir.path().join(file), text.as_bytes()).unwrap();
         }
-        let system = SystemEnv { working_dir: dir.path().join("sdks"), ..SystemEnv::with_home(dir.path()) };
+        let system = SystemEnv { working_dir: dir.path().join("sdks"), ..system_with_home(dir.path()) };
         let found = Project::find(&system).unwrap().unwrap().requirements(&system);
         let found: Vec<_> =
             found.iter().map(|(name, version)| (*name, version.as_ref().map(|one| one.patch))).collect();

@@ -6,12 +6,15 @@
 use std::path::{Path, PathBuf};
 
 use denobridge_core::hcl;
+pub(in crate::cli) use denobridge_hosts::plugins::terraform::{data_dir, user_mirror_dir};
 use denobridge_process::user_file;
 use denobridge_registry::{EXECUTABLE_PREFIX, PackageHash, Platform, ProviderAddress, ProviderSearch};
 use denobridge_scripts::generic::PROVIDER_NAME;
 
 use super::lock_file::{LockFile, LockedProvider};
-use super::{HostError, PluginStatus, ResolvedPlugin, SystemEnv, Tool, file_name, read_error, sorted_entries};
+use super::{
+    HostError, PluginStatus, ResolvedPlugin, SystemEnv, Tool, file_name, read_error, sorted_entries, terraform_env,
+};
 use crate::cli::plugin_files::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
 use crate::identity::{GO_PROVIDER_NAMESPACE, LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST};
 
@@ -22,7 +25,7 @@ pub(in crate::cli) fn local_address() -> ProviderAddress {
 
 /// The Go provider's address in the tool's default registry.
 pub(in crate::cli) fn go_provider_address(tool: Tool) -> ProviderAddress {
-    let hostname = if tool == Tool::Opentofu { OPENTOFU_REGISTRY } else { TERRAFORM_REGISTRY };
+    let hostname = if tool == Tool::OpenTofu { OPENTOFU_REGISTRY } else { TERRAFORM_REGISTRY };
     provider_address(hostname, GO_PROVIDER_NAMESPACE)
 }
 
@@ -44,29 +47,12 @@ pub(in crate::cli) fn package_dir(root: &Path, locked: &LockedProvider) -> PathB
     provider_dir(root, &locked.address).join(locked.version.to_string()).join(Platform::current().to_string())
 }
 
-/// The folder that `init` fills for the project in the working folder.
-pub(in crate::cli) fn data_dir(system: &SystemEnv) -> PathBuf {
-    denobridge_hosts::terraform_backend::data_dir(&system.working_dir, |name| system.var(name))
-}
-
-/// The user's implied local mirror, which both tools search.
-pub(in crate::cli) fn user_mirror_dir(system: &SystemEnv) -> Result<PathBuf, HostError> {
-    let dir = if cfg!(windows) {
-        system.var_path("APPDATA").ok_or(HostError::NoHome("APPDATA"))?.join("terraform.d")
-    } else {
-        let home = system.var_path("HOME").or_else(|| system.account_home.clone());
-        home.ok_or(HostError::NoHome("HOME"))?.join(".terraform.d")
-    };
-
-    Ok(dir.join("plugins"))
-}
-
 /// Reads the tool's CLI configuration.
 pub(in crate::cli) fn load_provider_search(system: &SystemEnv, tool: Tool) -> Result<ProviderSearch, HostError> {
-    let env = system.terraform_env();
+    let env = terraform_env(system);
     let search =
-        if tool == Tool::Opentofu { ProviderSearch::of_opentofu(&env)? } else { ProviderSearch::of_terraform(&env)? };
-    Ok(search)
+        if tool == Tool::OpenTofu { ProviderSearch::of_opentofu(&env) } else { ProviderSearch::of_terraform(&env) };
+    search.map_err(|error| HostError::Configuration(error.into()))
 }
 
 /// The fix for a `provider_installation` block that hides the user's mirror, or `None` if the tool searches the mirror.
@@ -113,7 +99,7 @@ impl<'a> Project<'a> {
         let mut configuration = String::new();
         for file in sorted_entries(&system.working_dir) {
             let name = file_name(&file).trim_end_matches(".json");
-            let is_configuration = name.ends_with(".tf") || (tool == Tool::Opentofu && name.ends_with(".tofu"));
+            let is_configuration = name.ends_with(".tf") || (tool == Tool::OpenTofu && name.ends_with(".tofu"));
             if is_configuration && let Ok(text) = user_file::read_text(&file) {
                 configuration.push_str(&text);
             }
@@ -136,7 +122,7 @@ impl<'a> Project<'a> {
     /// The locked denobridge providers. An entry from the other tool's registry applies only if the configuration
     /// specifies that hostname.
     pub(crate) fn locked_providers(&self) -> Result<Vec<LockedProvider>, HostError> {
-        let other_registry = if self.tool == Tool::Opentofu { TERRAFORM_REGISTRY } else { OPENTOFU_REGISTRY };
+        let other_registry = if self.tool == Tool::OpenTofu { TERRAFORM_REGISTRY } else { OPENTOFU_REGISTRY };
 
         let mut providers = self.lock_file()?.providers;
         providers.retain(|locked| {
@@ -161,7 +147,7 @@ impl<'a> Project<'a> {
             addresses.push(go_address);
         }
 
-        for address in [local_address(), go_provider_address(Tool::Terraform), go_provider_address(Tool::Opentofu)] {
+        for address in [local_address(), go_provider_address(Tool::Terraform), go_provider_address(Tool::OpenTofu)] {
             if self.references_source(&address.to_string()) {
                 addresses.push(address);
             }

@@ -11,7 +11,7 @@ use denobridge_process::shell::Shell;
 use semver::Version;
 use thiserror::Error;
 
-use super::hosts::{HostError, SystemEnv, Tool};
+use super::hosts::{HostError, SystemEnv, Tool, tool_parser};
 use super::plugin_files::copy_packaged_deno;
 use super::print_result;
 use crate::identity::VERSION;
@@ -20,6 +20,7 @@ use crate::identity::VERSION;
 #[derive(Debug, Args)]
 pub(super) struct InstallArgs {
     /// The tool to install the plugin for.
+    #[arg(value_parser = tool_parser(&Tool::ALL))]
     tool: Tool,
     /// Has no effect: the executable is always copied.
     #[arg(long)]
@@ -53,7 +54,7 @@ fn install(arguments: &InstallArgs, system: &SystemEnv) -> Result<String, Instal
 
     let report = match arguments.tool {
         Tool::Pulumi => pulumi::install(arguments, system, &parse(VERSION)?, requested)?,
-        Tool::Terraform | Tool::Opentofu => terraform::install(arguments, system, &requested)?,
+        Tool::Terraform | Tool::OpenTofu => terraform::install(arguments, system, &requested)?,
     };
     Ok(report)
 }
@@ -81,6 +82,7 @@ fn uninstall_hint<'a>(dirs: impl Iterator<Item = &'a Path>) -> String {
 mod tests {
     use super::*;
     use crate::cli::hosts::pulumi::installed_versions;
+    use crate::cli::hosts::system_with_home;
     use crate::identity::RELEASES;
 
     fn install_args(tool: Tool) -> InstallArgs {
@@ -95,7 +97,7 @@ mod tests {
     #[test]
     fn serves_only_earlier_pulumi_plugin_versions() {
         let dir = tempfile::tempdir().unwrap();
-        let (system, plugins) = (SystemEnv::with_home(dir.path()), dir.path().join(".pulumi/plugins"));
+        let (system, plugins) = (system_with_home(dir.path()), dir.path().join(".pulumi/plugins"));
         std::fs::create_dir_all(plugins.join("resource-denobridge-v70.0.0")).unwrap();
         let project = "packages: { a: denobridge@80.0.0, b: denobridge@100.0.0 }";
         std::fs::write(dir.path().join("Pulumi.yaml"), project).unwrap();
@@ -109,21 +111,21 @@ mod tests {
     #[test]
     fn reports_hidden_mirror() {
         let dir = tempfile::tempdir().unwrap();
-        let mut system = SystemEnv::with_home(dir.path());
+        let mut system = system_with_home(dir.path());
         system.variables.insert("TF_CLI_CONFIG_FILE".to_owned(), "cli.tfrc".into());
         let mirror = crate::cli::hosts::terraform::user_mirror_dir(&system).unwrap();
         for (method, warns) in
             [("direct {}".to_owned(), true), (format!("filesystem_mirror {{ path = {mirror:?} }}"), false)]
         {
             std::fs::write(dir.path().join("cli.tfrc"), format!("provider_installation {{\n{method}\n}}")).unwrap();
-            assert_eq!(install(&install_args(Tool::Opentofu), &system).unwrap().contains("warning:"), warns);
+            assert_eq!(install(&install_args(Tool::OpenTofu), &system).unwrap().contains("warning:"), warns);
         }
     }
 
     #[test]
     fn fails_without_home_dir() {
         let dir = tempfile::tempdir().unwrap();
-        let system = SystemEnv { variables: [].into(), account_home: None, ..SystemEnv::with_home(dir.path()) };
+        let system = SystemEnv { variables: [].into(), account_home: None, ..system_with_home(dir.path()) };
         let error = install(&install_args(Tool::Pulumi), &system).unwrap_err();
         assert!(error.to_string().ends_with("hint: set PULUMI_HOME"), "{error}");
     }

@@ -106,7 +106,8 @@ pub(in crate::cli) fn install_versions(
     }
 
     // Warn if a setting such as `PATH` makes Pulumi run a different executable.
-    if let Ok(selection) = resolve_plugin(system, project.as_ref(), PROVIDER_NAME, Some(current))
+    if let Ok(selection) =
+        resolve_plugin(system, project.as_ref().map(|project| &project.file), PROVIDER_NAME, Some(current))
         && selection.overridden_by.is_some()
         && !matches!(selection.outcome, PluginStatus::Runs(BinaryKind::Current, _))
     {

@@ -9,7 +9,7 @@ use denobridge_integrations::configuration::{
     AmbiguousConfigError, ConfigSearch, Configuration, ConfigurationErrors, Discovery, GATE, Integration, VARIABLE,
 };
 use denobridge_integrations::process::{self, Client, Limits};
-use denobridge_integrations::protocol::{Host, HostKind, Initialize, PROTOCOL_VERSION, ShutdownReason};
+use denobridge_integrations::protocol::{Host, Initialize, PROTOCOL_VERSION, ShutdownReason};
 use denobridge_process::shell;
 use thiserror::Error;
 
@@ -182,10 +182,7 @@ async fn send_events(client: &Client, events: &EventSet) -> bool {
 fn initialize_params(integration: &Integration, first: &HookEvent) -> Initialize {
     let run = first.summary.run.clone();
     let kind = run.host;
-    let name = match kind {
-        HostKind::Terraform => "terraform",
-        HostKind::Pulumi => "pulumi",
-    };
+    let name = kind.tool().executable_name();
 
     Initialize {
         core_version: VERSION.to_owned(),

@@ -15,7 +15,7 @@ use crate::bridged::{Bridge, PluginIdentity};
 use crate::cli::dev;
 use crate::cli::hosts::lock_file::LockFile;
 use crate::cli::hosts::terraform::{data_dir, package_dir};
-use crate::cli::hosts::{SystemEnv, pulumi};
+use crate::cli::hosts::{SystemEnv, pulumi, terraform_env};
 use crate::packages::{BasePackage, Packages, VERSION};
 use crate::plugins::embedded;
 use crate::script_package::{DevPackage, ScriptPackages};
@@ -50,7 +50,7 @@ impl Host for MigrationHost {
         // The bridge only forwards the log levels that this variable enables.
         let mut system = env_for_dir(dir);
         system.variables.insert("TF_LOG_PROVIDER".to_owned(), "WARN".into());
-        let environment = system.terraform_env();
+        let environment = terraform_env(&system);
 
         let bridge = Arc::new(Bridge::new(plugin.clone(), environment.clone()));
         self.bridges.lock().push(Arc::clone(&bridge));

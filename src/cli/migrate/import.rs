@@ -5,11 +5,11 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::time::Duration;
 
-use clap::{Args, ValueEnum};
-use denobridge_migrate::{Error, Flavor, ImportOptions, ImportTarget};
+use clap::Args;
+use denobridge_migrate::{Error, ImportOptions};
 
-use super::{absolute_path, detect_tool, run_until_interrupted};
-use crate::cli::hosts::SystemEnv;
+use super::{absolute_path, detect_flavor, run_until_interrupted, select_flavor};
+use crate::cli::hosts::{SystemEnv, Tool, tool_parser};
 use crate::cli::print_result;
 
 const SEARCH: &str = "Search options";
@@ -26,8 +26,8 @@ pub(in crate::cli) struct ImportArgs {
     #[arg(id = "provider_version", value_name = "VERSION")]
     version: Option<String>,
     /// The tool to generate code for.
-    #[arg(long, value_name = "TOOL")]
-    to: Destination,
+    #[arg(long, value_name = "TOOL", value_parser = tool_parser(&Tool::ALL))]
+    to: Tool,
     /// The folder of the project, which need not exist. An existing project supplies the provider's version and settings.
     #[arg(long, value_name = "FOLDER", default_value = ".")]
     dir: PathBuf,
@@ -106,14 +106,6 @@ pub(in crate::cli) struct ImportArgs {
     package_options: Vec<String>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
-enum Destination {
-    Terraform,
-    #[value(alias = "tofu")]
-    Opentofu,
-    Pulumi,
-}
-
 /// Prints the objects, and generates their code if `--write` is given.
 pub(in crate::cli) async fn run(arguments: ImportArgs) -> ExitCode {
     let options = match arguments.into_options(&SystemEnv::current()) {
@@ -174,7 +166,7 @@ impl ImportArgs {
         ];
 
         // Reject the options that only apply to the other destination.
-        let (other_options, other_tool) = if self.to == Destination::Pulumi {
+        let (other_options, other_tool) = if self.to == Tool::Pulumi {
             (terraform_options, "terraform or opentofu")
         } else {
             (pulumi_options, "pulumi")
@@ -202,12 +194,8 @@ impl ImportArgs {
 
         let mut options = ImportOptions::default();
         options.folder = absolute(&self.dir);
-        options.flavor = Some(match self.to {
-            Destination::Terraform => Flavor::Terraform,
-            Destination::Opentofu => Flavor::OpenTofu,
-            Destination::Pulumi => detect_tool(system, &options.folder).into(),
-        });
-        options.target = if self.to == Destination::Pulumi { ImportTarget::Pulumi } else { ImportTarget::Terraform };
+        options.flavor = Some(select_flavor(Some(self.to), system, &options.folder));
+        options.target = self.to;
         options.stack = self.stack;
         options.language = self.language;
 
@@ -229,7 +217,7 @@ impl ImportArgs {
         options.ids_file = self.ids.as_ref().map(absolute);
 
         let state_paths = self.state.iter().map(absolute);
-        options.states = state_paths.map(|path| (path.clone(), detect_tool(system, &path).into())).collect();
+        options.states = state_paths.map(|path| (path.clone(), detect_flavor(system, &path))).collect();
         options.names = self.name;
         options.excluded_names = self.exclude_name;
         options.excludes_defaults = self.exclude_defaults;

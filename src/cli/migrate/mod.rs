@@ -7,13 +7,13 @@ mod list_log;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use clap::{Args, Subcommand, ValueEnum};
+use clap::{Args, Subcommand};
 use denobridge_migrate::{Error, Flavor, Options, Overrides};
 use denobridge_process::files::without_dots;
 use denobridge_process::signals::Signals;
 
 use self::host::MigrationHost;
-use super::hosts::SystemEnv;
+use super::hosts::{SystemEnv, Tool, tool_parser};
 use super::plugin_files::OPENTOFU_REGISTRY;
 use super::print_result;
 
@@ -69,7 +69,7 @@ struct CommonArgs {
     #[arg(long, value_name = "NAME=ARGUMENTS", value_parser = parse_package_arg)]
     package: Vec<(String, Vec<String>)>,
     /// The tool that manages the Terraform state. Defaults to the one that wrote the lock file, or that is installed.
-    #[arg(long)]
+    #[arg(long, value_parser = tool_parser(&[Tool::Terraform, Tool::OpenTofu]))]
     tool: Option<Tool>,
     /// Pass this file to Terraform with `-var-file`. May be repeated.
     #[arg(long, value_name = "FILE")]
@@ -80,22 +80,6 @@ struct CommonArgs {
     /// Run no plan or preview.
     #[arg(long)]
     no_verify: bool,
-}
-
-#[derive(Clone, Copy, Debug, ValueEnum)]
-enum Tool {
-    Terraform,
-    #[value(alias = "tofu")]
-    Opentofu,
-}
-
-impl From<Tool> for Flavor {
-    fn from(tool: Tool) -> Self {
-        match tool {
-            Tool::Terraform => Self::Terraform,
-            Tool::Opentofu => Self::OpenTofu,
-        }
-    }
 }
 
 fn parse_package_arg(text: &str) -> Result<(String, Vec<String>), &'static str> {
@@ -200,7 +184,7 @@ impl CommonArgs {
         }
 
         Options {
-            flavor: self.tool.unwrap_or_else(|| detect_tool(system, &terraform_folder)).into(),
+            flavor: select_flavor(self.tool, system, &terraform_folder),
             terraform_folder,
             pulumi_folder,
             stack: self.stack,
@@ -228,14 +212,23 @@ fn absolute_path(system: &SystemEnv, path: &Path) -> PathBuf {
     without_dots(&path)
 }
 
-fn detect_tool(system: &SystemEnv, dir: &Path) -> Tool {
+/// Returns `tool` if it is Terraform or OpenTofu, and otherwise detects which of them manages `dir`.
+fn select_flavor(tool: Option<Tool>, system: &SystemEnv, dir: &Path) -> Flavor {
+    match tool {
+        Some(Tool::Terraform) => Flavor::Terraform,
+        Some(Tool::OpenTofu) => Flavor::OpenTofu,
+        Some(Tool::Pulumi) | None => detect_flavor(system, dir),
+    }
+}
+
+fn detect_flavor(system: &SystemEnv, dir: &Path) -> Flavor {
     let lock_file = std::fs::read_to_string(dir.join(".terraform.lock.hcl")).unwrap_or_default();
     let prefers_opentofu = lock_file.contains("tofu init") || lock_file.contains(OPENTOFU_REGISTRY);
 
     let is_installed = |program| system.find_on_path(program).is_some();
     if is_installed("tofu") && (prefers_opentofu || !is_installed("terraform")) {
-        Tool::Opentofu
+        Flavor::OpenTofu
     } else {
-        Tool::Terraform
+        Flavor::Terraform
     }
 }

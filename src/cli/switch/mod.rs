@@ -17,7 +17,7 @@ use clap::Args;
 use semver::Version;
 use thiserror::Error;
 
-use super::hosts::{HostError, ResolvedPlugin, SystemEnv, Tool};
+use super::hosts::{HostError, ResolvedPlugin, SystemEnv, Tool, tool_parser};
 use super::install::parse_version;
 use super::plugin_files::copy_packaged_deno;
 use super::print_result;
@@ -26,6 +26,7 @@ use super::print_result;
 #[derive(Debug, Args)]
 pub(super) struct SwitchArgs {
     /// The tool that runs the project in the current folder.
+    #[arg(value_parser = tool_parser(&Tool::ALL))]
     tool: Tool,
     /// Restore the plugin that denobridge replaced.
     #[arg(long)]

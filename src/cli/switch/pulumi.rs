@@ -33,7 +33,7 @@ pub(super) fn switch(system: &SystemEnv, extra_versions: &[Version]) -> Result<S
 
     // Check every version before changing any, so that an override cannot cause a partial switch.
     for (name, version) in &versions {
-        reject_override(resolve_plugin(system, project.as_ref(), name, Some(version))?)?;
+        reject_override(resolve_plugin(system, project.as_ref().map(|project| &project.file), name, Some(version))?)?;
     }
 
     std::fs::create_dir_all(&plugins).map_err(write_error(&plugins))?;
@@ -56,7 +56,7 @@ pub(super) fn switch(system: &SystemEnv, extra_versions: &[Version]) -> Result<S
         plugin.clear_schema_cache()?;
 
         // Verify that Pulumi now selects denobridge.
-        let selection = resolve_plugin(system, project.as_ref(), name, Some(version))?;
+        let selection = resolve_plugin(system, project.as_ref().map(|project| &project.file), name, Some(version))?;
         report += &ensure_switched(selection)?;
     }
 
@@ -101,7 +101,7 @@ pub(super) fn undo(system: &SystemEnv) -> Result<String, SwitchError> {
 
     // Report the plugin that each version now runs. The undo is incomplete if a setting still selects denobridge.
     for (name, version) in &versions {
-        let selection = resolve_plugin(system, project.as_ref(), name, Some(version))?;
+        let selection = resolve_plugin(system, project.as_ref().map(|project| &project.file), name, Some(version))?;
         if let Some(setting) = selection.overridden_by.clone()
             && selection.is_denobridge()
         {

@@ -8,8 +8,8 @@ use denobridge_registry::Platform;
 use denobridge_test_support::write_executable;
 
 use super::*;
-use crate::cli::hosts::sorted_entries;
 use crate::cli::hosts::terraform::package_hash;
+use crate::cli::hosts::{sorted_entries, system_with_home};
 
 const ADDRESS: &str = "registry.terraform.io/brad-jones/denobridge";
 const GO_BRIDGE_DIR: &str = ".pulumi/plugins/resource-terraform-provider-v0.9.0";
@@ -23,7 +23,7 @@ struct TestContext {
 impl TestContext {
     fn new() -> Self {
         let dir = tempfile::tempdir().unwrap();
-        let home = Self { system: SystemEnv::with_home(dir.path()), dir };
+        let home = Self { system: system_with_home(dir.path()), dir };
         let package = package_path(".terraform/providers");
         home.write(&format!("{package}/terraform-provider-denobridge_v0.4.1"), "Go provider");
         home.write(&format!("{package}/LICENSE"), "license");
@@ -130,9 +130,9 @@ fn rejects_override_before_any_change() {
 #[test]
 fn ignores_other_registry_unless_specified() {
     let home = TestContext::new();
-    assert!(home.run(Tool::Opentofu, false).unwrap_err().starts_with("found no denobridge provider for tofu"));
+    assert!(home.run(Tool::OpenTofu, false).unwrap_err().starts_with("found no denobridge provider for tofu"));
     home.write("main.tf", &format!("source = \"{ADDRESS}\""));
-    assert!(home.run(Tool::Opentofu, false).unwrap().contains("runs this denobridge"));
+    assert!(home.run(Tool::OpenTofu, false).unwrap().contains("runs this denobridge"));
 }
 
 #[test]

@@ -7,10 +7,10 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 
+use denobridge_hosts::pulumi_command::CommandLine;
 use denobridge_process::program;
 use tokio::sync::mpsc;
 
-use super::args::PulumiArgs;
 use super::support::{AnalyzedResource, AnalyzerRequest};
 use crate::enforcement::runner::{CommandRunner, Session};
 use crate::enforcement::{is_at_least, print_line, shim};
@@ -48,7 +48,7 @@ impl Analyzer {
     }
 
     /// Adds denobridge's policy pack to `command`, after any policy packs that the user passed.
-    pub(super) fn attach(&self, command: &mut Command, line: &PulumiArgs) {
+    pub(super) fn attach(&self, command: &mut Command, line: &CommandLine) {
         // `--policy-pack` and `--policy-pack-config` take comma-separated values, so quote them.
         let path = self.executable.to_string_lossy().replace('"', "\"\"");
         command.arg(format!("--policy-pack=\"{path}\"")).env(PORT_ENV_VAR, self.port.to_string());

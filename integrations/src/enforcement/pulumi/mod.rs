@@ -10,15 +10,17 @@ mod update_plan;
 use std::ffi::OsString;
 use std::path::Path;
 
+use denobridge_hosts::pulumi_command::CommandLine;
+
 use super::child::Termination;
 use super::runner::{CommandRunner, EarlyExit};
-use args::PulumiArgs;
+use super::shim::original_env_var;
 
 pub use analyzer::run_as_policy_pack;
 pub use support::{AnalyzedResource, AnalyzerRequest, PulumiSupport};
 
 pub(super) async fn run(runner: &mut CommandRunner<'_>) -> Result<Termination, EarlyExit> {
-    let line = PulumiArgs::parse(&runner.arguments());
+    let line = CommandLine::parse(&runner.arguments(), original_env_var);
 
     // Only a hard integration can block a command, so no preview needs to be checked without one.
     if !runner.policy.enforces || line.value("help") == Some("true") {

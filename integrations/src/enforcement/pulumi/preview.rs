@@ -5,9 +5,10 @@ use std::io::{self, BufReader, IsTerminal as _};
 use std::path::Path;
 use std::process::Command;
 
+use denobridge_hosts::pulumi_command::{CommandLine, option_env_var};
 use serde_json::Value as Json;
 
-use super::args::{NON_PREVIEW_FLAGS, PulumiArgs, option_env_var};
+use super::args::{NON_PREVIEW_FLAGS, preview_flags};
 use super::path_flag;
 use crate::enforcement::child::Termination;
 use crate::enforcement::runner::{CommandRunner, EarlyExit, Session};
@@ -20,7 +21,7 @@ use crate::supervisor::{CheckSubject, CheckedPreview};
 const EVENT_LOG: &str = "events";
 
 /// Runs the user's preview, and fails if integrations would deny its update.
-pub(super) async fn run(runner: &mut CommandRunner<'_>, line: &PulumiArgs) -> Result<Termination, EarlyExit> {
+pub(super) async fn run(runner: &mut CommandRunner<'_>, line: &CommandLine) -> Result<Termination, EarlyExit> {
     let mut session = runner.start_session().await?;
     let mut command = runner.original_command(Some(&session));
 
@@ -62,14 +63,14 @@ pub(super) fn log_events(command: &mut Command, log: &Path) {
 }
 
 /// Builds the command for an additional preview, with the flags of the user's command.
-pub(super) fn private_command(runner: &CommandRunner<'_>, session: &Session, line: &PulumiArgs) -> Command {
+pub(super) fn private_command(runner: &CommandRunner<'_>, session: &Session, line: &CommandLine) -> Command {
     let mut command = runner.command(Some(session));
     if line.is_destroy() {
         command.args(["destroy", "--preview-only"]);
     } else {
         command.arg("preview");
     }
-    command.args(line.preview_flags());
+    command.args(preview_flags(line));
     log_events(&mut command, &session.dir.path().join(EVENT_LOG));
 
     mute_step_outputs(&mut command);
@@ -85,7 +86,7 @@ pub(super) fn private_command(runner: &CommandRunner<'_>, session: &Session, lin
 pub(super) async fn run_private(
     runner: &mut CommandRunner<'_>,
     session: &Session,
-    line: &PulumiArgs,
+    line: &CommandLine,
     mut command: Command,
 ) -> Result<(), EarlyExit> {
     let output = session.dir.path().join("output");
@@ -113,7 +114,7 @@ pub(super) async fn run_private(
 pub(super) async fn read(
     runner: &mut CommandRunner<'_>,
     session: &Session,
-    line: &PulumiArgs,
+    line: &CommandLine,
 ) -> Result<Result<(Preview, CheckedPreview), String>, EarlyExit> {
     let pulumi = runner.pulumi;
     let includes_plan = runner.policy.includes_plan;
@@ -135,7 +136,7 @@ pub(super) async fn read(
 }
 
 /// Builds the subject of a check from the steps that the command is about to apply.
-pub(super) fn to_subject(line: &PulumiArgs, preview: &Preview, steps: Vec<PreviewStep>) -> CheckedPreview {
+pub(super) fn to_subject(line: &CommandLine, preview: &Preview, steps: Vec<PreviewStep>) -> CheckedPreview {
     CheckedPreview {
         operation: if line.is_destroy() { Operation::Destroy } else { Operation::Apply },
         applies: true,

@@ -8,20 +8,22 @@ use std::collections::HashMap;
 use std::ffi::OsString;
 use std::process::Command;
 
+use denobridge_hosts::pulumi_command::CommandLine;
+
 use super::analyzer::{Analyzer, current_change};
-use super::args::PulumiArgs;
 use super::support::AnalyzedResource;
 use super::update_plan::{self, UpdateResult};
 use super::{path_flag, preview};
 use crate::enforcement::child::Termination;
 use crate::enforcement::runner::{CommandRunner, EarlyExit, Session};
+use crate::enforcement::shim::original_env_var;
 use crate::enforcement::{RunError, print_line};
 use crate::protocol::Action;
 use crate::pulumi_preview::Preview;
 use crate::run_state::PreviewedSteps;
 use crate::supervisor::CheckSubject;
 
-pub(super) async fn run(runner: &mut CommandRunner<'_>, line: &PulumiArgs) -> Result<Termination, EarlyExit> {
+pub(super) async fn run(runner: &mut CommandRunner<'_>, line: &CommandLine) -> Result<Termination, EarlyExit> {
     let first = preview_and_update(runner, line, runner.arguments).await?;
 
     // Never repeat a `--target-replace` update: without that flag, it would apply to more resources.
@@ -33,13 +35,13 @@ pub(super) async fn run(runner: &mut CommandRunner<'_>, line: &PulumiArgs) -> Re
     print_line("denobridge run: a replacement removed other objects, so a second update creates them again");
     let words = line.without_replacements();
     let arguments: Vec<OsString> = words.iter().map(Into::into).collect();
-    let second = preview_and_update(runner, &PulumiArgs::parse(&words), &arguments).await?;
+    let second = preview_and_update(runner, &CommandLine::parse(&words, original_env_var), &arguments).await?;
     Ok(second.termination)
 }
 
 async fn preview_and_update(
     runner: &mut CommandRunner<'_>,
-    line: &PulumiArgs,
+    line: &CommandLine,
     arguments: &[OsString],
 ) -> Result<UpdateResult, EarlyExit> {
     let mut session = runner.start_session().await?;
@@ -119,7 +121,7 @@ fn previewed_steps(preview: &Preview, has_checked_totals: bool) -> PreviewedStep
 
 /// The user's command, after integrations have accepted its preview.
 struct Update<'a> {
-    line: &'a PulumiArgs,
+    line: &'a CommandLine,
     preview: &'a Preview,
     limits: Option<PreviewedSteps>,
     analyzer: Option<Analyzer>,

@@ -6,9 +6,10 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use denobridge_core::well_known::NOT_IN_SAVED_PLAN;
+use denobridge_hosts::pulumi_command::CommandLine;
+use denobridge_hosts::pulumi_preview::EngineEvent;
 use serde_json::{Map, Value as Json, json};
 
-use super::args::PulumiArgs;
 use super::{path_flag, preview};
 use crate::enforcement::child::Termination;
 use crate::enforcement::print_line;
@@ -114,7 +115,7 @@ fn allow_repairs(resources: &mut Json, steps: &[PreviewStep]) {
 }
 
 /// Constrains the update to the plan. Returns the path of the update's event log.
-pub(super) fn attach(update: &mut Command, line: &PulumiArgs, plan: &Path) -> PathBuf {
+pub(super) fn attach(update: &mut Command, line: &CommandLine, plan: &Path) -> PathBuf {
     update.arg(path_flag("plan", plan));
     if let Some(log) = line.option("event-log") {
         return line.working_dir().join(log);
@@ -161,19 +162,19 @@ impl UpdateEvents {
     fn read(log: impl BufRead) -> Self {
         let mut events = Self::default();
 
-        for event in serde_json::Deserializer::from_reader(log).into_iter::<Json>() {
+        for event in serde_json::Deserializer::from_reader(log).into_iter::<EngineEvent>() {
             let Ok(event) = event else { return Self::default() };
-            let message = event["diagnosticEvent"]["message"].as_str().unwrap_or_default();
+            let message = event.diagnostic_event["message"].as_str().unwrap_or_default();
 
             // The engine's final "update failed" line is not a separate error. That line may contain color directives.
             let is_closing_line = message.replace("<{%reset%}>", "").trim() == "update failed";
-            let is_error = event["diagnosticEvent"]["severity"] == "error" || event["resOpFailedEvent"].is_object();
+            let is_error = event.diagnostic_event["severity"] == "error" || event.res_op_failed_event.is_some();
             if is_error && !is_closing_line {
                 events.errors.push(message.to_owned());
             }
 
-            events.has_updated |= event["summaryEvent"]["isPreview"] == false;
-            events.has_policy_violation |= event["policyEvent"]["enforcementLevel"] == "mandatory";
+            events.has_updated |= event.summary_event.is_some_and(|summary| summary["isPreview"] == false);
+            events.has_policy_violation |= event.policy_event["enforcementLevel"] == "mandatory";
             events.has_lost_objects |= message.contains(NOT_IN_SAVED_PLAN);
         }
 

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use denobridge_core::Call;
+use denobridge_hosts::tool::Tool;
 use denobridge_sdk_gen::generate;
 use serde::{Deserialize, Serialize};
 
@@ -12,14 +13,6 @@ use crate::package::provider::names_of_scripts;
 use crate::package::sdk::package_options;
 use crate::package::{PackageScript, ScriptPackage, provider};
 use denobridge_core::provider::schema_of;
-
-/// The tool that uses the package. Pulumi has additional rules for names.
-#[derive(Clone, Copy, PartialEq, Eq)]
-#[doc(hidden)]
-pub enum HostTool {
-    Terraform,
-    Pulumi,
-}
 
 /// The Pulumi names of the components that each script defines, by file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -71,7 +64,7 @@ pub async fn remove_invalid_scripts(
     call: &Call,
     package: &mut ScriptPackage,
     known: &ScriptIndex,
-    host: HostTool,
+    host: Tool,
     skipped: &mut SkippedFiles,
 ) {
     let scripts = std::mem::take(&mut package.scripts);
@@ -109,7 +102,7 @@ pub async fn remove_invalid_scripts(
 struct ScriptValidator<'a> {
     call: &'a Call,
     package: &'a ScriptPackage,
-    host: HostTool,
+    host: Tool,
 }
 
 impl ScriptValidator<'_> {
@@ -156,7 +149,7 @@ impl ScriptValidator<'_> {
         let options = GenericOptions { runtime: Runtime::default(), deno: None };
         let provider = provider(&package, options).map_err(|error| error.to_string())?;
 
-        if self.host == HostTool::Pulumi {
+        if self.host == Tool::Pulumi {
             let schema = schema_of(self.call, &*provider).await?;
             let options = package_options(&package, &Manifest::default()).map_err(|error| error.to_string())?;
             generate(&schema, &options).map_err(|error| error.to_string())?;
@@ -186,7 +179,7 @@ mod tests {
             (ScriptIndex::default(), &["zone.ts"]),
         ] {
             let mut actual = package(&["old/user.ts", "user.ts", "zone.ts"]);
-            remove_invalid_scripts(&Call::new(), &mut actual, &known, HostTool::Pulumi, &mut SkippedFiles::new()).await;
+            remove_invalid_scripts(&Call::new(), &mut actual, &known, Tool::Pulumi, &mut SkippedFiles::new()).await;
             assert_eq!(actual, package(remaining), "{known:?}");
         }
     }

@@ -4,8 +4,9 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use denobridge_core::Call;
+use denobridge_hosts::tool::Tool;
 
-use super::isolation::{HostTool, ScriptIndex, remove_invalid_scripts};
+use super::isolation::{ScriptIndex, remove_invalid_scripts};
 use super::{FolderError, LoadOptions, LoadedPackage, OnMissing, PackageDir};
 use crate::package::collect::{CollectError, CollectedScript, Collector, CollectorOptions, Outcome};
 
@@ -27,7 +28,7 @@ pub async fn open_lenient(
     load_options: &LoadOptions,
     options: &CollectorOptions,
     known: &ScriptIndex,
-    host: HostTool,
+    host: Tool,
 ) -> Result<(LoadedPackage, SkippedFiles), FolderError> {
     let (mut opened, mut skipped) = open_unvalidated(call, path, load_options, options, known).await?;
     remove_invalid_scripts(call, &mut opened.package, known, host, &mut skipped).await;

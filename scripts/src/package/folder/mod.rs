@@ -26,7 +26,7 @@ pub(crate) use builder::PackageBuilder;
 pub use data::data_files;
 pub use error::FolderError;
 #[doc(hidden)]
-pub use isolation::{HostTool, ScriptIndex, remove_invalid_scripts};
+pub use isolation::{ScriptIndex, remove_invalid_scripts};
 #[doc(hidden)]
 pub use left_out::left_out_notice;
 #[doc(hidden)]

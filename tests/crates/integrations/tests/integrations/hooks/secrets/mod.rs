@@ -71,7 +71,7 @@ async fn loads_state_secrets_before_provider_starts() {
             {"type": "index", "value": {"value": 1, "type": "number"}},
         ]],
     });
-    let state = json!({"resources": [{"instances": [instance]}]});
+    let state = json!({"version": 4, "resources": [{"instances": [instance]}]});
     std::fs::write(run.dir.path().join("terraform.tfstate"), state.to_string()).unwrap();
     let fixture = run.connect_provider(PROVIDER_ADDRESS, HostKind::Terraform);
     fixture.configure(false).await;

@@ -7,7 +7,7 @@ use super::{BinaryKind, HostError, SystemEnv};
 
 /// The result of resolving a plugin as its tool does.
 #[derive(Debug)]
-pub(in crate::cli) struct ResolvedPlugin {
+pub struct ResolvedPlugin {
     /// The plugin's name or address, and its version if known.
     pub plugin: String,
     pub outcome: PluginStatus,
@@ -17,7 +17,7 @@ pub(in crate::cli) struct ResolvedPlugin {
 
 /// What happens when the tool starts a plugin.
 #[derive(Debug, PartialEq, Eq)]
-pub(in crate::cli) enum PluginStatus {
+pub enum PluginStatus {
     Runs(BinaryKind, PathBuf),
     /// The tool connects to a process that is already running.
     Attaches,
@@ -28,7 +28,7 @@ pub(in crate::cli) enum PluginStatus {
 
 impl PluginStatus {
     /// The outcome of starting `file`.
-    pub(crate) fn from_file(file: Option<PathBuf>, system: &SystemEnv) -> Result<Self, HostError> {
+    pub fn from_file(file: Option<PathBuf>, system: &SystemEnv) -> Result<Self, HostError> {
         let Some(file) = file else { return Ok(Self::NotInstalled) };
 
         match BinaryKind::identify(&file, system.current_exe()?)? {
@@ -40,7 +40,7 @@ impl PluginStatus {
 
 impl ResolvedPlugin {
     /// Whether the project runs any build of denobridge for this plugin.
-    pub(crate) fn is_denobridge(&self) -> bool {
+    pub fn is_denobridge(&self) -> bool {
         matches!(self.outcome, PluginStatus::Runs(BinaryKind::Current | BinaryKind::Other, _))
     }
 }

@@ -10,7 +10,7 @@ const MARKER: &[u8] = b".denobridge.json";
 
 /// How an executable relates to the running denobridge.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(in crate::cli) enum BinaryKind {
+pub enum BinaryKind {
     /// The running executable, or a copy of it.
     Current,
     /// Another version or build of denobridge.
@@ -21,7 +21,7 @@ pub(in crate::cli) enum BinaryKind {
 
 impl BinaryKind {
     /// Compares `file` with `program`. Returns `None` if the file does not exist or is a broken link.
-    pub(crate) fn identify(file: &Path, program: &Path) -> Result<Option<Self>, HostError> {
+    pub fn identify(file: &Path, program: &Path) -> Result<Option<Self>, HostError> {
         let content = match std::fs::read(file) {
             Ok(content) => content,
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(None),

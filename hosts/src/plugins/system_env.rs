@@ -4,13 +4,11 @@ use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
-use denobridge_registry::Environment;
-
 use super::HostError;
 
 /// The environment of a command.
 #[derive(Clone)]
-pub(in crate::cli) struct SystemEnv {
+pub struct SystemEnv {
     /// Environment variables. On Windows, the names are in uppercase.
     pub variables: BTreeMap<String, OsString>,
     /// The home folder in the user database, which can differ from `HOME`.
@@ -22,7 +20,7 @@ pub(in crate::cli) struct SystemEnv {
 
 impl SystemEnv {
     /// The environment of this process.
-    pub(crate) fn current() -> Self {
+    pub fn current() -> Self {
         Self {
             variables: index_by_name(std::env::vars_os(), cfg!(windows)),
             account_home: user_home_dir(),
@@ -32,32 +30,23 @@ impl SystemEnv {
     }
 
     /// The value of a variable, unless it is empty. `name` must be in uppercase.
-    pub(crate) fn var(&self, name: &str) -> Option<&OsString> {
+    pub fn var(&self, name: &str) -> Option<&OsString> {
         self.variables.get(name).filter(|value| !value.is_empty())
     }
 
     /// The value of a variable as an absolute path.
-    pub(crate) fn var_path(&self, name: &str) -> Option<PathBuf> {
+    pub fn var_path(&self, name: &str) -> Option<PathBuf> {
         self.var(name).map(|path| self.working_dir.join(path))
     }
 
     /// Finds an executable on `PATH`.
-    pub(crate) fn find_on_path(&self, name: &str) -> Option<PathBuf> {
+    pub fn find_on_path(&self, name: &str) -> Option<PathBuf> {
         which::which_in_global(name, self.var("PATH")).ok()?.next()
     }
 
     /// The denobridge executable.
-    pub(crate) fn current_exe(&self) -> Result<&Path, HostError> {
+    pub fn current_exe(&self) -> Result<&Path, HostError> {
         self.program.as_deref().ok_or(HostError::NoProgram)
-    }
-
-    /// The environment for reading the Terraform CLI configuration.
-    pub(crate) fn terraform_env(&self) -> Environment {
-        let variables = self.variables.iter().filter_map(|(name, value)| {
-            let value = value.to_str()?;
-            Some((name.clone(), value.to_owned()))
-        });
-        Environment::new(variables, &self.working_dir)
     }
 }
 
@@ -91,22 +80,6 @@ fn user_home_dir() -> Option<PathBuf> {
 #[cfg(not(unix))]
 fn user_home_dir() -> Option<PathBuf> {
     std::env::home_dir()
-}
-
-#[cfg(test)]
-impl SystemEnv {
-    /// A machine whose home folder, working folder and denobridge executable are in `home`.
-    pub(crate) fn with_home(home: &Path) -> Self {
-        let program = home.join("denobridge");
-        std::fs::write(&program, "this build").unwrap();
-        let variables = [("HOME", home.to_owned()), ("APPDATA", home.to_owned()), ("PATH", home.join("bin"))];
-        Self {
-            variables: variables.into_iter().map(|(name, path)| (name.to_owned(), path.into())).collect(),
-            account_home: Some(home.to_owned()),
-            working_dir: home.to_owned(),
-            program: Some(program),
-        }
-    }
 }
 
 #[cfg(test)]

@@ -8,11 +8,11 @@ use std::path::{Path, PathBuf};
 
 use semver::Version;
 
-use super::pulumi_project::Project;
 use super::{HostError, PluginStatus, ResolvedPlugin, SystemEnv, file_name, remove_path, sorted_entries};
+use crate::pulumi_project::ProjectFile;
 
 /// Returns Pulumi's plugin folder. Like Pulumi, this prefers the home folder in the user database to `HOME`.
-pub(in crate::cli) fn plugins_dir(system: &SystemEnv) -> Result<PathBuf, HostError> {
+pub fn plugins_dir(system: &SystemEnv) -> Result<PathBuf, HostError> {
     if let Some(pulumi_home) = system.var_path("PULUMI_HOME") {
         return Ok(pulumi_home.join("plugins"));
     }
@@ -23,7 +23,7 @@ pub(in crate::cli) fn plugins_dir(system: &SystemEnv) -> Result<PathBuf, HostErr
 }
 
 /// The versions of a plugin that have a folder in `plugins`.
-pub(in crate::cli) fn installed_versions(plugins: &Path, name: &str) -> BTreeSet<Version> {
+pub fn installed_versions(plugins: &Path, name: &str) -> BTreeSet<Version> {
     let prefix = format!("resource-{name}-v");
     sorted_entries(plugins)
         .into_iter()
@@ -33,18 +33,18 @@ pub(in crate::cli) fn installed_versions(plugins: &Path, name: &str) -> BTreeSet
 }
 
 /// One version of a plugin in a plugins folder.
-pub(in crate::cli) struct Plugin<'a> {
+pub struct Plugin<'a> {
     pub plugins: &'a Path,
     pub name: &'a str,
     pub version: &'a Version,
 }
 
 impl Plugin<'_> {
-    pub(crate) fn dir(&self) -> PathBuf {
+    pub fn dir(&self) -> PathBuf {
         self.plugins.join(format!("resource-{}-v{}", self.name, self.version))
     }
 
-    pub(crate) fn executable(&self) -> PathBuf {
+    pub fn executable(&self) -> PathBuf {
         executable_path(&self.dir(), self.name)
     }
 
@@ -54,7 +54,7 @@ impl Plugin<'_> {
     }
 
     /// Removes an installation that Pulumi did not finish.
-    pub(crate) fn remove_if_partial(&self) -> Result<(), HostError> {
+    pub fn remove_if_partial(&self) -> Result<(), HostError> {
         if self.partial_marker().exists() {
             remove_path(&self.dir())?;
         }
@@ -62,7 +62,7 @@ impl Plugin<'_> {
     }
 
     /// Removes the schemas that Pulumi cached for this version. Pulumi does not notice that the executable changed.
-    pub(crate) fn clear_schema_cache(&self) -> Result<(), HostError> {
+    pub fn clear_schema_cache(&self) -> Result<(), HostError> {
         let prefix = format!("{}-{}", self.name, self.version);
         let cache_dir = self.plugins.with_file_name("schemas");
 
@@ -78,14 +78,14 @@ impl Plugin<'_> {
 }
 
 /// The executable of the plugin `name` in `dir`.
-pub(in crate::cli) fn executable_path(dir: &Path, name: &str) -> PathBuf {
+pub fn executable_path(dir: &Path, name: &str) -> PathBuf {
     dir.join(format!("pulumi-resource-{name}{}", std::env::consts::EXE_SUFFIX))
 }
 
 /// Resolves a plugin. Without a version, Pulumi selects the latest installed one.
-pub(in crate::cli) fn resolve_plugin(
+pub fn resolve_plugin(
     system: &SystemEnv,
-    project: Option<&Project>,
+    project: Option<&ProjectFile>,
     name: &str,
     version: Option<&Version>,
 ) -> Result<ResolvedPlugin, HostError> {
@@ -95,7 +95,7 @@ pub(in crate::cli) fn resolve_plugin(
         && let Some(dir) = project.plugin_dir(name, version)
     {
         let file = executable_path(&dir, name);
-        let setting = format!("`plugins` in {}", project.file.display());
+        let setting = format!("`plugins` in {}", project.path.display());
         (PluginStatus::from_file(Some(file), system)?, Some(setting))
     } else if let Some(file) = find_on_path(system, name) {
         (PluginStatus::from_file(Some(file), system)?, Some("PATH".to_owned()))
@@ -145,7 +145,8 @@ mod tests {
     fn home_dir_precedence() {
         let dir = tempfile::tempdir().unwrap();
         let path = |name: &str| dir.path().join(name);
-        let mut system = SystemEnv { account_home: None, ..SystemEnv::with_home(dir.path()) };
+        let variables = [("HOME".to_owned(), dir.path().into())].into();
+        let mut system = SystemEnv { variables, account_home: None, working_dir: path(""), program: None };
         assert_eq!(plugins_dir(&system).unwrap(), path(".pulumi/plugins"));
         system.account_home = Some(path("account"));
         assert_eq!(plugins_dir(&system).unwrap(), path("account/.pulumi/plugins"));

@@ -29,14 +29,13 @@ pub struct Step<P = Option<Properties>> {
     pub replace_reasons: Option<Vec<String>>,
 }
 
-impl Step {
-    pub fn state(&self) -> Option<&Resource<Option<Properties>>> {
+impl<P> Step<P> {
+    pub fn state(&self) -> Option<&Resource<P>> {
         self.new_state.as_ref().or(self.old_state.as_ref())
     }
 
     pub fn provider_urn(&self) -> Option<&str> {
-        let (urn, _) = self.state()?.provider.rsplit_once("::")?;
-        Some(urn)
+        self.state().map(Resource::provider_urn).filter(|urn| !urn.is_empty())
     }
 
     pub fn is_managed_by_provider(&self) -> bool {
@@ -61,7 +60,7 @@ pub struct Digest<P = Option<Properties>> {
     pub duration: Option<Json>,
 }
 
-impl Digest {
+impl<P> Digest<P> {
     pub fn is_preview(&self) -> bool {
         self.duration.is_some() || !self.steps.is_empty() || self.has_errors()
     }

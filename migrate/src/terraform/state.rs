@@ -18,14 +18,18 @@ pub(crate) type State = terraform_state::State<Json>;
 pub(crate) type Resource = terraform_state::Resource<Json>;
 pub(crate) type Instance = terraform_state::Instance<Json>;
 
+/// Reads a state in terms of the migration's addresses and errors.
 pub(crate) trait StateExt: Sized {
     /// Parses the output of `terraform state pull`. Without a state, this starts a new lineage.
     fn parse(text: &str) -> Result<Self>;
+
     /// Returns the lineage and serial, which identify a revision of the state. The text itself cannot be compared,
     /// since it has no stable order.
     fn revision(text: &str) -> Result<Option<(String, u64)>>;
+
     /// Serializes this state without the `removed` instances.
     fn to_json_without(&self, removed: &HashSet<Address>) -> Result<String>;
+
     /// Returns every instance of a managed resource, including deposed objects.
     fn instances(&self) -> Result<Vec<(Address, &Resource, &Instance)>>;
 }
@@ -82,6 +86,7 @@ impl StateExt for State {
     }
 }
 
+/// Converts between a resource's stored addresses and their parsed forms.
 pub(crate) trait ResourceExt: Sized {
     /// Creates a managed resource without instances.
     fn new(address: &Address) -> Self;
@@ -129,6 +134,7 @@ impl ResourceExt for Resource {
     }
 }
 
+/// Converts between an instance and the metadata that a Pulumi stack stores for it.
 pub(crate) trait InstanceExt: Sized {
     /// Returns the schema version, private data and identity.
     fn metadata(&self) -> Result<StateMetadata>;

@@ -208,8 +208,3 @@ impl Deployment {
 fn stack_digest(urn: &str) -> Digest {
     Digest::from_parts(urn.split("::").take(2))
 }
-
-/// Returns the last part of a URN.
-pub(crate) fn resource_name(urn: &str) -> &str {
-    urn.splitn(4, "::").last().unwrap_or_default()
-}

@@ -4,9 +4,9 @@
 use denobridge_core::cty::Value;
 use denobridge_core::planning::{self, Action, rules};
 use denobridge_core::provider::ApplyResourceChangeRequest;
+use denobridge_hosts::pulumi_state::urn_name;
 
 use crate::deployment::live_objects::{DeletionOutcome, DeletionWatch, PendingDeletion, RelatedResource};
-use crate::deployment::resource_name;
 use crate::deployment::shared_state::Replacement;
 use crate::deployment::snapshot::ObjectSnapshot;
 use crate::errors::RequestError;
@@ -163,9 +163,9 @@ impl EngineRequest {
         }
 
         let (mut result, outcome) = match owner {
-            Some(owner) if owner.is_forced => return Err(self.same_object_error(resource_name(&owner.urn))),
+            Some(owner) if owner.is_forced => return Err(self.same_object_error(urn_name(&owner.urn))),
             Some(owner) => {
-                let name = resource_name(&owner.urn);
+                let name = urn_name(&owner.urn);
                 self.info_once(&format!("kept the remote object, because {name:?} now manages it"));
                 (Ok(()), DeletionOutcome::KeptFor(owner.urn))
             }

@@ -6,11 +6,12 @@ use std::sync::Arc;
 use denobridge_core::cty::Value;
 use denobridge_core::planning::{Action, same_value};
 use denobridge_core::well_known::NOT_IN_SAVED_PLAN;
+use denobridge_hosts::pulumi_state::urn_name;
 use denobridge_sdk_gen::ObjectNames;
 
 use crate::changes;
 use crate::deployment::shared_state::{DependentRisk, Event, KeptDependent};
-use crate::deployment::{DeleteFirstReason, RefreshStatus, resource_name};
+use crate::deployment::{DeleteFirstReason, RefreshStatus};
 use crate::errors::RequestError;
 use crate::inputs::{ignore_changes, unknowns};
 use crate::naming::autoname;
@@ -66,7 +67,7 @@ impl EngineRequest {
             && edit.has_changed_inputs()
             && let Some(parent) = exposure.and_then(|exposure| exposure.unpreviewed_parent)
         {
-            return Err(self.unpreviewed_change_error(resource_name(&parent)));
+            return Err(self.unpreviewed_change_error(urn_name(&parent)));
         }
 
         self.with_progress(|progress| progress.has_changes = Some(diff.has_changes()));

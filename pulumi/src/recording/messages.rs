@@ -2,6 +2,7 @@
 
 use std::sync::LazyLock;
 
+use denobridge_hosts::pulumi_state::parse_urn;
 use prost::Message as _;
 use prost_reflect::{DescriptorPool, DynamicMessage, MessageDescriptor, MethodDescriptor, SerializeOptions};
 use serde_json::{Value as Json, json};
@@ -28,9 +29,8 @@ impl CallTarget {
         let urn = text("urn");
 
         let token = text("tok").or_else(|| text("token")).or_else(|| text("type")).or_else(|| {
-            // The third part of a URN lists the parent types, then the resource type.
-            let types = urn.as_deref()?.split("::").nth(2)?;
-            types.rsplit('$').next().map(str::to_owned)
+            let (token, _) = parse_urn(urn.as_deref()?)?;
+            Some(token.to_owned())
         });
 
         Self { token, urn }

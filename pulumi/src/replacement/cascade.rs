@@ -6,10 +6,12 @@
 //! restores every value that is not certain to change. The server may still remove a kept dependent, so one message
 //! names them all.
 
+use denobridge_hosts::pulumi_state::urn_name;
+
+use crate::deployment::Deployment;
 use crate::deployment::digest::{Digest, ResourceKey};
 use crate::deployment::forecast::{ReplacedOutputs, ReplacementForecast};
 use crate::deployment::shared_state::{Cascade, CascadeId, DependentRisk, Event, Parent, Replacement};
-use crate::deployment::{Deployment, resource_name};
 use crate::engine::EngineLog;
 use crate::property_value::PropertyMap;
 use crate::proto::pulumirpc::LogSeverity;
@@ -73,7 +75,7 @@ impl CascadeTracker<'_> {
     /// Adds a provider instance whose settings use the replaced resource.
     pub(crate) fn keep_provider(&self, instance: Digest) {
         if self.risk() != DependentRisk::None {
-            self.deployment.journal.append(Event::ProviderKept { name: resource_name(self.urn).to_owned(), instance });
+            self.deployment.journal.append(Event::ProviderKept { name: urn_name(self.urn).to_owned(), instance });
         }
     }
 
@@ -165,7 +167,7 @@ fn announcement(cascade: &Cascade) -> Option<(LogSeverity, String)> {
     let (their, them) = if is_singular { ("its", "it") } else { ("their", "them") };
 
     let parent = match &cascade.parent.urn {
-        Some(urn) => format!("{:?}", resource_name(urn)),
+        Some(urn) => format!("{:?}", urn_name(urn)),
         None => format!("{their} dependency"),
     };
     let cause = match cascade.parent.risk {

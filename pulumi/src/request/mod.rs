@@ -25,6 +25,7 @@ use denobridge_core::provider::ClientCapabilities;
 use denobridge_core::schema::Schema;
 use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
 use denobridge_core::{Call, Diagnostics, DynamicValue, Severity};
+use denobridge_hosts::pulumi_state::parse_urn;
 use denobridge_sdk_gen::{ComponentKind, ComponentNames, ObjectNames};
 use tokio_util::sync::CancellationToken;
 
@@ -69,10 +70,7 @@ pub(crate) struct Subject {
 
 impl Subject {
     pub(crate) fn new(urn: String, name: String, token: String) -> Self {
-        // A URN has the format `STACK::PROJECT::PARENT_TYPE$TYPE::NAME`, and the name can contain `::`.
-        let mut parts = urn.splitn(4, "::").skip(2);
-        let urn_token = parts.next().and_then(|types| types.rsplit('$').next()).unwrap_or_default();
-        let urn_name = parts.next().unwrap_or_default();
+        let (urn_token, urn_name) = parse_urn(&urn).unwrap_or_default();
 
         let name = if name.is_empty() { urn_name.to_owned() } else { name };
         let token = if token.is_empty() { urn_token.to_owned() } else { token };

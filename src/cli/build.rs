@@ -33,13 +33,13 @@ pub(super) struct PackageArgs {
     #[arg(long, value_name = "ADDRESS")]
     address: Option<String>,
     /// Request a permission in addition to those in denobridge.json. May be repeated.
-    #[arg(long, value_name = "PERMISSION")]
-    allow: Vec<String>,
+    #[arg(long, alias = "allow", value_name = "PERMISSION")]
+    request: Vec<String>,
 }
 
 impl PackageArgs {
     pub(super) fn into_options(self) -> PackageOptions {
-        PackageOptions { path: self.path, version: self.version, address: self.address, allow: self.allow }
+        PackageOptions { path: self.path, version: self.version, address: self.address, allow: self.request }
     }
 }
 

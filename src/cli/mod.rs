@@ -7,6 +7,7 @@ mod completions;
 mod contract;
 mod dev;
 mod doctor;
+mod help;
 mod hosts;
 mod install;
 mod integrations;
@@ -31,6 +32,7 @@ use clap::{CommandFactory as _, Parser, Subcommand};
 /// Write infrastructure providers in TypeScript and use them from Terraform and Pulumi.
 #[derive(Debug, Parser)]
 #[command(name = "denobridge", version, arg_required_else_help = true)]
+#[command(help_template = help::template(), after_help = help::command_list())]
 struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -179,6 +181,22 @@ mod tests {
     #[test]
     fn clap_definition_is_valid() {
         Cli::command().debug_assert();
+    }
+
+    #[test]
+    fn released_spellings_parse_as_their_replacements() {
+        for (line, released, current) in [
+            ("build . FLAG env", "--allow", "--request"),
+            ("dev . FLAG env", "--allow", "--request"),
+            ("import aws FLAG tofu", "--to", "--tool"),
+            ("import aws --tool pulumi FLAG region=a", "--config", "--setting"),
+        ] {
+            let parse = |flag| {
+                let line = format!("denobridge {}", line.replace("FLAG", flag));
+                format!("{:?}", Cli::try_parse_from(line.split(' ')).unwrap())
+            };
+            assert_eq!(parse(released), parse(current));
+        }
     }
 
     #[test]

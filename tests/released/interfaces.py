@@ -10,6 +10,13 @@ from rust_api import rust
 from sandbox import REPOSITORY, Sandbox
 from scenarios import PACKAGES, PLUGIN
 
+# Released flags that are now hidden aliases. Each takes a value.
+HIDDEN_FLAGS = {
+    "denobridge build": ["--allow"],
+    "denobridge dev": ["--allow"],
+    "denobridge import": ["--config", "--to"],
+}
+
 
 def typescript(box: Sandbox) -> Iterator[str]:
     library = REPOSITORY / "script-sdk"
@@ -38,8 +45,16 @@ def protocols(box: Sandbox) -> Iterator[str]:
 
 def flags(box: Sandbox) -> Iterator[str]:
     yield from _command(box, "denobridge")
-    text = box.run(f"pulumi package get-schema {PLUGIN} -- --help", fails=True)
+    package = f"pulumi package get-schema {PLUGIN} --"
+    text = box.run(f"{package} --help", fails=True)
     yield from (f"package {flag}" for flag in re.findall(r"^ +(--\w[\w-]*)", text, re.MULTILINE))
+    if _takes_value(box, package, "--allow"):
+        yield "package --allow"
+
+
+def _takes_value(box: Sandbox, command: str, flag: str) -> bool:
+    """Detects a flag that the help omits. An unknown flag fails with another message."""
+    return "a value is required for" in box.run(f"{command} {flag}", fails=True)
 
 
 def _command(box: Sandbox, command: str) -> Iterator[str]:
@@ -49,9 +64,10 @@ def _command(box: Sandbox, command: str) -> Iterator[str]:
     yield from (f"{command}{REQUIRES}argument {n + 1}" for n in range(usage.count(" <")))
     for short, long, value in re.findall(r"^  (?:(-\w), |    )(--[\w-]+)( <)?", text, re.MULTILINE):
         yield from (f"{command} {flag}{' VALUE' if value else ''}" for flag in (short, long) if flag)
+    yield from (f"{command} {flag} VALUE" for flag in HIDDEN_FLAGS.get(command, []) if _takes_value(box, command, flag))
     for values in re.findall(r"\[possible values: (.*?)\]", text):
         yield from (f"{command} accepts {value}" for value in values.split(", "))
-    subcommands = text.partition("Commands:\n")[2].partition("\n\n")[0]
+    subcommands = "".join(re.findall(r"^(?:\w+ c|C)ommands:\n((?:.+\n)+)", text, re.MULTILINE))
     for name in re.findall(r"^  (?!help\b)(\S+)", subcommands, re.MULTILINE):
         # A subcommand is written like an accepted value, so one may replace the other.
         yield f"{command} accepts {name}"

@@ -180,7 +180,8 @@ pub(super) async fn select_for_pulumi(
     }
 
     if let Some(PackageEntry { parameters, .. }) = &added {
-        if let Some(extra) = options.package_arguments.iter().find(|argument| !parameters.contains(argument)) {
+        let is_listed = |argument: &String| parameters.iter().any(|listed| is_same_argument(listed, argument));
+        if let Some(extra) = options.package_arguments.iter().find(|argument| !is_listed(argument)) {
             return Err(Error::new(format!("the project's package does not have the argument {extra}"))
                 .hint("omit it, or run `pulumi package add` first"));
         }
@@ -216,4 +217,9 @@ pub(super) fn without_includes(arguments: &[String]) -> Vec<String> {
         follows_flag = argument == "--include";
     }
     remaining
+}
+
+/// Compares two arguments of `pulumi package add`, where `--allow` is an alias of `--request`.
+fn is_same_argument(left: &str, right: &str) -> bool {
+    left == right || matches!((left, right), ("--allow", "--request") | ("--request", "--allow"))
 }

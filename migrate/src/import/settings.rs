@@ -24,7 +24,7 @@ use crate::to_pulumi::settings::{SettingsEvaluator, mark_credentials};
 use crate::{Error, Result};
 
 impl Project<'_> {
-    /// Returns the provider settings for reading the objects. `--config` flags override any setting, but are only saved
+    /// Returns the provider settings for reading the objects. `--setting` flags override any setting, but are only saved
     /// for a new provider.
     pub(super) async fn settings(&mut self, converter: &Converter, console: &mut Console) -> Result<PropertyMap> {
         let names = &converter.package().package.names.provider;
@@ -58,7 +58,7 @@ impl Project<'_> {
             if is_override {
                 let setting = names.by_pulumi(&name).map_or(name.as_str(), |field| &field.terraform);
                 console.print_step(&format!(
-                    "warning: --config {setting} differs from the project's setting, and applies only to this command"
+                    "warning: --setting {setting} differs from the project's setting, and applies only to this command"
                 ));
                 self.states.stack.has_overridden_settings = true;
             } else if !settings.contains_key(&name) {
@@ -77,14 +77,14 @@ impl Project<'_> {
         if !unknown.is_empty() {
             let problems: String = problems.iter().map(|problem| format!("\n  {problem}")).collect();
             return Err(Error::new(format!("failed to evaluate the provider's {}{problems}", unknown.join(", ")))
-                .hint("set the project's variables, or pass the values with --var-file or --config"));
+                .hint("set the project's variables, or pass the values with --var-file or --setting"));
         }
 
         if let Some(field) = names.fields().find(|field| field.required && !settings.contains_key(&*field.pulumi))
             && field.source == FieldSource::Attribute
         {
             return Err(Error::new(format!("the provider needs the setting `{}`", field.terraform))
-                .hint(format!("set it in the project, or pass --config {}=VALUE", field.terraform)));
+                .hint(format!("set it in the project, or pass --setting {}=VALUE", field.terraform)));
         }
 
         // Register the sensitive settings, so that later output redacts them.
@@ -121,7 +121,7 @@ impl Project<'_> {
         let has_block = configuration.provider_body(&self.provider).is_some();
         if self.provider.alias.is_some() && !has_block && self.options.settings.is_empty() {
             return Err(Error::new(format!("the project has no provider {}", self.provider.display_name()))
-                .hint("check --alias, or pass the settings of a new provider with --config"));
+                .hint("check --alias, or pass the settings of a new provider with --setting"));
         }
 
         Ok((settings.values, has_block || has_resources, Vec::from_iter(report.warnings)))

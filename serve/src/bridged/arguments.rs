@@ -82,8 +82,8 @@ struct AddArgs {
     #[arg(long, visible_alias = "name", value_name = "NAME")]
     provider_name: Option<String>,
     /// Request a script permission in addition to those in denobridge.json, such as read=/srv. May be repeated.
-    #[arg(long, value_name = "PERMISSION")]
-    allow: Vec<String>,
+    #[arg(long, alias = "allow", value_name = "PERMISSION")]
+    request: Vec<String>,
     /// Copy local scripts into the SDK, so that it works in other projects. This is the default outside a Pulumi program.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     embed_scripts: Option<bool>,
@@ -180,7 +180,7 @@ pub fn command(plugin: &str, takes_scripts: bool, environment: &Environment) -> 
                              such as 3.6.3 or '~> 3.6', or the path to a terraform-provider-* executable";
         command = command
             .about("Add a Terraform provider to a Pulumi project")
-            .mut_arg("allow", |argument| argument.hide(true))
+            .mut_arg("request", |argument| argument.hide(true))
             .mut_arg("embed_scripts", |argument| argument.hide(true))
             .mut_arg("provider", |argument| argument.value_name("PROVIDER [VERSION] | PATH").help(provider_help));
     }
@@ -235,17 +235,17 @@ impl AddArgs {
             return Err("--embed-scripts only applies to a local path".to_owned());
         }
 
-        for entry in &self.allow {
-            check_permission(entry).map_err(|problem| format!("--allow: {problem}"))?;
+        for entry in &self.request {
+            check_permission(entry).map_err(|problem| format!("--request: {problem}"))?;
         }
 
         let name = self.provider_name.filter(|name| !name.is_empty());
-        Ok(ScriptsRequest { location: location.clone(), name, allow: self.allow })
+        Ok(ScriptsRequest { location: location.clone(), name, allow: self.request })
     }
 
     fn validate(&self) -> Result<(), String> {
-        if !self.allow.is_empty() {
-            return Err("--allow only applies to scripts; Terraform providers are not sandboxed".to_owned());
+        if !self.request.is_empty() {
+            return Err("--request only applies to scripts; Terraform providers are not sandboxed".to_owned());
         }
         if self.embed_scripts.is_some() {
             return Err("--embed-scripts only applies to scripts".to_owned());
@@ -392,10 +392,17 @@ mod tests {
         for provider in ["random", "hashicorp/random", "./terraform-provider-x", "bin/terraform-provider-x"] {
             assert!(matches!(parse_request("denobridge", &[provider]), Ok(AddRequest::Provider(_))), "{provider}");
         }
-        let all = parse_request("denobridge", &["--name", "mine", "./infra", "--allow", "read=/srv", "--allow=env"]);
+        let all =
+            parse_request("denobridge", &["--name", "mine", "./infra", "--request", "read=/srv", "--request=env"]);
         let allow = vec!["read=/srv".to_owned(), "env".to_owned()];
         let (location, name) = ("./infra".to_owned(), Some("mine".to_owned()));
         assert_eq!(all, Ok(AddRequest::Scripts(ScriptsRequest { location, name, allow }, ScriptFlags::default())));
+    }
+
+    #[test]
+    fn accepts_released_spelling_of_request() {
+        let parse = |flag| parse_request("denobridge", &["./infra", flag, "env"]).unwrap();
+        assert_eq!(parse("--allow"), parse("--request"));
     }
 
     #[test]
@@ -403,8 +410,8 @@ mod tests {
         let wrong = [
             parse_request("denobridge", &["./infra", "1.0.0"]),
             parse_request("denobridge", &["./infra", "--include", "a"]),
-            parse_request("denobridge", &["./infra", "--allow", "--allow-read"]),
-            parse_request("denobridge", &["random", "--allow", "read"]),
+            parse_request("denobridge", &["./infra", "--request", "--request-read"]),
+            parse_request("denobridge", &["random", "--request", "read"]),
         ];
         insta::assert_snapshot!(wrong.map(Result::unwrap_err).join("\n--\n"));
     }

@@ -159,7 +159,7 @@ impl ScriptPackages {
 
     /// Returns the command that regenerates the SDK.
     fn regenerate_command(&self, script: &str, metadata: &StoredMetadata) -> String {
-        let allow: String = metadata.allow.iter().map(|entry| format!(" --allow {}", shell::quote(entry))).collect();
+        let allow: String = metadata.allow.iter().map(|entry| format!(" --request {}", shell::quote(entry))).collect();
         let embed = if metadata.embedded().is_some() { " --embed-scripts" } else { "" };
         let flags = allow + embed + &metadata.lifecycle.to_cli_args();
 

@@ -47,7 +47,7 @@ pub struct StoredMetadata {
     /// The requested permissions, by file. Scripts never receive more than these.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub asks: BTreeMap<String, Vec<String>>,
-    /// Additional permissions requested with `--allow`.
+    /// Additional permissions requested with `--request`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub allow: Vec<String>,
     /// The API summary, used to report changes.

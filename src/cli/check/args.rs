@@ -47,10 +47,10 @@ pub(crate) struct CheckArgs {
     pub(super) allow: Vec<String>,
     /// Grant all permissions that the package requests, and no others
     #[arg(long)]
-    pub(super) allow_requested: bool,
-    /// The same as --allow-requested; with --list-permissions, grant every permission, requested or not
+    allow_requested: bool,
+    /// Grant every permission, requested or not, for a run with --list-permissions
     #[arg(long)]
-    pub(super) allow_all: bool,
+    allow_all: bool,
     /// Print the permissions that the run used, ready for denobridge.json; requires --allow-all
     #[arg(long, requires = "allow_all", conflicts_with_all = ["deny", "allow_requested"])]
     pub(super) list_permissions: bool,
@@ -69,6 +69,12 @@ pub(crate) struct CheckArgs {
 }
 
 impl CheckArgs {
+    /// Returns `true` if the package's requests are granted. Without `--list-permissions`, `--allow-all` is the released
+    /// spelling of `--allow-requested`.
+    pub(super) fn allows_requested(&self) -> bool {
+        self.allow_requested || self.allow_all
+    }
+
     /// The example props given on the command line, if any.
     pub(super) fn examples(&self) -> Result<Vec<Json>, String> {
         let mut examples = Vec::new();
@@ -80,5 +86,22 @@ impl CheckArgs {
         }
 
         Ok(examples)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser as _;
+
+    use crate::cli::{Cli, Command};
+
+    #[test]
+    fn allow_all_alone_grants_only_requests() {
+        for flag in ["--allow-all", "--allow-requested"] {
+            let command = Cli::try_parse_from(["denobridge", "check", ".", flag]).unwrap().command;
+            let Command::Check(arguments) = command else { unreachable!() };
+
+            assert!(arguments.allows_requested() && !arguments.list_permissions, "{flag}");
+        }
     }
 }

@@ -90,8 +90,7 @@ async fn check(
         printer.print_line("The scripts run with all permissions, including those that the package does not request.");
     }
 
-    let allows_requested = arguments.allow_requested || arguments.allow_all;
-    let permissions = PermissionFlags::parse(allows_requested, &arguments.allow, &arguments.deny)?;
+    let permissions = PermissionFlags::parse(arguments.allows_requested(), &arguments.allow, &arguments.deny)?;
     let selection = target::load(arguments, &settings, &permissions).await?;
     ensure_permissions_granted(&selection, &permissions)?;
 

@@ -22,7 +22,7 @@ use crate::script_package::folder::MANIFEST;
 pub(super) struct Entry {
     /// The value of `--provider-name`.
     pub name: Option<String>,
-    /// The values of `--allow`.
+    /// The values of `--request`.
     pub allow: Vec<String>,
     /// The plugin version that the project requires.
     pub version: Option<Version>,
@@ -115,7 +115,7 @@ impl Entry {
             name: matches.get_one::<String>("provider_name").filter(|name| !name.is_empty()).cloned(),
             version: declared.version.clone(),
             is_recorded: matches!(declared.parameter, Parameter::Arguments(_)),
-            allow: matches.get_many::<String>("allow").into_iter().flatten().cloned().collect(),
+            allow: matches.get_many::<String>("request").into_iter().flatten().cloned().collect(),
             arguments,
             location,
         })
@@ -133,7 +133,7 @@ impl Entry {
         for permission in permissions {
             if !self.allow.contains(permission) {
                 self.allow.push(permission.clone());
-                self.arguments.extend(["--allow".to_owned(), permission.clone()]);
+                self.arguments.extend(["--request".to_owned(), permission.clone()]);
                 self.is_recorded = false;
             }
         }

@@ -78,7 +78,7 @@ impl Host for MigrationHost {
         let DevPackage { source, allow, .. } = package.locate(dir).map_err(Error::new)?;
         let mut arguments = vec![source.display().to_string()];
         for permission in allow {
-            arguments.extend(["--allow".to_owned(), permission]);
+            arguments.extend(["--request".to_owned(), permission]);
         }
         Ok(Some(arguments))
     }

@@ -26,14 +26,14 @@ pub(in crate::cli) struct ImportArgs {
     #[arg(id = "provider_version", value_name = "VERSION")]
     version: Option<String>,
     /// The tool to generate code for.
-    #[arg(long, value_name = "TOOL", value_parser = tool_parser(&Tool::ALL))]
-    to: Tool,
+    #[arg(long, alias = "to", value_name = "TOOL", value_parser = tool_parser(&Tool::ALL))]
+    tool: Tool,
     /// The folder of the project, which need not exist. An existing project supplies the provider's version and settings.
     #[arg(long, value_name = "FOLDER", default_value = ".")]
     dir: PathBuf,
     /// A provider setting, which overrides the project's. Values other than strings are JSON. May be repeated.
-    #[arg(long, value_name = "SETTING=VALUE")]
-    config: Vec<String>,
+    #[arg(long, alias = "config", value_name = "SETTING=VALUE")]
+    setting: Vec<String>,
     /// Generate the code. Without this option, the command only shows what it found.
     #[arg(long)]
     write: bool,
@@ -166,14 +166,14 @@ impl ImportArgs {
         ];
 
         // Reject the options that only apply to the other destination.
-        let (other_options, other_tool) = if self.to == Tool::Pulumi {
+        let (other_options, other_tool) = if self.tool == Tool::Pulumi {
             (terraform_options, "terraform or opentofu")
         } else {
             (pulumi_options, "pulumi")
         };
         for (option, is_set) in other_options {
             if is_set {
-                return Err(Error::new(format!("{option} needs --to {other_tool}")));
+                return Err(Error::new(format!("{option} needs --tool {other_tool}")));
             }
         }
 
@@ -194,8 +194,8 @@ impl ImportArgs {
 
         let mut options = ImportOptions::default();
         options.folder = absolute(&self.dir);
-        options.flavor = Some(select_flavor(Some(self.to), system, &options.folder));
-        options.target = self.to;
+        options.flavor = Some(select_flavor(Some(self.tool), system, &options.folder));
+        options.target = self.tool;
         options.stack = self.stack;
         options.language = self.language;
 
@@ -208,7 +208,7 @@ impl ImportArgs {
         options.version = self.version;
         options.package_arguments = self.package_options;
         options.alias = self.alias;
-        options.settings = split_pairs("--config", "SETTING=VALUE", &self.config)?;
+        options.settings = split_pairs("--setting", "SETTING=VALUE", &self.setting)?;
 
         options.types = self.types;
         options.excluded_types = self.exclude_type;

@@ -11,7 +11,7 @@ impl ScriptParameter {
         let mut arguments = vec![self.script.clone()];
 
         for permission in &metadata.allow {
-            arguments.extend(["--allow".to_owned(), permission.clone()]);
+            arguments.extend(["--request".to_owned(), permission.clone()]);
         }
         if metadata.embedded().is_some() {
             arguments.push("--embed-scripts".to_owned());

@@ -50,6 +50,14 @@ pub fn is_terraform(program: &Path) -> bool {
     matches!(Tool::from_program(program), Some(Tool::Terraform | Tool::OpenTofu))
 }
 
+/// Returns `true` if the program that started a provider is Terraform or OpenTofu.
+///
+/// A wrapper may rename the executable to anything that starts with its name, such as `terraform-real`. Unlike
+/// [`is_terraform`], this need not exclude programs such as `terraform-docs`, because they start no provider.
+pub fn is_terraform_parent(name: &str) -> bool {
+    ["terraform", "tofu", "opentofu"].iter().any(|tool| name.starts_with(tool))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

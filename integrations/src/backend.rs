@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use denobridge_core::hinted::Hinted;
 use denobridge_hosts::terraform_backend::{Backend, data_dir};
 use denobridge_hosts::terraform_command::CommandLine;
-use denobridge_hosts::tool::is_terraform;
+use denobridge_hosts::tool::is_terraform_parent;
 
 use crate::run_state::{HostProcess, is_test_command};
 use crate::saved_plan::query_command;
@@ -82,7 +82,7 @@ impl StateSource {
     /// Returns the parent's executable if it is Terraform or OpenTofu. No other program may be run with `state pull`.
     fn host_executable(&self) -> Option<PathBuf> {
         let name = self.host.program()?;
-        if !is_terraform(name.as_ref()) {
+        if !is_terraform_parent(&name) {
             return None;
         }
 

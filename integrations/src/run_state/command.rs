@@ -2,7 +2,7 @@
 
 use denobridge_hosts::pulumi_command::{self, Subcommand};
 use denobridge_hosts::terraform_command;
-use denobridge_hosts::tool::{Tool, is_terraform};
+use denobridge_hosts::tool::{Tool, is_terraform_parent};
 
 use crate::protocol::Operation;
 
@@ -46,7 +46,7 @@ fn pulumi_operation(arguments: &[String]) -> Option<Operation> {
 /// Returns `true` if the command is `terraform test` or `tofu test`, which can plan and apply repeatedly.
 pub(crate) fn is_test_command(program: &str, arguments: &[String]) -> bool {
     let line = terraform_command::CommandLine::parse(arguments, |_| None);
-    is_terraform(program.as_ref()) && line.is_some_and(|line| line.subcommand == "test")
+    is_terraform_parent(program) && line.is_some_and(|line| line.subcommand == "test")
 }
 
 #[cfg(test)]
@@ -77,7 +77,7 @@ mod tests {
             is_test_command(program, &words.iter().map(|word| (*word).to_owned()).collect::<Vec<_>>())
         };
         assert!(tests("terraform", &["-chdir=x", "test", "-verbose"]) && tests("tofu", &["test"]));
-        assert!(tests("opentofu", &["test"]));
+        assert!(tests("opentofu", &["test"]) && tests("terraform-real", &["test"]));
         assert!(!tests("terraform", &["plan", "test"]) && !tests("terraform", &[]) && !tests("cargo", &["test"]));
         assert_eq!(of(""), Operation::Unknown);
     }

@@ -72,7 +72,7 @@ impl Account {
         let workspace = &self.workspace;
         let expected = format!(" {count} to import");
 
-        let arguments = format!("import aws --to terraform --write --type {}", self.types.join(","));
+        let arguments = format!("import aws --tool terraform --write --type {}", self.types.join(","));
         let import = workspace.measure_command(binary, &arguments, &expected)?;
         std::fs::remove_file(workspace.directory.join("imported.tf"))?;
 

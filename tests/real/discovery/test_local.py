@@ -24,7 +24,7 @@ def test_rust_provider_runs_in_the_project(tools_for):
             "CREATE TABLE users (id INTEGER PRIMARY KEY, name TEXT); INSERT INTO users VALUES (1, 'a')"
         )
     importer = Importer(tools, "example.com/demo/sqlite")
-    assert "pass --config file=VALUE" in importer.run(succeeds=False)
+    assert "pass --setting file=VALUE" in importer.run(succeeds=False)
     assert "1 to import" in importer.write("--config=file=../app.db", "--type=sqlite_row", "--list-arg=*.table=users")
     assert importer.changes() == {}
 
@@ -42,7 +42,7 @@ def test_refuses_import_block_with_unknown_target(tools_for):
 def test_flag_errors_state_the_expected_format(tools_for):
     importer = Importer(tools_for("random_id"), "random")
     for flag, expected in [
-        ("--config=Hidden", "--config must have the format SETTING=VALUE"),
+        ("--config=Hidden", "--setting must have the format SETTING=VALUE"),
         ("--list-arg=Hidden", "TYPE.ARGUMENT=VALUE"),
         ("--parent=Hidden", "TYPE.ARGUMENT=TYPE.ATTRIBUTE"),
     ]:

@@ -72,7 +72,7 @@ def test_existing_program_must_declare_new_resources(tools):
         (["--ids=ids.txt", "--config=adress=hidden"], "the provider has no setting `adress`"),
         (["--ids=ids.txt", "--list-arg=vault_mount.path=a"], "is not a list argument"),
         (["--ids=ids.txt", "--state=bad.txt"], "it is not a state"),
-        (["--ids=ids.txt", "--stack=dev"], "--stack needs --to pulumi"),
+        (["--ids=ids.txt", "--stack=dev"], "--stack needs --tool pulumi"),
     ],
 )
 def test_invalid_input_writes_nothing(tools, flags, expected):

@@ -2,9 +2,12 @@
 
 import os
 import shutil
-import subprocess
 import sys
 from pathlib import Path
+
+sys.path.append(str(Path(__file__).resolve().parents[2] / "tests/sandbox"))
+
+from isolation import Sandbox, write_cli_config
 
 NOBODY = 65534
 
@@ -42,41 +45,29 @@ def prepare_programs(folder: Path, hosts: list[Path]) -> None:
         shutil.copy(file, folder)
 
 
-class User:
+class User(Sandbox):
     """Runs shell commands in an empty home folder. Root runs them as `nobody`."""
 
     def __init__(self, home: Path, programs: Path) -> None:
-        self.home = home
+        super().__init__(home, [programs])
         self.programs = programs
         self.uid = NOBODY if os.geteuid() == 0 else None
 
-        home.mkdir()
         if self.uid is not None:
             os.chown(home, self.uid, self.uid)
 
         # Terraform searches this folder by default. Naming it turns off the fallback to the public registry.
-        mirror = 'filesystem_mirror { path = "terraform.d/plugins" }'
-        (home / ".terraformrc").write_text(f"provider_installation {{\n  {mirror}\n}}\n")
+        write_cli_config(home / ".terraformrc", mirror="terraform.d/plugins")
 
-        self.env = {
-            "AWS_EC2_METADATA_DISABLED": "true",
-            "CHECKPOINT_DISABLE": "1",
-            "DENO_NO_UPDATE_CHECK": "1",
+        self.env |= {
             "DENO_TLS_CA_STORE": "system,mozilla",
-            "HOME": str(home),
             "LANG": "C.UTF-8",
-            "NO_COLOR": "1",
             "NPM_CONFIG_AUDIT": "false",
             "NPM_CONFIG_REGISTRY": os.environ.get("NPM_CONFIG_REGISTRY", "https://registry.npmjs.org/"),
             "NPM_CONFIG_UPDATE_NOTIFIER": "false",
-            "PATH": str(programs),
             "PIP_DISABLE_PIP_VERSION_CHECK": "1",
-            "PULUMI_CONFIG_PASSPHRASE": "example",
-            "PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION": "1",
-            "PULUMI_DISABLE_REGISTRY_RESOLVE": "1",
             "PULUMI_HOME": str(home / ".pulumi"),
             "PULUMI_PLUGIN_DOWNLOAD_URL_OVERRIDES": ".*=disabled://plugins",
-            "PULUMI_SKIP_UPDATE_CHECK": "1",
             "USER": "tester",
         }
 
@@ -87,21 +78,10 @@ class User:
 
     def run(self, script: str) -> None:
         """Runs a script without network access."""
-        self._run(["python3", str(self.programs / "offline.py")], script, self.env)
+        self._run(["python3", str(self.programs / "offline.py")], script, {})
 
     def _run(self, wrapper: list[str], script: str, env: dict[str, str]) -> None:
-        result = subprocess.run(
-            [*wrapper, "bash", "-euxc", script],
-            cwd=self.home,
-            env=env,
-            user=self.uid,
-            group=self.uid,
-            extra_groups=None if self.uid is None else [],
-            stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT,
-            text=True,
-            timeout=600,
-        )
+        command = [*wrapper, "bash", "-euxc", script]
+        groups: list[int] | None = None if self.uid is None else []
 
-        assert result.returncode == 0, f"the script exited with status {result.returncode}:\n{result.stdout}"
+        self.execute(command, env=env, user=self.uid, group=self.uid, extra_groups=groups)

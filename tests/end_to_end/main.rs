@@ -89,8 +89,13 @@ fn case_trials() -> Result<Vec<Trial>> {
 fn run_timed(name: String, case: impl FnOnce() -> Result<()>) -> Result<(), Failed> {
     let started = Instant::now();
     let outcome = case();
-    DURATIONS.lock().push((started.elapsed(), name));
-    outcome.map_err(|error| format!("{error:#}").into())
+    DURATIONS.lock().push((started.elapsed(), name.clone()));
+
+    // The harness prints its messages only after the last case, which can be many minutes later.
+    outcome.map_err(|error| {
+        println!("\n---- {name} failed ----\n{error:#}\n");
+        Failed::without_message()
+    })
 }
 
 /// After a large run, prints the slowest cases.

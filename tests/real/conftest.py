@@ -1,3 +1,4 @@
+import signal
 from contextlib import ExitStack
 
 import pytest
@@ -57,6 +58,15 @@ SLOW = (
 )
 
 
+# The tests marked `languages` compile many SDKs.
+LANGUAGES_TIMEOUT_SECONDS = 3600
+
+
+def pytest_configure():
+    # A shell starts background jobs with SIGINT ignored. Their children inherit that, but not a handler.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
+
+
 def pytest_addoption(parser):
     parser.addoption("--aws-stack", metavar="FILE", help="reuse the stack of `python3 -m regressions.aws_stack FILE`")
     parser.addoption("--first-seed", type=int, default=0, help="the seed of the first generated package in `sdks`")
@@ -69,6 +79,8 @@ def pytest_collection_modifyitems(items):
             item.add_marker(pytest.mark.slow)
         if item.nodeid.startswith(CRITICAL) and not item.get_closest_marker("slow"):
             item.add_marker(pytest.mark.critical)
+        if item.get_closest_marker("languages"):
+            item.add_marker(pytest.mark.timeout(LANGUAGES_TIMEOUT_SECONDS))
 
 
 @pytest.fixture(scope="session")

@@ -1,17 +1,12 @@
-import json
-import subprocess
-import sys
-
+import isolation
 import pytest
-from sandbox import RELEASES, REPOSITORY, Sandbox
+from sandbox import RELEASES, Sandbox
 
 
 @pytest.fixture(scope="session")
 def key_service():
-    """The variables that select the secrets provider of new stacks. Stored stacks are read with a passphrase."""
-    command = [sys.executable, REPOSITORY / "tests/support/key_service.py"]
-    with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
-        yield json.loads(process.stdout.readline())
+    with isolation.key_service() as variables:
+        yield variables
 
 
 @pytest.fixture(params=sorted(path.name for path in RELEASES.iterdir()))

@@ -1,5 +1,6 @@
 """A temporary directory in which Terraform and Pulumi use the binary under test."""
 
+import functools
 import json
 import os
 import shlex
@@ -9,8 +10,11 @@ import tarfile
 from pathlib import Path
 from typing import Any
 
+import isolation
+from isolation import write_cli_config, write_script
+
 HERE = Path(__file__).resolve().parent
-REPOSITORY = HERE.parent.parent
+REPOSITORY = isolation.REPOSITORY
 RELEASES = HERE / "releases"
 
 # Fixtures contain this placeholder instead of the sandbox path.
@@ -18,16 +22,8 @@ ROOT = b"@ROOT@"
 # A file with this content stands for a copy of the denobridge executable.
 BINARY = b"@BINARY@"
 
-CLI_CONFIGURATION = """provider_installation {{
-  dev_overrides {{
-    "brad-jones/denobridge" = "{root}/bin"
-    "acme/infra"            = "{root}/work/plugins"
-    "acme/classic"          = "{root}/work/plugins"
-    "acme/demo"             = "{root}/work/plugins"
-  }}
-  filesystem_mirror {{ path = "{root}/mirror" }}
-}}
-"""
+# Deno needs these settings to download the dependencies of the examples.
+REGISTRY_VARIABLES = ("DENO_CERT", "DENO_TLS_", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "NPM_CONFIG_", "SSL_CERT_")
 
 
 def tool(name: str) -> str:
@@ -37,14 +33,18 @@ def tool(name: str) -> str:
     return path
 
 
-def write_script(path: Path, commands: str) -> None:
-    """Creates a launcher. Unlike an executable, it is small and has the same checksum on every machine."""
-    path.parent.mkdir(parents=True, exist_ok=True)
-    path.write_text(f"#!/bin/sh\n{commands}\n")
-    path.chmod(0o755)
+@functools.cache
+def deno_cache() -> str:
+    return str(json.loads(subprocess.check_output([tool("deno"), "info", "--json"]))["denoDir"])
 
 
-class Sandbox:
+@functools.cache
+def terraform_platform() -> str:
+    env = os.environ | isolation.OFFLINE_VARIABLES
+    return str(json.loads(subprocess.check_output([tool("terraform"), "version", "-json"], env=env))["platform"])
+
+
+class Sandbox(isolation.Sandbox):
     """Holds a release's sources at the top level. Commands run in `work/`."""
 
     def __init__(self, root: Path, release: Path) -> None:
@@ -52,43 +52,43 @@ class Sandbox:
         self.release = release
         self.work = self.root / "work"
         self.binary = Path(os.environ["DENOBRIDGE_TEST_BINARY"])
-        for name in ("work", "bin", "backend", "home"):
+        super().__init__(self.root / "home", [self.root / "bin", os.environ["PATH"]])
+
+        for name in ("work", "bin", "backend"):
             (self.root / name).mkdir()
-        # Deno downloads the examples' dependencies once, from the user's npm registry.
-        deno_cache = json.loads(subprocess.check_output([tool("deno"), "info", "--json"]))["denoDir"]
-        if (npmrc := Path.home() / ".npmrc").exists():
-            (self.root / "home/.npmrc").symlink_to(npmrc)
-        self._extract("sources", self.root)
         for prefix in ("", "terraform-provider-", "pulumi-resource-"):
             (self.root / f"bin/{prefix}denobridge").symlink_to(self.binary)
-        (self.root / "cli.tfrc").write_text(CLI_CONFIGURATION.format(root=self.root))
-        self.env = {
-            name: value for name, value in os.environ.items() if not name.startswith(("TF_", "PULUMI_", "DENOBRIDGE_"))
-        } | {
-            "PATH": f"{self.root}/bin:{os.environ['PATH']}",
-            "HOME": f"{self.root}/home",
-            "NO_COLOR": "1",
+        self._extract("sources", self.root)
+
+        overrides = {f"acme/{name}": self.work / "plugins" for name in ("infra", "classic", "demo")}
+        overrides["brad-jones/denobridge"] = self.root / "bin"
+        cli_config = write_cli_config(self.root / "cli.tfrc", mirror=self.root / "mirror", overrides=overrides)
+
+        self.env |= {
             "GOGC": "400",
-            "AWS_EC2_METADATA_DISABLED": "true",
-            "CHECKPOINT_DISABLE": "1",
-            "DENO_DIR": deno_cache,
-            "DENO_NO_UPDATE_CHECK": "1",
             "DENOBRIDGE_CACHE": f"{self.root}/cache",
-            "TF_CLI_CONFIG_FILE": f"{self.root}/cli.tfrc",
+            "TF_CLI_CONFIG_FILE": cli_config,
             "PULUMI_HOME": f"{self.root}/pulumi-home",
             "PULUMI_BACKEND_URL": f"file://{self.root}/backend",
             "PULUMI_CONFIG_PASSPHRASE": "fixture",
-            "PULUMI_SKIP_UPDATE_CHECK": "1",
-            "PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION": "1",
-            "PULUMI_DISABLE_REGISTRY_RESOLVE": "1",
             "PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR": f"{self.root}/provider-cache",
         }
+        self._share_deno_cache()
         self._install_providers()
+
+    def _share_deno_cache(self) -> None:
+        """Lets Deno download the examples' dependencies once, from the user's npm registry."""
+        self.env["DENO_DIR"] = deno_cache()
+        self.env |= {name: value for name, value in os.environ.items() if name.upper().startswith(REGISTRY_VARIABLES)}
+
+        npmrc = Path.home() / ".npmrc"
+        if npmrc.exists():
+            (self.home / ".npmrc").symlink_to(npmrc)
 
     def _install_providers(self) -> None:
         classic = "terraform-provider-classic"
         (self.root / "bin" / classic).symlink_to(tool(classic))
-        self.platform: str = self.json("terraform version -json")["platform"]
+        self.platform = terraform_platform()
         self.mirrored = self.root / "mirror/localhost/acme/everything/1.0.0" / self.platform
         write_script(self.mirrored / "terraform-provider-everything_v1.0.0", "exec terraform-provider-everything")
 
@@ -98,8 +98,7 @@ class Sandbox:
 
     def use_only_mirror(self, mirror: Path) -> None:
         """Replaces the CLI configuration with one that has no `dev_overrides`."""
-        configuration = f'provider_installation {{\n  filesystem_mirror {{ path = "{mirror}" }}\n}}\n'
-        (self.root / "cli.tfrc").write_text(configuration)
+        write_cli_config(self.root / "cli.tfrc", mirror=mirror)
 
     def _extract(self, name: str, destination: Path) -> None:
         with tarfile.open(self.release / f"{name}.tar.gz") as archive:
@@ -125,18 +124,7 @@ class Sandbox:
 
     def run(self, command: str, *arguments: str, cwd: str = "work", fails: bool = False) -> str:
         """Returns the output of a command, which must succeed unless `fails` is set."""
-        result = subprocess.run(
-            [*shlex.split(command), *arguments],
-            cwd=self.root / cwd,
-            env=self.env,
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            text=True,
-            timeout=300,
-            check=False,
-        )
-        if bool(result.returncode) != fails:
-            raise RuntimeError(f"`{command}` exited with {result.returncode}\n{result.stdout}{result.stderr}")
+        result = self.execute([*shlex.split(command), *arguments], cwd=self.root / cwd, succeeds=not fails)
         return result.stdout + result.stderr if fails else result.stdout
 
     def json(self, command: str, cwd: str = "work") -> Any:

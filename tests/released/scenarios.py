@@ -11,8 +11,9 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+from isolation import write_script
 from label_api import label_api
-from sandbox import BINARY, REPOSITORY, Sandbox, tool, write_script
+from sandbox import BINARY, REPOSITORY, Sandbox, tool
 
 PACKAGES = {
     "infra": "../examples/infra",

@@ -102,6 +102,23 @@ def test_cached_rust_api_follows_the_source(tmp_path, tmp_path_factory):
     assert breaking_changes(before, facts())
 
 
+@pytest.mark.parametrize(("link", "passes"), [("f", True), ("missing", False)])
+def test_lint_reports_cached_warnings(tmp_path, tmp_path_factory, link, passes):
+    (tmp_path / "Cargo.toml").write_text('[package]\nname = "api"\nedition = "2024"\n[lib]\npath = "lib.rs"\n')
+    (tmp_path / "lib.rs").write_text(f"/// See [`{link}`].\npub fn f() {{}}")
+    assert set(workspace_facts(tmp_path, tmp_path_factory.mktemp("json")))
+
+    env = os.environ | {
+        "RUSTDOC": str(HERE / "rustdoc_json.py"),
+        "RUSTDOC_JSON_CACHE": str(tmp_path / "target/rustdoc-json"),
+        "RUSTDOC_JSON_LINT": "1",
+    }
+    result = subprocess.run(["cargo", "test", "--doc"], cwd=tmp_path, env=env, capture_output=True, text=True)
+
+    assert (result.returncode == 0) == passes
+    assert ("unresolved link" in result.stderr) != passes
+
+
 @pytest.mark.parametrize(
     ("change", "breaks_input", "breaks_output"),
     [

@@ -15,14 +15,32 @@ COMPATIBLE_CHANGES = {
     "ScriptParameter::denobridge: Kept": "ScriptParameter::denobridge: StoredMetadata",
 }
 
+# The other interfaces are read from the scripts of the release under test.
+SAME_FOR_EVERY_RELEASE = {"rust", "typescript", "protocols", "flags", "variables"}
+
+
+@pytest.fixture(scope="module")
+def current_facts():
+    """Lists an interface of the working tree."""
+    cache = {}
+
+    def facts(box, name):
+        key = name if name in SAME_FOR_EVERY_RELEASE else (name, box.release)
+        if key not in cache:
+            cache[key] = set(INTERFACES[name](box))
+
+        return cache[key]
+
+    return facts
+
 
 @pytest.mark.parametrize("name", INTERFACES)
-def test_interface_has_no_breaking_changes(box, name):
+def test_interface_has_no_breaking_changes(box, current_facts, name):
     released = set(gzip.decompress((box.release / f"{name}.txt.gz").read_bytes()).decode().splitlines())
     assert released
     for old, new in COMPATIBLE_CHANGES.items():
         released = {fact.replace(old, new) for fact in released}
-    changes = breaking_changes(released, set(INTERFACES[name](box)))
+    changes = breaking_changes(released, current_facts(box, name))
     assert not changes, "\n".join(changes)
 
 

@@ -9,6 +9,7 @@ import pytest
 from label_api import label_api
 from sandbox import RELEASES
 from scenarios import AUTHOR_EDIT, GENERATE, GO_PROVIDER, IMPORT, MIGRATE, TRY
+from stack_keys import use_key_service
 
 # Selects the releases that have the formats that were added after the first release.
 later_releases = pytest.mark.parametrize(
@@ -28,6 +29,7 @@ def json_lines(text):
 
 def open_stack(box, scenario):
     box.restore(scenario)
+    use_key_service(box)
     box.run("pulumi stack init dev")
     box.run("pulumi stack import --file stack.json")
     (box.work / "journal").write_text("")

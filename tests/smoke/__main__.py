@@ -9,6 +9,8 @@ import time
 import traceback
 from pathlib import Path
 
+sys.path.append(str(Path(__file__).resolve().parents[1] / "sandbox"))
+
 from commands import Failure
 from steps import STEPS, Step
 from workspace import Workspace

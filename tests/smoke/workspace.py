@@ -1,19 +1,18 @@
 """The temporary folders and the environment in which the steps run, isolated from the user's settings."""
 
-import json
 import os
 import shutil
 import sys
 from pathlib import Path
 
 from commands import Command, Failure, expect
+from isolation import Sandbox, write_cli_config
 
 FIXTURES = Path(__file__).resolve().parent / "fixtures"
 
 # Other variables could hold credentials, or change the behavior of a tool.
 INHERITED_VARIABLES = [
     "COMSPEC",
-    "PATH",
     "PATHEXT",
     "QEMU_LD_PREFIX",
     "SYSTEMDRIVE",
@@ -23,18 +22,6 @@ INHERITED_VARIABLES = [
     "TMPDIR",
     "WINDIR",
 ]
-
-FIXED_VARIABLES = {
-    "AWS_EC2_METADATA_DISABLED": "true",
-    "CHECKPOINT_DISABLE": "1",
-    "DENO_NO_UPDATE_CHECK": "1",
-    "NO_COLOR": "1",
-    "PULUMI_CONFIG_PASSPHRASE": "smoke",
-    "PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION": "1",
-    "PULUMI_DISABLE_REGISTRY_RESOLVE": "1",
-    "PULUMI_SKIP_UPDATE_CHECK": "1",
-    "USER": "smoke",
-}
 
 WINE_VARIABLES = {
     # Wine decodes file names with the locale's encoding.
@@ -59,7 +46,7 @@ def copy_fixture(name: str, folder: Path) -> None:
     (folder / name).write_text(text, encoding="utf-8", newline="\r\n")
 
 
-class Workspace:
+class Workspace(Sandbox):
     """The files and programs that all steps share."""
 
     def __init__(self, root: Path, denobridge: Path, emulator: str | None) -> None:
@@ -72,11 +59,12 @@ class Workspace:
         self.root = root
         self.package = root / "demo"
         self.mirror = root / "mirror"
-        self.home = root / "home"
         self.logs = root / "logs"
         self.bin = root / "bin"
-        for folder in [self.mirror, self.home, self.logs, self.bin]:
+        for folder in [self.mirror, self.logs, self.bin]:
             folder.mkdir()
+
+        super().__init__(root / "home", [self.bin, os.environ["PATH"]])
 
         # Under Wine, Pulumi is the Linux program.
         suffix = ".exe" if self.is_wine else ""
@@ -105,9 +93,8 @@ class Workspace:
 
     def environment(self) -> dict[str, str]:
         env = {name: os.environ[name] for name in INHERITED_VARIABLES if name in os.environ}
-        env |= FIXED_VARIABLES
-        env["PATH"] = os.pathsep.join([str(self.bin), env["PATH"]])
-        env["HOME"] = str(self.home)
+        env |= self.env
+        env["USER"] = "smoke"
         env["PULUMI_HOME"] = str(self.home / ".pulumi")
 
         if self.is_windows:
@@ -137,15 +124,10 @@ class Project:
         self.use_mirror(workspace.mirror)
 
     def use_mirror(self, mirror: Path) -> None:
-        self._set_installation_method("filesystem_mirror", "path", mirror)
+        write_cli_config(self.cli_config, mirror=self.workspace.native(mirror))
 
     def use_override(self, address: str, folder: Path) -> None:
-        self._set_installation_method("dev_overrides", f'"{address}"', folder)
-
-    def _set_installation_method(self, method: str, key: str, folder: Path) -> None:
-        value = json.dumps(self.workspace.native(folder), ensure_ascii=False)
-        text = f"provider_installation {{\n  {method} {{\n    {key} = {value}\n  }}\n}}\n"
-        self.cli_config.write_text(text, encoding="utf-8")
+        write_cli_config(self.cli_config, overrides={address: self.workspace.native(folder)})
 
     def start(self, program: str, *arguments: str | Path) -> Command:
         workspace = self.workspace

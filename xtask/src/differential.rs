@@ -28,7 +28,7 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
 /// The command that runs the tests in `tests/real` that match a pytest marker expression.
 pub(crate) fn test_command(project: &Project, tools: &ToolPaths, markers: &str) -> Result<Command> {
     let mut pytest = python_command(project, tools, "pytest")?;
-    pytest.args(["-m", markers, "--durations=0", "--durations-min=1"]);
+    pytest.args(["-m", markers, "--durations=20"]);
     Ok(pytest)
 }
 

@@ -10,6 +10,8 @@ use crate::process;
 /// The working tree that this task runner was compiled from.
 pub struct Project {
     root: PathBuf,
+    /// The program that Cargo runs instead of rustc for the crates of the workspace.
+    compiler_wrapper: Option<&'static str>,
 }
 
 /// Cargo's profiles that tasks build with.
@@ -25,12 +27,26 @@ impl Project {
     /// Locates the project by its compile-time path, so that tasks work from any directory.
     pub fn locate() -> Self {
         let crate_directory = Path::new(env!("CARGO_MANIFEST_DIR"));
-        Self { root: crate_directory.parent().unwrap_or(crate_directory).to_path_buf() }
+        Self::with_root(crate_directory.parent().unwrap_or(crate_directory))
     }
 
     /// Creates a project with the given root directory.
     pub fn with_root(root: &Path) -> Self {
-        Self { root: root.to_path_buf() }
+        Self { root: root.to_path_buf(), compiler_wrapper: None }
+    }
+
+    /// Returns a project that compiles with Clippy, so that one build yields both the lints and the executables.
+    pub fn with_clippy(&self) -> Self {
+        Self { root: self.root.clone(), compiler_wrapper: Some("clippy-driver") }
+    }
+
+    /// Makes every Cargo process that `command` starts reuse this project's build.
+    pub fn share_build(&self, command: &mut Command) {
+        process::remove_cargo_env_vars(command);
+
+        if let Some(wrapper) = self.compiler_wrapper {
+            command.env("RUSTC_WORKSPACE_WRAPPER", wrapper);
+        }
     }
 
     /// The repository root.
@@ -86,7 +102,7 @@ impl Project {
     /// A Cargo command in the repository root. Uses the Cargo that started xtask.
     pub fn cargo(&self) -> Command {
         let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-        process::remove_cargo_env_vars(command.current_dir(&self.root));
+        self.share_build(command.current_dir(&self.root));
         command
     }
 }

@@ -39,13 +39,24 @@ pub(crate) fn test_command(project: &Project, tools: &ToolPaths) -> Result<Comma
     Ok(pytest)
 }
 
+/// The command that fails if rustdoc warns. It stores rustdoc's output, which the check of the Rust API then reuses.
+pub(crate) fn rustdoc_lint_command(project: &Project) -> Command {
+    let mut cargo = project.cargo();
+    cargo.args(["test", "--workspace", "--doc", "--no-fail-fast"]);
+    cargo.env("RUSTDOC", project.path("tests/released/rustdoc_json.py"));
+    cargo.env("RUSTDOC_JSON_CACHE", project.path("target/rustdoc-json"));
+    cargo.env("RUSTDOC_JSON_LINT", "1");
+    cargo
+}
+
 fn python_command(project: &Project, tools: &ToolPaths) -> Result<Command> {
     let interpreter = tools.get(Tool::Python)?;
     // Python helpers must find this interpreter first, because a version manager's `python3` shim starts slowly.
     let interpreter_folder = interpreter.parent().context("the Python interpreter has no directory")?;
 
     let mut python = Command::new(interpreter);
-    process::remove_cargo_env_vars(python.current_dir(project.path("tests/released")));
+    project.share_build(python.current_dir(project.path("tests/released")));
+    python.env("PYTHONPATH", project.path("tests/sandbox"));
     python.env("DENOBRIDGE_TEST_BINARY", project.build_binary(Profile::Dev)?);
     python.env("PATH", process::prepend_path(&[tools.bin_dir(), interpreter_folder])?);
     Ok(python)

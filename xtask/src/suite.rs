@@ -94,6 +94,7 @@ impl TestBinary {
     /// Prepares to run the executable as `cargo test` would, in the directory of its package.
     pub(crate) fn command(&self, project: &Project, tools: Option<&ToolPaths>, arguments: &[&str]) -> Result<Command> {
         let mut command = Command::new(&self.executable);
+        project.share_build(&mut command);
         command.current_dir(&self.dir).args(arguments).env("CARGO_MANIFEST_DIR", &self.dir);
         command.env("CARGO", project.cargo().get_program());
 

@@ -1,5 +1,6 @@
 //! `cargo xtask test`: the checks that must pass before a change lands. A missing tool fails the run.
 
+mod clippy;
 mod jobs;
 mod licences;
 pub(crate) mod links;
@@ -8,14 +9,17 @@ mod scripts;
 
 use std::cmp::Reverse;
 use std::ffi::OsStr;
+use std::panic::resume_unwind;
 use std::process::Command;
+use std::sync::Arc;
+use std::sync::atomic::AtomicBool;
 use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 
-use self::jobs::{FinishedJob, Job};
+use self::jobs::{FinishedJob, Job, Load};
 use crate::project::Project;
 use crate::suite::{TestBinary, TestSuite};
 use crate::tools::{self, Tool, ToolPaths};
@@ -32,6 +36,12 @@ const END_TO_END_LABEL: &str = "denobridge test end_to_end";
 
 /// The test of the derive's compile errors. It builds the framework again, so it runs only with `--all`.
 const COMPILE_FAIL_LABEL: &str = "denobridge-framework test compile_fail";
+
+/// The timeout of a suite that has a timeout for each test. It only ends a run whose test runner hangs.
+const LONG_SUITE_TIMEOUT: Duration = Duration::from_secs(2 * 60 * 60);
+
+/// The timeout of the other suites. Rust's test harness has no timeout, but names the tests that run for over a minute.
+const SUITE_TIMEOUT: Duration = Duration::from_secs(20 * 60);
 
 /// The suffix of the variant that repeats a case with re-encoded requests.
 const REENCODED_SUFFIX: &str = " (re-encoded)";
@@ -117,6 +127,10 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
         );
     }
 
+    // A shell starts background jobs with SIGINT ignored. Tests would inherit that, but they do not inherit a handler.
+    signal_hook::flag::register_conditional_default(signal_hook::consts::SIGINT, Arc::new(AtomicBool::new(true)))?;
+
+    let project = if options.runs_linters() { &project.with_clippy() } else { project };
     let mut steps = StepTimings::default();
     if !options.no_lint {
         steps.run("formatting, licences and links", || {
@@ -126,27 +140,20 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
         })?;
     }
 
-    // Compiling while the tools install keeps the CPU busy during downloads.
+    // The build keeps the CPU busy during downloads, and the linters use the core that its last steps leave idle.
     let tools = thread::scope(|scope| {
-        let installation = scope.spawn(|| tools::install(project, &options.tools()));
-        run_cargo_steps(project, options, &mut steps)?;
-        steps.run("remaining tools", || installation.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
+        let tools = scope.spawn(|| install_tools_and_lint(project, options));
+        steps.run("build", || build(project, options))?;
+        steps.run("remaining tools and linters", || tools.join().unwrap_or_else(|panic| resume_unwind(panic)))
     })?;
-
-    if options.runs_linters() {
-        steps.run("TypeScript, Python, shell, Go and workflows", || {
-            thread::scope(|scope| {
-                let typescript = scope.spawn(|| scripts::check(project, tools.get(Tool::Deno)?));
-                let others = lint::check(project, &tools);
-                typescript.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)).and(others)
-            })
-        })?;
-    }
 
     if options.cargo_test.is_empty() {
         let suite = steps.run("test list", || TestSuite::build(project))?;
-        steps.run("tests", || report_results(jobs::run(select_jobs(project, &tools, &suite, options)?)))?;
+        steps.run("tests", || run_suites(project, &tools, &suite, options))?;
     } else {
+        if options.runs_linters() {
+            steps.run("rustdoc", || process::run(&mut released::rustdoc_lint_command(project)))?;
+        }
         steps.run("tests", || run_cargo_test(project, &tools, options))?;
     }
     if options.runs_every_suite() {
@@ -168,31 +175,43 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     Ok(())
 }
 
-/// Runs the steps that need only the Rust toolchain.
-fn run_cargo_steps(project: &Project, options: &Options, steps: &mut StepTimings) -> Result<()> {
+fn build(project: &Project, options: &Options) -> Result<()> {
     if options.runs_linters() {
-        steps.run("clippy", || {
-            let clippy = ["clippy", "--workspace", "--all-targets", "--", "--deny", "warnings"];
-            process::run(project.cargo().args(clippy))
-        })?;
-        steps.run("rustdoc", || {
-            let doc = ["doc", "--workspace", "--lib", "--no-deps", "--keep-going"];
-            process::run(project.cargo().args(doc).env("RUSTDOCFLAGS", "--deny warnings"))
-        })?;
+        clippy::build(project)
+    } else if options.cargo_test.is_empty() {
+        process::run(project.cargo().args(["test", "--workspace", "--no-run"]))
+    } else {
+        Ok(())
     }
-
-    if options.cargo_test.is_empty() {
-        steps.run("build", || process::run(project.cargo().args(["test", "--workspace", "--no-run"])))?;
-    }
-    Ok(())
 }
 
-/// Returns the suites to run. Tests for lost data and leaked secrets come first. The longest suites follow, so that the
-/// workers finish at about the same time.
+/// Installs the tools, then checks the TypeScript, Python, shell and Go files and the workflows.
+fn install_tools_and_lint(project: &Project, options: &Options) -> Result<ToolPaths> {
+    let tools = tools::install(project, &options.tools())?;
+
+    if options.runs_linters() {
+        scripts::check(project, tools.get(Tool::Deno)?)?;
+        lint::check(project, &tools)?;
+    }
+
+    Ok(tools)
+}
+
+fn run_suites(project: &Project, tools: &ToolPaths, suite: &TestSuite, options: &Options) -> Result<()> {
+    let selected = select_jobs(project, tools, suite, options)?;
+    let cores = thread::available_parallelism()?.get();
+
+    report_results(jobs::run(selected, cores, &mut std::io::stdout())?)
+}
+
+/// Returns the suites to run. Tests for lost data and leaked secrets come first. The longest suites follow, so that no
+/// core is idle at the end.
 fn select_jobs(project: &Project, tools: &ToolPaths, suite: &TestSuite, options: &Options) -> Result<Vec<Job>> {
     let job = |name: &str, binary: &TestBinary, arguments: &[&str]| {
-        binary.command(project, Some(tools), arguments).map(|command| Job::new(name, command))
+        let timeout = if binary.label == END_TO_END_LABEL { LONG_SUITE_TIMEOUT } else { SUITE_TIMEOUT };
+        binary.command(project, Some(tools), arguments).map(|command| Job::new(name, command, Load::AllCores, timeout))
     };
+    let serial_job = |name: &str, command: Command| Job::new(name, command, Load::OneCore, LONG_SUITE_TIMEOUT);
 
     let end_to_end = suite
         .binaries()
@@ -218,12 +237,16 @@ fn select_jobs(project: &Project, tools: &ToolPaths, suite: &TestSuite, options:
 
     let mut jobs = vec![
         job("end-to-end cases: data loss and secrets", end_to_end, &critical_cases)?,
-        Job::new("real providers: data loss and secrets", differential::test_command(project, tools, "critical")?),
-        Job::new("compatibility with releases", released::test_command(project, tools)?),
-        Job::new("real providers: other tests", differential::test_command(project, tools, other_markers)?),
+        serial_job("real providers: data loss and secrets", differential::test_command(project, tools, "critical")?),
+        serial_job("real providers: other tests", differential::test_command(project, tools, other_markers)?),
         job("end-to-end cases: other cases", end_to_end, &other_cases)?,
-        Job::new("doctests", doctests),
     ];
+    if options.runs_linters() {
+        jobs.push(serial_job("rustdoc", released::rustdoc_lint_command(project)));
+    }
+    jobs.push(serial_job("compatibility with releases", released::test_command(project, tools)?));
+    jobs.push(Job::new("doctests", doctests, Load::AllCores, SUITE_TIMEOUT));
+
     for binary in other_binaries {
         if options.all || binary.label != COMPILE_FAIL_LABEL {
             jobs.push(job(&binary.label, binary, &[])?);
@@ -254,7 +277,7 @@ fn skip_arguments<'a>(names: impl IntoIterator<Item = &'a str>) -> Vec<&'a str> 
     names.into_iter().flat_map(|name| ["--skip", name]).collect()
 }
 
-/// Prints the durations, then the failures. Failures come last so that a truncated log still shows them.
+/// Prints the durations, then repeats the output of failed suites, so that a truncated log still shows it.
 fn report_results(mut finished: Vec<FinishedJob>) -> Result<()> {
     finished.sort_by_key(|job| Reverse(job.duration));
     println!("\nsuite durations (suites overlap):");

@@ -34,7 +34,8 @@ const INHERITED_ENV_VARS: &[&str] = &[
     "CARGO_NET_*",
     "CARGO_PROFILE_*",
     "CARGO_TARGET_*",
-    "RUSTC*",
+    "RUSTC",
+    "RUSTC_WRAPPER",
     "RUSTFLAGS",
     "RUSTUP_*",
 ];

@@ -57,6 +57,9 @@ class RequestHook:
 def start_import(tools, *flags):
     command = [denobridge_binary(), "import", "aws", "--to=terraform", "--dir=project", *SETTINGS, *flags]
     pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
+
+    # Under `nohup`, the command would inherit an ignored SIGHUP.
+    command = ["env", "--default-signal=HUP", *command]
     return subprocess.Popen(command, cwd=tools.root, env=tools.workspace.env, text=True, **pipes)
 
 
@@ -142,7 +145,7 @@ def test_existing_project_keeps_its_files_and_names(tools, ids):
     tools.write("project/imported.tf", PROVIDER + own)
     tools.terraform("project", "init")
     importer = Importer(tools, "aws")
-    assert "--config region differs" in importer.run("--config=region=eu-west-1", "--type=aws_iam_user")
+    assert "--setting region differs" in importer.run("--config=region=eu-west-1", "--type=aws_iam_user")
     assert "1 to import, 1 already managed" in importer.write("--type=aws_vpc,aws_iam_user")
     assert importer.code() == PROVIDER + own
     added = tools.read("project/imported_2.tf")

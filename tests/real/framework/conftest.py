@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from harness.sandbox import ROOT, tool
+from harness.sandbox import ROOT, tool, write_cli_config
 from harness.workspace import Workspace
 
 PARITY = "example.com/test/parity"
@@ -42,9 +42,8 @@ def terraform(workspace, providers):
     (workspace.directory / "provider.tf.json").write_text(json.dumps(requirements))
 
     def run(*arguments, provider=providers["parity"]):
-        config = workspace.directory / "terraformrc"
-        config.write_text(f'provider_installation {{\ndev_overrides {{\n"{PARITY}" = "{provider.parent}"\n}}\n}}\n')
-        env = workspace.env | {"TF_CLI_CONFIG_FILE": str(config)}
+        config = write_cli_config(workspace.directory / "terraformrc", overrides={PARITY: provider.parent})
+        env = workspace.env | {"TF_CLI_CONFIG_FILE": config}
         return workspace.session.run([tool("bin/terraform"), *arguments], cwd=workspace.directory, env=env)
 
     return run

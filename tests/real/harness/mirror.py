@@ -3,6 +3,8 @@
 import platform
 import sys
 
+from isolation import write_cli_config
+
 from harness.sandbox import provider_binary
 from harness.session import Session
 
@@ -17,9 +19,7 @@ class Mirror:
         self._session = session
         self.directory = session.mkdir("versions")
         self.cli_config = session.mkdir("versions-config") / "terraformrc"
-        self.cli_config.write_text(
-            f'provider_installation {{\nfilesystem_mirror {{\npath = "{self.directory}"\n}}\n}}\n'
-        )
+        write_cli_config(self.cli_config, mirror=self.directory)
 
     def publish(self, provider: str, version: str) -> str:
         """Add a version and return the provider's address."""

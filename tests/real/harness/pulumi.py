@@ -36,12 +36,8 @@ class Installation:
         self.env = {
             "PATH": f"{self.plugin.parent}:{session.env['PATH']}",
             "PULUMI_BACKEND_URL": "file://.",
-            "PULUMI_CONFIG_PASSPHRASE": "test",
-            "PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION": "1",
-            "PULUMI_DISABLE_REGISTRY_RESOLVE": "1",
             "PULUMI_DIY_BACKEND_DISABLE_CHECKPOINT_BACKUPS": "1",
             "PULUMI_ENABLE_STREAMING_JSON_PREVIEW": "1",
-            "PULUMI_SKIP_UPDATE_CHECK": "1",
         }
         if not passphrase:
             self.env |= session.shared(KeyService).env

@@ -1,4 +1,4 @@
-"""Tool locations, a temporary directory and the isolated environment of all child processes."""
+"""Tool locations, and a sandbox that runs servers and keeps all traffic on loopback."""
 
 import os
 import signal
@@ -6,15 +6,19 @@ import socket
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[3]
-TOOLS = ROOT / ".tools"
-TIMEOUT_SECONDS = 900
+import isolation
+from isolation import TIMEOUT_SECONDS as TIMEOUT_SECONDS
+from isolation import Command as Command
+from isolation import CommandError
+from isolation import write_cli_config as write_cli_config
+from isolation import write_script as write_script
 
-Command = Sequence[str | Path]
+ROOT = isolation.REPOSITORY
+TOOLS = ROOT / ".tools"
 
 
 class SetupError(Exception):
@@ -48,27 +52,21 @@ def free_port() -> int:
         return int(listener.getsockname()[1])
 
 
-class Sandbox(ExitStack):
+class Sandbox(isolation.Sandbox, ExitStack):
     """Stops its servers and removes its directory on exit."""
 
     def __init__(self) -> None:
-        super().__init__()
+        ExitStack.__init__(self)
         self.directory = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="denobridge-real-")))
+        isolation.Sandbox.__init__(self, self.directory, [TOOLS / "bin", os.defpath])
+
         # A bound socket that does not listen refuses connections. As the proxy, it keeps all traffic on loopback.
         closed = self.enter_context(socket.socket())
         closed.bind(("127.0.0.1", 0))
         nowhere = f"127.0.0.1:{closed.getsockname()[1]}"
-        cli_config = self.directory / "terraformrc"
-        cli_config.write_text(
-            f'provider_installation {{\nfilesystem_mirror {{\npath = "{self.mkdir("mirror")}"\n}}\n}}\n'
-        )
-        self.env = {
-            "PATH": f"{TOOLS / 'bin'}:{os.defpath}",
-            "HOME": str(self.directory),
-            "NO_COLOR": "1",
-            "AWS_EC2_METADATA_DISABLED": "true",
-            "CHECKPOINT_DISABLE": "1",
-            "TF_CLI_CONFIG_FILE": str(cli_config),
+
+        self.env |= {
+            "TF_CLI_CONFIG_FILE": write_cli_config(self.directory / "terraformrc", mirror=self.mkdir("mirror")),
             "HTTP_PROXY": f"http://{nowhere}",
             "HTTPS_PROXY": f"http://{nowhere}",
             "NO_PROXY": "localhost",
@@ -82,20 +80,10 @@ class Sandbox(ExitStack):
         self, command: Command, *, cwd: Path | None = None, env: dict[str, str] | None = None, user: str | None = None
     ) -> str:
         """Run a setup command that must succeed, and return its output."""
-        result = subprocess.run(
-            command,
-            cwd=cwd or self.directory,
-            env=self.env | (env or {}),
-            user=user,
-            stdin=subprocess.DEVNULL,
-            capture_output=True,
-            text=True,
-            timeout=TIMEOUT_SECONDS,
-            check=False,
-        )
-        if result.returncode:
-            raise SetupError(f"{' '.join(map(str, command))} failed:\n{result.stdout}{result.stderr}")
-        return result.stdout
+        try:
+            return self.execute(command, cwd=cwd, env=env, user=user).stdout
+        except CommandError as error:
+            raise SetupError(error) from None
 
     def serve(
         self,

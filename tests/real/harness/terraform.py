@@ -4,6 +4,8 @@ import json
 from collections.abc import Iterable
 from typing import Any
 
+from isolation import write_cli_config
+
 from harness import hcl
 from harness.config import NO_FLAGS, Config, Flags
 from harness.faults import Fault
@@ -16,10 +18,8 @@ class Terraform:
     def __init__(self, workspace: Workspace) -> None:
         self.workspace = workspace
         # Development overrides need no `terraform init` and skip hashing the provider on every command.
-        overrides = "".join(f'"hashicorp/{name}" = "{provider_binary(name).parent}"\n' for name in workspace.providers)
-        cli_config = workspace.directory / "terraformrc"
-        cli_config.write_text(f"provider_installation {{\ndev_overrides {{\n{overrides}}}\n}}\n")
-        workspace.env["TF_CLI_CONFIG_FILE"] = str(cli_config)
+        overrides = {f"hashicorp/{name}": provider_binary(name).parent for name in workspace.providers}
+        workspace.env["TF_CLI_CONFIG_FILE"] = write_cli_config(workspace.directory / "terraformrc", overrides=overrides)
         # Generating certificates for the plugin socket and trace logs takes almost half of a short command's time.
         workspace.env |= {"TF_DISABLE_PLUGIN_TLS": "1", "TF_LOG_SDK": "off"}
 

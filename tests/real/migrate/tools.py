@@ -15,7 +15,7 @@ from harness import engine_events, terraform
 from harness.faults import Gate, Reject
 from harness.language_hosts import LanguageHosts
 from harness.outcome import Outcome
-from harness.sandbox import TIMEOUT_SECONDS, denobridge_binary, provider_binary, tool
+from harness.sandbox import denobridge_binary, provider_binary, tool, write_cli_config, write_script
 from harness.servers.key_service import KeyService
 from harness.workspace import Workspace
 
@@ -76,20 +76,15 @@ class Tools:
             binary = tool("bin/terraform-provider-everything") if name == "everything" else provider_binary(name)
             for host in ("registry.terraform.io", "registry.opentofu.org"):
                 self.offer(f"{host}/hashicorp/{name}", binary)
-        self.write("terraformrc", f'provider_installation {{\nfilesystem_mirror {{\npath = "{self.mirror}"\n}}\n}}\n')
         for folder in ("bin", "backend", "tmp"):
             (self.root / folder).mkdir()
         hosts = workspace.session.shared(LanguageHosts).bin
         workspace.env |= workspace.session.shared(KeyService).env | {
             "PATH": f"{self.root / 'bin'}:{hosts}:{workspace.env['PATH']}",
             "PULUMI_BACKEND_URL": f"file://{self.root / 'backend'}",
-            "PULUMI_CONFIG_PASSPHRASE": "test",
-            "PULUMI_DISABLE_AUTOMATIC_PLUGIN_ACQUISITION": "1",
-            "PULUMI_DISABLE_REGISTRY_RESOLVE": "1",
             "PULUMI_ENABLE_STREAMING_JSON_PREVIEW": "1",
             "PULUMI_HOME": str(self.root / "home"),
-            "PULUMI_SKIP_UPDATE_CHECK": "1",
-            "TF_CLI_CONFIG_FILE": str(self.root / "terraformrc"),
+            "TF_CLI_CONFIG_FILE": write_cli_config(self.root / "terraformrc", mirror=self.mirror),
             "TF_DISABLE_PLUGIN_TLS": "1",
             "TMPDIR": str(self.root / "tmp"),
         }
@@ -105,8 +100,7 @@ class Tools:
     def offer(self, address: str, executable: Path) -> None:
         """Add a provider to the mirror. A launcher is quicker to hash than the executable."""
         launcher = self.mirror / address / VERSION / _PLATFORM / f"terraform-provider-{address.rpartition('/')[2]}"
-        self.write(launcher, f'#!/bin/sh\nexec "{executable}" "$@"\n')
-        launcher.chmod(0o755)
+        write_script(launcher, f'exec "{executable}" "$@"')
 
     def write(self, path: str | Path, text: str) -> None:
         (self.root / path).parent.mkdir(parents=True, exist_ok=True)
@@ -118,8 +112,7 @@ class Tools:
     def stand_in(self, program: str, script: str) -> None:
         """Put a shell script on PATH in place of a program, which the script can run as `$real`."""
         real = tool(f"bin/{program}")
-        self.write(f"bin/{program}", f'#!/bin/sh\nreal="{real}"\n{script}\n')
-        (self.root / "bin" / program).chmod(0o755)
+        write_script(self.root / "bin" / program, f'real="{real}"\n{script}')
 
     @contextmanager
     def edit_program(self, folder: str) -> Iterator[Any]:
@@ -140,19 +133,8 @@ class Tools:
         self.terraform(destination, "init")
 
     def run(self, *command: str | Path, succeeds: bool = True, stdin: str = "") -> subprocess.CompletedProcess[str]:
-        result = subprocess.run(
-            command,
-            cwd=self.root,
-            env=self.workspace.env,
-            input=stdin,
-            capture_output=True,
-            text=True,
-            timeout=TIMEOUT_SECONDS,
-            check=False,
-        )
-        if (result.returncode == 0) != succeeds:
-            raise AssertionError(f"{command} exited with {result.returncode}:\n{result.stdout}{result.stderr}")
-        return result
+        session = self.workspace.session
+        return session.execute(command, cwd=self.root, env=self.workspace.env, stdin=stdin, succeeds=succeeds)
 
     def migrate(self, direction: str, source: str, destination: str, *flags: str, succeeds: bool = True) -> str:
         """Run a migration, which must not send any write to a server. Return its output."""

@@ -8,7 +8,7 @@ from typing import Any
 
 from harness import terraform
 from harness.outcome import Outcome
-from harness.sandbox import denobridge_binary, tool
+from harness.sandbox import denobridge_binary, tool, write_cli_config
 from harness.workspace import Workspace
 from scripts.host import Host, Output, Program, TypedNull
 
@@ -21,8 +21,8 @@ class TerraformHost(Host):
         self._executable = tool(f"bin/{executable}")
         self._schemas: dict[str, Any] = {}
         self._program: Program = {}
-        self._write("terraformrc", 'provider_installation {\nfilesystem_mirror {\npath = "mirror"\n}\n}\n')
-        workspace.env |= {"TF_CLI_CONFIG_FILE": str(workspace.directory / "terraformrc"), "TF_DISABLE_PLUGIN_TLS": "1"}
+        cli_config = write_cli_config(workspace.directory / "terraformrc", mirror="mirror")
+        workspace.env |= {"TF_CLI_CONFIG_FILE": cli_config, "TF_DISABLE_PLUGIN_TLS": "1"}
 
     def install(self) -> None:
         address = f"example.test/test/{self.name}"

@@ -1,21 +1,43 @@
-//! Runs test suites concurrently, so that one uses the CPU while another waits or runs on a single thread.
+//! Runs test suites concurrently, so that one uses the CPU while another waits, and prints their output as it arrives.
 
-use std::process::{Command, Stdio};
+use std::fs::File;
+use std::io::{Read, Write};
+use std::process::{Child, Command, Stdio};
+use std::thread;
 use std::time::{Duration, Instant};
-use std::{fs, iter, thread};
 
-use anyhow::{Result, anyhow};
-use parking_lot::Mutex;
+use anyhow::{Context, Result, anyhow};
 
 use crate::process;
 
-/// The number of concurrent suites. Most suites start one thread per core, so more workers would only add contention.
-const WORKER_COUNT: usize = 2;
+/// Tests often wait for a process or the disk, so one for each core would leave the CPU idle.
+const TESTS_PER_CORE: usize = 2;
+
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// The number of tests that a suite runs at once.
+#[derive(Clone, Copy)]
+pub(super) enum Load {
+    OneCore,
+    AllCores,
+}
 
 /// A test suite to run.
 pub(super) struct Job {
     name: String,
     command: Command,
+    load: Load,
+    timeout: Duration,
+}
+
+struct RunningJob {
+    job: Job,
+    child: Child,
+    started: Instant,
+    log: File,
+    /// The start of a line that the suite has not finished.
+    partial_line: Vec<u8>,
+    output: String,
 }
 
 pub(super) struct FinishedJob {
@@ -26,71 +48,161 @@ pub(super) struct FinishedJob {
 }
 
 impl Job {
-    pub(super) fn new(name: &str, command: Command) -> Self {
-        Self { name: name.to_owned(), command }
+    pub(super) fn new(name: &str, command: Command, load: Load, timeout: Duration) -> Self {
+        Self { name: name.to_owned(), command, load, timeout }
     }
 
-    fn run(mut self) -> FinishedJob {
-        println!("-- started {}", self.name);
-        let started = Instant::now();
-
-        let result = self.output();
-        match &result {
-            Ok(output) => println!("-- passed {}\n{output}", self.name),
-            Err(_) => println!("-- FAILED {} (output follows at the end)", self.name),
+    fn concurrent_tests(&self, cores: usize) -> usize {
+        match self.load {
+            Load::OneCore => 1,
+            Load::AllCores => cores,
         }
-
-        FinishedJob { name: self.name, duration: started.elapsed(), result: result.map(drop) }
     }
 
-    /// Runs the command and returns its output without the lines of passed tests.
-    fn output(&mut self) -> Result<String> {
+    fn start(mut self) -> Result<RunningJob> {
         // Unlike a pipe, a file does not block the reader if a test leaks a process.
         let log = tempfile::NamedTempFile::new()?;
         self.command.stdin(Stdio::null()).stdout(log.as_file().try_clone()?).stderr(log.as_file().try_clone()?);
-        let result = process::run(&mut self.command);
 
-        let output: String = String::from_utf8_lossy(&fs::read(&log)?)
-            .split_inclusive('\n')
-            .filter(|line| !line.ends_with(" ... ok\n"))
-            .collect();
-        result.map_err(|error| anyhow!("{output}{error:#}"))?;
-        Ok(output.trim().to_owned())
+        let child = self.command.spawn().with_context(|| format!("failed to start {}", self.name))?;
+        Ok(RunningJob {
+            job: self,
+            child,
+            started: Instant::now(),
+            log: log.reopen()?,
+            partial_line: Vec::new(),
+            output: String::new(),
+        })
     }
 }
 
-/// Starts the jobs in order. A failure does not stop the remaining jobs.
-pub(super) fn run(jobs: Vec<Job>) -> Vec<FinishedJob> {
-    let queue = Mutex::new(jobs.into_iter());
-    let next = || queue.lock().next();
-
-    thread::scope(|scope| {
-        let mut workers = Vec::new();
-        for _ in 0..WORKER_COUNT {
-            workers.push(scope.spawn(|| iter::from_fn(next).map(Job::run).collect::<Vec<_>>()));
+impl RunningJob {
+    /// Returns the outcome if the suite has exited. Kills a suite that exceeds its timeout.
+    fn try_wait(&mut self) -> Result<Option<Result<(), String>>> {
+        if let Some(status) = self.child.try_wait()? {
+            let outcome = if status.success() { Ok(()) } else { Err(format!("failed with {status}")) };
+            return Ok(Some(outcome));
         }
 
-        workers
-            .into_iter()
-            .flat_map(|worker| worker.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic)))
-            .collect()
-    })
+        if self.started.elapsed() < self.job.timeout {
+            return Ok(None);
+        }
+
+        self.child.kill()?;
+        self.child.wait()?;
+        Ok(Some(Err(format!("timed out after {} s", self.job.timeout.as_secs()))))
+    }
+
+    /// Returns the lines that the suite printed since the last call, without those of passed tests.
+    fn read_lines(&mut self, has_exited: bool) -> Result<String> {
+        self.log.read_to_end(&mut self.partial_line)?;
+        if has_exited && !self.partial_line.is_empty() {
+            self.partial_line.push(b'\n');
+        }
+
+        let length = self.partial_line.iter().rposition(|byte| *byte == b'\n').map_or(0, |index| index + 1);
+        let bytes: Vec<u8> = self.partial_line.drain(..length).collect();
+        let text = String::from_utf8_lossy(&bytes);
+        let lines: String = text.split_inclusive('\n').filter(|line| !line.ends_with(" ... ok\n")).collect();
+
+        self.output.push_str(&lines);
+        Ok(lines)
+    }
+
+    fn finish(self, outcome: Result<(), String>) -> FinishedJob {
+        let program = process::shell_quote(&self.job.command.get_program().to_string_lossy());
+        let result = outcome.map_err(|reason| anyhow!("{}{program} {reason}", self.output));
+
+        FinishedJob { name: self.job.name, duration: self.started.elapsed(), result }
+    }
+}
+
+/// Starts each job as soon as there is room for it, preferring earlier ones. A failure does not stop the other jobs.
+pub(super) fn run(mut pending: Vec<Job>, cores: usize, out: &mut impl Write) -> Result<Vec<FinishedJob>> {
+    let mut running: Vec<RunningJob> = Vec::new();
+    let mut finished = Vec::new();
+    let mut last_printed = String::new();
+
+    while !pending.is_empty() || !running.is_empty() {
+        let used: usize = running.iter().map(|suite| suite.job.concurrent_tests(cores)).sum();
+        let free = cores * TESTS_PER_CORE - used;
+
+        if let Some(index) = pending.iter().position(|job| job.concurrent_tests(cores) <= free) {
+            running.push(pending.remove(index).start()?);
+            continue;
+        }
+
+        thread::sleep(POLL_INTERVAL);
+
+        for mut suite in std::mem::take(&mut running) {
+            let outcome = suite.try_wait()?;
+            let lines = suite.read_lines(outcome.is_some())?;
+
+            if !lines.trim().is_empty() {
+                if last_printed != suite.job.name {
+                    writeln!(out, "-- {}", suite.job.name)?;
+                    last_printed.clone_from(&suite.job.name);
+                }
+                write!(out, "{lines}")?;
+            }
+
+            let Some(outcome) = outcome else {
+                running.push(suite);
+                continue;
+            };
+
+            match &outcome {
+                Ok(()) => writeln!(out, "-- passed {}", suite.job.name)?,
+                Err(reason) => writeln!(out, "-- FAILED {}: {reason}", suite.job.name)?,
+            }
+            last_printed.clear();
+            finished.push(suite.finish(outcome));
+        }
+    }
+
+    Ok(finished)
 }
 
 #[cfg(all(test, unix))]
 mod tests {
     use super::*;
 
+    const TIMEOUT: Duration = Duration::from_secs(60);
+
+    fn shell_job(name: &str, script: &str, timeout: Duration) -> Job {
+        let mut command = Command::new("sh");
+        command.args(["-c", script, name]);
+
+        Job::new(name, command, Load::OneCore, timeout)
+    }
+
     #[test]
     fn runs_all_jobs_and_captures_failures() {
-        let jobs = ["1", "2", "0"].map(|code| {
-            let mut command = Command::new("sh");
-            command.args(["-c", "echo out-$0; echo err-$0 >&2; exit $0", code]);
-            Job::new(code, command)
-        });
-        let mut finished = run(jobs.into());
+        let jobs = ["1", "2", "0"].map(|code| shell_job(code, "echo out-$0; printf err-$0 >&2; exit $0", TIMEOUT));
+
+        let mut finished = run(jobs.into(), 1, &mut Vec::new()).unwrap();
         finished.sort_by(|one, other| one.name.cmp(&other.name));
+
         assert_eq!(finished.iter().map(|job| job.result.is_ok()).collect::<Vec<_>>(), [true, false, false]);
         assert!(finished[1].result.as_ref().unwrap_err().to_string().starts_with("out-1\nerr-1\n"));
+    }
+
+    #[test]
+    fn prints_output_before_the_suite_exits() {
+        let mut printed = tempfile::NamedTempFile::new().unwrap();
+        let script = format!("echo failure; until grep -q failure '{}'; do sleep 0.1; done", printed.path().display());
+
+        let finished = run(vec![shell_job("suite", &script, TIMEOUT)], 1, &mut printed).unwrap();
+
+        assert!(finished[0].result.is_ok());
+    }
+
+    #[test]
+    fn kills_a_suite_after_its_timeout() {
+        let job = shell_job("suite", "exec sleep 600", Duration::ZERO);
+
+        let finished = run(vec![job], 1, &mut Vec::new()).unwrap();
+
+        assert_eq!(finished[0].result.as_ref().unwrap_err().to_string(), "sh timed out after 0 s");
     }
 }

@@ -24,7 +24,6 @@ pub mod protocol;
 pub mod pulumi_preview;
 mod recording;
 pub mod redaction;
-mod rendered_hint;
 pub mod report;
 #[doc(hidden)]
 pub mod review;

@@ -4,7 +4,7 @@ use std::io;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use denobridge_core::hinted::Hinted;
+use denobridge_core::hinted::{Hinted, hint_offset};
 use semver::Version;
 
 use crate::address::{AddressError, ProviderAddress};
@@ -307,7 +307,7 @@ impl InstallError {
             Self::Configuration(error) => error.has_hint(),
             // The hint is embedded in `reason`, because adding a field to this public variant would be a breaking
             // change.
-            Self::LocalPath { reason, .. } => reason.contains("\nhint: "),
+            Self::LocalPath { reason, .. } => hint_offset(reason).is_some(),
             _ => false,
         }
     }

@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use denobridge_core::cty::{Value, ValueKind};
-use denobridge_core::hinted::Hinted;
+use denobridge_core::hinted::{HintLine, Hinted};
 use parking_lot::Mutex;
 
 use super::HookCall;
@@ -101,7 +101,7 @@ pub(super) struct ResponseText {
 impl ResponseText {
     /// Returns the messages, followed by the hint.
     pub(super) fn to_lines(&self) -> Vec<String> {
-        let hint = self.hint.as_ref().map(|hint| format!("hint: {hint}"));
+        let hint = self.hint.as_ref().map(|hint| HintLine(hint).to_string());
         self.messages.iter().cloned().chain(hint).collect()
     }
 
@@ -109,7 +109,7 @@ impl ResponseText {
     pub(super) fn to_log_entry(&self) -> Hinted {
         // The protocol has no field for hints, so integrations write theirs into their messages.
         let message = self.messages.join("; ").replace("; hint: ", "\nhint: ");
-        Hinted { message, hint: self.hint.clone() }
+        Hinted::new(message).or_optional_hint(self.hint.as_deref())
     }
 }
 
@@ -140,7 +140,7 @@ impl ResponseFormatter {
                 ResponseText { messages, hint: None }
             }
             Err(failure) => {
-                let Hinted { message, hint } = failure.to_hinted();
+                let Hinted { message, hint, .. } = failure.to_hinted();
                 let summary = format!("{} hook failed: {}", call.hook, known.scrub(&message));
                 let consequence = describe_consequence(integration.fail_mode, call.hook.moment());
 

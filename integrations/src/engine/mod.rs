@@ -441,14 +441,14 @@ impl Engine {
         subject: &str,
         reason: &Hinted,
     ) -> Outcome {
-        let Hinted { message, hint } = reason;
+        let Hinted { message, hint, .. } = reason;
         let position = HookPosition::from_hook(hook);
         let mut outcome = Outcome::default();
 
         for integration in self.configuration.integrations.iter().filter(|integration| is_recipient(integration)) {
             let summary = format!("[{}] {subject}: failed to call the {hook} hook: {message}", integration.name);
             let consequence = label::describe_consequence(integration.fail_mode, hook.moment());
-            let detail = Hinted { message: consequence.to_owned(), hint: hint.clone() }.to_string();
+            let detail = Hinted::new(consequence).or_optional_hint(hint.as_deref()).to_string();
 
             let diagnostic = if integration.fail_mode != FailMode::Hard {
                 Diagnostic::warning(summary, detail)

@@ -7,15 +7,16 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use denobridge_core::hinted::Hinted;
 use denobridge_core::provider::{ConfigureProviderRequest, ConfigureProviderResponse};
 use denobridge_core::schema::SchemaKind;
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, Severity};
 
 use super::{Hooks, has_failed};
+use crate::Hook;
 use crate::engine::{HookCall, Label, Outcome, Recipients};
 use crate::protocol::{HostKind, Stage, StageEvent};
 use crate::run_state::Verdict;
-use crate::{Hook, rendered_hint};
 
 /// How long to wait for a pending verdict from a process that is still running.
 const VERDICT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -89,7 +90,7 @@ impl Hooks {
         let explain = |mut diagnostic: Diagnostic| {
             if self.kind == HostKind::Terraform && diagnostic.severity == Severity::Error {
                 // The detail can come from an integration, from `denobridge run` or from a saved verdict.
-                let mut detail = rendered_hint::parse(&diagnostic.detail);
+                let mut detail = Hinted::from_rendered(&diagnostic.detail);
                 detail.message = format!("{}\n\n{NOTE}", detail.message);
                 diagnostic.detail = detail.to_string().trim().to_owned();
             }

@@ -8,7 +8,6 @@ use std::time::Duration;
 use denobridge_core::hinted::Hinted;
 
 use crate::protocol::PROTOCOL_VERSION;
-use crate::rendered_hint;
 
 /// The reason that an integration returned no result. Messages are shown after the integration's name.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -139,7 +138,7 @@ impl Failure {
                 Hinted::new(message).or_hint(hint)
             }
             // The reason is a rendered `Launcher` error, which may already contain a `hint:` line.
-            Self::NotStarted { reason } => rendered_hint::parse(&format!("failed to start the integration: {reason}")),
+            Self::NotStarted { reason } => Hinted::from_rendered(&format!("failed to start the integration: {reason}")),
             Self::SilentStart { limit, last_lines } => {
                 let message =
                     format!("`initialize` timed out after {}{}", format_seconds(*limit), format_stderr(last_lines));

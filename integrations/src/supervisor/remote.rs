@@ -27,7 +27,6 @@ use crate::engine::{HookCall, Outcome, Recipients};
 use crate::process::{Framing, Segment};
 use crate::protocol::{Counts, HostKind};
 use crate::redaction::{KnownSecrets, View};
-use crate::rendered_hint;
 use crate::run_state::{CommandDir, HostProcess, is_test_command};
 
 /// The environment variable that sets the `denobridge run` connection and heartbeat timeout, in seconds.
@@ -271,7 +270,7 @@ impl RemoteEngine {
             match serde_json::from_slice(line).map_err(|error| error.to_string())? {
                 ServerMessage::Welcome => break,
                 // A refusal is plain text, because every version of denobridge must be able to read it.
-                ServerMessage::Refused(reason) => return Err(rendered_hint::parse(&reason)),
+                ServerMessage::Refused(reason) => return Err(Hinted::from_rendered(&reason)),
                 _ => {}
             }
         }

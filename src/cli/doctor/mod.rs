@@ -47,7 +47,7 @@ impl CheckResult {
 
     /// Creates a failed result from the message and hint of an error.
     fn from_error(subject: &'static str, error: &HostError) -> Self {
-        let Hinted { message, hint } = error.to_hinted();
+        let Hinted { message, hint, .. } = error.to_hinted();
         Self { hint, ..Self::new(CheckStatus::Failed, subject, message) }
     }
 

@@ -11,6 +11,7 @@ use super::http::UnknownTransport;
 use super::message::{INTERNAL_ERROR, METHOD_NOT_FOUND, REQUEST_CANCELLED, RpcError};
 use super::permission::PermissionDenial;
 use denobridge_core::excerpt::{self, MAX_MESSAGE_LENGTH, shorten};
+use denobridge_core::hinted::HintLine;
 use denobridge_core::url::redact_urls;
 use serde::Deserialize;
 use serde_json::Value;
@@ -495,7 +496,7 @@ impl fmt::Display for ScriptError {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(formatter, "{}: {}", self.summary(), self.detail())?;
         match self.advice() {
-            Some(hint) => write!(formatter, "\nhint: {hint}"),
+            Some(hint) => write!(formatter, "\n{}", HintLine(hint)),
             None => Ok(()),
         }
     }

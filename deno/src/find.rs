@@ -5,6 +5,7 @@
 
 use super::packaged::PackagedDeno;
 use super::version::{MINIMUM, MINIMUM_REASON};
+use denobridge_core::hinted::Hint;
 use semver::Version;
 use std::env;
 use std::ffi::{OsStr, OsString};
@@ -154,6 +155,12 @@ impl FindError {
             Self::NotInstalled { advice, .. } => return to_sentence(advice),
         };
         text.to_owned()
+    }
+}
+
+impl Hint for FindError {
+    fn hint(&self) -> Option<String> {
+        Some(self.advice())
     }
 }
 

@@ -28,6 +28,7 @@ pub use self::relocate::{ModuleRelocator, ResolvedImport};
 use self::scan::ImportScan;
 use super::command::{self, ConfigurationFile, Location, Permissions, RunMode};
 use super::library::{self, ALL_EXPORTS, PACKAGE_NAME};
+use denobridge_core::hinted::Hinted;
 use denobridge_process::files::write_if_changed;
 
 /// The version suffixes of the library's `jsr:` specifier that are always added to the import map. They let a module
@@ -129,9 +130,8 @@ impl ScriptImports {
                 if imports.iter().all(|(import, _)| import.specifier.starts_with(PACKAGE_NAME)) {
                     return Ok(None);
                 }
-                return Err(io::Error::other(format!(
-                    "cannot add {PACKAGE_NAME} to the import map: {error}\nhint: use a valid, local import map"
-                )));
+                let message = format!("cannot add {PACKAGE_NAME} to the import map: {error}");
+                return Err(io::Error::other(Hinted::new(message).or_hint("use a valid, local import map")));
             }
         };
 
@@ -144,9 +144,11 @@ impl ScriptImports {
             Ok(path) => Ok(Some(path)),
             // A script that is not known to use the library must run without a writable cache.
             Err(_) if imports.is_empty() => Ok(None),
-            Err(error) => Err(io::Error::other(format!(
-                "cannot write {PACKAGE_NAME} to the cache: {error}\nhint: set DENOBRIDGE_CACHE to a writable folder"
-            ))),
+            Err(error) => {
+                let message = format!("cannot write {PACKAGE_NAME} to the cache: {error}");
+                let hint = "set DENOBRIDGE_CACHE to a writable folder";
+                Err(io::Error::other(Hinted::new(message).or_hint(hint)))
+            }
         }
     }
 

@@ -2,6 +2,7 @@
 
 use std::path::{Path, is_separator};
 
+use denobridge_core::hinted::HintLine;
 use denobridge_core::{Diagnostic, cty};
 
 use crate::Permissions;
@@ -13,17 +14,18 @@ const MAX_FILE_NAME_CHARS: usize = 255;
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum InvalidPermission {
     #[error(
-        "cannot apply the permission {entry:?}: Deno would split the path {path:?} at its comma\n\
-         hint: use a relative path or a parent directory without a comma, or write one entry per path"
+        "cannot apply the permission {entry:?}: Deno would split the path {path:?} at its comma\n{hint}",
+        hint = HintLine("use a relative path or a parent directory without a comma, or write one entry per path")
     )]
     CommaInPath { entry: String, path: String },
     #[error(
-        "cannot deny {0:?}: a value is empty, or starts or ends with a space\n\
-         hint: separate values with a single comma, or omit `=` to deny the whole permission"
+        "cannot deny {0:?}: a value is empty, or starts or ends with a space\n{hint}",
+        hint = HintLine("separate values with a single comma, or omit `=` to deny the whole permission")
     )]
     BlankInDenial(String),
     #[error(
-        "cannot deny {0:?}: Deno does not expand `~` or `*` in a path\nhint: write the full path of a file or directory"
+        "cannot deny {0:?}: Deno does not expand `~` or `*` in a path\n{hint}",
+        hint = HintLine("write the full path of a file or directory")
     )]
     PatternInDenial(String),
 }

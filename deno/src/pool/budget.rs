@@ -13,6 +13,7 @@ mod tests;
 use super::entry::ScriptEntry;
 use crate::log::{LogLevel, LogSink};
 use crate::process::ProcessActivity;
+use denobridge_core::hinted::Hinted;
 use parking_lot::{Mutex, MutexGuard};
 use policy::{ProcessStatus, StartDecision};
 use std::num::NonZeroUsize;
@@ -210,11 +211,12 @@ fn parse_limit(setting: &str, log: &dyn LogSink) -> usize {
     }
 
     setting.trim().parse().unwrap_or_else(|_| {
-        let warning = format!(
-            "Ignoring {LIMIT_ENV_VAR}={setting:?} because it is not a number of processes; using {DEFAULT_LIMIT}.\n\
-             hint: Set it to a positive integer, or to 0 for no limit."
+        let message = format!(
+            "Ignoring {LIMIT_ENV_VAR}={setting:?} because it is not a number of processes; using {DEFAULT_LIMIT}."
         );
-        log.log(LogLevel::Warning, "deno", &warning);
+        let hint = "Set it to a positive integer, or to 0 for no limit.";
+        let warning = Hinted::new(message).or_hint(hint);
+        log.log(LogLevel::Warning, "deno", &warning.to_string());
         DEFAULT_LIMIT
     })
 }

@@ -18,6 +18,7 @@ mod prepare;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use denobridge_core::hinted::Hinted;
 use serde::{Deserialize, Serialize};
 
 pub use prepare::PreparedRelease;
@@ -96,7 +97,8 @@ impl ReleaseDir {
 }
 
 fn read_error(path: &Path, error: &io::Error) -> io::Error {
-    io::Error::other(format!("failed to read {}: {error}\nhint: install the provider again", path.display()))
+    let message = format!("failed to read {}: {error}", path.display());
+    io::Error::other(Hinted::new(message).or_hint("install the provider again"))
 }
 
 /// Creates a temporary folder that other users cannot access.

@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Weak};
 use std::{env, fs, io};
 
+use denobridge_core::hinted::Hinted;
 use denobridge_process::files::{copy_atomically, write_if_changed};
 use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
@@ -141,11 +142,11 @@ impl ReleaseDir {
         }
 
         let copy_error = |error: io::Error| {
-            io::Error::other(format!(
-                "failed to copy the dependencies in {} to the cache or a temporary folder: {error}\n\
-                 hint: set {CACHE_VARIABLE} to a writable folder",
+            let message = format!(
+                "failed to copy the dependencies in {} to the cache or a temporary folder: {error}",
                 self.root.display()
-            ))
+            );
+            io::Error::other(Hinted::new(message).or_hint(format!("set {CACHE_VARIABLE} to a writable folder")))
         };
 
         // All scripts share one directory. The static reference is weak, so the last user deletes the directory.

@@ -3,6 +3,7 @@
 use std::sync::{Arc, LazyLock};
 
 use denobridge_core::cty::{Path, Type, Value};
+use denobridge_core::hinted::Hinted;
 use denobridge_core::mask::Secrets;
 use denobridge_core::url::redact_urls;
 use denobridge_core::{Diagnostic, Diagnostics, Severity};
@@ -25,8 +26,7 @@ pub(super) const SCRIPT_ATTRIBUTES: [&str; 4] = ["path", "config_file", "permiss
 pub(super) fn validate(config: &Value) -> Diagnostics {
     let attribute_error = |name: &str, kind| {
         let error = ScriptError { script: String::new(), method: None, kind };
-        let hint = error.advice().map(|hint| format!("\n\nhint: {hint}")).unwrap_or_default();
-        let detail = format!("{}{hint}", error.detail());
+        let detail = Hinted::new(error.detail()).or_optional_hint(error.advice()).spaced();
         Diagnostic::error(error.summary(), detail).at(Path::root().attribute(name))
     };
 
@@ -57,14 +57,13 @@ fn unrestricted_permissions_warning(config: &Value) -> Option<Diagnostic> {
     let entry = permissions.amounts_to_all()?;
 
     let detail = if entry == "all" {
-        "The entry \"all\" grants every permission.\n\n\
-         hint: list the permissions that the script needs, or set `all = true` to grant full access"
-            .to_owned()
+        let hint = "list the permissions that the script needs, or set `all = true` to grant full access";
+        Hinted::new("The entry \"all\" grants every permission.").or_hint(hint).spaced()
     } else {
-        format!(
-            "The unrestricted {entry:?} permission allows the script to bypass all other restrictions.\n\n\
-             hint: restrict it with \"{entry}=…\", or set `all = true` to grant full access"
-        )
+        let message =
+            format!("The unrestricted {entry:?} permission allows the script to bypass all other restrictions.");
+        let hint = format!("restrict it with \"{entry}=…\", or set `all = true` to grant full access");
+        Hinted::new(message).or_hint(hint).spaced()
     };
 
     let path = Path::root().attribute("permissions").attribute("allow");

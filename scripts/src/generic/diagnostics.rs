@@ -5,6 +5,7 @@ use std::sync::Arc;
 use denobridge_core::call::LogLevel;
 use denobridge_core::cty::{Path, PathStep, Value, ValueKind};
 use denobridge_core::excerpt::{MAX_MESSAGE_LENGTH, shorten};
+use denobridge_core::hinted::{HintLine, Hinted, hint_offset};
 use denobridge_core::mask::Secrets;
 use denobridge_core::url::redact_urls;
 use denobridge_core::{Call, Diagnostic, Diagnostics, Severity};
@@ -14,9 +15,9 @@ use super::response::{InvalidResponse, ScriptDiagnostic};
 use denobridge_deno::{ScriptError, ScriptErrorKind};
 
 /// The hint for a stored object whose script is missing.
-const MISSING_SCRIPT_HINT: &str = "Relative paths are resolved from the working directory.\n\n\
- hint: if the script has moved, update `path` and apply once without a refresh (`-refresh=false` in Terraform). \
- If it cannot be restored, remove the object from the state.";
+const MISSING_SCRIPT_HINT: &str = "if the script has moved, update `path` and apply once without a refresh \
+                                   (`-refresh=false` in Terraform). If it cannot be restored, remove the object from \
+                                   the state.";
 
 /// A script method that the provider calls.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -104,9 +105,10 @@ impl ScriptMethod {
         let hint = hint.or_else(|| match &error.kind {
             // These methods use the path in the state, not the one in the configuration.
             ScriptErrorKind::Missing { .. } if matches!(self, Self::Read | Self::Delete) => {
-                Some(MISSING_SCRIPT_HINT.to_owned())
+                let cause = Hinted::new("Relative paths are resolved from the working directory.");
+                Some(cause.or_hint(MISSING_SCRIPT_HINT).spaced().to_string())
             }
-            _ => error.advice().map(|hint| format!("hint: {hint}")),
+            _ => error.advice().map(|hint| HintLine(hint).to_string()),
         });
 
         let mut detail = format!("{}.\n\n{}", error.summary(), error.detail());
@@ -125,11 +127,9 @@ impl ScriptMethod {
     }
 
     pub(super) fn invalid_response(self, script: &str, error: &InvalidResponse) -> Diagnostic {
-        self.error(format!(
-            "Script {script} returned an invalid response to \"{}\": {error}.\n\n\
-             hint: this is a bug in the script; `denobridge contract` prints the expected format",
-            self.name()
-        ))
+        let message = format!("Script {script} returned an invalid response to \"{}\": {error}.", self.name());
+        let hint = "this is a bug in the script; `denobridge contract` prints the expected format";
+        self.error(Hinted::new(message).or_hint(hint).spaced())
     }
 }
 
@@ -314,7 +314,7 @@ pub(crate) fn display_location(path: Path, detail: String) -> (Path, String) {
 ///
 /// The hint must be found in the text: scripts and [`HintProvider`](super::HintProvider) supply it already rendered.
 pub(super) fn append_note(detail: &str, note: &str) -> String {
-    let (text, hint) = detail.split_at(detail.find("\nhint: ").unwrap_or(detail.len()));
+    let (text, hint) = detail.split_at(hint_offset(detail).unwrap_or(detail.len()));
     let paragraphs = [text.trim_end(), note, hint.trim_start()];
     paragraphs.into_iter().filter(|paragraph| !paragraph.is_empty()).collect::<Vec<_>>().join("\n\n")
 }

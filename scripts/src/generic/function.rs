@@ -9,6 +9,7 @@ use std::sync::{Arc, OnceLock};
 use async_trait::async_trait;
 use denobridge_core::call::LogLevel;
 use denobridge_core::cty::{PathStep, Type, Value};
+use denobridge_core::hinted::{HintLine, Hinted};
 use denobridge_core::provider::FunctionError;
 use denobridge_core::schema::{Description, DescriptionKind, FunctionParameter, FunctionSignature};
 use denobridge_core::{Diagnostic, Diagnostics, Severity};
@@ -147,20 +148,20 @@ fn call_error(error: &ScriptError, owner: Option<&dyn HintProvider>) -> Function
 
 fn error_hint(error: &ScriptError) -> Option<String> {
     match &error.kind {
-        ScriptErrorKind::Deno(_) => Some(
-            "Functions run before the provider is configured, so they ignore `deno_binary_path`.\n\n\
-             hint: install Deno 2 on PATH, or set DENOBRIDGE_DENO to the path of the executable"
-                .to_owned(),
-        ),
-        ScriptErrorKind::PermissionDenied { .. } => Some(
-            "Functions run before the provider is configured and have no permissions.\n\n\
-             hint: to read external data, use `denobridge_datasource` and set its `permissions`"
-                .to_owned(),
-        ),
-        ScriptErrorKind::Refused { .. } if error.is_method_not_found() => {
-            Some("hint: implement the \"call\" method in the script".to_owned())
+        ScriptErrorKind::Deno(_) => {
+            let message = "Functions run before the provider is configured, so they ignore `deno_binary_path`.";
+            let hint = "install Deno 2 on PATH, or set DENOBRIDGE_DENO to the path of the executable";
+            Some(Hinted::new(message).or_hint(hint).spaced().to_string())
         }
-        _ => error.advice().map(|hint| format!("hint: {hint}")),
+        ScriptErrorKind::PermissionDenied { .. } => {
+            let message = "Functions run before the provider is configured and have no permissions.";
+            let hint = "to read external data, use `denobridge_datasource` and set its `permissions`";
+            Some(Hinted::new(message).or_hint(hint).spaced().to_string())
+        }
+        ScriptErrorKind::Refused { .. } if error.is_method_not_found() => {
+            Some(HintLine("implement the \"call\" method in the script").to_string())
+        }
+        _ => error.advice().map(|hint| HintLine(hint).to_string()),
     }
 }
 

@@ -4,6 +4,7 @@
 //! As in Go's decoder, field names are case-insensitive and unknown fields are ignored, here with a warning.
 
 use denobridge_core::cty::{Type, Value};
+use denobridge_core::hinted::Hinted;
 use denobridge_core::{Diagnostic, Diagnostics};
 use serde_json::{Map, Value as Json};
 
@@ -23,10 +24,8 @@ pub(super) struct ImportId {
 
 pub(super) fn parse(text: &str) -> Result<ImportId, Diagnostic> {
     parse_json(text).map_err(|reason| {
-        Diagnostic::error(
-            "Invalid Import ID Format",
-            format!("{reason}\n\nhint: use a JSON object such as\n  {EXAMPLE_ID}"),
-        )
+        let hint = format!("use a JSON object such as\n  {EXAMPLE_ID}");
+        Diagnostic::error("Invalid Import ID Format", Hinted::new(reason).or_hint(hint).spaced())
     })
 }
 

@@ -4,6 +4,7 @@
 
 use async_trait::async_trait;
 use denobridge_core::cty::{Type, Value};
+use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::empty_block;
 use denobridge_core::schema::Schema;
 use denobridge_core::{Diagnostic, Diagnostics};
@@ -72,10 +73,10 @@ async fn list(context: &Context, query: ListQuery, sink: &ListSink) -> Result<Di
             return Ok(reported);
         }
         if *next == cursor {
-            return Err(call.contract_violation(
-                "returned an unchanged `cursor` from \"list\", which would cause an infinite loop.\n\n\
-                 hint: omit `cursor` on the last page",
-            ));
+            let message = "returned an unchanged `cursor` from \"list\", which would cause an infinite loop.";
+            return Err(
+                call.contract_violation(Hinted::new(message).or_hint("omit `cursor` on the last page").spaced())
+            );
         }
         cursor = next.clone();
     }
@@ -85,9 +86,10 @@ fn parse_page(call: &ScriptCall<'_>, response: &Response) -> Result<Vec<Json>, D
     match response.get("objects") {
         Some(Json::Array(objects)) => Ok(objects.clone()),
         Some(other) => Err(call.invalid_response(&type_mismatch("objects", "an array", other))),
-        None => Err(call.contract_violation(
-            "did not return `objects` from \"list\".\n\nhint: return an empty array if there are no results",
-        )),
+        None => {
+            let hint = "return an empty array if there are no results";
+            Err(call.contract_violation(Hinted::new("did not return `objects` from \"list\".").or_hint(hint).spaced()))
+        }
     }
 }
 

@@ -3,6 +3,7 @@
 //! Each function takes the attributes of a generic component as `object`, to find the script and the secrets to redact.
 
 use denobridge_core::cty::{Type, Value};
+use denobridge_core::hinted::Hinted;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::Context;
 use serde_json::{Value as Json, json};
@@ -47,7 +48,9 @@ pub(crate) async fn migrate_state(
     match response.get("attributes") {
         Some(attributes @ Json::Object(_)) => Ok((Some(attributes.clone()), diagnostics)),
         _ => Err(call.contract_violation(
-            "did not return an object from \"migrateState\".\n\nhint: return the migrated attributes",
+            Hinted::new("did not return an object from \"migrateState\".")
+                .or_hint("return the migrated attributes")
+                .spaced(),
         )),
     }
 }

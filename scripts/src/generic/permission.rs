@@ -1,5 +1,7 @@
 //! Validates the syntax of permission entries.
 
+use denobridge_core::hinted::Hinted;
+
 /// Deno's permission kinds, as in its `--allow-…` flags.
 const PERMISSION_KINDS: [&str; 9] = ["all", "read", "write", "net", "env", "sys", "run", "ffi", "import"];
 
@@ -17,15 +19,15 @@ pub fn check_permission(entry: &str) -> Result<(), String> {
         // The entry may have been written as a Deno flag, such as `--allow-net`.
         let unprefixed_name = name.trim_start_matches("--").trim_start_matches("allow-");
         let suggestion = denobridge_core::suggest::similar(unprefixed_name, PERMISSION_KINDS.into_iter());
-        let hint = suggestion.map(|kind| format!("\nhint: did you mean {kind:?}?")).unwrap_or_default();
-        return Err(format!("unknown permission {name:?}; expected one of: {}{hint}", PERMISSION_KINDS.join(", ")));
+        let hint = suggestion.map(|kind| format!("did you mean {kind:?}?"));
+        let message = format!("unknown permission {name:?}; expected one of: {}", PERMISSION_KINDS.join(", "));
+        return Err(Hinted::new(message).or_optional_hint(hint).to_string());
     }
 
     if targets == Some("") {
-        return Err(format!(
-            "permission {entry:?} has no value after `=`\n\
-             hint: add a value, or remove `=` to request unrestricted access"
-        ));
+        let message = format!("permission {entry:?} has no value after `=`");
+        let hint = "add a value, or remove `=` to request unrestricted access";
+        return Err(Hinted::new(message).or_hint(hint).to_string());
     }
     Ok(())
 }

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use denobridge_core::Diagnostic;
 use denobridge_core::cty::{self, Value};
+use denobridge_core::hinted::Hinted;
 
 use super::call::attribute;
 use super::configuration;
@@ -83,8 +84,8 @@ fn bool_setting(object: &Value, name: &str) -> Option<bool> {
 
 fn read_deno_search(config: &Value, limits: &Limits) -> Result<DenoSearch, Diagnostic> {
     let version = VersionRequest::parse(string_setting(config, "deno_version")).map_err(|error| {
-        Diagnostic::error(error.summary(), format!("{error}.\n\nhint: {}", error.advice()))
-            .at(cty::Path::root().attribute("deno_version"))
+        let detail = Hinted::new(format!("{error}.")).or_hint(error.advice()).spaced();
+        Diagnostic::error(error.summary(), detail).at(cty::Path::root().attribute("deno_version"))
     })?;
     let allow_download = bool_setting(config, "deno_download").unwrap_or(true);
     let mirror = string_setting(config, "deno_mirror");

@@ -4,6 +4,7 @@
 //! object no longer exists.
 
 use denobridge_core::Diagnostic;
+use denobridge_core::hinted::Hinted;
 
 const CAUSE: &str = "The provider configuration depends on values that are unknown until apply";
 
@@ -26,5 +27,6 @@ pub(super) fn data_source_error() -> Diagnostic {
 }
 
 fn unknown_settings_error(consequence: &str, hint: &str) -> Diagnostic {
-    Diagnostic::error("Unknown provider configuration", format!("{CAUSE}, so {consequence}.\n\nhint: {hint}"))
+    let message = format!("{CAUSE}, so {consequence}.");
+    Diagnostic::error("Unknown provider configuration", Hinted::new(message).or_hint(hint).spaced())
 }

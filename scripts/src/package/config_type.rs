@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use denobridge_core::cty::{Type, json};
+use denobridge_core::hinted::Hinted;
 use serde_json::Value as Json;
 
 use super::ProviderError;
@@ -42,10 +43,8 @@ pub(super) fn outdated_warning(dir: &Path) -> Option<String> {
         return None;
     }
 
-    Some(format!(
-        "the type of `context.config` does not match `config` in {MANIFEST}\nhint: run `denobridge new sdk` in {}",
-        dir.display()
-    ))
+    let message = format!("the type of `context.config` does not match `config` in {MANIFEST}");
+    Some(Hinted::new(message).or_hint(format!("run `denobridge new sdk` in {}", dir.display())).to_string())
 }
 
 fn is_always_set(property: &Property) -> bool {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use denobridge_core::cty::{Path, Value};
+use denobridge_core::hinted::Hinted;
 use denobridge_core::{Diagnostic, Diagnostics};
 use serde_json::Value as Json;
 
@@ -81,11 +82,10 @@ pub(super) fn fill_from_env(
 
         // Fail instead of falling back to the default, which could point to a different server.
         if access == EnvAccess::Missing {
-            let detail = format!(
-                "{variable} is set, but the package may not read it for `{name}`.\n\n\
-                 hint: grant the permission {request:?}, or deny it to ignore the variable"
-            );
-            report("Environment variable not granted", detail);
+            let message = format!("{variable} is set, but the package may not read it for `{name}`.");
+            let hint = format!("grant the permission {request:?}, or deny it to ignore the variable");
+            let detail = Hinted::new(message).or_hint(hint).spaced();
+            report("Environment variable not granted", detail.to_string());
             continue;
         }
 

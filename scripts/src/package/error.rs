@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use denobridge_core::hinted::HintLine;
 use denobridge_framework::BuildError;
 use thiserror::Error;
 
@@ -29,7 +30,10 @@ pub enum ProviderError {
         name: String,
     },
     /// Two components of a kind have the same name.
-    #[error("{first} and {second} both define the {kind} {name:?}\nhint: set a different `name` in one of the scripts")]
+    #[error(
+        "{first} and {second} both define the {kind} {name:?}\n{hint}",
+        hint = HintLine("set a different `name` in one of the scripts")
+    )]
     SameName {
         /// The script that comes first.
         first: String,
@@ -101,10 +105,8 @@ impl fmt::Display for SchemaErrorKind {
             Self::NoSchema => f.write_str("invalid schema: expected an object or `true`"),
             Self::Never => f.write_str("the schema does not allow any value"),
             Self::ForeignReference(reference) => {
-                write!(
-                    f,
-                    "external `$ref` {reference:?} is not supported\nhint: use a local reference such as \"#/$defs/…\""
-                )
+                let hint = HintLine("use a local reference such as \"#/$defs/…\"");
+                write!(f, "external `$ref` {reference:?} is not supported\n{hint}")
             }
             Self::UnknownReference(reference) => write!(f, "`$ref` target {reference:?} not found"),
             Self::Invalid(reason) => write!(f, "invalid schema: {reason}"),
@@ -113,20 +115,26 @@ impl fmt::Display for SchemaErrorKind {
                  must not start with a digit",
             ),
             Self::SameName { other, name } => {
-                write!(f, "the Terraform name {name:?} conflicts with {other:?}\nhint: rename one of the properties")
+                let hint = HintLine("rename one of the properties");
+                write!(f, "the Terraform name {name:?} conflicts with {other:?}\n{hint}")
             }
             Self::TwoTypes { other } => {
-                write!(f, "the type conflicts with {other}\nhint: use the same type for both properties, or rename one")
+                let hint = HintLine("use the same type for both properties, or rename one");
+                write!(f, "the type conflicts with {other}\n{hint}")
             }
             Self::Twice { other } => {
-                write!(f, "the property is already declared in {other}\nhint: remove or rename one of the declarations")
+                let hint = HintLine("remove or rename one of the declarations");
+                write!(f, "the property is already declared in {other}\n{hint}")
             }
             Self::Default(reason) => write!(f, "invalid default value: {reason}"),
-            Self::ReplacingSecret => f.write_str(
-                "`x-replaces` is not supported on write-only properties because their previous values are not \
-                 stored\n\
-                 hint: return `requiresReplacement` from \"modifyPlan\" instead",
-            ),
+            Self::ReplacingSecret => {
+                let hint = HintLine("return `requiresReplacement` from \"modifyPlan\" instead");
+                write!(
+                    f,
+                    "`x-replaces` is not supported on write-only properties because their previous values are not \
+                     stored\n{hint}"
+                )
+            }
         }
     }
 }

@@ -1,6 +1,7 @@
 //! Hints for errors in a package's scripts. Consumers do not configure script paths or permissions: they grant what the
 //! package requests, or contact its author.
 
+use denobridge_core::hinted::{HintLine, Hinted};
 use denobridge_core::schema::Attribute;
 use denobridge_core::{Diagnostic, hcl};
 use denobridge_process::shell;
@@ -105,10 +106,12 @@ impl PackageHints {
         let json = shell::quote(&json.to_string());
         let provider = &self.provider;
         let package = &self.package;
-        format!(
-            "hint: grant the permissions in the provider configuration:\n  Terraform, in provider \"{provider}\": \
-             permissions = {{ {fields} }}\n  Pulumi: pulumi config set {package}:permissions {json}"
-        )
+        HintLine(format_args!(
+            "grant the permissions in the provider configuration:\n  \
+             Terraform, in provider \"{provider}\": permissions = {{ {fields} }}\n  \
+             Pulumi: pulumi config set {package}:permissions {json}"
+        ))
+        .to_string()
     }
 
     /// Returns a hint that grants `entry` and the script's other missing requests, so that one change is enough.
@@ -125,11 +128,8 @@ impl PackageHints {
     fn denial_hint(&self, script: &str, entry: &str) -> Option<String> {
         let (_, file, requested) = self.scripts.iter().find(|(location, ..)| location == script)?;
         if self.is_function {
-            return Some(
-                "Functions run before the provider is configured and have no permissions.\n\n\
-                 hint: use a data source to read external data"
-                    .to_owned(),
-            );
+            let message = "Functions run before the provider is configured and have no permissions.";
+            return Some(Hinted::new(message).or_hint("use a data source to read external data").spaced().to_string());
         }
 
         let root = PackageRoot::of_script(script, file);
@@ -137,17 +137,24 @@ impl PackageHints {
         let entry = &root.portable_entry(entry, requested);
 
         if is_denied {
-            return Some(format!(
-                "hint: {entry:?} is blocked by `permissions.deny` in the provider configuration; remove the matching entry to allow it"
-            ));
+            return Some(
+                HintLine(format_args!(
+                    "{entry:?} is blocked by `permissions.deny` in the provider configuration; remove the matching \
+                     entry to allow it"
+                ))
+                .to_string(),
+            );
         }
 
         let is_granted = self.grant.all || covers_entry(&self.grant.allow, entry);
         if covers_entry(requested, entry) && is_granted {
-            return Some(format!(
-                "hint: {entry:?} is granted, but Deno resolved the target to another file or host; correct the \
-                 `permissions` of {file} in denobridge.json"
-            ));
+            return Some(
+                HintLine(format_args!(
+                    "{entry:?} is granted, but Deno resolved the target to another file or host; correct the \
+                     `permissions` of {file} in denobridge.json"
+                ))
+                .to_string(),
+            );
         }
         if covers_entry(requested, entry) {
             let cause = format!("Package {} requests this permission for {file}, but it is not granted.", self.package);
@@ -155,15 +162,15 @@ impl PackageHints {
             return Some(format!("{cause}\n\n{hint}"));
         }
 
-        let request_hint = format!(
-            "Package {} does not request this permission, so it cannot be granted.\n\n\
-             hint: ask the package author to add {entry:?} to the `permissions` of {file} in denobridge.json\n  \
-             To find every permission at once: denobridge try PACKAGE/{file} --allow-all --list-permissions --props JSON\n  \
-             Pulumi: run `pulumi package add` again to accept the new request",
-            self.package
+        let message = format!("Package {} does not request this permission, so it cannot be granted.", self.package);
+        let hint = format!(
+            "ask the package author to add {entry:?} to the `permissions` of {file} in denobridge.json\n  \
+             To find every permission at once: denobridge try PACKAGE/{file} --allow-all --list-permissions --props \
+             JSON\n  Pulumi: run `pulumi package add` again to accept the new request"
         );
+        let request_hint = Hinted::new(message).or_hint(hint).spaced();
         if is_granted {
-            return Some(request_hint);
+            return Some(request_hint.to_string());
         }
         Some(format!("{request_hint}\n{}", self.complete_grant_hint(requested, entry)))
     }
@@ -172,8 +179,8 @@ impl PackageHints {
 /// The methods that `pulumi destroy` and `pulumi refresh` call.
 const STORED_SETTINGS_METHODS: [&str; 3] = ["delete", "read", "migrateState"];
 
-const STORED_SETTINGS_HINT: &str = "hint: `pulumi destroy` and `pulumi refresh` use the provider settings in the \
-                                    state; pass --run-program to use the current ones";
+const STORED_SETTINGS_HINT: &str = "`pulumi destroy` and `pulumi refresh` use the provider settings in the state; \
+                                    pass --run-program to use the current ones";
 
 impl HintProvider for PackageHints {
     fn hint(&self, error: &ScriptError) -> Option<String> {
@@ -187,14 +194,14 @@ impl HintProvider for PackageHints {
                 if self.is_function || !may_use_stored_settings {
                     return Some(hint);
                 }
-                Some(format!("{hint}\n{STORED_SETTINGS_HINT}"))
+                Some(format!("{hint}\n{}", HintLine(STORED_SETTINGS_HINT)))
             }
-            ScriptErrorKind::Missing { .. } => Some(format!(
-                "The installation of package {} is incomplete.\n\n\
-                 hint: reinstall the package or restore its directory",
-                self.package
-            )),
-            _ => package_advice(error).map(|hint| format!("hint: {hint}")),
+            ScriptErrorKind::Missing { .. } => {
+                let message = format!("The installation of package {} is incomplete.", self.package);
+                let hint = "reinstall the package or restore its directory";
+                Some(Hinted::new(message).or_hint(hint).spaced().to_string())
+            }
+            _ => package_advice(error).map(|hint| HintLine(hint).to_string()),
         }
     }
 }

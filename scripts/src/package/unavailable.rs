@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use denobridge_core::hinted::Hinted;
 use denobridge_core::provider::{self as messages, Layer, Layered};
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, Provider};
 use denobridge_sdk_gen::ComponentKind;
@@ -73,18 +74,24 @@ pub fn guarded_provider(
 
 fn unavailable_error(type_name: &str, file: &str, skipped: &SkippedFiles) -> Diagnostic {
     match skipped.get(file) {
-        Some(reason) => Diagnostic::error(
-            format!("The script for {type_name} cannot be loaded"),
-            format!("{reason}\n\nhint: fix {file}. Until then, use -target to manage other resources."),
-        ),
-        None => Diagnostic::error(
-            format!("The script for {type_name} was removed"),
-            format!(
-                "The package no longer defines {type_name}, which came from {file}.\n\nhint: restore {file} or select a \
-                 release that has it, and destroy its resources before removing it. To stop managing an object without \
-                 deleting it, run `terraform state rm ADDRESS`."
-            ),
-        ),
+        Some(reason) => {
+            let hint = format!("fix {file}. Until then, use -target to manage other resources.");
+            Diagnostic::error(
+                format!("The script for {type_name} cannot be loaded"),
+                Hinted::new(reason).or_hint(hint).spaced(),
+            )
+        }
+        None => {
+            let message = format!("The package no longer defines {type_name}, which came from {file}.");
+            let hint = format!(
+                "restore {file} or select a release that has it, and destroy its resources before removing it. To \
+                 stop managing an object without deleting it, run `terraform state rm ADDRESS`."
+            );
+            Diagnostic::error(
+                format!("The script for {type_name} was removed"),
+                Hinted::new(message).or_hint(hint).spaced(),
+            )
+        }
     }
 }
 

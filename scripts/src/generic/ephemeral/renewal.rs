@@ -3,6 +3,7 @@
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use denobridge_core::Diagnostic;
+use denobridge_core::hinted::Hinted;
 use serde_json::Value as Json;
 
 use super::super::call::ScriptCall;
@@ -29,10 +30,9 @@ pub(super) fn renewal_time(
     }
 
     let method = call.operation.name();
-    let mut warning = call.contract_violation(format_args!(
-        "returned `renewAt: {json}` from \"{method}\". The value was interpreted as milliseconds.\n\n\
-         hint: return `renewAt` as a Unix timestamp in seconds"
-    ));
+    let message = format!("returned `renewAt: {json}` from \"{method}\". The value was interpreted as milliseconds.");
+    let mut warning = call
+        .contract_violation(Hinted::new(message).or_hint("return `renewAt` as a Unix timestamp in seconds").spaced());
     warning.severity = denobridge_core::Severity::Warning;
     warning.summary = "`renewAt` is in milliseconds".to_owned();
     Ok((renew_at, Some(warning)))

@@ -1,6 +1,7 @@
 //! Applies planned changes by calling the script's `create`, `update` and `delete` methods.
 
 use denobridge_core::cty::{Type, Value};
+use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::same_value;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::erased::{Create, Delete, Update};
@@ -93,11 +94,10 @@ fn resolve_created_id(
         Ok(Some(id)) => return Some(id),
         Ok(None) => {
             if reported.is_none() && !diagnostics.has_errors() {
-                diagnostics.push(call.contract_violation(
-                    "did not return an `id` from \"create\", so the object cannot be managed. If the object was \
-                     created, delete it manually.\n\n\
-                     hint: return a non-empty string or a number as `id`",
-                ));
+                let message = "did not return an `id` from \"create\", so the object cannot be managed. If the \
+                               object was created, delete it manually.";
+                let hint = "return a non-empty string or a number as `id`";
+                diagnostics.push(call.contract_violation(Hinted::new(message).or_hint(hint).spaced()));
             }
         }
         Err(error) => diagnostics.push(call.invalid_response(&error)),
@@ -152,7 +152,9 @@ fn store_without_update(call: &ScriptCall<'_>, planned: Value, prior: &Value) ->
     let is_unchanged = |name| same_value(attribute(&planned, name), attribute(prior, name));
     if !["props", WRITE_ONLY_VERSION].into_iter().chain(STATE_ATTRIBUTES).all(is_unchanged) {
         return Err(call.contract_violation(
-            "has no \"update\" method, but an update was planned.\n\nhint: plan again to replace the object",
+            Hinted::new("has no \"update\" method, but an update was planned.")
+                .or_hint("plan again to replace the object")
+                .spaced(),
         ));
     }
 
@@ -164,11 +166,14 @@ fn reject_changed_id(call: &ScriptCall<'_>, response: &Response, prior: &Value, 
     match response.id() {
         Ok(None) => {}
         Ok(Some(new_id)) if new_id == id => {}
-        Ok(Some(new_id)) => diagnostics.push(call.contract_violation(format_args!(
-            "returned the ID {new_id:?} from \"update\", but the object's ID is {id:?}. An update cannot change \
-             the ID, so the original is kept.\n\n\
-             hint: to replace the object, return `requiresReplacement: true` from \"modifyPlan\""
-        ))),
+        Ok(Some(new_id)) => {
+            let message = format!(
+                "returned the ID {new_id:?} from \"update\", but the object's ID is {id:?}. An update cannot change \
+                 the ID, so the original is kept."
+            );
+            let hint = "to replace the object, return `requiresReplacement: true` from \"modifyPlan\"";
+            diagnostics.push(call.contract_violation(Hinted::new(message).or_hint(hint).spaced()));
+        }
         Err(error) => diagnostics.push(call.invalid_response(&error)),
     }
 }
@@ -232,11 +237,12 @@ fn merge_states(
         let (expected, value) = resolve_unknown_fields(expected, value);
         if expected.is_known() && !same_value(&value, &expected) && !diagnostics.has_errors() {
             let method = call.operation.name();
-            diagnostics.push(call.contract_violation(format_args!(
+            let message = format!(
                 "returned a `{field}` from \"{method}\" that differs from the `plannedState` of \"modifyPlan\". \
-                 Dependent resources were planned with incorrect values.\n\n\
-                 hint: return a value in `plannedState` only if it cannot change during apply"
-            )));
+                 Dependent resources were planned with incorrect values."
+            );
+            let hint = "return a value in `plannedState` only if it cannot change during apply";
+            diagnostics.push(call.contract_violation(Hinted::new(message).or_hint(hint).spaced()));
         }
 
         object = object.with_attribute(name, value);

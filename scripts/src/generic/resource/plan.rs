@@ -1,6 +1,7 @@
 //! Plans changes to write-only props and calls the script's `modifyPlan`.
 
 use denobridge_core::cty::{Path, Type, Value};
+use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::same_value;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::{Context, PlanEdit, PlanKind};
@@ -397,11 +398,12 @@ fn apply_modified_props(call: &ScriptCall<'_>, plan: &mut PlanEdit, modified: &J
     // Any other change to a configured value is an error.
     let Some(mut path) = changed_path else { return Ok(false) };
     path.insert(0, "props".to_owned());
-    let error = call.contract_violation(format_args!(
-        "changes `{}` in `modifiedProps`. Terraform and Pulumi do not let a provider change a configured value.\n\n\
-         hint: only add props that the configuration omits, or return the current props to plan no change",
+    let message = format!(
+        "changes `{}` in `modifiedProps`. Terraform and Pulumi do not let a provider change a configured value.",
         path.join(".")
-    ));
+    );
+    let hint = "only add props that the configuration omits, or return the current props to plan no change";
+    let error = call.contract_violation(Hinted::new(message).or_hint(hint).spaced());
     Err(error.at(Path::root().attribute("props")))
 }
 

@@ -2,6 +2,7 @@
 
 use denobridge_core::Diagnostic;
 use denobridge_core::cty::Value;
+use denobridge_core::hinted::Hinted;
 use denobridge_framework::erased::Read;
 use denobridge_framework::{Context, Outcome};
 use serde_json::{Value as Json, json};
@@ -31,7 +32,9 @@ pub(super) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome
     if !call.lifecycle().await?.reads {
         if private.contains(IMPORTED_KEY) {
             return Err(call.contract_violation(
-                "has no \"read\" method, so it cannot import an object.\n\nhint: add a \"read\" method to the script",
+                Hinted::new("has no \"read\" method, so it cannot import an object.")
+                    .or_hint("add a \"read\" method to the script")
+                    .spaced(),
             ));
         }
         return Ok(Outcome::of(state));
@@ -59,10 +62,10 @@ pub(super) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome
         return Ok(Outcome { state: None, diagnostics });
     }
     if response.is_empty() {
-        return Err(call.contract_violation(
-            "returned an empty response to \"read\".\n\n\
-             hint: return the object's `props` and `state`, or `exists: false`",
-        ));
+        let hint = "return the object's `props` and `state`, or `exists: false`";
+        return Err(
+            call.contract_violation(Hinted::new("returned an empty response to \"read\".").or_hint(hint).spaced())
+        );
     }
 
     let refreshed = refreshed_state(&call, &response, &state, imported_without_props)?;

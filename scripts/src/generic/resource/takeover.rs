@@ -7,6 +7,7 @@
 mod triggers;
 
 use denobridge_core::cty::{Type, Value};
+use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::{empty_block, unknowns_as_null};
 use denobridge_core::schema::Block;
 use denobridge_core::well_known::FOREIGN_PULUMI_RESOURCE;
@@ -36,7 +37,8 @@ pub(crate) fn sources() -> Vec<MoveSource> {
 /// Records the ID of the moved object.
 pub(crate) fn begin(request: &mut Move<'_>) -> Result<(), Diagnostic> {
     let Some(id) = request.state["id"].as_str().filter(|id| !id.is_empty()) else {
-        let detail = format!("The stored {} has no ID.\n\nhint: import the object instead", request.type_name);
+        let message = format!("The stored {} has no ID.", request.type_name);
+        let detail = Hinted::new(message).or_hint("import the object instead").spaced();
         return Err(Diagnostic::error(ERROR_SUMMARY, detail));
     };
 
@@ -76,10 +78,11 @@ pub(crate) fn is_unadopted(prior: &Value) -> bool {
 ///
 /// An error would block the state for good, because Terraform may already have created the replacement.
 pub(crate) fn deletion_warning() -> Diagnostic {
-    let detail = "The resource is destroyed or replaced before its move from another type is applied. The script does \
-                  not know the old object, so the object is only removed from the state.\n\n\
-                  hint: to have the script delete the object, apply the move by itself first, without \
-                  `replace_triggered_by`. If the object has already left the state, clean it up yourself";
+    let message = "The resource is destroyed or replaced before its move from another type is applied. The script \
+                   does not know the old object, so the object is only removed from the state.";
+    let hint = "to have the script delete the object, apply the move by itself first, without \
+                `replace_triggered_by`. If the object has already left the state, clean it up yourself";
+    let detail = Hinted::new(message).or_hint(hint).spaced();
     Diagnostic::warning("The script does not delete the old object", detail)
 }
 
@@ -95,11 +98,10 @@ pub(crate) fn require_arguments(block: &Block, config: &Value) -> Result<(), Dia
         return Ok(());
     }
 
-    let detail = format!(
-        "A takeover stores the configured values, but `ignore_changes` hides `{}`.\n\n\
-         hint: remove `ignore_changes`, apply the move, and then restore it",
-        names.join("`, `")
-    );
+    let message =
+        format!("A takeover stores the configured values, but `ignore_changes` hides `{}`.", names.join("`, `"));
+    let hint = "remove `ignore_changes`, apply the move, and then restore it";
+    let detail = Hinted::new(message).or_hint(hint).spaced();
     Err(Diagnostic::error(ERROR_SUMMARY, detail))
 }
 
@@ -121,11 +123,10 @@ pub(crate) async fn verify(context: &Context, object: Value) -> Result<(Value, D
     }
 
     if !diagnostics.has_errors() {
-        let error = call.contract_violation(format_args!(
-            "did not find an object with the stored ID {id:?}, so nothing was changed.\n\n\
-             hint: if the script uses another ID for the object, remove the `moved` block or the alias, remove the old \
-             resource from the state, and import the object by that ID"
-        ));
+        let message = format!("did not find an object with the stored ID {id:?}, so nothing was changed.");
+        let hint = "if the script uses another ID for the object, remove the `moved` block or the alias, remove the \
+                    old resource from the state, and import the object by that ID";
+        let error = call.contract_violation(Hinted::new(message).or_hint(hint).spaced());
         diagnostics.push(Diagnostic::error(ERROR_SUMMARY, error.detail));
     }
     Err(diagnostics)
@@ -137,12 +138,13 @@ pub(crate) fn difference_warning(names: &[&str]) -> Option<Diagnostic> {
         return None;
     }
 
-    let detail = format!(
+    let message = format!(
         "The existing object has another value for `{}`. A takeover stores the configured value without changing the \
-         object.\n\n\
-         hint: take the object over with its current value, and then change the configuration",
+         object.",
         names.join("`, `")
     );
+    let hint = "take the object over with its current value, and then change the configuration";
+    let detail = Hinted::new(message).or_hint(hint).spaced();
     Some(Diagnostic::warning("The object differs from its configuration", detail))
 }
 

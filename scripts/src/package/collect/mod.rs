@@ -22,6 +22,7 @@ use std::time::Duration;
 
 use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
+use denobridge_core::hinted::HintLine;
 use reqwest::Url;
 use serde::{Deserialize, Serialize};
 
@@ -117,7 +118,7 @@ pub enum Outcome {
 #[derive(Debug, thiserror::Error)]
 pub enum CollectError {
     /// Deno is unavailable.
-    #[error("failed to load script schemas: {0}\nhint: {advice}", advice = .0.advice())]
+    #[error("failed to load script schemas: {0}\n{hint}", hint = HintLine(.0.advice()))]
     Deno(Box<FindError>),
     /// [`LIMIT_VARIABLE`] is not a positive integer.
     #[error("invalid {LIMIT_VARIABLE}: expected a positive integer (seconds), found {given:?}")]
@@ -153,9 +154,10 @@ pub enum CollectError {
     },
     /// Deno timed out before loading any script.
     #[error(
-        "timed out after {limit:?} waiting for Deno to load the scripts in {place}{}\n\
-         hint: the first run downloads dependencies; on a slow network, increase {LIMIT_VARIABLE} (seconds)",
-        output.format_streams()
+        "timed out after {limit:?} waiting for Deno to load the scripts in {place}{}\n{hint}",
+        output.format_streams(),
+        hint = HintLine(format_args!("the first run downloads dependencies; on a slow network, increase \
+                                      {LIMIT_VARIABLE} (seconds)"))
     )]
     Late {
         /// The folder of the package.

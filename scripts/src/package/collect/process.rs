@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
+use denobridge_core::hinted::Hinted;
 use denobridge_core::url::redact_urls;
 use rand::Rng as _;
 use serde::Deserialize;
@@ -111,11 +112,9 @@ impl Collector {
 /// Explains Deno's "Unexpected token on line 1 column 1" for a file that looks valid in an editor.
 fn warn_about_encoding(call: &Call, graph: &ModuleRoots<'_>, batch: &Batch) {
     if let Some(file) = Project::find(graph.configuration, Some(&batch.dir)).config_with_bom() {
-        let message = format!(
-            "Deno cannot read {} because it starts with a byte order mark\nhint: save the file as UTF-8 without one",
-            file.display()
-        );
-        call.log(LogLevel::Warn, "collect", &message);
+        let problem = format!("Deno cannot read {} because it starts with a byte order mark", file.display());
+        let message = Hinted::new(problem).or_hint("save the file as UTF-8 without one");
+        call.log(LogLevel::Warn, "collect", &message.to_string());
     }
 }
 
@@ -385,10 +384,10 @@ fn report_to_outcome(reported: ScriptReport, limit: Duration) -> Outcome {
         },
         ScriptReport::Undescribed => Outcome::Undescribed,
         ScriptReport::NotAScript => Outcome::NotAScript,
-        ScriptReport::Late => Outcome::Failed(format!(
-            "{}\nhint: check that the script finishes loading and responds to `health` and `schema`",
-            timeout_message(limit)
-        )),
+        ScriptReport::Late => {
+            let hint = "check that the script finishes loading and responds to `health` and `schema`";
+            Outcome::Failed(Hinted::new(timeout_message(limit)).or_hint(hint).to_string())
+        }
         ScriptReport::Failed(failure) => Outcome::Failed(failure_message(&failure)),
     }
 }
@@ -404,11 +403,12 @@ fn failure_message(failure: &ScriptFailure) -> String {
             "the script imports code from {}, which Deno does not allow by default{location}",
             denied.target.as_deref().unwrap_or("another host"),
         ),
-        Some(denied) => format!(
-            "the script requires the `{}` permission at load time{location}\n\
-             hint: schemas are loaded without permissions; move top-level code that needs them into a method",
-            denied.allow_entry(),
-        ),
+        Some(denied) => {
+            let message =
+                format!("the script requires the `{}` permission at load time{location}", denied.allow_entry());
+            let hint = "schemas are loaded without permissions; move top-level code that needs them into a method";
+            Hinted::new(message).or_hint(hint).to_string()
+        }
         // Deno's load errors already include the location.
         None if failure.at.as_ref().is_some_and(|at| failure.message.contains(at.as_str())) => failure.message.clone(),
         None => format!("{}{location}", failure.message),

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
+use denobridge_core::hinted::Hinted;
 use denobridge_process::files::without_dots;
 use denobridge_process::user_file;
 use serde::Deserialize;
@@ -38,7 +39,8 @@ pub(super) fn explain_failure(dir: &Path, script: &str, message: &str) -> Option
         let file = display_path(&path, dir);
 
         // The script may have failed for another reason, so keep the original error.
-        Some(format!("{file} is invalid: {error}\nhint: correct {file}\nThe script failed with: {message}"))
+        let cause = Hinted::new(format!("{file} is invalid: {error}")).or_hint(format!("correct {file}"));
+        Some(format!("{cause}\nThe script failed with: {message}"))
     })
 }
 

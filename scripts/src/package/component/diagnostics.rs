@@ -1,6 +1,7 @@
 //! Maps the diagnostics of generic components to typed attributes.
 
 use denobridge_core::cty::{Path, PathStep};
+use denobridge_core::hinted::Hinted;
 use denobridge_core::{Diagnostic, Diagnostics};
 
 use super::AttributeLayout;
@@ -54,11 +55,9 @@ pub(super) fn mismatch_error(mismatches: &[TypeMismatch], file: &str, method: &s
         _ => mismatches.iter().map(|mismatch| format!("\n  - {mismatch}")).collect(),
     };
 
-    let detail = format!(
-        "The response of script {file} to \"{method}\" does not match its schema: {}{note}\n\nhint: correct the returned \
-         value or the schema",
-        messages.concat()
-    );
+    let message =
+        format!("The response of script {file} to \"{method}\" does not match its schema: {}{note}", messages.concat());
+    let detail = Hinted::new(message).or_hint("correct the returned value or the schema").spaced();
     Some(Diagnostic::error("The response does not match the schema", detail))
 }
 
@@ -68,24 +67,25 @@ pub(super) fn undeclared_fields_warning(names: &[String], file: &str, method: &s
         return None;
     }
 
-    let detail = format!(
-        "Script {file} returned fields from \"{method}\" that its schema does not declare: {}. They are not \
-         stored.\n\n\
-         hint: add the fields to the schema, or remove them from the response",
+    let message = format!(
+        "Script {file} returned fields from \"{method}\" that its schema does not declare: {}. They are not stored.",
         names.join(", ")
     );
+    let hint = "add the fields to the schema, or remove them from the response";
+    let detail = Hinted::new(message).or_hint(hint).spaced();
     Some(Diagnostic::warning("Undeclared response fields ignored", detail))
 }
 
 /// Warns about server-chosen props that are missing because `read` failed after `method`.
 pub(super) fn failed_read_warning(paths: &[Path], file: &str, method: &str) -> Diagnostic {
-    let detail = format!(
+    let message = format!(
         "Script {file} could not read the object after \"{method}\", so {} {} stored as null until the next refresh. \
-         Dependent resources receive null too.\n\n\
-         hint: wait in \"{method}\" until the object can be read, or return these values in its state",
+         Dependent resources receive null too.",
         format_paths(paths),
         if paths.len() == 1 { "is" } else { "are" }
     );
+    let hint = format!("wait in \"{method}\" until the object can be read, or return these values in its state");
+    let detail = Hinted::new(message).or_hint(hint).spaced();
     Diagnostic::warning("Server-chosen values are missing", detail)
 }
 
@@ -95,11 +95,12 @@ pub(super) fn reset_to_default_warning(paths: &[Path], file: &str) -> Option<Dia
         return None;
     }
 
-    let detail = format!(
-        "Script {file} did not return {} from \"read\", so the default replaces the stored value.\n\n\
-         hint: return every prop that has a default. If the API cannot return it, mark it \"x-unreadable\": true",
+    let message = format!(
+        "Script {file} did not return {} from \"read\", so the default replaces the stored value.",
         format_paths(paths)
     );
+    let hint = "return every prop that has a default. If the API cannot return it, mark it \"x-unreadable\": true";
+    let detail = Hinted::new(message).or_hint(hint).spaced();
     Some(Diagnostic::warning("Props reset to their defaults", detail))
 }
 

@@ -5,6 +5,8 @@ use std::fs::File;
 use std::io::{self, Read as _};
 use std::path::Path;
 
+use denobridge_core::hinted::Hinted;
+
 use super::data_entry::DataEntry;
 use super::listing::{Listing, file_name};
 use super::{FolderError, MANIFEST, ManifestFile, is_single_script, root};
@@ -88,16 +90,14 @@ impl Selection<'_> {
         let target = path.canonicalize().map_err(unreadable(&path))?;
 
         if !target.starts_with(self.root) {
-            return Err(self.error(format!(
-                "{file} leads outside the package through a symbolic link\n\
-                 hint: replace the link with a copy, or add \"!{file}\" to `data`"
-            )));
+            let message = format!("{file} leads outside the package through a symbolic link");
+            let hint = format!("replace the link with a copy, or add \"!{file}\" to `data`");
+            return Err(self.error(Hinted::new(message).or_hint(hint)));
         }
         if !target.is_file() {
-            return Err(self.error(format!(
-                "{file} is neither a regular file nor a link to one\n\
-                 hint: replace it with a copy, or add \"!{file}\" to `data`"
-            )));
+            let message = format!("{file} is neither a regular file nor a link to one");
+            let hint = format!("replace it with a copy, or add \"!{file}\" to `data`");
+            return Err(self.error(Hinted::new(message).or_hint(hint)));
         }
         if self.entries.iter().any(|entry| entry.names(file)) {
             return Ok(());
@@ -120,13 +120,13 @@ impl Selection<'_> {
 
     /// Asks the author to decide, because either guess could do harm: a published secret, or an incomplete release.
     fn undecided(&self, path: &str, reason: &str) -> FolderError {
-        self.error(format!(
-            "a folder or pattern selects {path}, which {reason}\n\
-             hint: add \"!{path}\" to `data` to leave it out, or \"{path}\" to publish it"
-        ))
+        let message = format!("a folder or pattern selects {path}, which {reason}");
+        let hint = format!("add \"!{path}\" to `data` to leave it out, or \"{path}\" to publish it");
+        self.error(Hinted::new(message).or_hint(hint))
     }
 
-    fn error(&self, problem: String) -> FolderError {
+    fn error(&self, problem: impl Into<String>) -> FolderError {
+        let problem = problem.into();
         let place = self.root.join(MANIFEST).display().to_string();
         FolderError::Manifest { place, member: Some("data".to_owned()), problem }
     }

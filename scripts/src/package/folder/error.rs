@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use denobridge_core::hinted::HintLine;
 use thiserror::Error;
 
 use super::MANIFEST;
@@ -52,8 +53,11 @@ pub enum FolderError {
         scripts: Vec<String>,
     },
     /// The directory contains too many source files.
-    #[error("{} contains more than {most} source files\n\
-     hint: check the path, or list the scripts under `scripts` in {MANIFEST}", folder.display())]
+    #[error(
+        "{} contains more than {most} source files\n{hint}",
+        folder.display(),
+        hint = HintLine(format_args!("check the path, or list the scripts under `scripts` in {MANIFEST}"))
+    )]
     TooMany {
         /// The directory that was searched.
         folder: PathBuf,
@@ -61,8 +65,12 @@ pub enum FolderError {
         most: usize,
     },
     /// No script declares a schema.
-    #[error("no script in {place} declares a schema{}\n\
-     hint: pass schemas to a provider class from @denobridge/script-sdk, or implement the `schema` method", others.join(""))]
+    #[error(
+        "no script in {place} declares a schema{}\n{hint}",
+        others.join(""),
+        hint = HintLine("pass schemas to a provider class from @denobridge/script-sdk, or implement the `schema` \
+                         method")
+    )]
     Nothing {
         /// The location that was searched.
         place: String,
@@ -90,7 +98,7 @@ pub enum FolderError {
         reason: String,
     },
     /// The package has no valid name.
-    #[error("{problem}\nhint: set `name` in {MANIFEST}, or pass --provider-name")]
+    #[error("{problem}\n{hint}", hint = HintLine(format_args!("set `name` in {MANIFEST}, or pass --provider-name")))]
     NoName {
         /// The reason why the name is invalid.
         problem: String,

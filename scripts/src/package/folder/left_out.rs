@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use denobridge_core::hinted::Hinted;
+
 use super::discovery::{is_declaration_file, is_test_file};
 use super::listing::{Listing, file_name};
 use super::{MANIFEST, is_single_script, root};
@@ -46,11 +48,9 @@ pub fn left_out_notice(path: &Path, staged: &Path) -> Option<String> {
         let rest = lines.split_off(MAX_LINES - 1);
         lines.push(format!("and {} more", rest.len()));
     }
-    Some(format!(
-        "these files are left out, because no script imports them:\n  {}\n\
-         hint: if a script reads one of them, add it to `data` in {MANIFEST}",
-        lines.join("\n  ")
-    ))
+    let message = format!("these files are left out, because no script imports them:\n  {}", lines.join("\n  "));
+    let hint = format!("if a script reads one of them, add it to `data` in {MANIFEST}");
+    Some(Hinted::new(message).or_hint(hint).to_string())
 }
 
 fn is_for_development(name: &str) -> bool {

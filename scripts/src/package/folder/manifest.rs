@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use denobridge_core::hinted::Hinted;
 use denobridge_process::user_file;
 use denobridge_sdk_gen::Edition;
 use semver::Version;
@@ -155,9 +156,9 @@ impl ManifestFile {
         file.manifest.validate().map_err(|(field, problem)| invalid(field, problem))?;
 
         if !file.data.is_empty() && is_url(location) {
-            let problem = "a package that is loaded from a URL cannot have data files\n\
-                           hint: add the package from a Git repository or a local folder";
-            return Err(invalid("data".to_owned(), problem.to_owned()));
+            let hint = "add the package from a Git repository or a local folder";
+            let problem = Hinted::new("a package that is loaded from a URL cannot have data files").or_hint(hint);
+            return Err(invalid("data".to_owned(), problem.to_string()));
         }
         Ok(file)
     }
@@ -189,11 +190,10 @@ impl Manifest {
         if let Some(version) = &self.version
             && let Err(error) = Version::parse(version)
         {
-            let problem = format!(
-                "invalid version {version:?}: {error}\n\
-                 hint: use a semantic version without a `v` prefix, such as 1.2.0"
-            );
-            return Err(("version".to_owned(), problem));
+            let message = format!("invalid version {version:?}: {error}");
+            let hint = "use a semantic version without a `v` prefix, such as 1.2.0";
+            let problem = Hinted::new(message).or_hint(hint);
+            return Err(("version".to_owned(), problem.to_string()));
         }
 
         if self.config.as_ref().is_some_and(|config| !config.is_object()) {
@@ -201,8 +201,9 @@ impl Manifest {
         }
 
         if self.scripts.as_ref().is_some_and(Vec::is_empty) {
-            let problem = "must not be empty\nhint: omit `scripts` to include all scripts in the directory";
-            return Err(("scripts".to_owned(), problem.to_owned()));
+            let hint = "omit `scripts` to include all scripts in the directory";
+            let problem = Hinted::new("must not be empty").or_hint(hint);
+            return Err(("scripts".to_owned(), problem.to_string()));
         }
 
         for (file, requested) in &self.permissions {

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use denobridge_core::hinted::Hinted;
 use denobridge_deno::library::{PACKAGE_NAME, VENDOR_DIR};
 
 use super::MANIFEST;
@@ -21,14 +22,12 @@ pub(super) fn near_misses(dir: &Path, scripts: Option<&[String]>) -> Vec<String>
     let mut warnings = Vec::new();
     for file in Listing::read(dir, "").files {
         if !has_manifest && resembles_manifest(&file) {
-            warnings.push(format!(
-                "ignoring {file}, because the manifest must be named {MANIFEST}\n\
-                 hint: rename the file; {MANIFEST} is JSON, and may contain comments"
-            ));
+            let message = format!("ignoring {file}, because the manifest must be named {MANIFEST}");
+            let hint = format!("rename the file; {MANIFEST} is JSON, and may contain comments");
+            warnings.push(Hinted::new(message).or_hint(hint).to_string());
         } else if let Some(hint) = script_hint(dir, &file, scripts) {
-            warnings.push(format!(
-                "ignoring {file}, because a script's name must end in .ts, .mts, .js or .mjs\nhint: {hint}"
-            ));
+            let message = format!("ignoring {file}, because a script's name must end in .ts, .mts, .js or .mjs");
+            warnings.push(Hinted::new(message).or_hint(hint).to_string());
         }
     }
     warnings

@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use denobridge_core::hinted::Hinted;
 use denobridge_core::{Diagnostic, cty};
 use denobridge_deno::permission::PermissionRule;
 use denobridge_process::files::without_dots;
@@ -74,11 +75,12 @@ impl PackageRoot {
 
         let mut paths = [Some(self.0.clone()), relative].into_iter().flatten().map(|path| path.display().to_string());
         paths.find(|path| !path.contains(',')).ok_or_else(|| {
-            let detail = format!(
-                "Cannot apply \"read={PLACEHOLDER}\", because Deno would split the path {} at its comma.\n\n\
-                 hint: move the package, or the cache that holds it, to a path without a comma",
+            let message = format!(
+                "Cannot apply \"read={PLACEHOLDER}\", because Deno would split the path {} at its comma.",
                 self.0.display()
             );
+            let hint = "move the package, or the cache that holds it, to a path without a comma";
+            let detail = Hinted::new(message).or_hint(hint).spaced();
             Diagnostic::error("Invalid permission", detail).at(cty::Path::root().attribute("permissions"))
         })
     }

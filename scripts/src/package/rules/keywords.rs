@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use denobridge_core::hinted::Hinted;
 use denobridge_core::suggest::similar;
 use serde_json::Value as Json;
 
@@ -105,7 +106,8 @@ fn check_keywords(schema: &Json, location: &SchemaLocation<'_>, warnings: &mut V
             _ => {
                 let SchemaLocation { file, path } = location;
                 if let Some(hint) = keyword_hint(keyword, value).or_else(|| misplaced_keyword_hint(keyword, path)) {
-                    warnings.push(format!("{file}: `{keyword}` on `{path}` has no effect.\nhint: {hint}"));
+                    let message = format!("{file}: `{keyword}` on `{path}` has no effect.");
+                    warnings.push(Hinted::new(message).or_hint(hint).to_string());
                 }
             }
         }

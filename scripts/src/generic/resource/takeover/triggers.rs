@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use denobridge_core::Diagnostic;
 use denobridge_core::cty::Value;
+use denobridge_core::hinted::Hinted;
 use denobridge_framework::{PrivateData, PrivateDataError};
 use serde_json::Value as Json;
 use sha2::{Digest as _, Sha256};
@@ -54,13 +55,14 @@ pub(crate) fn changed_triggers_warning(private: &PrivateData, config: &Value) ->
         return None;
     }
 
-    let detail = format!(
+    let message = format!(
         "No configured value equals the old resource's {}. A takeover does not run the script, even if a trigger has \
-         changed.\n\n\
-         hint: if the step must run again, apply the takeover and then replace the resource. If `ignore_changes` hides \
-         the value, remove it until the takeover is applied",
+         changed.",
         changed.join(", ")
     );
+    let hint = "if the step must run again, apply the takeover and then replace the resource. If `ignore_changes` \
+                hides the value, remove it until the takeover is applied";
+    let detail = Hinted::new(message).or_hint(hint).spaced();
     Some(Diagnostic::warning("A trigger may have changed", detail))
 }
 

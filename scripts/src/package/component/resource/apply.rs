@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use denobridge_core::cty::{Path, Type, Value};
+use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::{same_value, unknowns_as_null};
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::erased::{Create, Read, Update};
@@ -262,12 +263,13 @@ impl TypedResource {
     }
 
     fn inconsistent_result_error(&self, path: &Path, method: &str) -> Diagnostic {
-        let detail = format!(
-            "Script {} returned a different `{path}` from \"{method}\" than the plan showed. The new value is stored, but \
-             dependent resources were planned with the old one.\n\nhint: use `x-stable` and `plannedState` only for values \
-             that cannot change during apply",
+        let message = format!(
+            "Script {} returned a different `{path}` from \"{method}\" than the plan showed. The new value is \
+             stored, but dependent resources were planned with the old one.",
             self.component.script.file
         );
+        let hint = "use `x-stable` and `plannedState` only for values that cannot change during apply";
+        let detail = Hinted::new(message).or_hint(hint).spaced();
         Diagnostic::error("The result differs from the plan", detail)
     }
 }

@@ -1,6 +1,7 @@
 //! Moves state from the generic resource to a typed one.
 
 use denobridge_core::cty::{Value, json};
+use denobridge_core::hinted::Hinted;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::erased::Move;
 use denobridge_framework::{ErasedResource, Outcome, PrivateData};
@@ -52,12 +53,13 @@ pub(super) fn move_from_generic(resource: &TypedResource, request: Move<'_>) -> 
 }
 
 fn move_error(resource: &TypedResource, reason: &str) -> Diagnostic {
-    let detail = format!(
-        "Cannot move a {} to the resource type defined by {}. {reason}\n\n\
-         hint: change `props` to match the target schema, apply, then retry the move",
+    let message = format!(
+        "Cannot move a {} to the resource type defined by {}. {reason}",
         generic::RESOURCE,
         resource.component.script.file
     );
+    let hint = "change `props` to match the target schema, apply, then retry the move";
+    let detail = Hinted::new(message).or_hint(hint).spaced();
     Diagnostic::error("Failed to move resource", detail)
 }
 

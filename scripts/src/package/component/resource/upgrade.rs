@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use denobridge_core::cty::{Type, Value, json};
+use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::empty_block;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::erased::Upgrade;
@@ -106,11 +107,12 @@ impl TypedResource {
     }
 
     fn type_mismatch_warning(&self, name: &str) -> Diagnostic {
-        let detail = format!(
-            "The stored value of `{name}` does not match its type in {}, so it is read from the server again.\n\nhint: to \
-             convert stored values, raise `stateVersion` and add a `migrateState` method",
+        let message = format!(
+            "The stored value of `{name}` does not match its type in {}, so it is read from the server again.",
             self.component.script.file
         );
+        let hint = "to convert stored values, raise `stateVersion` and add a `migrateState` method";
+        let detail = Hinted::new(message).or_hint(hint).spaced();
         Diagnostic::warning("Attribute type changed", detail)
     }
 }

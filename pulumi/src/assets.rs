@@ -6,6 +6,7 @@
 use std::future::Future;
 use std::pin::Pin;
 
+use denobridge_core::hinted::Hinted;
 use denobridge_core::limits::MAX_MESSAGE_BYTES;
 
 use crate::errors::RequestError;
@@ -46,7 +47,9 @@ fn load_value(value: &mut PropertyValue) -> Pin<Box<dyn Future<Output = Result<(
 }
 
 async fn read_asset(path: &str) -> Result<String, RequestError> {
-    let failed = |reason: String| RequestError::InvalidRequest(format!("failed to read file asset {path:?}: {reason}"));
+    let failed = |reason: String| {
+        RequestError::InvalidRequest(Hinted::new(format!("failed to read file asset {path:?}: {reason}")))
+    };
 
     let length = tokio::fs::metadata(path).await.map_err(|error| failed(error.to_string()))?.len();
     if length > MAX_MESSAGE_BYTES as u64 {

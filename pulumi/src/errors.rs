@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use denobridge_core::cty::Path;
+use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::rules::Violation;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_sdk_gen::ObjectNames;
@@ -29,7 +30,7 @@ pub(crate) fn format_seconds(limit: Duration) -> String {
 pub(crate) enum RequestError {
     /// The engine or the program sent an invalid request.
     #[error("{0}")]
-    InvalidRequest(String),
+    InvalidRequest(Hinted),
     /// A value from the engine cannot be read.
     #[error(transparent)]
     Wire(#[from] wire::WireError),
@@ -71,7 +72,7 @@ impl RequestError {
             _ => None,
         };
         if let Some(message) = message {
-            message.push_str(&format!("\nhint: {hint}"));
+            *message = Hinted::new(message.as_str()).or_hint(hint).to_string();
         }
         self
     }

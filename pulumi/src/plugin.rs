@@ -5,6 +5,7 @@ use std::fmt::Display;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use denobridge_core::hinted::Hinted;
 use denobridge_core::provider::GetProviderSchemaRequest;
 use denobridge_core::{Call, Provider};
 use denobridge_sdk_gen::{Edition, PackageOptions, Refinements, SdkNames, generate_refined};
@@ -196,15 +197,23 @@ impl PackageSource for StaticPackage {
         let PackageOptions { name, version, .. } = &self.options;
         match parameter {
             Parameter::None => self.package(call).await,
-            Parameter::Arguments(arguments) => Err(PackageError::InvalidParameter(format!(
-                "plugin {name} {version} does not accept parameters, but received `{}`\n\
-                 hint: add the package without parameters",
-                denobridge_core::url::redact_urls(&arguments.join(" "))
-            ))),
-            Parameter::Value { name: package, .. } => Err(PackageError::InvalidParameter(format!(
-                "package {package} requires a parameterized plugin, but {name} {version} does not accept parameters\n\
-                 hint: install the plugin version that the package specifies"
-            ))),
+            Parameter::Arguments(arguments) => {
+                let message = format!(
+                    "plugin {name} {version} does not accept parameters, but received `{}`",
+                    denobridge_core::url::redact_urls(&arguments.join(" "))
+                );
+                Err(PackageError::InvalidParameter(
+                    Hinted::new(message).or_hint("add the package without parameters").to_string(),
+                ))
+            }
+            Parameter::Value { name: package, .. } => {
+                let message = format!(
+                    "package {package} requires a parameterized plugin, but {name} {version} does not accept \
+                     parameters"
+                );
+                let hint = "install the plugin version that the package specifies";
+                Err(PackageError::InvalidParameter(Hinted::new(message).or_hint(hint).to_string()))
+            }
         }
     }
 }

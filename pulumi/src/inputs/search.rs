@@ -8,6 +8,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
+use denobridge_core::hinted::Hinted;
 use denobridge_core::matching::PathSet;
 use denobridge_core::planning::Action;
 use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
@@ -294,11 +295,9 @@ fn warn_unreadable_inputs(request: &EngineRequest, SearchResult { inputs, trial,
 
     let reasons = trial.errors.iter().map(|error| &error.reason).chain(rejected.iter().map(|(_, reason)| reason));
     let errors: String = reasons.map(|reason| format!("\n- {reason}")).collect();
-    request.warn_once(&format!(
-        "the provider for resource {:?} {problem}{errors}\n\
-         hint: to manage the resource, set the affected inputs in the program or list them in `ignoreChanges`",
-        request.subject.name
-    ));
+    let message = format!("the provider for resource {:?} {problem}{errors}", request.subject.name);
+    let hint = "to manage the resource, set the affected inputs in the program or list them in `ignoreChanges`";
+    request.warn_once(&Hinted::new(message).or_hint(hint));
 }
 
 /// Returns the groups of choices to toggle, in the order to try them. Zero values are removed before other values.

@@ -2,6 +2,7 @@
 //!
 //! See [`Conventions::ignores_unknown_properties`](crate::Conventions) for the reason.
 
+use denobridge_core::hinted::Hinted;
 use denobridge_sdk_gen::{ObjectNames, PropertyPath, PropertyStep, Shape};
 
 use crate::property_value::{Output, PropertyMap, PropertyValue};
@@ -23,8 +24,8 @@ pub(crate) struct UnknownProperty {
 
 impl UnknownProperty {
     pub(crate) fn warning(&self) -> String {
-        let hint = self.similar.as_ref().map(|name| format!("\nhint: did you mean `{name}`?")).unwrap_or_default();
-        format!("ignoring unknown property `{}`{hint}", self.path)
+        let hint = self.similar.as_ref().map(|name| format!("did you mean `{name}`?"));
+        Hinted::new(format!("ignoring unknown property `{}`", self.path)).or_optional_hint(hint).to_string()
     }
 }
 

@@ -2,6 +2,7 @@
 //! checks its replacement.
 
 use denobridge_core::cty::Value;
+use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::{self, Action, rules};
 use denobridge_core::provider::ApplyResourceChangeRequest;
 use denobridge_hosts::pulumi_state::urn_name;
@@ -96,10 +97,10 @@ impl EngineRequest {
         // so these messages cannot name them.
         let name = &self.subject.name;
         if replacement.is_created && self.deployment.command.is_partial() {
-            self.warn_once(&format!(
-                "this command skips some resources. If they use the old object of {name:?}, they may be lost with it.\n\
-                 hint: run `pulumi up --refresh` to update them"
-            ));
+            let message = format!(
+                "this command skips some resources. If they use the old object of {name:?}, they may be lost with it."
+            );
+            self.warn_once(&Hinted::new(message).or_hint("run `pulumi up --refresh` to update them"));
         } else if !replacement.is_created && self.is_bridged() && !self.follows_go_bridge() {
             self.info_once(&format!(
                 "if resources are inside {name:?} but use none of its outputs, they may be lost. \
@@ -196,19 +197,20 @@ impl EngineRequest {
     }
 
     fn same_object_error(&self, name: &str) -> RequestError {
-        self.provider_error(&[format!(
-            "{name:?} was not replaced, because its creation returned the existing object\n\
-             hint: to delete the object and its data and create a new one, set `deleteBeforeReplace: true` and run \
-             `pulumi up --replace URN`. To keep the object, run `pulumi up`"
-        )])
+        let message = format!("{name:?} was not replaced, because its creation returned the existing object");
+        let hint = "to delete the object and its data and create a new one, set `deleteBeforeReplace: true` and run \
+                    `pulumi up --replace URN`. To keep the object, run `pulumi up`";
+        self.hinted_error(Hinted::new(message).or_hint(hint))
     }
 
     fn warn_ambiguous_id(&self) {
-        let message = format!(
-            "several new `{}` resources have the same ID as a deleted one, so they were not checked after the deletion\n\
-             hint: if they share parts of an object with the deleted resource, run `pulumi up --refresh`",
+        let problem = format!(
+            "several new `{}` resources have the same ID as a deleted one, so they were not checked after the \
+             deletion",
             self.subject.token
         );
+        let hint = "if they share parts of an object with the deleted resource, run `pulumi up --refresh`";
+        let message = Hinted::new(problem).or_hint(hint);
         self.engine_log().warn_once("", message);
     }
 

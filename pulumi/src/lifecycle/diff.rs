@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use denobridge_core::cty::Value;
+use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::{Action, same_value};
 use denobridge_core::well_known::NOT_IN_SAVED_PLAN;
 use denobridge_hosts::pulumi_state::urn_name;
@@ -167,10 +168,9 @@ impl EngineRequest {
 
     async fn diff_tainted(&self, edit: &ResourceEdit<'_>) -> Result<DiffOutcome, RequestError> {
         let name = &self.subject.name;
-        self.warn_once(&format!(
-            "{name:?} is tainted because its creation failed, so it must be replaced.\n\
-             hint: to keep the object, run `pulumi up` once with {UNTAINT_ENV_VAR}={name:?}"
-        ));
+        let message = format!("{name:?} is tainted because its creation failed, so it must be replaced.");
+        let hint = format!("to keep the object, run `pulumi up` once with {UNTAINT_ENV_VAR}={name:?}");
+        self.warn_once(&Hinted::new(message).or_hint(hint));
 
         // The provider and policies must accept the new object before the old one is deleted.
         let plan = self.plan_creation(edit.inputs.clone()).await?;
@@ -243,11 +243,9 @@ impl EngineRequest {
             .map(|field| format!("`{}`", field.pulumi))
             .collect();
         if !drifted.is_empty() {
-            self.info_once(&format!(
-                "the object of {name:?} differs from its state in {}\n\
-                 hint: to review and correct the difference, run `pulumi up --refresh`",
-                drifted.join(", ")
-            ));
+            let message = format!("the object of {name:?} differs from its state in {}", drifted.join(", "));
+            let hint = "to review and correct the difference, run `pulumi up --refresh`";
+            self.info_once(&Hinted::new(message).or_hint(hint));
         }
         self.flush_log().await;
 
@@ -267,10 +265,9 @@ impl EngineRequest {
         let name = &self.subject.name;
         if let Some(problem) = self.recreation_obstacle(edit, exposure)? {
             self.cascades().record(&[self.keys().record(edit.outputs, edit.inputs)]);
-            self.warn_once(&format!(
-                "{name:?} {problem}.\n\
-                 hint: run `pulumi up` on this machine to create it, or `pulumi up --refresh` on another"
-            ));
+            let message = format!("{name:?} {problem}.");
+            let hint = "run `pulumi up` on this machine to create it, or `pulumi up --refresh` on another";
+            self.warn_once(&Hinted::new(message).or_hint(hint));
             return Ok(DiffOutcome::unchanged(None));
         }
 
@@ -289,10 +286,9 @@ impl EngineRequest {
         };
         // Avoid a second warning for a dependent that its parent's warning already lists.
         let severity = if exposure.is_some() { LogSeverity::Info } else { LogSeverity::Warning };
-        let message = format!(
-            "{name:?} {absence}, so it must be created again.\n\
-             hint: if the `protect` option prevents that, run `pulumi up --refresh`"
-        );
+        let problem = format!("{name:?} {absence}, so it must be created again.");
+        let hint = "if the `protect` option prevents that, run `pulumi up --refresh`";
+        let message = Hinted::new(problem).or_hint(hint);
         self.log_once(severity, &message);
         self.plan_creation(edit.inputs.clone()).await?;
 
@@ -330,11 +326,12 @@ impl EngineRequest {
     }
 
     fn unpreviewed_change_error(&self, parent: &str) -> RequestError {
-        self.provider_error(&[format!(
-            "its inputs changed after the lost resource {parent:?} was created again, and the preview may not have shown \
-             that change\n\
-             hint: run `pulumi up` again to preview and apply the remaining changes"
-        )])
+        let message = format!(
+            "its inputs changed after the lost resource {parent:?} was created again, and the preview may not have \
+             shown that change"
+        );
+        let hint = "run `pulumi up` again to preview and apply the remaining changes";
+        self.hinted_error(Hinted::new(message).or_hint(hint))
     }
 
     /// Responds to a probe, in which `properties` depend on a resource that the engine deletes first.
@@ -413,13 +410,13 @@ impl EngineRequest {
         let names: Vec<_> =
             self.outdated_inputs(stored, refreshed).map(|field| format!("`{}`", field.pulumi)).collect();
         if !names.is_empty() {
-            self.warn_once(&format!(
+            let message = format!(
                 "the state of {:?} has outdated values for {}. The plan uses the current values, but the diff \
-                 displays the stored ones.\n\
-                 hint: run `pulumi refresh` to update the state",
+                 displays the stored ones.",
                 self.subject.name,
                 names.join(", ")
-            ));
+            );
+            self.warn_once(&Hinted::new(message).or_hint("run `pulumi refresh` to update the state"));
         }
     }
 
@@ -451,11 +448,11 @@ impl EngineRequest {
         if plan.action != Action::Replace {
             let blocks = unknowns::blocks_with_unknown_count(&self.schema()?.block, &plan.config);
             for field in blocks.filter_map(|nested| self.fields().by_terraform(&nested.name)) {
-                self.warn_once(&format!(
-                    "`{}` is unknown, so the update of {:?} may require a replacement.\n\
-                     hint: set the `protect` option to prevent a replacement",
+                let message = format!(
+                    "`{}` is unknown, so the update of {:?} may require a replacement.",
                     field.pulumi, self.subject.name
-                ));
+                );
+                self.warn_once(&Hinted::new(message).or_hint("set the `protect` option to prevent a replacement"));
             }
         }
 

@@ -1,5 +1,6 @@
 //! Update: plans from the current state, and applies the plan unless this is a preview.
 
+use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::Action;
 
 use crate::assets;
@@ -30,7 +31,7 @@ impl EngineRequest {
             CurrentState::Refreshed(prior) | CurrentState::Verified(prior) => (prior, true),
             CurrentState::Gone => {
                 return Err(
-                    self.provider_error(&["the object no longer exists.\nhint: run `pulumi up --refresh`".to_owned()])
+                    self.hinted_error(Hinted::new("the object no longer exists.").or_hint("run `pulumi up --refresh`"))
                 );
             }
         };
@@ -48,8 +49,9 @@ impl EngineRequest {
 
         if self.stored_status(edit.outputs)? == ResourceStatus::Tainted {
             // An error hook retries a failed create as an update. A plain error would drop the object from the state.
-            let reason = self
-                .format_reason("cannot update a resource whose creation failed.\nhint: run `pulumi up` to replace it");
+            let error =
+                Hinted::new("cannot update a resource whose creation failed.").or_hint("run `pulumi up` to replace it");
+            let reason = self.format_reason(&error.to_string());
             return Err(self.partial_state_error(
                 self.encode_state(&stored)?,
                 &ResourceStatus::Tainted,
@@ -94,10 +96,10 @@ impl EngineRequest {
     fn unplanned_replacement_error(&self, plan: &ResourcePlan) -> RequestError {
         let paths: Vec<_> =
             plan.requires_replace.iter().map(|path| format!("`{}`", self.fields().to_pulumi(path))).collect();
-        self.provider_error(&[format!(
-            "an update was planned, but the provider now requires a replacement because of {}.\n\
-             hint: run `pulumi up --refresh`",
+        let message = format!(
+            "an update was planned, but the provider now requires a replacement because of {}.",
             paths.join(", ")
-        )])
+        );
+        self.hinted_error(Hinted::new(message).or_hint("run `pulumi up --refresh`"))
     }
 }

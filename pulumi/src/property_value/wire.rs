@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use denobridge_core::hinted::HintLine;
 use denobridge_sdk_gen::PropertyPath;
 use prost_types::value::Kind;
 use prost_types::{ListValue, Value};
@@ -112,8 +113,8 @@ pub enum WireErrorKind {
     },
     /// Nested too deeply.
     #[error(
-        "the value exceeds the maximum nesting depth of {MAX_NESTING} levels of objects, lists and secrets\n\
-         hint: flatten the value, or pass part of it as a JSON string, for example with `fn::toJSON`"
+        "the value exceeds the maximum nesting depth of {MAX_NESTING} levels of objects, lists and secrets\n{hint}",
+        hint = HintLine("flatten the value, or pass part of it as a JSON string, for example with `fn::toJSON`")
     )]
     TooDeep,
 }

@@ -6,6 +6,7 @@
 //! restores every value that is not certain to change. The server may still remove a kept dependent, so one message
 //! names them all.
 
+use denobridge_core::hinted::Hinted;
 use denobridge_hosts::pulumi_state::urn_name;
 
 use crate::deployment::Deployment;
@@ -31,10 +32,11 @@ impl CascadeTracker<'_> {
         self.deployment.journal.append(Event::ReplacementBegan { parent, old, is_gone, forecast });
 
         if let Some(error) = self.deployment.journal.error() {
-            let message = format!(
-                "failed to share replacements with other provider instances, so their resources are not checked: {error}\n\
-                 hint: set TMPDIR to a writable directory"
+            let problem = format!(
+                "failed to share replacements with other provider instances, so their resources are not checked: \
+                 {error}"
             );
+            let message = Hinted::new(problem).or_hint("set TMPDIR to a writable directory");
             self.log.warn_once("", message);
         }
     }
@@ -144,10 +146,9 @@ impl CascadeTracker<'_> {
     pub(crate) fn record(&self, keys: &[ResourceKey]) {
         let Some(records) = self.deployment.records(self.urn) else { return };
         if let Err(error) = records.add(keys) {
-            let message = format!(
-                "failed to record the dependents that the next update must check: {error}\n\
-                 hint: make PULUMI_HOME writable, or run `pulumi up --refresh` after this update"
-            );
+            let problem = format!("failed to record the dependents that the next update must check: {error}");
+            let hint = "make PULUMI_HOME writable, or run `pulumi up --refresh` after this update";
+            let message = Hinted::new(problem).or_hint(hint);
             self.log.warn_once("", message);
         }
     }
@@ -189,9 +190,8 @@ fn announcement(cascade: &Cascade) -> Option<(LogSeverity, String)> {
     // The loss is expected if the program chose to delete first, or if the parent was already gone.
     let is_expected = cascade.parent.order_is_explicit || cascade.parent.risk == DependentRisk::Past;
     let severity = if is_expected && !has_skipped { LogSeverity::Info } else { LogSeverity::Warning };
-    let message = format!(
-        "{subject} may be lost, with {their} data, {cause}. {recovery}\n\
-         hint: to find any other loss, run `pulumi up --refresh` afterwards"
-    );
-    Some((severity, message))
+    let problem = format!("{subject} may be lost, with {their} data, {cause}. {recovery}");
+    let hint = "to find any other loss, run `pulumi up --refresh` afterwards";
+    let message = Hinted::new(problem).or_hint(hint);
+    Some((severity, message.to_string()))
 }

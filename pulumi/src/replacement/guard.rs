@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use denobridge_core::call::PulumiMethod;
 use denobridge_core::cty::{Value, json};
+use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::{Action, same_value};
 use denobridge_sdk_gen::PropertyPath;
 use futures::FutureExt as _;
@@ -29,7 +30,7 @@ use crate::request::{EngineRequest, ResourceEdit};
 /// How long to wait before confirming that an object is missing. A server can briefly fail to find a new object.
 const CONFIRMATION_DELAY: Duration = Duration::from_secs(1);
 
-const REFRESH_HINT: &str = "hint: run `pulumi up --refresh`";
+const REFRESH_HINT: &str = "run `pulumi up --refresh`";
 
 /// Where a guarded object comes from.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -248,12 +249,14 @@ impl GuardedResource {
             }
             Ok(Some(plan)) => {
                 self.apply_update(plan).await.map_err(|error| {
-                    format!(
-                        "creating {:?} returned the old object, which could not be updated to match the inputs: {error}\n\
-                         hint: set `deleteBeforeReplace: true` and run `pulumi up --refresh`. That may delete the object \
-                         and its data",
+                    let message = format!(
+                        "creating {:?} returned the old object, which could not be updated to match the inputs: \
+                         {error}",
                         self.request.subject.name
-                    )
+                    );
+                    let hint = "set `deleteBeforeReplace: true` and run `pulumi up --refresh`. That may delete the \
+                                object and its data";
+                    Hinted::new(message).or_hint(hint).to_string()
                 })?;
             }
             Err(error) => self.warn_unchecked(&error),
@@ -295,11 +298,12 @@ impl GuardedResource {
         }
 
         let repaired = match repair {
-            Some(Ok(plan)) => self.apply_update(plan).await.map(|()| "updated it again"),
+            Some(Ok(plan)) => self.apply_update(plan).await.map(|()| Hinted::new("updated it again")),
             Some(Err(error)) => Err(error),
-            None => self.recreate(before).await.map(
-                |()| "created it again\nhint: if other resources were inside the object, run `pulumi up --refresh`",
-            ),
+            None => self.recreate(before).await.map(|()| {
+                let hint = "if other resources were inside the object, run `pulumi up --refresh`";
+                Hinted::new("created it again").or_hint(hint)
+            }),
         };
         let action = repaired.map_err(|error| {
             self.damage_message(&format!("was {damage} by the deletion, and was not restored: {error}"))
@@ -380,13 +384,13 @@ impl GuardedResource {
 
     fn warn_unchecked(&self, error: &BaselineError) {
         let name = &self.request.subject.name;
-        self.request.warn_once(&format!(
-            "could not check whether deleting an old object affects {name:?}: {error}\n{REFRESH_HINT}"
-        ));
+        let message = format!("could not check whether deleting an old object affects {name:?}: {error}");
+        self.request.warn_once(&Hinted::new(message).or_hint(REFRESH_HINT));
     }
 
     fn damage_message(&self, problem: &str) -> String {
-        format!("the object of {:?} {problem}\n{REFRESH_HINT} to restore it", self.request.subject.name)
+        let message = format!("the object of {:?} {problem}", self.request.subject.name);
+        Hinted::new(message).or_hint(format!("{REFRESH_HINT} to restore it")).to_string()
     }
 }
 

@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use denobridge_core::DynamicValue;
 use denobridge_core::cty::{Path, Value, convert, json};
+use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::rules::{self, Rule, Violation};
 use denobridge_core::provider::{ListResourceEvent, RawState, UpgradeResourceIdentityRequest};
 use denobridge_core::schema::IdentitySchema;
@@ -73,10 +74,8 @@ impl EngineRequest {
 
         if stored.schema_version == schema.version {
             let identity = json::from_json(&stored.raw, &schema.implied_type()).map_err(|error| {
-                self.provider_error(&[format!(
-                    "failed to decode the resource identity in the stored state: {error}\n\
-                     hint: check the state for manual edits"
-                )])
+                let message = format!("failed to decode the resource identity in the stored state: {error}");
+                self.hinted_error(Hinted::new(message).or_hint("check the state for manual edits"))
             })?;
             return Ok(Some(identity));
         }

@@ -1,6 +1,7 @@
 //! Warns about output values that the types of an edition 1 SDK cannot represent.
 
 use denobridge_core::cty::{Value, ValueKind};
+use denobridge_core::hinted::Hinted;
 use denobridge_sdk_gen::{Field, ObjectNames, SdkLanguage, Shape};
 
 use super::EngineRequest;
@@ -44,7 +45,8 @@ impl EngineRequest {
         for (path, loss) in losses {
             if self.deployment.sdk.project_language().is_some_and(|language| loss.affects(language)) {
                 let token = &self.subject.token;
-                self.warn_once(&format!("the output `{path}` of {token} {}\nhint: {hint}", loss.describe()));
+                let message = format!("the output `{path}` of {token} {}", loss.describe());
+                self.warn_once(&Hinted::new(message).or_hint(hint));
             }
         }
     }

@@ -15,11 +15,13 @@ mod takeover;
 pub(crate) mod timeouts;
 
 use std::collections::HashSet;
+use std::fmt::Display;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use denobridge_core::call::{PulumiMethod, PulumiStep, Speculative};
 use denobridge_core::cty::{Type, Value};
+use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::rules::Violation;
 use denobridge_core::provider::ClientCapabilities;
 use denobridge_core::schema::Schema;
@@ -178,7 +180,7 @@ impl EngineRequest {
                 let subject = Subject { token, ..Subject::default() };
                 Ok(Self::new(PulumiMethod::Invoke, package, subject, Some(component), context))
             }
-            None => Err(RequestError::InvalidRequest(unknown_token_message(&package, "function", &token))),
+            None => Err(RequestError::InvalidRequest(Hinted::new(unknown_token_message(&package, "function", &token)))),
         }
     }
 
@@ -466,18 +468,18 @@ impl EngineRequest {
     }
 
     /// Logs a warning once for the target.
-    pub(crate) fn warn_once(&self, text: &str) {
+    pub(crate) fn warn_once(&self, text: &(impl Display + ?Sized)) {
         self.log_once(LogSeverity::Warning, text);
     }
 
     /// Logs an informational message once for the target.
-    pub(crate) fn info_once(&self, text: &str) {
+    pub(crate) fn info_once(&self, text: &(impl Display + ?Sized)) {
         self.log_once(LogSeverity::Info, text);
     }
 
-    pub(crate) fn log_once(&self, severity: LogSeverity, text: &str) {
+    pub(crate) fn log_once(&self, severity: LogSeverity, text: &(impl Display + ?Sized)) {
         if self.call.extension::<Speculative>().is_none() {
-            self.engine.log_once(severity, &self.subject.urn, text.to_owned());
+            self.engine.log_once(severity, &self.subject.urn, text.to_string());
         }
     }
 
@@ -506,6 +508,11 @@ impl EngineRequest {
         RequestError::Provider(self.format_message(&join_messages(reasons)))
     }
 
+    /// Like [`Self::provider_error`], for one reason that has a hint.
+    pub(crate) fn hinted_error(&self, reason: Hinted) -> RequestError {
+        self.provider_error(&[reason.into()])
+    }
+
     pub(crate) fn format_violations(&self, violations: &[Violation]) -> Vec<String> {
         dedup_messages(violations.iter().map(|violation| format_violation(violation, self.fields())))
     }
@@ -530,12 +537,11 @@ fn dedup_messages(texts: impl IntoIterator<Item = String>) -> Vec<String> {
 }
 
 fn unknown_resource_error(package: &LoadedPackage, token: &str) -> RequestError {
-    RequestError::InvalidRequest(format!(
-        "{}\nhint: check the type's spelling and the package's options. If the type was renamed, give its resources an \
-         alias with the former type. To delete resources of a removed type, first restore the script or provider version \
-         that defined it. To remove a resource from the state without deleting it, run `pulumi state delete URN`.",
-        unknown_token_message(package, "resource type", token)
-    ))
+    let hint = "check the type's spelling and the package's options. If the type was renamed, give its resources an \
+                alias with the former type. To delete resources of a removed type, first restore the script or \
+                provider version that defined it. To remove a resource from the state without deleting it, run \
+                `pulumi state delete URN`.";
+    RequestError::InvalidRequest(Hinted::new(unknown_token_message(package, "resource type", token)).or_hint(hint))
 }
 
 fn unknown_token_message(package: &LoadedPackage, kind: &str, token: &str) -> String {

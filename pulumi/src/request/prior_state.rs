@@ -5,6 +5,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use denobridge_core::CallError;
 use denobridge_core::cty::{Value, json};
+use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::{rules, same_value};
 use denobridge_core::provider::{NO_UPDATE_KEY, RawState, UpgradeResourceStateRequest};
 use denobridge_core::recording::MarkedState;
@@ -64,11 +65,12 @@ impl EngineRequest {
             return Ok(());
         }
 
-        Err(self.provider_error(&[format!(
-            "{subject} was created by a newer provider version (schema version {stored}; this provider supports up to \
-             {supported})\n\
-             hint: upgrade the provider to the version that wrote the state, or later"
-        )]))
+        let message = format!(
+            "{subject} was created by a newer provider version (schema version {stored}; this provider supports up \
+             to {supported})"
+        );
+        let hint = "upgrade the provider to the version that wrote the state, or later";
+        Err(self.hinted_error(Hinted::new(message).or_hint(hint)))
     }
 
     /// Reads the state from `outputs` and upgrades it to the current schema. The secret marks in `old_inputs` identify

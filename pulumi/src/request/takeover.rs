@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use denobridge_core::cty::Value;
+use denobridge_core::hinted::Hinted;
 use denobridge_core::provider::{MoveResourceStateRequest, RawState};
 use denobridge_core::well_known::FOREIGN_PULUMI_RESOURCE;
 use denobridge_sdk_gen::{Field, ObjectNames, Shape};
@@ -84,28 +85,30 @@ impl EngineRequest {
             return;
         }
 
-        self.warn_once(&format!(
-            "the takeover of {:?} drops the stored outputs `{}`, which its new type does not have.\n\
-             hint: to keep an output, declare one with the same name and type in a package before you apply the \
-             takeover",
+        let message = format!(
+            "the takeover of {:?} drops the stored outputs `{}`, which its new type does not have.",
             self.subject.name,
             paths.join("`, `")
-        ));
+        );
+        let hint = "to keep an output, declare one with the same name and type in a package before you apply the \
+                    takeover";
+        self.warn_once(&Hinted::new(message).or_hint(hint));
     }
 
     /// Returns the error for a takeover that the engine would carry out as a replacement.
     pub(crate) fn foreign_replacement_error(&self) -> RequestError {
-        let reason = "Pulumi would replace the object instead of letting this resource take it over.\n\
-                      hint: apply the alias without options that force a replacement, such as `replacementTrigger`. \
-                      Older versions of Pulumi also require the default provider";
-        self.provider_error(&[reason.to_owned()])
+        let message = "Pulumi would replace the object instead of letting this resource take it over.";
+        let hint = "apply the alias without options that force a replacement, such as `replacementTrigger`. Older \
+                    versions of Pulumi also require the default provider";
+        let reason = Hinted::new(message).or_hint(hint);
+        self.hinted_error(reason)
     }
 
     /// Returns the error for the deletion of an object that another provider created.
     pub(crate) fn foreign_deletion_error(&self) -> RequestError {
-        let reason = "this resource has not taken over the object yet, so it cannot delete it.\n\
-                      hint: run `pulumi up` with the alias first";
-        self.provider_error(&[reason.to_owned()])
+        let message = "this resource has not taken over the object yet, so it cannot delete it.";
+        let reason = Hinted::new(message).or_hint("run `pulumi up` with the alias first");
+        self.hinted_error(reason)
     }
 }
 

@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::sync::Arc;
 
+use denobridge_core::hinted::Hinted;
 use tokio_util::sync::CancellationToken;
 
 use super::{InstanceState, NO_TIMEOUT};
@@ -54,7 +55,7 @@ pub(super) async fn list(
         let mut pending = instance.pending_results.lock();
         let Some(results) = pending.by_token.remove(&request.continuation_token) else {
             return Err(RequestError::InvalidRequest(
-                "the continuation token has expired\nhint: list again".to_owned(),
+                Hinted::new("the continuation token has expired").or_hint("list again"),
             ));
         };
         return Ok(pending.next_page(results, &request));
@@ -68,7 +69,10 @@ pub(super) async fn list(
 
     let Some(operation) = EngineRequest::for_list(package, &type_name, instance.operation_context(token, NO_TIMEOUT))?
     else {
-        return Err(RequestError::InvalidRequest(format!("resource type `{}` cannot be listed", request.token)));
+        return Err(RequestError::InvalidRequest(Hinted::new(format!(
+            "resource type `{}` cannot be listed",
+            request.token
+        ))));
     };
     instance.require_configured()?;
 

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use denobridge_core::hinted::Hinted;
 use denobridge_sdk_gen::{catalog_mapped_provider, catalog_mapping};
 use tokio_util::sync::CancellationToken;
 
@@ -41,7 +42,7 @@ pub(super) async fn get(
     let requested = request.provider;
     if !requested.is_empty() && requested != provider {
         let message = format!("no mapping for provider {requested:?}: this package bridges {provider:?}");
-        return Err(RequestError::InvalidRequest(message));
+        return Err(RequestError::InvalidRequest(Hinted::new(message)));
     }
 
     let mapping = catalog_mapping(&package.schema, &package.served.package.names, &package.served.version)

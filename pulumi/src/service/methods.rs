@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
+use denobridge_core::hinted::Hinted;
 use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
 use tokio_util::sync::CancellationToken;
 
@@ -35,13 +36,13 @@ pub(super) async fn call(
 fn terraform_config(package: &LoadedPackage) -> Result<PropertyMap, RequestError> {
     let name = &package.served.name;
     if package.settings_unknown.load(Ordering::Relaxed) {
-        return Err(RequestError::InvalidRequest(format!(
+        return Err(RequestError::InvalidRequest(Hinted::new(format!(
             "cannot call terraformConfig on provider {name}: some configuration values are unknown until `pulumi up`"
-        )));
+        ))));
     }
 
     let Some(config) = package.last_configuration.get() else {
-        return Err(RequestError::InvalidRequest(format!("provider {name} is not configured")));
+        return Err(RequestError::InvalidRequest(Hinted::new(format!("provider {name} is not configured"))));
     };
     let config = config.decode(&package.schema.provider().implied_type()).map_err(|error| {
         RequestError::Bridge(format!("failed to decode the configuration of provider {name}: {error}"))

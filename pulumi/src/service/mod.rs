@@ -20,6 +20,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use denobridge_core::Call;
+use denobridge_core::hinted::Hinted;
 use denobridge_core::provider::StopProviderRequest;
 use futures::Stream;
 use parking_lot::Mutex;
@@ -178,12 +179,12 @@ impl InstanceState {
     fn require_configured(&self) -> Result<(), RequestError> {
         let attached = self.options.engine_address.is_none();
         if attached && !self.is_configured.load(Ordering::Relaxed) {
-            return Err(RequestError::InvalidRequest(format!(
+            let message = format!(
                 "plugin {} lost its provider configuration because the engine reconnected after a connection failure \
-                 or 30 minutes of inactivity\n\
-                 hint: run the command again",
+                 or 30 minutes of inactivity",
                 self.options.plugin_name
-            )));
+            );
+            return Err(RequestError::InvalidRequest(Hinted::new(message).or_hint("run the command again")));
         }
         Ok(())
     }
@@ -316,7 +317,9 @@ impl ResourceProvider for Service {
         self.spawn_request("Parameterize", request, |instance, token, request| async move {
             let parameter = match request.parameters {
                 None => {
-                    return Err(RequestError::InvalidRequest("Parameterize was called without a parameter".to_owned()));
+                    return Err(RequestError::InvalidRequest(Hinted::new(
+                        "Parameterize was called without a parameter",
+                    )));
                 }
                 Some(Parameters::Args(arguments)) => Parameter::Arguments(arguments.args),
                 Some(Parameters::Value(value)) => {

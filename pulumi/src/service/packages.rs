@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use denobridge_core::Call;
+use denobridge_core::hinted::Hinted;
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
 
@@ -69,10 +70,10 @@ impl PackageRegistry {
 
         let base = self.base_package(call).await?;
         match name {
-            Some(name) if name != base.served.name => Err(RequestError::InvalidRequest(format!(
+            Some(name) if name != base.served.name => Err(RequestError::InvalidRequest(Hinted::new(format!(
                 "package {name} is not loaded in this plugin process (available: {})",
                 self.format_names(&base.served.name)
-            ))),
+            )))),
             _ => Ok(base),
         }
     }

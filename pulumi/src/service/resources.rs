@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use denobridge_core::call::PulumiMethod;
+use denobridge_core::hinted::Hinted;
 use denobridge_sdk_gen::PropertyPath;
 use tokio_util::sync::CancellationToken;
 
@@ -20,7 +21,9 @@ use crate::request::ResourceEdit;
 fn parse_paths(texts: &[String]) -> Result<Vec<PropertyPath>, RequestError> {
     texts
         .iter()
-        .map(|text| text.parse().map_err(|error| RequestError::InvalidRequest(format!("ignoreChanges: {error}"))))
+        .map(|text| {
+            text.parse().map_err(|error| RequestError::InvalidRequest(Hinted::new(format!("ignoreChanges: {error}"))))
+        })
         .collect()
 }
 

@@ -16,6 +16,7 @@ mod status;
 
 use bytes::Bytes;
 use denobridge_core::cty::{Value, json};
+use denobridge_core::hinted::HintLine;
 use denobridge_sdk_gen::ObjectNames;
 use serde_json::{Map, Value as Json};
 use thiserror::Error;
@@ -61,13 +62,16 @@ pub struct StoredIdentity {
 #[derive(Clone, Debug, Error, PartialEq)]
 pub enum StateError {
     /// The metadata record is malformed.
-    #[error("invalid `{META}` output in the stored state: {0}\nhint: check the state for manual edits")]
+    #[error(
+        "invalid `{META}` output in the stored state: {0}\n{hint}",
+        hint = HintLine("check the state for manual edits")
+    )]
     Meta(&'static str),
     /// A newer version of denobridge wrote the record.
     #[error(
         "the stored state was written by a newer version of the plugin (format {found}; this version supports up to \
-         {known})\n\
-         hint: upgrade the plugin to the version that wrote the state, or later"
+         {known})\n{hint}",
+        hint = HintLine("upgrade the plugin to the version that wrote the state, or later")
     )]
     NewerForm {
         /// The stored format version.

@@ -14,6 +14,7 @@
 
 use std::collections::BTreeMap;
 
+use denobridge_core::hinted::HintLine;
 use serde_json::Value as Json;
 use thiserror::Error;
 
@@ -51,11 +52,14 @@ pub(super) struct ObjectDelta {
 /// An error rebuilding raw state from a delta.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error(
-    "output `{key}` in the stored state does not match the other outputs{}: {problem}\n\
-     hint: if you edited the state manually, also remove `{key}` from this resource's outputs (`pulumi stack \
-     export`, edit, `pulumi stack import`) to rebuild the state from the remaining outputs",
+    "output `{key}` in the stored state does not match the other outputs{}: {problem}\n{hint}",
     path_suffix(&.path.to_path()),
-    key = super::DELTA
+    key = super::DELTA,
+    hint = HintLine(format_args!(
+        "if you edited the state manually, also remove `{}` from this resource's outputs (`pulumi stack export`, \
+         edit, `pulumi stack import`) to rebuild the state from the remaining outputs",
+        super::DELTA
+    ))
 )]
 pub struct DeltaError {
     path: ErrorPath,

@@ -3,6 +3,7 @@
 use std::path::{Component, Path};
 use std::process::Stdio;
 
+use denobridge_core::hinted::Hint;
 use denobridge_core::url::redact_urls;
 use thiserror::Error;
 use tokio::process::Command;
@@ -23,14 +24,25 @@ pub(crate) struct GitSource {
 
 #[derive(Debug, Error)]
 pub(crate) enum GitError {
-    #[error("invalid Git URL: {0}\nhint: use git::URL//FOLDER?ref=REF, in which the folder and the ref are optional")]
+    #[error("invalid Git URL: {0}")]
     Invalid(&'static str),
-    #[error("failed to run git: {0}\nhint: install Git 2.25 or later")]
+    #[error("failed to run git: {0}")]
     Start(#[source] std::io::Error),
     #[error("`git {command}` failed: {output}")]
     Failed { command: String, output: String },
     #[error("the repository has no branch, tag or commit {0:?}")]
     UnknownReference(String),
+}
+
+impl Hint for GitError {
+    fn hint(&self) -> Option<String> {
+        let hint = match self {
+            Self::Invalid(_) => "use git::URL//FOLDER?ref=REF, in which the folder and the ref are optional",
+            Self::Start(_) => "install Git 2.25 or later",
+            Self::Failed { .. } | Self::UnknownReference(_) => return None,
+        };
+        Some(hint.to_owned())
+    }
 }
 
 impl GitSource {

@@ -1,5 +1,6 @@
 //! The names and versions under which denobridge runs as a plugin.
 
+use denobridge_core::hinted::Hinted;
 pub use denobridge_core::well_known::{LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST};
 use denobridge_pulumi::PackageError;
 use denobridge_scripts::generic::PROVIDER_NAME;
@@ -39,9 +40,9 @@ impl PluginIdentity {
         if package != self.name {
             return Ok(());
         }
-        Err(PackageError::InvalidParameter(format!(
-            "the package name {package} conflicts with the plugin name\n\
-             hint: choose another name with --provider-name"
-        )))
+        let message = format!("the package name {package} conflicts with the plugin name");
+        Err(PackageError::InvalidParameter(
+            Hinted::new(message).or_hint("choose another name with --provider-name").to_string(),
+        ))
     }
 }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use denobridge_core::call::LogLevel;
+use denobridge_core::hinted::Hinted;
 use denobridge_core::{Call, Provider};
 use denobridge_hosts::pulumi_project::ProjectFile;
 use denobridge_pulumi::{
@@ -129,11 +130,8 @@ fn subfolder_path_warning(words: &[String], dir: &Path) -> Option<String> {
         resolved.is_some() && resolved != root.join(value).canonicalize().ok()
     })?;
 
-    Some(format!(
-        "the path {path} is not relative to the project, so `pulumi install` will not find it\n\
-         hint: add the package again from {}",
-        root.display()
-    ))
+    let message = format!("the path {path} is not relative to the project, so `pulumi install` will not find it");
+    Some(Hinted::new(message).or_hint(format!("add the package again from {}", root.display())).to_string())
 }
 
 /// Warns if the generic package's entry in `Pulumi.yaml` would shadow the plugin's other packages.
@@ -156,12 +154,16 @@ fn warn_about_hidden_packages(call: &Call, plugin: &str, parameter: &Parameter) 
         *parameter != Parameter::None || project.packages().any(|(name, source)| name != plugin && source == plugin);
 
     if has_generic && has_others {
-        let warning = format!(
-            "`pulumi install` generates no SDK for the other packages of {plugin} while `packages` has an entry named {plugin}\n\
-             hint: in {}, rename that entry to {plugin}-generic; programs and stacks are not affected",
+        let message = format!(
+            "`pulumi install` generates no SDK for the other packages of {plugin} while `packages` has an entry \
+             named {plugin}"
+        );
+        let hint = format!(
+            "in {}, rename that entry to {plugin}-generic; programs and stacks are not affected",
             project.path.display()
         );
-        call.log(LogLevel::Warn, plugin, &warning);
+        let warning = Hinted::new(message).or_hint(hint);
+        call.log(LogLevel::Warn, plugin, &warning.to_string());
     }
 }
 

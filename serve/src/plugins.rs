@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use denobridge_core::Provider;
+use denobridge_core::hinted::HintLine;
 use denobridge_framework::BuildError;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
 use denobridge_integrations::run_state::CommandDir;
@@ -65,8 +66,14 @@ pub enum PluginError {
     #[error(transparent)]
     Typed(#[from] ProviderError),
     /// The executable has an unknown plugin name.
-    #[error("unknown plugin name pulumi-resource-{0}; expected one of: {PROVIDER_NAME}, {others}\n\
-     hint: a plugin built with `denobridge build` requires {sidecar} next to its executable", others = GO_PLUGIN_NAMES.join(", "), sidecar = Release::file_name(_0))]
+    #[error(
+        "unknown plugin name pulumi-resource-{0}; expected one of: {PROVIDER_NAME}, {others}\n{hint}",
+        others = GO_PLUGIN_NAMES.join(", "),
+        hint = HintLine(format_args!(
+            "a plugin built with `denobridge build` requires {} next to its executable",
+            Release::file_name(_0)
+        ))
+    )]
     UnknownPlugin(String),
 }
 

@@ -3,6 +3,7 @@
 
 use clap::error::{ContextKind, ErrorKind};
 use clap::{ArgAction, CommandFactory as _, FromArgMatches as _, Parser};
+use denobridge_core::hinted::Hinted;
 use denobridge_core::url::redact_urls;
 use denobridge_process::shell;
 use denobridge_pulumi::PackageError;
@@ -254,7 +255,7 @@ impl AddArgs {
         let count = self.provider.len();
         // `--docs` takes an optional value, so it consumes a provider that directly follows it.
         if count == 0 && self.docs.is_some() {
-            return Err("no provider was given\nhint: put --docs after the provider".to_owned());
+            return Err(Hinted::new("no provider was given").or_hint("put --docs after the provider").to_string());
         }
         if !(1..=2).contains(&count) {
             return Err(format!("accepts between 1 and 2 arg(s), received {count}"));

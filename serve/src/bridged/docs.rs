@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
+use denobridge_core::hinted::{Hint, Hinted};
 use denobridge_core::provider::Provider as _;
 use denobridge_core::url::redact_urls;
 use denobridge_deno::install::cache_folder;
@@ -74,18 +75,23 @@ pub(super) enum DocsSource {
 
 #[derive(Debug, Error)]
 pub(super) enum DocsError {
-    #[error(
-        "the repository of {0} is unknown, because the provider is not in a public registry\n\
-         hint: pass a folder, an archive or a Git URL to --docs"
-    )]
+    #[error("the repository of {0} is unknown, because the provider is not in a public registry")]
     UnknownRepository(String),
     #[error("failed to read the documentation in {location}: {reason}")]
     Unreadable { location: String, reason: String },
-    #[error(
-        "{0} contains no provider documentation\n\
-         hint: pass a source that contains docs/resources or website/docs/r"
-    )]
+    #[error("{0} contains no provider documentation")]
     NoPages(String),
+}
+
+impl Hint for DocsError {
+    fn hint(&self) -> Option<String> {
+        let hint = match self {
+            Self::UnknownRepository(_) => "pass a folder, an archive or a Git URL to --docs",
+            Self::NoPages(_) => "pass a source that contains docs/resources or website/docs/r",
+            Self::Unreadable { .. } => return None,
+        };
+        Some(hint.to_owned())
+    }
 }
 
 /// Reads the pages that document `provider`.
@@ -131,9 +137,10 @@ pub(super) async fn warn_if_unrelated(call: &Call, plugin: &str, provider: &Exte
     let Ok(catalog) = provider.schema_catalog(call).await else { return };
 
     if !docs.matches_any(&catalog) {
-        let message = "no page of the documentation matches a component of this provider\n\
-                       hint: check that the documentation belongs to this provider";
-        call.log(LogLevel::Warn, plugin, message);
+        let problem = "no page of the documentation matches a component of this provider";
+        let hint = "check that the documentation belongs to this provider";
+        let message = Hinted::new(problem).or_hint(hint);
+        call.log(LogLevel::Warn, plugin, &message.to_string());
     }
 }
 
@@ -155,7 +162,7 @@ fn module_namespace<'f>(files: &'f Files, name: &str) -> Option<&'f str> {
 
 async fn read_location(location: &str, environment: &Environment) -> io::Result<Files> {
     if GitSource::is_git(location) {
-        let source = GitSource::parse(location).map_err(io::Error::other)?;
+        let source = GitSource::parse(location).map_err(Hinted::from).map_err(io::Error::other)?;
         // Without an explicit ref, the source follows the default branch, so it is not cached.
         let cache_key = if source.reference.is_some() { Some(location) } else { None };
         return with_cache(cache_key, read_repository(&source)).await;
@@ -196,7 +203,7 @@ fn cache_entry(key: &str) -> Option<PathBuf> {
 
 async fn read_repository(source: &GitSource) -> io::Result<Files> {
     let dir = tempfile::tempdir()?;
-    source.check_out(dir.path(), &CHECKOUT_PATTERNS).await.map_err(io::Error::other)?;
+    source.check_out(dir.path(), &CHECKOUT_PATTERNS).await.map_err(Hinted::from).map_err(io::Error::other)?;
 
     read_folder(&dir.path().join(&source.folder))
 }

@@ -4,6 +4,7 @@
 
 use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
+use denobridge_core::hinted::Hinted;
 use denobridge_core::provider::Provider as _;
 use denobridge_core::schema::{SchemaCatalog, SchemaKind};
 use denobridge_core::suggest::similar;
@@ -42,11 +43,9 @@ fn unknown_name_warnings(catalog: &SchemaCatalog, view: &PackageSettings) -> Vec
                 continue;
             }
 
-            let mut warning = format!("ignoring {option} {filter}: not found in the provider schema");
-            if let Some(suggestion) = similar(filter, names.iter().copied()) {
-                warning.push_str(&format!("\nhint: did you mean {suggestion}?"));
-            }
-            warnings.push(warning);
+            let message = format!("ignoring {option} {filter}: not found in the provider schema");
+            let hint = similar(filter, names.iter().copied()).map(|name| format!("did you mean {name}?"));
+            warnings.push(Hinted::new(message).or_optional_hint(hint).to_string());
         }
     }
 

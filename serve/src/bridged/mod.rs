@@ -23,6 +23,7 @@ mod start;
 use std::sync::Arc;
 
 use denobridge_core::Call;
+use denobridge_core::hinted::Hinted;
 use denobridge_core::provider::schema_of;
 use denobridge_process::children::Watcher;
 use denobridge_pulumi::{LifecycleOptions, PackageError, ReplacementOrder, SdkContext, ServedPackage};
@@ -119,19 +120,15 @@ fn suggest_modules(call: &Call, plugin: &str, served: &ServedPackage) {
     }
 
     let name = &served.name;
-    let notice = format!(
-        "the package {name} has {count} components, so its SDK is slow to generate and to load\n\
-         hint: add it with --modules, or select components with --include"
-    );
-    call.log(denobridge_core::call::LogLevel::Info, plugin, &notice);
+    let message = format!("the package {name} has {count} components, so its SDK is slow to generate and to load");
+    let hint = "add it with --modules, or select components with --include";
+    let notice = Hinted::new(message).or_hint(hint);
+    call.log(denobridge_core::call::LogLevel::Info, plugin, &notice.to_string());
 }
 
 fn with_hint(mut error: PackageError, hint: Option<String>) -> PackageError {
     let (PackageError::InvalidParameter(message) | PackageError::Unavailable(message)) = &mut error;
-    if let Some(hint) = hint {
-        message.push_str("\nhint: ");
-        message.push_str(&hint);
-    }
+    *message = Hinted::new(message.as_str()).or_optional_hint(hint).to_string();
     error
 }
 
@@ -216,11 +213,9 @@ impl Bridge {
     /// Fails if the parameter is invalid or the provider is unavailable.
     pub async fn by_parameter(&self, call: &Call, name: &str, parameter: &[u8]) -> Result<ServedPackage, PackageError> {
         let request = parameter::decode(parameter).map_err(|reason| {
-            PackageError::InvalidParameter(format!(
-                "invalid parameter in the SDK of the package {name}: {reason}\n\
-                 hint: regenerate the SDK with `pulumi package add {} -- …`",
-                self.plugin.name
-            ))
+            let message = format!("invalid parameter in the SDK of the package {name}: {reason}");
+            let hint = format!("regenerate the SDK with `pulumi package add {} -- …`", self.plugin.name);
+            PackageError::InvalidParameter(Hinted::new(message).or_hint(hint).to_string())
         })?;
         self.load_package(call, request, Some(parameter), AddOptions::default()).await
     }
@@ -324,12 +319,12 @@ impl Bridge {
     ) -> Result<Option<Arc<ProviderDocs>>, PackageError> {
         let Some(request) = request else { return Ok(None) };
 
-        match docs::load(&request.source, provider, &self.environment).await {
+        match docs::load(&request.source, provider, &self.environment).await.map_err(Hinted::from) {
             Ok(docs) => Ok(Some(Arc::new(docs))),
             Err(error) if request.is_required => Err(PackageError::Unavailable(error.to_string())),
             Err(error) => {
-                let message = format!("the SDK has only the descriptions in the provider's schema: {error}");
-                call.log(denobridge_core::call::LogLevel::Warn, &self.plugin.name, &message);
+                let warning = error.context("the SDK has only the descriptions in the provider's schema");
+                call.log(denobridge_core::call::LogLevel::Warn, &self.plugin.name, &warning.to_string());
                 Ok(None)
             }
         }

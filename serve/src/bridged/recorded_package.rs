@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use denobridge_core::hinted::Hinted;
 use denobridge_core::provider::catalog_of;
 use denobridge_core::recording::Recorder;
 use denobridge_core::{Call, Provider};
@@ -99,12 +100,14 @@ impl RecordedPackage {
         let result = generate_bridged_with(&catalog, &options, extra_options, parameter_without_identifiers);
         let package = result.map_err(|error| match error {
             SchemaError::InvalidPackageName { .. } => {
-                self.unavailable_error(&format!("{error}\nhint: choose another name with --provider-name"))
+                let hint = "choose another name with --provider-name";
+                self.unavailable_error(&Hinted::new(error.to_string()).or_hint(hint))
             }
-            SchemaError::TokenCollision { first, second, token } => self.unavailable_error(&format!(
-                "{first} and {second} both map to the Pulumi token {token:?}\n\
-                 hint: omit the one that your program does not use with --exclude"
-            )),
+            SchemaError::TokenCollision { first, second, token } => {
+                let message = format!("{first} and {second} both map to the Pulumi token {token:?}");
+                let hint = "omit the one that your program does not use with --exclude";
+                self.unavailable_error(&Hinted::new(message).or_hint(hint))
+            }
             other => self.unavailable_error(&other),
         })?;
 

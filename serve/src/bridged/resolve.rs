@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
+use denobridge_core::hinted::Hinted;
 use denobridge_hosts::pulumi_project;
 use denobridge_process::files::relative;
 use denobridge_pulumi::PackageError;
@@ -107,12 +108,18 @@ pub(super) async fn resolve_provider(
             | InstallError::NoSource { .. }
             | InstallError::UnknownProvider { .. }
             | InstallError::NoVersion { .. },
-        ) if is_unreleased => Err(PackageError::Unavailable(format!(
-            "the SDK was generated from a development build of {name} (version 0.0.0), but no such build is configured\n\
-             hint: add the provider to `dev_overrides` in the CLI configuration, set {}, or regenerate the SDK from a \
-             released version",
-            reattach::env_var_names()
-        ))),
+        ) if is_unreleased => {
+            let message = format!(
+                "the SDK was generated from a development build of {name} (version 0.0.0), but no such build is \
+                 configured"
+            );
+            let hint = format!(
+                "add the provider to `dev_overrides` in the CLI configuration, set {}, or regenerate the SDK from a \
+                 released version",
+                reattach::env_var_names()
+            );
+            Err(PackageError::Unavailable(Hinted::new(message).or_hint(hint).to_string()))
+        }
         result => result.map_err(to_package_error),
     }
 }

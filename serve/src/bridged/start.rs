@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use denobridge_core::Call;
 use denobridge_core::call::{LogLevel, LogSink};
+use denobridge_core::hinted::Hinted;
 use denobridge_process::children::{self, Watcher};
 use denobridge_pulumi::PackageError;
 use denobridge_registry::Environment;
@@ -47,11 +48,9 @@ pub(super) async fn start_provider(
     };
 
     let mut provider = result.map_err(|error| {
-        let hint = match error {
-            LaunchError::Silent { .. } => format!("\nhint: to wait longer, increase {START_TIMEOUT_ENV} (in seconds)"),
-            _ => String::new(),
-        };
-        PackageError::Unavailable(format!("{error}{hint}"))
+        let is_timeout = matches!(error, LaunchError::Silent { .. });
+        let hint = is_timeout.then(|| format!("to wait longer, increase {START_TIMEOUT_ENV} (in seconds)"));
+        PackageError::Unavailable(Hinted::new(error.to_string()).or_optional_hint(hint).to_string())
     })?;
 
     if let Some(store) = store {
@@ -69,7 +68,8 @@ fn schema_store(
     reason: StartReason,
     environment: &Environment,
 ) -> Result<Option<Arc<dyn SchemaStore>>, PackageError> {
-    let cache = SchemaCache::from_environment(environment).map_err(PackageError::InvalidParameter)?;
+    let cache = SchemaCache::from_environment(environment)
+        .map_err(|error| PackageError::InvalidParameter(error.to_string()))?;
     let Some(cache) = cache else { return Ok(None) };
     let ProviderLocation::Program(program) = &resolved.location else { return Ok(None) };
 

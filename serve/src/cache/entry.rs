@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use denobridge_core::call::{LogLevel, LogSink};
+use denobridge_core::hinted::Hinted;
 use denobridge_registry::Environment;
 use denobridge_terraform::SchemaStore;
 
@@ -40,14 +41,12 @@ impl SchemaCache {
     ///
     /// # Errors
     /// Fails if the size limit is invalid.
-    pub(crate) fn from_environment(environment: &Environment) -> Result<Option<Self>, String> {
+    pub(crate) fn from_environment(environment: &Environment) -> Result<Option<Self>, Hinted> {
         let max_bytes = match environment.variable(MAX_BYTES_ENV) {
             None => DEFAULT_MAX_BYTES,
             Some(text) => text.parse().map_err(|_| {
-                format!(
-                    "invalid {MAX_BYTES_ENV}: expected a number of bytes, found {text:?}\n\
-                     hint: to disable the schema cache, set the variable to 0"
-                )
+                let message = format!("invalid {MAX_BYTES_ENV}: expected a number of bytes, found {text:?}");
+                Hinted::new(message).or_hint("to disable the schema cache, set the variable to 0")
             })?,
         };
         if max_bytes == 0 {

@@ -209,7 +209,8 @@ fn evicts_least_recently_used_files() {
 fn handles_zero_and_invalid_limits() {
     let mut fixture = Fixture::local();
     assert!(fixture.set_env(MAX_BYTES_ENV, "0").try_entry().is_none());
-    let error = SchemaCache::from_environment(&fixture.set_env(MAX_BYTES_ENV, "1GB").environment()).err().unwrap();
+    let error =
+        SchemaCache::from_environment(&fixture.set_env(MAX_BYTES_ENV, "1GB").environment()).err().unwrap().to_string();
     assert!(
         error.starts_with(&format!("invalid {MAX_BYTES_ENV}: expected a number of bytes, found \"1GB\"")),
         "{error}"

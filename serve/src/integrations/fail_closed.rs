@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use denobridge_core::hinted::Hinted;
 use denobridge_core::provider::{ConfigureProviderRequest, ConfigureProviderResponse, Layer};
 use denobridge_core::schema::SchemaCatalog;
 use denobridge_core::{Call, CallError, Diagnostic, Provider};
@@ -35,12 +36,12 @@ impl Layer for FailClosedLayer {
         _: ConfigureProviderRequest,
     ) -> Result<ConfigureProviderResponse, CallError> {
         let summary = "Failed to load integrations";
-        let detail = format!(
-            "{}\n\nThe provider cannot be configured until its integrations load, so nothing is planned or changed.\n\
-             hint: fix the errors above, or set DENOBRIDGE_INTEGRATIONS to an empty string to disable \
-             integrations",
+        let message = format!(
+            "{}\n\nThe provider cannot be configured until its integrations load, so nothing is planned or changed.",
             self.reason
         );
+        let hint = "fix the errors above, or set DENOBRIDGE_INTEGRATIONS to an empty string to disable integrations";
+        let detail = Hinted::new(message).or_hint(hint);
         Ok(ConfigureProviderResponse { diagnostics: Diagnostic::error(summary, detail).into() })
     }
 }

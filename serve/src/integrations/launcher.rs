@@ -9,6 +9,7 @@ use std::path::{Component, Path};
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 
+use denobridge_core::hinted::Hinted;
 use denobridge_integrations::configuration::{Integration, Program};
 use denobridge_integrations::process::{LaunchedProcess, Launcher};
 use denobridge_process::program;
@@ -51,10 +52,7 @@ impl Launcher for ProcessLauncher {
             let mut command = match &integration.program {
                 Program::Command(words) => program_command(words, &integration.directory)?,
                 Program::Script { script, permissions } => {
-                    let deno = deno.locate().await.map_err(|error| {
-                        let hint = error.advice();
-                        io::Error::other(format!("{error}\nhint: {hint}"))
-                    })?;
+                    let deno = deno.locate().await.map_err(|error| io::Error::other(Hinted::from(error)))?;
                     script_command(&deno, script, permissions, &integration.directory)?
                 }
             };

@@ -6,6 +6,7 @@ use std::sync::{Arc, OnceLock};
 
 use async_trait::async_trait;
 use denobridge_core::cty::{Path as ValuePath, Value};
+use denobridge_core::hinted::Hinted;
 use denobridge_core::provider::{ConfigureProviderRequest, ConfigureProviderResponse, GetProviderSchemaRequest, Layer};
 use denobridge_core::{Call, CallError, Diagnostic, Provider};
 use denobridge_integrations::configuration::VARIABLE;
@@ -71,9 +72,9 @@ impl IntegrationLayer {
             |summary: &str, detail: String| Diagnostic::error(summary, detail).at(ValuePath::root().attribute(SETTING));
 
         let Some(file) = value.as_str() else {
-            let detail = "The path to the integration configuration file must be known before planning.\n\
-                          hint: use the path of an existing file";
-            return Err(error("Unknown integration configuration path", detail.to_owned()));
+            let message = "The path to the integration configuration file must be known before planning.";
+            let detail = Hinted::new(message).or_hint("use the path of an existing file");
+            return Err(error("Unknown integration configuration path", detail.to_string()));
         };
 
         // The environment can select or disable integrations, which takes precedence over this setting.

@@ -104,15 +104,16 @@ impl DevPackage {
         let error = match tokio::time::timeout(START_TIMEOUT, load).await {
             Ok(Ok(provider)) => return provider,
             Ok(Err(error)) => error,
-            Err(_) => LoadError::Scripts(format!("the scripts did not load within {START_TIMEOUT:?}")),
+            Err(_) => LoadError::scripts(format!("the scripts did not load within {START_TIMEOUT:?}")),
         };
 
         let detail = match error {
             LoadError::Machine(reason) => reason,
-            LoadError::Scripts(reason) => format!(
-                "{reason}\n\nhint: fix or restore the package, then check it with `denobridge dev PATH`. \
-                 If Terraform runs outside the project, as in a Terragrunt cache, pass an absolute PATH"
-            ),
+            LoadError::Scripts(reason) => {
+                let hint = "fix or restore the package, then check it with `denobridge dev PATH`. If Terraform runs \
+                            outside the project, as in a Terragrunt cache, pass an absolute PATH";
+                reason.or_hint(hint).spaced()
+            }
         };
         let summary = format!("Cannot load the package {}", self.source.display());
         Arc::new(LoadErrorProvider(Diagnostic::error(summary, detail)))

@@ -10,6 +10,7 @@ use std::path::{Component, Path, PathBuf};
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use denobridge_core::Call;
+use denobridge_core::hinted::Hinted;
 use denobridge_deno::library;
 use denobridge_deno::release::{SOURCE_DIR, list_files};
 use denobridge_process::files::{without_dots, write_if_changed};
@@ -206,11 +207,9 @@ fn ensure_within_limit(sizes: impl Iterator<Item = usize>) -> io::Result<()> {
         return Ok(());
     }
 
-    Err(io::Error::other(format!(
-        "the scripts and data files exceed the limit of {} MiB for an SDK\n\
-         hint: list fewer files under `data`, or publish a plugin with `denobridge build --pulumi`",
-        MAX_UNPACKED_BYTES >> 20
-    )))
+    let message = format!("the scripts and data files exceed the limit of {} MiB for an SDK", MAX_UNPACKED_BYTES >> 20);
+    let hint = "list fewer files under `data`, or publish a plugin with `denobridge build --pulumi`";
+    Err(io::Error::other(Hinted::new(message).or_hint(hint)))
 }
 
 /// Writes a reproducible `.tar.gz` archive, so that regenerating an SDK does not change the provider in a stack.

@@ -4,6 +4,7 @@ use std::fmt;
 use std::io::{self, Write as _};
 use std::path::Path;
 
+use denobridge_core::hinted::Hinted;
 use denobridge_deno::install::CACHE_VARIABLE;
 
 use super::folder::FolderError;
@@ -11,18 +12,18 @@ use super::folder::FolderError;
 /// The reason why a package did not load.
 pub(super) enum LoadError {
     /// The scripts or their manifest are missing, invalid or changed.
-    Scripts(String),
+    Scripts(Hinted),
     /// Deno, the cache or a setting is at fault.
-    Machine(String),
+    Machine(Hinted),
 }
 
 impl LoadError {
     pub(super) fn scripts(reason: impl fmt::Display) -> Self {
-        Self::Scripts(reason.to_string())
+        Self::Scripts(Hinted::new(reason.to_string()))
     }
 
     pub(super) fn machine(reason: impl fmt::Display) -> Self {
-        Self::Machine(reason.to_string())
+        Self::Machine(Hinted::new(reason.to_string()))
     }
 
     /// Classifies the error of a remote package, which cannot load without a writable `cache`.
@@ -30,11 +31,14 @@ impl LoadError {
         match probe(cache) {
             // Deno exits before it loads any script if a pinned module has changed.
             Ok(()) => Self::scripts(error),
-            Err(cause) => Self::Machine(format!(
-                "{error}\nhint: the cache in {} is not writable ({cause}); free some space, or set {CACHE_VARIABLE} \
-                 to a writable folder",
-                cache.display()
-            )),
+            Err(cause) => {
+                let hint = format!(
+                    "the cache in {} is not writable ({cause}); free some space, or set {CACHE_VARIABLE} to a \
+                     writable folder",
+                    cache.display()
+                );
+                Self::Machine(Hinted::new(error.to_string()).or_hint(hint))
+            }
         }
     }
 }
@@ -42,8 +46,8 @@ impl LoadError {
 impl From<FolderError> for LoadError {
     fn from(error: FolderError) -> Self {
         match error {
-            FolderError::Unasked { reason } => Self::Machine(reason),
-            other => Self::Scripts(other.to_string()),
+            FolderError::Unasked { reason } => Self::machine(reason),
+            other => Self::scripts(other),
         }
     }
 }
@@ -51,7 +55,7 @@ impl From<FolderError> for LoadError {
 impl fmt::Display for LoadError {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (Self::Scripts(reason) | Self::Machine(reason)) = self;
-        out.write_str(reason)
+        write!(out, "{reason}")
     }
 }
 

@@ -16,6 +16,7 @@ use std::fmt::Display;
 use std::sync::Arc;
 
 use denobridge_core::call::LogLevel;
+use denobridge_core::hinted::{HintLine, Hinted};
 use denobridge_core::provider::schema_of;
 use denobridge_core::url::redact_urls;
 use denobridge_core::{Call, Provider};
@@ -91,7 +92,7 @@ impl ScriptPackages {
         let NewPackage { loaded, location, pin, embedded } =
             until_cancelled(call, self.load_new(call, &request.location, &options, flags.embed))
                 .await
-                .map_err(PackageError::Unavailable)?;
+                .map_err(|error| PackageError::Unavailable(error.to_string()))?;
 
         self.plugin.ensure_distinct_name(&loaded.package.name)?;
         for warning in schema_warnings(&loaded.package) {
@@ -126,11 +127,9 @@ impl ScriptPackages {
     /// Fails if the parameter is invalid, or the package is missing or invalid.
     pub async fn by_parameter(&self, call: &Call, name: &str, parameter: &[u8]) -> Result<ServedPackage, PackageError> {
         let ScriptParameter { script, denobridge: metadata } = ScriptParameter::read(parameter).map_err(|reason| {
-            PackageError::InvalidParameter(format!(
-                "invalid parameter in the SDK of the package {name}: {reason}\n\
-                 hint: regenerate the SDK with `pulumi package add {} -- …`",
-                self.plugin.name
-            ))
+            let message = format!("invalid parameter in the SDK of the package {name}: {reason}");
+            let hint = format!("regenerate the SDK with `pulumi package add {} -- …`", self.plugin.name);
+            PackageError::InvalidParameter(Hinted::new(message).or_hint(hint).to_string())
         })?;
 
         // Do not redact the origin of embedded scripts. It was stored without credentials, and redaction would remove
@@ -142,7 +141,8 @@ impl ScriptPackages {
             Some(scripts) => self.load_embedded(call, scripts, &script, &metadata.name),
             None => self.load_referenced(call, &script, &metadata, &command).await,
         };
-        let PinnedPackage { mut opened, skipped, .. } = loaded.map_err(PackageError::Unavailable)?;
+        let PinnedPackage { mut opened, skipped, .. } =
+            loaded.map_err(|error| PackageError::Unavailable(error.to_string()))?;
 
         restrict_permissions(call, &mut opened.package, &metadata, &command);
         // Programs and stacks refer to the package by the SDK's version.
@@ -174,7 +174,7 @@ impl ScriptPackages {
         location: &str,
         metadata: &StoredMetadata,
         command: &str,
-    ) -> Result<PinnedPackage, String> {
+    ) -> Result<PinnedPackage, Hinted> {
         let options = LoadOptions { name: Some(metadata.name.clone()), allow: metadata.allow.clone(), is_known: true };
 
         let load = async { Ok(self.load_package(call, location, &options, Some(metadata)).await) };
@@ -186,13 +186,16 @@ impl ScriptPackages {
         let reason = redact_urls(&error.to_string());
         let message = format!("cannot load the package {} from {}: {reason}", metadata.name, redact_urls(location));
         match error {
-            LoadError::Machine(_) => Err(message),
-            LoadError::Scripts(_) => Err(format!(
-                "{message}\nhint: restore the scripts; existing resources cannot be refreshed or destroyed without \
-                 them. If they moved or changed on purpose, regenerate the SDK from their current location: {command}\n\
-                 Until the next `pulumi up`, pass `--run-program` to `pulumi refresh` and `pulumi destroy` to use the \
-                 new SDK."
-            )),
+            LoadError::Machine(_) => Err(Hinted::new(message)),
+            LoadError::Scripts(_) => {
+                let hint = format!(
+                    "restore the scripts; existing resources cannot be refreshed or destroyed without them. If they \
+                     moved or changed on purpose, regenerate the SDK from their current location: {command}\n\
+                     Until the next `pulumi up`, pass `--run-program` to `pulumi refresh` and `pulumi destroy` to \
+                     use the new SDK."
+                );
+                Err(Hinted::new(message).or_hint(hint))
+            }
         }
     }
 
@@ -203,19 +206,20 @@ impl ScriptPackages {
         scripts: &EmbeddedScripts,
         origin: &str,
         name: &str,
-    ) -> Result<PinnedPackage, String> {
+    ) -> Result<PinnedPackage, Hinted> {
         let opened = source::unpack(scripts, name)?;
 
         if is_local(origin)
             && let Ok(path) = local(origin, &self.environment)
             && differs_from_folder(&opened.package, &path)
         {
-            let warning = format!(
-                "the package {name} runs embedded scripts, which differ from those in {origin}\n\
-                 hint: if the SDK was generated from {origin}, regenerate it. Until the next `pulumi up`, pass \
+            let message = format!("the package {name} runs embedded scripts, which differ from those in {origin}");
+            let hint = format!(
+                "if the SDK was generated from {origin}, regenerate it. Until the next `pulumi up`, pass \
                  `--run-program` to `pulumi refresh` and `pulumi destroy` to use the new SDK."
             );
-            call.log(LogLevel::Warn, LOG_MODULE, &warning);
+            let warning = Hinted::new(message).or_hint(hint);
+            call.log(LogLevel::Warn, LOG_MODULE, &warning.to_string());
         }
         Ok(PinnedPackage { opened, pin: None, skipped: SkippedFiles::new() })
     }
@@ -232,7 +236,7 @@ impl ScriptPackages {
         let collector = Collector::new(options.clone());
 
         if is_local(location) {
-            let path = local(location, &self.environment).map_err(LoadError::Scripts)?;
+            let path = local(location, &self.environment).map_err(LoadError::scripts)?;
 
             // A new SDK has no metadata yet, and requires every script to load.
             let Some(metadata) = metadata else {
@@ -281,10 +285,10 @@ impl ScriptPackages {
 }
 
 /// Stops loading if the call is cancelled, and redacts the credentials in errors.
-async fn until_cancelled<T>(call: &Call, load: impl Future<Output = Result<T, String>>) -> Result<T, String> {
+async fn until_cancelled<T>(call: &Call, load: impl Future<Output = Result<T, Hinted>>) -> Result<T, Hinted> {
     tokio::select! {
-        loaded = load => loaded.map_err(|error| redact_urls(&error)),
-        () = call.cancellation().cancelled() => Err("cancelled while loading the scripts".to_owned()),
+        loaded = load => loaded.map_err(|error| error.redact(redact_urls)),
+        () = call.cancellation().cancelled() => Err(Hinted::new("cancelled while loading the scripts")),
     }
 }
 
@@ -388,13 +392,13 @@ pub fn told_permissions(package: &ScriptPackage) -> Option<String> {
     let entries: std::collections::BTreeSet<_> = requested.values().flatten().collect();
     let allow: Vec<_> = entries.into_iter().map(|entry| denobridge_core::hcl::quote(entry)).collect();
 
-    Some(format!(
-        "the package {} requests these permissions:{lines}\n\
-         hint: permissions are denied until you grant them in the provider configuration, for example with \
-         `permissions: {{ allow: [{}] }}`",
-        package.name,
+    let message = format!("the package {} requests these permissions:{lines}", package.name);
+    let hint = format!(
+        "permissions are denied until you grant them in the provider configuration, for example with `permissions: \
+         {{ allow: [{}] }}`",
         allow.join(", ")
-    ))
+    );
+    Some(Hinted::new(message).or_hint(hint).to_string())
 }
 
 /// Drops permission requests added after SDK generation, because the user has not reviewed them.
@@ -406,14 +410,15 @@ fn restrict_permissions(call: &Call, package: &mut ScriptPackage, metadata: &Sto
         script.asks = kept;
 
         if !denied.is_empty() {
-            let message = format!(
-                "{} in the package {} requests new permissions, which are denied: {}\n\
-                 hint: to accept the request, regenerate the SDK: {command}",
+            let problem = format!(
+                "{} in the package {} requests new permissions, which are denied: {}",
                 script.file,
                 metadata.name,
                 denied.join(", ")
             );
-            call.log(LogLevel::Warn, LOG_MODULE, &message);
+            let hint = format!("to accept the request, regenerate the SDK: {command}");
+            let message = Hinted::new(problem).or_hint(hint);
+            call.log(LogLevel::Warn, LOG_MODULE, &message.to_string());
         }
     }
 }
@@ -442,7 +447,8 @@ fn stale_sdk_warnings(
                 "restore {file} if any stack still has resources of this type. Otherwise, regenerate the SDK: {command}"
             )
         };
-        warnings.push(format!("the resource {resource} of the package {package} is unavailable\nhint: {hint}"));
+        let message = format!("the resource {resource} of the package {package} is unavailable");
+        warnings.push(Hinted::new(message).or_hint(hint).to_string());
     }
 
     // Regenerating the SDK is the wrong advice while scripts are broken or missing.
@@ -464,6 +470,6 @@ fn format_changes(name: &str, changes: &ApiChanges, command: &str) -> String {
 
     let mut lines = vec![heading];
     lines.extend(changes.breaking.iter().chain(&changes.new).map(|change| format!("  {change}")));
-    lines.push(format!("hint: regenerate the SDK: {command}"));
+    lines.push(HintLine(format_args!("regenerate the SDK: {command}")).to_string());
     lines.join("\n")
 }

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use denobridge_core::hinted::Hinted;
 use denobridge_registry::Environment;
 use denobridge_scripts::package::location::{is_local, local};
 
@@ -43,10 +44,10 @@ pub(super) fn portability_warning(location: &str, stored: &str) -> Option<String
     }
 
     let example = if is_machine_specific(stored) { "../infra" } else { stored };
-    Some(format!(
-        "the path {location} is specific to this machine, so `pulumi install` will fail in other checkouts\n\
-         hint: add the package again with a path relative to the project, such as {example}"
-    ))
+    let message =
+        format!("the path {location} is specific to this machine, so `pulumi install` will fail in other checkouts");
+    let hint = format!("add the package again with a path relative to the project, such as {example}");
+    Some(Hinted::new(message).or_hint(hint).to_string())
 }
 
 #[cfg(all(test, unix))]

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
+use denobridge_core::hinted::Hinted;
 use denobridge_core::url::redact_urls;
 use denobridge_deno::install::{CACHE_VARIABLE, cache_folder};
 use denobridge_deno::release::{CONFIG_FILE, create_private_dir};
@@ -41,7 +42,7 @@ impl ScriptPackages {
         specifier: &str,
         options: &LoadOptions,
         embed: Option<bool>,
-    ) -> Result<NewPackage, String> {
+    ) -> Result<NewPackage, Hinted> {
         if GitSource::is_git(specifier) {
             return load_repository(call, specifier, options).await;
         }
@@ -62,10 +63,9 @@ impl ScriptPackages {
         let path = local(specifier, &self.environment)?;
         let package = embed_package(call, &loaded, &path, None, location).await?;
 
-        let notice = format!(
-            "the SDK contains a copy of the scripts in {specifier}\nhint: regenerate the SDK after you edit them"
-        );
-        call.log(LogLevel::Info, LOG_MODULE, &notice);
+        let message = format!("the SDK contains a copy of the scripts in {specifier}");
+        let notice = Hinted::new(message).or_hint("regenerate the SDK after you edit them");
+        call.log(LogLevel::Info, LOG_MODULE, &notice.to_string());
         Ok(package)
     }
 
@@ -82,8 +82,8 @@ impl ScriptPackages {
 /// Loads a package from a Git repository.
 ///
 /// The SDK embeds the scripts, so a deployment needs no access to the repository.
-async fn load_repository(call: &Call, specifier: &str, options: &LoadOptions) -> Result<NewPackage, String> {
-    let source = GitSource::parse(specifier).map_err(|error| error.to_string())?;
+async fn load_repository(call: &Call, specifier: &str, options: &LoadOptions) -> Result<NewPackage, Hinted> {
+    let source = GitSource::parse(specifier)?;
     let name = folder::name_of(source.repository_name());
 
     let temporary = create_private_dir().map_err(|error| error.to_string())?;
@@ -95,12 +95,12 @@ async fn load_repository(call: &Call, specifier: &str, options: &LoadOptions) ->
     let commit = source
         .check_out(&checkout, &CHECKOUT_PATTERNS)
         .await
-        .map_err(|error| format!("failed to fetch {}: {error}", source.url))?;
+        .map_err(|error| Hinted::from(error).context(format!("failed to fetch {}", source.url)))?;
     let location = stored_location(&source, &commit);
 
     let path = checkout.join(&source.folder);
     if !path.exists() {
-        return Err(format!("{} has no file or folder {} at commit {commit}", source.url, source.folder));
+        return Err(Hinted::new(format!("{} has no file or folder {} at commit {commit}", source.url, source.folder)));
     }
 
     // The checkout is temporary, so do not cache its schemas.
@@ -114,12 +114,13 @@ async fn load_repository(call: &Call, specifier: &str, options: &LoadOptions) ->
         .as_ref()
         .is_some_and(|reference| commit.starts_with(reference) && reference.len() >= MIN_COMMIT_PREFIX_LEN);
     if !is_pinned {
-        let warning = format!(
-            "the SDK has the scripts of commit {commit}, but `pulumi install` will take whichever commit the URL names then\n\
-             hint: to pin the commit in every checkout, add the package as {}",
-            shell::quote(&location)
+        let message = format!(
+            "the SDK has the scripts of commit {commit}, but `pulumi install` will take whichever commit the URL \
+             names then"
         );
-        call.log(LogLevel::Warn, LOG_MODULE, &warning);
+        let hint = format!("to pin the commit in every checkout, add the package as {}", shell::quote(&location));
+        let warning = Hinted::new(message).or_hint(hint);
+        call.log(LogLevel::Warn, LOG_MODULE, &warning.to_string());
     }
 
     embed_package(call, &loaded, &path, Some(&checkout), location).await
@@ -143,7 +144,7 @@ async fn embed_package(
     path: &Path,
     boundary: Option<&Path>,
     location: String,
-) -> Result<NewPackage, String> {
+) -> Result<NewPackage, Hinted> {
     let options = CollectorOptions::from_environment().map_err(|error| error.to_string())?;
     let scripts =
         EmbeddedScripts::pack(call, loaded, path, boundary, options).await.map_err(|error| error.to_string())?;
@@ -154,16 +155,19 @@ async fn embed_package(
 }
 
 /// Unpacks an SDK's embedded scripts into the cache and loads them.
-pub(super) fn unpack(scripts: &EmbeddedScripts, name: &str) -> Result<LoadedPackage, String> {
-    let hint = format!("hint: set {CACHE_VARIABLE} to a writable directory");
-    let cache = cache_folder().ok_or_else(|| format!("failed to determine the cache folder\n{hint}"))?;
+pub(super) fn unpack(scripts: &EmbeddedScripts, name: &str) -> Result<LoadedPackage, Hinted> {
+    let hint = format!("set {CACHE_VARIABLE} to a writable directory");
+    let cache = cache_folder().ok_or_else(|| Hinted::new("failed to determine the cache folder").or_hint(&hint))?;
 
     scripts.unpack(name, &cache).map_err(|error| match error {
         UnpackError::Cache(error) => {
-            format!("failed to unpack the scripts of the package {name} into {}: {error}\n{hint}", cache.display())
+            let message =
+                format!("failed to unpack the scripts of the package {name} into {}: {error}", cache.display());
+            Hinted::new(message).or_hint(hint)
         }
         UnpackError::Archive(error) => {
-            format!("invalid scripts in the SDK of the package {name}: {error}\nhint: regenerate the SDK")
+            let message = format!("invalid scripts in the SDK of the package {name}: {error}");
+            Hinted::new(message).or_hint("regenerate the SDK")
         }
     })
 }

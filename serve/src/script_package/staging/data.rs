@@ -4,6 +4,7 @@ use std::path::Path;
 
 use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
+use denobridge_core::hinted::Hinted;
 
 use super::{StagingDir, StagingError, copy_file, failed_to};
 use crate::script_package::folder::{self, PackageRoot};
@@ -21,12 +22,10 @@ impl StagingDir {
             let source = dir.join(&file);
             copy_file(&source, &staged.join(&file))?;
             if is_executable(&source) {
-                let warning = format!(
-                    "the data file {} loses its executable bit in the package\n\
-                     hint: run it through its interpreter, such as `sh`, and clear the bit with `chmod -x`",
-                    source.display()
-                );
-                call.log(LogLevel::Warn, "package", &warning);
+                let message = format!("the data file {} loses its executable bit in the package", source.display());
+                let hint = "run it through its interpreter, such as `sh`, and clear the bit with `chmod -x`";
+                let warning = Hinted::new(message).or_hint(hint);
+                call.log(LogLevel::Warn, "package", &warning.to_string());
             }
             self.sources.insert(source);
         }

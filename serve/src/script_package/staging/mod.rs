@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use denobridge_core::hinted::{HintLine, Hinted};
 use denobridge_core::url::redact_urls;
 use denobridge_deno::command::{ConfigurationFile, Location};
 use denobridge_deno::imports::{ModuleRelocator, Project, ScriptImports};
@@ -40,8 +41,9 @@ pub enum StagingError {
     #[error("failed to load {module}, imported by {script}: {reason}")]
     MissingModule { script: String, module: String, reason: String },
     #[error(
-        "the scripts do not load from the release:\n{0}\n\
-         hint: a release includes only modules that are imported by a literal name, and npm packages from a registry"
+        "the scripts do not load from the release:\n{0}\n{hint}",
+        hint = HintLine("a release includes only modules that are imported by a literal name, and npm packages from \
+                         a registry")
     )]
     Verification(String),
 }
@@ -132,11 +134,12 @@ impl StagingDir {
     pub fn ensure_no_credentials(&self) -> Result<(), StagingError> {
         let Some(url) = self.remote_modules.iter().find(|url| has_credentials(url)) else { return Ok(()) };
 
-        Err(failed_to("embed the scripts")(format!(
-            "they import {} with credentials, which the SDK and the stack's state would store unencrypted\n\
-             hint: remove the credentials from the URL, and pass them in DENO_AUTH_TOKENS",
+        let message = format!(
+            "they import {} with credentials, which the SDK and the stack's state would store unencrypted",
             redact_urls(url.as_str())
-        )))
+        );
+        let hint = "remove the credentials from the URL, and pass them in DENO_AUTH_TOKENS";
+        Err(failed_to("embed the scripts")(Hinted::new(message).or_hint(hint)))
     }
 
     /// Resolves each script with the configuration that applies to it during development.

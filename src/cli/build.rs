@@ -136,7 +136,7 @@ pub(super) async fn run(arguments: BuildArgs) -> ExitCode {
     let call = Call::new().with_log(Arc::new(StderrLogger));
 
     let result = denobridge_packager::build(&call, &options, print_warning).await;
-    print_result(result.map(|output| format_summary(&output, &options)))
+    print_result(result.map(|output| format_summary(&output, &options)).map_err(|error| error.to_string()))
 }
 
 fn format_summary(output: &BuildOutput, options: &BuildOptions) -> String {

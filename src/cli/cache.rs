@@ -3,6 +3,7 @@
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
+use denobridge_core::hinted::Hinted;
 use denobridge_deno::install::{CACHE_VARIABLE, cache_folder};
 
 /// Arguments of `denobridge cache`.
@@ -26,9 +27,10 @@ pub(super) fn run(arguments: &CacheArgs) -> ExitCode {
     super::print_result(execute(&arguments.command))
 }
 
-fn execute(command: &CacheCommand) -> Result<String, String> {
+fn execute(command: &CacheCommand) -> Result<String, Hinted> {
     let root = cache_folder().ok_or_else(|| {
-        format!("failed to locate the cache: the home directory is unknown\nhint: set {CACHE_VARIABLE}")
+        Hinted::new("failed to locate the cache: the home directory is unknown")
+            .or_hint(format!("set {CACHE_VARIABLE}"))
     })?;
     let dir = root.display();
 
@@ -36,7 +38,8 @@ fn execute(command: &CacheCommand) -> Result<String, String> {
         CacheCommand::Dir => Ok(format!("{dir}\n")),
         CacheCommand::Clean => {
             let sizes = crate::cache::clean(&root).map_err(|error| {
-                format!("failed to clean {dir}: {error}\nhint: check that the cache is a writable directory")
+                let message = format!("failed to clean {dir}: {error}");
+                Hinted::new(message).or_hint("check that the cache is a writable directory")
             })?;
 
             let noun = if sizes.len() == 1 { "file" } else { "files" };

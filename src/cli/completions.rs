@@ -16,5 +16,5 @@ pub(super) struct CompletionsArgs {
 pub(super) fn run(arguments: &CompletionsArgs, mut command: Command) -> ExitCode {
     let mut script = Vec::new();
     clap_complete::generate(arguments.shell, &mut command, "denobridge", &mut script);
-    super::print_result(String::from_utf8(script))
+    super::print_result(String::from_utf8(script).map_err(|error| error.to_string()))
 }

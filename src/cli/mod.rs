@@ -8,6 +8,8 @@ mod contract;
 mod dev;
 mod doctor;
 mod help;
+#[cfg(test)]
+mod hint_tests;
 mod hosts;
 mod install;
 mod integrations;
@@ -28,6 +30,7 @@ use std::ffi::OsString;
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
+use denobridge_core::hinted::Hinted;
 
 /// Write infrastructure providers in TypeScript and use them from Terraform and Pulumi.
 #[derive(Debug, Parser)]
@@ -149,18 +152,23 @@ fn run_command(arguments: Vec<OsString>) -> ExitCode {
     }
 }
 
-/// Prints a command's report or error.
-fn print_result(outcome: Result<String, impl std::fmt::Display>) -> ExitCode {
+/// Prints a command's report, or its error with the hint.
+fn print_result(outcome: Result<String, impl Into<Hinted>>) -> ExitCode {
     match outcome {
         Ok(report) => {
             print!("{report}");
             ExitCode::SUCCESS
         }
         Err(error) => {
-            eprintln!("error: {error}");
+            eprintln!("error: {}", error.into());
             ExitCode::FAILURE
         }
     }
+}
+
+/// Formats a warning as lines of a report.
+fn format_warning(warning: &Hinted) -> String {
+    format!("warning: {warning}\n")
 }
 
 /// Runs an async command.

@@ -7,10 +7,13 @@ use std::fs;
 use std::io::{self, Error, ErrorKind};
 use std::path::{Path, PathBuf};
 
+use denobridge_core::hinted::Hinted;
 use denobridge_deno::packaged::PackagedDeno;
 use denobridge_process::files::copy_atomically;
 use denobridge_registry::Platform;
 use denobridge_release::ExecutableHeader;
+
+use super::format_warning;
 pub(super) use denobridge_release::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
 
 /// The executable for this platform in an unpacked filesystem mirror. `dir` ends in the provider's address.
@@ -111,12 +114,11 @@ pub(super) fn copy_packaged_deno() -> String {
     match copy_program(&original, &copy) {
         Ok(true) => format!("copied {}\n    to {}\n", original.display(), copy.display()),
         Ok(false) => String::new(),
-        Err(error) => format!(
-            "warning: failed to copy Deno to {}: {error}\n\
-             hint: set DENOBRIDGE_DENO to {}, so that plugins do not download Deno\n",
-            copy.display(),
-            original.display()
-        ),
+        Err(error) => {
+            let message = format!("failed to copy Deno to {}: {error}", copy.display());
+            let hint = format!("set DENOBRIDGE_DENO to {}, so that plugins do not download Deno", original.display());
+            format_warning(&Hinted::new(message).or_hint(hint))
+        }
     }
 }
 

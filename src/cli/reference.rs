@@ -111,5 +111,5 @@ fn cli_reference_is_up_to_date() {
     }
 
     let stored = std::fs::read_to_string(path).unwrap_or_default();
-    assert!(stored.lines().eq(generated.lines()), "{path} is outdated\nhint: rerun this test with UPDATE_DOCS=1");
+    assert!(stored.lines().eq(generated.lines()), "{path} is outdated; rerun this test with UPDATE_DOCS=1");
 }

@@ -9,6 +9,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use denobridge_core::hinted::Hinted;
 use parking_lot::Mutex;
 use semver::Version;
 use serde::Deserialize;
@@ -63,17 +64,17 @@ impl PermissionRecorder {
     ///
     /// # Errors
     /// The executable is too old, or is not Deno.
-    pub async fn ensure_supported(deno: &Path) -> Result<(), String> {
+    pub async fn ensure_supported(deno: &Path) -> Result<(), Hinted> {
         let version = query_version(deno).await.map_err(|error| error.to_string())?;
         if version >= BROKER_MIN_VERSION {
             return Ok(());
         }
 
-        Err(format!(
-            "listing permissions requires Deno {BROKER_MIN_VERSION} or newer, but {} is Deno {version}\n  \
-             hint: run `deno upgrade`, or select a newer Deno with --deno",
+        let message = format!(
+            "listing permissions requires Deno {BROKER_MIN_VERSION} or newer, but {} is Deno {version}",
             deno.display()
-        ))
+        );
+        Err(Hinted::new(message).or_hint("run `deno upgrade`, or select a newer Deno with --deno").indented())
     }
 
     /// Returns the rules that each started script needs to repeat its run, by [`ScriptSpec::script`](crate::ScriptSpec).

@@ -11,6 +11,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use denobridge_check::{Checker, Environment, Options, ResourceReport};
+use denobridge_core::hinted::Hinted;
 use denobridge_deno::dev_tools::DevTools;
 use denobridge_scripts::generic::Runtime;
 use serde_json::json;
@@ -153,25 +154,22 @@ async fn check(
 }
 
 /// Fails early if the scripts request permissions and the command line grants none.
-fn ensure_permissions_granted(selection: &Selection, permissions: &PermissionFlags) -> Result<(), String> {
+fn ensure_permissions_granted(selection: &Selection, permissions: &PermissionFlags) -> Result<(), Hinted> {
     let requested: BTreeSet<_> =
         selection.selected_targets().flat_map(|target| &target.script.asks).map(String::as_str).collect();
     if requested.is_empty() || !permissions.grants_nothing() {
         return Ok(());
     }
 
-    Err(format!(
-        "the package requests permissions that are not granted: {}\n  \
-         hint: grant all of them with --allow-requested, or some with --allow LIST",
-        Vec::from_iter(requested).join(", ")
-    ))
+    let message =
+        format!("the package requests permissions that are not granted: {}", Vec::from_iter(requested).join(", "));
+    Err(Hinted::new(message).or_hint("grant all of them with --allow-requested, or some with --allow LIST").indented())
 }
 
-fn confirm() -> Result<(), String> {
+fn confirm() -> Result<(), Hinted> {
     if !std::io::stdin().is_terminal() {
-        return Err(
-            "cannot ask for confirmation without a terminal; nothing was created\n  hint: pass --yes".to_owned()
-        );
+        let message = "cannot ask for confirmation without a terminal; nothing was created";
+        return Err(Hinted::new(message).or_hint("pass --yes").indented());
     }
 
     eprint!("Create real objects? [y/N] ");
@@ -180,6 +178,6 @@ fn confirm() -> Result<(), String> {
 
     match reply.trim().to_lowercase().as_str() {
         "y" | "yes" => Ok(()),
-        _ => Err("cancelled; nothing was created".to_owned()),
+        _ => Err(Hinted::new("cancelled; nothing was created")),
     }
 }

@@ -4,6 +4,7 @@ use std::path::Path;
 
 use denobridge_check::Target;
 use denobridge_core::Call;
+use denobridge_core::hinted::Hinted;
 
 use super::CheckArgs;
 use crate::cli::local::package::{ProviderSettings, find_package_root};
@@ -25,7 +26,7 @@ pub(super) async fn load(
     arguments: &CheckArgs,
     settings: &ProviderSettings,
     permissions: &PermissionFlags,
-) -> Result<Selection, String> {
+) -> Result<Selection, Hinted> {
     let path = &arguments.package;
     let canonical_path =
         path.canonicalize().map_err(|error| format!("failed to open the package {}: {error}", path.display()))?;
@@ -63,10 +64,8 @@ pub(super) async fn load(
     }
 
     if selected.is_empty() {
-        return Err(format!(
-            "{} has no resources to check\n  hint: run other scripts with `denobridge try`",
-            path.display()
-        ));
+        let message = format!("{} has no resources to check", path.display());
+        return Err(Hinted::new(message).or_hint("run other scripts with `denobridge try`").indented());
     }
 
     let is_named = is_script || !arguments.resource.is_empty();
@@ -75,14 +74,14 @@ pub(super) async fn load(
 
 impl Selection {
     /// Applies `--resource` and `--props`.
-    fn narrow(mut self, arguments: &CheckArgs) -> Result<Self, String> {
+    fn narrow(mut self, arguments: &CheckArgs) -> Result<Self, Hinted> {
         let names = &arguments.resource;
         let available: Vec<_> = self.selected_targets().map(|target| target.type_name.as_str()).collect();
-        let hint = format!("hint: pass --resource with one of: {}", available.join(", "));
+        let hint = format!("pass --resource with one of: {}", available.join(", "));
 
         for name in names {
             if !self.selected_targets().any(|target| target.matches_name(name)) {
-                return Err(format!("the package has no resource {name:?}\n  {hint}"));
+                return Err(Hinted::new(format!("the package has no resource {name:?}")).or_hint(hint).indented());
             }
         }
         if !names.is_empty() {
@@ -93,7 +92,9 @@ impl Selection {
         let examples = arguments.examples()?;
         if !examples.is_empty() {
             let [index] = self.selected[..] else {
-                return Err(format!("--props requires exactly one resource to be selected\n  {hint}"));
+                return Err(Hinted::new("--props requires exactly one resource to be selected")
+                    .or_hint(hint)
+                    .indented());
             };
             self.targets[index].examples = examples;
         }

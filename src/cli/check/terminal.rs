@@ -6,6 +6,7 @@ use async_trait::async_trait;
 use denobridge_check::{Environment, Event, Hosts, ResourceReport, Severity, Status};
 use denobridge_core::Diagnostic;
 use denobridge_core::cty::Value;
+use denobridge_core::hinted::HintLine;
 use denobridge_scripts::generic::Runtime;
 use serde_json::json;
 
@@ -18,10 +19,10 @@ use crate::cli::local::{self, SetupError};
 use crate::script_package::ScriptPackage;
 
 const PERMISSION_HINT: PermissionHint = PermissionHint(|entry| {
-    format!(
-        "hint: add {entry:?} to `permissions` in denobridge.json, then grant it with --allow or --allow-requested\n\
-         hint: find every permission with --allow-all --list-permissions"
-    )
+    let grant =
+        format!("add {entry:?} to `permissions` in denobridge.json, then grant it with --allow or --allow-requested");
+    let find = "find every permission with --allow-all --list-permissions";
+    format!("{}\n{}", HintLine(grant), HintLine(find))
 });
 
 pub(super) struct Terminal<'a> {

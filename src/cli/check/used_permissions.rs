@@ -1,5 +1,6 @@
 //! Reports the permissions that a check used.
 
+use denobridge_core::hinted::HintLine;
 use denobridge_deno::dev_tools::PermissionRecorder;
 
 use super::terminal::Terminal;
@@ -32,7 +33,9 @@ pub(super) fn report(
     if !unlisted.is_empty() {
         printer.blank_line();
         printer.note(&format!("note: these scripts did not run, so keep their requests: {}", unlisted.join(", ")));
-        printer.note("hint: list their permissions with `denobridge try SCRIPT --allow-all --list-permissions`");
+        printer.note(
+            &HintLine("list their permissions with `denobridge try SCRIPT --allow-all --list-permissions`").to_string(),
+        );
     }
     used
 }

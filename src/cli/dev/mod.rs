@@ -15,7 +15,7 @@ use std::sync::Arc;
 
 use clap::Args;
 use denobridge_core::Call;
-use denobridge_core::hinted::Hinted;
+use denobridge_core::hinted::{Hint, Hinted};
 use denobridge_packager::{BuildError, PackageOptions, load_package, load_schema};
 use thiserror::Error;
 
@@ -51,10 +51,20 @@ pub(crate) struct DevArgs {
 enum DevError {
     #[error(transparent)]
     Package(#[from] BuildError),
-    #[error("{0}")]
+    #[error("{}", .0.message)]
     Pulumi(Hinted),
-    #[error("--mirror, --address and --version do not apply to Pulumi\nhint: remove those options, or --only")]
+    #[error("--mirror, --address and --version do not apply to Pulumi")]
     TerraformOption,
+}
+
+impl Hint for DevError {
+    fn hint(&self) -> Option<String> {
+        match self {
+            Self::Package(_) => None,
+            Self::Pulumi(error) => error.hint.clone(),
+            Self::TerraformOption => Some("remove those options, or --only".to_owned()),
+        }
+    }
 }
 
 /// Sets up the project and prints the next steps.

@@ -3,11 +3,13 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use denobridge_core::hinted::Hinted;
 use denobridge_packager::{BuildError, PackageOptions, SourceAddress, ensure_no_conflicts, installable_version};
 use denobridge_process::files::{relative, write_if_changed};
 use denobridge_registry::Platform;
 use denobridge_release::writing;
 
+use crate::cli::format_warning;
 use crate::cli::hosts::lock_file::{LockFile, LockedProvider};
 use crate::cli::hosts::terraform::{data_dir, load_provider_search, package_dir, package_hash, provider_dir};
 use crate::cli::hosts::{HostError, SystemEnv, Tool};
@@ -66,9 +68,10 @@ pub(super) fn install(
     installation.write()?;
 
     // The provider is already installed, so a failure to update the lock file is only a warning.
-    let lock_report = superseded
-        .and_then(|superseded| installation.update_lock_file(&superseded))
-        .unwrap_or_else(|error| format!("warning: {error}\nhint: fix that file, and run this command again\n"));
+    let lock_report =
+        superseded.and_then(|superseded| installation.update_lock_file(&superseded)).unwrap_or_else(|error| {
+            format_warning(&Hinted::new(error.to_string()).or_hint("fix that file, and run this command again"))
+        });
 
     Ok(format!(
         "Installed {source} {version} in {mirror}. Every run loads the current scripts from {path}.\n\n  \
@@ -170,11 +173,9 @@ impl Installation<'_> {
         for locked in self.locked_providers()? {
             let address = &locked.address;
             if locked.version.to_string() != self.version {
-                report += &format!(
-                    "warning: .terraform.lock.hcl selects version {} of {address}\n\
-                     hint: to use version {}, delete that entry\n",
-                    locked.version, self.version
-                );
+                let message = format!(".terraform.lock.hcl selects version {} of {address}", locked.version);
+                let hint = format!("to use version {}, delete that entry", self.version);
+                report += &format_warning(&Hinted::new(message).or_hint(hint));
                 continue;
             }
 

@@ -45,7 +45,7 @@ enum InstallError {
 /// Installs the plugin and prints the next steps. Exits with 1 on failure.
 pub(super) fn run(arguments: &InstallArgs) -> ExitCode {
     let result = install(arguments, &SystemEnv::current());
-    print_result(result.map(|report| copy_packaged_deno() + &report))
+    print_result(result.map(|report| copy_packaged_deno() + &report).map_err(|error| error.to_string()))
 }
 
 fn install(arguments: &InstallArgs, system: &SystemEnv) -> Result<String, InstallError> {

@@ -5,10 +5,12 @@
 
 use std::path::{Path, PathBuf};
 
+use denobridge_core::hinted::Hinted;
 use denobridge_scripts::generic::PROVIDER_NAME;
 use semver::Version;
 
 use super::{InstallArgs, copy_report, uninstall_hint};
+use crate::cli::format_warning;
 use crate::cli::hosts::pulumi::{Plugin, installed_versions, plugins_dir, resolve_plugin};
 use crate::cli::hosts::pulumi_project::Project;
 use crate::cli::hosts::{BinaryKind, HostError, PluginStatus, SystemEnv, write_error};
@@ -96,7 +98,8 @@ pub(in crate::cli) fn install_versions(
     // Any required version that is still missing is newer than this build.
     let missing = required.iter().filter(|version| !installed_versions(plugins, PROVIDER_NAME).contains(version));
     if let Some(newest) = missing.max() {
-        warnings += &format!("warning: this project requires denobridge {newest}\nhint: upgrade denobridge\n");
+        let message = format!("this project requires denobridge {newest}");
+        warnings += &format_warning(&Hinted::new(message).or_hint("upgrade denobridge"));
     }
 
     if let Some(project) = &project

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use denobridge_core::call::{LogLevel, LogSink};
+use denobridge_core::hinted::Hint;
 use denobridge_integrations::Hook;
 use denobridge_integrations::configuration::{
     AmbiguousConfigError, ConfigSearch, Configuration, ConfigurationErrors, Discovery, GATE, Integration, VARIABLE,
@@ -26,19 +27,29 @@ pub(super) enum CheckError {
     Configuration(#[from] ConfigurationErrors),
     #[error("{0}")]
     MultipleFiles(#[from] AmbiguousConfigError),
-    #[error("no integration configuration file found\nhint: pass the path to a file, or create integrations.toml")]
+    #[error("no integration configuration file found")]
     NotFound,
-    #[error(
-        "found {file}, but automatically discovered files are not trusted to start programs\n\
-         hint: run `denobridge integrations check {argument}`, set {VARIABLE} or {GATE}=1, or pass `--no-start` to \
-         only validate the file",
-        argument = shell::quote_path(Path::new(file))
-    )]
+    #[error("found {file}, but automatically discovered files are not trusted to start programs")]
     Untrusted { file: String },
     #[error("{0}")]
     Events(#[from] LoadEventsError),
     #[error("unknown integration {name:?}, expected one of: {known}")]
     UnknownName { name: String, known: String },
+}
+
+impl Hint for CheckError {
+    fn hint(&self) -> Option<String> {
+        match self {
+            Self::NotFound => Some("pass the path to a file, or create integrations.toml".to_owned()),
+            Self::Untrusted { file } => Some(format!(
+                "run `denobridge integrations check {}`, set {VARIABLE} or {GATE}=1, or pass `--no-start` to only \
+                 validate the file",
+                shell::quote_path(Path::new(file))
+            )),
+            Self::Events(error) => error.hint(),
+            Self::Configuration(_) | Self::MultipleFiles(_) | Self::UnknownName { .. } => None,
+        }
+    }
 }
 
 /// Returns whether every integration responded.

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use denobridge_core::hinted::Hint;
 use denobridge_integrations::Hook;
 use denobridge_integrations::configuration::Integration;
 use denobridge_integrations::protocol::{self, Action, Run, samples};
@@ -43,13 +44,21 @@ pub(super) struct EventSummary {
 pub(super) enum LoadEventsError {
     #[error("failed to read {}: {reason}", .path.display())]
     Unreadable { path: PathBuf, reason: std::io::Error },
-    #[error(
-        "{}:{line}: invalid report entry: {reason}\n\
-         hint: pass a RUN.jsonl file from the configured `report` directory", .path.display()
-    )]
+    #[error("{}:{line}: invalid report entry: {reason}", .path.display())]
     Line { path: PathBuf, line: usize, reason: String },
-    #[error("{} contains no events\nhint: pass a RUN.jsonl file from the configured `report` directory", .0.display())]
+    #[error("{} contains no events", .0.display())]
     Empty(PathBuf),
+}
+
+impl Hint for LoadEventsError {
+    fn hint(&self) -> Option<String> {
+        match self {
+            Self::Unreadable { .. } => None,
+            Self::Line { .. } | Self::Empty(_) => {
+                Some("pass a RUN.jsonl file from the configured `report` directory".to_owned())
+            }
+        }
+    }
 }
 
 impl EventSet {

@@ -57,9 +57,6 @@ async fn run_check(arguments: &CheckArgs) -> ExitCode {
     match check::run(arguments).await {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
-        Err(error) => {
-            eprintln!("error: {error}");
-            ExitCode::FAILURE
-        }
+        Err(error) => super::print_result(Err(error)),
     }
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use async_trait::async_trait;
+use denobridge_core::hinted::Hinted;
 use denobridge_core::well_known::PLUGIN_NAME;
 use denobridge_integrations::pulumi_preview::{PreviewStep, ResourceChange};
 use denobridge_integrations::review::ProjectPackages;
@@ -57,11 +58,10 @@ impl ProjectPackages for InstalledPackages {
         for step in &steps {
             // A colon means that the name is still a Pulumi token, not a Terraform type.
             if step.type_name.contains(':') && packages.iter().any(|package| *package.name() == *step.provider) {
-                return Err(format!(
-                    "the project's package {} has no resource type {}\n\
-                     hint: check this change with `denobridge run -- pulumi preview`",
-                    step.provider, step.type_name
-                ));
+                let message =
+                    format!("the project's package {} has no resource type {}", step.provider, step.type_name);
+                let hint = "check this change with `denobridge run -- pulumi preview`";
+                return Err(Hinted::new(message).or_hint(hint).to_string());
             }
         }
         Ok(steps)
@@ -93,8 +93,7 @@ async fn load(package: DeclaredPackage, project: &Project, system: &SystemEnv) -
 }
 
 fn unknown_package(name: &str, reason: &str, fix: &str) -> String {
-    format!(
-        "the Terraform names of the package {name} are unknown, because {reason}\n\
-         hint: {fix}. If denobridge does not serve the package, pass `--native-package {name}` instead"
-    )
+    let message = format!("the Terraform names of the package {name} are unknown, because {reason}");
+    let hint = format!("{fix}. If denobridge does not serve the package, pass `--native-package {name}` instead");
+    Hinted::new(message).or_hint(hint).to_string()
 }

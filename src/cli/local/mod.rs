@@ -14,6 +14,7 @@ pub(super) mod summary;
 
 use std::sync::Arc;
 
+use denobridge_core::hinted::Hinted;
 use denobridge_core::{Call, Diagnostic, Diagnostics, Provider};
 use denobridge_framework::host::{Host, HostOptions};
 pub(super) use denobridge_scripts::package::attribute_names as names;
@@ -23,14 +24,14 @@ use printer::Printer;
 
 /// An error that stops a command before it calls a script.
 pub(super) enum SetupError {
-    Message(String),
+    Message(Hinted),
     Diagnostics(Diagnostics),
 }
 
 impl SetupError {
     pub(super) fn print(&self, printer: &Printer) {
         match self {
-            Self::Message(message) => printer.failure(message),
+            Self::Message(message) => printer.failure(&message.to_string()),
             Self::Diagnostics(diagnostics) => printer.diagnostics(diagnostics),
         }
     }
@@ -39,7 +40,7 @@ impl SetupError {
 impl std::fmt::Display for SetupError {
     fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         match self {
-            Self::Message(message) => formatter.write_str(message),
+            Self::Message(message) => write!(formatter, "{message}"),
             Self::Diagnostics(diagnostics) => {
                 for error in diagnostics.errors() {
                     writeln!(formatter, "{}: {}", error.summary, error.detail)?;
@@ -50,9 +51,15 @@ impl std::fmt::Display for SetupError {
     }
 }
 
+impl From<Hinted> for SetupError {
+    fn from(error: Hinted) -> Self {
+        Self::Message(error)
+    }
+}
+
 impl From<String> for SetupError {
     fn from(message: String) -> Self {
-        Self::Message(message)
+        Self::Message(message.into())
     }
 }
 

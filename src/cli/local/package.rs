@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use denobridge_core::Provider;
+use denobridge_core::hinted::Hinted;
 use denobridge_deno::program::DenoSearch;
 use denobridge_deno::{Deno, DenoSource, ScriptError, ScriptErrorKind};
 use denobridge_framework::host::Host;
@@ -116,12 +117,11 @@ impl ProviderSettings {
         if let SetupError::Diagnostics(diagnostics) = &failure
             && diagnostics.errors().all(|error| error.attribute.first_attribute() == Some("permissions"))
         {
-            return Err(SetupError::Message("the permissions are invalid".to_owned()));
+            return Err(SetupError::Message(Hinted::new("the permissions are invalid")));
         }
 
-        let hint =
-            "hint: pass the provider settings with --config JSON; see `config` in denobridge.json for their schema";
-        Err(SetupError::Message(format!("the provider configuration is invalid\n  {hint}")))
+        let hint = "pass the provider settings with --config JSON; see `config` in denobridge.json for their schema";
+        Err(SetupError::Message(Hinted::new("the provider configuration is invalid").or_hint(hint).indented()))
     }
 }
 

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use denobridge_core::hcl;
+use denobridge_core::hinted::{HintLine, Hinted};
 use denobridge_deno::dev_tools::PermissionRecorder;
 use denobridge_deno::permission::PermissionRule;
 use denobridge_scripts::package::net_placeholders;
@@ -30,8 +31,8 @@ pub(crate) fn new_recorder(allow: &[String]) -> Arc<PermissionRecorder> {
 }
 
 /// Fails if the selected Deno cannot report the permissions that a script uses.
-pub(crate) async fn ensure_supported(settings: &ProviderSettings) -> Result<(), String> {
-    let deno = settings.deno().locate().await.map_err(|error| format!("{error}\n  hint: {}", error.advice()))?;
+pub(crate) async fn ensure_supported(settings: &ProviderSettings) -> Result<(), Hinted> {
+    let deno = settings.deno().locate().await.map_err(|error| Hinted::from(error).indented())?;
     PermissionRecorder::ensure_supported(&deno).await
 }
 
@@ -126,6 +127,6 @@ pub(crate) fn print(printer: &Printer, recorder: &PermissionRecorder, list: &str
     }
     if recorder.has_refused_run() {
         printer.note("a script needs the unrestricted `run` permission, as for `Deno.kill`");
-        printer.note("hint: add --allow run to this command");
+        printer.note(&HintLine("add --allow run to this command").to_string());
     }
 }

@@ -1,5 +1,6 @@
 //! Deno permissions as they are written on the command line.
 
+use denobridge_core::hinted::Hinted;
 use serde::{Deserialize, Serialize};
 
 /// The permission flags. Serializes to the `permissions` attribute.
@@ -14,7 +15,7 @@ pub(crate) struct PermissionFlags {
 }
 
 impl PermissionFlags {
-    pub(crate) fn parse(all: bool, allow: &[String], deny: &[String]) -> Result<Self, String> {
+    pub(crate) fn parse(all: bool, allow: &[String], deny: &[String]) -> Result<Self, Hinted> {
         Ok(Self { all, allow: parse("--allow", allow)?, deny: parse("--deny", deny)? })
     }
 
@@ -30,7 +31,7 @@ const PERMISSION_NAMES: [&str; 8] = ["read", "write", "net", "env", "run", "sys"
 ///
 /// Commas separate both permissions and their values. An item that is a permission name, alone or before `=`, starts a
 /// new permission. Any other item is a value of the previous one.
-fn parse(option: &str, lists: &[String]) -> Result<Vec<String>, String> {
+fn parse(option: &str, lists: &[String]) -> Result<Vec<String>, Hinted> {
     let mut permissions: Vec<String> = Vec::new();
     for list in lists {
         let mut in_values = false;
@@ -43,12 +44,13 @@ fn parse(option: &str, lists: &[String]) -> Result<Vec<String>, String> {
                 last.push(',');
                 last.push_str(piece);
             } else {
-                let hint = if name == "all" && option == "--allow" { " (did you mean --allow-all?)" } else { "" };
-                return Err(format!(
-                    "{option} {list}: {piece:?} is not a Deno permission{hint}; expected one of: {}\n  \
-                     hint: to limit a permission, add values after \"=\", as in net=example.com",
+                let suggestion = if name == "all" && option == "--allow" { " (did you mean --allow-all?)" } else { "" };
+                let message = format!(
+                    "{option} {list}: {piece:?} is not a Deno permission{suggestion}; expected one of: {}",
                     PERMISSION_NAMES.join(", ")
-                ));
+                );
+                let hint = "to limit a permission, add values after \"=\", as in net=example.com";
+                return Err(Hinted::new(message).or_hint(hint).indented());
             }
         }
     }
@@ -60,7 +62,7 @@ mod tests {
     use super::*;
 
     fn parse_list(list: &str) -> Result<Vec<String>, String> {
-        parse("--allow", &[list.to_owned()])
+        parse("--allow", &[list.to_owned()]).map_err(String::from)
     }
 
     #[test]

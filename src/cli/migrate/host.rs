@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use denobridge_core::Call;
+use denobridge_core::hinted::Hinted;
 use denobridge_migrate::{Error, Host, Result};
 use denobridge_pulumi::{PackageSource as _, Parameter, ServedPackage};
 use denobridge_scripts::generic::{PROVIDER_NAME, Runtime};
@@ -88,7 +89,8 @@ impl Host for MigrationHost {
         let plugins = pulumi::plugins_dir(&SystemEnv::current()).map_err(Error::new)?;
         if pulumi::installed_versions(&plugins, PROVIDER_NAME).is_empty() {
             return Err(Error::new(
-                "the denobridge plugin for Pulumi is not installed\nhint: run `denobridge install pulumi`",
+                Hinted::new("the denobridge plugin for Pulumi is not installed")
+                    .or_hint("run `denobridge install pulumi`"),
             ));
         }
         Ok(())

@@ -6,6 +6,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 
 use clap::Args;
+use denobridge_core::hinted::Hinted;
 use denobridge_migrate::{Error, ImportOptions};
 
 use super::{absolute_path, detect_flavor, run_until_interrupted, select_flavor};
@@ -110,11 +111,11 @@ pub(in crate::cli) struct ImportArgs {
 pub(in crate::cli) async fn run(arguments: ImportArgs) -> ExitCode {
     let options = match arguments.into_options(&SystemEnv::current()) {
         Ok(options) => options,
-        Err(error) => return print_result(Err(error)),
+        Err(error) => return print_result(Err(error.to_string())),
     };
     let _project_dir = match ProjectDir::enter(&options.folder) {
         Ok(guard) => guard,
-        Err(error) => return print_result(Err(error)),
+        Err(error) => return print_result(Err(error.to_string())),
     };
 
     run_until_interrupted("import", async |host| denobridge_migrate::import(host, &options).await).await
@@ -182,7 +183,7 @@ impl ImportArgs {
             && file.extension().is_none_or(|extension| extension != "json")
         {
             return Err(Error::new(
-                "the name of --secrets-file must end with .json\nhint: use secrets.auto.tfvars.json",
+                Hinted::new("the name of --secrets-file must end with .json").or_hint("use secrets.auto.tfvars.json"),
             ));
         }
         Ok(())

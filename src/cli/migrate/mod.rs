@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
+use denobridge_core::hinted::Hinted;
 use denobridge_migrate::{Error, Flavor, Options, Overrides};
 use denobridge_process::files::without_dots;
 use denobridge_process::signals::Signals;
@@ -100,7 +101,8 @@ pub(super) async fn run(MigrateArgs { direction }: MigrateArgs) -> ExitCode {
 /// Runs `work`, and stops the providers that it has started.
 async fn run_until_interrupted(noun: &str, work: impl AsyncFnOnce(&MigrationHost) -> Result<(), Error>) -> ExitCode {
     let plugins = MigrationHost::default();
-    let interrupted = Error::new(format!("the {noun} was interrupted\nhint: run this command again to finish it"));
+    let message = format!("the {noun} was interrupted");
+    let interrupted = Error::new(Hinted::new(message).or_hint("run this command again to finish it"));
 
     let outcome = match Signals::interrupts_and_termination() {
         // Dropping the work stops its commands and removes its temporary files.
@@ -115,7 +117,7 @@ async fn run_until_interrupted(noun: &str, work: impl AsyncFnOnce(&MigrationHost
     };
 
     plugins.shutdown().await;
-    print_result(outcome.map(|()| String::new()))
+    print_result(outcome.map(|()| String::new()).map_err(|error| error.to_string()))
 }
 
 /// Completes when the terminal closes. Never completes under `nohup`.

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use denobridge_core::hinted::Hinted;
 use denobridge_deno::command::{ConfigurationFile, Location};
 use denobridge_deno::imports::{ScriptImports, relative_url};
 use denobridge_deno::library::{self, ALL_EXPORTS, CONFIG_MODULE, PACKAGE_NAME, VENDOR_DIR};
@@ -15,6 +16,7 @@ use jsonc_parser::cst::{CstInputValue, CstRootNode};
 use reqwest::Url;
 
 use super::{NewError, write_error};
+use crate::cli::format_warning;
 use crate::script_package::folder::Manifest;
 
 /// `denobridge new sdk`: brings the copy in `dir` and the import map up to date. Returns the report.
@@ -43,12 +45,9 @@ pub(super) fn write_if_missing(dir: &Path) -> Result<String, NewError> {
         return Ok(String::new());
     }
 
-    Ok(format!(
-        "warning: {} is outdated or modified, so the new script may not work with it\n\
-         hint: run `denobridge new sdk --dir {}` to overwrite it\n",
-        copy.display(),
-        shell::quote_path(dir)
-    ))
+    let message = format!("{} is outdated or modified, so the new script may not work with it", copy.display());
+    let hint = format!("run `denobridge new sdk --dir {}` to overwrite it", shell::quote_path(dir));
+    Ok(format_warning(&Hinted::new(message).or_hint(hint)))
 }
 
 pub(in crate::cli) fn config_module(dir: &Path) -> Result<Option<String>, NewError> {

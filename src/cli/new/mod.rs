@@ -13,6 +13,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::{Args, Subcommand};
+use denobridge_core::hinted::Hint;
 use denobridge_deno::library::VENDOR_DIR as LIBRARY_FOLDER;
 use thiserror::Error;
 
@@ -68,23 +69,21 @@ struct ScriptArgs {
 /// Why `denobridge new` failed.
 #[derive(Debug, Error)]
 pub(super) enum NewError {
-    #[error("invalid script name {0:?}\nhint: start with a letter and use only letters, digits, - and _")]
+    #[error("invalid script name {0:?}")]
     ScriptName(String),
-    #[error("invalid package name {0:?}\nhint: start with a letter and use only a-z, digits and single dashes")]
+    #[error("invalid package name {0:?}")]
     PackageName(String),
-    #[error("the package name {0:?} belongs to a built-in provider\nhint: choose another name")]
+    #[error("the package name {0:?} belongs to a built-in provider")]
     ReservedName(String),
-    #[error("{} already exists\nhint: choose another name, or another folder with --dir", .0.display())]
+    #[error("{} already exists", .0.display())]
     Exists(PathBuf),
     #[error("failed to write {}: {reason}", path.display())]
     Write { path: PathBuf, reason: io::Error },
-    #[error("failed to add the library to {}: {reason}\nhint: correct the file, then run `denobridge new sdk`", path.display())]
+    #[error("failed to add the library to {}: {reason}", path.display())]
     ImportMap { path: PathBuf, reason: String },
-    #[error(
-        "some of your edits conflict with the new document\nhint: copy the changes that you want from each .conflict file, then delete it"
-    )]
+    #[error("some of your edits conflict with the new document")]
     Conflicts,
-    #[error("failed to find Deno, which formats the scripts: {0}\nhint: {advice}", advice = .0.advice())]
+    #[error("failed to find Deno, which formats the scripts: {0}")]
     Deno(#[from] Box<denobridge_deno::FindError>),
     #[error(transparent)]
     OpenApi(#[from] denobridge_openapi::Error),
@@ -92,6 +91,22 @@ pub(super) enum NewError {
     Manifest(#[from] FolderError),
     #[error(transparent)]
     Config(#[from] ProviderError),
+}
+
+impl Hint for NewError {
+    fn hint(&self) -> Option<String> {
+        let hint = match self {
+            Self::ScriptName(_) => "start with a letter and use only letters, digits, - and _",
+            Self::PackageName(_) => "start with a letter and use only a-z, digits and single dashes",
+            Self::ReservedName(_) => "choose another name",
+            Self::Exists(_) => "choose another name, or another folder with --dir",
+            Self::ImportMap { .. } => "correct the file, then run `denobridge new sdk`",
+            Self::Conflicts => "copy the changes that you want from each .conflict file, then delete it",
+            Self::Deno(error) => return error.hint(),
+            Self::Write { .. } | Self::OpenApi(_) | Self::Manifest(_) | Self::Config(_) => return None,
+        };
+        Some(hint.to_owned())
+    }
 }
 
 /// Writes the files and prints the next steps.

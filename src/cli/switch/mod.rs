@@ -14,6 +14,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use clap::Args;
+use denobridge_core::hinted::Hint;
 use semver::Version;
 use thiserror::Error;
 
@@ -41,26 +42,40 @@ pub(super) struct SwitchArgs {
 enum SwitchError {
     #[error(transparent)]
     Host(#[from] HostError),
-    #[error("--as-version applies only to Pulumi\nhint: omit the option; the lock file determines the version")]
+    #[error("--as-version applies only to Pulumi")]
     VersionFromLockFile,
-    #[error(
-        "found no denobridge provider for {command} in .terraform.lock.hcl\nhint: run this command in the folder of an \
-         initialized project. For a new project, run `denobridge install {argument}`",
-        command = .0.executable_name(),
-        argument = .0.cli_name()
-    )]
+    #[error("found no denobridge provider for {command} in .terraform.lock.hcl", command = .0.executable_name())]
     NotLocked(Tool),
-    #[error(
-        "found no installed or required version of the Go bridge\nhint: run this command in the project folder, or \
-         specify the plugin version with --as-version"
-    )]
+    #[error("found no installed or required version of the Go bridge")]
     NoGoBridge,
-    #[error("cannot switch, because {selection}\nhint: remove the plugin from {setting}, then run this command again")]
+    #[error("cannot switch, because {selection}")]
     Overridden { selection: Box<ResolvedPlugin>, setting: String },
-    #[error("the switch did not take effect: {0}\nhint: run `denobridge doctor`")]
+    #[error("the switch did not take effect: {0}")]
     Unverified(Box<ResolvedPlugin>),
-    #[error("cannot undo, because denobridge has no backup: {selection}\nhint: {hint}")]
+    #[error("cannot undo, because denobridge has no backup: {selection}")]
     NoBackup { selection: Box<ResolvedPlugin>, hint: String },
+}
+
+impl Hint for SwitchError {
+    fn hint(&self) -> Option<String> {
+        match self {
+            Self::Host(_) => None,
+            Self::VersionFromLockFile => Some("omit the option; the lock file determines the version".to_owned()),
+            Self::NotLocked(tool) => Some(format!(
+                "run this command in the folder of an initialized project. For a new project, run `denobridge \
+                 install {}`",
+                tool.cli_name()
+            )),
+            Self::NoGoBridge => Some(
+                "run this command in the project folder, or specify the plugin version with --as-version".to_owned(),
+            ),
+            Self::Overridden { setting, .. } => {
+                Some(format!("remove the plugin from {setting}, then run this command again"))
+            }
+            Self::Unverified(_) => Some("run `denobridge doctor`".to_owned()),
+            Self::NoBackup { hint, .. } => Some(hint.clone()),
+        }
+    }
 }
 
 /// Switches the project and prints the executables that it now runs. Exits with 1 on failure.

@@ -6,11 +6,13 @@
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+use denobridge_core::hinted::{HintLine, Hinted};
 use denobridge_process::{files, user_file};
 use denobridge_scripts::generic::PROVIDER_NAME;
 
 use super::slot::{PluginSlot, remove_empty_parents};
 use super::{SwitchError, ensure_switched, lock_dir, reject_override};
+use crate::cli::format_warning;
 use crate::cli::hosts::lock_file::LockedProvider;
 use crate::cli::hosts::terraform::{
     Project, find_executable, local_address, package_dir, package_hash, provider_dir, user_mirror_dir,
@@ -51,11 +53,15 @@ pub(super) fn switch(system: &SystemEnv, tool: Tool) -> Result<String, SwitchErr
 
     if !survives_init {
         let command = tool.executable_name();
-        report += &format!(
-            "\nwarning: with a plugin cache or a provider_installation block, `{command} init` cannot reinstall this build\n\
-             hint: run this command again after `{command} init -upgrade`, or after you delete {}\n",
+        report.push('\n');
+        let message = format!(
+            "with a plugin cache or a provider_installation block, `{command} init` cannot reinstall this build"
+        );
+        let hint = format!(
+            "run this command again after `{command} init -upgrade`, or after you delete {}",
             project.data_dir().display()
         );
+        report += &format_warning(&Hinted::new(message).or_hint(hint));
     }
     Ok(report)
 }
@@ -93,12 +99,14 @@ pub(super) fn undo(system: &SystemEnv, tool: Tool) -> Result<String, SwitchError
 
 /// Explains how to install the previous provider, and what can prevent that.
 fn reinstall_hints(system: &SystemEnv, tool: Tool, locked: &LockedProvider) -> String {
-    let mut hints = String::new();
+    let mut hints = Vec::new();
 
     // Registries always supply `zh:` checksums. If there are none, an earlier `switch` may have removed them.
     if !locked.hashes.iter().any(|hash| hash.starts_with("zh:")) {
-        hints +=
-            "hint: if someone else had already switched .terraform.lock.hcl, restore that file from version control\n";
+        hints.push(
+            "if someone else had already switched .terraform.lock.hcl, restore that file from version control"
+                .to_owned(),
+        );
     }
 
     if let Ok(mirror) = user_mirror_dir(system)
@@ -106,10 +114,12 @@ fn reinstall_hints(system: &SystemEnv, tool: Tool, locked: &LockedProvider) -> S
         && dir.exists()
         && locked.address != local_address()
     {
-        hints += &format!("hint: remove {}, which hides the provider in the registry\n", dir.display());
+        hints.push(format!("remove {}, which hides the provider in the registry", dir.display()));
     }
 
-    hints + &format!("hint: run `{} init`\n", tool.executable_name())
+    hints.push(format!("run `{} init`", tool.executable_name()));
+
+    hints.iter().map(|hint| format!("{}\n", HintLine(hint))).collect()
 }
 
 fn locked_providers(project: &Project<'_>, tool: Tool) -> Result<Vec<LockedProvider>, SwitchError> {

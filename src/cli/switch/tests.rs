@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
 
+use denobridge_core::hinted::Hinted;
 use denobridge_registry::Platform;
 use denobridge_test_support::write_executable;
 
@@ -44,7 +45,8 @@ impl TestContext {
     }
 
     fn run(&self, tool: Tool, undo: bool) -> Result<String, String> {
-        switch(&SwitchArgs { tool, undo, as_version: Vec::new() }, &self.system).map_err(|error| error.to_string())
+        switch(&SwitchArgs { tool, undo, as_version: Vec::new() }, &self.system)
+            .map_err(|error| Hinted::from(error).to_string())
     }
 
     /// Every file with its content, and every folder.

@@ -4,6 +4,7 @@ use std::num::NonZeroU16;
 use std::path::PathBuf;
 
 use clap::{ArgGroup, Args, ValueEnum};
+use denobridge_core::hinted::Hinted;
 use denobridge_deno::dev_tools::{DevTools, Inspector};
 use serde_json::Value as Json;
 
@@ -138,7 +139,7 @@ pub(super) struct ScriptInputs {
 
 impl TryArgs {
     /// Parses the JSON arguments and reads the files that they name.
-    pub(super) fn read_inputs(&self) -> Result<ScriptInputs, String> {
+    pub(super) fn read_inputs(&self) -> Result<ScriptInputs, Hinted> {
         let initial_props = input::read_props(self.props.as_deref(), self.props_file.as_deref())?;
         let mut props = vec![initial_props.unwrap_or_default()];
         for text in &self.then {

@@ -1,6 +1,7 @@
 //! Runs a resource through its whole lifecycle, or one operation at a time with a state file.
 
 use denobridge_core::cty::Value;
+use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::Action;
 use denobridge_framework::host::ResourceState;
 
@@ -69,7 +70,7 @@ pub(super) async fn run_step(
     arguments: &TryArgs,
     target: &ScriptTarget,
     file: &StateFile,
-) -> Result<(), String> {
+) -> Result<(), Hinted> {
     // Fail early, so that no object is created without being tracked. `--plan` does not write the file.
     if !arguments.plan {
         file.check_writable()?;
@@ -87,7 +88,8 @@ pub(super) async fn run_step(
 
     if let Some(id) = &target.import {
         if state.is_some() {
-            return Err(format!("{} already tracks an object\n  hint: import into a new state file", file.display()));
+            let message = format!("{} already tracks an object", file.display());
+            return Err(Hinted::new(message).or_hint("import into a new state file").indented());
         }
 
         printer.heading("import");
@@ -132,7 +134,7 @@ async fn plan_and_apply(
     raw_config: &Value,
     state: Option<ResourceState>,
     file: &StateFile,
-) -> Result<(), String> {
+) -> Result<(), Hinted> {
     let Some(config) = session.validate_config(raw_config) else { return Ok(()) };
     let Some(plan) = session.plan(&config, state.as_ref()).await else { return Ok(()) };
 
@@ -149,9 +151,9 @@ async fn plan_and_apply(
 }
 
 /// Saves the state, even if the operation failed.
-fn save_state(session: &ResourceSession<'_>, file: &StateFile, state: Option<&ResourceState>) -> Result<(), String> {
-    let Some(state) = state else { return file.write(None) };
+fn save_state(session: &ResourceSession<'_>, file: &StateFile, state: Option<&ResourceState>) -> Result<(), Hinted> {
+    let Some(state) = state else { return Ok(file.write(None)?) };
 
     let stored = session.resource().store(state).map_err(|error| error.to_string())?;
-    file.write(Some(&stored))
+    Ok(file.write(Some(&stored))?)
 }

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use denobridge_core::call::Call;
+use denobridge_core::hinted::Hinted;
 use denobridge_core::url::redact_urls;
 use denobridge_deno::command::{Location, NO_CONFIG};
 use tokio_util::sync::CancellationToken;
@@ -52,19 +53,20 @@ pub(super) fn file_name(path: &Path) -> String {
 }
 
 /// The output of `denobridge try SCRIPT schema`.
-pub(super) fn render_schema(script: &str, outcome: Outcome) -> Result<String, String> {
+pub(super) fn render_schema(script: &str, outcome: Outcome) -> Result<String, Hinted> {
     let script = redact_urls(script);
     match outcome {
         Outcome::Described(description) => {
-            serde_json::to_string_pretty(&description).map_err(|error| error.to_string())
+            serde_json::to_string_pretty(&description).map_err(|error| Hinted::new(error.to_string()))
         }
-        Outcome::Undescribed => Err(format!(
-            "{script} does not declare a schema\n  \
-             hint: pass a schema to the script library's provider class, or implement the `schema` method"
-        )),
-        Outcome::NotAScript => {
-            Err(format!("{script} is not a provider script: it does not define a provider or respond to requests"))
+        Outcome::Undescribed => {
+            let message = format!("{script} does not declare a schema");
+            let hint = "pass a schema to the script library's provider class, or implement the `schema` method";
+            Err(Hinted::new(message).or_hint(hint).indented())
         }
-        Outcome::Failed(reason) => Err(format!("{script}: {}", redact_urls(&reason))),
+        Outcome::NotAScript => Err(Hinted::new(format!(
+            "{script} is not a provider script: it does not define a provider or respond to requests"
+        ))),
+        Outcome::Failed(reason) => Err(Hinted::new(format!("{script}: {}", redact_urls(&reason)))),
     }
 }

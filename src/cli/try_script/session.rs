@@ -1,6 +1,7 @@
 //! The lifecycle steps of a resource. Each step prints its result and records failures.
 
 use denobridge_core::cty::Value;
+use denobridge_core::hinted::{HintLine, Hinted};
 use denobridge_core::planning::{Action, same_value};
 use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_framework::host::{Plan, Report, ResourceHost, ResourceState};
@@ -107,7 +108,10 @@ impl<'s> ResourceSession<'s> {
                  configuration, or `modifyPlan` always requests a change",
             );
             if self.target.is_typed {
-                self.printer.note("hint: run `denobridge check` to find the schema keyword that fixes each difference");
+                self.printer.note(
+                    &HintLine("run `denobridge check` to find the schema keyword that fixes each difference")
+                        .to_string(),
+                );
             }
         }
     }
@@ -200,9 +204,10 @@ impl<'s> ResourceSession<'s> {
         for (name, field) in [("state", "state"), ("sensitive_state", "sensitiveState")] {
             if is_set(before, name) && !is_set(after, name) {
                 let summary = format!("`read` did not return `{field}`");
-                let detail = "The next refresh will store the field as null, which breaks references to it.\n\
-                 hint: return the complete state from `read`, as `create` and `update` do";
-                self.findings.warn(&summary, detail);
+                let message = "The next refresh will store the field as null, which breaks references to it.";
+                let hint = "return the complete state from `read`, as `create` and `update` do";
+                let detail = Hinted::new(message).or_hint(hint);
+                self.findings.warn(&summary, &detail.to_string());
             }
         }
     }

@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
+use denobridge_core::hinted::{HintLine, Hinted};
 use denobridge_core::url::redact_urls;
 use denobridge_core::{Diagnostic, Provider};
 use denobridge_deno::command::Location;
@@ -24,13 +25,14 @@ const DEFAULT_NAME: &str = "script";
 
 const PERMISSION_HINT: PermissionHint = PermissionHint(|entry| {
     if entry == "all" {
-        return "hint: grant the permission with --allow-all, and without --deny or --list-permissions".to_owned();
+        return HintLine("grant the permission with --allow-all, and without --deny or --list-permissions").to_string();
     }
 
-    format!(
-        "hint: grant the permission with --allow {}, or find every permission with --allow-all --list-permissions",
+    HintLine(format_args!(
+        "grant the permission with --allow {}, or find every permission with --allow-all --list-permissions",
         shell::quote(entry)
-    )
+    ))
+    .to_string()
 });
 
 /// Returns `None` if the script must run through the generic provider instead.
@@ -60,10 +62,8 @@ pub(super) async fn build_target(run: &TryContext<'_>) -> Result<Option<ScriptTa
     let provider = match build_provider(run, &location, description, manifest.as_ref()) {
         Ok(provider) => provider,
         Err(reason) if manifest.is_some() => {
-            return Err(format!(
-                "{reason}\n  hint: pass --no-schema to ignore the schema and run the script on its own"
-            )
-            .into());
+            let hint = "pass --no-schema to ignore the schema and run the script on its own";
+            return Err(Hinted::new(reason).or_hint(hint).indented().into());
         }
         // A standalone script may be meant for the generic provider only.
         Err(reason) => {
@@ -85,12 +85,12 @@ pub(super) async fn build_target(run: &TryContext<'_>) -> Result<Option<ScriptTa
 }
 
 fn warn_untyped(run: &TryContext<'_>, reason: &str) {
-    let detail = format!("{reason}\nhint: pass --no-schema to skip loading the schema and silence this warning");
+    let detail = Hinted::new(reason).or_hint("pass --no-schema to skip loading the schema and silence this warning");
     run.printer.diagnostic(&Diagnostic::warning("Running the script without a schema", detail));
 }
 
 /// The declared kind, which `--kind` must not contradict.
-fn resolve_kind(arguments: &TryArgs, description: &Description) -> Result<ScriptKind, String> {
+fn resolve_kind(arguments: &TryArgs, description: &Description) -> Result<ScriptKind, Hinted> {
     let declared = match description.kind {
         script_package::Kind::Resource if arguments.kind == Some(ScriptKind::List) => ScriptKind::List,
         script_package::Kind::Resource => ScriptKind::Resource,
@@ -103,10 +103,8 @@ fn resolve_kind(arguments: &TryArgs, description: &Description) -> Result<Script
     if arguments.kind.is_some_and(|kind| kind != declared) {
         let script = redact_urls(&arguments.script);
         let declared = json!(description.kind);
-        return Err(format!(
-            "--kind does not match {script}, whose schema declares the kind {declared}\n  \
-             hint: omit --kind, or pass --no-schema"
-        ));
+        let message = format!("--kind does not match {script}, whose schema declares the kind {declared}");
+        return Err(Hinted::new(message).or_hint("omit --kind, or pass --no-schema").indented());
     }
     Ok(declared)
 }

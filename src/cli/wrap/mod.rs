@@ -6,6 +6,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use clap::Args;
+use denobridge_core::hinted::Hint;
 use denobridge_core::well_known::DEFAULT_VERSION;
 use denobridge_registry::{
     Environment, InstallError, Installer, LocalProvider, ProviderAddress, Requirement, is_local_path, parse_version,
@@ -53,10 +54,7 @@ enum WrapError {
     /// The executable is already a wrapper, and its sidecar file is invalid.
     #[error(transparent)]
     Sidecar(#[from] SidecarError),
-    #[error(
-        "the local provider {0} requires a source address\n\
-         hint: pass --as and --version, such as `--as hashicorp/random --version 3.6.3`"
-    )]
+    #[error("the local provider {0} requires a source address")]
     NoAddress(String),
     #[error("--as only applies to local executables, but {0:?} is a provider address")]
     ConflictingAddress(String),
@@ -64,6 +62,13 @@ enum WrapError {
     Version(String),
     #[error("failed to install {}: {reason}", path.display())]
     Install { path: PathBuf, reason: std::io::Error },
+}
+
+impl Hint for WrapError {
+    fn hint(&self) -> Option<String> {
+        let hint = "pass --as and --version, such as `--as hashicorp/random --version 3.6.3`";
+        matches!(self, Self::NoAddress(_)).then(|| hint.to_owned())
+    }
 }
 
 impl From<InstallError> for WrapError {
@@ -150,6 +155,7 @@ fn resolve_wrapped(provider: WrappedProvider) -> Result<WrappedProvider, WrapErr
 #[cfg(test)]
 #[cfg(unix)]
 mod tests {
+    use denobridge_core::hinted::Hinted;
     use std::os::unix::fs::PermissionsExt as _;
     use std::path::Path;
 
@@ -170,7 +176,7 @@ mod tests {
     }
 
     async fn run_wrap(arguments: &WrapArgs, dir: &Path) -> Result<String, String> {
-        let message = wrap(arguments, &Environment::new([], dir)).await.map_err(|error| error.to_string())?;
+        let message = wrap(arguments, &Environment::new([], dir)).await.map_err(Hinted::from)?;
         let message = message.replace(&*dir.to_string_lossy(), "[DIR]");
         Ok(message.replace(&Platform::current().to_string(), "[PLATFORM]"))
     }

@@ -12,8 +12,8 @@
  * @module
  */
 
-import { oneCallAtATime } from "./src/server.ts";
+import { disableConcurrencyByDefault } from "./src/server.ts";
 
-oneCallAtATime();
+disableConcurrencyByDefault();
 
 export * from "./mod.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 
-import { Connection, RpcError } from "./src/json_rpc.ts";
+import { Connection, type Handler, RpcError } from "./src/json_rpc.ts";
 
 /** A stream that can be read and closed, such as `Deno.stdin`. */
 export interface CloseableReadable {
@@ -67,8 +67,8 @@ export class SocketClient<Methods> {
     method: Name,
     params?: Parameter<Methods[Name]>,
   ): Promise<Returned<Methods[Name]>> {
-    const answer = await this.#connection.request(method, params);
-    return answer as Returned<Methods[Name]>;
+    const result = await this.#connection.request(method, params);
+    return result as Returned<Methods[Name]>;
   }
 
   /** Sends a notification, which has no response. */
@@ -82,10 +82,15 @@ export class SocketClient<Methods> {
   /** Sends calls concurrently. Returns one result per request, in order. */
   async batch(...calls: BatchCall<Methods>[]): Promise<BatchResult[]> {
     const results: Promise<unknown>[] = [];
+
     for (const { method, params, notification } of calls) {
-      if (notification) await this.#connection.notify(method, params);
-      else results.push(this.#connection.request(method, params));
+      if (notification) {
+        await this.#connection.notify(method, params);
+      } else {
+        results.push(this.#connection.request(method, params));
+      }
     }
+
     return await Promise.allSettled(results);
   }
 }
@@ -163,31 +168,33 @@ export class JSocket<ClientMethods, ServerMethods> implements AsyncDisposable {
   ) {
     this.options = options;
     this.#reader = reader;
-    this.#connection = new Connection(
-      writer.writable,
-      (method, params) => this.server.call(method, params),
-      {
-        sendsErrorData: true,
-        responseTimeoutSec: options?.responseTimeoutSec,
-        log: options?.debugLogging ? (line) => console.error(line) : undefined,
-        onLine: async (line) => {
-          await Promise.all([...this.#listeners].map((take) => take(line)));
-        },
-      },
-    );
+
+    const handler: Handler = (method, params) =>
+      this.server.call(method, params);
+    this.#connection = new Connection(writer.writable, handler, {
+      sendsErrorData: true,
+      responseTimeoutSec: options?.responseTimeoutSec,
+      log: options?.debugLogging ? (line) => console.error(line) : undefined,
+      onLine: (line) => this.#notifyListeners(line),
+    });
+
     this.client = new SocketClient(this.#connection);
     this.server = new SocketServer(serverMethods(this.client));
-    this.#ended = this.#connection.run(reader.readable);
+
     // Closing the stream during a read is the normal way to stop.
+    this.#ended = this.#connection.run(reader.readable);
     this.#ended.catch(() => {});
   }
 
   /** Adds a listener for incoming lines. Returns a function that removes it. */
   Rx(listener: LineListener, signal?: AbortSignal): () => void {
+    const removeListener = (): void => {
+      this.#listeners.delete(listener);
+    };
+
     this.#listeners.add(listener);
-    const cancel = () => void this.#listeners.delete(listener);
-    signal?.addEventListener("abort", cancel, { once: true });
-    return cancel;
+    signal?.addEventListener("abort", removeListener, { once: true });
+    return removeListener;
   }
 
   /** Writes a raw line. */
@@ -200,5 +207,10 @@ export class JSocket<ClientMethods, ServerMethods> implements AsyncDisposable {
     this.#reader.close();
     await this.#ended.catch(() => {});
     await this.#connection.settled();
+  }
+
+  async #notifyListeners(line: string): Promise<void> {
+    const listeners = [...this.#listeners];
+    await Promise.all(listeners.map((listener) => listener(line)));
   }
 }

@@ -20,9 +20,9 @@
  * @module
  */
 
-import { keepFromServing } from "./src/server.ts";
+import { disableServer } from "./src/server.ts";
 
-keepFromServing();
+disableServer();
 
 export { invoke, type Invoked } from "./src/testing/action.ts";
 export { call, type CallOptions, OperationFailed } from "./src/testing/call.ts";

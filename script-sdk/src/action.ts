@@ -5,7 +5,7 @@
  */
 
 import type { CallContext } from "./context.ts";
-import { describing, type DescriptionOptions } from "./describe.ts";
+import { type DescriptionOptions, schemaMethods } from "./describe.ts";
 import type { Diagnostics } from "./diagnostics.ts";
 import type { DescribingSchema } from "./json_schema.ts";
 import { Provider } from "./provider.ts";
@@ -58,11 +58,13 @@ export class ActionProvider<TProps> extends Provider {
     options?: ActionOptions,
   ) {
     super({
-      ...describing("action", options?.schema, options),
+      ...schemaMethods("action", options?.schema, options),
       async invoke(params, context) {
         const props = joinProps(params.props, params.writeOnlyProps) as TProps;
         const progress = (message: string) => context.progress(message);
-        return doneMembers(await methods.invoke(props, progress, context));
+
+        const returned = await methods.invoke(props, progress, context);
+        return doneMembers(returned);
       },
     }, options);
   }

@@ -77,8 +77,11 @@ function writableTo(channel: Channel): WritableStream<Uint8Array> {
 function send(channel: Channel, text: string): Promise<void> {
   return new Promise((resolve, reject) => {
     channel.send({ denobridge: text }, (error) => {
-      if (error) reject(error);
-      else resolve();
+      if (error) {
+        reject(error);
+      } else {
+        resolve();
+      }
     });
   });
 }

@@ -7,43 +7,61 @@
  */
 
 /** Log level prefixes, as used by systemd. */
-const priority = { error: 3, warning: 4, info: 6, debug: 7 } as const;
+const PRIORITIES = { error: 3, warning: 4, info: 6, debug: 7 } as const;
+
+type Level = keyof typeof PRIORITIES;
 
 const print = console.error;
 const counts = new Map<string, number>();
 const timers = new Map<string, number>();
-let marked = false;
+let marksLevels = false;
 
 /** Enables log level prefixes, for hosts that request them. */
 export function markLevels(): void {
-  marked = true;
+  marksLevels = true;
 }
 
-function printer(level: keyof typeof priority) {
-  return (...data: unknown[]): void => {
-    if (!marked) return print(...data);
+/** Writes a message to stderr, with the prefix of its level if enabled. */
+function log(level: Level, data: unknown[]): void {
+  if (!marksLevels) {
+    print(...data);
+    return;
+  }
+  if (data.length === 0) return;
 
-    // The host reads one line at a time, and only an indented line keeps the
-    // previous level.
-    const mark = `<${priority[level]}>`;
-    const [first, ...rest] = data.map((item) =>
-      typeof item === "string" ? item.replace(/\n(?=\S)/g, `\n${mark}`) : item
-    );
+  const mark = `<${PRIORITIES[level]}>`;
+  const [first, ...rest] = data.map((item) => markLines(item, mark));
 
-    // A command may have left its last line unfinished. The host skips empty
-    // lines. A leading string may contain format specifiers.
-    if (typeof first === "string") print(`\n${mark}${first}`, ...rest);
-    else if (data.length > 0) print(`\n${mark}`, first, ...rest);
-  };
+  // A command may have left its last line unfinished. The host skips empty
+  // lines. A leading string may contain format specifiers.
+  if (typeof first === "string") {
+    print(`\n${mark}${first}`, ...rest);
+  } else {
+    print(`\n${mark}`, first, ...rest);
+  }
+}
+
+/**
+ * Repeats `mark` on the further lines of a string. The host reads one line at a
+ * time, and only an indented line keeps the previous level.
+ */
+function markLines(item: unknown, mark: string): unknown {
+  if (typeof item !== "string") return item;
+  return item.replace(/\n(?=\S)/g, `\n${mark}`);
+}
+
+function printer(level: Level): (...data: unknown[]) => void {
+  return (...data) => log(level, data);
 }
 
 const info = printer("info");
 
-function elapsed(label: string): string {
-  const since = timers.get(label);
-  return since === undefined
-    ? `Timer '${label}' does not exist`
-    : `${label}: ${(performance.now() - since).toFixed(3)} ms`;
+function formatTimer(label: string): string {
+  const start = timers.get(label);
+  if (start === undefined) return `Timer '${label}' does not exist`;
+
+  const elapsed = performance.now() - start;
+  return `${label}: ${elapsed.toFixed(3)} ms`;
 }
 
 // Deno's own versions of these write to standard output without passing
@@ -62,15 +80,16 @@ Object.assign(console, {
   groupCollapsed: info,
   groupEnd: () => {},
   count: (label = "default") => {
-    counts.set(label, (counts.get(label) ?? 0) + 1);
-    info(`${label}: ${counts.get(label)}`);
+    const count = (counts.get(label) ?? 0) + 1;
+    counts.set(label, count);
+    info(`${label}: ${count}`);
   },
   countReset: (label = "default") => counts.delete(label),
   time: (label = "default") => timers.set(label, performance.now()),
   timeLog: (label = "default", ...data: unknown[]) =>
-    info(elapsed(label), ...data),
+    info(formatTimer(label), ...data),
   timeEnd: (label = "default") => {
-    info(elapsed(label));
+    info(formatTimer(label));
     timers.delete(label);
   },
 });

@@ -47,7 +47,10 @@ export interface CreateContext extends CallContext {
 export interface ReadContext<TState> extends CallContext {
   /** The stored state, or `null` after an import. */
   readonly state: TState | null;
-  /** If present, reads with the same value had no write between them, and may share a response. */
+  /**
+   * If present, reads with the same value had no write between them, and may
+   * share a response.
+   */
   readonly revision?: string;
 }
 
@@ -72,12 +75,13 @@ export interface Caller {
 /** Creates a context and the array that collects its warnings. */
 export function createContext(
   caller: Caller,
-  more: { config: unknown; writeOnly: unknown },
+  values: { config: unknown; writeOnly: unknown },
 ): { context: CreateContext; warnings: Diagnostic[] } {
   const warnings: Diagnostic[] = [];
+
   const context: CreateContext = {
-    ...more,
-    config: more.config as ProviderConfig,
+    ...values,
+    config: values.config as ProviderConfig,
     signal: caller.signal,
     progress: (message) => caller.progress(message),
     async reportId(id) {
@@ -94,5 +98,6 @@ export function createContext(
       warnings.push({ severity: "warning", summary, detail, propPath });
     },
   };
+
   return { context, warnings };
 }

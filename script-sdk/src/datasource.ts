@@ -5,7 +5,11 @@
  */
 
 import type { CallContext } from "./context.ts";
-import { describing, type DescriptionOptions } from "./describe.ts";
+import {
+  type DescriptionOptions,
+  resultSchemas,
+  schemaMethods,
+} from "./describe.ts";
 import type { Diagnostics } from "./diagnostics.ts";
 import type { DescribingSchema } from "./json_schema.ts";
 import { Provider } from "./provider.ts";
@@ -63,13 +67,14 @@ export class DatasourceProvider<TProps, TResult> extends Provider {
     methods: DatasourceProviderMethods<TProps, TResult>,
     options?: DatasourceOptions,
   ) {
-    const { schema } = options ?? {};
-    const schemas = schema && { props: schema.props, state: schema.result };
+    const schemas = resultSchemas(options?.schema);
+
     super({
-      ...describing("datasource", schemas, options),
+      ...schemaMethods("datasource", schemas, options),
       async read(params, context) {
         const props = joinProps(params.props, params.writeOnlyProps) as TProps;
         const returned = await methods.read(props, context);
+
         const { value, diagnostics } = takeValue(returned, "result");
         return withDiagnostics(resultMembers(value), diagnostics);
       },

@@ -15,15 +15,19 @@ interface Access {
 
 const FAILED_COMMAND = /^Command failed: (\S+)/;
 
-/** Returns Deno's message for the missing permission behind `thrown`, if any. */
-export function hiddenDenial(thrown: unknown): string | undefined {
+/**
+ * Returns Deno's message for the missing permission behind `thrown`, if any.
+ */
+export function findHiddenDenial(thrown: unknown): string | undefined {
   try {
-    const access = thrown instanceof Error &&
-      (refusedLookup(thrown) ?? unstartedCommand(thrown));
-    if (!access) return;
+    if (!(thrown instanceof Error)) return undefined;
+
+    const access = refusedLookup(thrown) ?? unstartedCommand(thrown);
+    if (access === undefined) return undefined;
 
     const { descriptor, target } = access;
-    if (Deno.permissions.querySync(descriptor).state === "granted") return;
+    const { state } = Deno.permissions.querySync(descriptor);
+    if (state === "granted") return undefined;
 
     const { name } = descriptor;
     return `Requires ${name} access to "${target}", run again with the --allow-${name} flag`;
@@ -41,12 +45,15 @@ function refusedLookup(error: Error): Access | undefined {
   return { descriptor: { name: "net", host: hostname }, target: hostname };
 }
 
-/** A command that ran has a `status` or a `signal`. A refused one has neither. */
+/**
+ * A command that ran has a `status` or a `signal`. A refused one has neither.
+ */
 function unstartedCommand(error: Error): Access | undefined {
   const program = error.message.match(FAILED_COMMAND)?.[1];
   if (program === undefined || Object.keys(error).length > 0) return;
 
-  const caller = stackFrames(error).join("\n").match(/\bexec(File)?Sync\b/);
+  const stack = stackFrames(error).join("\n");
+  const caller = stack.match(/\bexec(File)?Sync\b/);
   if (caller === null) return;
 
   const shell = Deno.build.os === "windows" ? "cmd.exe" : "/bin/sh";

@@ -19,9 +19,10 @@ import {
   unknownOptions,
   unknownOptionWarning,
 } from "./known_options.ts";
-import type { Members, Methods, ProviderOptions } from "./provider.ts";
+import type { Members, Method, Methods, ProviderOptions } from "./provider.ts";
 import { type FunctionCall, SchemaFunctions } from "./schema_functions.ts";
-import { defined } from "./wire.ts";
+import { mapValues } from "./values.ts";
+import { omitUndefined } from "./wire.ts";
 
 /** The name and documentation of a component. */
 export interface DescriptionOptions extends ProviderOptions {
@@ -47,72 +48,135 @@ export interface ComponentSchemas {
   list?: DescribingSchema;
 }
 
+/** The options that appear in the description of a component. */
+interface ComponentOptions extends DescriptionOptions {
+  stateVersion?: number;
+  fixes?: Fixes;
+}
+
+/** The schema of one property, and the schema of the others. */
+interface SplitSchema {
+  rest?: JsonObject;
+  taken?: JsonObject;
+}
+
+/** Facts about a component that its schemas do not express. */
+type Facts = Members & { warnings?: string[] };
+
+/** Returns the schemas of a component whose outputs are called `result`. */
+export function resultSchemas(
+  schema: { props?: DescribingSchema; result?: DescribingSchema } | undefined,
+): ComponentSchemas | undefined {
+  if (!schema) return schema;
+  return { props: schema.props, state: schema.result };
+}
+
 /**
- * The `schema` method, and the methods that call functions in the schema. The
- * last argument holds further facts about the component.
+ * Creates the `schema` method, and the `evaluate` method that calls functions
+ * in the schema. A component without schemas has neither.
  */
-export function describing(
+export function schemaMethods(
   kind: Kind,
   schemas: ComponentSchemas | undefined,
-  options: DescriptionOptions & { stateVersion?: number; fixes?: Fixes } = {},
-  { warnings = [], ...facts }: Members & { warnings?: string[] } = {},
+  options: ComponentOptions = {},
+  facts: Facts = {},
 ): Methods {
   if (schemas === undefined) return {};
+
   const describe = (functions: SchemaFunctions): Members => {
-    const props = written(schemas.props, "input", functions);
-    const state = written(schemas.state, "output", functions);
-    // Only resources have write-only props.
-    const given = kind === "resource"
-      ? part(props, "writeOnly")
-      : { rest: props, taken: undefined };
-    const returned = part(state, "sensitive");
-    for (const schema of [given.rest, returned.rest, returned.taken]) {
-      addKeywords(schema, options.fixes);
-    }
-
-    const described = {
-      kind,
-      name: options.name,
-      description: options.description ?? text(props?.description) ??
-        text(props?.title),
-      deprecated: options.deprecated ?? text(props?.["x-deprecated"]) ??
-        (props?.deprecated === true || undefined),
-      props: given.rest,
-      writeOnlyProps: given.taken,
-      state: returned.rest,
-      sensitiveState: returned.taken,
-      list: written(schemas.list, "input"),
-      stateVersion: options.stateVersion,
-    };
-
-    const unknown = unknownOptions(options, [
-      ...COMPONENT_OPTIONS,
-      "fixes",
-      "schema",
-      "stateVersion",
-      ...kind === "resource" ? ["alwaysPlan"] : [],
-    ]);
-    const allWarnings = [...unknown.map(unknownOptionWarning), ...warnings];
-    if (allWarnings.length > 0) addFacts(described, { warnings: allWarnings });
-    if (options.fixes) addFacts(described, { fixes: options.fixes });
-    if (Object.keys(facts).length > 0) addFacts(described, facts);
-    return described;
+    const description = describeComponent(kind, schemas, options, functions);
+    addComponentFacts(description, kind, options, facts);
+    return description;
   };
+
   let functions: SchemaFunctions | undefined;
   return {
-    ...answering(() => describe(new SchemaFunctions())),
+    schema: schemaMethod(() => describe(new SchemaFunctions())),
+
     async evaluate({ calls }) {
       // Another process may have returned the schema. The names are the same.
-      if (!functions) describe(functions = new SchemaFunctions());
-      return { results: await functions.evaluate(calls as FunctionCall[]) };
+      if (functions === undefined) {
+        functions = new SchemaFunctions();
+        describe(functions);
+      }
+
+      const results = await functions.evaluate(calls as FunctionCall[]);
+      return { results };
     },
   };
+}
+
+/** Exports a component's schemas, and registers their functions. */
+function describeComponent(
+  kind: Kind,
+  schemas: ComponentSchemas,
+  options: ComponentOptions,
+  functions: SchemaFunctions,
+): Members {
+  const props = exportSchema(schemas.props, "input", functions);
+  const state = exportSchema(schemas.state, "output", functions);
+
+  // Only resources have write-only props.
+  let inputs: SplitSchema = { rest: props };
+  if (kind === "resource") inputs = splitSchema(props, "writeOnly");
+  const outputs = splitSchema(state, "sensitive");
+
+  for (const schema of [inputs.rest, outputs.rest, outputs.taken]) {
+    addKeywords(schema, options.fixes);
+  }
+
+  return {
+    kind,
+    name: options.name,
+    description: options.description ?? descriptionOf(props),
+    deprecated: options.deprecated ?? deprecationOf(props),
+    props: inputs.rest,
+    writeOnlyProps: inputs.taken,
+    state: outputs.rest,
+    sensitiveState: outputs.taken,
+    list: exportSchema(schemas.list, "input"),
+    stateVersion: options.stateVersion,
+  };
+}
+
+function descriptionOf(schema: JsonObject = {}): string | undefined {
+  return nonEmptyString(schema.description) ?? nonEmptyString(schema.title);
+}
+
+function deprecationOf(schema: JsonObject = {}): string | true | undefined {
+  const message = nonEmptyString(schema["x-deprecated"]);
+  if (message !== undefined) return message;
+
+  return schema.deprecated === true ? true : undefined;
+}
+
+/** Adds the warnings, the fixes and the other facts, where there are any. */
+function addComponentFacts(
+  description: Members,
+  kind: Kind,
+  options: ComponentOptions,
+  { warnings = [], ...facts }: Facts,
+): void {
+  const allWarnings = [...optionWarnings(kind, options), ...warnings];
+
+  if (allWarnings.length > 0) addFacts(description, { warnings: allWarnings });
+  if (options.fixes) addFacts(description, { fixes: options.fixes });
+  if (Object.keys(facts).length > 0) addFacts(description, facts);
+}
+
+function optionWarnings(kind: Kind, options: ComponentOptions): string[] {
+  const known = [...COMPONENT_OPTIONS, "fixes", "schema", "stateVersion"];
+  if (kind === "resource") known.push("alwaysPlan");
+
+  return unknownOptions(options, known).map(unknownOptionWarning);
 }
 
 /** Adds facts about the whole component to a response to `schema`. */
 export function addFacts({ props }: Members, facts: Members): void {
   if (!isRecord(props)) return;
-  props["x-component"] = { ...props["x-component"] as Members, ...facts };
+
+  const existing = props["x-component"] as Members | undefined;
+  props["x-component"] = { ...existing, ...facts };
 }
 
 /** The declaration of a function parameter. */
@@ -143,64 +207,60 @@ export interface FunctionDescription<
   returns: DescribingSchema;
 }
 
-/** The `schema` method of a function provider. */
-export function describingFunctions(
+/** Creates the `schema` method of a function provider, if it has signatures. */
+export function functionSchemaMethods(
   functions: Readonly<Record<string, FunctionDescription>> | undefined,
   options: DescriptionOptions = {},
 ): Methods {
   if (functions === undefined) return {};
-  return answering(() => {
-    const described = Object.entries(functions).map((
-      [name, { description, deprecated, parameters, variadic, returns }],
-    ) => [
-      name,
-      defined({
-        description,
-        deprecated,
-        parameters: parameters.map(parameter),
-        variadic: variadic && parameter(variadic),
-        returns: written(returns, "output"),
-      }),
-    ]);
-    const { name, description, deprecated } = options;
-    return {
-      kind: "function",
-      name,
-      description,
-      deprecated,
-      functions: Object.fromEntries(described),
-    };
+
+  const describe = (): Members => ({
+    kind: "function",
+    name: options.name,
+    description: options.description,
+    deprecated: options.deprecated,
+    functions: mapValues(functions, describeFunction),
+  });
+  return { schema: schemaMethod(describe) };
+}
+
+function describeFunction(signature: FunctionDescription): Members {
+  const { description, deprecated, parameters, variadic, returns } = signature;
+
+  return omitUndefined({
+    description,
+    deprecated,
+    parameters: parameters.map(describeParameter),
+    variadic: variadic && describeParameter(variadic),
+    returns: exportSchema(returns, "output"),
   });
 }
 
-function parameter(given: ParameterDescription): Members {
-  const { name, description } = given;
-  const schema = written(given.schema, "input");
-  return defined({
-    name,
-    description: description ?? text(schema?.description),
-    schema,
-  });
+function describeParameter(parameter: ParameterDescription): Members {
+  const schema = exportSchema(parameter.schema, "input");
+  const description = parameter.description ??
+    nonEmptyString(schema?.description);
+
+  return omitUndefined({ name: parameter.name, description, schema });
 }
 
-function answering(describe: () => Members): Methods {
-  return {
-    // A thrown error must become a rejected promise.
-    // deno-lint-ignore require-await
-    async schema() {
-      return defined(describe());
-    },
-  };
+/** Wraps `describe` in a method, so that its errors become rejections. */
+function schemaMethod(describe: () => Members): Method {
+  // deno-lint-ignore require-await
+  return async () => omitUndefined(describe());
 }
 
-function written(
+/** Exports JSON Schema, and throws if the schema's library cannot. */
+function exportSchema(
   schema: DescribingSchema | undefined,
   direction: Direction,
   functions?: SchemaFunctions,
 ): JsonObject | undefined {
   if (schema === undefined) return undefined;
-  const found = jsonSchema(schema, direction, functions);
-  if (found !== undefined) return found;
+
+  const exported = jsonSchema(schema, direction, functions);
+  if (exported !== undefined) return exported;
+
   const { code, message } = RpcError.methodNotFound("schema");
   throw new RpcError(
     code,
@@ -208,15 +268,14 @@ function written(
   );
 }
 
-function part(
+function splitSchema(
   schema: JsonObject | undefined,
   name: string,
-): { rest: JsonObject | undefined; taken: JsonObject | undefined } {
-  return schema
-    ? takeProperty(schema, name)
-    : { rest: undefined, taken: undefined };
+): SplitSchema {
+  if (schema === undefined) return {};
+  return takeProperty(schema, name);
 }
 
-function text(value: unknown): string | undefined {
+function nonEmptyString(value: unknown): string | undefined {
   return typeof value === "string" && value !== "" ? value : undefined;
 }

@@ -44,13 +44,11 @@ export class DiagnosticsError extends Error {
 
   /** If all diagnostics are warnings, the first becomes an error. */
   constructor(diagnostics: Diagnostic[]) {
-    super(diagnostics.map(({ summary }) => summary).join("; "));
+    const summaries = diagnostics.map(({ summary }) => summary);
+    super(summaries.join("; "));
+
     this.name = "DiagnosticsError";
-    this.diagnostics = hasError(diagnostics)
-      ? diagnostics
-      : diagnostics.map((diagnostic, index) =>
-        index === 0 ? { ...diagnostic, severity: "error" } : diagnostic
-      );
+    this.diagnostics = withError(diagnostics);
   }
 
   /** Creates an error for one attribute path. */
@@ -65,6 +63,15 @@ export class DiagnosticsError extends Error {
   }
 }
 
+/** Turns the first diagnostic into an error, unless there is one already. */
+function withError(diagnostics: Diagnostic[]): Diagnostic[] {
+  if (hasError(diagnostics)) return diagnostics;
+  if (diagnostics.length === 0) return [];
+
+  const [first, ...rest] = diagnostics;
+  return [{ ...first, severity: "error" }, ...rest];
+}
+
 /** Whether any diagnostic is an error. */
 export function hasError(diagnostics: readonly Diagnostic[]): boolean {
   return diagnostics.some(({ severity }) => severity === "error");
@@ -74,12 +81,15 @@ export function hasError(diagnostics: readonly Diagnostic[]): boolean {
  * Whether a response has diagnostics. A `diagnostics` field of another shape,
  * such as an array of strings, is treated as data.
  */
-export function isDiagnostics(answer: unknown): answer is Diagnostics {
-  if (!isRecord(answer) || !Array.isArray(answer.diagnostics)) return false;
-  return answer.diagnostics.every((item) =>
-    isRecord(item) && typeof item.severity === "string" &&
-    typeof item.summary === "string"
-  );
+export function isDiagnostics(value: unknown): value is Diagnostics {
+  if (!isRecord(value) || !Array.isArray(value.diagnostics)) return false;
+  return value.diagnostics.every(isDiagnostic);
+}
+
+function isDiagnostic(value: unknown): boolean {
+  if (!isRecord(value)) return false;
+  return typeof value.severity === "string" &&
+    typeof value.summary === "string";
 }
 
 /** Whether a value is an object other than an array. */

@@ -5,14 +5,17 @@
  */
 
 import type { CallContext } from "./context.ts";
-import { describing, type DescriptionOptions } from "./describe.ts";
+import {
+  type DescriptionOptions,
+  resultSchemas,
+  schemaMethods,
+} from "./describe.ts";
 import { type Diagnostics, isRecord } from "./diagnostics.ts";
 import { RpcError } from "./json_rpc.ts";
 import type { DescribingSchema } from "./json_schema.ts";
 import { type Members, Provider } from "./provider.ts";
 import {
   type Awaitable,
-  defined,
   doneMembers,
   joinProps,
   resultMembers,
@@ -92,38 +95,49 @@ export class EphemeralResourceProvider<TProps, TResult, TPrivateData = never>
     methods: EphemeralResourceProviderMethods<TProps, TResult, TPrivateData>,
     options?: EphemeralResourceOptions,
   ) {
-    const { schema } = options ?? {};
-    const schemas = schema && { props: schema.props, state: schema.result };
+    const schemas = resultSchemas(options?.schema);
+
     super({
-      ...describing("ephemeral", schemas, options),
+      ...schemaMethods("ephemeral", schemas, options),
+
       async open(params, context) {
         const props = joinProps(params.props, params.writeOnlyProps) as TProps;
-        return answer(await methods.open(props, context));
+        const returned = await methods.open(props, context);
+        return leaseResponse(returned);
       },
-      async renew({ privateData }, context) {
+
+      async renew(params, context) {
         if (!methods.renew) throw RpcError.methodNotFound("renew");
-        return answer(
-          await methods.renew(privateData as TPrivateData, context),
-        );
+
+        const privateData = params.privateData as TPrivateData;
+        const returned = await methods.renew(privateData, context);
+        return leaseResponse(returned);
       },
-      async close({ privateData }, context) {
+
+      async close(params, context) {
         if (!methods.close) throw RpcError.methodNotFound("close");
-        return doneMembers(
-          await methods.close(privateData as TPrivateData, context),
-        );
+
+        const privateData = params.privateData as TPrivateData;
+        const returned = await methods.close(privateData, context);
+        return doneMembers(returned);
       },
     }, options);
   }
 }
 
-function answer(returned: unknown): Members {
+/** Converts the return value of `open` or `renew` to a response. */
+function leaseResponse(returned: unknown): Members {
   const { rest, diagnostics } = takeDiagnostics(returned);
-  const { result, renewAt, ...members } = isRecord(rest) ? rest : {};
-  const seconds = renewAt instanceof Date
-    ? Math.floor(renewAt.getTime() / 1000)
-    : renewAt;
-  return withDiagnostics(
-    { ...members, ...resultMembers(result), ...defined({ renewAt: seconds }) },
-    diagnostics,
-  );
+  if (!isRecord(rest)) return withDiagnostics({}, diagnostics);
+
+  const { result, renewAt, ...others } = rest;
+  const response = { ...others, ...resultMembers(result) };
+
+  if (renewAt instanceof Date) {
+    response.renewAt = Math.floor(renewAt.getTime() / 1000);
+  } else if (renewAt !== undefined) {
+    response.renewAt = renewAt;
+  }
+
+  return withDiagnostics(response, diagnostics);
 }

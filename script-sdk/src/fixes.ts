@@ -5,7 +5,8 @@
  */
 
 import { isRecord } from "./diagnostics.ts";
-import type { JsonObject } from "./json_schema.ts";
+import { type Direction, type JsonObject, jsonSchema } from "./json_schema.ts";
+import type { Schema } from "./schema.ts";
 import { childOf } from "./values.ts";
 
 /** The content of a `NAME.fixes.json` file. */
@@ -18,44 +19,65 @@ export interface Fixes {
   options?: Record<string, unknown>;
 }
 
-/** Adds the stored keywords to an exported schema. The script's own keywords win. */
+/**
+ * Adds the stored keywords to an exported schema. The script's own keywords
+ * win.
+ */
 export function addKeywords(schema: unknown, fixes: Fixes | undefined): void {
-  for (const [path, keywords] of Object.entries(fixes?.keywords ?? {})) {
+  const keywordsByPath = fixes?.keywords ?? {};
+
+  for (const [path, keywords] of Object.entries(keywordsByPath)) {
     for (const field of fieldsAt(schema, path.split("."))) {
       mergeKeywords(field, keywords);
     }
   }
 }
 
-/** Like {@linkcode addKeywords}, but also covers the fields under `sensitive`. */
-export function addKeywordsWithSensitive(
-  schema: JsonObject | undefined,
+/**
+ * Exports a schema and adds the stored keywords, including those of the fields
+ * under `sensitive`. Returns `undefined` if there is no schema to export.
+ */
+export function exportWithFixes(
+  schema: Schema | undefined,
+  direction: Direction,
   fixes: Fixes | undefined,
-): void {
-  addKeywords(schema, fixes);
-  addKeywords(childOf(schema?.properties, "sensitive"), fixes);
+): JsonObject | undefined {
+  if (!schema) return undefined;
+
+  const exported = jsonSchema(schema, direction);
+  addKeywords(exported, fixes);
+  addKeywords(childOf(exported?.properties, "sensitive"), fixes);
+  return exported;
 }
 
 function mergeKeywords(field: JsonObject, keywords: JsonObject): void {
   for (const [name, value] of Object.entries(keywords)) {
     if (name === "x-equality") {
-      field[name] = [...new Set([field[name] ?? [], value].flat())];
+      const ownRules = field[name] ?? [];
+      const rules = new Set([ownRules, value].flat());
+      field[name] = [...rules];
     } else {
       field[name] ??= value;
     }
   }
 }
 
-/** Looks through collections and unions, but not references, which other fields share. */
+/**
+ * Looks through collections and unions, but not references, which other fields
+ * share.
+ */
 function fieldsAt(schema: unknown, path: string[]): JsonObject[] {
   if (!isRecord(schema)) return [];
   if (path.length === 0) return [schema];
 
-  const { properties, items, additionalProperties, allOf, anyOf, oneOf } =
-    schema;
-  const inner = [items, additionalProperties, allOf, anyOf, oneOf].flat();
-  return [
-    ...fieldsAt(childOf(properties, path[0]), path.slice(1)),
-    ...inner.flatMap((part) => fieldsAt(part, path)),
-  ];
+  const [name, ...rest] = path;
+  const fields = fieldsAt(childOf(schema.properties, name), rest);
+
+  const { items, additionalProperties, allOf, anyOf, oneOf } = schema;
+  const subschemas = [items, additionalProperties, allOf, anyOf, oneOf].flat();
+  for (const subschema of subschemas) {
+    fields.push(...fieldsAt(subschema, path));
+  }
+
+  return fields;
 }

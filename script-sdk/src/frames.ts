@@ -6,6 +6,9 @@
 
 const MAX_FRAMES = 3;
 
+/** The text before the function name in a line of a stack trace. */
+const FRAME_PREFIX = /^ +at (async )?(Object\.)?/;
+
 /** The directory of the library's modules. */
 const LIBRARY = new URL(".", import.meta.url).href;
 
@@ -15,13 +18,17 @@ const LIBRARY = new URL(".", import.meta.url).href;
  */
 export function scriptFrames(thrown: unknown): string[] {
   const directory = Deno.mainModule.replace(/[^/]*$/, "");
+  if (directory === "") return [];
 
-  return stackFrames(thrown)
-    .filter((frame) => directory !== "" && frame.includes(directory))
-    .filter((frame) => !isDependency(frame, directory))
-    .slice(0, MAX_FRAMES)
-    .map((frame) => frame.replace(directory, ""))
-    .map((frame) => frame.replace(/^ +at (async )?(Object\.)?/, ""));
+  const frames: string[] = [];
+  for (const frame of stackFrames(thrown)) {
+    if (!frame.includes(directory) || isDependency(frame, directory)) continue;
+
+    const relative = frame.replace(directory, "");
+    frames.push(relative.replace(FRAME_PREFIX, ""));
+  }
+
+  return frames.slice(0, MAX_FRAMES);
 }
 
 /** Returns the lines of a stack trace that name a frame. Never throws. */

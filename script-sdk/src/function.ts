@@ -5,12 +5,12 @@
  */
 
 import {
-  describingFunctions,
   type DescriptionOptions,
   type FunctionDescription,
+  functionSchemaMethods,
 } from "./describe.ts";
-import { RpcError } from "./json_rpc.ts";
-import { Provider } from "./provider.ts";
+import { code, RpcError } from "./json_rpc.ts";
+import { type Members, Provider } from "./provider.ts";
 import { takeDiagnostics, withDiagnostics } from "./wire.ts";
 
 /**
@@ -55,30 +55,35 @@ export class FunctionProvider<TFunctions extends Functions> extends Provider {
     functions: TFunctions,
     options?: FunctionOptions<NoInfer<TFunctions>>,
   ) {
+    const signatures = options?.schema as
+      | Record<string, FunctionDescription>
+      | undefined;
+
     super({
-      ...describingFunctions(
-        options?.schema as Record<string, FunctionDescription> | undefined,
-        options,
-      ),
-      async call({ function: name, arguments: given }) {
-        const known = Object.keys(functions);
-        if (!known.includes(String(name))) {
-          throw new RpcError(
-            -32602,
-            `Unknown function "${name}"; expected one of: ${known.join(", ")}`,
-          );
-        }
-        const args = Array.isArray(given) ? given : [];
-        const returned = await functions[String(name)](...args);
-        const { rest, diagnostics } = takeDiagnostics(returned);
-        const result = rest === undefined && diagnostics.length === 0
-          ? null
-          : rest;
-        return withDiagnostics(
-          result === undefined ? {} : { result },
-          diagnostics,
-        );
-      },
+      ...functionSchemaMethods(signatures, options),
+      call: (params) => callFunction(functions, params),
     }, options);
   }
+}
+
+/** Handles a `call` request. */
+async function callFunction(
+  functions: Functions,
+  params: Members,
+): Promise<Members> {
+  const name = String(params.function);
+  const names = Object.keys(functions);
+  if (!names.includes(name)) {
+    throw new RpcError(
+      code.invalidParams,
+      `Unknown function "${name}"; expected one of: ${names.join(", ")}`,
+    );
+  }
+
+  const args = Array.isArray(params.arguments) ? params.arguments : [];
+  const returned = await functions[name](...args);
+
+  const { rest: result, diagnostics } = takeDiagnostics(returned);
+  if (result === undefined && diagnostics.length > 0) return { diagnostics };
+  return withDiagnostics({ result: result ?? null }, diagnostics);
 }

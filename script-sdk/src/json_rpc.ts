@@ -4,7 +4,7 @@
  * @module
  */
 
-import { hiddenDenial } from "./denials.ts";
+import { findHiddenDenial } from "./denials.ts";
 import { scriptFrames } from "./frames.ts";
 import { lines } from "./lines.ts";
 import { causesOf, messageOf, traceOf } from "./thrown.ts";
@@ -17,6 +17,7 @@ export const code = {
   parseError: -32700,
   invalidRequest: -32600,
   methodNotFound: -32601,
+  invalidParams: -32602,
   internalError: -32603,
   cancelled: -32800,
 } as const;
@@ -61,13 +62,18 @@ export type Handler = (
 export interface ConnectionOptions {
   /** Integers that a `number` cannot hold are read as `bigint`. */
   exactIntegers?: boolean;
-  /** The timeout for outgoing requests in seconds, or `Infinity`. Defaults to 30. */
+  /**
+   * The timeout for outgoing requests in seconds, or `Infinity`. Defaults to
+   * 30.
+   */
   responseTimeoutSec?: number;
   /** Logs each message without its payload, which may contain secrets. */
   log?: (line: string) => void;
   /** Receives each line before it is parsed. */
   onLine?: (line: string) => Promise<void>;
-  /** Sends the `data` of every error that has a code, not only of RPC errors. */
+  /**
+   * Sends the `data` of every error that has a code, not only of RPC errors.
+   */
   sendsErrorData?: boolean;
   /** Adds the script's own stack frames to the `data` of its errors. */
   sendsFrames?: boolean;
@@ -78,10 +84,13 @@ export interface ConnectionOptions {
 /** The notification that cancels a request by its `id`. */
 export const CANCEL = "$/cancelRequest";
 
-interface Waiting {
+const DEFAULT_TIMEOUT_SECONDS = 30;
+
+/** An outgoing request that has no response yet. */
+interface PendingRequest {
   resolve(result: unknown): void;
   reject(error: unknown): void;
-  timer: ReturnType<typeof setTimeout> | undefined;
+  timer?: ReturnType<typeof setTimeout>;
 }
 
 /** A connection that both handles and sends requests. */
@@ -89,7 +98,7 @@ export class Connection {
   readonly #writer: WritableStreamDefaultWriter<Uint8Array>;
   readonly #handler: Handler;
   readonly #options: ConnectionOptions;
-  readonly #waiting = new Map<RequestId, Waiting>();
+  readonly #waiting = new Map<RequestId, PendingRequest>();
   readonly #running = new Map<RequestId, AbortController>();
   readonly #jobs = new Set<Promise<void>>();
   #lastId = 0;
@@ -112,6 +121,7 @@ export class Connection {
       this.#jobs.add(job);
       job.finally(() => this.#jobs.delete(job));
     }
+
     await this.settled();
   }
 
@@ -124,34 +134,40 @@ export class Connection {
   async receive(line: string): Promise<void> {
     await this.#options.onLine?.(line);
     if (line.trim() === "") return;
+
+    const reviver = this.#options.exactIntegers ? exactInteger : undefined;
     let message: unknown;
     try {
-      message = this.#options.exactIntegers
-        ? JSON.parse(line, exactInteger)
-        : JSON.parse(line);
+      message = JSON.parse(line, reviver);
     } catch (error) {
-      return await this.#fail(null, code.parseError, "Parse error", `${error}`);
+      await this.#sendError(null, code.parseError, "Parse error", `${error}`);
+      return;
     }
+
     if (Array.isArray(message) && message.length > 0) {
-      await Promise.all(message.map((item) => this.#take(item)));
+      await Promise.all(message.map((item) => this.#handleMessage(item)));
     } else {
-      await this.#take(message);
+      await this.#handleMessage(message);
     }
   }
 
   /** Calls a method on the peer and waits for the response. */
   async request(method: string, params?: unknown): Promise<unknown> {
     const id = ++this.#lastId;
-    const seconds = this.#options.responseTimeoutSec ?? 30;
-    const answer = new Promise<unknown>((resolve, reject) => {
-      const timer = seconds === Infinity ? undefined : setTimeout(() => {
+    const { promise, resolve, reject } = Promise.withResolvers<unknown>();
+    const pending: PendingRequest = { resolve, reject };
+    this.#waiting.set(id, pending);
+
+    const seconds = this.#options.responseTimeoutSec ?? DEFAULT_TIMEOUT_SECONDS;
+    if (seconds !== Infinity) {
+      pending.timer = setTimeout(() => {
         this.#waiting.delete(id);
         reject(new Error(`"${method}" timed out after ${seconds}s`));
       }, seconds * 1000);
-      this.#waiting.set(id, { resolve, reject, timer });
-    });
+    }
+
     await this.send({ jsonrpc: "2.0", id, method, params });
-    return await answer;
+    return await promise;
   }
 
   /** Sends a notification, which has no response. */
@@ -161,78 +177,100 @@ export class Connection {
 
   /** Writes a message. Messages are never interleaved or reordered. */
   async send(message: Record<string, unknown>): Promise<void> {
-    await this.sendLine(JSON.stringify(message, jsonValue));
+    const line = JSON.stringify(message, jsonValue);
+    await this.sendLine(line);
     this.#log("sent", message);
   }
 
   /** Writes a raw line. */
   async sendLine(line: string): Promise<void> {
-    await this.#writer.write(new TextEncoder().encode(line + "\n"));
+    const bytes = new TextEncoder().encode(`${line}\n`);
+    await this.#writer.write(bytes);
   }
 
-  async #take(message: unknown): Promise<void> {
+  /** Handles one request, notification or response. */
+  async #handleMessage(message: unknown): Promise<void> {
     if (typeof message !== "object" || message === null) {
-      return await this.#fail(null, code.invalidRequest, "Invalid request");
+      await this.#sendError(null, code.invalidRequest, "Invalid request");
+      return;
     }
-    const members = message as Record<string, unknown>;
-    this.#log("received", members);
-    const id = members.id as RequestId | null | undefined;
-    if (typeof members.method === "string") {
-      await this.#call(members.method, members.params, id ?? undefined);
-    } else if (id != null && ("result" in members || "error" in members)) {
-      this.#settle(id, members);
+
+    const fields = message as Record<string, unknown>;
+    this.#log("received", fields);
+
+    const id = (fields.id ?? undefined) as RequestId | undefined;
+    const isResponse = "result" in fields || "error" in fields;
+    if (typeof fields.method === "string") {
+      await this.#handleRequest(fields.method, fields.params, id);
+    } else if (id !== undefined && isResponse) {
+      this.#handleResponse(id, fields);
     } else {
-      await this.#fail(id ?? null, code.invalidRequest, "Invalid request");
+      await this.#sendError(id ?? null, code.invalidRequest, "Invalid request");
     }
   }
 
-  async #call(
+  /** Runs the handler, and sends its response unless `id` is absent. */
+  async #handleRequest(
     method: string,
     params: unknown,
     id: RequestId | undefined,
   ): Promise<void> {
-    if (method === (this.#options.cancelMethod ?? CANCEL)) {
-      const given = (params as { id?: RequestId } | undefined)?.id;
-      if (given !== undefined) this.#running.get(given)?.abort();
+    const cancelMethod = this.#options.cancelMethod ?? CANCEL;
+    if (method === cancelMethod) {
+      this.#cancel(params as { id?: RequestId } | undefined);
       return;
     }
+
     const controller = new AbortController();
+    const { signal } = controller;
     if (id !== undefined) this.#running.set(id, controller);
+
     try {
-      const { signal } = controller;
       const result = await this.#handler(method, params ?? {}, { id, signal });
       if (id !== undefined) {
         await this.send({ jsonrpc: "2.0", id, result: result ?? null });
       }
     } catch (error) {
-      await this.#answerError(method, id, error, controller.signal.aborted);
+      await this.#reportError(method, id, error, signal.aborted);
     } finally {
       if (id !== undefined) this.#running.delete(id);
     }
   }
 
-  async #answerError(
+  #cancel(params: { id?: RequestId } | undefined): void {
+    if (params?.id === undefined) return;
+    this.#running.get(params.id)?.abort();
+  }
+
+  /** Reports an error that the handler has thrown. */
+  async #reportError(
     method: string,
     id: RequestId | undefined,
     error: unknown,
     aborted: boolean,
   ): Promise<void> {
-    let response = protocolError(error, this.#options.sendsErrorData) ??
-      errorObject(error, aborted);
-    if (this.#options.sendsFrames) response = withFrames(response, error);
+    const { sendsErrorData, sendsFrames } = this.#options;
+    let response = protocolError(error, sendsErrorData);
+    response ??= errorObject(error, aborted);
+    if (sendsFrames) response = withFrames(response, error);
 
-    const { code: number, message, data } = response;
-    if (id !== undefined) {
+    // Notifications have no response, so log the error instead.
+    if (id === undefined) {
+      if (response.code !== code.methodNotFound) {
+        console.error(`"${method}" failed: ${traceOf(error)}`);
+      }
+      return;
+    }
+
+    try {
+      await this.#sendError(id, response.code, response.message, response.data);
+    } catch {
       // The data may not be serializable.
-      await this.#fail(id, number, message, data)
-        .catch(() => this.#fail(id, number, message));
-    } else if (number !== code.methodNotFound) {
-      // Notifications have no response, so log the error instead.
-      console.error(`"${method}" failed: ${traceOf(error)}`);
+      await this.#sendError(id, response.code, response.message);
     }
   }
 
-  async #fail(
+  async #sendError(
     id: RequestId | null,
     code: number,
     message: string,
@@ -241,27 +279,30 @@ export class Connection {
     await this.send({ jsonrpc: "2.0", id, error: { code, message, data } });
   }
 
-  #settle(id: RequestId, members: Record<string, unknown>): void {
-    const waiting = this.#waiting.get(id);
-    if (!waiting) return;
+  /** Settles the outgoing request that a response belongs to. */
+  #handleResponse(id: RequestId, response: Record<string, unknown>): void {
+    const pending = this.#waiting.get(id);
+    if (!pending) return;
+
     this.#waiting.delete(id);
-    clearTimeout(waiting.timer);
-    const error = members.error as
-      | { code?: number; message?: string; data?: unknown }
-      | null
-      | undefined;
-    if (error) {
-      const number = error.code ?? code.internalError;
-      waiting.reject(new RpcError(number, error.message ?? "", error.data));
-    } else {
-      waiting.resolve(members.result);
+    clearTimeout(pending.timer);
+
+    if (!response.error) {
+      pending.resolve(response.result);
+      return;
     }
+
+    const error: Partial<ErrorObject> = response.error;
+    const errorCode = error.code ?? code.internalError;
+    pending.reject(new RpcError(errorCode, error.message ?? "", error.data));
   }
 
-  #log(what: string, { method, id }: Record<string, unknown>): void {
-    this.#options.log?.(
-      `${what} ${method ?? "response"}${id === undefined ? "" : ` #${id}`}`,
-    );
+  #log(event: "sent" | "received", message: Record<string, unknown>): void {
+    if (!this.#options.log) return;
+
+    let line = `${event} ${message.method ?? "response"}`;
+    if (message.id !== undefined) line += ` #${message.id}`;
+    this.#options.log(line);
   }
 }
 
@@ -281,37 +322,46 @@ function withFrames(response: ErrorObject, thrown: unknown): ErrorObject {
   const frames = scriptFrames(thrown);
   if (frames.length === 0) return response;
 
-  return { ...response, data: { ...response.data as object, frames } };
+  const data = response.data as object | undefined;
+  return { ...response, data: { ...data, frames } };
 }
 
-/** The error object for a thrown value without a code. */
+/** Creates the error object for a thrown value without a code. */
 function errorObject(error: unknown, aborted: boolean): ErrorObject {
   if (aborted) return { code: code.cancelled, message: "Cancelled" };
+
   // The host shows the message, so the stack trace only goes to its debug log.
   if (error instanceof Error) console.debug(traceOf(error));
 
   const causes = causesOf(error);
-  const denial = hiddenDenial(error);
+  const denial = findHiddenDenial(error);
   if (denial !== undefined) causes.push(denial);
 
   const data = causes.length > 0 ? { causes } : undefined;
   return { code: code.internalError, message: messageOf(error), data };
 }
 
-/** Any error with an integer code and a message keeps both. */
+/**
+ * Creates the error object for any error with an integer code and a message.
+ */
 function protocolError(
   error: unknown,
   sendsData = false,
 ): ErrorObject | undefined {
   try {
     const { code, message, data, name } = error as RpcError;
+    if (!Number.isInteger(code) || typeof message !== "string") {
+      return undefined;
+    }
+
     // An aborted `fetch` throws a DOMException, whose legacy code is unrelated.
-    if (error instanceof DOMException || !Number.isInteger(code)) return;
-    if (typeof message !== "string") return;
+    if (error instanceof DOMException) return undefined;
+
     // With an HTTP or gRPC status as its code, the data belongs to a client.
-    const isRpc = sendsData || code < 0 || name === "RpcError";
-    return { code, message, data: isRpc ? data : undefined };
+    const isRpcError = sendsData || code < 0 || name === "RpcError";
+    return { code, message, data: isRpcError ? data : undefined };
   } catch {
+    // The thrown value is nullish, or one of its getters failed.
     return undefined;
   }
 }
@@ -319,11 +369,14 @@ function protocolError(
 // Since ES2025, but not yet among TypeScript's declarations everywhere.
 const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
 
-/** Writes a `bigint` as a number, a `Set` as an array and a `Map` as an object. */
+/**
+ * Writes a `bigint` as a number, a `Set` as an array and a `Map` as an object.
+ */
 export function jsonValue(_: string, value: unknown): unknown {
   if (value instanceof Set) return [...value];
   if (value instanceof Map) return Object.fromEntries(value);
-  return typeof value === "bigint" ? rawJSON(value.toString()) : value;
+  if (typeof value === "bigint") return rawJSON(value.toString());
+  return value;
 }
 
 /** Reads an integer that a `number` cannot hold as a `bigint`. */
@@ -333,9 +386,10 @@ export function exactInteger(
   value: unknown,
   context?: { source?: string },
 ): unknown {
-  const source = context?.source;
   if (typeof value !== "number" || Number.isSafeInteger(value)) return value;
-  return source !== undefined && /^-?\d+$/.test(source)
-    ? BigInt(source)
-    : value;
+
+  const source = context?.source;
+  if (source === undefined || !/^-?\d+$/.test(source)) return value;
+
+  return BigInt(source);
 }

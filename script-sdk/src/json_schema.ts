@@ -8,7 +8,9 @@
 import { isRecord } from "./diagnostics.ts";
 import type { Schema } from "./schema.ts";
 import { SchemaFunctions } from "./schema_functions.ts";
+import { toArray, toRecord } from "./values.ts";
 import { impliedKeywords } from "./zod_keywords.ts";
+import { metadataOf } from "./zod_structure.ts";
 
 /** The types of JSON Schema. */
 export type JsonType =
@@ -142,58 +144,90 @@ export function jsonSchema(
   direction: Direction,
   functions: SchemaFunctions = new SchemaFunctions(),
 ): JsonObject | undefined {
-  if (typeof schema === "boolean") return schema ? {} : { not: {} };
-  const convert = converter(schema, direction, functions);
+  if (schema === true) return {};
+  if (schema === false) return { not: {} };
+
+  const convert = findConverter(schema, direction, functions);
   if (convert === undefined) return undefined;
-  const written = functions.extract(schema, convert);
-  delete written.$schema;
+
+  const exported = functions.extract(schema, convert);
+  delete exported.$schema;
+
   // Zod omits the examples of a schema that contains a transform.
-  const { meta } = schema as { meta?: unknown };
-  const examples = typeof meta === "function" && meta.call(schema)?.examples;
-  if (examples) written.examples ??= examples;
-  return written;
+  const { examples } = metadataOf(schema);
+  if (examples) exported.examples ??= examples;
+
+  return exported;
 }
 
-function converter(
+/** The exporter of a library that supports Standard JSON Schema. */
+type Exporter = (options: Record<string, unknown>) => unknown;
+
+interface ExportableSchema {
+  "~standard"?: { jsonSchema?: Partial<Record<Direction, Exporter>> };
+}
+
+/** A part of a Zod schema, and the keywords that Zod has exported for it. */
+interface ZodNode {
+  zodSchema: Schema;
+  jsonSchema: JsonObject;
+}
+
+/** Returns a function that exports `schema`, if its library can. */
+function findConverter(
   schema: Exclude<DescribingSchema, boolean>,
   direction: Direction,
   functions: SchemaFunctions,
 ): (() => unknown) | undefined {
-  const { "~standard": standard } = schema as {
-    "~standard"?: { jsonSchema?: Partial<Record<Direction, Convert>> };
-  };
-  const convert = standard?.jsonSchema?.[direction];
-  if (convert) {
-    const override = (node: { zodSchema: Schema; jsonSchema: JsonObject }) => {
-      const { zodSchema, jsonSchema: keywords } = node;
-      for (const [name, value] of impliedKeywords(zodSchema, direction)) {
-        keywords[name] ??= value;
-      }
-      // Zod would drop functions from the metadata of a schema.
-      if ("x-equality" in keywords) {
-        keywords["x-equality"] = functions.name(keywords["x-equality"]);
-      }
-    };
-    return () =>
-      tryEach(
-        () =>
-          convert({ target: TARGET, libraryOptions: { ...LENIENT, override } }),
-        () => convert({ target: TARGET }),
-      );
-  }
-  return standard || "safeParse" in schema ? undefined : () => schema;
+  const standard = (schema as ExportableSchema)["~standard"];
+  const exporter = standard?.jsonSchema?.[direction];
+  if (exporter) return () => runExporter(exporter, direction, functions);
+
+  const isLibrarySchema = Boolean(standard) || "safeParse" in schema;
+  if (isLibrarySchema) return undefined;
+
+  // Anything else is JSON Schema already.
+  return () => schema;
 }
 
-type Convert = (options: Record<string, unknown>) => unknown;
+/** Exports a schema as leniently as its library allows. Never throws. */
+function runExporter(
+  exporter: Exporter,
+  direction: Direction,
+  functions: SchemaFunctions,
+): unknown {
+  const override = (node: ZodNode): void =>
+    completeZodNode(node, direction, functions);
+  const attempts = [
+    { target: TARGET, libraryOptions: { ...LENIENT, override } },
+    { target: TARGET },
+  ];
 
-/** Returns the result of the first attempt that does not throw. */
-function tryEach(...attempts: (() => unknown)[]): unknown {
-  for (const attempt of attempts) {
+  for (const options of attempts) {
     try {
-      return attempt();
-    } catch { /* unsupported schema or options */ }
+      return exporter(options);
+    } catch {
+      // The library does not support the schema or the options.
+    }
   }
   return undefined;
+}
+
+/** Adds the keywords that Zod's exporter would omit. */
+function completeZodNode(
+  node: ZodNode,
+  direction: Direction,
+  functions: SchemaFunctions,
+): void {
+  const keywords = node.jsonSchema;
+  for (const [name, value] of impliedKeywords(node.zodSchema, direction)) {
+    keywords[name] ??= value;
+  }
+
+  // Zod would drop functions from the metadata of a schema.
+  if ("x-equality" in keywords) {
+    keywords["x-equality"] = functions.name(keywords["x-equality"]);
+  }
 }
 
 /** Splits an object schema into the schema of one property and the rest. */
@@ -202,80 +236,113 @@ export function takeProperty(
   name: string,
 ): { rest: JsonObject; taken: JsonObject | undefined } {
   const { $defs, ...root } = schema;
-  const defs = isRecord($defs) ? $defs : {};
-  const [rest, taken] = split(root, name, defs);
-  const whole = (part: JsonObject) =>
-    JSON.stringify(part).includes('"$ref"') && isRecord($defs)
-      ? { ...part, $defs }
-      : part;
-  return { rest: whole(rest), taken: taken && whole(taken) };
+  const [rest, taken] = split(root, name, toRecord($defs));
+
+  return {
+    rest: withDefinitions(rest, $defs),
+    taken: taken && withDefinitions(taken, $defs),
+  };
 }
 
+/** Adds `$defs` to a part of a schema that has references. */
+function withDefinitions(schema: JsonObject, $defs: unknown): JsonObject {
+  const hasReferences = JSON.stringify(schema).includes('"$ref"');
+  if (!hasReferences || !isRecord($defs)) return schema;
+
+  return { ...schema, $defs };
+}
+
+/** Finds a property in a schema or its `allOf`. Returns `[rest, property]`. */
 function split(
-  given: JsonObject,
+  unresolved: JsonObject,
   name: string,
   defs: JsonObject,
 ): [JsonObject, JsonObject | undefined] {
-  const schema = followed(given, defs);
-  const { properties, required, allOf } = schema;
-  if (isRecord(properties) && Object.hasOwn(properties, name)) {
-    const { [name]: own, ...others } = properties;
-    const names = Array.isArray(required) ? required : [];
-    const rest: JsonObject = { ...schema, properties: others };
-    if (names.includes(name)) {
-      rest.required = names.filter((other) => other !== name);
-    }
-    const part = withoutNull(followed(isRecord(own) ? own : {}, defs), defs);
-    // The fields of an optional object are optional too.
-    if (!names.includes(name)) delete part.required;
-    return [rest, part];
+  const schema = resolveReference(unresolved, defs);
+  if (Object.hasOwn(toRecord(schema.properties), name)) {
+    return splitOwnProperty(schema, name, defs);
   }
-  for (const [index, part] of (Array.isArray(allOf) ? allOf : []).entries()) {
-    const [rest, taken] = isRecord(part) ? split(part, name, defs) : [part];
-    if (taken) {
-      return [
-        { ...schema, allOf: (allOf as unknown[]).with(index, rest) },
-        taken,
-      ];
-    }
+
+  const parts = toArray(schema.allOf);
+  for (const [index, part] of parts.entries()) {
+    if (!isRecord(part)) continue;
+
+    const [rest, taken] = split(part, name, defs);
+    if (taken) return [{ ...schema, allOf: parts.with(index, rest) }, taken];
   }
+
   return [schema, undefined];
+}
+
+function splitOwnProperty(
+  schema: JsonObject,
+  name: string,
+  defs: JsonObject,
+): [JsonObject, JsonObject] {
+  const { [name]: property, ...properties } = toRecord(schema.properties);
+  const rest: JsonObject = { ...schema, properties };
+
+  const resolved = resolveReference(toRecord(property), defs);
+  const taken = withoutNull(resolved, defs);
+
+  const required = toArray(schema.required);
+  if (required.includes(name)) {
+    rest.required = required.filter((other) => other !== name);
+  } else {
+    // The fields of an optional object are optional too.
+    delete taken.required;
+  }
+
+  return [rest, taken];
 }
 
 const DEFINITION = "#/$defs/";
 
 /** Resolves `$ref`, keeping its sibling keywords. */
-function followed(given: JsonObject, defs: JsonObject): JsonObject {
-  let schema = given;
+function resolveReference(schema: JsonObject, defs: JsonObject): JsonObject {
   const seen = new Set<string>();
-  while (
-    typeof schema.$ref === "string" && schema.$ref.startsWith(DEFINITION)
-  ) {
-    const { $ref, ...beside } = schema;
-    const name = decodeURIComponent($ref.slice(DEFINITION.length))
-      .replaceAll("~1", "/").replaceAll("~0", "~");
-    const found = defs[name];
-    if (seen.has(name) || !isRecord(found)) break;
+  let resolved = schema;
+
+  while (true) {
+    const { $ref, ...siblings } = resolved;
+    const name = definitionName($ref);
+    if (name === undefined || seen.has(name)) return resolved;
+
+    const definition = defs[name];
+    if (!isRecord(definition)) return resolved;
+
     seen.add(name);
-    schema = { ...found, ...beside };
+    resolved = { ...definition, ...siblings };
   }
-  return schema;
+}
+
+/** Returns the key in `$defs` that a reference points to, if any. */
+function definitionName($ref: unknown): string | undefined {
+  if (typeof $ref !== "string" || !$ref.startsWith(DEFINITION)) {
+    return undefined;
+  }
+
+  // A JSON Pointer escapes slashes and tildes.
+  const pointer = decodeURIComponent($ref.slice(DEFINITION.length));
+  return pointer.replaceAll("~1", "/").replaceAll("~0", "~");
 }
 
 /** Removes `null` from the values that a schema allows. */
 function withoutNull(schema: JsonObject, defs: JsonObject): JsonObject {
-  const { anyOf, ...beside } = schema;
-  if (Array.isArray(anyOf)) {
-    const left = anyOf.filter((part) =>
-      !isRecord(part) || part.type !== "null"
-    );
-    if (left.length === 1 && isRecord(left[0])) {
-      return { ...followed(left[0], defs), ...beside };
-    }
+  const { anyOf, ...siblings } = schema;
+  const branches = toArray(anyOf).filter((branch) => !isNullSchema(branch));
+  if (branches.length === 1 && isRecord(branches[0])) {
+    return { ...resolveReference(branches[0], defs), ...siblings };
   }
+
   if (Array.isArray(schema.type)) {
-    const left = schema.type.filter((type) => type !== "null");
-    return { ...schema, type: left.length === 1 ? left[0] : left };
+    const types = schema.type.filter((type) => type !== "null");
+    return { ...schema, type: types.length === 1 ? types[0] : types };
   }
+
   return { ...schema };
+}
+
+function isNullSchema(schema: unknown): boolean {
+  return isRecord(schema) && schema.type === "null";
 }

@@ -16,19 +16,19 @@ export const COMPONENT_OPTIONS = [
   "name",
 ] as const;
 
-/** The paths of the fields of `options` that are not `known`. */
+/** Returns the paths of the fields of `options` that are not `known`. */
 export function unknownOptions(
   options: unknown,
   known: readonly string[],
   prefix = "",
 ): string[] {
-  const names = isRecord(options) ? Object.keys(options) : [];
-  return names.filter((name) => !known.includes(name)).map((name) =>
-    prefix + name
-  );
+  if (!isRecord(options)) return [];
+
+  const unknown = Object.keys(options).filter((name) => !known.includes(name));
+  return unknown.map((name) => prefix + name);
 }
 
-/** The warning for an unknown option. */
+/** Returns the warning for an unknown option. */
 export function unknownOptionWarning(path: string): string {
   return `the option \`${path}\` is unknown and has no effect`;
 }

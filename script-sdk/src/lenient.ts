@@ -11,6 +11,8 @@ import { elementFinder, fieldOf, type Translation } from "./translation.ts";
 import { childOf, isContainer, mapChildren, sameJson } from "./values.ts";
 import {
   childSchema,
+  declaredFields,
+  type Definition,
   definitionOf,
   describesContainer,
   unwrap,
@@ -23,33 +25,51 @@ export async function parseLeniently(
 ): Promise<unknown> {
   const parsed = await tryParse(schema, value);
   if (parsed) return parsed.value;
+
   const def = definitionOf(await resolve(schema, value));
   if (!def || value === undefined || value === null) return value;
+
+  // A pipe applies two schemas in turn.
   if (def.in && def.out) {
-    return parseLeniently(def.out, await parseLeniently(def.in, value));
+    const intermediate = await parseLeniently(def.in, value);
+    return await parseLeniently(def.out, intermediate);
   }
+
+  // An intersection applies two schemas to the same object.
   if (def.left && def.right && isRecord(value)) {
     const left = await parseLeniently(def.left, value);
-    return Object.assign({}, left, await parseLeniently(def.right, value));
+    const right = await parseLeniently(def.right, value);
+    return Object.assign({}, left, right);
   }
+
   if (!describesContainer(def, value)) return revive(def.type, value);
-  return mapChildren(value, (child, key) => {
-    const inner = childSchema(def, key);
-    return inner && parseLeniently(inner, child);
-  }, Object.keys(def.shape ?? {}));
+  return await parseChildren(def, value);
+}
+
+/** Parses each field or element, and drops those that `def` does not allow. */
+function parseChildren(def: Definition, container: object): Promise<unknown> {
+  const parseChild = (child: unknown, key: string): unknown => {
+    const schema = childSchema(def, key);
+    return schema ? parseLeniently(schema, child) : undefined;
+  };
+
+  return mapChildren(container, parseChild, declaredFields(def));
 }
 
 /** Restores a value whose type JSON does not have. */
 function revive(type: string, value: unknown): unknown {
-  if (type === "date" && typeof value === "string") return new Date(value);
-  if (type === "bigint" && Number.isInteger(value)) {
-    return BigInt(value as number);
+  switch (type) {
+    case "date":
+      return typeof value === "string" ? new Date(value) : value;
+    case "bigint":
+      return Number.isInteger(value) ? BigInt(value as number) : value;
+    case "set":
+      return Array.isArray(value) ? new Set(value) : value;
+    case "map":
+      return isContainer(value) ? new Map(Object.entries(value)) : value;
+    default:
+      return value;
   }
-  if (type === "set" && Array.isArray(value)) return new Set(value);
-  if (type === "map" && isContainer(value)) {
-    return new Map(Object.entries(value));
-  }
-  return value;
 }
 
 /**
@@ -60,14 +80,20 @@ export async function parseOutput(
   schema: Schema,
   stored: unknown,
 ): Promise<unknown> {
-  const choose = (stored: unknown, parsed: unknown): unknown => {
-    if (stored === undefined || sameJson(stored, parsed)) return parsed;
-    if (!isContainer(stored) || !isContainer(parsed)) return stored;
-    const map = (child: unknown, key: string) =>
-      choose(child, childOf(parsed, key));
-    return mapChildren(stored, map, Object.keys(parsed));
-  };
-  return choose(stored, await parseLeniently(schema, stored));
+  const parsed = await parseLeniently(schema, stored);
+  return await preferStored(stored, parsed);
+}
+
+/** Takes the parts of `parsed` that `stored` lacks or has as the same JSON. */
+function preferStored(stored: unknown, parsed: unknown): unknown {
+  if (stored === undefined || sameJson(stored, parsed)) return parsed;
+  if (!isContainer(stored) || !isContainer(parsed)) return stored;
+
+  return mapChildren(
+    stored,
+    (child, key) => preferStored(child, childOf(parsed, key)),
+    Object.keys(parsed),
+  );
 }
 
 /**
@@ -81,93 +107,192 @@ export async function toInput(
   known: Translation,
 ): Promise<unknown> {
   if (sameJson(value, known.output)) return known.input;
-  const parsed = schema && await tryParse(schema, value);
+
+  if (!schema) {
+    if (!isContainer(value)) return value;
+    return await containerToInput(value, known);
+  }
+
+  const parsed = await tryParse(schema, value);
   if (parsed && sameJson(parsed.value, known.output)) return known.input;
   if (value === undefined || value === null) return value;
-  const resolved = schema && await resolve(schema, value);
-  const def = definitionOf(resolved);
-  const structure = def && describesContainer(def, value) ? def : undefined;
-  const other = schema && !structure &&
-    await findAlternative(schema, value, known);
-  if (other) return other.input;
-  if (def?.reverseTransform) return encode(resolved as unknown as Codec, value);
-  if (def?.in && isContainer(value)) {
-    const isPreprocess = definitionOf(def.in)?.type === "transform";
-    return toInput(isPreprocess ? def.out : def.in, value, known);
-  }
-  if (!structure && !isContainer(value)) {
-    // Normalisation such as `trim` is safe to apply; other transforms are not.
-    const twice = parsed && await tryParse(schema, parsed.value);
-    return twice && sameJson(twice.value, parsed.value) ? parsed.value : value;
-  }
-  const counterpart = Array.isArray(value) && def?.type !== "tuple"
-    ? elementFinder(known)
-    : (_: unknown, key: string) => fieldOf(known, key);
-  return mapChildren(value, (child, key) => {
-    const inner = structure && childSchema(structure, key);
-    const isDropped = structure
-      ? !inner
-      : isRecord(value) && isRecord(parsed?.value) && !(key in parsed.value);
-    return isDropped
-      ? undefined
-      : toInput(inner, child, counterpart(child, key));
-  }, Object.keys(structure?.shape ?? {}));
+
+  return await changedValueToInput(schema, value, known, parsed);
 }
 
-/** An alternative that `schema` parses to `value`. */
+/** Converts a value that differs from its counterpart. */
+async function changedValueToInput(
+  schema: Schema,
+  value: NonNullable<unknown>,
+  known: Translation,
+  parsed: { value: unknown } | undefined,
+): Promise<unknown> {
+  const resolved = await resolve(schema, value);
+  const def = definitionOf(resolved);
+  if (def && describesContainer(def, value)) {
+    return await structureToInput(def, value, known);
+  }
+
+  const alternative = await findAlternative(schema, value, known);
+  if (alternative) return alternative.input;
+
+  if (def?.reverseTransform) return await encode(resolved, value);
+
+  if (!isContainer(value)) {
+    // Normalisation such as `trim` is safe to apply; other transforms are not.
+    if (parsed && await parsesToItself(schema, parsed.value)) {
+      return parsed.value;
+    }
+    return value;
+  }
+
+  // In a pipe, the end that is not a transform describes the container.
+  if (def?.in) {
+    const isPreprocess = definitionOf(def.in)?.type === "transform";
+    return await toInput(isPreprocess ? def.out : def.in, value, known);
+  }
+
+  return await containerToInput(value, known, def, parsed?.value);
+}
+
+/** Converts the children of a container whose structure `def` describes. */
+function structureToInput(
+  def: Definition,
+  container: object,
+  known: Translation,
+): Promise<unknown> {
+  const findCounterpart = counterpartFinder(container, known, def);
+
+  const convertChild = (child: unknown, key: string): unknown => {
+    const schema = childSchema(def, key);
+    if (!schema) return undefined;
+    return toInput(schema, child, findCounterpart(child, key));
+  };
+
+  return mapChildren(container, convertChild, declaredFields(def));
+}
+
+/**
+ * Converts the children of any other container, except those that `parsed`
+ * lacks.
+ */
+function containerToInput(
+  container: object,
+  known: Translation,
+  def?: Definition,
+  parsed?: unknown,
+): Promise<unknown> {
+  const findCounterpart = counterpartFinder(container, known, def);
+
+  return mapChildren(container, (child, key) => {
+    const isDropped = isRecord(container) && isRecord(parsed) &&
+      !(key in parsed);
+    if (isDropped) return undefined;
+    return toInput(undefined, child, findCounterpart(child, key));
+  });
+}
+
+/** Matches the elements of a list by content, and other children by key. */
+function counterpartFinder(
+  container: object,
+  known: Translation,
+  def: Definition | undefined,
+): (child: unknown, key: string) => Translation {
+  const isList = Array.isArray(container) && def?.type !== "tuple";
+  if (isList) return elementFinder(known);
+
+  return (_child, key) => fieldOf(known, key);
+}
+
+async function parsesToItself(
+  schema: Schema,
+  value: unknown,
+): Promise<boolean> {
+  const parsed = await tryParse(schema, value);
+  return parsed !== undefined && sameJson(parsed.value, value);
+}
+
+/** Finds an alternative that `schema` parses to `value`. */
 async function findAlternative(
   schema: Schema,
   value: unknown,
   { alternatives = [] }: Translation,
 ): Promise<Translation | undefined> {
-  for (const other of alternatives) {
+  for (const alternative of alternatives) {
+    if (!sameJson(value, alternative.output)) continue;
+
     // The other element may belong to a different branch of a union.
-    const parsed = sameJson(value, other.output) &&
-      await tryParse(schema, other.input);
-    if (parsed && sameJson(value, parsed.value)) return other;
+    const parsed = await tryParse(schema, alternative.input);
+    if (parsed && sameJson(value, parsed.value)) return alternative;
   }
+  return undefined;
 }
 
 interface Codec {
   encodeAsync(value: unknown): Promise<unknown>;
 }
 
-async function encode(codec: Codec, value: unknown): Promise<unknown> {
+/**
+ * Applies the reverse transform of a Zod codec, or keeps a value that it
+ * rejects.
+ */
+async function encode(codec: Schema, value: unknown): Promise<unknown> {
   try {
-    return await codec.encodeAsync(value);
+    return await (codec as Schema & Codec).encodeAsync(value);
   } catch {
     return value;
   }
 }
 
+/**
+ * Parses a value. Returns `undefined` if it is invalid or the schema throws.
+ */
 async function tryParse(
   schema: Schema,
   value: unknown,
 ): Promise<{ value: unknown } | undefined> {
-  const parsed = await parse({ schema, value }).catch(() => undefined);
-  return parsed?.issues.length === 0 ? parsed : undefined;
+  try {
+    const parsed = await parse({ schema, value });
+    return parsed.issues.length === 0 ? parsed : undefined;
+  } catch {
+    return undefined;
+  }
 }
 
 /** Unwraps a schema and chooses the branch of a union that matches best. */
 async function resolve(schema: Schema, value: unknown): Promise<Schema> {
-  const options = definitionOf(unwrap(schema))?.options;
-  if (!options?.length) return unwrap(schema);
-  const branches = await Promise.all(options.map((one) => resolve(one, value)));
-  const scores = await Promise.all(branches.map((one) => score(one, value)));
-  return branches[scores.indexOf(Math.max(...scores))];
+  const unwrapped = unwrap(schema);
+  const options = definitionOf(unwrapped)?.options ?? [];
+  if (options.length === 0) return unwrapped;
+
+  const branches = await Promise.all(
+    options.map((option) => resolve(option, value)),
+  );
+  const scores = await Promise.all(
+    branches.map((branch) => scoreBranch(branch, value)),
+  );
+
+  const bestScore = Math.max(...scores);
+  return branches[scores.indexOf(bestScore)];
 }
 
-/** How well a branch of a union matches; higher is better. */
-async function score(branch: Schema, value: unknown): Promise<number> {
+/** Rates how well a branch of a union matches a value; higher is better. */
+async function scoreBranch(branch: Schema, value: unknown): Promise<number> {
   if (await tryParse(branch, value)) return Infinity;
+
   const def = definitionOf(branch);
   if (!def || !describesContainer(def, value)) return -Infinity;
-  let present = 0;
+
+  let presentFields = 0;
   for (const [key, field] of Object.entries(def.shape ?? {})) {
     const child = childOf(value, key);
+
+    // A literal field with another value selects another branch.
     const isTag = definitionOf(unwrap(field))?.type === "literal";
     if (isTag && !await tryParse(field, child)) return -1;
-    if (child !== undefined) present += 1;
+
+    if (child !== undefined) presentFields++;
   }
-  return present;
+
+  return presentFields;
 }

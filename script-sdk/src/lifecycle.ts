@@ -23,11 +23,16 @@ export interface Lifecycle {
   alwaysPlan?: true;
 }
 
-/** The script's own methods, for each wrapper that the library put around them. */
+/**
+ * The script's own methods, for each wrapper that the library put around them.
+ */
 const sources = new WeakMap<object, object>();
 
 /** Records that `wrapper` calls the script's `methods`, and returns it. */
-export function wrapping<T extends object>(methods: object, wrapper: T): T {
+export function registerWrapper<T extends object>(
+  methods: object,
+  wrapper: T,
+): T {
   sources.set(wrapper, methods);
   return wrapper;
 }

@@ -9,22 +9,25 @@ export async function* lines(
   readable: ReadableStream<Uint8Array>,
 ): AsyncGenerator<string> {
   const decoder = new TextDecoder();
-  // Join the chunks only once, because a large message may have many.
-  let begun: string[] = [];
+
+  // Join the pieces of a line only once, because a large message may have many.
+  let pieces: string[] = [];
   for await (const chunk of readable) {
-    const [rest, ...further] = decoder.decode(chunk, { stream: true }).split(
-      "\n",
-    );
-    begun.push(rest);
-    for (const next of further) {
-      yield withoutReturn(begun.join(""));
-      begun = [next];
+    const text = decoder.decode(chunk, { stream: true });
+    const [continuation, ...lineStarts] = text.split("\n");
+    pieces.push(continuation);
+
+    for (const lineStart of lineStarts) {
+      yield trimCarriageReturn(pieces.join(""));
+      pieces = [lineStart];
     }
   }
-  const last = withoutReturn(begun.join("") + decoder.decode());
-  if (last !== "") yield last;
+
+  pieces.push(decoder.decode());
+  const lastLine = trimCarriageReturn(pieces.join(""));
+  if (lastLine !== "") yield lastLine;
 }
 
-function withoutReturn(line: string): string {
+function trimCarriageReturn(line: string): string {
   return line.endsWith("\r") ? line.slice(0, -1) : line;
 }

@@ -10,8 +10,11 @@
  */
 export type ObjectId = string | number | bigint;
 
-/** An ID as it is stored, or `undefined` if it is invalid. */
+/**
+ * Converts an ID to its stored format. Returns `undefined` if it is invalid.
+ */
 export function storedId(id: unknown): string | undefined {
-  if (typeof id === "string") return id || undefined;
-  return typeof id === "bigint" || Number.isFinite(id) ? `${id}` : undefined;
+  if (typeof id === "string" && id !== "") return id;
+  if (typeof id === "bigint" || Number.isFinite(id)) return String(id);
+  return undefined;
 }

@@ -6,8 +6,7 @@
  */
 
 import type { ProviderConfig } from "./config.ts";
-import { type Caller, createContext } from "./context.ts";
-import type { CreateContext } from "./context.ts";
+import { type Caller, type CreateContext, createContext } from "./context.ts";
 import {
   type Diagnostic,
   type Diagnostics,
@@ -82,30 +81,42 @@ export abstract class Provider {
     params: unknown,
     caller: Caller,
   ): Promise<unknown> {
-    const given = isRecord(params) ? params : {};
+    const fields = isRecord(params) ? params : {};
+
     if (method === "configure") {
-      this.#config = joinSensitive(given.config, given.sensitiveConfig);
+      this.#config = joinSensitive(fields.config, fields.sensitiveConfig);
       await this.#configure?.(this.#config as ProviderConfig);
       return {};
     }
+
     if (!Object.hasOwn(this.#methods, method)) {
       throw RpcError.methodNotFound(method);
     }
-    const writeOnly = given.writeOnlyProps ?? given.nextWriteOnlyProps ??
-      undefined;
+    return await this.#call(method, fields, caller);
+  }
+
+  /**
+   * Calls a method with a new context, and adds its warnings to the response.
+   */
+  async #call(
+    method: string,
+    params: Members,
+    caller: Caller,
+  ): Promise<Members> {
+    const writeOnly = params.writeOnlyProps ?? params.nextWriteOnlyProps;
     const { context, warnings } = createContext(caller, {
-      writeOnly,
+      writeOnly: writeOnly ?? undefined,
       config: this.#config,
     });
+
     try {
-      return withWarnings(
-        await this.#methods[method](given, context),
-        warnings,
-      );
+      const response = await this.#methods[method](params, context);
+      return withWarnings(response, warnings);
     } catch (error) {
       if (error instanceof DiagnosticsError) {
         return withWarnings({ diagnostics: error.diagnostics }, warnings);
       }
+
       // A JSON-RPC error cannot carry diagnostics.
       for (const { summary, detail } of warnings) {
         console.error(`warning: ${summary}: ${detail}`);
@@ -116,8 +127,12 @@ export abstract class Provider {
 }
 
 /** Adds warnings to a response, before its own diagnostics. */
-export function withWarnings(answer: Members, warnings: Diagnostic[]): Members {
-  if (warnings.length === 0) return answer;
-  const own = (answer as Partial<Diagnostics>).diagnostics ?? [];
-  return { ...answer, diagnostics: [...warnings, ...own] };
+export function withWarnings(
+  response: Members,
+  warnings: Diagnostic[],
+): Members {
+  if (warnings.length === 0) return response;
+
+  const diagnostics = (response as Partial<Diagnostics>).diagnostics ?? [];
+  return { ...response, diagnostics: [...warnings, ...diagnostics] };
 }

@@ -10,21 +10,21 @@ import type {
   PlanContext,
   ReadContext,
 } from "./context.ts";
-import { describing, type DescriptionOptions } from "./describe.ts";
+import { type DescriptionOptions, schemaMethods } from "./describe.ts";
 import { type Diagnostics, hasError, isRecord } from "./diagnostics.ts";
 import type { Fixes } from "./fixes.ts";
 import { RpcError } from "./json_rpc.ts";
 import type { DescribingSchema } from "./json_schema.ts";
 import { lifecycleOf, lifecycleWarnings, sourceOf } from "./lifecycle.ts";
 import { lifecycle, type Members, type Methods, Provider } from "./provider.ts";
-import { keepingId, withStorableOutputs } from "./storable.ts";
-import { childOf, sameJson } from "./values.ts";
+import { reportIdOnError, withStorableOutputs } from "./storable.ts";
+import { childOf, sameJson, toRecord } from "./values.ts";
 import {
   type Awaitable,
-  defined,
   doneMembers,
   joinProps,
   joinSensitive,
+  omitUndefined,
   splitSensitive,
   stateMembers,
   takeDiagnostics,
@@ -54,7 +54,9 @@ export type ReadResult<TProps, TState> =
 export interface PlanChanges<TProps, TState> extends Partial<Diagnostics> {
   /** Whether the change requires replacing the object. */
   requiresReplacement?: boolean;
-  /** With `alwaysPlan`: whether to update the object although no prop changed. */
+  /**
+   * With `alwaysPlan`: whether to update the object although no prop changed.
+   */
   requiresUpdate?: boolean;
   /**
    * Defaults for props that the configuration omits, or the current props to
@@ -214,7 +216,10 @@ export interface ResourceOptions extends DescriptionOptions {
   alwaysPlan?: boolean;
   /** The version of the stored props and state; see `migrateState`. */
   stateVersion?: number;
-  /** The content of the script's `NAME.fixes.json`, which `denobridge check --fix` writes. */
+  /**
+   * The content of the script's `NAME.fixes.json`, which
+   * `denobridge check --fix` writes.
+   */
   fixes?: Fixes;
   /**
    * The input and output schemas, required in a typed package. Use JSON Schema
@@ -275,17 +280,14 @@ export class ResourceProvider<TProps, TState = void, TID = string>
     methods: ResourceMethods<TProps, TState, TID>,
     options?: ResourceOptions,
   ) {
-    const schemas = options?.schema && {
-      ...options.schema,
-      list: methods.list && (options.schema.list ?? { type: "object" }),
-    };
+    const schemas = resourceSchemas(methods as AnyResource, options?.schema);
     const declared = lifecycleOf(methods, options?.alwaysPlan);
     const warnings = lifecycleWarnings(sourceOf(methods), options?.alwaysPlan);
 
     super({
       // Only schemas, if there are any, check these types at run time.
       ...resourceMethods(methods as AnyResource),
-      ...describing("resource", schemas, options, { ...declared, warnings }),
+      ...schemaMethods("resource", schemas, options, { ...declared, warnings }),
     }, options);
     this[lifecycle] = declared;
   }
@@ -294,140 +296,229 @@ export class ResourceProvider<TProps, TState = void, TID = string>
 // deno-lint-ignore no-explicit-any
 type AnyResource = ResourceMethods<any, any, any>;
 
+/**
+ * Returns the schemas to describe. Only a resource with `list` has criteria.
+ */
+function resourceSchemas(
+  script: AnyResource,
+  schemas: ResourceSchemas | undefined,
+): ResourceSchemas | undefined {
+  if (!schemas) return schemas;
+  if (!script.list) return { ...schemas, list: script.list };
+
+  return { ...schemas, list: schemas.list ?? { type: "object" } };
+}
+
+/** Creates the protocol methods that call a script's methods. */
 function resourceMethods(script: AnyResource): Methods {
   return {
-    async create(params, context) {
-      const props = joinProps(params.props, params.writeOnlyProps);
-      const returned = await script.create(props, context);
-
-      return await keepingId(
-        returned,
-        context,
-        () => withStorableOutputs(answerWithState(returned)),
-      );
-    },
-    async read({ id, props, state, sensitiveState, revision }, context) {
-      if (!script.read) throw RpcError.methodNotFound("read");
-      const known = joinSensitive(state, sensitiveState);
-      const returned = await script.read(id, props ?? null, {
-        ...context,
-        ...typeof revision === "string" && { revision },
-        state: known,
-      });
-      return answerWithState(returned);
-    },
-    async update(params, context) {
-      if (!script.update) throw RpcError.methodNotFound("update");
-      const returned = await script.update(
-        params.id,
-        joinProps(params.nextProps, params.nextWriteOnlyProps),
-        params.currentProps,
-        joinSensitive(params.currentState, params.currentSensitiveState),
-        context,
-      );
-      const { value, diagnostics } = takeValue(returned, "state");
-      return withDiagnostics(stateMembers(value), diagnostics);
-    },
-    async delete({ id, props, state, sensitiveState }, context) {
-      if (!script.delete) throw RpcError.methodNotFound("delete");
-      const known = joinSensitive(state, sensitiveState);
-      return doneMembers(await script.delete(id, props, known, context));
-    },
-    async modifyPlan(params, context) {
-      if (!script.modifyPlan) throw RpcError.methodNotFound("modifyPlan");
-      const returned = await script.modifyPlan(
-        params.id || null,
-        params.planType as PlanType,
-        params.nextProps ?? null,
-        params.currentProps ?? null,
-        joinSensitive(params.currentState, params.currentSensitiveState),
-        { ...context, unknownPaths: unknownPaths(params.unknownPaths) },
-      );
-      return planned(returned, params.currentSensitiveState);
-    },
-    async migrateState({ attributes, fromVersion }, context) {
-      if (!script.migrateState) throw RpcError.methodNotFound("migrateState");
-      return {
-        attributes: await script.migrateState(
-          attributes as Members,
-          fromVersion as number,
-          context,
-        ),
-      };
-    },
-    async list(params, context) {
-      if (!script.list) throw RpcError.methodNotFound("list");
-      const { props, includeObject, limit, cursor } = params;
-      const query = {
-        includeObject: includeObject === true,
-        limit: (limit ?? null) as number | null,
-        cursor: cursor ?? null,
-      };
-      const revision = crypto.randomUUID();
-      const read = async (id: unknown): Promise<Members> =>
-        answerWithState(
-          await script.read?.(String(id), null, {
-            ...context,
-            state: null,
-            revision,
-          }),
-        );
-      const returned = await script.list(props ?? {}, query, context);
-      return await listed(returned, query.includeObject ? read : undefined);
-    },
+    create: (params, context) => handleCreate(script, params, context),
+    read: (params, context) => handleRead(script, params, context),
+    update: (params, context) => handleUpdate(script, params, context),
+    delete: (params, context) => handleDelete(script, params, context),
+    modifyPlan: (params, context) => handleModifyPlan(script, params, context),
+    migrateState: (params, context) =>
+      handleMigrateState(script, params, context),
+    list: (params, context) => handleList(script, params, context),
   };
 }
 
-/** Converts a page. `read` completes the objects that have only an ID. */
-async function listed(
+async function handleCreate(
+  script: AnyResource,
+  params: Members,
+  context: CreateContext,
+): Promise<Members> {
+  const props = joinProps(params.props, params.writeOnlyProps);
+  const returned = await script.create(props, context);
+
+  return await reportIdOnError(
+    returned,
+    context,
+    () => withStorableOutputs(stateResponse(returned)),
+  );
+}
+
+async function handleRead(
+  script: AnyResource,
+  params: Members,
+  context: CallContext,
+): Promise<Members> {
+  if (!script.read) throw RpcError.methodNotFound("read");
+
+  const { id, props = null, revision } = params;
+  const state = joinSensitive(params.state, params.sensitiveState);
+  const readContext = typeof revision === "string"
+    ? { ...context, revision, state }
+    : { ...context, state };
+
+  const returned = await script.read(id, props, readContext);
+  return stateResponse(returned);
+}
+
+async function handleUpdate(
+  script: AnyResource,
+  params: Members,
+  context: CallContext,
+): Promise<Members> {
+  if (!script.update) throw RpcError.methodNotFound("update");
+
+  const returned = await script.update(
+    params.id,
+    joinProps(params.nextProps, params.nextWriteOnlyProps),
+    params.currentProps,
+    joinSensitive(params.currentState, params.currentSensitiveState),
+    context,
+  );
+
+  const { value, diagnostics } = takeValue(returned, "state");
+  return withDiagnostics(stateMembers(value), diagnostics);
+}
+
+async function handleDelete(
+  script: AnyResource,
+  params: Members,
+  context: CallContext,
+): Promise<Members> {
+  if (!script.delete) throw RpcError.methodNotFound("delete");
+
+  const state = joinSensitive(params.state, params.sensitiveState);
+  const returned = await script.delete(params.id, params.props, state, context);
+  return doneMembers(returned);
+}
+
+async function handleModifyPlan(
+  script: AnyResource,
+  params: Members,
+  context: CallContext,
+): Promise<Members> {
+  if (!script.modifyPlan) throw RpcError.methodNotFound("modifyPlan");
+
+  const unknownPaths = parseUnknownPaths(params.unknownPaths);
+  const returned = await script.modifyPlan(
+    params.id || null,
+    params.planType as PlanType,
+    params.nextProps ?? null,
+    params.currentProps ?? null,
+    joinSensitive(params.currentState, params.currentSensitiveState),
+    { ...context, unknownPaths },
+  );
+
+  return planResponse(returned, params.currentSensitiveState);
+}
+
+async function handleMigrateState(
+  script: AnyResource,
+  params: Members,
+  context: CallContext,
+): Promise<Members> {
+  if (!script.migrateState) throw RpcError.methodNotFound("migrateState");
+
+  const attributes = await script.migrateState(
+    params.attributes as Members,
+    params.fromVersion as number,
+    context,
+  );
+  return { attributes };
+}
+
+async function handleList(
+  script: AnyResource,
+  params: Members,
+  context: CallContext,
+): Promise<Members> {
+  if (!script.list) throw RpcError.methodNotFound("list");
+
+  const { props, includeObject, limit = null, cursor = null } = params;
+  const query: ListQuery = {
+    includeObject: includeObject === true,
+    limit: limit as number | null,
+    cursor,
+  };
+
+  // No write separates the reads of one page, so they share a revision.
+  const revision = crypto.randomUUID();
+  const read: ObjectReader = async (id) => {
+    const readContext = { ...context, state: null, revision };
+    return stateResponse(await script.read?.(String(id), null, readContext));
+  };
+
+  const returned = await script.list(props ?? {}, query, context);
+  return await listResponse(returned, query.includeObject ? read : undefined);
+}
+
+/** Reads the props and state of a listed object. */
+type ObjectReader = (id: unknown) => Promise<Members>;
+
+/** Converts the return value of `list` to a response. */
+async function listResponse(
   returned: unknown,
-  read?: (id: unknown) => Promise<Members>,
+  read?: ObjectReader,
 ): Promise<Members> {
   const page = Array.isArray(returned) ? { objects: returned } : returned;
   const { rest, diagnostics } = takeDiagnostics(page);
   if (!isRecord(rest)) return withDiagnostics({}, diagnostics);
+
   const objects: Members[] = [];
   for (const item of rest.objects as unknown[]) {
-    const { state, ...object }: Members = isRecord(item) ? item : { id: item };
-    const isBare = object.props == null && state == null && object.id != null;
-    const found = isBare && read ? await read(object.id) : stateMembers(state);
-    objects.push({ ...found.exists !== false && found, ...defined(object) });
+    objects.push(await listedObject(item, read));
   }
-  return withDiagnostics(
-    defined({ objects, cursor: rest.cursor }),
-    diagnostics,
-  );
+
+  const response = omitUndefined({ objects, cursor: rest.cursor });
+  return withDiagnostics(response, diagnostics);
 }
 
-function answerWithState(returned: unknown): Members {
+/** Converts an item of a page. `read` completes an item that has only an ID. */
+async function listedObject(
+  item: unknown,
+  read?: ObjectReader,
+): Promise<Members> {
+  const { state, ...object }: Members = isRecord(item) ? item : { id: item };
+
+  const hasOnlyId = object.id != null && object.props == null && state == null;
+  if (!read || !hasOnlyId) {
+    return { ...stateMembers(state), ...omitUndefined(object) };
+  }
+
+  const found = await read(object.id);
+  if (found.exists === false) return omitUndefined(object);
+  return { ...found, ...omitUndefined(object) };
+}
+
+/** Converts the return value of `create` or `read` to a response. */
+function stateResponse(returned: unknown): Members {
   const { rest, diagnostics } = takeDiagnostics(returned);
-  const { state, ...members } = isRecord(rest) ? rest : {};
-  return withDiagnostics({ ...members, ...stateMembers(state) }, diagnostics);
+  const { state, ...others } = toRecord(rest);
+
+  return withDiagnostics({ ...others, ...stateMembers(state) }, diagnostics);
 }
 
-function planned(returned: unknown, storedSecrets: unknown): Members {
+/** Converts the return value of `modifyPlan` to a response. */
+function planResponse(returned: unknown, storedSecrets: unknown): Members {
   if (returned === undefined || returned === null) return { noChanges: true };
+
   const { rest, diagnostics } = takeDiagnostics(returned);
-  const { plannedState, ...members } = isRecord(rest) ? rest : {};
   if (hasError(diagnostics)) return { diagnostics };
 
   // Secrets cannot be planned, so they stay unknown until apply. The host never
   // sees a new one, and must be told that it requires an update.
+  const { plannedState, ...response } = toRecord(rest);
   const [state, secrets] = splitSensitive(plannedState);
-  const hasNewSecret = isRecord(storedSecrets) && isRecord(secrets) &&
-    Object.entries(secrets).some(([name, secret]) =>
-      !sameJson(secret, childOf(storedSecrets, name))
-    );
-  if (hasNewSecret) members.requiresUpdate = true;
+  if (hasNewSecret(secrets, storedSecrets)) response.requiresUpdate = true;
+  if (state !== undefined) response.plannedState = state;
 
-  return withDiagnostics(
-    { ...members, ...defined({ plannedState: state }) },
-    diagnostics,
+  return withDiagnostics(response, diagnostics);
+}
+
+function hasNewSecret(planned: unknown, stored: unknown): boolean {
+  if (!isRecord(planned) || !isRecord(stored)) return false;
+
+  return Object.entries(planned).some(([name, secret]) =>
+    !sameJson(secret, childOf(stored, name))
   );
 }
 
-/** The paths without their first step, which is always `nextProps`. */
-function unknownPaths(given: unknown): (string | number)[][] {
-  if (!Array.isArray(given)) return [];
-  return given.filter(Array.isArray).map((path) => path.slice(1));
+/** Returns the paths without their first step, which is always `nextProps`. */
+function parseUnknownPaths(paths: unknown): (string | number)[][] {
+  if (!Array.isArray(paths)) return [];
+  return paths.filter(Array.isArray).map((path) => path.slice(1));
 }

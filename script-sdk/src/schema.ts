@@ -69,7 +69,7 @@ export interface Check {
   unknown?: readonly (readonly Step[])[];
 }
 
-/** The check of a component's props. */
+/** Creates the check of a component's props. */
 export function propsCheck(schema: Schema, value: unknown): Check {
   return { schema, value, root: "props", reserved: "writeOnly" };
 }
@@ -78,15 +78,15 @@ export function propsCheck(schema: Schema, value: unknown): Check {
 const SUMMARY = "Zod Validation Issue";
 
 /**
- * Parses values.
+ * Parses a value.
  *
- * @throws {DiagnosticsError} with the issues of all invalid values.
+ * @throws {DiagnosticsError} with the issues of an invalid value.
  */
-export async function parseAll(checks: readonly Check[]): Promise<unknown[]> {
-  const parsed = await Promise.all(checks.map(parse));
-  const issues = parsed.flatMap((result) => result.issues);
+export async function parseOrThrow(check: Check): Promise<unknown> {
+  const { value, issues } = await parse(check);
   if (issues.length > 0) throw new DiagnosticsError(issues);
-  return parsed.map((result) => result.value);
+
+  return value;
 }
 
 /** A parsed value. With issues, it is the original one. */
@@ -98,14 +98,21 @@ export interface Parsed {
 /** Parses a value and returns its issues. A transform may still throw. */
 export async function parse(check: Check): Promise<Parsed> {
   const { schema, value, root, reserved, unknown = [] } = check;
-  let result = await run(schema, value);
+
+  let result = await validate(schema, value);
   if (reserved && isRecord(value) && Object.hasOwn(value, reserved)) {
     result = await withReserved(schema, value, reserved, result);
   }
   if (!("issues" in result)) return { value: result.value, issues: [] };
-  const told = result.issues.filter((issue) => !isAbout(unknown, issue));
-  if (told.length === 0) return { value, issues: [] };
-  return { value, issues: told.map((issue) => diagnostic(issue, root)) };
+
+  const issues: Diagnostic[] = [];
+  for (const issue of result.issues) {
+    const path = pathOf(issue);
+    if (unknown.some((other) => pathsOverlap(other, path))) continue;
+    issues.push(toDiagnostic(issue, root));
+  }
+
+  return { value, issues };
 }
 
 type Result = { value: unknown } | { issues: readonly Issue[] };
@@ -117,55 +124,61 @@ async function withReserved(
   name: string,
   result: Result,
 ): Promise<Result> {
-  const { [name]: kept, ...others } = value;
+  const { [name]: reserved, ...others } = value;
+
   if ("issues" in result) {
     // An issue inside the field shows that the schema declares it.
-    if (result.issues.some((issue) => steps(issue)[0] === name)) return result;
-    result = await run(schema, others);
+    const isDeclared = result.issues.some((issue) => pathOf(issue)[0] === name);
+    if (isDeclared) return result;
+
+    // A strict schema may have rejected only the field itself.
+    result = await validate(schema, others);
     if ("issues" in result) return result;
   }
+
   const parsed = result.value;
   if (!isRecord(parsed) || Object.hasOwn(parsed, name)) return result;
-  return { value: { ...parsed, [name]: kept } };
+  return { value: { ...parsed, [name]: reserved } };
 }
 
-async function run(schema: Schema, value: unknown): Promise<Result> {
-  if ("safeParse" in schema) {
-    // Zod's `safeParse` throws at an asynchronous refinement or transform.
-    const { safeParseAsync = schema.safeParse } = schema as {
-      safeParseAsync?: SafeParseSchema["safeParse"];
-    };
-    const result = await safeParseAsync.call(schema, value);
-    return result.success
-      ? { value: result.data }
-      : { issues: result.error.issues };
-  }
+/** Validates a value through whichever interface the schema has. */
+async function validate(schema: Schema, value: unknown): Promise<Result> {
+  if ("safeParse" in schema) return await safeParse(schema, value);
+
   const result = await schema["~standard"].validate(value);
-  return result.issues ? { issues: result.issues } : { value: result.value };
+  if (result.issues) return { issues: result.issues };
+  return { value: result.value };
 }
 
-function steps(issue: Issue): Step[] {
-  return (issue.path ?? []).map((step) => {
+async function safeParse(
+  schema: SafeParseSchema & { safeParseAsync?: SafeParseSchema["safeParse"] },
+  value: unknown,
+): Promise<Result> {
+  // Zod's `safeParse` throws at an asynchronous refinement or transform.
+  const method = schema.safeParseAsync ?? schema.safeParse;
+
+  const result = await method.call(schema, value);
+  if (!result.success) return { issues: result.error.issues };
+  return { value: result.data };
+}
+
+function pathOf(issue: Issue): string[] {
+  const steps = issue.path ?? [];
+
+  return steps.map((step) => {
     const key = typeof step === "object" ? step.key : step;
-    return typeof key === "symbol" ? String(key) : key;
+    return String(key);
   });
 }
 
-/** Whether an issue concerns an unknown value, its children or its parents. */
-function isAbout(
-  unknown: readonly (readonly Step[])[],
-  issue: Issue,
-): boolean {
-  const path = steps(issue).map(String);
-  return unknown.some((place) =>
-    place.every((step, index) =>
-      index >= path.length || String(step) === path[index]
-    )
-  );
+/** Whether two paths are equal, or one leads to a child of the other. */
+function pathsOverlap(left: readonly Step[], right: readonly Step[]): boolean {
+  const common = left.slice(0, right.length);
+  return common.every((step, index) => String(step) === String(right[index]));
 }
 
-function diagnostic(issue: Issue, root: Check["root"]): Diagnostic {
-  const path = steps(issue).map(String);
+function toDiagnostic(issue: Issue, root: Check["root"]): Diagnostic {
+  const path = pathOf(issue);
   return {
     severity: "error",
     summary: SUMMARY,

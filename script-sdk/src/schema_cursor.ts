@@ -6,7 +6,7 @@
 
 import { isRecord } from "./diagnostics.ts";
 import type { JsonObject } from "./json_schema.ts";
-import { childOf } from "./values.ts";
+import { childOf, valueAt } from "./values.ts";
 
 /** The schemas that may apply to one value, across unions and references. */
 export class SchemaCursor {
@@ -16,13 +16,16 @@ export class SchemaCursor {
   /** Starts at the root of several documents that describe one value. */
   static of(...documents: unknown[]): SchemaCursor {
     const cursor = new SchemaCursor();
-    documents.forEach((document) => cursor.#add(document, document));
+    for (const document of documents) {
+      cursor.#add(document, document);
+    }
     return cursor;
   }
 
-  /** The values of a keyword. The items of an array count as values. */
+  /** Returns the values of a keyword. The items of an array count as values. */
   all(keyword: string): unknown[] {
-    return [...this.#schemas.keys()].flatMap((schema) => schema[keyword] ?? []);
+    const schemas = [...this.#schemas.keys()];
+    return schemas.flatMap((schema) => schema[keyword] ?? []);
   }
 
   /** Whether a keyword is `true`. */
@@ -32,46 +35,63 @@ export class SchemaCursor {
 
   /** The constant default, if there is one. */
   get default(): unknown {
-    return [...this.#schemas.keys()].find((it) => "default" in it)?.default;
+    for (const schema of this.#schemas.keys()) {
+      if ("default" in schema) return schema.default;
+    }
+    return undefined;
   }
 
   /** The names of the declared fields. */
   get fields(): string[] {
-    const names = this.all("properties").flatMap((it) => Object.keys(it ?? {}));
-    return [...new Set(names)];
+    const names = new Set<string>();
+    for (const properties of this.all("properties")) {
+      for (const name of Object.keys(properties ?? {})) names.add(name);
+    }
+    return [...names];
   }
 
   /** Whether an object explicitly allows fields that it does not declare. */
   get isLoose(): boolean {
-    return this.all("additionalProperties").some((it) => it !== false);
+    return this.all("additionalProperties").some((schema) => schema !== false);
   }
 
   /** Whether a field must be present and cannot be null. */
   requires(field: string): boolean {
-    return this.all("required").includes(field) &&
-      !this.child(field).all("type").includes("null");
+    if (!this.all("required").includes(field)) return false;
+
+    const types = this.child(field).all("type");
+    return !types.includes("null");
   }
 
-  /** The cursor for a field or an element. */
+  /** Returns the cursor for a field or an element. */
   child(key: string | number): SchemaCursor {
     const child = new SchemaCursor();
     for (const [schema, root] of this.#schemas) {
-      child.#add(
-        childOf(schema.properties ?? schema.prefixItems, key) ?? schema.items ??
-          schema.additionalProperties,
-        root,
-      );
+      child.#add(subschemaOf(schema, key), root);
     }
     return child;
   }
 
+  /** Adds a schema, and all schemas that it combines or refers to. */
   #add(schema: unknown, root: unknown): void {
     if (!isRecord(schema) || this.#schemas.has(schema)) return;
     this.#schemas.set(schema, root);
+
     const { $ref, allOf, anyOf, oneOf } = schema;
-    [allOf, anyOf, oneOf].flat().forEach((part) => this.#add(part, root));
+    for (const part of [allOf, anyOf, oneOf].flat()) {
+      this.#add(part, root);
+    }
+
     if (typeof $ref === "string") {
-      this.#add($ref.split("/").slice(1).reduce(childOf, root), root);
+      const path = $ref.split("/").slice(1);
+      this.#add(valueAt(root, path), root);
     }
   }
+}
+
+/** Returns the schema that applies to a field or an element. */
+function subschemaOf(schema: JsonObject, key: string | number): unknown {
+  const declared = childOf(schema.properties ?? schema.prefixItems, key);
+  const fallback = schema.items ?? schema.additionalProperties;
+  return declared ?? fallback;
 }

@@ -7,7 +7,13 @@
 
 import { isRecord } from "./diagnostics.ts";
 import type { JsonObject } from "./json_schema.ts";
-import { canonicalJson, childOf, isContainer, sameJson } from "./values.ts";
+import {
+  canonicalJson,
+  childOf,
+  isContainer,
+  sameJson,
+  toRecord,
+} from "./values.ts";
 import { allSchemas, type Definition, definitionOf } from "./zod_structure.ts";
 
 /** One call in an `evaluate` request. */
@@ -27,94 +33,159 @@ export class SchemaFunctions {
 
   /** Calls functions by name. */
   evaluate(calls: readonly FunctionCall[]): Promise<unknown[]> {
-    return Promise.all(calls.map((call) => {
-      const callback = this.#functions[Number(call.function)];
-      if (callback) return callback(...call.arguments);
-      throw new Error(`The schema has no function "${call.function}".`);
-    }));
+    const results = calls.map((call) => this.#call(call));
+    return Promise.all(results);
   }
 
   /** Replaces the functions in an `x-equality` value with their names. */
   name(equality: unknown): unknown {
     if (Array.isArray(equality)) return equality.map((rule) => this.name(rule));
     if (typeof equality !== "function") return equality;
-    const name = this.#comparisons.get(equality) ??
-      this.#add(async (left, right) => {
-        try {
-          return Boolean(await equality(left, right));
-        } catch (error) {
-          // A malformed value on the server is drift; it must not block a plan.
-          console.warn("An x-equality function failed:", error);
-          return false;
-        }
-      });
-    this.#comparisons.set(equality, name);
+
+    let name = this.#comparisons.get(equality);
+    if (name === undefined) {
+      const equals = equality as Callback;
+      name = this.#add((left, right) => compare(equals, left, right));
+      this.#comparisons.set(equality, name);
+    }
+
     return { function: name };
   }
 
   /** Runs `convert` and returns its JSON Schema, with names for functions. */
   extract(schema: unknown, convert: () => unknown): JsonObject {
-    const write = (): JsonObject => {
-      const written = convert();
-      const named = (key: string, value: unknown) =>
-        key === "x-equality" ? this.name(value) : value;
-      return isRecord(written)
-        ? JSON.parse(JSON.stringify(written, named))
-        : {};
-    };
-    if (definitionOf(schema)) return this.#withoutZodDefaults(schema, write);
-    const written = write();
-    this.#nameVaryingDefaults(written, write(), write);
-    return written;
+    const exportSchema = (): JsonObject => this.#nameComparisons(convert());
+
+    const isZod = definitionOf(schema) !== undefined;
+    if (isZod) return this.#withoutZodDefaults(schema, exportSchema);
+
+    const first = exportSchema();
+    const second = exportSchema();
+    this.#nameVaryingDefaults(first, second, exportSchema);
+    return first;
   }
 
-  /** Zod would call default functions, so they return placeholders meanwhile. */
-  #withoutZodDefaults(root: unknown, write: () => JsonObject): JsonObject {
+  #call(call: FunctionCall): unknown {
+    const callback = this.#functions[Number(call.function)];
+    if (!callback) {
+      throw new Error(`The schema has no function "${call.function}".`);
+    }
+
+    return callback(...call.arguments);
+  }
+
+  /** Copies an exported schema, with names for its `x-equality` functions. */
+  #nameComparisons(exported: unknown): JsonObject {
+    if (!isRecord(exported)) return {};
+
+    const replacer = (key: string, value: unknown): unknown =>
+      key === "x-equality" ? this.name(value) : value;
+    return JSON.parse(JSON.stringify(exported, replacer));
+  }
+
+  /**
+   * Zod would call default functions, so they return placeholders meanwhile.
+   */
+  #withoutZodDefaults(
+    root: unknown,
+    exportSchema: () => JsonObject,
+  ): JsonObject {
+    const getters = this.#replaceZodDefaults(root);
+
+    try {
+      return JSON.parse(JSON.stringify(exportSchema()), liftPlaceholder);
+    } finally {
+      for (const [def, getter] of getters) {
+        Object.defineProperty(def, "defaultValue", getter);
+      }
+    }
+  }
+
+  /**
+   * Replaces default functions with placeholders, and returns their getters.
+   */
+  #replaceZodDefaults(root: unknown): Map<Definition, PropertyDescriptor> {
     const getters = new Map<Definition, PropertyDescriptor>();
+
     // Derived schemas can share a definition.
-    const schemas = Map.groupBy(allSchemas(root), definitionOf);
-    for (const [def, [schema]] of schemas) {
-      const own = def && Object.getOwnPropertyDescriptor(def, "defaultValue");
-      if (!def || !own?.get) continue;
+    const schemasByDefinition = Map.groupBy(allSchemas(root), definitionOf);
+    for (const [def, [schema]] of schemasByDefinition) {
+      if (!def) continue;
+
+      const getter = Object.getOwnPropertyDescriptor(def, "defaultValue");
+      if (!getter?.get) continue;
+
       // Named even if constant: names must not depend on permissions.
       const name = this.#add(() => def.defaultValue);
       if (!hasFunctionDefault(schema)) continue;
-      getters.set(def, own);
-      const value = { [DEFAULT_FUNCTION]: name };
-      Object.defineProperty(def, "defaultValue", { value });
+
+      const placeholder = { [DEFAULT_FUNCTION]: name };
+      getters.set(def, getter);
+      Object.defineProperty(def, "defaultValue", { value: placeholder });
     }
-    try {
-      return JSON.parse(JSON.stringify(write()), (_, part) => {
-        if (!childOf(childOf(part, "default"), DEFAULT_FUNCTION)) return part;
-        const { default: placeholder, ...keywords } = part;
-        return { ...keywords, ...placeholder };
-      });
-    } finally {
-      for (const [def, own] of getters) {
-        Object.defineProperty(def, "defaultValue", own);
-      }
-    }
+
+    return getters;
   }
 
-  /** In other libraries, a function shows as a default that varies. */
-  #nameVaryingDefaults(part: unknown, again: unknown, fresh: Callback): void {
-    if (!isContainer(part)) return;
-    for (const [key, child] of Object.entries(part)) {
-      const next = () => childOf(fresh(), key);
+  /**
+   * Names the defaults that differ between two exports of a schema, which is
+   * the only sign of a function in libraries other than Zod.
+   */
+  #nameVaryingDefaults(
+    first: unknown,
+    second: unknown,
+    exportAgain: Callback,
+  ): void {
+    if (!isContainer(first)) return;
+
+    for (const [key, firstChild] of Object.entries(first)) {
+      const secondChild = childOf(second, key);
+      const exportChild = (): unknown => childOf(exportAgain(), key);
+
       if (key !== "default") {
-        this.#nameVaryingDefaults(child, childOf(again, key), next);
+        this.#nameVaryingDefaults(firstChild, secondChild, exportChild);
         continue;
       }
-      const name = this.#add(next);
-      if (sameJson(child, childOf(again, key))) continue;
-      Reflect.deleteProperty(part, key);
-      Reflect.set(part, DEFAULT_FUNCTION, name);
+
+      const name = this.#add(exportChild);
+      if (!sameJson(firstChild, secondChild)) {
+        Reflect.deleteProperty(first, key);
+        Reflect.set(first, DEFAULT_FUNCTION, name);
+      }
     }
   }
 
+  /** Registers a function and returns its name, which is its index. */
   #add(callback: Callback): string {
-    return String(this.#functions.push(callback) - 1);
+    const name = String(this.#functions.length);
+    this.#functions.push(callback);
+    return name;
   }
+}
+
+/** Calls a script's equality function. An error counts as a difference. */
+async function compare(
+  equals: Callback,
+  left: unknown,
+  right: unknown,
+): Promise<boolean> {
+  try {
+    return Boolean(await equals(left, right));
+  } catch (error) {
+    // A malformed value on the server is drift; it must not block a plan.
+    console.warn("An x-equality function failed:", error);
+    return false;
+  }
+}
+
+/** A JSON reviver that turns a placeholder in `default` into a keyword. */
+function liftPlaceholder(_key: string, schema: unknown): unknown {
+  const placeholder = childOf(schema, "default");
+  const name = childOf(placeholder, DEFAULT_FUNCTION);
+  if (!name) return schema;
+
+  const { default: _, ...keywords } = toRecord(schema);
+  return { ...keywords, ...toRecord(placeholder) };
 }
 
 /**
@@ -125,9 +196,14 @@ export class SchemaFunctions {
 function hasFunctionDefault(schema: unknown): boolean {
   try {
     const first = readDefault(schema);
-    if (!sameJson(first.value, readDefault(schema).value)) return true;
+    const second = readDefault(schema);
+    if (!sameJson(first.value, second.value)) return true;
+
     // `() => []` is the usual way to write a constant that is not shared.
-    if (["[]", "{}"].includes(canonicalJson(first.value) ?? "")) return false;
+    const json = canonicalJson(first.value);
+    if (json === "[]" || json === "{}") return false;
+
+    // The lack of a copy only counts if this version of Zod copies constants.
     const constant = (schema as { default?: Callback }).default?.(0);
     return !first.copied && readDefault(constant).copied;
   } catch {
@@ -140,14 +216,19 @@ function hasFunctionDefault(schema: unknown): boolean {
 function readDefault(schema: unknown): { value: unknown; copied: boolean } {
   const { isArray } = Array;
   const tested: unknown[] = [];
+
+  Array.isArray = (item): item is unknown[] => {
+    tested.push(item);
+    return isArray(item);
+  };
+
   let value: unknown;
-  Array.isArray = (
-    item,
-  ): item is unknown[] => (tested.push(item), isArray(item));
   try {
     value = definitionOf(schema)?.defaultValue;
   } finally {
     Array.isArray = isArray;
   }
-  return { value, copied: tested.length > 0 && sameJson(tested[0], value) };
+
+  const copied = tested.length > 0 && sameJson(tested[0], value);
+  return { value, copied };
 }

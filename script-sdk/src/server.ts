@@ -7,7 +7,13 @@
 import { connectToHost } from "./channel.ts";
 import { markLevels } from "./console.ts";
 import type { Caller } from "./context.ts";
-import { Connection, type Incoming, RpcError } from "./json_rpc.ts";
+import {
+  code,
+  Connection,
+  type Handler,
+  type Incoming,
+  RpcError,
+} from "./json_rpc.ts";
 import {
   dispatch,
   lifecycle,
@@ -17,6 +23,7 @@ import {
   withWarnings,
 } from "./provider.ts";
 import { containUncaughtErrors, takeUncaughtErrors } from "./uncaught.ts";
+import { childOf } from "./values.ts";
 
 /** Set by the testing helpers to disable the stdio server. */
 const TESTING = Symbol.for("denobridge.testing");
@@ -37,25 +44,26 @@ let concurrentByDefault = true;
 let isServing = false;
 
 /** Stops providers from reading stdin, because tests call them directly. */
-export function keepFromServing(): void {
-  (globalThis as Record<symbol, unknown>)[TESTING] = true;
+export function disableServer(): void {
+  Reflect.set(globalThis, TESTING, true);
 }
 
 /** Makes providers non-concurrent by default. */
-export function oneCallAtATime(): void {
+export function disableConcurrencyByDefault(): void {
   concurrentByDefault = false;
 }
 
 /** Serves a provider once the script's modules have all been evaluated. */
 export function serveSoon(provider: Provider, options: ProviderOptions): void {
-  const collect = (globalThis as Record<symbol, unknown>)[COLLECTING];
+  const collect = Reflect.get(globalThis, COLLECTING);
   if (typeof collect === "function") {
     // Call synchronously: the collector identifies the module from the stack.
     collect((method: string, params: unknown) =>
-      provider[dispatch](method, params, nobody())
+      provider[dispatch](method, params, silentCaller())
     );
     return;
   }
+
   onceLoaded(() => serve(provider, options));
 }
 
@@ -63,12 +71,14 @@ export function serveSoon(provider: Provider, options: ProviderOptions): void {
 export function onceLoaded(serve: () => Promise<void>): void {
   setTimeout(() => {
     if (Object.hasOwn(globalThis, TESTING)) return;
+
     if (isServing) {
       console.error(
         "A script can define only one provider or integration, because each reads stdin.\nhint: move the others to separate files",
       );
       Deno.exit(1);
     }
+
     isServing = true;
     serve();
   });
@@ -83,38 +93,19 @@ async function serve(
       "This is a denobridge script that expects JSON-RPC requests on stdin.\nhint: run it with `denobridge try SCRIPT`",
     );
   }
-  const handler = async (
-    method: string,
-    params: unknown,
-    incoming: Incoming,
-  ): Promise<unknown> => {
-    switch (method) {
-      case "health":
-        if ((params as { logLevels?: unknown }).logLevels === true) {
-          markLevels();
-        }
-        return {
-          ok: true,
-          concurrent: options.concurrent ?? concurrentByDefault,
-          exclusive: options.concurrent === false || undefined,
-          configure: true,
-          cancel: true,
-          ...provider[lifecycle],
-        };
-      case "shutdown":
-        shutDown(connection);
-        return {};
-      default: {
-        const result = await provider[dispatch](
-          method,
-          params,
-          caller(connection, incoming),
-        );
-        return PLAIN_METHODS.includes(method)
-          ? result
-          : withWarnings(result as Members, takeUncaughtErrors());
-      }
+
+  const handler: Handler = async (method, params, incoming) => {
+    if (method === "health") return handleHealth(provider, options, params);
+    if (method === "shutdown") {
+      shutDown(connection);
+      return {};
     }
+
+    const caller = hostCaller(connection, incoming);
+    const response = await provider[dispatch](method, params, caller);
+    if (PLAIN_METHODS.includes(method)) return response;
+
+    return withWarnings(response as Members, takeUncaughtErrors());
   };
 
   containUncaughtErrors();
@@ -130,6 +121,26 @@ async function serve(
   await connection.run(readable);
 }
 
+/**
+ * Applies the host's logging request, and reports the provider's capabilities.
+ */
+function handleHealth(
+  provider: Provider,
+  options: ProviderOptions,
+  params: unknown,
+): Members {
+  if (childOf(params, "logLevels") === true) markLevels();
+
+  return {
+    ok: true,
+    concurrent: options.concurrent ?? concurrentByDefault,
+    exclusive: options.concurrent === false ? true : undefined,
+    configure: true,
+    cancel: true,
+    ...provider[lifecycle],
+  };
+}
+
 /** Exits after responding to all pending requests. */
 export async function shutDown(connection: Connection): Promise<void> {
   // Yield so that the response to `shutdown` itself is queued first.
@@ -138,26 +149,30 @@ export async function shutDown(connection: Connection): Promise<void> {
   Deno.exit(0);
 }
 
-/** A caller that discards progress and never cancels. */
-function nobody(): Caller {
-  const progress = () => Promise.resolve();
-  return { signal: new AbortController().signal, progress };
+/** Creates a caller that discards progress and never cancels. */
+function silentCaller(): Caller {
+  return {
+    signal: new AbortController().signal,
+    progress: () => Promise.resolve(),
+  };
 }
 
-function caller(connection: Connection, incoming: Incoming): Caller {
+/** Creates a caller that forwards to the host, on behalf of one request. */
+function hostCaller(connection: Connection, incoming: Incoming): Caller {
+  const { id: requestId, signal } = incoming;
+
   return {
-    signal: incoming.signal,
-    lock: (key) => connection.request("lock", { key, requestId: incoming.id }),
-    reportId: (id) =>
-      connection.notify("reportId", { id, requestId: incoming.id }),
-    progress: (message) => {
+    signal,
+    lock: (key) => connection.request("lock", { key, requestId }),
+    reportId: (id) => connection.notify("reportId", { id, requestId }),
+    progress(message) {
       if (typeof message !== "string") {
-        throw new RpcError(-32602, "A progress message must be a string");
+        throw new RpcError(
+          code.invalidParams,
+          "A progress message must be a string",
+        );
       }
-      return connection.notify("invokeProgress", {
-        message,
-        requestId: incoming.id,
-      });
+      return connection.notify("invokeProgress", { message, requestId });
     },
   };
 }

@@ -16,7 +16,7 @@ import { messageOf } from "./thrown.ts";
 const OUTPUT_FIELDS = { state: "state", sensitiveState: "state.sensitive" };
 
 /** Converts the result of `create`, and reports its ID if that fails. */
-export async function keepingId<T>(
+export async function reportIdOnError<T>(
   returned: unknown,
   context: CreateContext,
   convert: () => T | Promise<T>,
@@ -24,7 +24,8 @@ export async function keepingId<T>(
   try {
     return await convert();
   } catch (error) {
-    const id = storedId((returned as { id?: unknown } | null)?.id);
+    const result = returned as { id?: unknown } | null | undefined;
+    const id = storedId(result?.id);
     if (id !== undefined) await context.reportId(id);
     throw error;
   }
@@ -34,7 +35,8 @@ export async function keepingId<T>(
 export function withStorableOutputs(response: Members): Members {
   if (serializationError(response) === undefined) return response;
 
-  const diagnostics = [...response.diagnostics as Diagnostic[] ?? []];
+  const reported = response.diagnostics as Diagnostic[] | undefined;
+  const diagnostics = [...reported ?? []];
   const storable: Members = { id: response.id, diagnostics };
 
   for (const [field, path] of Object.entries(OUTPUT_FIELDS)) {
@@ -60,17 +62,25 @@ function storableValue(
   const fields: Members = {};
   for (const [name, field] of Object.entries(value)) {
     const fieldError = serializationError(field);
-    if (fieldError === undefined) fields[name] = field;
-    else diagnostics.push(unstorableOutput(`${path}.${name}`, fieldError));
+    if (fieldError === undefined) {
+      fields[name] = field;
+    } else {
+      diagnostics.push(unstorableOutput(`${path}.${name}`, fieldError));
+    }
   }
   return fields;
 }
 
+/**
+ * Returns the reason why `value` cannot be written as JSON, if there is one.
+ */
 function serializationError(value: unknown): string | undefined {
   try {
     JSON.stringify(value, jsonValue);
+    return undefined;
   } catch (error) {
-    return messageOf(error).split("\n")[0];
+    const [firstLine] = messageOf(error).split("\n");
+    return firstLine;
   }
 }
 

@@ -8,6 +8,7 @@
 import { stackFrames } from "./frames.ts";
 
 const MAX_CAUSES = 8;
+const MAX_FIELDS = 10;
 
 /** Fields in which APIs and clients explain an error. */
 const EXPLANATIONS = [
@@ -23,67 +24,108 @@ const EXPLANATIONS = [
   "reason",
 ];
 
-/** A readable message for any value. Never throws. */
+/** Returns a readable message for any value. Never throws. */
 export function messageOf(thrown: unknown): string {
   try {
-    return isObject(thrown)
-      ? objectMessage(thrown)
-      : thrown == null || thrown === ""
-      ? `The script threw ${JSON.stringify(thrown)}`
-      : String(thrown);
+    if (isObject(thrown)) return objectMessage(thrown);
+
+    if (thrown === undefined || thrown === null || thrown === "") {
+      return `The script threw ${JSON.stringify(thrown)}`;
+    }
+    return String(thrown);
   } catch {
     return "The script threw a value that cannot be read";
   }
 }
 
-/** The messages of the errors that led to `thrown`, nearest first. */
+/** Returns the messages of the errors that led to `thrown`, nearest first. */
 export function causesOf(thrown: unknown): string[] {
+  // Iterating over a set also visits the entries that the loop adds.
   const seen = new Set([thrown]);
   try {
     for (const error of seen) {
-      if (!isObject(error) || seen.size > MAX_CAUSES) continue;
-      const others = error instanceof AggregateError ? error.errors : [];
-      for (const cause of [error.cause, ...others]) seen.add(cause ?? thrown);
+      if (seen.size > MAX_CAUSES) break;
+      for (const cause of directCauses(error)) seen.add(cause);
     }
-  } catch { /* A getter failed. */ }
-  return [...seen].slice(1, MAX_CAUSES + 1).map((cause) =>
-    cause instanceof Error && cause.name === "Error"
-      ? `Error: ${messageOf(cause)}`
-      : messageOf(cause)
-  );
+  } catch {
+    // A getter failed. Report the causes that were found before it.
+  }
+
+  const causes = [...seen].slice(1, MAX_CAUSES + 1);
+  return causes.map(causeMessage);
 }
 
-/** The message and the stack frames. */
+function directCauses(error: unknown): unknown[] {
+  if (!isObject(error)) return [];
+
+  const aggregated = error instanceof AggregateError ? error.errors : [];
+  const causes = [error.cause, ...aggregated];
+  return causes.filter((cause) => cause !== undefined && cause !== null);
+}
+
+/** Like {@linkcode messageOf}, but also shows the name of a plain `Error`. */
+function causeMessage(cause: unknown): string {
+  const isPlainError = cause instanceof Error && cause.name === "Error";
+  const message = messageOf(cause);
+  return isPlainError ? `Error: ${message}` : message;
+}
+
+/** Returns the message of a thrown value, followed by its stack frames. */
 export function traceOf(thrown: unknown): string {
   return [messageOf(thrown), ...stackFrames(thrown)].join("\n");
 }
 
 function objectMessage(thrown: Record<string, unknown>): string {
   const { name, message } = thrown;
-  const prefix = typeof name === "string" && name !== "Error" ? name : "";
-  const text = typeof message === "string" && message !== ""
-    ? message
-    : explanation(thrown);
-  if (thrown instanceof Error) {
-    return [prefix, text].filter(Boolean).join(": ") || "Error without message";
-  }
-  if (text) return text;
-  const fields = Object.keys(thrown).slice(0, 10).join(", ") || "none";
-  return `The script threw an object without a message (fields: ${fields})`;
+  const hasMessage = typeof message === "string" && message !== "";
+  const text = hasMessage ? message : formatExplanation(thrown);
+
+  if (thrown instanceof Error) return errorMessage(name, text);
+  if (text !== "") return text;
+
+  const fields = Object.keys(thrown).slice(0, MAX_FIELDS);
+  const list = fields.join(", ") || "none";
+  return `The script threw an object without a message (fields: ${list})`;
 }
 
-/** The fields of an object that explain an error. */
-export function explanation(thrown: Record<string, unknown>): string {
-  return EXPLANATIONS.flatMap((field) => {
-    const values = [thrown[field]].flat()
-      .map((value) => isObject(value) ? value.message : value)
-      .filter((value) => typeof value === "string" || Number.isFinite(value))
-      .filter((value) => value !== "");
-    return values.length > 0 ? [`${field}: ${values.join("; ")}`] : [];
-  }).join(", ");
+/** Prefixes the message of an error with its name, unless that is `Error`. */
+function errorMessage(name: unknown, text: string): string {
+  const parts: string[] = [];
+  if (typeof name === "string" && name !== "" && name !== "Error") {
+    parts.push(name);
+  }
+  if (text !== "") parts.push(text);
+
+  if (parts.length === 0) return "Error without message";
+  return parts.join(": ");
+}
+
+/** Formats the fields of an object that explain an error. */
+export function formatExplanation(thrown: Record<string, unknown>): string {
+  const parts: string[] = [];
+
+  for (const field of EXPLANATIONS) {
+    const texts = textsIn(thrown[field]);
+    if (texts.length > 0) parts.push(`${field}: ${texts.join("; ")}`);
+  }
+
+  return parts.join(", ");
+}
+
+/** Returns the strings, numbers and messages in a value or a list of values. */
+function textsIn(field: unknown): string[] {
+  const texts: string[] = [];
+
+  for (const item of [field].flat()) {
+    const value = isObject(item) ? item.message : item;
+    const isText = typeof value === "string" && value !== "";
+    if (isText || Number.isFinite(value)) texts.push(String(value));
+  }
+
+  return texts;
 }
 
 function isObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === "function" ||
-    typeof value === "object" && value !== null;
+  if (typeof value === "function") return true;
+  return typeof value === "object" && value !== null;
 }

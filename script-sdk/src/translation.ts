@@ -14,14 +14,19 @@ export interface Translation {
   alternatives?: Translation[];
 }
 
-/** The counterpart of an object's field or a tuple's element. */
+/** Returns the counterpart of an object's field or a tuple's element. */
 export function fieldOf(known: Translation, key: string | number): Translation {
+  const alternatives = known.alternatives?.map((other) => fieldOf(other, key));
+
   return {
     input: childOf(known.input, key),
     output: childOf(known.output, key),
-    alternatives: known.alternatives?.map((other) => fieldOf(other, key))
-      .filter(({ input, output }) => input !== undefined && input !== output),
+    alternatives: alternatives?.filter(isTransformed),
   };
+}
+
+function isTransformed({ input, output }: Translation): boolean {
+  return input !== undefined && input !== output;
 }
 
 /**
@@ -29,38 +34,66 @@ export function fieldOf(known: Translation, key: string | number): Translation {
  * reorder and modify them. Among equally good matches, position decides.
  */
 export function elementFinder(
-  { alternatives: otherArrays = [], ...known }: Translation,
+  known: Translation,
 ): (element: unknown, key: string) => Translation {
-  const own = elementsOf(known);
-  const alternatives = [...own, ...otherArrays.flatMap(elementsOf)];
-  const unused = new Map(own.map((one) => [one, new Set(leaves(one.output))]));
+  const { input, output, alternatives: otherArrays = [] } = known;
+  const elements = elementsOf({ input, output });
+  const alternatives = [...elements, ...otherArrays.flatMap(elementsOf)];
+
+  const unmatched = new Map<Translation, Set<string>>();
+  for (const element of elements) {
+    unmatched.set(element, new Set(leavesOf(element.output)));
+  }
+
   return (element, key) => {
-    const wanted = leaves(element);
-    const inPlace = own[Number(key)];
-    let [best, bestScore] = [inPlace, 0];
-    for (const [candidate, has] of unused) {
-      const shared = wanted.filter((leaf) => has.has(leaf)).length;
-      const score = shared / (wanted.length + has.size);
-      if (score > bestScore || score === bestScore && candidate === inPlace) {
-        [best, bestScore] = [candidate, score];
-      }
-    }
-    if (bestScore > 0) unused.delete(best);
-    return { input: best?.input, output: best?.output, alternatives };
+    const match = takeBestMatch(unmatched, element, elements[Number(key)]);
+    return { input: match?.input, output: match?.output, alternatives };
   };
 }
 
-function elementsOf(known: Translation): Translation[] {
-  const items = Array.isArray(known.output) ? known.output : [];
-  return items.map((_, at) => fieldOf(known, at));
+/**
+ * Removes and returns the candidate that shares the most leaves with `element`.
+ * Returns `inPlace` if none shares any.
+ */
+function takeBestMatch(
+  candidates: Map<Translation, Set<string>>,
+  element: unknown,
+  inPlace: Translation | undefined,
+): Translation | undefined {
+  const wanted = leavesOf(element);
+  let best = inPlace;
+  let bestScore = 0;
+
+  for (const [candidate, candidateLeaves] of candidates) {
+    const shared = wanted.filter((leaf) => candidateLeaves.has(leaf));
+    const score = shared.length / (wanted.length + candidateLeaves.size);
+
+    const winsTie = score === bestScore && candidate === inPlace;
+    if (score > bestScore || winsTie) {
+      best = candidate;
+      bestScore = score;
+    }
+  }
+
+  if (best && bestScore > 0) candidates.delete(best);
+  return best;
 }
 
-/** The scalars in a value with their paths, ignoring case and array order. */
-function leaves(value: unknown, path = ""): string[] {
+function elementsOf(known: Translation): Translation[] {
+  if (!Array.isArray(known.output)) return [];
+  return known.output.map((_, index) => fieldOf(known, index));
+}
+
+/**
+ * Lists the scalars in a value with their paths, ignoring case and array order.
+ */
+function leavesOf(value: unknown, path = ""): string[] {
   if (!isContainer(value)) {
     return [`${path}=${canonicalJson(value)}`.toLowerCase()];
   }
-  return Object.entries(value).flatMap(([key, child]) =>
-    leaves(child, Array.isArray(value) ? path : `${path}.${key}`)
-  );
+
+  return Object.entries(value).flatMap(([key, child]) => {
+    const childPath = Array.isArray(value) ? path : `${path}.${key}`;
+    return leavesOf(child, childPath);
+  });
 }

@@ -13,20 +13,29 @@ const pending = new Set<string>();
 
 /** Records uncaught errors and unhandled rejections instead of exiting. */
 export function containUncaughtErrors(): void {
-  const record = (event: Event, thrown: unknown): void => {
-    if (event.defaultPrevented) return;
-    event.preventDefault();
-    console.debug(`Unhandled error: ${traceOf(thrown)}`);
-    pending.add([messageOf(thrown), ...causesOf(thrown)].join("\ncaused by: "));
-  };
-  addEventListener("unhandledrejection", (it) => record(it, it.reason));
-  addEventListener("error", (it) => record(it, it.error));
+  addEventListener(
+    "unhandledrejection",
+    (event) => record(event, event.reason),
+  );
+  addEventListener("error", (event) => record(event, event.error));
+}
+
+function record(event: Event, thrown: unknown): void {
+  // The script has handled the error itself.
+  if (event.defaultPrevented) return;
+
+  event.preventDefault();
+  console.debug(`Unhandled error: ${traceOf(thrown)}`);
+
+  const messages = [messageOf(thrown), ...causesOf(thrown)];
+  pending.add(messages.join("\ncaused by: "));
 }
 
 /** Returns a warning for each error since the last call of this function. */
 export function takeUncaughtErrors(): Diagnostic[] {
   const messages = [...pending];
   pending.clear();
+
   return messages.map((message) => ({
     severity: "warning",
     summary: "Unhandled error in the script",

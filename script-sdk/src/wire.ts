@@ -16,17 +16,19 @@ import type { Members } from "./provider.ts";
 /** A value or a promise of a value. */
 export type Awaitable<T> = T | Promise<T>;
 
-/** Props with the write-only ones under `writeOnly`, where there are any. */
+/** Adds the write-only props under `writeOnly`, if there are any. */
 export function joinProps(props: unknown, writeOnly: unknown): unknown {
   return join(props, "writeOnly", writeOnly);
 }
 
-/** A state or result with its secrets under `sensitive`, where there are any. */
+/**
+ * Adds the secrets of a state or result under `sensitive`, if there are any.
+ */
 export function joinSensitive(open: unknown, sensitive: unknown): unknown {
   return join(open, "sensitive", sensitive);
 }
 
-// Omits an empty field, which strict or non-nullable schemas would reject.
+/** Adds a field unless it is empty, which strict schemas would reject. */
 function join(value: unknown, name: string, part: unknown): unknown {
   if (part === null || part === undefined) return value ?? null;
   if (value === null || value === undefined) return { [name]: part };
@@ -38,27 +40,28 @@ export function splitSensitive(value: unknown): [unknown, unknown] {
   if (!isRecord(value) || !Object.hasOwn(value, "sensitive")) {
     return [value, undefined];
   }
+
   const { sensitive, ...open } = value;
   return [open, sensitive];
 }
 
-/** The `state` and `sensitiveState` fields of a response. */
+/** Returns the `state` and `sensitiveState` fields of a response. */
 export function stateMembers(state: unknown): Members {
   const [open, sensitive] = splitSensitive(state);
-  return defined({ state: open, sensitiveState: sensitive });
+  return omitUndefined({ state: open, sensitiveState: sensitive });
 }
 
-/** The `result` and `sensitiveResult` fields of a response. */
+/** Returns the `result` and `sensitiveResult` fields of a response. */
 export function resultMembers(result: unknown): Members {
   const [open, sensitive] = splitSensitive(result);
-  return defined({ result: open, sensitiveResult: sensitive });
+  return omitUndefined({ result: open, sensitiveResult: sensitive });
 }
 
 /** Removes `undefined` fields. */
-export function defined(members: Members): Members {
-  return Object.fromEntries(
-    Object.entries(members).filter(([, value]) => value !== undefined),
-  );
+export function omitUndefined(members: Members): Members {
+  const entries = Object.entries(members);
+  const present = entries.filter(([, value]) => value !== undefined);
+  return Object.fromEntries(present);
 }
 
 /** Separates the diagnostics from a method's return value. */
@@ -66,11 +69,10 @@ export function takeDiagnostics(
   returned: unknown,
 ): { rest: unknown; diagnostics: Diagnostic[] } {
   if (!isDiagnostics(returned)) return { rest: returned, diagnostics: [] };
+
   const { diagnostics, ...rest } = returned;
-  return {
-    rest: Object.keys(rest).length > 0 ? rest : undefined,
-    diagnostics,
-  };
+  const hasOtherFields = Object.keys(rest).length > 0;
+  return { rest: hasOtherFields ? rest : undefined, diagnostics };
 }
 
 /**
@@ -82,9 +84,12 @@ export function takeValue(
   name: string,
 ): { value: unknown; diagnostics: Diagnostic[] } {
   const { rest, diagnostics } = takeDiagnostics(returned);
-  const named = diagnostics.length > 0 && isRecord(rest) &&
-    Object.keys(rest).length === 1 && Object.hasOwn(rest, name);
-  return { value: named ? rest[name] : rest, diagnostics };
+  if (diagnostics.length === 0 || !isRecord(rest)) {
+    return { value: rest, diagnostics };
+  }
+
+  const isWrapped = Object.keys(rest).length === 1 && Object.hasOwn(rest, name);
+  return { value: isWrapped ? rest[name] : rest, diagnostics };
 }
 
 /** Adds diagnostics to a response, if there are any. */
@@ -95,9 +100,10 @@ export function withDiagnostics(
   return diagnostics.length > 0 ? { ...members, diagnostics } : members;
 }
 
-/** The response of a method that only reports completion. */
+/** Returns the response of a method that only reports completion. */
 export function doneMembers(returned: unknown): Members {
   const { diagnostics } = takeDiagnostics(returned);
-  const done = hasError(diagnostics) ? {} : { done: true };
-  return withDiagnostics(done, diagnostics);
+  if (hasError(diagnostics)) return { diagnostics };
+
+  return withDiagnostics({ done: true }, diagnostics);
 }

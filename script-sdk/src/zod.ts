@@ -32,7 +32,7 @@ import {
   type Check,
   type Infer,
   type InferInput,
-  parseAll,
+  parseOrThrow,
   propsCheck,
   type Schema,
 } from "./schema.ts";
@@ -49,7 +49,24 @@ export type StateOf<TState> = TState extends Schema ? Infer<TState>
   : TState extends { create: unknown } ? void
   : TState;
 
-/** A resource with schemas for its props and, if it has one, its state. */
+/**
+ * Defines a resource with schemas for its props and, if it has one, its state.
+ *
+ * ```ts
+ * import { ZodResourceProvider } from "@denobridge/script-sdk";
+ * import { z } from "@zod/zod";
+ *
+ * export default new ZodResourceProvider(z.object({ path: z.string() }), {
+ *   async create({ path }) {
+ *     await Deno.mkdir(path);
+ *     return { id: path };
+ *   },
+ *   async delete(id) {
+ *     await Deno.remove(id);
+ *   },
+ * });
+ * ```
+ */
 export class ZodResourceProvider<
   TProps extends Schema,
   TState = void,
@@ -73,21 +90,40 @@ export class ZodResourceProvider<
       | ZodResourceOptions,
     lastOptions?: ZodResourceOptions,
   ) {
-    const rest: unknown[] = [
-      stateSchemaOrMethods,
-      methodsOrOptions,
-      lastOptions,
-    ];
-    const state = isSchema(rest[0]) ? rest.shift() as Schema : undefined;
+    let state: Schema | undefined;
+    let rest: unknown[] = [stateSchemaOrMethods, methodsOrOptions];
+    if (isSchema(stateSchemaOrMethods)) {
+      state = stateSchemaOrMethods;
+      rest = [methodsOrOptions, lastOptions];
+    }
+
     const [methods, options] = rest as [AnyResource, ZodResourceOptions?];
-    super(checkedResource(propsSchema, state, methods, () => options?.fixes), {
+    const getFixes = () => options?.fixes;
+
+    super(checkedResource(propsSchema, state, methods, getFixes), {
       ...options,
       schema: { ...options?.schema, props: propsSchema, state },
     });
   }
 }
 
-/** A data source with schemas for its props and its result. */
+/**
+ * Defines a data source with schemas for its props and its result.
+ *
+ * ```ts
+ * import { ZodDatasourceProvider } from "@denobridge/script-sdk";
+ * import { z } from "@zod/zod";
+ *
+ * const props = z.object({ path: z.string() });
+ * const result = z.object({ text: z.string() });
+ *
+ * export default new ZodDatasourceProvider(props, result, {
+ *   async read({ path }) {
+ *     return { text: await Deno.readTextFile(path) };
+ *   },
+ * });
+ * ```
+ */
 export class ZodDatasourceProvider<
   TProps extends Schema,
   TResult extends Schema,
@@ -100,8 +136,8 @@ export class ZodDatasourceProvider<
     options?: Omit<DatasourceOptions, "schema">,
   ) {
     super({
-      async read(given, context) {
-        const [props] = await parseAll([propsCheck(propsSchema, given)]);
+      async read(input, context) {
+        const props = await parseOrThrow(propsCheck(propsSchema, input));
         const returned = await methods.read(props as Infer<TProps>, context);
         return await checkResult(returned, resultSchema) as Infer<TResult>;
       },
@@ -109,7 +145,10 @@ export class ZodDatasourceProvider<
   }
 }
 
-/** An ephemeral resource with schemas for its props, its result and its private data. */
+/**
+ * An ephemeral resource with schemas for its props, its result and its private
+ * data.
+ */
 export class ZodEphemeralResourceProvider<
   TProps extends Schema,
   TResult extends Schema,
@@ -153,8 +192,8 @@ export class ZodActionProvider<TProps extends Schema>
     options?: Omit<ActionOptions, "schema">,
   ) {
     super({
-      async invoke(given, progress, context) {
-        const [props] = await parseAll([propsCheck(propsSchema, given)]);
+      async invoke(input, progress, context) {
+        const props = await parseOrThrow(propsCheck(propsSchema, input));
         return await methods.invoke(props as Infer<TProps>, progress, context);
       },
     }, { ...options, schema: { props: propsSchema } });
@@ -166,14 +205,16 @@ export class ZodActionProvider<TProps extends Schema>
 type AnyEphemeral = EphemeralResourceProviderMethods<any, any, any>;
 
 function isSchema(value: unknown): value is Schema {
-  return typeof value === "object" && value !== null &&
-      ("safeParse" in value || "~standard" in value) ||
-    typeof value === "function" && "~standard" in value;
+  // ArkType's schemas are functions.
+  if (typeof value === "function") return "~standard" in value;
+  if (typeof value !== "object" || value === null) return false;
+
+  return "safeParse" in value || "~standard" in value;
 }
 
 async function parseResult(schema: Schema, value: unknown): Promise<unknown> {
   const check: Check = { schema, value, root: "result", reserved: "sensitive" };
-  return (await parseAll([check]))[0];
+  return await parseOrThrow(check);
 }
 
 /** Parses a result that is returned alone or alongside diagnostics. */
@@ -182,51 +223,67 @@ async function checkResult(
   schema: Schema,
 ): Promise<unknown> {
   const { value, diagnostics } = takeValue(returned, "result");
-  // Diagnostics alone: there is no value.
-  if (diagnostics.length > 0 && value === undefined) return returned;
+  if (diagnostics.length === 0) return await parseResult(schema, value);
+
+  // The method has returned only diagnostics.
+  if (value === undefined) return returned;
+
   const result = await parseResult(schema, value);
-  return diagnostics.length > 0 ? { result, diagnostics } : result;
+  return { result, diagnostics };
 }
 
+async function parsePrivateData(
+  schema: Schema,
+  value: unknown,
+): Promise<unknown> {
+  if (value === null || value === undefined) return undefined;
+  return await parseOrThrow({ schema, value });
+}
+
+/** Parses the private data in the return value of `open` or `renew`. */
+async function checkLease<T>(schema: Schema, lease: T): Promise<T> {
+  if (!isRecord(lease) || lease.privateData == null) return lease;
+
+  const privateData = await parsePrivateData(schema, lease.privateData);
+  return { ...lease, privateData };
+}
+
+/** Wraps `methods` so that they receive and return parsed values. */
 function checkedEphemeral(
   propsSchema: Schema,
   resultSchema: Schema,
   privateDataSchema: Schema,
   methods: AnyEphemeral,
 ): AnyEphemeral {
-  const privateData = async (value: unknown) => {
-    if (value === null || value === undefined) return undefined;
-    return (await parseAll([{ schema: privateDataSchema, value }]))[0];
-  };
-  const lease = async <T>(returned: T): Promise<T> => {
-    if (!isRecord(returned) || returned.privateData == null) return returned;
-    return {
-      ...returned,
-      privateData: await privateData(returned.privateData),
-    };
-  };
   const checked: AnyEphemeral = {
-    async open(given, context) {
-      const [props] = await parseAll([propsCheck(propsSchema, given)]);
-      const returned = await lease(await methods.open(props, context));
-      const { rest } = takeDiagnostics(returned);
-      if (!isRecord(rest)) return returned;
-      return {
-        ...returned,
-        result: await parseResult(resultSchema, rest.result),
-      };
+    async open(input, context) {
+      const props = await parseOrThrow(propsCheck(propsSchema, input));
+      const returned = await methods.open(props, context);
+      const lease = await checkLease(privateDataSchema, returned);
+
+      const { rest } = takeDiagnostics(lease);
+      if (!isRecord(rest)) return lease;
+
+      const result = await parseResult(resultSchema, rest.result);
+      return { ...lease, result };
     },
   };
+
   const { renew, close } = methods;
   if (renew) {
-    checked.renew = async (given, context) =>
-      await lease(
-        await renew.call(methods, await privateData(given), context),
-      );
+    checked.renew = async (stored, context) => {
+      const privateData = await parsePrivateData(privateDataSchema, stored);
+      const returned = await renew.call(methods, privateData, context);
+      return await checkLease(privateDataSchema, returned);
+    };
   }
+
   if (close) {
-    checked.close = async (given, context) =>
-      await close.call(methods, await privateData(given), context);
+    checked.close = async (stored, context) => {
+      const privateData = await parsePrivateData(privateDataSchema, stored);
+      return await close.call(methods, privateData, context);
+    };
   }
+
   return checked;
 }

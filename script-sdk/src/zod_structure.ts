@@ -38,50 +38,78 @@ interface Internals {
   parent?: Schema;
 }
 
-function internals(schema: unknown): Internals | undefined {
+function internalsOf(schema: unknown): Internals | undefined {
   return (schema as { _zod?: Internals } | null | undefined)?._zod;
 }
 
-/** The definition of a Zod schema. */
+/** Returns the metadata that `meta()` has attached to a Zod schema. */
+export function metadataOf(schema: object): Record<string, unknown> {
+  if (!("meta" in schema) || typeof schema.meta !== "function") return {};
+  return schema.meta() ?? {};
+}
+
+/** Returns the names of the fields that an object's definition declares. */
+export function declaredFields(def: Definition): string[] {
+  return Object.keys(def.shape ?? {});
+}
+
+/** Returns the definition of a Zod schema, or `undefined` for other values. */
 export function definitionOf(schema: unknown): Definition | undefined {
-  return internals(schema)?.def;
+  return internalsOf(schema)?.def;
 }
 
 /** Removes wrappers such as `optional`, `default` and `lazy`. */
 export function unwrap(schema: Schema): Schema {
-  const inner = definitionOf(schema)?.innerType ?? internals(schema)?.innerType;
+  const inner = definitionOf(schema)?.innerType ??
+    internalsOf(schema)?.innerType;
   return inner ? unwrap(inner) : schema;
 }
 
-/** The schema of a field or element; `undefined` if parsing would drop it. */
+/**
+ * Returns the schema of a field or element, or `undefined` if parsing would
+ * drop it.
+ */
 export function childSchema(def: Definition, key: string): Schema | undefined {
   if (def.shape && Object.hasOwn(def.shape, key)) return def.shape[key];
-  const child = def.items?.[Number(key)] ?? def.rest ?? def.element ??
-    def.valueType ?? def.catchall;
-  return definitionOf(child)?.type === "never" ? undefined : child;
+
+  // A definition has only the fields for its own kind of container.
+  const tupleItem = def.items?.[Number(key)] ?? def.rest;
+  const otherField = def.valueType ?? def.catchall;
+  const child = tupleItem ?? def.element ?? otherField;
+
+  if (definitionOf(child)?.type === "never") return undefined;
+  return child;
 }
 
 /** Whether the definition describes a container of the same kind as `value`. */
 export function describesContainer(def: Definition, value: unknown): boolean {
-  return Array.isArray(value)
-    ? def.type === "array" || def.type === "tuple"
-    : isRecord(value) && (def.type === "object" || def.type === "record");
+  if (Array.isArray(value)) return def.type === "array" || def.type === "tuple";
+  if (isRecord(value)) return def.type === "object" || def.type === "record";
+  return false;
 }
 
-/** A Zod schema and all schemas inside it, in a repeatable order. */
+/** Returns a Zod schema and all schemas inside it, in a repeatable order. */
 export function allSchemas(root: unknown): Set<unknown> {
-  const found = new Set([root]);
-  for (const schema of found) {
-    const { def, innerType, parent } = internals(schema) ?? {};
-    if (!def) continue;
-    const children = [
-      [parent, innerType, def.innerType, def.in, def.out, def.left, def.right],
-      [def.catchall, def.valueType, def.element, def.rest],
-      Object.values(def.shape ?? {}),
-      def.items,
-      def.options,
-    ];
-    for (const child of children.flat()) if (child) found.add(child);
+  // Iterating over a set also visits the entries that the loop adds.
+  const schemas = new Set([root]);
+  for (const schema of schemas) {
+    for (const child of referencedSchemas(schema)) schemas.add(child);
   }
-  return found;
+
+  return schemas;
+}
+
+/** Returns the schemas that a Zod schema directly contains or derives from. */
+function referencedSchemas(schema: unknown): unknown[] {
+  const { def, innerType, parent } = internalsOf(schema) ?? {};
+  if (!def) return [];
+
+  const groups = [
+    [parent, innerType, def.innerType, def.in, def.out, def.left, def.right],
+    [def.catchall, def.valueType, def.element, def.rest],
+    Object.values(def.shape ?? {}),
+    def.items,
+    def.options,
+  ];
+  return groups.flat().filter(Boolean);
 }

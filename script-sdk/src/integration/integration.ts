@@ -4,9 +4,9 @@
  * @module
  */
 
-import { isRecord } from "../diagnostics.ts";
-import { Connection, type Incoming, RpcError } from "../json_rpc.ts";
+import { Connection, type Handler, RpcError } from "../json_rpc.ts";
 import { onceLoaded, shutDown } from "../server.ts";
+import { toRecord } from "../values.ts";
 import { DENOBRIDGE_VERSION } from "../version.ts";
 import type { Awaitable } from "../wire.ts";
 import { type Hook, type HookEvents, methods } from "./hooks.ts";
@@ -62,6 +62,12 @@ export const ask: unique symbol = Symbol("ask");
 /** Writes a line to the host's log. */
 type Log = HookContext["log"];
 
+/** The handler of any hook. The host sends the event that matches its type. */
+type AnyHook = (
+  event: unknown,
+  context: HookContext,
+) => Awaitable<Result | void>;
+
 /** An integration that is served over the process's standard streams. */
 export class Integration {
   readonly #options: IntegrationOptions;
@@ -71,16 +77,7 @@ export class Integration {
   /** Starts handling requests once the script has finished loading. */
   constructor(options: IntegrationOptions) {
     this.#options = options;
-    const hooks = Object.keys(options.hooks) as Hook[];
-    const unknown = hooks.find((hook) => !Object.hasOwn(methods, hook));
-    if (unknown !== undefined) {
-      throw new TypeError(
-        `Unknown hook "${unknown}"; expected one of: ${
-          Object.keys(methods).join(", ")
-        }`,
-      );
-    }
-    this.#hooks = new Map(hooks.map((hook) => [methods[hook], hook]));
+    this.#hooks = hooksByMethod(options.hooks);
     onceLoaded(() => this.#serve());
   }
 
@@ -91,42 +88,60 @@ export class Integration {
     signal: AbortSignal,
     log: Log,
   ): Promise<unknown> {
-    if (method === "initialize") {
-      return await this.#begin(params as Initialize, log);
+    switch (method) {
+      case "initialize":
+        return await this.#handleInitialize(params as Initialize, log);
+      case "shutdown":
+        return await this.#handleShutdown(params);
+      default:
+        return await this.#handleEvent(method, params, signal, log);
     }
-    if (method === "shutdown") {
-      const reason = isRecord(params) ? params.reason : undefined;
-      await this.#options.shutdown?.(reason as ShutdownReason ?? "complete");
-      return null;
-    }
+  }
+
+  async #handleShutdown(params: unknown): Promise<null> {
+    const reason = toRecord(params).reason ?? "complete";
+    await this.#options.shutdown?.(reason as ShutdownReason);
+    return null;
+  }
+
+  async #handleEvent(
+    method: string,
+    event: unknown,
+    signal: AbortSignal,
+    log: Log,
+  ): Promise<Result> {
     const hook = this.#hooks.get(method);
     if (hook === undefined) throw RpcError.methodNotFound(method);
     if (this.#initialize === undefined) {
       throw new Error(`Received "${method}" before "initialize"`);
     }
+
+    const handler = this.#options.hooks[hook] as AnyHook;
     const context = { ...this.#context(this.#initialize, log), signal };
-    const run = this.#options.hooks[hook] as (
-      event: unknown,
-      context: HookContext,
-    ) => Awaitable<Result | void>;
-    return await run(params, context) ?? pass();
+
+    const result = await handler(event, context);
+    return result ?? pass();
   }
 
-  async #begin(initialize: Initialize, log: Log): Promise<unknown> {
+  async #handleInitialize(initialize: Initialize, log: Log): Promise<unknown> {
     if (initialize.protocol_version !== PROTOCOL_VERSION) {
       throw new Error(
         `unsupported protocol version: expected ${PROTOCOL_VERSION}, found ${initialize.protocol_version}`,
       );
     }
+
     this.#initialize = { ...initialize, settings: initialize.settings ?? {} };
     await this.#options.initialize?.(this.#context(this.#initialize, log));
+
     const { name, version, filter } = this.#options;
-    return {
+    const response: Record<string, unknown> = {
       name,
       version: version ?? DENOBRIDGE_VERSION,
       subscribed_hooks: [...this.#hooks.keys()],
-      ...(filter && { filter }),
     };
+    if (filter) response.filter = filter;
+
+    return response;
   }
 
   #context(initialize: Initialize, log: Log): Omit<HookContext, "signal"> {
@@ -137,22 +152,39 @@ export class Integration {
     const log: Log = (level, message) => {
       connection.notify("log", { level, message }).catch(() => {});
     };
-    const handler = async (
-      method: string,
-      params: unknown,
-      incoming: Incoming,
-    ): Promise<unknown> => {
-      const answer = await this[ask](method, params, incoming.signal, log);
+    const handler: Handler = async (method, params, { signal }) => {
+      const response = await this[ask](method, params, signal, log);
       if (method === "shutdown") shutDown(connection);
-      return answer;
+      return response;
     };
+
     const connection = new Connection(Deno.stdout.writable, handler, {
       cancelMethod: "cancel",
     });
     await connection.run(Deno.stdin.readable);
+
     // The host has disconnected, so exit despite open timers or sockets.
     Deno.exit(0);
   }
+}
+
+/**
+ * Maps protocol methods to the hooks that handle them. Rejects unknown hooks.
+ */
+function hooksByMethod(hooks: Hooks): Map<string, Hook> {
+  const byMethod = new Map<string, Hook>();
+
+  for (const hook of Object.keys(hooks) as Hook[]) {
+    if (!Object.hasOwn(methods, hook)) {
+      const expected = Object.keys(methods).join(", ");
+      throw new TypeError(
+        `Unknown hook "${hook}"; expected one of: ${expected}`,
+      );
+    }
+    byMethod.set(methods[hook], hook);
+  }
+
+  return byMethod;
 }
 
 /**
@@ -190,7 +222,7 @@ export function warn(
   message: string | string[],
   further: Further = {},
 ): Result {
-  return { status: "warn", ...lines(message), ...further };
+  return { status: "warn", ...messageFields(message), ...further };
 }
 
 /** Returns a result that reports one or more policy violations. */
@@ -198,9 +230,9 @@ export function fail(
   message: string | string[],
   further: Further = {},
 ): Result {
-  return { status: "fail", ...lines(message), ...further };
+  return { status: "fail", ...messageFields(message), ...further };
 }
 
-function lines(message: string | string[]): Partial<Result> {
+function messageFields(message: string | string[]): Partial<Result> {
   return typeof message === "string" ? { message } : { messages: message };
 }

@@ -18,7 +18,9 @@ export interface Host {
 export interface Run {
   /** An ID shared by all provider processes of the run. */
   id: string;
-  /** An event counter: per provider process, or per run with `denobridge run`. */
+  /**
+   * An event counter: per provider process, or per run with `denobridge run`.
+   */
   seq: number;
   /** The kind of host. */
   host: "terraform" | "pulumi";

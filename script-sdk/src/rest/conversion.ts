@@ -7,7 +7,7 @@
 import type { Members } from "../provider.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
 import { childOf, isEmpty } from "../values.ts";
-import { defined } from "../wire.ts";
+import { omitUndefined } from "../wire.ts";
 import { converted, isUnset, undeclaredKeys } from "./fields.ts";
 import type { Remote } from "./remote.ts";
 import { placeholders } from "./template.ts";
@@ -34,7 +34,7 @@ export function propsOf(remote: Remote, object: Members): Members {
   }
 
   for (const name of looseProps(remote)) props[name] = childOf(object, name);
-  return defined(props);
+  return omitUndefined(props);
 }
 
 /** The props in the API's format. `object` is the API's object, for a request that replaces it. */
@@ -126,7 +126,7 @@ export function outputsOf(
         outputs[name] = objects.map(read).find((it) => it !== undefined);
       }
     }
-    return defined(outputs);
+    return omitUndefined(outputs);
   };
 
   return layout.definition.state && collect(layout.state, stored);

@@ -8,8 +8,13 @@ import { DatasourceProvider } from "../datasource.ts";
 import type { DescriptionOptions } from "../describe.ts";
 import { parseLeniently } from "../lenient.ts";
 import type { Members } from "../provider.ts";
-import { type Infer, parseAll, propsCheck, type Schema } from "../schema.ts";
-import { defined } from "../wire.ts";
+import {
+  type Infer,
+  parseOrThrow,
+  propsCheck,
+  type Schema,
+} from "../schema.ts";
+import { omitUndefined } from "../wire.ts";
 import type { Api } from "./client.ts";
 import { outputsOf } from "./conversion.ts";
 import type { RestDefinition } from "./definition.ts";
@@ -60,7 +65,7 @@ export class RestDataSource<TProps extends Schema, TResult extends Schema>
       unwrap,
       ...options
     } = definition;
-    const requests = defined({
+    const requests = omitUndefined({
       collection,
       emptyListStatus,
       fields,
@@ -83,7 +88,7 @@ export class RestDataSource<TProps extends Schema, TResult extends Schema>
 
     super({
       async read(given, context) {
-        const [parsed] = await parseAll([propsCheck(props, given)]);
+        const parsed = await parseOrThrow(propsCheck(props, given));
         const remote = new Remote(
           layout,
           api(context),

@@ -9,7 +9,7 @@ import { jsonValue } from "../json_rpc.ts";
 import type { Members } from "../provider.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
 import { childOf, fieldAt, isContainer, isEmpty } from "../values.ts";
-import { defined } from "../wire.ts";
+import { omitUndefined } from "../wire.ts";
 import { counterparts } from "./counterparts.ts";
 import type { FieldMapping } from "./definition.ts";
 import type { RestOptions } from "./options.ts";
@@ -140,7 +140,7 @@ export class Fields {
       ];
     });
 
-    return defined(Object.fromEntries([...declared, ...others]));
+    return omitUndefined(Object.fromEntries([...declared, ...others]));
   }
 
   #encoded(
@@ -196,7 +196,7 @@ export class Fields {
         }),
       ];
     });
-    return defined(Object.fromEntries([...unmanaged, ...fields]));
+    return omitUndefined(Object.fromEntries([...unmanaged, ...fields]));
   }
 }
 

@@ -4,12 +4,11 @@
  * @module
  */
 
-import { addKeywordsWithSensitive, type Fixes } from "../fixes.ts";
-import { jsonSchema } from "../json_schema.ts";
+import { exportWithFixes, type Fixes } from "../fixes.ts";
 import type { SafeParseSchema, Schema } from "../schema.ts";
 import { SchemaCursor } from "../schema_cursor.ts";
 import { childOf } from "../values.ts";
-import { defined } from "../wire.ts";
+import { omitUndefined } from "../wire.ts";
 import type { ListOptions, RestDefinition, StepOptions } from "./definition.ts";
 import type { Json } from "./options.ts";
 import { IdTemplate, type Parameters, placeholders } from "./template.ts";
@@ -203,7 +202,9 @@ function stepOptions(
 
 function parseEndpoint(text: string): Partial<Endpoint> | undefined {
   const parts = /^([A-Z]+)?\s*(\/.*)?$/.exec(text);
-  return parts ? defined({ method: parts[1], path: parts[2] }) : undefined;
+  return parts
+    ? omitUndefined({ method: parts[1], path: parts[2] })
+    : undefined;
 }
 
 function cursorOf(
@@ -211,13 +212,12 @@ function cursorOf(
   direction: "input" | "output",
   fixes?: Fixes,
 ): SchemaCursor {
-  const exported = schema && jsonSchema(schema, direction);
+  const exported = exportWithFixes(schema, direction, fixes);
   if (schema && !exported) {
     throw new Error(
       "A REST resource needs a schema library that exports JSON Schema",
     );
   }
 
-  addKeywordsWithSensitive(exported, fixes);
   return SchemaCursor.of(exported);
 }

@@ -16,20 +16,30 @@ export interface Invoked {
   warnings: Diagnostic[];
 }
 
-/** Invokes an action. */
+/**
+ * Invokes an action, and collects its progress messages and warnings.
+ *
+ * ```ts
+ * import { invoke } from "@denobridge/script-sdk/testing";
+ * import restart from "./restart.ts";
+ *
+ * const { progress } = await invoke(restart, { service: "web" });
+ * ```
+ */
 export async function invoke<TProps>(
   provider: ActionProvider<TProps>,
   props: TProps,
   options: CallOptions = {},
 ): Promise<Invoked> {
   const progress: string[] = [];
-  const answer = await call(provider, "invoke", { props }, {
-    ...options,
-    progress: (message) => {
-      progress.push(message);
-      options.progress?.(message);
-    },
-  });
-  if (answer.done === false) throw new Error('"invoke" returned done: false');
-  return { progress, warnings: warningsOf(answer) };
+  const onProgress = (message: string): void => {
+    progress.push(message);
+    options.progress?.(message);
+  };
+
+  const callOptions = { ...options, progress: onProgress };
+  const response = await call(provider, "invoke", { props }, callOptions);
+  if (response.done === false) throw new Error('"invoke" returned done: false');
+
+  return { progress, warnings: warningsOf(response) };
 }

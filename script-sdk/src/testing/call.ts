@@ -4,6 +4,7 @@
  * @module
  */
 
+import type { Caller } from "../context.ts";
 import {
   type Diagnostic,
   type Diagnostics,
@@ -11,7 +12,7 @@ import {
   isDiagnostics,
   isRecord,
 } from "../diagnostics.ts";
-import { jsonValue, RpcError } from "../json_rpc.ts";
+import { code, jsonValue, RpcError } from "../json_rpc.ts";
 import { storedId } from "../object_id.ts";
 import { dispatch, type Members, type Provider } from "../provider.ts";
 
@@ -38,17 +39,22 @@ export class OperationFailed extends Error {
   /** Creates the error from a method's response. */
   constructor(method: string, answer: Members & Diagnostics) {
     const { diagnostics } = answer;
-    const texts = diagnostics.map(({ severity, summary, detail, propPath }) => {
-      const place = propPath ? ` (${propPath.join(".")})` : "";
-      return `\n  ${severity}: ${summary}${place}${
-        detail ? `: ${detail}` : ""
-      }`;
-    });
-    super(`"${method}" failed:${texts.join("")}`);
+    const lines = diagnostics.map(formatDiagnostic);
+    super([`"${method}" failed:`, ...lines].join("\n  "));
+
     this.name = "OperationFailed";
     this.diagnostics = diagnostics;
     this.answer = answer;
   }
+}
+
+function formatDiagnostic(diagnostic: Diagnostic): string {
+  const { severity, summary, detail, propPath } = diagnostic;
+
+  let text = `${severity}: ${summary}`;
+  if (propPath) text += ` (${propPath.join(".")})`;
+  if (detail) text += `: ${detail}`;
+  return text;
 }
 
 /**
@@ -65,40 +71,61 @@ export async function call(
   options: CallOptions = {},
 ): Promise<Members> {
   const ended = Promise.withResolvers<void>();
-  let held: string | undefined;
-  const caller = {
-    async lock(key: string): Promise<void> {
-      if (held === key) return;
-      if (held !== undefined) throw new Error("a call can hold only one lock");
-      const previous = locks.get(held = key);
-      locks.set(key, Promise.all([previous, ended.promise]));
-      await previous;
-    },
+  const caller = testCaller(options, ended.promise);
+
+  let returned: unknown;
+  try {
+    returned = await provider[dispatch](method, roundTrip(params), caller);
+  } finally {
+    ended.resolve();
+  }
+
+  const response = roundTrip(withExactIds(returned)) as Members;
+  if (isDiagnostics(response) && hasError(response.diagnostics)) {
+    throw new OperationFailed(method, response);
+  }
+  return response;
+}
+
+/**
+ * Creates the caller for one call, which holds its lock until `ended` resolves.
+ */
+function testCaller(options: CallOptions, ended: Promise<void>): Caller {
+  let heldKey: string | undefined;
+
+  return {
     signal: options.signal ?? new AbortController().signal,
     reportId: options.reportId,
-    progress: (message: string) => {
+
+    progress(message) {
       options.progress?.(message);
       return Promise.resolve();
     },
+
+    async lock(key) {
+      if (heldKey === key) return;
+      if (heldKey !== undefined) {
+        throw new Error("a call can hold only one lock");
+      }
+      heldKey = key;
+
+      const previous = locks.get(key);
+      locks.set(key, Promise.all([previous, ended]));
+      await previous;
+    },
   };
-  const answer = await provider[dispatch](method, transmitted(params), caller)
-    .finally(ended.resolve);
-  const received = transmitted(withExactIds(answer)) as Members;
-  if (isDiagnostics(received) && hasError(received.diagnostics)) {
-    throw new OperationFailed(method, received);
-  }
-  return received;
 }
 
 /** Converts `bigint` IDs to strings, because parsing JSON would round them. */
-function withExactIds(answer: unknown): unknown {
-  if (!isRecord(answer)) return answer;
-  const { id, objects } = answer;
-  return {
-    ...answer,
-    ...(typeof id === "bigint" && { id: storedId(id) }),
-    ...(Array.isArray(objects) && { objects: objects.map(withExactIds) }),
-  };
+function withExactIds(response: unknown): unknown {
+  if (!isRecord(response)) return response;
+
+  const { id, objects } = response;
+  const converted = { ...response };
+  if (typeof id === "bigint") converted.id = storedId(id);
+  if (Array.isArray(objects)) converted.objects = objects.map(withExactIds);
+
+  return converted;
 }
 
 /** Calls an optional method. Returns `undefined` if it is not implemented. */
@@ -108,36 +135,37 @@ export async function callOptional(
   try {
     return await call(...args);
   } catch (error) {
-    if (error instanceof RpcError && error.code === -32601) return undefined;
+    if (error instanceof RpcError && error.code === code.methodNotFound) {
+      return undefined;
+    }
     throw error;
   }
 }
 
-/** The warnings in a response. */
-export function warningsOf(answer: Members): Diagnostic[] {
-  return isDiagnostics(answer) ? answer.diagnostics : [];
+/** Returns the warnings in a successful response. */
+export function warningsOf(response: Members): Diagnostic[] {
+  return isDiagnostics(response) ? response.diagnostics : [];
 }
 
 /** Round-trips a value through JSON. */
-export function transmitted(value: unknown): unknown {
+export function roundTrip(value: unknown): unknown {
   const text = JSON.stringify(value, jsonValue);
   return text === undefined ? null : JSON.parse(text);
 }
 
 /** Whether two values are the same on the wire. */
 export function sameOnWire(left: unknown, right: unknown): boolean {
-  return sorted(left) === sorted(right);
+  return normalizedJson(left) === normalizedJson(right);
 }
 
-function sorted(value: unknown): string {
-  return JSON.stringify(
-    transmitted(value),
-    (_, member) =>
-      typeof member === "object" && member !== null && !Array.isArray(member)
-        // Null and absent fields are equivalent.
-        ? Object.fromEntries(
-          Object.entries(member).filter(([, inner]) => inner !== null).sort(),
-        )
-        : member,
-  );
+function normalizedJson(value: unknown): string {
+  return JSON.stringify(roundTrip(value), normalizeFields);
+}
+
+/** A JSON replacer that sorts fields, and treats null fields as absent. */
+function normalizeFields(_key: string, value: unknown): unknown {
+  if (!isRecord(value)) return value;
+
+  const entries = Object.entries(value).filter(([, field]) => field !== null);
+  return Object.fromEntries(entries.sort());
 }

@@ -5,7 +5,6 @@
  */
 
 import type { EphemeralResourceProvider } from "../ephemeral_resource.ts";
-import type { Members } from "../provider.ts";
 import { joinSensitive } from "../wire.ts";
 import { call, callOptional } from "./call.ts";
 
@@ -21,28 +20,42 @@ export interface Opened<TResult> extends AsyncDisposable {
   close(): Promise<void>;
 }
 
-/** Opens an ephemeral resource. */
+/**
+ * Opens an ephemeral resource.
+ *
+ * ```ts
+ * import { open } from "@denobridge/script-sdk/testing";
+ * import session from "./session.ts";
+ *
+ * await using opened = await open(session, { user: "ada" });
+ * await opened.renew();
+ * ```
+ */
 export async function open<TProps, TResult, TPrivateData>(
   provider: EphemeralResourceProvider<TProps, TResult, TPrivateData>,
   props: TProps,
 ): Promise<Opened<TResult>> {
-  const answer = await call(provider, "open", { props });
-  let { renewAt, privateData } = answer as Members & { renewAt?: number };
-  const params = () => privateData == null ? {} : { privateData };
-  const close = async () => {
-    const answer = await callOptional(provider, "close", params());
-    if (answer?.done === false) throw new Error('"close" returned done: false');
-  };
+  const opened = await call(provider, "open", { props });
+  let renewAt = opened.renewAt as number | undefined;
+  let privateData = opened.privateData ?? undefined;
+
+  async function renew(): Promise<void> {
+    const renewed = await call(provider, "renew", { privateData });
+    renewAt = renewed.renewAt as number | undefined;
+    privateData = renewed.privateData ?? privateData;
+  }
+
+  async function close(): Promise<void> {
+    const closed = await callOptional(provider, "close", { privateData });
+    if (closed?.done === false) throw new Error('"close" returned done: false');
+  }
+
   return {
-    result: joinSensitive(answer.result, answer.sensitiveResult) as TResult,
+    result: joinSensitive(opened.result, opened.sensitiveResult) as TResult,
     get renewAt() {
       return renewAt;
     },
-    async renew() {
-      const renewed = await call(provider, "renew", params());
-      renewAt = renewed.renewAt as number | undefined;
-      privateData = renewed.privateData ?? privateData;
-    },
+    renew,
     close,
     [Symbol.asyncDispose]: close,
   };

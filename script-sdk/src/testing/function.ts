@@ -7,7 +7,16 @@
 import type { FunctionProvider, Functions } from "../function.ts";
 import { call } from "./call.ts";
 
-/** Calls a function of a script. */
+/**
+ * Calls one of a script's functions.
+ *
+ * ```ts
+ * import { callFunction } from "@denobridge/script-sdk/testing";
+ * import text from "./text.ts";
+ *
+ * const slug = await callFunction(text, "slug", "Hello World");
+ * ```
+ */
 export async function callFunction<
   TFunctions extends Functions,
   Name extends keyof TFunctions & string,

@@ -14,7 +14,7 @@ import type {
   ShutdownReason,
 } from "../integration/messages.ts";
 import { DENOBRIDGE_VERSION } from "../version.ts";
-import { transmitted } from "./call.ts";
+import { roundTrip } from "./call.ts";
 
 /** A partial event. Omitted fields get default values. */
 export type PartOf<T> = {
@@ -57,18 +57,20 @@ export class IntegrationUnderTest implements AsyncDisposable {
     event: PartOf<HookEvents[H]> = {},
     signal: AbortSignal = new AbortController().signal,
   ): Promise<Result> {
-    const params = complete(hook, ++this.#seq, event);
-    const answer = await this.#call(methods[hook], params, signal);
-    const { status } = answer as Partial<Result>;
+    const params = completeEvent(hook, ++this.#seq, event);
+    const response = await this.#call(methods[hook], params, signal);
+
+    const { status } = response as Partial<Result>;
     if (status !== "pass" && status !== "warn" && status !== "fail") {
       throw new TypeError(`"${hook}" returned an invalid status: ${status}`);
     }
-    return answer as Result;
+    return response as Result;
   }
 
   /** Shuts the integration down. Repeated calls have no effect. */
   async shutdown(reason: ShutdownReason = "complete"): Promise<void> {
     if (this.#isOver) return;
+
     this.#isOver = true;
     await this.#call("shutdown", { reason }, new AbortController().signal);
   }
@@ -78,21 +80,32 @@ export class IntegrationUnderTest implements AsyncDisposable {
     params: unknown,
     signal: AbortSignal,
   ): Promise<unknown> {
-    const answer = await this.#integration[ask](
+    const response = await this.#integration[ask](
       method,
-      transmitted(params),
+      roundTrip(params),
       signal,
       (level, message) => this.log.push(`${level}: ${message}`),
     );
-    return transmitted(answer);
+    return roundTrip(response);
   }
 
+  /** Shuts the integration down. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.shutdown();
   }
 }
 
-/** Starts an integration as the host does. */
+/**
+ * Starts an integration as the host does.
+ *
+ * ```ts
+ * import { startIntegration } from "@denobridge/script-sdk/testing";
+ * import naming from "./naming.ts";
+ *
+ * await using policy = await startIntegration(naming);
+ * const result = await policy.ask("prePlan", { proposed_state: { name: "Web" } });
+ * ```
+ */
 export async function startIntegration(
   integration: Integration,
   settings: Record<string, unknown> = {},
@@ -104,25 +117,27 @@ export async function startIntegration(
     protocol_version: 1,
     available_hooks: Object.values(methods),
     host: { name: "terraform", version: null, kind: "terraform", ...host },
-    run: run(0),
+    run: defaultRun(0),
     settings,
   };
+
   const initialized = await integration[ask](
     "initialize",
-    transmitted(params),
+    roundTrip(params),
     new AbortController().signal,
     (level, message) => log.push(`${level}: ${message}`),
   );
+
   return new IntegrationUnderTest(
     integration,
-    transmitted(initialized) as IntegrationUnderTest["initialized"],
+    roundTrip(initialized) as IntegrationUnderTest["initialized"],
     log,
   );
 }
 
 const PROVIDER = "registry.terraform.io/hashicorp/example";
 
-function run(seq: number): Run {
+function defaultRun(seq: number): Run {
   return {
     id: "test",
     seq,
@@ -137,9 +152,10 @@ function run(seq: number): Run {
   };
 }
 
-function resource(part: Partial<Resource> = {}): Resource {
+function completeResource(part: Partial<Resource> = {}): Resource {
   const type = part.type ?? "example_server";
   const name = part.name ?? "web";
+
   return {
     type,
     name,
@@ -155,30 +171,46 @@ function resource(part: Partial<Resource> = {}): Resource {
   };
 }
 
-function complete(hook: Hook, seq: number, event: object): unknown {
-  const given = event as { run?: Partial<Run>; resource?: Partial<Resource> };
-  const isApply = /apply|InvokeAction/i.test(hook);
-  const stage = isApply ? "apply" as const : "plan" as const;
-  const whole = { ...run(seq), stage, phase: stage, ...given.run };
-  if (/Stage/.test(hook)) {
-    const { operation, workspace } = whole;
-    return { operation, workspace, ...event, run: whole };
+/** Fills in the fields that a test has omitted from an event. */
+function completeEvent(hook: Hook, seq: number, event: object): unknown {
+  const partial: { run?: Partial<Run>; resource?: Partial<Resource> } = event;
+
+  const stage = /apply|InvokeAction/i.test(hook) ? "apply" : "plan";
+  const run = { ...defaultRun(seq), stage, phase: stage, ...partial.run };
+
+  if (hook.includes("Stage")) {
+    const { operation, workspace } = run;
+    return { operation, workspace, ...event, run };
   }
-  const after = hook.startsWith("post")
-    ? { diagnostics: [], duration_ms: 1 }
-    : {};
-  const states = /Plan|Apply|Refresh/.test(hook)
-    ? { prior_state: null }
-    : { config: {} };
-  return {
-    ...states,
-    ...(hook === "prePlan" && { proposed_state: null }),
-    ...(hook === "preApply" && { planned_state: null, action: "create" }),
-    redacted: {},
-    unknown: {},
-    ...after,
-    ...event,
-    run: whole,
-    resource: resource(given.resource),
-  };
+
+  const resource = completeResource(partial.resource);
+  return { ...defaultFields(hook), ...event, run, resource };
+}
+
+/** Returns the default fields of an event about one resource. */
+function defaultFields(hook: Hook): Record<string, unknown> {
+  const fields: Record<string, unknown> = {};
+
+  if (/Plan|Apply|Refresh/.test(hook)) {
+    fields.prior_state = null;
+  } else {
+    fields.config = {};
+  }
+
+  if (hook === "prePlan") {
+    fields.proposed_state = null;
+  } else if (hook === "preApply") {
+    fields.planned_state = null;
+    fields.action = "create";
+  }
+
+  fields.redacted = {};
+  fields.unknown = {};
+
+  if (hook.startsWith("post")) {
+    fields.diagnostics = [];
+    fields.duration_ms = 1;
+  }
+
+  return fields;
 }

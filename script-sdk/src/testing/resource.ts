@@ -7,7 +7,7 @@
 import type { Diagnostic } from "../diagnostics.ts";
 import { storedId } from "../object_id.ts";
 import { lifecycle, type Members } from "../provider.ts";
-import type { ResourceProvider } from "../resource.ts";
+import type { PlanType, ResourceProvider } from "../resource.ts";
 import { childOf } from "../values.ts";
 import { joinSensitive } from "../wire.ts";
 import {
@@ -15,8 +15,8 @@ import {
   callOptional,
   type CallOptions,
   OperationFailed,
+  roundTrip,
   sameOnWire,
-  transmitted,
   warningsOf,
 } from "./call.ts";
 import { Rules, withDefaults } from "./rules.ts";
@@ -32,15 +32,28 @@ export interface Plan {
 }
 
 const OUTPUTS = ["state", "sensitiveState"] as const;
+const STORED_PARTS = ["props", ...OUTPUTS] as const;
 
-interface Known {
+/** An object as a host stores it. */
+interface StoredObject {
   id: unknown;
   props: unknown;
   state: unknown;
   sensitiveState: unknown;
 }
 
-/** Creates a test harness for a resource. Call `apply` to create the object. */
+/**
+ * Creates a test harness for a resource. Call `apply` to create the object.
+ *
+ * ```ts
+ * import { resource } from "@denobridge/script-sdk/testing";
+ * import note from "./note.ts";
+ *
+ * await using object = resource(note);
+ * await object.apply({ path: "note.txt", text: "one" });
+ * const { action } = await object.plan({ path: "note.txt", text: "two" });
+ * ```
+ */
 export function resource<TProps, TState, TID, TInput = never>(
   provider: ResourceProvider<TProps, TState, TID> & { "~input"?: TInput },
 ): ResourceUnderTest<TProps, TState, TID, TInput> {
@@ -64,7 +77,7 @@ export class ResourceUnderTest<
   readonly warnings: Diagnostic[] = [];
 
   readonly #provider: ResourceProvider<TProps, TState, TID>;
-  #known: Known | undefined;
+  #stored: StoredObject | undefined;
   #tainted = false;
 
   /** Creates a harness with an empty state. */
@@ -74,7 +87,7 @@ export class ResourceUnderTest<
 
   /** Whether the state contains an object. */
   get exists(): boolean {
-    return this.#known !== undefined;
+    return this.#stored !== undefined;
   }
 
   /** The object's ID. */
@@ -98,64 +111,87 @@ export class ResourceUnderTest<
     props: TProps | TInput | null,
     unknownPaths?: (string | number)[][],
   ): Promise<Plan> {
-    return (await this.#plan(props as TProps | null, unknownPaths)).plan;
+    const { plan } = await this.#plan(props as TProps | null, unknownPaths);
+    return plan;
   }
 
-  /** The plan, and the props with the defaults from `modifiedProps`. */
+  /** Returns the plan, and the props with the defaults from `modifiedProps`. */
   async #plan(
     props: TProps | null,
     unknownPaths?: (string | number)[][],
   ): Promise<{ plan: Plan; filled: TProps | null }> {
-    const known = this.#known;
+    const known = this.#stored;
     const next = withoutWriteOnly(props);
-    const planType = !known ? "create" : next === null ? "delete" : "update";
     if (!known && next === null) {
       return { plan: { action: "none", warnings: [] }, filled: null };
     }
-    const answer = await callOptional(this.#provider, "modifyPlan", {
+
+    const planType = planTypeOf(known, next);
+    const params = {
       id: known?.id ?? null,
       planType,
       nextProps: next,
       ...this.#current(),
-      ...(unknownPaths &&
-        { unknownPaths: unknownPaths.map((path) => ["nextProps", ...path]) }),
-    });
-    const { modifiedProps, requiresReplacement, plannedState } = answer ?? {};
-    const filled = modifiedProps
-      ? withDefaults(props, modifiedProps) as TProps
-      : props;
+      unknownPaths: unknownPaths?.map((path) => ["nextProps", ...path]),
+    };
+    const changes = await callOptional(this.#provider, "modifyPlan", params) ??
+      {};
+
+    let filled = props;
+    if (changes.modifiedProps) {
+      filled = withDefaults(props, changes.modifiedProps) as TProps;
+    }
+
     let action: Plan["action"] = planType;
     if (known && next !== null) {
-      const rules = Rules.of(await this.#schema(), "props");
-      const [wanted, stored] = [withoutWriteOnly(filled), known.props].map(
-        transmitted,
-      );
-      const keepsProps = modifiedProps && sameOnWire(modifiedProps, stored);
-      const isEdited = !keepsProps && rules.changed(wanted, stored);
-      const replaces = requiresReplacement === true || !this.#has("update") ||
-        isEdited && rules.replaces(wanted, stored);
-
-      if (this.#tainted) action = "replace";
-      else if (!isEdited && !this.#requestsChange(answer)) action = "none";
-      else if (replaces) action = "replace";
+      action = await this.#chooseAction(filled, known.props, changes);
     }
-    const warnings = warningsOf(answer ?? {});
+
+    const { plannedState } = changes;
+    const warnings = warningsOf(changes);
     return { plan: { action, plannedState, warnings }, filled };
   }
 
-  /** Whether a response to `modifyPlan` changes an object that was not edited. */
-  #requestsChange(answer: Members = {}): boolean {
-    if (!this.#provider[lifecycle].alwaysPlan) return false;
-    if (answer.requiresReplacement || answer.requiresUpdate) return true;
+  /** Decides how to apply `props` to an existing object. */
+  async #chooseAction(
+    props: unknown,
+    storedProps: unknown,
+    changes: Members,
+  ): Promise<Plan["action"]> {
+    if (this.#tainted) return "replace";
 
-    const state = this.#known?.state;
-    return Object.entries(answer.plannedState ?? {}).some(([name, output]) =>
+    const rules = Rules.of(await this.#schema(), "props");
+    const wanted = roundTrip(withoutWriteOnly(props));
+    const stored = roundTrip(storedProps);
+
+    // A script plans no change by returning the stored props.
+    const { modifiedProps, requiresReplacement } = changes;
+    const keepsProps = modifiedProps && sameOnWire(modifiedProps, stored);
+    const isEdited = !keepsProps && rules.changed(wanted, stored);
+    if (!isEdited && !this.#requestsChange(changes)) return "none";
+
+    if (requiresReplacement === true || !this.#has("update")) return "replace";
+    if (isEdited && rules.replaces(wanted, stored)) return "replace";
+    return "update";
+  }
+
+  /**
+   * Whether a response to `modifyPlan` changes an object that was not edited.
+   */
+  #requestsChange(changes: Members): boolean {
+    if (!this.#provider[lifecycle].alwaysPlan) return false;
+    if (changes.requiresReplacement || changes.requiresUpdate) return true;
+
+    const state = this.#stored?.state;
+    const planned = Object.entries(changes.plannedState ?? {});
+    return planned.some(([name, output]) =>
       !sameOnWire(output, childOf(state, name))
     );
   }
 
   #has(method: string): boolean {
-    return !this.#provider[lifecycle].missingMethods?.includes(method);
+    const { missingMethods = [] } = this.#provider[lifecycle];
+    return !missingMethods.includes(method);
   }
 
   /**
@@ -166,35 +202,29 @@ export class ResourceUnderTest<
   async apply(given: TProps | TInput): Promise<Plan> {
     const props = given as TProps;
     const { plan, filled } = await this.#plan(props);
+
     if (plan.action === "replace") {
-      await this.destroy();
       // Hosts plan the new object as a create.
+      await this.destroy();
       await this.apply(props);
       return plan;
     }
-    const applied = Rules.of(await this.#schema(), "props")
-      .withUnreadableDefaults(filled ?? props, this.#known?.props) as TProps;
+
+    const rules = Rules.of(await this.#schema(), "props");
+    const stored = this.#stored?.props;
+    const applied = rules.withUnreadableDefaults(filled ?? props, stored);
     if (plan.action === "update") await this.#update(applied);
     if (plan.action === "create") await this.#create(applied);
-    const { plannedState } = plan;
-    const state = this.#known?.state;
-    if (!sameOnWire(withDefaults(plannedState, state), state)) {
-      throw new Error(
-        `The state differs from plannedState: got ${
-          JSON.stringify(this.#known?.state)
-        } instead of ${JSON.stringify(plannedState)}`,
-      );
-    }
+
+    assertPlannedState(plan.plannedState, this.#stored?.state);
     await this.#checkRead();
     return plan;
   }
 
   /** Refreshes the state. Returns `false` if the object no longer exists. */
   async refresh(): Promise<boolean> {
-    const found = await this.#read();
-    if (found) this.#known = found;
-    else this.#known = undefined;
-    return found !== undefined;
+    this.#stored = await this.#read();
+    return this.#stored !== undefined;
   }
 
   /** Imports an existing object by its ID. */
@@ -202,12 +232,13 @@ export class ResourceUnderTest<
     if (!this.#has("read")) throw new Error('Cannot import without "read"');
 
     this.#tainted = false;
-    this.#known = {
+    this.#stored = {
       id: storedId(id),
       props,
       state: null,
       sensitiveState: null,
     };
+
     if (!await this.refresh()) {
       throw new Error(`Cannot import non-existent object ${id}`);
     }
@@ -215,14 +246,14 @@ export class ResourceUnderTest<
 
   /** Deletes the object, if it exists. */
   async destroy(): Promise<void> {
-    if (!this.#known) return;
-    const { id, props, state, sensitiveState } = this.#known;
-    const params = { id, props, state, sensitiveState };
-    const answer = this.#has("delete")
-      ? await this.#call("delete", params)
-      : {};
-    if (answer.done === false) throw new Error('"delete" returned done: false');
-    this.#known = undefined;
+    if (!this.#stored) return;
+
+    if (this.#has("delete")) {
+      const { done } = await this.#call("delete", { ...this.#stored });
+      if (done === false) throw new Error('"delete" returned done: false');
+    }
+
+    this.#stored = undefined;
   }
 
   /** Deletes the object. */
@@ -230,93 +261,114 @@ export class ResourceUnderTest<
     await this.destroy();
   }
 
-  async #create(props: TProps): Promise<void> {
+  async #create(input: unknown): Promise<void> {
+    const props = withoutWriteOnly(input);
+    const params = { props, writeOnlyProps: writeOnlyOf(input) };
+    const reportId = (id: string): void => this.#storeCreated(props, { id });
     this.#tainted = false;
-    const next = withoutWriteOnly(props);
-    const params = {
-      props: next,
-      ...named("writeOnlyProps", writeOnlyOf(props)),
-    };
-    const created = (answer: Members): void => {
-      const { state = null, sensitiveState = null } = answer;
-      const id = storedId(answer.id) ?? this.#known?.id;
-      if (id) this.#known = { id, props: next, state, sensitiveState };
-    };
+
     try {
-      const reportId = (id: string): void => created({ id });
-      const answer = await this.#call("create", params, { reportId });
-      created(answer);
-      if (storedId(answer.id ?? this.#known?.id) === undefined) {
+      const response = await this.#call("create", params, { reportId });
+      this.#storeCreated(props, response);
+
+      const id = response.id ?? this.#stored?.id;
+      if (storedId(id) === undefined) {
         throw new Error(
-          `"create" must return an id that is a non-empty string or a number, not ${answer.id}`,
+          `"create" must return an id that is a non-empty string or a number, not ${response.id}`,
         );
       }
     } catch (error) {
-      if (error instanceof OperationFailed) created(error.answer);
+      if (error instanceof OperationFailed) {
+        this.#storeCreated(props, error.answer);
+      }
+
       // The next `apply` replaces the object, as Terraform does.
       this.#tainted = this.exists;
       throw error;
     }
   }
 
-  async #update(props: TProps): Promise<void> {
+  /**
+   * Stores a new object, if its ID is in `response` or was reported earlier.
+   */
+  #storeCreated(props: unknown, response: Members): void {
+    const id = storedId(response.id) ?? this.#stored?.id;
+    if (!id) return;
+
+    const { state = null, sensitiveState = null } = response;
+    this.#stored = { id, props, state, sensitiveState };
+  }
+
+  async #update(input: unknown): Promise<void> {
     const before = this.#object();
-    const { id } = before;
-    const next = withoutWriteOnly(props);
-    const answer = await this.#call("update", {
-      id,
-      nextProps: next,
-      ...named("nextWriteOnlyProps", writeOnlyOf(props)),
+    const props = withoutWriteOnly(input);
+    const response = await this.#call("update", {
+      id: before.id,
+      nextProps: props,
+      nextWriteOnlyProps: writeOnlyOf(input),
       ...this.#current(),
     });
+
     const schema = await this.#schema();
-    const after = this.#known = { ...before, props: next };
+    const after = { ...before, props };
     for (const part of OUTPUTS) {
-      after[part] = Rules.of(schema, part).updated(before[part], answer[part]);
+      after[part] = Rules.of(schema, part).updated(
+        before[part],
+        response[part],
+      );
     }
-    if (
-      OUTPUTS.some((it) =>
-        Rules.of(schema, it).destabilized(before[it], after[it])
-      )
-    ) {
-      throw new Error('"update" changed an output that is marked x-stable');
+    this.#stored = after;
+
+    for (const part of OUTPUTS) {
+      if (Rules.of(schema, part).destabilized(before[part], after[part])) {
+        throw new Error('"update" changed an output that is marked x-stable');
+      }
     }
   }
 
-  async #read(): Promise<Known | undefined> {
-    const known = this.#object();
-    if (!this.#has("read")) return known;
+  /**
+   * Reads the object without storing it. Returns `undefined` if it is missing.
+   */
+  async #read(): Promise<StoredObject | undefined> {
+    const stored = this.#object();
+    if (!this.#has("read")) return stored;
 
-    const answer = await this.#call("read", { ...known });
-    if (answer.exists === false) return undefined;
-    const [schema, found] = [await this.#schema(), { ...known }];
-    for (const part of ["props", ...OUTPUTS] as const) {
-      found[part] = Rules.of(schema, part).refreshed(known[part], answer[part]);
+    const response = await this.#call("read", { ...stored });
+    if (response.exists === false) return undefined;
+
+    const schema = await this.#schema();
+    const found = { ...stored };
+    for (const part of STORED_PARTS) {
+      const rules = Rules.of(schema, part);
+      found[part] = rules.refreshed(stored[part], response[part]);
     }
+
     return found;
   }
 
+  /** Reads the object back after an apply, and throws if it has drifted. */
   async #checkRead(): Promise<void> {
-    const known = this.#object();
+    const stored = this.#object();
     const found = await this.#read();
     if (!found) throw new Error('"read" did not find the object after apply');
+
     const schema = await this.#schema();
-    for (const part of ["props", ...OUTPUTS] as const) {
+    for (const part of STORED_PARTS) {
       const rules = Rules.of(schema, part);
-      if (rules.drifted(transmitted(known[part]), found[part])) {
+      if (rules.drifted(roundTrip(stored[part]), found[part])) {
+        const mismatch = formatMismatch(found[part], stored[part]);
         throw new Error(
-          `"read" returned unexpected ${part} after apply: got ${
-            JSON.stringify(found[part])
-          } instead of ${JSON.stringify(known[part])}`,
+          `"read" returned unexpected ${part} after apply: ${mismatch}`,
         );
       }
     }
+
     // A host stores the values that the server chose.
-    const chosen = Rules.of(schema, "props").withChosen(
-      known.props,
+    const props = Rules.of(schema, "props").withChosen(
+      stored.props,
       found.props,
     );
-    this.#known = { ...found, props: chosen };
+    this.#stored = { ...found, props };
   }
 
   async #call(
@@ -324,35 +376,39 @@ export class ResourceUnderTest<
     params: Members,
     options: CallOptions = {},
   ): Promise<Members> {
-    const progress = (message: string) => void this.progress.push(message);
-    const answer = await call(this.#provider, method, params, {
+    const response = await call(this.#provider, method, params, {
       ...options,
-      progress,
+      progress: (message) => this.progress.push(message),
     });
-    this.warnings.push(...warningsOf(answer));
-    return answer;
+
+    this.warnings.push(...warningsOf(response));
+    return response;
   }
 
   async #schema(): Promise<Members> {
-    // A script whose schema cannot be exported still works outside a package.
-    return await call(this.#provider, "schema", {}).catch(() => ({}));
+    try {
+      return await call(this.#provider, "schema", {});
+    } catch {
+      // A script whose schema cannot be exported still works outside a package.
+      return {};
+    }
   }
 
   #current(): Members {
     return {
-      currentProps: this.#known?.props ?? null,
-      currentState: this.#known?.state ?? null,
-      currentSensitiveState: this.#known?.sensitiveState ?? null,
+      currentProps: this.#stored?.props ?? null,
+      currentState: this.#stored?.state ?? null,
+      currentSensitiveState: this.#stored?.sensitiveState ?? null,
     };
   }
 
-  #object(): Known {
-    if (!this.#known) {
+  #object(): StoredObject {
+    if (!this.#stored) {
       throw new Error(
         "The object does not exist\nhint: call apply() or import() first",
       );
     }
-    return this.#known;
+    return this.#stored;
   }
 }
 
@@ -362,10 +418,25 @@ function writeOnlyOf(props: unknown): unknown {
 
 function withoutWriteOnly(props: unknown): unknown {
   if (writeOnlyOf(props) === undefined) return props;
+
   const { writeOnly: _, ...rest } = props as Members;
   return rest;
 }
 
-function named(name: string, value: unknown): Members {
-  return value === undefined ? {} : { [name]: value };
+function planTypeOf(stored: StoredObject | undefined, next: unknown): PlanType {
+  if (!stored) return "create";
+  return next === null ? "delete" : "update";
+}
+
+/** Throws unless `state` has every value that `modifyPlan` has promised. */
+function assertPlannedState(plannedState: unknown, state: unknown): void {
+  const expected = withDefaults(plannedState, state);
+  if (sameOnWire(expected, state)) return;
+
+  const mismatch = formatMismatch(state, plannedState);
+  throw new Error(`The state differs from plannedState: ${mismatch}`);
+}
+
+function formatMismatch(actual: unknown, expected: unknown): string {
+  return `got ${JSON.stringify(actual)} instead of ${JSON.stringify(expected)}`;
 }

@@ -10,7 +10,9 @@ import type { Json, RequestOptions } from "./options.ts";
 export interface TokenAuth {
   /** The token. */
   token: string | undefined;
-  /** The word before the token. Defaults to `Bearer`, or to none with `header`. */
+  /**
+   * The word before the token. Defaults to `Bearer`, or to none with `header`.
+   */
   scheme?: string;
   /** The header. Defaults to `Authorization`. */
   header?: string;
@@ -36,7 +38,10 @@ export interface OAuth2Auth {
   clientSecret: string | undefined;
   /** More parameters of the token request, such as `scope` or `audience`. */
   parameters?: Record<string, string>;
-  /** Sends the client's credentials in the body instead of as basic authentication. */
+  /**
+   * Sends the client's credentials in the body instead of as basic
+   * authentication.
+   */
   credentialsInBody?: boolean;
 }
 
@@ -49,6 +54,9 @@ export type TokenRequest = (
   auth: BasicAuth | undefined,
   options: RequestOptions,
 ) => Promise<Json>;
+
+/** The fraction of its lifetime after which an access token is renewed. */
+const RENEWAL_POINT = 0.9;
 
 interface AccessToken {
   value: string;
@@ -63,33 +71,17 @@ export class Credentials {
   readonly #request: TokenRequest;
   #token: Promise<AccessToken> | undefined;
 
-  /** Fails if a credential is missing: many APIs hide objects from anonymous users. */
+  /**
+   * Fails if a credential is missing: many APIs hide objects from anonymous
+   * users.
+   */
   constructor(auth: Auth | undefined, request: TokenRequest) {
     this.#auth = auth;
     this.#request = request;
-    const required: Record<string, string | undefined> = !auth
-      ? {}
-      : "tokenUrl" in auth
-      ? { clientId: auth.clientId, clientSecret: auth.clientSecret }
-      : "username" in auth
-      ? { username: auth.username }
-      : { token: auth.token };
-    for (const [name, value] of Object.entries(required)) {
-      if (!value?.trim()) {
-        throw new Error(
-          `The API's ${name} is not set\nhint: set it in the provider configuration`,
-        );
-      }
-    }
-    const { token, clientSecret, password } = { ...auth } as Record<
-      string,
-      string | undefined
-    >;
-    this.secrets.push(
-      ...[token?.trim(), clientSecret, password].filter((it): it is string =>
-        Boolean(it)
-      ),
-    );
+    if (!auth) return;
+
+    ensureComplete(auth);
+    this.secrets.push(...secretValues(auth));
   }
 
   /**
@@ -98,68 +90,129 @@ export class Credentials {
    */
   async apply(url: URL, headers: Headers): Promise<(() => void) | undefined> {
     const auth = this.#auth;
-    if (!auth) return;
-    if ("tokenUrl" in auth) {
-      let used = this.#accessToken(auth);
-      const discard = (): void => {
-        if (this.#token === used) this.#token = undefined;
-      };
-      if ((await used).renewAt < Date.now()) {
-        discard();
-        used = this.#accessToken(auth);
-      }
-      headers.set("authorization", `Bearer ${(await used).value}`);
-      return discard;
-    }
+    if (!auth) return undefined;
+    if ("tokenUrl" in auth) return await this.#applyOAuth2(auth, headers);
+
     if ("username" in auth) {
-      const bytes = new TextEncoder().encode(
-        `${auth.username}:${auth.password ?? ""}`,
-      );
-      const encoded = btoa(String.fromCharCode(...bytes));
-      if (!this.secrets.includes(encoded)) this.secrets.push(encoded);
-      headers.set("authorization", `Basic ${encoded}`);
-    } else if (auth.query) {
-      url.searchParams.set(auth.query, auth.token!.trim());
+      this.#applyBasic(auth, headers);
     } else {
-      const scheme = auth.scheme ?? (auth.header ? "" : "Bearer");
-      headers.set(
-        auth.header ?? "authorization",
-        `${scheme} ${auth.token!.trim()}`,
-      );
+      applyToken(auth, url, headers);
     }
+    return undefined;
   }
 
+  async #applyOAuth2(auth: OAuth2Auth, headers: Headers): Promise<() => void> {
+    let token = this.#accessToken(auth);
+
+    const { renewAt } = await token;
+    if (renewAt < Date.now()) {
+      this.#discard(token);
+      token = this.#accessToken(auth);
+    }
+
+    const { value } = await token;
+    headers.set("authorization", `Bearer ${value}`);
+    return () => this.#discard(token);
+  }
+
+  #applyBasic(auth: BasicAuth, headers: Headers): void {
+    const credentials = `${auth.username}:${auth.password ?? ""}`;
+    const bytes = new TextEncoder().encode(credentials);
+    const encoded = btoa(String.fromCharCode(...bytes));
+
+    if (!this.secrets.includes(encoded)) this.secrets.push(encoded);
+    headers.set("authorization", `Basic ${encoded}`);
+  }
+
+  /** Discards an access token, unless another call has replaced it already. */
+  #discard(token: Promise<AccessToken>): void {
+    if (this.#token === token) this.#token = undefined;
+  }
+
+  /** Returns the cached access token. Concurrent calls share one request. */
   #accessToken(auth: OAuth2Auth): Promise<AccessToken> {
-    return this.#token ??= this.#requestToken(auth).catch((cause) => {
+    this.#token ??= this.#requestToken(auth).catch((cause) => {
       this.#token = undefined;
+
       // The status of the token endpoint must not pass for that of an object.
       throw new Error(`Failed to get an OAuth2 token: ${cause.message}`);
     });
+
+    return this.#token;
   }
 
   async #requestToken(auth: OAuth2Auth): Promise<AccessToken> {
-    const body = new URLSearchParams({
-      grant_type: "client_credentials",
-      ...auth.parameters,
-    });
-    const [username, password] = [auth.clientId!, auth.clientSecret!].map(
-      encodeURIComponent,
-    );
-    if (auth.credentialsInBody) {
-      body.set("client_id", auth.clientId!);
-      body.set("client_secret", auth.clientSecret!);
-    }
-    const basic = auth.credentialsInBody ? undefined : { username, password };
-    const response = await this.#request(auth.tokenUrl, basic, {
-      body,
-      idempotent: true,
-    });
+    const { body, basic } = tokenRequest(auth);
+    const options = { body, idempotent: true };
+    const response = await this.#request(auth.tokenUrl, basic, options);
+
     const value = response?.access_token;
-    if (typeof value !== "string" || !value) {
+    if (typeof value !== "string" || value === "") {
       throw new Error("the response has no access_token");
     }
     this.secrets.push(value);
+
     const lifetime = 1000 * Number(response.expires_in ?? Infinity);
-    return { value, renewAt: Date.now() + 0.9 * lifetime };
+    return { value, renewAt: Date.now() + RENEWAL_POINT * lifetime };
   }
+}
+
+/** Throws if a credential that the scheme requires is missing or blank. */
+function ensureComplete(auth: Auth): void {
+  if ("tokenUrl" in auth) {
+    ensureSet("clientId", auth.clientId);
+    ensureSet("clientSecret", auth.clientSecret);
+  } else if ("username" in auth) {
+    ensureSet("username", auth.username);
+  } else {
+    ensureSet("token", auth.token);
+  }
+}
+
+function ensureSet(name: string, value: string | undefined): void {
+  if (value?.trim()) return;
+
+  throw new Error(
+    `The API's ${name} is not set\nhint: set it in the provider configuration`,
+  );
+}
+
+function secretValues(
+  auth: Partial<TokenAuth & BasicAuth & OAuth2Auth>,
+): string[] {
+  const values = [auth.token?.trim(), auth.clientSecret, auth.password];
+  return values.filter((value): value is string => Boolean(value));
+}
+
+function applyToken(auth: TokenAuth, url: URL, headers: Headers): void {
+  const token = auth.token!.trim();
+  if (auth.query) {
+    url.searchParams.set(auth.query, token);
+    return;
+  }
+
+  const defaultScheme = auth.header ? "" : "Bearer";
+  const scheme = auth.scheme ?? defaultScheme;
+  headers.set(auth.header ?? "authorization", `${scheme} ${token}`);
+}
+
+/** Builds the body of a token request, and its basic authentication if any. */
+function tokenRequest(
+  auth: OAuth2Auth,
+): { body: URLSearchParams; basic?: BasicAuth } {
+  const { clientId = "", clientSecret = "" } = auth;
+  const body = new URLSearchParams({
+    grant_type: "client_credentials",
+    ...auth.parameters,
+  });
+
+  if (auth.credentialsInBody) {
+    body.set("client_id", clientId);
+    body.set("client_secret", clientSecret);
+    return { body };
+  }
+
+  const username = encodeURIComponent(clientId);
+  const password = encodeURIComponent(clientSecret);
+  return { body, basic: { username, password } };
 }

@@ -11,6 +11,7 @@ import { requestName, RestError } from "./error.ts";
 import type {
   Json,
   ListingOptions,
+  Paging,
   PollOptions,
   Query,
   RequestOptions,
@@ -26,6 +27,9 @@ import { backoff, sleep } from "./waiting.ts";
 
 const MAX_POLL_INTERVAL = 10_000;
 
+/** The statuses with which a server or a proxy rejects credentials. */
+const AUTH_STATUSES = [401, 403, 407];
+
 const sessions = new WeakMap<RestOptions, Session>();
 const redactions = new WeakMap<RestClient, string[]>();
 const definitions = new WeakMap<Api, (config: ProviderConfig) => RestOptions>();
@@ -35,52 +39,80 @@ export type Api = (
   context: Pick<CallContext, "config" | "signal">,
 ) => RestClient;
 
-/** Defines an API from the provider's settings. Its clients share connections and tokens. */
+/**
+ * Defines an API from the provider's settings. Its clients share connections
+ * and tokens.
+ *
+ * ```ts
+ * import { defineApi } from "@denobridge/script-sdk/rest";
+ *
+ * export const api = defineApi(() => ({
+ *   baseUrl: "https://api.example.org/v1",
+ *   auth: { token: Deno.env.get("EXAMPLE_TOKEN") },
+ * }));
+ * ```
+ */
 export function defineApi(
   configure: (config: ProviderConfig) => RestOptions,
 ): Api {
-  let last: { config: ProviderConfig; options: RestOptions } | undefined;
+  let cached: { config: ProviderConfig; options: RestOptions } | undefined;
 
-  const api: Api = (context) => {
-    const { config, signal, writeOnly, warn } = context as
-      & Partial<CallContext>
-      & typeof context;
-    if (!last || last.config !== config) {
-      last = { config, options: configure(config) };
-
-      // Otherwise, these were reported when the package was loaded.
-      const warnings = apiWarnings(last.options);
-      if (warnings.length > 0 && !optionsWithoutSettings(api)) {
-        warn?.("Unknown option", warnings.join("\n"));
-      }
+  function api(context: Parameters<Api>[0] & Partial<CallContext>): RestClient {
+    const { config, signal, writeOnly, warn } = context;
+    if (!cached || cached.config !== config) {
+      cached = { config, options: configure(config) };
+      warnAboutOptions(api, cached.options, warn);
     }
 
-    const client = new RestClient(last.options, signal);
-    secretsOf(client).push(
-      ...stringsIn([childOf(config, "sensitive"), writeOnly]),
-    );
+    const client = new RestClient(cached.options, signal);
+    const secrets = stringsIn([childOf(config, "sensitive"), writeOnly]);
+    secretsOf(client).push(...secrets);
     return client;
-  };
+  }
 
   definitions.set(api, configure);
   return api;
 }
 
-/** The options of an API, if its function works before the provider is configured. */
+/**
+ * Reports unknown options, unless that happened when the package was loaded.
+ */
+function warnAboutOptions(
+  api: Api,
+  options: RestOptions,
+  warn: CallContext["warn"] | undefined,
+): void {
+  const warnings = apiWarnings(options);
+  if (warnings.length === 0 || optionsWithoutSettings(api)) return;
+
+  warn?.("Unknown option", warnings.join("\n"));
+}
+
+/**
+ * Returns an API's options, if its function works before the provider is
+ * configured.
+ */
 export function optionsWithoutSettings(api: Api): RestOptions | undefined {
+  const configure = definitions.get(api);
+  const emptyConfig: unknown = { sensitive: {} };
+
   try {
-    return definitions.get(api)?.(
-      { sensitive: {} } as unknown as ProviderConfig,
-    );
+    return configure?.(emptyConfig as ProviderConfig);
   } catch {
     return undefined;
   }
 }
 
-/** The values that a client redacts from its errors. Callers add their own. */
+/**
+ * Returns the values that a client redacts from its errors. Callers add their
+ * own.
+ */
 export function secretsOf(client: RestClient): string[] {
-  const secrets = redactions.get(client) ??
-    [...sessions.get(client.options)?.secrets ?? []];
+  const existing = redactions.get(client);
+  if (existing) return existing;
+
+  const session = sessions.get(client.options);
+  const secrets = session ? [...session.secrets] : [];
   redactions.set(client, secrets);
   return secrets;
 }
@@ -97,59 +129,81 @@ export function listingOf(
     query,
     ...rest
   } = options;
-  const isPost = method.toUpperCase() === "POST";
-  const isInBody = paging.in ? paging.in === "body" : isPost;
-  const shared = {
-    idempotent: true,
-    ...rest,
-    body: rest.body ?? (isPost ? {} : undefined),
-  };
 
-  const request = (page: URL | Query): Promise<RestResponse> => {
-    if (page instanceof URL) {
-      const isSameOrigin =
-        page.origin === sessions.get(client.options)?.url(path).origin;
-      return isSameOrigin
-        ? client.request(method, page, shared)
-        : client.request("GET", page);
+  const shared = { idempotent: true, ...rest, body: rest.body ?? undefined };
+  if (isPost(method)) shared.body ??= {};
+
+  function requestUrl(url: URL): Promise<RestResponse> {
+    // Another origin receives neither the headers nor the body.
+    const origin = sessions.get(client.options)?.url(path).origin;
+    if (url.origin !== origin) return client.request("GET", url);
+
+    return client.request(method, url, shared);
+  }
+
+  function request(page: URL | Query): Promise<RestResponse> {
+    if (page instanceof URL) return requestUrl(page);
+
+    if (pagesInBody(method, paging)) {
+      const body = { ...shared.body, ...page };
+      return client.request(method, path, { ...shared, query, body });
     }
-    return isInBody
-      ? client.request(method, path, {
-        ...shared,
-        query,
-        body: { ...shared.body, ...page },
-      })
-      : client.request(method, path, {
-        ...shared,
-        query: { ...query, ...page },
-      });
-  };
+    return client.request(method, path, {
+      ...shared,
+      query: { ...query, ...page },
+    });
+  }
+
   return { method, paging, request, unwrap: client.options.unwrap };
+}
+
+/** Whether the paging parameters go in the body instead of the query. */
+function pagesInBody(method: string, paging: Paging): boolean {
+  if (paging.in) return paging.in === "body";
+  return isPost(method);
+}
+
+function isPost(method: string): boolean {
+  return method.toUpperCase() === "POST";
+}
+
+function hasNotFoundStatus({ status }: RestError): boolean {
+  return status === 404 || status === 410;
 }
 
 /** Fails unless the API itself answers at `verifyPath`, if that is set. */
 export async function verifyCredentials(api: RestClient): Promise<void> {
   const { verifyPath } = api.options;
   if (verifyPath === undefined) return;
+
   const { body, redirected, url } = await api.request("GET", verifyPath);
-  const isPage = isWebPage(body);
-  if (redirected || isPage) {
-    throw new Error(
-      `${requestName("GET", url)} ${
-        isPage ? "returned a web page" : "is the target of a redirect"
-      }`,
-    );
-  }
+  const name = requestName("GET", url);
+
+  if (isWebPage(body)) throw new Error(`${name} returned a web page`);
+  if (redirected) throw new Error(`${name} is the target of a redirect`);
 }
 
-/** A client for a JSON API. A status other than 2xx throws a {@linkcode RestError}. */
+/**
+ * A client for a JSON API. A status other than 2xx throws a {@linkcode RestError}.
+ *
+ * ```ts
+ * import { RestClient } from "@denobridge/script-sdk/rest";
+ *
+ * const client = new RestClient({ baseUrl: "https://api.example.org/v1" });
+ * await client.post("/labels", { name: "bug" });
+ *
+ * for await (const label of client.list("/labels")) {
+ *   console.log(label.name);
+ * }
+ * ```
+ */
 export class RestClient {
   /** The API's options. */
   readonly options: RestOptions;
   readonly #session: Session;
   readonly #signal: AbortSignal | undefined;
 
-  /** `signal` cancels all requests and waits. */
+  /** Creates a client. `signal` cancels all requests and waits. */
   constructor(options: RestOptions, signal?: AbortSignal) {
     this.options = options;
     this.#session = sessions.get(options) ?? new Session(options);
@@ -178,7 +232,8 @@ export class RestClient {
     path: string | URL,
     options?: RequestOptions,
   ): Promise<T> {
-    return (await this.request<T>("GET", path, options)).body;
+    const response = await this.request<T>("GET", path, options);
+    return response.body;
   }
 
   /** Sends POST and returns the body. */
@@ -187,7 +242,8 @@ export class RestClient {
     body?: unknown,
     options?: RequestOptions,
   ): Promise<T> {
-    return (await this.request<T>("POST", path, { ...options, body })).body;
+    const response = await this.request<T>("POST", path, { ...options, body });
+    return response.body;
   }
 
   /** Sends PUT and returns the body. */
@@ -196,7 +252,8 @@ export class RestClient {
     body?: unknown,
     options?: RequestOptions,
   ): Promise<T> {
-    return (await this.request<T>("PUT", path, { ...options, body })).body;
+    const response = await this.request<T>("PUT", path, { ...options, body });
+    return response.body;
   }
 
   /** Sends PATCH and returns the body. */
@@ -205,7 +262,8 @@ export class RestClient {
     body?: unknown,
     options?: RequestOptions,
   ): Promise<T> {
-    return (await this.request<T>("PATCH", path, { ...options, body })).body;
+    const response = await this.request<T>("PATCH", path, { ...options, body });
+    return response.body;
   }
 
   /** Sends DELETE. A missing object counts as deleted. */
@@ -223,16 +281,14 @@ export class RestClient {
 
   /** Returns `null` if `request` fails because its object is missing. */
   async unlessMissing<T>(request: Promise<T>): Promise<T | null> {
-    const { isNotFound = ({ status }) => status === 404 || status === 410 } =
-      this.options;
     try {
       return await request;
     } catch (error) {
-      // Another origin received no credentials.
-      const isAuthenticated = error instanceof RestError &&
-        ![401, 403, 407].includes(error.status) && !error.redirected &&
-        this.#session.isOwn(error.origin);
-      if (!isAuthenticated || !isNotFound(error)) throw error;
+      if (!(error instanceof RestError) || !this.#meansMissing(error)) {
+        throw error;
+      }
+
+      // Some APIs respond to invalid credentials as if the object were missing.
       await verifyCredentials(this).catch((cause) => {
         throw new Error(
           `${error.message}, but the credentials or the base URL may be wrong: ${cause.message}`,
@@ -260,23 +316,40 @@ export class RestClient {
     { interval = 250, timeout = 1_200_000 }: PollOptions = {},
   ): Promise<T | null> {
     const deadline = Date.now() + timeout;
+    const read = typeof source === "function"
+      ? source
+      : () => this.find<T>(source);
+
     for (let attempt = 1;; attempt++) {
-      const value =
-        await (typeof source === "function" ? source() : this.find<T>(source));
+      const value = await read();
       if (await isDone(value)) return value;
-      const left = deadline - Date.now();
-      if (left <= 0) {
-        const name = typeof source === "function"
-          ? "the object"
-          : requestName("GET", this.#session.url(source));
+
+      const remaining = deadline - Date.now();
+      if (remaining <= 0) {
+        const name = this.#sourceName(source);
         throw new Error(
           `Timed out after ${timeout / 1000}s while polling ${name}`,
         );
       }
-      await sleep(
-        Math.min(backoff(interval, attempt, MAX_POLL_INTERVAL), left),
-        this.#signal,
-      );
+
+      const delay = backoff(interval, attempt, MAX_POLL_INTERVAL);
+      await sleep(Math.min(delay, remaining), this.#signal);
     }
+  }
+
+  #sourceName(source: string | URL | (() => unknown)): string {
+    if (typeof source === "function") return "the object";
+    return requestName("GET", this.#session.url(source));
+  }
+
+  /** Whether an error shows that the requested object does not exist. */
+  #meansMissing(error: RestError): boolean {
+    if (AUTH_STATUSES.includes(error.status) || error.redirected) return false;
+
+    // Another origin received no credentials.
+    if (!this.#session.isOwn(error.origin)) return false;
+
+    const { isNotFound = hasNotFoundStatus } = this.options;
+    return isNotFound(error);
   }
 }

@@ -53,64 +53,89 @@ export function extentOf(
 ): Extent {
   const fields = fieldsOf(body, []);
 
-  const guess = (
-    pattern: RegExp,
-    header?: string | null,
-  ): number | undefined => {
-    const values = fields.filter(({ name }) => pattern.test(name)).map((
-      { value },
-    ) => value);
-    const counts = [header, ...values].flatMap((value) => countOf(value) ?? []);
-    return counts.length > 0 ? Math.max(...counts) : undefined;
-  };
-  const declared = (option: "total" | "pageCount"): number | undefined => {
-    const path = paging[option];
-    if (!path) return undefined;
+  let total = declaredCount(body, paging, "total");
+  if (paging.total === undefined) {
+    const header = headers.get("x-total-count") ?? headers.get("x-total");
+    total = guessCount(fields, TOTAL, header);
+  }
 
-    const count = countOf(fieldAt(body, path));
-    if (count === undefined) {
-      throw new Error(
-        `The page has no number in its field "${path}"\nhint: check \`paging.${option}\``,
-      );
-    }
-    return count;
-  };
+  let pageCount = declaredCount(body, paging, "pageCount");
+  if (paging.pageCount === undefined) {
+    pageCount = guessCount(fields, PAGE_COUNT, headers.get("x-total-pages"));
+  }
 
-  const markers = fields.filter(({ name, value }) =>
-    MORE.test(name) || LAST.test(name) && typeof value === "boolean"
-  );
-  const more = markers.find(({ name, value }) =>
-    LAST.test(name) ? !value : value
-  );
+  const markers = fields.filter(isMarker);
+  const more = markers.find(announcesMore);
 
   return {
-    total: paging.total === undefined
-      ? guess(TOTAL, headers.get("x-total-count") ?? headers.get("x-total"))
-      : declared("total"),
-    pageCount: paging.pageCount === undefined
-      ? guess(PAGE_COUNT, headers.get("x-total-pages"))
-      : declared("pageCount"),
-    pageSize: guess(PAGE_SIZE),
+    total,
+    pageCount,
+    pageSize: guessCount(fields, PAGE_SIZE),
     more: more?.path,
     isLast: markers.length > 0 && !more,
   };
 }
 
-/** The fields outside the page's lists. */
-function fieldsOf(value: unknown, parents: string[]): Field[] {
-  if (!isRecord(value) || parents.length >= MAX_DEPTH) return [];
+/** Reads the field that a paging option names, if it names one. */
+function declaredCount(
+  body: unknown,
+  paging: Paging,
+  option: "total" | "pageCount",
+): number | undefined {
+  const path = paging[option];
+  if (!path) return undefined;
 
-  return Object.entries(value).flatMap(([key, field]) => {
-    const steps = [...parents, key];
-    const name = key.toLowerCase().replace(/[^a-z]/g, "");
-    return [
-      { path: steps.join("."), name, value: field },
-      ...fieldsOf(field, steps),
-    ];
-  });
+  const count = parseCount(fieldAt(body, path));
+  if (count === undefined) {
+    throw new Error(
+      `The page has no number in its field "${path}"\nhint: check \`paging.${option}\``,
+    );
+  }
+  return count;
 }
 
-function countOf(value: unknown): number | undefined {
-  const isScalar = typeof value === "number" || typeof value === "string";
-  return isScalar && /^\d+$/.test(String(value)) ? Number(value) : undefined;
+/**
+ * Returns the largest count in `header` and the fields that match `pattern`.
+ */
+function guessCount(
+  fields: Field[],
+  pattern: RegExp,
+  header?: string | null,
+): number | undefined {
+  const matches = fields.filter((field) => pattern.test(field.name));
+  const values = [header, ...matches.map((field) => field.value)];
+
+  const counts = values.map(parseCount).filter((count) => count !== undefined);
+  return counts.length > 0 ? Math.max(...counts) : undefined;
+}
+
+/** Whether a field states if another page follows. */
+function isMarker({ name, value }: Field): boolean {
+  if (MORE.test(name)) return true;
+  return LAST.test(name) && typeof value === "boolean";
+}
+
+function announcesMore({ name, value }: Field): boolean {
+  return LAST.test(name) ? !value : Boolean(value);
+}
+
+/** Collects the fields outside the page's lists. */
+function fieldsOf(object: unknown, parents: string[]): Field[] {
+  if (!isRecord(object) || parents.length >= MAX_DEPTH) return [];
+
+  const fields: Field[] = [];
+  for (const [key, value] of Object.entries(object)) {
+    const steps = [...parents, key];
+    const name = key.toLowerCase().replace(/[^a-z]/g, "");
+
+    fields.push({ path: steps.join("."), name, value });
+    fields.push(...fieldsOf(value, steps));
+  }
+
+  return fields;
+}
+
+function parseCount(value: unknown): number | undefined {
+  if (typeof value !== "number" && typeof value !== "string") return undefined;
+  return /^\d+$/.test(String(value)) ? Number(value) : undefined;
 }

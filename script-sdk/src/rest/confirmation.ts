@@ -7,7 +7,13 @@
 import { isRecord } from "../diagnostics.ts";
 import type { Members } from "../provider.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
-import { canonicalJson, childOf, isEmpty, sameJson } from "../values.ts";
+import {
+  canonicalJson,
+  childOf,
+  isEmpty,
+  mapValues,
+  sameJson,
+} from "../values.ts";
 import { propsOf } from "./conversion.ts";
 import { isChosenByServer } from "./fields.ts";
 import type { Remote } from "./remote.ts";
@@ -20,16 +26,22 @@ const VISIBILITY_TIMEOUT = 10_000;
 /** How long an accepted change may take if its job cannot be observed. */
 const UNOBSERVED_JOB_TIMEOUT = 120_000;
 
-/** Reads the object until `isDone` accepts it or the time is up, and returns the last result. */
-export function watch(
+/** The start of an ISO 8601 timestamp. */
+const TIMESTAMP = /^\d{4}-\d\d-\d\dT/;
+
+/**
+ * Reads the object until `isDone` accepts it or the time is up, and returns the
+ * last result.
+ */
+export function pollBriefly(
   remote: Remote,
   isPending: boolean,
   isDone: (object: Members | null) => boolean,
 ): Promise<Members | null> {
-  const { job, lag = remote.api.options.lag ?? DEFAULT_LAG } =
-    remote.layout.definition;
-  const deadline = Date.now() +
-    (isPending ? job?.timeout ?? UNOBSERVED_JOB_TIMEOUT : lag);
+  const lag = remote.lag ?? DEFAULT_LAG;
+  const jobTimeout = remote.layout.definition.job?.timeout ??
+    UNOBSERVED_JOB_TIMEOUT;
+  const deadline = Date.now() + (isPending ? jobTimeout : lag);
 
   return remote.api.poll(
     () => remote.find(),
@@ -43,15 +55,17 @@ export async function waitUntilReady(
   remote: Remote,
   isPending: boolean,
 ): Promise<Members> {
-  const { ready = () => true, job, lag = remote.api.options.lag } =
-    remote.layout.definition;
-  const deadline = Date.now() + (lag ?? VISIBILITY_TIMEOUT);
+  const { ready, job } = remote.layout.definition;
+  const deadline = Date.now() + (remote.lag ?? VISIBILITY_TIMEOUT);
 
-  const object = await remote.api.poll(
-    () => remote.find(),
-    (object) => object ? ready(object) : !isPending && Date.now() >= deadline,
-    job,
-  );
+  const isDone = (object: Members | null): boolean => {
+    if (object) return ready ? ready(object) : true;
+
+    // While a job is pending, only its own timeout ends the wait.
+    return !isPending && Date.now() >= deadline;
+  };
+
+  const object = await remote.api.poll(() => remote.find(), isDone, job);
   if (!object) {
     throw new Error(
       "The object was written, but cannot be read\nhint: check `path` and `paging`",
@@ -60,37 +74,42 @@ export async function waitUntilReady(
   return object;
 }
 
-/** The props that changed since `current`, but still have their old value in the API's object. */
+/**
+ * Returns the props that changed since `current`, but still have their old
+ * value in the API's object.
+ */
 export function ignoredProps(
   remote: Remote,
   current: Members,
   object: Members,
 ): string[] {
+  const { layout, fields, props } = remote;
   const observed = propsOf(remote, object);
 
-  return remote.layout.propNames.filter((name) =>
-    remote.fields.mapping(name).write !== false &&
-    isIgnored(
-      remote.layout.props.child(name),
-      current[name],
-      remote.props?.[name],
-      observed[name],
-    )
-  );
+  return layout.propNames.filter((name) => {
+    const isSent = fields.mapping(name).write !== false;
+    if (!isSent) return false;
+
+    const schema = layout.props.child(name);
+    return isIgnored(schema, current[name], props?.[name], observed[name]);
+  });
 }
 
-/** A value that is neither the old nor the new one counts as normalized. */
+/**
+ * Whether the server has ignored a change. A value that is neither the old nor
+ * the new one counts as normalized.
+ */
 function isIgnored(
   schema: SchemaCursor,
   before: unknown,
   wanted: unknown,
   observed: unknown,
 ): boolean {
-  if (
-    schema.is("x-unreadable") || sameJson(before, wanted) ||
-    isAlike(wanted, observed)
-  ) return false;
+  if (schema.is("x-unreadable")) return false;
+  if (sameJson(before, wanted) || isAlike(wanted, observed)) return false;
   if (wanted == null && isChosenByServer(schema)) return false;
+
+  // A server cannot normalize one boolean to the other.
   if (typeof wanted === "boolean" && typeof observed === "boolean") return true;
 
   if (!isRecord(wanted) || !isRecord(observed)) {
@@ -108,24 +127,28 @@ function isIgnored(
   );
 }
 
-/** Whether two values differ at most in the ways that servers commonly normalize. */
+/**
+ * Whether two values differ at most in the ways that servers commonly
+ * normalize.
+ */
 export function isAlike(left: unknown, right: unknown): boolean {
-  return sameJson(normalized(left), normalized(right));
+  return sameJson(normalize(left), normalize(right));
 }
 
-function normalized(value: unknown): unknown {
+function normalize(value: unknown): unknown {
   if (isEmpty(value) || value === false || value === 0) return undefined;
+
   if (Array.isArray(value)) {
-    return value.map((item) => canonicalJson(normalized(item))).sort();
+    const items = value.map((item) => canonicalJson(normalize(item)));
+    return items.sort();
   }
   if (value instanceof Date) return value.getTime();
-  if (isRecord(value)) {
-    return Object.fromEntries(
-      Object.entries(value).map(([key, field]) => [key, normalized(field)]),
-    );
-  }
+  if (isRecord(value)) return mapValues(value, normalize);
 
   const text = String(value).trim();
-  const time = /^\d{4}-\d\d-\d\dT/.test(text) ? Date.parse(text) : NaN;
-  return Number.isNaN(time) ? text.toLowerCase() : time;
+  if (TIMESTAMP.test(text)) {
+    const time = Date.parse(text);
+    if (!Number.isNaN(time)) return time;
+  }
+  return text.toLowerCase();
 }

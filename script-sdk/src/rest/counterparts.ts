@@ -5,74 +5,153 @@
  * @module
  */
 
-import { canonicalJson, childOf, isContainer } from "../values.ts";
+import { canonicalJson, childOf, isContainer, toArray } from "../values.ts";
 
 /**
- * For each item, a distinct element of `list` with equal scalar fields, or else
- * the same `id` or `name`. `apiNames` has the API's name for each declared field.
+ * Returns, for each item, a distinct element of `list` with equal scalar
+ * fields, or else the same `id` or `name`. `apiNames` has the API's name for
+ * each declared field.
  */
-export function counterparts(
+export function findCounterparts(
   items: unknown[],
   list: unknown,
   apiNames: Map<string, string>,
 ): unknown[] {
-  const elements: unknown[] = Array.isArray(list) ? list : [];
-  const unmatched = new Set(elements.keys());
-  const matches = new Map<number, unknown>();
+  const matcher = new Matcher(items, toArray(list), apiNames);
 
-  const fieldOf = (element: unknown, name: string): unknown =>
-    childOf(element, apiNames.get(name)!);
-  const declaredPart = (at: number): unknown =>
-    canonicalJson(
-      [...apiNames.keys()].map((name) => fieldOf(elements[at], name)),
-    );
+  matcher.matchBy();
+  matcher.matchBy("id");
+  matcher.matchBy("name");
 
-  const returned = [...apiNames.keys()].filter((name) =>
-    elements.some((it) => fieldOf(it, name) != null)
-  );
-  const scalars = items.map((item) =>
-    returned.filter((name) =>
-      childOf(item, name) !== undefined && !isContainer(childOf(item, name))
-    )
-  );
+  return items.map((_, index) => matcher.matches.get(index));
+}
 
-  // An item that sets more fields has fewer candidates, so it chooses first.
-  const order = [...items.keys()].sort((left, right) =>
-    scalars[right].length - scalars[left].length
-  );
+/**
+ * Pairs configured items with the server's elements. Both are known by index.
+ */
+class Matcher {
+  /** The server's element for each item that has one so far. */
+  readonly matches = new Map<number, unknown>();
 
-  for (const only of [undefined, "id", "name"]) {
-    for (const index of order.filter((index) => !matches.has(index))) {
-      const names = scalars[index].filter((name) => name === (only ?? name));
-      const candidates = [...unmatched].filter((at) =>
-        names.every((name) =>
-          String(fieldOf(elements[at], name)) ===
-            String(childOf(items[index], name))
-        )
-      );
-      if (names.length === 0 || candidates.length === 0) continue;
+  readonly #items: unknown[];
+  readonly #elements: unknown[];
+  readonly #apiNames: Map<string, string>;
+  readonly #unmatchedElements: Set<number>;
 
-      // Position decides only if each candidate still has such an item in its place.
-      const isInPlace = candidates.includes(index) &&
-        candidates.every((at) =>
-          !matches.has(at) &&
-          names.every((name) =>
-            childOf(items[at], name) === childOf(items[index], name)
-          )
-        );
-      if (!isInPlace && new Set(candidates.map(declaredPart)).size > 1) {
-        throw new Error(
-          `Element ${index} of a list matches several elements on the server by ${
-            names.join(", ")
-          }\n` +
-            "hint: also set the fields that tell those elements apart",
-        );
-      }
+  constructor(
+    items: unknown[],
+    elements: unknown[],
+    apiNames: Map<string, string>,
+  ) {
+    this.#items = items;
+    this.#elements = elements;
+    this.#apiNames = apiNames;
+    this.#unmatchedElements = new Set(elements.keys());
+  }
 
-      const chosen = isInPlace ? index : candidates[0];
-      unmatched.delete(chosen);
-      matches.set(index, elements[chosen]);
+  /**
+   * Matches the remaining items by one field, or by all their scalar fields.
+   */
+  matchBy(field?: string): void {
+    const returned = this.#returnedFields();
+    const scalars = this.#items.map((item) => scalarFields(item, returned));
+
+    // An item that sets more fields has fewer candidates, so it chooses first.
+    const order = [...this.#items.keys()];
+    order.sort((left, right) => scalars[right].length - scalars[left].length);
+
+    for (const index of order) {
+      if (this.matches.has(index)) continue;
+
+      let names = scalars[index];
+      if (field !== undefined) names = names.filter((name) => name === field);
+      if (names.length > 0) this.#match(index, names);
     }
   }
-  return items.map((_, index) => matches.get(index));
+
+  /**
+   * Matches one item with an element that agrees with it in `names`, if any.
+   */
+  #match(index: number, names: string[]): void {
+    const candidates = [...this.#unmatchedElements].filter((candidate) =>
+      this.#agrees(candidate, this.#items[index], names)
+    );
+    if (candidates.length === 0) return;
+
+    const isInPlace = this.#isInPlace(index, candidates, names);
+    if (!isInPlace && !this.#areInterchangeable(candidates)) {
+      const fields = names.join(", ");
+      throw new Error(
+        `Element ${index} of a list matches several elements on the server by ${fields}\n` +
+          "hint: also set the fields that tell those elements apart",
+      );
+    }
+
+    const chosen = isInPlace ? index : candidates[0];
+    this.#unmatchedElements.delete(chosen);
+    this.matches.set(index, this.#elements[chosen]);
+  }
+
+  /** Whether an element has the same values as `item`, whatever their types. */
+  #agrees(candidate: number, item: unknown, names: string[]): boolean {
+    return names.every((name) => {
+      const value = this.#read(this.#elements[candidate], name);
+      return String(value) === String(childOf(item, name));
+    });
+  }
+
+  /**
+   * Position decides only if each candidate still has such an item in its
+   * place.
+   */
+  #isInPlace(index: number, candidates: number[], names: string[]): boolean {
+    if (!candidates.includes(index)) return false;
+
+    const item = this.#items[index];
+    for (const candidate of candidates) {
+      if (this.matches.has(candidate)) return false;
+
+      const other = this.#items[candidate];
+      if (names.some((name) => childOf(other, name) !== childOf(item, name))) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** Whether some elements are equal in all declared fields. */
+  #areInterchangeable(candidates: number[]): boolean {
+    const names = [...this.#apiNames.keys()];
+    const variants = new Set<string | undefined>();
+
+    for (const candidate of candidates) {
+      const element = this.#elements[candidate];
+      const values = names.map((name) => this.#read(element, name));
+      variants.add(canonicalJson(values));
+    }
+
+    return variants.size === 1;
+  }
+
+  /**
+   * Returns the declared fields that at least one of the server's elements has.
+   */
+  #returnedFields(): string[] {
+    const names = [...this.#apiNames.keys()];
+    return names.filter((name) =>
+      this.#elements.some((element) => this.#read(element, name) != null)
+    );
+  }
+
+  #read(element: unknown, name: string): unknown {
+    return childOf(element, this.#apiNames.get(name)!);
+  }
+}
+
+/** Returns those of `names` for which `item` has a scalar value. */
+function scalarFields(item: unknown, names: string[]): string[] {
+  return names.filter((name) => {
+    const value = childOf(item, name);
+    return value !== undefined && !isContainer(value);
+  });
 }

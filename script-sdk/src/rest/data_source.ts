@@ -21,7 +21,10 @@ import type { RestDefinition } from "./definition.ts";
 import { type AnyDefinition, Layout } from "./layout.ts";
 import { Remote } from "./remote.ts";
 
-/** Describes how to read one object. The props supply the placeholders of the paths. */
+/**
+ * Describes how to read one object. The props supply the placeholders of the
+ * paths.
+ */
 export interface RestDataSourceDefinition<
   TProps extends Schema,
   TResult extends Schema,
@@ -45,7 +48,22 @@ export interface RestDataSourceDefinition<
   result: TResult;
 }
 
-/** A data source that reads an object as a `RestResource` does, and fails if the object is missing. */
+/**
+ * A data source that reads an object as a `RestResource` does, and fails if the
+ * object is missing.
+ *
+ * ```ts
+ * import { RestDataSource } from "@denobridge/script-sdk/rest";
+ * import { z } from "@zod/zod";
+ * import { api } from "./api.ts";
+ *
+ * export default new RestDataSource(api, {
+ *   path: "/users/{name}",
+ *   props: z.object({ name: z.string() }),
+ *   result: z.object({ email: z.string() }),
+ * });
+ * ```
+ */
 export class RestDataSource<TProps extends Schema, TResult extends Schema>
   extends DatasourceProvider<Infer<TProps>, Infer<TResult>> {
   /** Starts handling requests once the script has finished loading. */
@@ -76,34 +94,28 @@ export class RestDataSource<TProps extends Schema, TResult extends Schema>
       read,
       unwrap,
     });
-    // The stored keywords describe the resource's props and outputs.
-    const layout = new Layout(
-      {
-        ...requests,
-        props,
-        state: result,
-        fixes: { options: fixes?.options },
-      } as AnyDefinition,
-    );
+
+    // The stored keywords describe the resource's props and outputs, so only
+    // the stored options apply.
+    const layout = new Layout({
+      ...requests,
+      props,
+      state: result,
+      fixes: { options: fixes?.options },
+    } as AnyDefinition);
 
     super({
-      async read(given, context) {
-        const parsed = await parseOrThrow(propsCheck(props, given));
-        const remote = new Remote(
-          layout,
-          api(context),
-          context,
-          parsed as Members,
-        );
+      async read(input, context) {
+        const parsed = await parseOrThrow(propsCheck(props, input)) as Members;
+        const remote = new Remote(layout, api(context), context, parsed);
 
         const object = await remote.find();
         if (!object) {
           throw new Error(`The object "${remote.id}" does not exist`);
         }
-        return await parseLeniently(
-          result,
-          outputsOf(remote, [object], []),
-        ) as Infer<TResult>;
+
+        const outputs = outputsOf(remote, [object], []);
+        return await parseLeniently(result, outputs) as Infer<TResult>;
       },
     }, { ...options, schema: { props, result } });
   }

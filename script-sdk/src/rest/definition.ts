@@ -19,9 +19,15 @@ export interface RestDefinition<TProps extends Schema, TState>
       ResourceProviderMethods<Infer<TProps>, NoInfer<StateOf<TState>>>,
       "migrateState" | "modifyPlan"
     > {
-  /** The object's path. A placeholder such as `{id}` names a prop or a response field. */
+  /**
+   * The object's path. A placeholder such as `{id}` names a prop or a response
+   * field.
+   */
   path: string;
-  /** The path to create and list at. Defaults to `path` without its last segment. */
+  /**
+   * The path to create and list at. Defaults to `path` without its last
+   * segment.
+   */
   collection?: string;
   /** The format of the ID. Defaults to all placeholders, joined by slashes. */
   id?: string;
@@ -37,13 +43,19 @@ export interface RestDefinition<TProps extends Schema, TState>
   paging?: Paging;
   /** Defaults to POST to the collection. PUT defaults to the object's path. */
   create?: Step<Infer<TProps>>;
-  /** Defaults to GET. `"collection"` searches the collection. A function returns `null` for a missing object. */
+  /**
+   * Defaults to GET. `"collection"` searches the collection. A function returns
+   * `null` for a missing object.
+   */
   read?: Step<Infer<TProps> | null>;
   /** Defaults to PATCH. With `false`, every change replaces the object. */
   update?: Step<Infer<TProps>> | false;
   /** Defaults to DELETE. */
   delete?: Step<Infer<TProps>>;
-  /** The request that lists the objects, if it is not a GET of the collection, or a function that returns the items. */
+  /**
+   * The request that lists the objects, if it is not a GET of the collection,
+   * or a function that returns the items.
+   */
   list?:
     | string
     | ListOptions
@@ -51,21 +63,36 @@ export interface RestDefinition<TProps extends Schema, TState>
     | ((request: ListRequest) => Promise<Json[]> | AsyncIterable<Json>);
   /** Also sends the update after a create, for fields that a create ignores. */
   updateAfterCreate?: boolean;
-  /** Props that a create does not accept. If one is set, an update follows the create. */
+  /**
+   * Props that a create does not accept. If one is set, an update follows the
+   * create.
+   */
   updateOnly?: string[];
-  /** Props that an update does not accept. Changing one is an error, unless it has `x-replaces`. */
+  /**
+   * Props that an update does not accept. Changing one is an error, unless it
+   * has `x-replaces`.
+   */
   createOnly?: string[];
   /** Whether a create may take over an existing object. */
   overwrite?: boolean;
-  /** The status or response with which a create reports that the object already exists. */
+  /**
+   * The status or response with which a create reports that the object already
+   * exists.
+   */
   exists?:
     | number
     | ((
       response: Pick<RestResponse, "status" | "headers" | "body">,
     ) => boolean);
-  /** Props whose values identify an object together. A create first searches the collection for them. */
+  /**
+   * Props whose values identify an object together. A create first searches the
+   * collection for them.
+   */
   unique?: string[];
-  /** The error status with which the API reports an empty collection, such as 404. */
+  /**
+   * The error status with which the API reports an empty collection, such as
+   * 404.
+   */
   emptyListStatus?: number;
   /** How to wait for a write that starts a job. */
   job?: JobOptions;
@@ -73,9 +100,15 @@ export interface RestDefinition<TProps extends Schema, TState>
   lag?: number;
   /** A key such as `"{team}"`. Changes with the same key run one at a time. */
   lock?: string;
-  /** Whether the object has finished changing. Changes wait for it. Throw if it has failed. */
+  /**
+   * Whether the object has finished changing. Changes wait for it. Throw if it
+   * has failed.
+   */
   ready?: (object: Json) => boolean;
-  /** Whether the API only keeps a record of a deleted object. Defaults to `deleted: true`. */
+  /**
+   * Whether the API only keeps a record of a deleted object. Defaults to
+   * `deleted: true`.
+   */
   isDeleted?: (object: Json) => boolean;
 }
 
@@ -85,7 +118,9 @@ export interface FieldMapping {
   name?: string;
   /** The name in responses, if it differs. */
   read?: string;
-  /** The name in requests, if it differs. With `false`, the prop is not sent. */
+  /**
+   * The name in requests, if it differs. With `false`, the prop is not sent.
+   */
   write?: string | false;
   /** Converts a value for a request. */
   encode?: (value: Json) => unknown;
@@ -93,7 +128,10 @@ export interface FieldMapping {
   decode?: (value: Json) => unknown;
 }
 
-/** A method, a path or both, such as `"PUT /users/{name}"`, or options, or a function that returns the API's object. */
+/**
+ * A method, a path or both, such as `"PUT /users/{name}"`, or options, or a
+ * function that returns the API's object.
+ */
 export type Step<TProps> =
   | string
   | StepOptions<TProps>
@@ -109,11 +147,17 @@ export interface StepOptions<TProps> {
   body?: (request: StepRequest<TProps>) => unknown;
   /** Headers to add or override. */
   headers?: Record<string, string>;
-  /** For an update that reads first: whether to send a strong ETag as `If-Match`. Defaults to `true`. */
+  /**
+   * For an update that reads first: whether to send a strong ETag as
+   * `If-Match`. Defaults to `true`.
+   */
   ifMatch?: boolean;
   /** For an update: reads the object, and sends it back with the changes. */
   merge?: boolean;
-  /** For an update: sends a JSON Merge Patch, which sets removed map keys to null. */
+  /**
+   * For an update: sends a JSON Merge Patch, which sets removed map keys to
+   * null.
+   */
   mergePatch?: boolean;
 }
 
@@ -126,7 +170,10 @@ export interface ListOptions
 
 /** The format of an API's jobs. */
 export interface JobOptions extends PollOptions {
-  /** The path or URL of the job that a write has started, if any. Defaults to a header of status 202. */
+  /**
+   * The path or URL of the job that a write has started, if any. Defaults to a
+   * header of status 202.
+   */
   url?: (response: RestResponse) => string | URL | undefined;
   /** Whether the job has finished. Throw if it has failed. */
   isDone?: (job: Json) => boolean;

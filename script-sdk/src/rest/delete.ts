@@ -6,7 +6,7 @@
 
 import { messageOf } from "../thrown.ts";
 import { IncompleteListing } from "./completeness.ts";
-import { watch } from "./confirmation.ts";
+import { pollBriefly } from "./confirmation.ts";
 import { RestError } from "./error.ts";
 import { awaitJob } from "./jobs.ts";
 import type { Remote } from "./remote.ts";
@@ -20,9 +20,8 @@ export async function deleteObject(remote: Remote): Promise<void> {
   const job = await awaitJob(remote, deleted.response);
   const failure = remote.failureIn(deleted);
 
-  if (
-    !failure && (definition.ready || deleted.response?.status === 202 && !job)
-  ) {
+  const isPending = deleted.response?.status === 202 && !job;
+  if (!failure && (definition.ready || isPending)) {
     await remote.api.poll(
       () => remote.find(),
       (object) => !object,
@@ -33,7 +32,7 @@ export async function deleteObject(remote: Remote): Promise<void> {
 
   // Deleting a singleton usually resets it.
   if (isSingleton && !failure) return;
-  if (!await remains(remote)) return;
+  if (!await stillExists(remote)) return;
 
   if (failure) throw new Error(`The delete failed: ${failure}`);
   remote.context.warn(
@@ -43,16 +42,23 @@ export async function deleteObject(remote: Remote): Promise<void> {
   );
 }
 
-async function remains(remote: Remote): Promise<boolean> {
+/** Whether the server still returns the object after the usual lag. */
+async function stillExists(remote: Remote): Promise<boolean> {
   try {
-    return await watch(remote, false, (object) => !object) !== null;
+    const object = await pollBriefly(remote, false, (found) => !found);
+    return object !== null;
   } catch (error) {
-    // APIs reject reads of a deleted object with various statuses, and parallel deletes shift pages.
-    const isExpected = error instanceof IncompleteListing ||
-      error instanceof RestError && error.status < 500;
-    if (!isExpected) {
+    if (!isExpectedAfterDelete(error)) {
       remote.context.warn("Could not confirm the delete", messageOf(error));
     }
     return false;
   }
+}
+
+function isExpectedAfterDelete(error: unknown): boolean {
+  // Parallel deletes shift the pages of a collection.
+  if (error instanceof IncompleteListing) return true;
+
+  // APIs reject reads of a deleted object with various statuses.
+  return error instanceof RestError && error.status < 500;
 }

@@ -6,16 +6,19 @@
 
 import { addFacts } from "../describe.ts";
 import type { Members } from "../provider.ts";
-import { childOf } from "../values.ts";
+import { childOf, toRecord } from "../values.ts";
 import { type Api, optionsWithoutSettings } from "./client.ts";
-import type { Layout } from "./layout.ts";
+import { hasUpdateRequest, type Layout } from "./layout.ts";
 import {
   apiWarnings,
   definitionWarnings,
   validateDefinition,
 } from "./validation.ts";
 
-/** Validates the definition, and adds keywords and facts to the response to `schema`. */
+/**
+ * Validates the definition, and adds keywords and facts to the response to
+ * `schema`.
+ */
 export function describeResource(
   api: Api,
   layout: Layout,
@@ -28,39 +31,46 @@ export function describeResource(
   mark(described.state, "x-stable", (name) => id.names.includes(name));
 
   const options = optionsWithoutSettings(api);
-  const hasUpdateRequest = definition.update !== false &&
-    typeof definition.update !== "function";
-  const update = hasUpdateRequest ? layout.step("update") : undefined;
+  const warnings = definitionWarnings(layout);
+  if (options) warnings.push(...apiWarnings(options));
+
   addFacts(described, {
-    warnings: [
-      ...definitionWarnings(layout),
-      ...options ? apiWarnings(options) : [],
-    ],
+    warnings,
     importId: id.template,
     sharesReads: definition.read === "collection",
-    rest: {
-      idParts: id.names,
-      parents: layout.parents,
-      isSingleton: layout.isSingleton,
-      overwrites: definition.overwrite === true,
-      createOnly: layout.createOnly,
-      updateMethod: update?.method,
-      updateDropsFields: update?.method === "PUT" && !update.merge,
-    },
+    rest: restFacts(layout),
   });
   return described;
 }
 
+/** Returns the facts that `denobridge check` needs about a REST resource. */
+function restFacts(layout: Layout): Members {
+  const { definition } = layout;
+  const update = hasUpdateRequest(definition)
+    ? layout.step("update")
+    : undefined;
+
+  return {
+    idParts: layout.id.names,
+    parents: layout.parents,
+    isSingleton: layout.isSingleton,
+    overwrites: definition.overwrite === true,
+    createOnly: layout.createOnly,
+    updateMethod: update?.method,
+    updateDropsFields: update?.method === "PUT" && !update.merge,
+  };
+}
+
+/** Sets a keyword on the properties of `schema` that `applies` accepts. */
 function mark(
   schema: unknown,
   keyword: string,
   applies: (name: string) => boolean,
 ): void {
-  const properties = (childOf(schema, "properties") ?? {}) as Record<
-    string,
-    Members
-  >;
-  for (const name of Object.keys(properties).filter(applies)) {
-    properties[name] = { ...properties[name], [keyword]: true };
+  const properties = toRecord(childOf(schema, "properties"));
+
+  for (const [name, property] of Object.entries(properties)) {
+    if (!applies(name)) continue;
+    properties[name] = { ...toRecord(property), [keyword]: true };
   }
 }

@@ -13,14 +13,15 @@ export class RestError extends Error {
   readonly status: number;
   readonly #response: RestResponse;
 
-  /** The message omits the query and the `secrets`. */
+  /** Creates an error whose message omits the query and the `secrets`. */
   constructor(method: string, response: RestResponse, secrets: string[] = []) {
+    const request = requestName(method, response.url);
     const reason = reasonIn(response.body, secrets);
-    super(
-      `${requestName(method, response.url)} returned status ${response.status}${
-        reason && `: ${reason}`
-      }`,
-    );
+
+    let message = `${request} returned status ${response.status}`;
+    if (reason !== "") message += `: ${reason}`;
+    super(message);
+
     this.name = "RestError";
     this.status = response.status;
     this.#response = response;

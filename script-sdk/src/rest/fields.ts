@@ -8,23 +8,26 @@ import { isRecord } from "../diagnostics.ts";
 import { jsonValue } from "../json_rpc.ts";
 import type { Members } from "../provider.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
-import { childOf, fieldAt, isContainer, isEmpty } from "../values.ts";
+import { childOf, fieldAt, isContainer, isEmpty, toRecord } from "../values.ts";
 import { omitUndefined } from "../wire.ts";
-import { counterparts } from "./counterparts.ts";
+import { findCounterparts } from "./counterparts.ts";
 import type { FieldMapping } from "./definition.ts";
 import type { RestOptions } from "./options.ts";
 
 const NAMINGS = {
-  snake_case: (name: string): string => separated(name, "_"),
-  "kebab-case": (name: string): string => separated(name, "-"),
+  snake_case: (name: string): string => separateWords(name, "_"),
+  "kebab-case": (name: string): string => separateWords(name, "-"),
   PascalCase: (name: string): string => name[0].toUpperCase() + name.slice(1),
 };
 
-function separated(name: string, separator: string): string {
-  return name.replace(
-    /(?<=[a-z\d])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])/g,
-    separator,
-  ).toLowerCase();
+/** The position between two words of a camelCase name. */
+const WORD_BOUNDARY = /(?<=[a-z\d])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])/g;
+
+/** A value that an API returns in place of a secret. */
+const MASK = /^([*•]{3,}|\W*(redacted|masked|hidden)\W+|REDACTED)$/;
+
+function separateWords(name: string, separator: string): string {
+  return name.replace(WORD_BOUNDARY, separator).toLowerCase();
 }
 
 /** The names and formats of one resource's fields. */
@@ -40,20 +43,23 @@ export class Fields {
     this.#rename = naming ? NAMINGS[naming] : (name) => name;
   }
 
-  /** The mapping of a top-level field, with both names. */
+  /** Returns the mapping of a top-level field, with both names. */
   mapping(
     name: string,
   ): FieldMapping & { read: string; write: string | false } {
-    const given = childOf(this.#mappings, name) as
-      | string
-      | FieldMapping
-      | undefined;
-    const own = typeof given === "string" ? { name: given } : given ?? {};
-    const both = own.name ?? this.#rename(name);
-    return { read: both, write: both, ...own };
+    const declared = childOf(this.#mappings, name) ?? {};
+    const mapping: FieldMapping = typeof declared === "string"
+      ? { name: declared }
+      : declared;
+
+    const apiName = mapping.name ?? this.#rename(name);
+    return { read: apiName, write: apiName, ...mapping };
   }
 
-  /** A top-level field of the API's object. `undefined` if it is absent. */
+  /**
+   * Reads a top-level field of the API's object. Returns `undefined` if it is
+   * absent.
+   */
   read(
     object: unknown,
     name: string,
@@ -62,8 +68,9 @@ export class Fields {
   ): unknown {
     const { read, decode } = this.mapping(name);
     const found = fieldAt(object, read);
+
     if (decode && found != null) return decode(found);
-    return schema ? this.#decoded(found, schema, stored) : found;
+    return schema ? this.#decode(found, schema, stored) : found;
   }
 
   /**
@@ -77,134 +84,210 @@ export class Fields {
     change: Change,
   ): void {
     const { write, encode } = this.mapping(name);
-    const value = encode && change.value != null
-      ? encode(change.value)
-      : this.#encoded(schema, {
-        ...change,
-        remote: write ? fieldAt(change.remote, write) : undefined,
-      });
-    if (write === false || value === undefined) return;
-    const steps = write.split(".");
-    const parent = steps.slice(0, -1).reduce(
-      (parent, step) => (parent[step] ??= {}) as Members,
-      body,
-    );
-    parent[steps.at(-1)!] = value;
+
+    let value: unknown;
+    if (encode && change.value != null) {
+      value = encode(change.value);
+    } else {
+      const remote = write ? fieldAt(change.remote, write) : undefined;
+      value = this.#encode(schema, { ...change, remote });
+    }
+
+    if (write !== false && value !== undefined) setField(body, write, value);
   }
 
+  /** Returns the API's name for a declared field of a nested object. */
   #nestedName(parent: SchemaCursor, name: string): string {
-    return String(
-      parent.child(name).all("x-api-name")[0] ?? this.#rename(name),
-    );
+    const [apiName] = parent.child(name).all("x-api-name");
+    return String(apiName ?? this.#rename(name));
   }
 
-  /** `stored` is `undefined` for an output, and `null` for a prop that is not set. */
-  #decoded(value: unknown, schema: SchemaCursor, stored: unknown): unknown {
+  /**
+   * Converts a value from a response. `stored` is `undefined` for an output,
+   * and `null` for a prop that is not set.
+   */
+  #decode(value: unknown, schema: SchemaCursor, stored: unknown): unknown {
     if (value === undefined) return undefined;
-    if (value === null) {
-      return schema.default ??
-        (schema.all("type").includes("null") ? null : undefined);
-    }
-    const child = (key: string | number): unknown =>
-      stored === undefined ? undefined : childOf(stored, key) ?? null;
-    if (Array.isArray(value)) {
-      return value.map((item, index) =>
-        this.#decoded(item, schema.child(index), child(index)) ?? item
-      );
-    }
-    if (!isRecord(value)) return converted(value, schema);
+    if (value === null) return decodeNull(schema);
+    if (isRecord(value)) return this.#decodeObject(value, schema, stored);
+    if (!Array.isArray(value)) return coerceScalar(value, schema);
 
-    const names = schema.fields;
-    const apiNames = names.map((name) => this.#nestedName(schema, name));
-    const declared = names.map((name, index) => {
-      const field = this.#decoded(
-        childOf(value, apiNames[index]),
-        schema.child(name),
-        child(name),
-      );
-      return [
-        name,
-        isUnset(field, schema, name, child(name)) ? undefined : field,
-      ];
+    return value.map((item, index) => {
+      const storedItem = storedChild(stored, index);
+      return this.#decode(item, schema.child(index), storedItem) ?? item;
     });
+  }
+
+  #decodeObject(
+    object: Members,
+    schema: SchemaCursor,
+    stored: unknown,
+  ): Members {
+    const entries: [string, unknown][] = [];
+    const apiNames = this.#nestedNames(schema);
+
+    for (const [name, apiName] of apiNames) {
+      const storedField = storedChild(stored, name);
+      const field = childOf(object, apiName);
+      const decoded = this.#decode(field, schema.child(name), storedField);
+
+      const isOmitted = isUnset(decoded, schema, name, storedField);
+      entries.push([name, isOmitted ? undefined : decoded]);
+    }
 
     // In a loose prop, a field that only the server has set is not drift.
-    const keys = names.length === 0
-      ? Object.keys(value)
-      : undeclaredKeys(schema, stored ?? value);
-    const others = keys.filter((key) => !apiNames.includes(key)).map((key) => {
-      const field = childOf(value, key);
-      return [
-        key,
-        this.#decoded(field, schema.child(key), child(key)) ?? field,
-      ];
-    });
+    const isMap = apiNames.size === 0;
+    const keys = isMap
+      ? Object.keys(object)
+      : undeclaredKeys(schema, stored ?? object);
+    const managed = new Set(apiNames.values());
 
-    return omitUndefined(Object.fromEntries([...declared, ...others]));
+    for (const key of keys) {
+      if (managed.has(key)) continue;
+
+      const field = childOf(object, key);
+      const decoded = this.#decode(
+        field,
+        schema.child(key),
+        storedChild(stored, key),
+      );
+      entries.push([key, decoded ?? field]);
+    }
+
+    return omitUndefined(Object.fromEntries(entries));
   }
 
-  #encoded(
+  /** Returns the API's name for each declared field of a nested object. */
+  #nestedNames(schema: SchemaCursor): Map<string, string> {
+    const names = new Map<string, string>();
+    for (const name of schema.fields) {
+      names.set(name, this.#nestedName(schema, name));
+    }
+    return names;
+  }
+
+  /** Converts a value for a request. Returns `undefined` to omit it. */
+  #encode(schema: SchemaCursor, change: Change): unknown {
+    const { value } = change;
+    if (value === undefined) return this.#encodeOmitted(schema, change);
+    if (Array.isArray(value)) return this.#encodeArray(schema, value, change);
+    if (isContainer(value)) return this.#encodeObject(schema, value, change);
+    return value;
+  }
+
+  /** Repeats the server's choice, or clears the previous value. */
+  #encodeOmitted(schema: SchemaCursor, change: Change): unknown {
+    if (isChosenByServer(schema)) return change.remote ?? undefined;
+
+    // In a merge, an empty object changes nothing, so clear each of its keys.
+    const empty = clearingValue(schema, change.previous);
+    if (change.clearsKeys && isRecord(empty)) {
+      return this.#encodeObject(schema, empty, change);
+    }
+    return empty;
+  }
+
+  #encodeArray(
     schema: SchemaCursor,
-    { value, previous, clearsKeys, remote }: Change,
-  ): unknown {
-    if (value === undefined && isChosenByServer(schema)) {
-      return remote ?? undefined;
-    }
-    if (value === undefined) {
-      const empty = cleared(schema, previous);
-      // In a merge, an empty object changes nothing.
-      if (!clearsKeys || !isRecord(empty)) return empty;
-      value = empty;
-    }
-    if (Array.isArray(value)) {
-      const element = schema.child(0);
-      const usesRemote = clearsKeys || omitsChosen(schema, value);
-      const apiNames = new Map(
-        element.fields.map((name) => [name, this.#nestedName(element, name)]),
-      );
-      const matches = counterparts(value, usesRemote ? remote : [], apiNames);
-      return value.map((item, index) =>
-        this.#encoded(schema.child(index), {
-          value: item,
-          clearsKeys,
-          remote: matches[index],
-        })
-      );
-    }
-    if (!isContainer(value)) return value;
-    const declared = schema.fields;
-    const removed = Object.keys(previous ?? {}).filter((key) =>
-      clearsKeys || declared.includes(key)
-    );
-    const managed = declared.map((name) => this.#nestedName(schema, name));
-    const unmanaged = Object.entries(isRecord(remote) ? remote : {}).filter((
-      [key, field],
-    ) =>
-      clearsKeys && declared.length > 0 && !managed.includes(key) &&
-      field !== null
-    );
-    const keys = new Set([...Object.keys(value), ...removed, ...declared]);
-    const fields = [...keys].map((key) => {
-      const name = declared.includes(key) ? this.#nestedName(schema, key) : key;
-      return [
-        name,
-        this.#encoded(schema.child(key), {
-          value: childOf(value, key),
-          previous: childOf(previous, key),
-          clearsKeys,
-          remote: childOf(remote, name),
-        }),
-      ];
+    items: unknown[],
+    { clearsKeys, remote }: Change,
+  ): unknown[] {
+    const usesRemote = clearsKeys || omitsChosen(schema, items);
+    const apiNames = this.#nestedNames(schema.child(0));
+    const matches = findCounterparts(items, usesRemote ? remote : [], apiNames);
+
+    return items.map((value, index) => {
+      const change = { value, clearsKeys, remote: matches[index] };
+      return this.#encode(schema.child(index), change);
     });
-    return omitUndefined(Object.fromEntries([...unmanaged, ...fields]));
   }
+
+  #encodeObject(
+    schema: SchemaCursor,
+    object: object,
+    { previous, clearsKeys, remote }: Change,
+  ): Members {
+    const apiNames = this.#nestedNames(schema);
+    const entries = clearsKeys ? unmanagedFields(remote, apiNames) : [];
+
+    const previousKeys = Object.keys(previous ?? {});
+    const clearable = previousKeys.filter((key) =>
+      clearsKeys || apiNames.has(key)
+    );
+    const keys = new Set([
+      ...Object.keys(object),
+      ...clearable,
+      ...apiNames.keys(),
+    ]);
+
+    for (const key of keys) {
+      const apiName = apiNames.get(key) ?? key;
+      const encoded = this.#encode(schema.child(key), {
+        value: childOf(object, key),
+        previous: childOf(previous, key),
+        clearsKeys,
+        remote: childOf(remote, apiName),
+      });
+      entries.push([apiName, encoded]);
+    }
+
+    return omitUndefined(Object.fromEntries(entries));
+  }
+}
+
+/** Sets the field at a path such as `spec.size`, and creates its parents. */
+function setField(body: Members, path: string, value: unknown): void {
+  const steps = path.split(".");
+  const name = steps.pop()!;
+
+  let parent = body;
+  for (const step of steps) {
+    parent[step] ??= {};
+    parent = parent[step] as Members;
+  }
+  parent[name] = value;
+}
+
+/**
+ * Converts the API's `null` to the default, or omits it unless it is allowed.
+ */
+function decodeNull(schema: SchemaCursor): unknown {
+  if (schema.default != null) return schema.default;
+
+  const isNullable = schema.all("type").includes("null");
+  return isNullable ? null : undefined;
+}
+
+/**
+ * Returns a part of a stored prop, or `null` if it is not set. Outputs have
+ * none.
+ */
+function storedChild(stored: unknown, key: string | number): unknown {
+  if (stored === undefined) return undefined;
+  return childOf(stored, key) ?? null;
+}
+
+/** Returns the fields of the API's object that the schema does not declare. */
+function unmanagedFields(
+  remote: unknown,
+  apiNames: Map<string, string>,
+): [string, unknown][] {
+  // A map declares no fields, and the configuration manages all of its keys.
+  if (apiNames.size === 0) return [];
+
+  const managed = new Set(apiNames.values());
+  const entries = Object.entries(toRecord(remote));
+  return entries.filter(([key, field]) => !managed.has(key) && field !== null);
 }
 
 /** The new and old value of a prop. */
 export interface Change {
   value: unknown;
   previous?: unknown;
-  /** Whether the value is merged: removed map keys are null, and unmanaged fields stay. */
+  /**
+   * Whether the value is merged: removed map keys are null, and unmanaged
+   * fields stay.
+   */
   clearsKeys?: boolean;
   /** The API's object, for a request that replaces it. */
   remote?: unknown;
@@ -213,48 +296,61 @@ export interface Change {
 /** Whether `value` leaves any field to the server. */
 export function omitsChosen(schema: SchemaCursor, value: unknown): boolean {
   if (value === undefined) return isChosenByServer(schema);
-  const keys = Array.isArray(value)
-    ? [...value.keys()]
-    : isRecord(value)
-    ? [...schema.fields, ...Object.keys(value)]
-    : [];
+
+  let keys: (string | number)[] = [];
+  if (Array.isArray(value)) {
+    keys = [...value.keys()];
+  } else if (isRecord(value)) {
+    keys = [...schema.fields, ...Object.keys(value)];
+  }
+
   return keys.some((key) =>
     omitsChosen(schema.child(key), childOf(value, key))
   );
 }
 
-/** The path of a value such as `****` in `body` that the props in `own` do not contain. */
-export function repeatedMask(
+/**
+ * Finds the path of a value such as `****` in `body` that the props in `own` do
+ * not contain.
+ */
+export function findMask(
   body: unknown,
   own: unknown,
   path: string[] = [],
 ): string | undefined {
   if (typeof body === "string") {
-    const isMask = /^([*•]{3,}|\W*(redacted|masked|hidden)\W+|REDACTED)$/
-      .test(body);
-    return isMask && !JSON.stringify(own, jsonValue).includes(body)
-      ? path.join(".")
-      : undefined;
+    if (!MASK.test(body)) return undefined;
+
+    const isConfigured = JSON.stringify(own, jsonValue).includes(body);
+    return isConfigured ? undefined : path.join(".");
   }
-  return Object.entries(isContainer(body) ? body : {})
-    .map(([key, field]) => repeatedMask(field, own, [...path, key]))
-    .find((found) => found !== undefined);
+  if (!isContainer(body)) return undefined;
+
+  for (const [key, field] of Object.entries(body)) {
+    const found = findMask(field, own, [...path, key]);
+    if (found !== undefined) return found;
+  }
+  return undefined;
 }
 
-/** Whether a field's value is only the API's way to write an unset optional prop. */
+/**
+ * Whether a field's value is only the API's way to write an unset optional
+ * prop.
+ */
 export function isUnset(
   value: unknown,
   parent: SchemaCursor,
   name: string,
   stored: unknown,
 ): boolean {
+  if (stored !== null || !isEmpty(value)) return false;
+  if (parent.all("required").includes(name)) return false;
+
   const schema = parent.child(name);
-  return stored === null && isEmpty(value) &&
-    !parent.all("required").includes(name) &&
-    schema.default === undefined && !isChosenByServer(schema);
+  return schema.default === undefined && !isChosenByServer(schema);
 }
 
-/** The keys of a loose object that its schema does not declare. */
+/** Returns the keys of a loose object that its schema does not declare. */
 export function undeclaredKeys(schema: SchemaCursor, value: unknown): string[] {
   if (!schema.isLoose || !isRecord(value)) return [];
 
@@ -267,43 +363,54 @@ export function isChosenByServer(schema: SchemaCursor): boolean {
   return schema.is("x-computed") || schema.is("x-stable");
 }
 
-/** The value that removes `previous`, if there is anything to remove. */
-function cleared(schema: SchemaCursor, previous: unknown): unknown {
+/**
+ * Returns the value that removes `previous`, if there is anything to remove.
+ */
+function clearingValue(schema: SchemaCursor, previous: unknown): unknown {
   if (previous == null || isChosenByServer(schema)) return undefined;
   if (!schema.all("x-equality").includes("empty-is-absent")) return null;
-  return typeof previous === "string"
-    ? ""
-    : Array.isArray(previous)
-    ? []
-    : isRecord(previous)
-    ? {}
-    : null;
+
+  if (typeof previous === "string") return "";
+  if (Array.isArray(previous)) return [];
+  if (isRecord(previous)) return {};
+  return null;
 }
 
-/** Converts between numbers and strings, which APIs use interchangeably for IDs. */
-export function converted(value: unknown, schema: SchemaCursor): unknown {
+/**
+ * Converts between numbers and strings, which APIs use interchangeably for IDs.
+ */
+export function coerceScalar(value: unknown, schema: SchemaCursor): unknown {
   const types = schema.all("type");
-  const [isText, isNumeric] = [
-    types.includes("string"),
-    types.includes("number") || types.includes("integer"),
-  ];
-  if (isText && !isNumeric && ["number", "bigint"].includes(typeof value)) {
-    return String(value);
+  const allowsString = types.includes("string");
+  const allowsNumber = types.includes("number") || types.includes("integer");
+
+  if (typeof value === "number" || typeof value === "bigint") {
+    return allowsString && !allowsNumber ? String(value) : value;
   }
-  const isDigits = typeof value === "string" &&
-    String(Number(value)) === value && value !== "NaN";
-  return isNumeric && !isText && isDigits ? Number(value) : value;
+  if (typeof value === "string" && isExactNumber(value)) {
+    return allowsNumber && !allowsString ? Number(value) : value;
+  }
+  return value;
+}
+
+/** Whether a string survives the conversion to a number and back. */
+function isExactNumber(text: string): boolean {
+  const number = Number(text);
+  return !Number.isNaN(number) && String(number) === text;
 }
 
 /** Applies a JSON Merge Patch. */
-export function patched(target: unknown, patch: unknown): unknown {
+export function applyMergePatch(target: unknown, patch: unknown): unknown {
   if (!isRecord(patch) || !isContainer(patch)) return patch;
-  const entries = new Map(Object.entries(isRecord(target) ? target : {}));
+
+  const fields = new Map(Object.entries(toRecord(target)));
   for (const [key, value] of Object.entries(patch)) {
-    if (value === null) entries.delete(key);
-    else if (value !== undefined) {
-      entries.set(key, patched(entries.get(key), value));
+    if (value === null) {
+      fields.delete(key);
+    } else if (value !== undefined) {
+      fields.set(key, applyMergePatch(fields.get(key), value));
     }
   }
-  return Object.fromEntries(entries);
+
+  return Object.fromEntries(fields);
 }

@@ -7,24 +7,25 @@
 
 import { storedId } from "../object_id.ts";
 import { childOf, isContainer, sameJson } from "../values.ts";
-import { isAlike, watch } from "./confirmation.ts";
-import { idInUrl, isDeferred, jobUrl, linkIn } from "./jobs.ts";
+import { isAlike, pollBriefly } from "./confirmation.ts";
+import { idInUrl, jobUrl, linkIn, startsJob } from "./jobs.ts";
 import type { RestResponse } from "./options.ts";
 import type { Remote, StepResult } from "./remote.ts";
 import { stringsIn } from "./secrets.ts";
 
-/** The ID, if the props or the response to the create determine it. */
+/** Returns the ID, if the props or the response to the create determine it. */
 export async function idFromResponse(
   remote: Remote,
   { object, response }: StepResult,
 ): Promise<string | undefined> {
-  const hasJob = isDeferred(response) || jobUrl(remote, response) !== undefined;
+  const hasJob = startsJob(remote, response);
   const located = idInUrl(remote, linkIn(response));
   if (hasJob) return remote.hasId ? remote.id : located;
 
   const returned = remote.idIn(object);
   if (!remote.hasId) {
-    return returned ?? located ?? await idFromAlias(remote, response);
+    const id = returned ?? located;
+    return id ?? await idFromAlias(remote, response);
   }
   if (returned === remote.id) return returned;
 
@@ -33,25 +34,32 @@ export async function idFromResponse(
   return found ? remote.idIn(found) : returned;
 }
 
-/** Accepts a `Location` of another format if the object's path returns the same object. */
+/**
+ * Accepts a `Location` of another format if the object's path returns the same
+ * object.
+ */
 async function idFromAlias(
   remote: Remote,
   response: RestResponse | undefined,
 ): Promise<string | undefined> {
   const location = linkIn(response);
-  const segment = location?.pathname.split("/").findLast((it) => it !== "");
-  const id = segment && withLastPart(remote, decodeURIComponent(segment));
-  if (!location || !id) return undefined;
+  if (!location) return undefined;
 
-  const alias = await remote.api.get(location).catch(() => undefined);
-  const own = await remote.at(id).read().catch(() => undefined);
-  return alias !== undefined &&
-      sameJson(alias, own?.response?.body ?? own?.object)
-    ? id
-    : undefined;
+  const segment = location.pathname.split("/").findLast((part) => part !== "");
+  if (!segment) return undefined;
+
+  const id = withLastPart(remote, decodeURIComponent(segment));
+  if (!id) return undefined;
+
+  const aliased = await remote.api.get(location).catch(() => undefined);
+  const direct = await remote.at(id).read().catch(() => undefined);
+  if (aliased === undefined) return undefined;
+
+  const body = direct?.response?.body ?? direct?.object;
+  return sameJson(aliased, body) ? id : undefined;
 }
 
-/** The ID that a finished job names. */
+/** Returns the ID that a finished job names. */
 export function idFromJob(
   remote: Remote,
   job: RestResponse,
@@ -59,34 +67,47 @@ export function idFromJob(
   const located = idInUrl(remote, job.url) ?? idInUrl(remote, linkIn(job));
   if (located !== undefined) return located;
 
-  const declared = remote.layout.definition.job?.result;
-  if (declared) {
-    const result = declared(job.body);
-    const last = storedId(result);
-    return last === undefined
-      ? remote.idIn(result)
-      : withLastPart(remote, last);
-  }
+  const resultOf = remote.layout.definition.job?.result;
+  if (resultOf) return idFromJobResult(remote, resultOf(job.body));
 
-  // A link that the props contain names another object, such as the source of a copy.
-  const configured = stringsIn(remote.props);
-  const links = stringsIn(job.body)
-    .filter((text) =>
-      /^(https?:\/)?\//.test(text) && URL.canParse(text, job.url) &&
-      !configured.includes(text)
-    );
-  const ids = new Set(
-    links.flatMap((link) => idInUrl(remote, new URL(link, job.url)) ?? []),
-  );
-  if (ids.size === 1) return [...ids][0];
+  const linked = linkedIds(remote, job);
+  if (linked.length === 1) return linked[0];
 
   const embedded = childOf(job.body, "result") ?? childOf(job.body, "response");
-  return agreement(remote, embedded) === "equal"
-    ? remote.idIn(embedded)
-    : undefined;
+  if (compareWithProps(remote, embedded) !== "equal") return undefined;
+  return remote.idIn(embedded);
 }
 
-/** The body of an accepted create is either the object or a job with an ID of its own. */
+/** Accepts either the object or the last part of its ID from `job.result`. */
+function idFromJobResult(remote: Remote, result: unknown): string | undefined {
+  const lastPart = storedId(result);
+  if (lastPart === undefined) return remote.idIn(result);
+
+  return withLastPart(remote, lastPart);
+}
+
+/** Returns the distinct IDs of the objects that the body of a job links to. */
+function linkedIds(remote: Remote, job: RestResponse): string[] {
+  const configured = stringsIn(remote.props);
+  const ids = new Set<string>();
+
+  for (const text of stringsIn(job.body)) {
+    const isLink = /^(https?:\/)?\//.test(text) && URL.canParse(text, job.url);
+
+    // A link that the props contain names another object, such as the source of a copy.
+    if (!isLink || configured.includes(text)) continue;
+
+    const id = idInUrl(remote, new URL(text, job.url));
+    if (id !== undefined) ids.add(id);
+  }
+
+  return [...ids];
+}
+
+/**
+ * Returns the ID in the body of an accepted create, if that body is the object
+ * and not a job with an ID of its own.
+ */
 export async function idFromAcceptedBody(
   remote: Remote,
   { object, response }: StepResult,
@@ -95,24 +116,41 @@ export async function idFromAcceptedBody(
   if (id === undefined) return undefined;
 
   const candidate = remote.at(id);
-  const ownPart = candidate.parameters[remote.layout.id.names.at(-1)!];
   const job = jobUrl(remote, response);
-  const isEcho = agreement(remote, object) === "equal";
-  if (
-    job !== undefined &&
-    (!isEcho || String(job).split(/[/?=&]/).includes(ownPart))
-  ) return undefined;
+  const isEcho = compareWithProps(remote, object) === "equal";
+  if (job !== undefined && (!isEcho || containsId(job, candidate))) {
+    return undefined;
+  }
 
-  // An object that repeats the props may take long to appear.
-  const found = isEcho
-    ? await candidate.find().catch(() => null)
-    : await watch(candidate, true, Boolean);
-  if (!found) return isEcho ? id : undefined;
-  return agreement(remote, found) === "different" ? undefined : id;
+  if (isEcho) {
+    // An object that repeats the props may take long to appear.
+    const found = await candidate.find().catch(() => null);
+    if (found && compareWithProps(remote, found) === "different") {
+      return undefined;
+    }
+    return id;
+  }
+
+  const found = await pollBriefly(candidate, true, Boolean);
+  if (!found || compareWithProps(remote, found) === "different") {
+    return undefined;
+  }
+  return id;
 }
 
-/** Compares an object with the required scalar props, or else with all of them. */
-function agreement(
+/** Whether a URL contains the last part of an object's ID. */
+function containsId(
+  url: string | URL,
+  { layout, parameters }: Remote,
+): boolean {
+  const lastPart = parameters[layout.id.names.at(-1)!];
+  return String(url).split(/[/?=&]/).includes(lastPart);
+}
+
+/**
+ * Compares an object with the required scalar props, or else with all of them.
+ */
+function compareWithProps(
   remote: Remote,
   object: unknown,
 ): "equal" | "different" | "unknown" {
@@ -121,25 +159,29 @@ function agreement(
     remote.fields.read(object, name, schema.child(name));
 
   const comparable = propNames.filter((name) => {
+    if (parents.includes(name) || schema.child(name).is("x-unreadable")) {
+      return false;
+    }
+
     const value = remote.props?.[name];
-    const isHidden = parents.includes(name) ||
-      schema.child(name).is("x-unreadable");
-    return !isHidden && value != null && !isContainer(value) &&
-      read(name) != null;
+    const isScalar = value != null && !isContainer(value);
+    return isScalar && read(name) != null;
   });
   if (comparable.length === 0) return "unknown";
 
   const required = comparable.filter((name) => schema.requires(name));
   const compared = required.length > 0 ? required : comparable;
-  return compared.every((name) => isAlike(remote.props?.[name], read(name)))
-    ? "equal"
-    : "different";
+
+  for (const name of compared) {
+    if (!isAlike(remote.props?.[name], read(name))) return "different";
+  }
+  return "equal";
 }
 
-function withLastPart(remote: Remote, last: string): string | undefined {
+/** Completes the known parts of an ID with its last part. */
+function withLastPart(remote: Remote, lastPart: string): string | undefined {
   const { id } = remote.layout;
-  const parameters = { ...remote.parameters, [id.names.at(-1)!]: last };
-  return id.names.every((name) => name in parameters)
-    ? id.format(parameters)
-    : undefined;
+  const lastName = id.names.at(-1)!;
+
+  return id.formatIfComplete({ ...remote.parameters, [lastName]: lastPart });
 }

@@ -8,14 +8,17 @@ import type { PlanContext } from "../context.ts";
 import { DiagnosticsError, isRecord } from "../diagnostics.ts";
 import type { Members } from "../provider.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
-import { childOf, isContainer, isEmpty, sameJson } from "../values.ts";
+import { childOf, isContainer, isEmpty, keysOf, sameJson } from "../values.ts";
 import { isAlike } from "./confirmation.ts";
 import { propsOf } from "./conversion.ts";
 import { isChosenByServer } from "./fields.ts";
 import type { Layout } from "./layout.ts";
 import type { Remote } from "./remote.ts";
 
-/** Fails the plan for a changed `createOnly` prop, unless the object is replaced anyway. */
+/**
+ * Fails the plan for a changed `createOnly` prop, unless the object is replaced
+ * anyway.
+ */
 export function ensurePlannable(
   layout: Layout,
   next: Members,
@@ -23,15 +26,14 @@ export function ensurePlannable(
   { unknownPaths }: PlanContext,
 ): void {
   const isUnknown = (name: string): boolean =>
-    unknownPaths.some(([first = name]) => first === name);
+    unknownPaths.some((path) => path.length === 0 || path[0] === name);
   const isChanged = (name: string): boolean =>
     differs(layout.props.child(name), current[name], next[name]);
 
-  if (
-    layout.propNames.some((name) =>
-      layout.replaces(name) && (isUnknown(name) || isChanged(name))
-    )
-  ) return;
+  const mayBeReplaced = layout.propNames.some((name) =>
+    layout.replaces(name) && (isUnknown(name) || isChanged(name))
+  );
+  if (mayBeReplaced) return;
 
   const refused = layout.createOnly.find((name) =>
     !isUnknown(name) && isChanged(name)
@@ -49,17 +51,10 @@ export async function ensureUpdatable(
 
   // The generic provider does not apply `x-replaces`.
   for (const name of layout.propNames) {
-    const isFixed = layout.id.names.includes(name) ||
-      layout.definition.update === false && layout.replaces(name);
-    if (!isFixed || layout.props.child(name).is("x-unreadable")) continue;
+    if (!isFixed(layout, name)) continue;
     if (current[name] == null || next[name] == null) continue;
 
-    if (
-      !sameJson(
-        layout.comparable(name, current[name]),
-        layout.comparable(name, next[name]),
-      )
-    ) {
+    if (!layout.isSameValue(name, current[name], next[name])) {
       throw new Error(
         `\`${name}\` cannot be updated in place\nhint: replace the resource`,
       );
@@ -67,24 +62,45 @@ export async function ensureUpdatable(
   }
 
   for (const name of layout.createOnly) {
-    const field = layout.props.child(name);
-    if (differs(field, current[name], next[name])) throw createOnlyError(name);
-    if (current[name] != null || next[name] == null) continue;
+    const schema = layout.props.child(name);
+    if (differs(schema, current[name], next[name])) throw createOnlyError(name);
 
-    // The stored props lack a value that the server chose or hides.
-    if (field.is("x-unreadable")) {
-      remote.context.warn(
-        "The value was only stored",
-        `\`${name}\` takes effect only when the object is created.`,
-        ["props", name],
-      );
-      continue;
-    }
-    const object = await remote.find();
-    if (object && !isAlike(propsOf(remote, object)[name], next[name])) {
-      throw createOnlyError(name);
-    }
+    const isAdded = current[name] == null && next[name] != null;
+    if (isAdded) await checkAddedProp(remote, name, next[name]);
   }
+}
+
+/** Whether a readable prop can only change through a replacement. */
+function isFixed(layout: Layout, name: string): boolean {
+  if (layout.props.child(name).is("x-unreadable")) return false;
+  if (layout.id.names.includes(name)) return true;
+
+  return layout.definition.update === false && layout.replaces(name);
+}
+
+/**
+ * Checks a `createOnly` prop that is not stored, because the server chose or
+ * hides it.
+ */
+async function checkAddedProp(
+  remote: Remote,
+  name: string,
+  value: unknown,
+): Promise<void> {
+  if (remote.layout.props.child(name).is("x-unreadable")) {
+    remote.context.warn(
+      "The value was only stored",
+      `\`${name}\` takes effect only when the object is created.`,
+      ["props", name],
+    );
+    return;
+  }
+
+  const object = await remote.find();
+  if (!object) return;
+
+  const actual = propsOf(remote, object)[name];
+  if (!isAlike(actual, value)) throw createOnlyError(name);
 }
 
 /** Whether two values are known to differ. */
@@ -94,18 +110,16 @@ function differs(
   after: unknown,
 ): boolean {
   if (before == null || after == null) {
-    const isOpen = isChosenByServer(schema) || schema.is("x-unreadable");
-    return !isOpen && !(isEmpty(before) && isEmpty(after));
+    if (isChosenByServer(schema) || schema.is("x-unreadable")) return false;
+    return !isEmpty(before) || !isEmpty(after);
   }
-  if (
-    !isContainer(before) || !isContainer(after) ||
-    isRecord(before) !== isRecord(after)
-  ) {
+
+  const areContainers = isContainer(before) && isContainer(after);
+  if (!areContainers || isRecord(before) !== isRecord(after)) {
     return !sameJson(before, after);
   }
 
-  const keys = new Set([...Object.keys(before), ...Object.keys(after)]);
-  return [...keys].some((key) =>
+  return keysOf(before, after).some((key) =>
     differs(schema.child(key), childOf(before, key), childOf(after, key))
   );
 }

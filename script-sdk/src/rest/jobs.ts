@@ -9,7 +9,7 @@ import { requestName, RestError } from "./error.ts";
 import type { Json, RestResponse } from "./options.ts";
 import { isWebPage } from "./reason.ts";
 import type { Remote } from "./remote.ts";
-import { matchPath } from "./template.ts";
+import { barePath, matchPath } from "./template.ts";
 
 const JOB_HEADERS = ["operation-location", "azure-asyncoperation", "location"];
 
@@ -25,18 +25,28 @@ export function isDeferred(response: RestResponse | undefined): boolean {
   return response?.status === 202 || response?.status === 303;
 }
 
-/** The URL in a header of a response. */
+/** Whether a write finishes only after its response. */
+export function startsJob(
+  remote: Remote,
+  response: RestResponse | undefined,
+): boolean {
+  return isDeferred(response) || jobUrl(remote, response) !== undefined;
+}
+
+/** Returns the URL in a header of a response, if it has a valid one. */
 export function linkIn(
   response: RestResponse | undefined,
   header = "location",
 ): URL | undefined {
-  const link = response?.headers.get(header);
-  return link && URL.canParse(link, response?.url)
-    ? new URL(link, response?.url)
-    : undefined;
+  if (!response) return undefined;
+
+  const link = response.headers.get(header);
+  if (!link || !URL.canParse(link, response.url)) return undefined;
+
+  return new URL(link, response.url);
 }
 
-/** The ID in a URL, if the URL has the format of the object's path. */
+/** Returns the ID in a URL, if the URL has the format of the object's path. */
 export function idInUrl(
   remote: Remote,
   url: URL | undefined,
@@ -44,20 +54,17 @@ export function idInUrl(
   if (!url) return undefined;
 
   const { definition, collection, id } = remote.layout;
-  const belowCollection = `${collection.replace(/\/?(\?.*)?$/, "")}/{${
-    id.names.at(-1)
-  }}`;
-  const found = matchPath(definition.path, url) ??
-    matchPath(belowCollection, url);
+  const itemPath = `${barePath(collection)}/{${id.names.at(-1)}}`;
+  const found = matchPath(definition.path, url) ?? matchPath(itemPath, url);
   if (!found) return undefined;
 
-  const parameters = { ...found, ...remote.parameters };
-  return id.names.every((name) => name in parameters)
-    ? id.format(parameters)
-    : undefined;
+  return id.formatIfComplete({ ...found, ...remote.parameters });
 }
 
-/** The URL of the job that a write has started, if the response names one. */
+/**
+ * Returns the URL of the job that a write has started, if the response names
+ * one.
+ */
 export function jobUrl(
   remote: Remote,
   response: RestResponse | undefined,
@@ -68,8 +75,12 @@ export function jobUrl(
   if (job?.url) return job.url(response);
   if (!isDeferred(response)) return undefined;
 
-  return JOB_HEADERS.map((header) => linkIn(response, header))
-    .find((url) => url && idInUrl(remote, url) === undefined);
+  // A link to the object itself is not a job.
+  for (const header of JOB_HEADERS) {
+    const url = linkIn(response, header);
+    if (url && idInUrl(remote, url) === undefined) return url;
+  }
+  return undefined;
 }
 
 /**
@@ -83,16 +94,20 @@ export async function awaitJob(
   const url = jobUrl(remote, response);
   if (url === undefined) return undefined;
 
-  let isDone: boolean | undefined;
-  const last = await remote.api.poll(
-    () => readJob(remote, url),
-    (job) => {
-      isDone = job ? isJobDone(remote, job) : undefined;
-      return isDone !== false;
-    },
-    remote.layout.definition.job,
-  );
-  return isDone ? last! : undefined;
+  let finished: RestResponse | undefined;
+  const stopsPolling = (job: RestResponse | null): boolean => {
+    if (!job) return true;
+
+    const isDone = isJobDone(remote, job);
+    if (isDone) finished = job;
+
+    // Polling a job of an unfamiliar format would never end.
+    return isDone !== false;
+  };
+
+  const options = remote.layout.definition.job;
+  await remote.api.poll(() => readJob(remote, url), stopsPolling, options);
+  return finished;
 }
 
 async function readJob(
@@ -103,15 +118,17 @@ async function readJob(
     return await remote.api.request("GET", url);
   } catch (error) {
     // A job may expire or be off limits. The object then shows the result.
-    const isUnavailable = error instanceof RestError
-      ? error.status < 500
-      : error instanceof Deno.errors.NotCapable;
-    if (isUnavailable && !remote.layout.definition.job) return null;
+    if (isUnavailable(error) && !remote.layout.definition.job) return null;
     throw error;
   }
 }
 
-/** Returns `undefined` if the job has an unfamiliar format. */
+function isUnavailable(error: unknown): boolean {
+  if (error instanceof RestError) return error.status < 500;
+  return error instanceof Deno.errors.NotCapable;
+}
+
+/** Whether a job has finished. Returns `undefined` for an unfamiliar format. */
 function isJobDone(
   remote: Remote,
   { body, status, url }: RestResponse,
@@ -127,18 +144,36 @@ function isJobDone(
   if (isDone) return Boolean(isDone(body));
 
   const job: Json = fieldAt(body, remote.wrapper) ?? body;
-  const done = childOf(job, "done");
-  const word = String(childOf(job, "status") ?? childOf(job, "state"))
-    .toLowerCase().replace(/[^a-z]/g, "");
-  const hasEnded = done === true || SUCCEEDED.test(word);
-
-  if (FAILED.test(word) || hasEnded && job.error && !isEmpty(job.error)) {
-    throw new Error(
-      `The job at ${url.pathname} failed: ${remote.explain(job)}`,
-    );
+  switch (guessJobState(job)) {
+    case "failed":
+      throw new Error(
+        `The job at ${url.pathname} failed: ${remote.explain(job)}`,
+      );
+    case "succeeded":
+      return true;
+    case "pending":
+      return false;
+    case "unknown":
+      return status === 202 ? false : undefined;
   }
-  if (hasEnded) return true;
-  return status === 202 || done === false || PENDING.test(word)
-    ? false
-    : undefined;
+}
+
+/**
+ * Reads the state of a job from the fields and words that APIs commonly use.
+ */
+function guessJobState(
+  job: Json,
+): "pending" | "succeeded" | "failed" | "unknown" {
+  const status = childOf(job, "status") ?? childOf(job, "state");
+  const word = String(status).toLowerCase().replace(/[^a-z]/g, "");
+  if (FAILED.test(word)) return "failed";
+
+  const done = childOf(job, "done");
+  if (done === true || SUCCEEDED.test(word)) {
+    const hasError = job.error && !isEmpty(job.error);
+    return hasError ? "failed" : "succeeded";
+  }
+
+  if (done === false || PENDING.test(word)) return "pending";
+  return "unknown";
 }

@@ -5,9 +5,10 @@
  */
 
 import { exportWithFixes, type Fixes } from "../fixes.ts";
+import type { Direction } from "../json_schema.ts";
 import type { SafeParseSchema, Schema } from "../schema.ts";
 import { SchemaCursor } from "../schema_cursor.ts";
-import { childOf } from "../values.ts";
+import { childOf, sameJson } from "../values.ts";
 import { omitUndefined } from "../wire.ts";
 import type { ListOptions, RestDefinition, StepOptions } from "./definition.ts";
 import type { Json } from "./options.ts";
@@ -47,17 +48,17 @@ export class Layout {
 
   constructor(definition: AnyDefinition) {
     this.definition = withFixedOptions(definition);
-    this.collection = definition.collection ??
-      definition.path.replace(/\/[^/?]*(\/?)(\?.*)?$/, "$1$2");
+    this.collection = definition.collection ?? parentPath(definition.path);
     this.parents = placeholders(this.collection);
 
-    const all = [
+    const names = [
       ...new Set([...this.parents, ...placeholders(definition.path)]),
     ];
-    const defaultId = all.map((it) => `{${it}}`).join("/") || definition.path;
-    this.id = new IdTemplate(definition.id ?? defaultId);
+    this.id = new IdTemplate(
+      definition.id ?? defaultId(names, definition.path),
+    );
 
-    const missing = all.find((name) => !this.id.names.includes(name));
+    const missing = names.find((name) => !this.id.names.includes(name));
     if (missing) {
       throw new Error(
         `The \`id\` template must contain {${missing}}, which a path uses`,
@@ -65,20 +66,18 @@ export class Layout {
     }
   }
 
+  /** The schema of the props, which is exported on first use. */
   get props(): SchemaCursor {
-    return this.#props ??= cursorOf(
-      this.definition.props,
-      "input",
-      this.definition.fixes,
-    );
+    const { props, fixes } = this.definition;
+    this.#props ??= cursorOf(props, "input", fixes);
+    return this.#props;
   }
 
+  /** The schema of the outputs, which is exported on first use. */
   get state(): SchemaCursor {
-    return this.#state ??= cursorOf(
-      this.definition.state,
-      "output",
-      this.definition.fixes,
-    );
+    const { state, fixes } = this.definition;
+    this.#state ??= cursorOf(state, "output", fixes);
+    return this.#state;
   }
 
   /** The stored props, without the group of write-only ones. */
@@ -93,41 +92,40 @@ export class Layout {
 
   /** Whether the API, or each parent, has only one such object. */
   get isSingleton(): boolean {
-    return this.id.names.length === 0 ||
-      this.ownIdParts.length === 0 && this.definition.overwrite === true;
+    if (this.id.names.length === 0) return true;
+    return this.ownIdParts.length === 0 && this.definition.overwrite === true;
   }
 
   /** The props whose changes are refused. */
   get createOnly(): string[] {
-    return (this.definition.createOnly ?? []).filter((name) =>
-      !this.replaces(name)
-    );
+    const names = this.definition.createOnly ?? [];
+    return names.filter((name) => !this.replaces(name));
   }
 
   /** The request that lists the collection. */
   get listStep(): ListOptions & Endpoint {
     const { list } = this.definition;
     const defaults = { method: "GET", path: this.collection };
-    if (typeof list === "string") {
-      return { ...defaults, ...parseEndpoint(list) ?? { path: list } };
-    }
 
-    return typeof list === "object" ? { ...defaults, ...list } : defaults;
+    if (typeof list === "string") {
+      const endpoint = parseEndpoint(list) ?? { path: list };
+      return { ...defaults, ...endpoint };
+    }
+    if (typeof list === "object") return { ...defaults, ...list };
+    return defaults;
   }
 
-  /** The method, the path and the options of a step. */
+  /** Returns the method, the path and the options of a step. */
   step(name: StepName): StepOptions<Json> & Endpoint {
     const options = stepOptions(this.definition, name);
-    const method = options.method?.toUpperCase() ??
-      (options.merge ? "PUT" : METHODS[name]);
-    const isAddition = name === "create" && method !== "PUT";
 
-    return {
-      ...options,
-      method,
-      path: options.path ??
-        (isAddition ? this.collection : this.definition.path),
-    };
+    const defaultMethod = options.merge ? "PUT" : METHODS[name];
+    const method = options.method?.toUpperCase() ?? defaultMethod;
+
+    const isAddition = name === "create" && method !== "PUT";
+    const defaultPath = isAddition ? this.collection : this.definition.path;
+
+    return { ...options, method, path: options.path ?? defaultPath };
   }
 
   /** Whether changing a prop needs a new object. */
@@ -135,31 +133,73 @@ export class Layout {
     const { update, fields, createOnly } = this.definition;
     if (this.props.child(name).is("x-replaces")) return true;
     if (createOnly?.includes(name)) return false;
+    if (this.id.names.includes(name)) return true;
 
-    const isLocal = childOf(fields?.[name], "write") === false;
-    return this.id.names.includes(name) || update === false && !isLocal;
+    // Without an update, only a prop that is never sent can change in place.
+    const isSent = childOf(fields?.[name], "write") !== false;
+    return update === false && isSent;
   }
 
-  /** The value of a prop or output, in lower case if its case does not matter. */
-  comparable<T>(name: string, value: T): T | string {
-    const ignoresCase = [this.props, this.state]
-      .some((schema) =>
-        schema.child(name).all("x-equality").includes("case-insensitive")
-      );
-    return ignoresCase && typeof value === "string"
-      ? value.toLowerCase()
-      : value;
-  }
-
-  /** A text that is equal for all spellings of one ID. */
-  comparableId(parameters: Parameters): string {
-    return JSON.stringify(
-      this.id.names.map((name) => this.comparable(name, parameters[name])),
+  /**
+   * Whether two values of a prop or output are equal, apart from any irrelevant
+   * case.
+   */
+  isSameValue(name: string, left: unknown, right: unknown): boolean {
+    return sameJson(
+      this.#comparable(name, left),
+      this.#comparable(name, right),
     );
+  }
+
+  /** Returns a string that is equal for all spellings of one ID. */
+  comparableId(parameters: Parameters): string {
+    const parts = this.id.names.map((name) =>
+      this.#comparable(name, parameters[name])
+    );
+    return JSON.stringify(parts);
+  }
+
+  /**
+   * Converts the value of a prop or output to lower case if its case does not
+   * matter.
+   */
+  #comparable(name: string, value: unknown): unknown {
+    const rules = [
+      ...this.props.child(name).all("x-equality"),
+      ...this.state.child(name).all("x-equality"),
+    ];
+
+    if (typeof value === "string" && rules.includes("case-insensitive")) {
+      return value.toLowerCase();
+    }
+    return value;
   }
 }
 
-/** The script's own options win, except that lists and the update's options are combined. */
+/** Whether the update is a request, as opposed to a function or none at all. */
+export function hasUpdateRequest({ update }: AnyDefinition): boolean {
+  return update !== false && typeof update !== "function";
+}
+
+/**
+ * Removes the last segment of a path, and keeps any trailing slash and query.
+ */
+function parentPath(path: string): string {
+  return path.replace(/\/[^/?]*(\/?)(\?.*)?$/, "$1$2");
+}
+
+/**
+ * Joins the placeholders to an ID template. A path without any is its own ID.
+ */
+function defaultId(names: string[], path: string): string {
+  if (names.length === 0) return path;
+  return names.map((name) => `{${name}}`).join("/");
+}
+
+/**
+ * Adds the options in `fixes` to a definition. The script's own options win,
+ * except that lists and the update's options are combined.
+ */
 function withFixedOptions(definition: AnyDefinition): AnyDefinition {
   const fixed: Partial<AnyDefinition> = definition.fixes?.options ?? {};
   const merged = { ...fixed, ...definition };
@@ -167,15 +207,12 @@ function withFixedOptions(definition: AnyDefinition): AnyDefinition {
   if (fixed.createOnly) {
     // The author may have removed a prop since the fix was stored.
     const props = cursorOf(definition.props, "input").fields;
-    merged.createOnly = [
-      ...definition.createOnly ?? [],
-      ...fixed.createOnly.filter((name) => props.includes(name)),
-    ];
+    const added = fixed.createOnly.filter((name) => props.includes(name));
+    const declared = definition.createOnly ?? [];
+    merged.createOnly = [...declared, ...added];
   }
 
-  const hasUpdateRequest = definition.update !== false &&
-    typeof definition.update !== "function";
-  if (typeof fixed.update === "object" && hasUpdateRequest) {
+  if (typeof fixed.update === "object" && hasUpdateRequest(definition)) {
     merged.update = { ...fixed.update, ...stepOptions(definition, "update") };
   }
   return merged;
@@ -185,13 +222,12 @@ function stepOptions(
   definition: AnyDefinition,
   name: StepName,
 ): StepOptions<Json> {
-  const given = definition[name];
-  if (typeof given === "object") return given;
-  if (typeof given !== "string" || name === "read" && given === "collection") {
-    return {};
-  }
+  const step = definition[name];
+  if (typeof step === "object") return step;
+  if (typeof step !== "string") return {};
+  if (name === "read" && step === "collection") return {};
 
-  const endpoint = parseEndpoint(given);
+  const endpoint = parseEndpoint(step);
   if (!endpoint) {
     throw new Error(
       `Invalid \`${name}\`: expected a method, a path or both, such as "PUT /users/{name}"`,
@@ -200,16 +236,18 @@ function stepOptions(
   return endpoint;
 }
 
+/** Parses a method, a path or both, such as `PUT /users/{name}`. */
 function parseEndpoint(text: string): Partial<Endpoint> | undefined {
-  const parts = /^([A-Z]+)?\s*(\/.*)?$/.exec(text);
-  return parts
-    ? omitUndefined({ method: parts[1], path: parts[2] })
-    : undefined;
+  const match = /^([A-Z]+)?\s*(\/.*)?$/.exec(text);
+  if (!match) return undefined;
+
+  const [, method, path] = match;
+  return omitUndefined({ method, path });
 }
 
 function cursorOf(
   schema: Schema | undefined,
-  direction: "input" | "output",
+  direction: Direction,
   fixes?: Fixes,
 ): SchemaCursor {
   const exported = exportWithFixes(schema, direction, fixes);

@@ -6,13 +6,19 @@
 
 import type { Members } from "../provider.ts";
 
-/** How long a listing is shared, in milliseconds. Other clients write to the API too. */
+/**
+ * How long a listing is shared, in milliseconds. Other clients write to the API
+ * too.
+ */
 const MAX_AGE = 60_000;
 
 /** The objects of a collection, by ID. */
 export type Index = Map<string, Members>;
 
-/** The listings of one resource type that were requested since the provider's last write. */
+/**
+ * The listings of one resource type that were requested since the provider's
+ * last write.
+ */
 export class SharedListings {
   #revision: unknown;
   readonly #listings = new Map<
@@ -20,7 +26,10 @@ export class SharedListings {
     { index: Promise<Index>; started: number }
   >();
 
-  /** Discards the listings if denobridge reports that any script has written since. */
+  /**
+   * Discards the listings if denobridge reports that any script has written
+   * since.
+   */
   at(revision: unknown): this {
     if (revision !== this.#revision) this.#listings.clear();
     this.#revision = revision;
@@ -29,8 +38,8 @@ export class SharedListings {
 
   /** Returns the listing of `collection`, and calls `load` if there is none. */
   get(collection: string, load: () => Promise<Index>): Promise<Index> {
-    const known = this.#listings.get(collection);
-    if (known && Date.now() - known.started < MAX_AGE) return known.index;
+    const cached = this.#listings.get(collection);
+    if (cached && Date.now() - cached.started < MAX_AGE) return cached.index;
 
     const index = load();
     this.#listings.set(collection, { index, started: Date.now() });

@@ -19,7 +19,9 @@ export type QueryValue = string | number | bigint | boolean;
 
 /** How to reach an API, and its conventions. */
 export interface RestOptions {
-  /** The URL that paths are appended to. Only its origin receives credentials. */
+  /**
+   * The URL that paths are appended to. Only its origin receives credentials.
+   */
   baseUrl: string;
   /** The credentials. An empty one is an error. */
   auth?: Auth;
@@ -29,24 +31,35 @@ export interface RestOptions {
   caCertificate?: string;
   /** When and how often to repeat a request. */
   retry?: RetryOptions;
-  /** How long one request may take, in milliseconds. Defaults to five minutes. */
+  /**
+   * How long one request may take, in milliseconds. Defaults to five minutes.
+   */
   timeout?: number;
   /** The size limit of a response. Defaults to 64 MiB. */
   maxResponseBytes?: number;
-  /** How long reads may lag behind a write, in milliseconds. Defaults to 3 seconds, or 10 for a new object. */
+  /**
+   * How long reads may lag behind a write, in milliseconds. Defaults to 3
+   * seconds, or 10 for a new object.
+   */
   lag?: number;
-  /** With `false`, the changes of all resources of this API run one at a time. */
+  /**
+   * With `false`, the changes of all resources of this API run one at a time.
+   */
   concurrentWrites?: boolean;
   /** How collections are split into pages. Defaults to `Link` headers. */
   paging?: Paging;
-  /** Whether an error means that the object is missing. Defaults to 404 and 410. */
+  /**
+   * Whether an error means that the object is missing. Defaults to 404 and 410.
+   */
   isNotFound?: (error: RestError) => boolean;
   /**
    * A path that only succeeds with valid credentials, such as `/user`. It is
    * requested before an object counts as missing.
    */
   verifyPath?: string;
-  /** How a `RestResource` spells field names. By default, they are unchanged. */
+  /**
+   * How a `RestResource` spells field names. By default, they are unchanged.
+   */
   naming?: "snake_case" | "kebab-case" | "PascalCase";
   /** The field in which responses wrap an object, such as `data`. */
   unwrap?: string;
@@ -76,11 +89,19 @@ export interface Paging {
   next?: string;
   /** The field with the items, or a function that returns them. */
   items?: string | ((body: Json) => unknown[]);
-  /** The field with the number of items in the collection. With `false`, totals are ignored. */
+  /**
+   * The field with the number of items in the collection. With `false`, totals
+   * are ignored.
+   */
   total?: string | false;
-  /** The field with the number of pages. With `false`, page counts are ignored. */
+  /**
+   * The field with the number of pages. With `false`, page counts are ignored.
+   */
   pageCount?: string | false;
-  /** Where the parameters go. Defaults to the body for POST, and otherwise to the query. */
+  /**
+   * Where the parameters go. Defaults to the body for POST, and otherwise to
+   * the query.
+   */
   in?: "query" | "body";
   /** More parameters, such as the page size. */
   query?: Query;
@@ -94,13 +115,21 @@ export interface RequestOptions {
   headers?: Record<string, string>;
   /** Sent as JSON, unless it is `URLSearchParams` or a `Uint8Array`. */
   body?: unknown;
-  /** Whether repeating the request is harmless. Defaults to `false` for POST and PATCH. */
+  /**
+   * Whether repeating the request is harmless. Defaults to `false` for POST and
+   * PATCH.
+   */
   idempotent?: boolean;
-  /** With `false`, cancellation waits for the response to a request in progress. */
+  /**
+   * With `false`, cancellation waits for the response to a request in progress.
+   */
   abortable?: boolean;
   /** Overrides the API's `timeout`. */
   timeout?: number;
-  /** With `false`, a write returns a response with status 303 instead of following it. */
+  /**
+   * With `false`, a write returns a response with status 303 instead of
+   * following it.
+   */
   followSeeOther?: boolean;
 }
 
@@ -130,6 +159,9 @@ export interface RestResponse<T = Json> {
   body: T;
   /** The URL after redirects. */
   url: URL;
-  /** Whether a redirect changed the path's last segment, as one to a sign-in page does. */
+  /**
+   * Whether a redirect changed the path's last segment, as one to a sign-in
+   * page does.
+   */
   redirected: boolean;
 }

@@ -15,6 +15,10 @@ import type {
   RestResponse,
 } from "./options.ts";
 
+/** The target and the parameters of one link in a `Link` header. */
+const LINK = /<([^>]*)>([^<]*)/g;
+const REL_NEXT = /;\s*rel\s*=\s*"?([^";,]*\s)?next\b/i;
+
 /** A collection to iterate over. */
 export interface Listing {
   method: string;
@@ -23,7 +27,9 @@ export interface Listing {
   request(page: URL | Query): Promise<RestResponse>;
   /** The field in which the API wraps its responses. */
   unwrap?: string;
-  /** Whether the caller concludes that an object is missing if it is not listed. */
+  /**
+   * Whether the caller concludes that an object is missing if it is not listed.
+   */
   provesAbsence?: boolean;
 }
 
@@ -39,26 +45,36 @@ interface Progress {
 
 /** Yields every item. Fails instead of returning a list that is incomplete. */
 export function items(listing: Listing): AsyncGenerator<Json> {
-  const { style } = listing.paging;
-  if (style === "page" || style === "offset") return numberedItems(listing);
-  if (style === "link" || style === "cursor" || style === undefined) {
-    return linkedItems(listing);
-  }
+  const { style = "link" } = listing.paging;
 
-  throw new Error(
-    `Invalid \`paging.style\` "${style}": expected link, cursor, page or offset`,
-  );
+  switch (style) {
+    case "page":
+    case "offset":
+      return numberedItems(listing);
+    case "link":
+    case "cursor":
+      return linkedItems(listing);
+    default:
+      throw new Error(
+        `Invalid \`paging.style\` "${style}": expected link, cursor, page or offset`,
+      );
+  }
 }
 
-/** A short page is not always the last, so this continues until a page is empty. */
+/**
+ * Yields the items of pages that are requested by number or offset. A short
+ * page is not always the last, so this continues until a page is empty.
+ */
 async function* numberedItems(listing: Listing): AsyncGenerator<Json> {
-  const { style, first = 1, total, pageCount } = listing.paging;
+  const { paging } = listing;
+  const { style, first = 1 } = paging;
   const visited = new Set<string | undefined>();
 
-  let response = await requestPage(listing, style === "page" ? first : 0);
-  const progress = startProgress(listing, response);
+  const firstPage = await requestPage(listing, style === "page" ? first : 0);
+  const progress = startProgress(listing, firstPage);
 
-  while (true) {
+  let response: RestResponse | undefined = firstPage;
+  while (response) {
     const found = itemsIn(response, listing);
     if (found.length === 0) break;
 
@@ -66,7 +82,8 @@ async function* numberedItems(listing: Listing): AsyncGenerator<Json> {
     const content = canonicalJson(found);
     if (visited.has(content)) {
       ensureAllReceived(progress);
-      return ensureLastPage(progress, extentOf(response, listing.paging));
+      ensureLastPage(progress, extentOf(response, paging));
+      return;
     }
     visited.add(content);
 
@@ -74,29 +91,51 @@ async function* numberedItems(listing: Listing): AsyncGenerator<Json> {
     progress.pages++;
     progress.count += found.length;
 
-    if (total || pageCount) {
-      const extent = extentOf(response, listing.paging);
-      if (total && progress.count >= extent.total!) break;
-      if (pageCount && progress.pages >= extent.pageCount!) break;
-    }
-
-    try {
-      response = await requestPage(
-        listing,
-        style === "page" ? first + progress.pages : progress.count,
-      );
-    } catch (error) {
-      if (
-        style === "page" && error instanceof RestError && error.status === 404
-      ) break;
-      rethrowWithoutStatus(error);
-    }
+    if (reachedDeclaredEnd(progress, response, paging)) break;
+    response = await requestNextNumberedPage(listing, progress);
   }
 
   // Some servers count items that they hide, which only matters for absence.
-  if (listing.provesAbsence || total || pageCount) ensureAllReceived(progress);
+  if (listing.provesAbsence || paging.total || paging.pageCount) {
+    ensureAllReceived(progress);
+  }
 }
 
+/** Whether the fields that `paging` names show that no page follows. */
+function reachedDeclaredEnd(
+  progress: Progress,
+  response: RestResponse,
+  paging: Paging,
+): boolean {
+  if (!paging.total && !paging.pageCount) return false;
+
+  const { total = Infinity, pageCount = Infinity } = extentOf(response, paging);
+  if (paging.total && progress.count >= total) return true;
+  if (paging.pageCount && progress.pages >= pageCount) return true;
+  return false;
+}
+
+/**
+ * Requests the next page. Returns `undefined` if its number is past the end.
+ */
+async function requestNextNumberedPage(
+  listing: Listing,
+  progress: Progress,
+): Promise<RestResponse | undefined> {
+  const { style, first = 1 } = listing.paging;
+  const position = style === "page" ? first + progress.pages : progress.count;
+
+  try {
+    return await requestPage(listing, position);
+  } catch (error) {
+    const isNotFound = error instanceof RestError && error.status === 404;
+    if (style === "page" && isNotFound) return undefined;
+
+    rethrowWithoutStatus(error);
+  }
+}
+
+/** Yields the items of pages that each name the next one. */
 async function* linkedItems(listing: Listing): AsyncGenerator<Json> {
   const { paging } = listing;
   const visited = new Set<string>();
@@ -121,6 +160,8 @@ async function* linkedItems(listing: Listing): AsyncGenerator<Json> {
   }
 
   ensureAllReceived(progress);
+
+  // The declared field overrules any guess from other fields.
   if (paging.next && fieldAt(response.body, paging.next) !== undefined) return;
 
   ensureLastPage(progress, extentOf(response, paging));
@@ -134,10 +175,9 @@ function requestPage(
   position: URL | QueryValue | undefined,
 ): Promise<RestResponse> {
   if (position instanceof URL) return request(position);
-  return request({
-    ...paging.query,
-    [paging.parameter ?? paging.style]: position,
-  });
+
+  const parameter = paging.parameter ?? paging.style;
+  return request({ ...paging.query, [parameter]: position });
 }
 
 function startProgress(
@@ -152,9 +192,12 @@ function startProgress(
   };
 }
 
-/** The status of a later page must not make the whole collection look missing. */
+/**
+ * The status of a later page must not make the whole collection look missing.
+ */
 function rethrowWithoutStatus(error: unknown): never {
-  throw error instanceof RestError ? new Error(error.message) : error;
+  if (error instanceof RestError) throw new Error(error.message);
+  throw error;
 }
 
 function ensureAllReceived({ name, count, pages, extent }: Progress): void {
@@ -179,10 +222,13 @@ function ensureLastPage({ name }: Progress, { more }: Extent): void {
   }
 }
 
+/** Throws if the only page is full, and nothing states that it is the last. */
 function ensureNotFull({ name, count, pages, extent }: Progress): void {
-  const isBounded = extent.isLast || extent.total !== undefined ||
-    extent.pageCount !== undefined;
-  if (!isBounded && pages === 1 && count > 0 && count === extent.pageSize) {
+  const hasSize = extent.total !== undefined || extent.pageCount !== undefined;
+  if (extent.isLast || hasSize) return;
+
+  const isFull = count > 0 && count === extent.pageSize;
+  if (pages === 1 && isFull) {
     throw new IncompleteListing(
       `${name} returned a full page of ${count} items, so more may follow`,
     );
@@ -198,16 +244,20 @@ function itemsIn(
     ? [items(body)]
     : [body, fieldAt(body, items), fieldAt(fieldAt(body, unwrap), items)];
 
-  const found = candidates.find((it) => it === null || Array.isArray(it));
-  if (found !== undefined) return found ?? [];
+  for (const candidate of candidates) {
+    if (Array.isArray(candidate)) return candidate;
 
+    // Some servers write an empty list as `null`.
+    if (candidate === null) return [];
+  }
+
+  const name = requestName(method, url);
   throw new Error(
-    `${
-      requestName(method, url)
-    } did not return a list\nhint: set \`paging.items\` to the field with the items`,
+    `${name} did not return a list\nhint: set \`paging.items\` to the field with the items`,
   );
 }
 
+/** Returns the cursor or the URL of the next page, if there is one. */
 function nextIn(
   { body, headers, url }: RestResponse,
   { style, next }: Paging,
@@ -217,22 +267,28 @@ function nextIn(
     return fieldAt(body, next) || undefined;
   }
 
-  const link = next
-    ? fieldAt(body, next)
-    : linkInHeader(headers) ?? linkInBody(body);
+  const link = next ? fieldAt(body, next) : guessLink(headers, body);
   return link ? new URL(link, url) : undefined;
 }
 
+function guessLink(headers: Headers, body: unknown): string | undefined {
+  return linkInHeader(headers) ?? linkInBody(body);
+}
+
 function linkInHeader(headers: Headers): string | undefined {
-  const links = [...(headers.get("link") ?? "").matchAll(/<([^>]*)>([^<]*)/g)];
-  return links.find(([, , rest]) =>
-    /;\s*rel\s*=\s*"?([^";,]*\s)?next\b/i.test(rest)
-  )?.[1];
+  const header = headers.get("link") ?? "";
+
+  for (const [, target, parameters] of header.matchAll(LINK)) {
+    if (REL_NEXT.test(parameters)) return target;
+  }
+  return undefined;
 }
 
 function linkInBody(body: unknown): string | undefined {
   const next = childOf(body, "next");
-  return typeof next === "string" && /^(https?:\/)?[/?]/.test(next)
-    ? next
-    : undefined;
+  if (typeof next !== "string") return undefined;
+
+  // A field of this name can also hold a cursor.
+  const isLink = /^(https?:\/)?[/?]/.test(next);
+  return isLink ? next : undefined;
 }

@@ -6,7 +6,7 @@
 
 import { isRecord } from "../diagnostics.ts";
 import { isContainer } from "../values.ts";
-import { isCredentialName, redacted } from "./secrets.ts";
+import { isCredentialName, redact } from "./secrets.ts";
 
 const MAX_LENGTH = 1000;
 const MAX_DEPTH = 8;
@@ -32,13 +32,20 @@ const ENTITIES: Record<string, string> = {
   "&nbsp;": " ",
 };
 
-/** One line of bounded length, without the `secrets`. It is empty if the body has no text. */
+/**
+ * Returns the explanation in a body as one line of bounded length, without the
+ * `secrets`. The line is empty if the body has no text.
+ */
 export function reasonIn(body: unknown, secrets: string[]): string {
-  const text = typeof body === "string"
-    ? withoutMarkup(redacted(body, secrets).slice(0, MAX_TEXT))
-    : describe(explanatoryPart(body), 0);
+  let text: string;
+  if (typeof body === "string") {
+    const start = redact(body, secrets).slice(0, MAX_TEXT);
+    text = withoutMarkup(start);
+  } else {
+    text = describe(explanatoryPart(body), 0);
+  }
 
-  const line = redacted(text, secrets).replace(/[\s\p{Cc}]+/gu, " ").trim();
+  const line = redact(text, secrets).replace(/[\s\p{Cc}]+/gu, " ").trim();
   if (line.length <= MAX_LENGTH) return line;
 
   // denobridge redacts further secrets, but would not recognize half of one.
@@ -60,28 +67,35 @@ function withoutMarkup(text: string): string {
     .replace(/&#?\w+;/g, (entity) => ENTITIES[entity] ?? entity);
 }
 
-/** Prefers the fields that are named like an explanation, and lists of messages for one field. */
+/**
+ * Prefers the fields that are named like an explanation, and lists of messages
+ * for one field.
+ */
 function explanatoryPart(body: unknown): unknown {
   if (!isRecord(body)) return body;
 
   const entries = Object.entries(body).filter(([name, value]) =>
-    explains(name, value, 0)
+    isExplanation(name, value, 0)
   );
-  const hasText = entries.some(([name, value]) =>
-    name !== "code" && value && value !== true
-  );
-  return hasText ? Object.fromEntries(entries) : body;
+
+  // A code or a flag alone explains nothing.
+  for (const [name, value] of entries) {
+    if (name === "code" || !value || value === true) continue;
+    return Object.fromEntries(entries);
+  }
+  return body;
 }
 
-function explains(name: string, value: unknown, depth: number): boolean {
+/** Whether a field, or any field inside it, looks like an explanation. */
+function isExplanation(name: string, value: unknown, depth: number): boolean {
   if (EXPLANATION.test(name) || Array.isArray(value)) return true;
+  if (!isRecord(value) || depth >= MAX_DEPTH) return false;
 
-  return isRecord(value) && depth < MAX_DEPTH &&
-    Object.entries(value).some(([key, field]) =>
-      explains(key, field, depth + 1)
-    );
+  const entries = Object.entries(value);
+  return entries.some(([key, field]) => isExplanation(key, field, depth + 1));
 }
 
+/** Formats a JSON value as text, without its confidential fields. */
 function describe(value: unknown, depth: number): string {
   if (value == null || depth > MAX_DEPTH) return "";
   if (!isContainer(value)) return String(value);
@@ -89,16 +103,26 @@ function describe(value: unknown, depth: number): string {
   const isList = Array.isArray(value);
   const parts: string[] = [];
   for (const [name, field] of Object.entries(value).slice(0, MAX_ENTRIES)) {
-    // A list under such a name holds the complaints about the field of that name.
-    const isComplaints = Array.isArray(field) && name !== "input" &&
-      field.every((item) => typeof item === "string");
-    if (!isComplaints && (OMITTED.test(name) || isCredentialName(name))) {
-      continue;
-    }
+    if (isConfidential(name, field)) continue;
 
     const text = describe(field, depth + 1);
     if (text === "") continue;
-    parts.push(isList || name === "message" ? text : `${name}: ${text}`);
+
+    const needsLabel = !isList && name !== "message";
+    parts.push(needsLabel ? `${name}: ${text}` : text);
   }
+
   return parts.join(isList ? "; " : ", ");
+}
+
+/**
+ * Whether a field may hold credentials, the request or the server's internals.
+ */
+function isConfidential(name: string, value: unknown): boolean {
+  // A list under such a name holds the complaints about the field of that name.
+  const isStringList = Array.isArray(value) &&
+    value.every((item) => typeof item === "string");
+  if (isStringList && name !== "input") return false;
+
+  return OMITTED.test(name) || isCredentialName(name);
 }

@@ -8,7 +8,7 @@ import type { CallContext } from "../context.ts";
 import { isRecord } from "../diagnostics.ts";
 import { storedId } from "../object_id.ts";
 import type { Members } from "../provider.ts";
-import { fieldAt, isEmpty } from "../values.ts";
+import { fieldAt, isEmpty, toRecord } from "../values.ts";
 import {
   listingOf,
   type RestClient,
@@ -22,12 +22,14 @@ import { Fields } from "./fields.ts";
 import type { Layout, StepName } from "./layout.ts";
 import type { Index, SharedListings } from "./listings.ts";
 import type { Json, RestResponse } from "./options.ts";
-import { items } from "./paging.ts";
+import { items, type Listing } from "./paging.ts";
 import { reasonIn } from "./reason.ts";
 import { secretsIn } from "./secrets.ts";
 import { expand, type Parameters } from "./template.ts";
 
-/** A concurrent change can move an item to a page that has already been read. */
+/**
+ * A concurrent change can move an item to a page that has already been read.
+ */
 const LISTING_ATTEMPTS = 3;
 
 /** The result of a step. */
@@ -66,6 +68,8 @@ export class Remote {
       const text = typeof value === "boolean" ? String(value) : storedId(value);
       if (text !== undefined) this.parameters[name] = text;
     }
+
+    // The parts of the ID override the props.
     if (id !== undefined) Object.assign(this.parameters, layout.id.parse(id));
   }
 
@@ -74,6 +78,7 @@ export class Remote {
     return this.layout.id.names.every((name) => name in this.parameters);
   }
 
+  /** The object's ID. All of its parts must be known. */
   get id(): string {
     return this.layout.id.format(this.parameters);
   }
@@ -83,20 +88,31 @@ export class Remote {
     return this.layout.definition.unwrap ?? this.api.options.unwrap;
   }
 
-  /** The object with another ID. */
+  /**
+   * How long reads may lag behind a write, if the resource or the API says so.
+   */
+  get lag(): number | undefined {
+    const { lag = this.api.options.lag } = this.layout.definition;
+    return lag;
+  }
+
+  /** Returns the object with another ID. */
   at(id: string, props: Members | null = this.props): Remote {
     return new Remote(this.layout, this.api, this.context, props, id);
   }
 
+  /** Takes the lock of the API or the resource, if either has one. */
   async lock(): Promise<void> {
-    const lock = this.api.options.concurrentWrites === false
+    const { baseUrl, concurrentWrites } = this.api.options;
+
+    // All resources of an API without concurrent writes share the empty key.
+    const template = concurrentWrites === false
       ? ""
       : this.layout.definition.lock;
-    if (lock === undefined) return;
+    if (template === undefined) return;
 
-    await this.context.lock(
-      `${this.api.options.baseUrl} ${expand(lock, this.parameters)}`,
-    );
+    const key = expand(template, this.parameters);
+    await this.context.lock(`${baseUrl} ${key}`);
   }
 
   /** Sends the request of a step, or calls its function. */
@@ -111,21 +127,18 @@ export class Remote {
       headers.set("content-type", "application/merge-patch+json");
     }
 
-    const response = await this.api.request(
-      step.method,
-      expand(step.path, this.parameters),
-      {
-        body: step.body ? await step.body(request) : input.body,
-        headers: Object.fromEntries(headers),
-        // The response is the only record of a new object's ID.
-        abortable: name !== "create",
-        followSeeOther: name === "read",
-      },
-    );
-    return {
-      object: fieldAt(response.body, this.wrapper) ?? undefined,
-      response,
-    };
+    const path = expand(step.path, this.parameters);
+    const body = step.body ? await step.body(request) : input.body;
+    const response = await this.api.request(step.method, path, {
+      body,
+      headers: Object.fromEntries(headers),
+      // The response is the only record of a new object's ID.
+      abortable: name !== "create",
+      followSeeOther: name === "read",
+    });
+
+    const object = fieldAt(response.body, this.wrapper) ?? undefined;
+    return { object, response };
   }
 
   /** Like `run`, but the object is `null` if it is missing. */
@@ -135,12 +148,14 @@ export class Remote {
       return await this.run(name);
     }
 
-    return await this.api.unlessMissing(this.run(name)) ?? { object: null };
+    const result = await this.api.unlessMissing(this.run(name));
+    return result ?? { object: null };
   }
 
   /** Reads the object from the server. Returns `null` if it is missing. */
   async find(): Promise<Members | null> {
-    return (await this.read()).object;
+    const { object } = await this.read();
+    return object;
   }
 
   /** Like `find`, but also returns the response. */
@@ -159,108 +174,134 @@ export class Remote {
         "The response to the read is not an object\nhint: check `path` and `unwrap`. A function must return `null` for a missing object",
       );
     }
+
     return { object: this.#isDeleted(object) ? null : object, response };
   }
 
-  /** Like `find`, but tries a shared listing first. Only a new listing proves absence. */
+  /**
+   * Like `find`, but tries a shared listing first. Only a new listing proves
+   * absence.
+   */
   async findListed(listings: SharedListings): Promise<Members | null> {
-    const { list } = this.layout.definition;
-    const isCustom = typeof list === "function" ||
-      typeof list === "object" && list.body;
-    const parents = this.layout.id.names.slice(0, -1).map((name) =>
-      this.parameters[name]
-    );
-    const collection = isCustom
-      ? JSON.stringify(parents)
-      : expand(this.layout.listStep.path, this.parameters);
+    const listing = listings.get(this.#listingKey(), () => this.#index());
 
     // If the listing fails, `find` reports the error for this call.
-    const index = await listings.get(collection, () => this.#index()).catch(
-      () => undefined,
-    );
-    return index?.get(this.layout.comparableId(this.parameters)) ??
-      await this.find();
+    const index = await listing.catch(() => undefined);
+    const listed = index?.get(this.layout.comparableId(this.parameters));
+
+    return listed ?? await this.find();
   }
 
-  /** The items of the collection, which are objects or names. */
+  /** Returns a key that all objects in the same listing share. */
+  #listingKey(): string {
+    const { layout, parameters } = this;
+    const { list } = layout.definition;
+
+    const hasBody = typeof list === "object" && list.body;
+    if (typeof list !== "function" && !hasBody) {
+      return expand(layout.listStep.path, parameters);
+    }
+
+    // A function or a body may select the listing by any parent.
+    const parents = layout.id.names.slice(0, -1);
+    return JSON.stringify(parents.map((name) => parameters[name]));
+  }
+
+  /** Yields the items of the collection, which are objects or names. */
   async *items(provesAbsence = false): AsyncGenerator<Json> {
-    const { list, unwrap, emptyListStatus, paging = this.api.options.paging } =
-      this.layout.definition;
-    const request = this.#stepRequest({});
-    if (typeof list === "function") return yield* await list(request);
+    const { list, emptyListStatus } = this.layout.definition;
+    if (typeof list === "function") {
+      yield* await list(this.#stepRequest({}));
+      return;
+    }
 
-    const { method, path, headers, body } = this.layout.listStep;
-    const listing = listingOf(this.api, expand(path, this.parameters), {
-      method,
-      headers,
-      body: await body?.(request),
-      paging: { style: "link", ...paging },
-    });
-
+    const listing = await this.#listing();
     try {
-      yield* items({
-        ...listing,
-        unwrap: unwrap ?? listing.unwrap,
-        provesAbsence,
-      });
+      yield* items({ ...listing, provesAbsence });
     } catch (error) {
-      if (!(error instanceof RestError) || error.status !== emptyListStatus) {
-        throw error;
-      }
+      const isEmptyList = error instanceof RestError &&
+        error.status === emptyListStatus;
+      if (!isEmptyList) throw error;
+
+      // Invalid credentials can produce the same status.
       await verifyCredentials(this.api);
     }
   }
 
-  /** The parts of the ID of an item of the collection. */
+  /** Describes the requests that list the collection. */
+  async #listing(): Promise<Listing> {
+    const { paging = this.api.options.paging } = this.layout.definition;
+    const { method, path, headers, body } = this.layout.listStep;
+
+    const listing = listingOf(this.api, expand(path, this.parameters), {
+      method,
+      headers,
+      body: await body?.(this.#stepRequest({})),
+      paging: { style: "link", ...paging },
+    });
+    return { ...listing, unwrap: this.wrapper };
+  }
+
+  /** Returns the parts of the ID of an item of the collection. */
   parametersOfItem(item: unknown): Parameters {
     const parameters = { ...this.parameters };
+    const lastName = this.layout.id.names.at(-1);
+
     for (const name of this.layout.ownIdParts) {
-      const isLast = name === this.layout.id.names.at(-1);
-      const value = storedId(this.fields.read(item, name)) ??
-        (isLast ? storedId(item) : undefined);
+      let value = storedId(this.fields.read(item, name));
+
+      // An item that is not an object is the last part of its own ID.
+      if (name === lastName) value ??= storedId(item);
+
       if (value === undefined) {
+        const apiName = this.fields.mapping(name).read;
         throw new Error(
-          `An item of the collection has no field "${
-            this.fields.mapping(name).read
-          }" for the ID\nhint: set \`fields.${name}\``,
+          `An item of the collection has no field "${apiName}" for the ID\nhint: set \`fields.${name}\``,
         );
       }
       parameters[name] = value;
     }
+
     return parameters;
   }
 
-  /** The ID that a response states. Parts that it lacks keep their known values. */
+  /**
+   * Returns the ID that a response states. Parts that it lacks keep their known
+   * values.
+   */
   idIn(object: unknown): string | undefined {
     const parameters = { ...this.parameters };
+
     for (const name of this.layout.ownIdParts) {
       const returned = storedId(this.fields.read(object, name));
-      // Some APIs return the path of the object, or of an operation, as `name`.
-      const isPath = parameters[name]?.includes("/") === false &&
-        returned?.includes("/");
-      if (returned !== undefined && !isPath) parameters[name] = returned;
-      if (parameters[name] === undefined) return undefined;
+      const part = chooseIdPart(parameters[name], returned);
+      if (part === undefined) return undefined;
+
+      parameters[name] = part;
     }
+
     return this.layout.id.format(parameters);
   }
 
-  /** The server's reason, if it reports an error with a successful status. */
+  /**
+   * Returns the server's reason, if it reports an error with a successful
+   * status.
+   */
   failureIn({ object, response }: StepResult): string | undefined {
     const body = object ?? response?.body;
-    if (!isRecord(body)) return undefined;
+    if (!isRecord(body) || !reportsError(body)) return undefined;
 
-    const error = body.error || body.errors || undefined;
-    if (isEmpty(error) && body.success !== false && body.ok !== false) {
-      return undefined;
-    }
-
+    // The object itself may have a field such as `error`.
     const { id, propNames, state } = this.layout;
-    const isObject = [...id.names, ...propNames, ...state.fields]
-      .some((name) => this.fields.read(body, name) !== undefined);
+    const names = [...id.names, ...propNames, ...state.fields];
+    const isObject = names.some((name) =>
+      this.fields.read(body, name) !== undefined
+    );
+
     return isObject ? undefined : this.explain(body);
   }
 
-  /** The explanation in a body, without secrets. */
+  /** Returns the explanation in a body, without secrets. */
   explain(body: unknown): string {
     return reasonIn(body, secretsOf(this.api));
   }
@@ -285,15 +326,21 @@ export class Remote {
 
   #isDeleted(object: Members): boolean {
     const { definition, propNames, state } = this.layout;
+    const isDeleted = definition.isDeleted?.(object);
+    if (isDeleted != null) return isDeleted;
+
+    // A declared field of this name is ordinary data.
     const isDeclared = [...propNames, ...state.fields].includes("deleted");
-    return definition.isDeleted?.(object) ??
-      (object.deleted === true && !isDeclared);
+    return object.deleted === true && !isDeclared;
   }
 
-  /** The objects of the collection that exist, each with its comparable ID. */
+  /**
+   * Yields the objects of the collection that exist, each with its comparable
+   * ID.
+   */
   async *#entries(provesAbsence: boolean): AsyncGenerator<[string, Members]> {
     for await (const item of this.items(provesAbsence)) {
-      const object = isRecord(item) ? item : {};
+      const object = toRecord(item);
       if (this.#isDeleted(object)) continue;
 
       yield [this.layout.comparableId(this.parametersOfItem(item)), object];
@@ -306,6 +353,7 @@ export class Remote {
     return new Map(entries.reverse());
   }
 
+  /** Searches a new listing for the object. Returns `null` if it is missing. */
   async #search(attempt = 1): Promise<Members | null> {
     const wanted = this.layout.comparableId(this.parameters);
     try {
@@ -313,9 +361,10 @@ export class Remote {
         if (id === wanted) return object;
       }
     } catch (error) {
-      if (
-        !(error instanceof IncompleteListing) || attempt === LISTING_ATTEMPTS
-      ) throw error;
+      const mayRetry = error instanceof IncompleteListing &&
+        attempt < LISTING_ATTEMPTS;
+      if (!mayRetry) throw error;
+
       return await this.#search(attempt + 1);
     }
 
@@ -325,4 +374,25 @@ export class Remote {
     });
     return null;
   }
+}
+
+/** Prefers the part of an ID that the API has returned to the known one. */
+function chooseIdPart(
+  known: string | undefined,
+  returned: string | undefined,
+): string | undefined {
+  if (known === undefined) return returned;
+  if (returned === undefined) return known;
+
+  // Some APIs return the path of the object, or of an operation, as `name`.
+  const isPath = returned.includes("/") && !known.includes("/");
+  return isPath ? known : returned;
+}
+
+/** Whether a body has one of the usual fields that report an error. */
+function reportsError(body: Members): boolean {
+  if (body.success === false || body.ok === false) return true;
+
+  const error = body.error || body.errors;
+  return Boolean(error) && !isEmpty(error);
 }

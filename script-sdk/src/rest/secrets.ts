@@ -7,6 +7,8 @@
 import type { SchemaCursor } from "../schema_cursor.ts";
 import { isContainer } from "../values.ts";
 
+const REPLACEMENT = "(sensitive)";
+const URL_WITH_QUERY = /(https?:\/\/[^\s?]{0,2048})\?[^\s)]*/g;
 const CREDENTIAL =
   /(password|passphrase|secret|token|authorization|cookie|(api|access|private|secret)[_-]?key)$/i;
 
@@ -15,43 +17,46 @@ export function isCredentialName(name: string): boolean {
   return CREDENTIAL.test(name);
 }
 
-/** The non-empty strings in a value, at any depth. */
+/** Collects the non-empty strings in a value, at any depth. */
 export function stringsIn(value: unknown): string[] {
   if (isContainer(value)) return Object.values(value).flatMap(stringsIn);
   return typeof value === "string" && value !== "" ? [value] : [];
 }
 
-/** The strings that `schema` marks as sensitive, or that are named like a credential. */
+/**
+ * Collects the strings that `schema` marks as sensitive, or that are named like
+ * a credential.
+ */
 export function secretsIn(value: unknown, schema?: SchemaCursor): string[] {
   if (schema?.is("x-sensitive")) return stringsIn(value);
   if (!isContainer(value)) return [];
 
-  return Object.entries(value).flatMap(([name, field]) =>
-    isCredentialName(name)
-      ? stringsIn(field)
-      : secretsIn(field, schema?.child(name))
-  );
+  return Object.entries(value).flatMap(([name, field]) => {
+    if (isCredentialName(name)) return stringsIn(field);
+    return secretsIn(field, schema?.child(name));
+  });
 }
 
 /** Removes secrets in their usual encodings, and the queries of URLs. */
-export function redacted(text: string, secrets: string[]): string {
-  const spellings = new Set(secrets.flatMap((secret) => [
-    secret,
-    JSON.stringify(secret).slice(1, -1),
-    encodeURIComponent(secret.toWellFormed()),
-    new URLSearchParams({ "": secret }).toString().slice(1),
-  ]));
-  const longestFirst = [...spellings].sort((left, right) =>
-    right.length - left.length
-  );
+export function redact(text: string, secrets: string[]): string {
+  // A secret may contain a shorter one, so remove the longest first.
+  const spellings = [...new Set(secrets.flatMap(spellingsOf))];
+  spellings.sort((left, right) => right.length - left.length);
 
   // Splitting keeps a short secret from matching inside an earlier replacement.
-  let parts = text.split("(sensitive)");
-  for (const secret of longestFirst) {
-    parts = parts.flatMap((part) => part.split(secret));
+  let parts = text.split(REPLACEMENT);
+  for (const spelling of spellings) {
+    parts = parts.flatMap((part) => part.split(spelling));
   }
-  return parts.join("(sensitive)").replace(
-    /(https?:\/\/[^\s?]{0,2048})\?[^\s)]*/g,
-    "$1",
-  );
+
+  return parts.join(REPLACEMENT).replace(URL_WITH_QUERY, "$1");
+}
+
+/** Returns a secret as it appears in plain text, JSON, a URL and a form. */
+function spellingsOf(secret: string): string[] {
+  const inJson = JSON.stringify(secret).slice(1, -1);
+  const inUrl = encodeURIComponent(secret.toWellFormed());
+  const inForm = new URLSearchParams({ "": secret }).toString().slice(1);
+
+  return [secret, inJson, inUrl, inForm];
 }

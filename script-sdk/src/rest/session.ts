@@ -5,16 +5,17 @@
  */
 
 import { exactInteger, jsonValue } from "../json_rpc.ts";
-import { Credentials } from "./auth.ts";
+import { type BasicAuth, Credentials } from "./auth.ts";
 import { requestName, RestError } from "./error.ts";
 import type {
+  Json,
   Query,
   RequestOptions,
   RestOptions,
   RestResponse,
 } from "./options.ts";
 import { isWebPage } from "./reason.ts";
-import { redacted, secretsIn } from "./secrets.ts";
+import { redact, secretsIn } from "./secrets.ts";
 import {
   LimitError,
   type Message,
@@ -26,6 +27,14 @@ import { backoff, retryAfter, sleep, unlessAborted } from "./waiting.ts";
 
 const IDEMPOTENT_METHODS = ["GET", "HEAD", "OPTIONS", "PUT", "DELETE"];
 const RETRIED_STATUSES = [408, 429, 502, 503, 504];
+const READ_METHODS = ["GET", "HEAD"];
+const REDIRECT_STATUSES = [301, 302, 303, 307, 308];
+const PERMISSION_ERRORS = ["NotCapable", "PermissionDenied"];
+const HTTP_URL = /^https?:\/\//i;
+
+/** The start of a message from `fetch`, which repeats the URL. */
+const FETCH_ERROR_PREFIX = /^error sending request.*?\): /;
+
 const MAX_REDIRECTS = 5;
 const MAX_DELAY = 30_000;
 const DEFAULT_TIMEOUT = 300_000;
@@ -45,39 +54,20 @@ export class Session {
   readonly #credentials: Credentials;
 
   constructor(options: RestOptions) {
-    const {
-      baseUrl,
-      auth,
-      caCertificate,
-      retry,
-      timeout,
-      maxResponseBytes = DEFAULT_MAX_BYTES,
-    } = options;
-    if (!/^https?:\/\//i.test(baseUrl) || !URL.canParse(baseUrl)) {
+    const { baseUrl, caCertificate, maxResponseBytes = DEFAULT_MAX_BYTES } =
+      options;
+    if (!HTTP_URL.test(baseUrl) || !URL.canParse(baseUrl)) {
       throw new Error("The API's base URL must start with http:// or https://");
     }
+
     this.#options = options;
     this.#base = new URL(baseUrl);
     this.#transport = new Transport(caCertificate, maxResponseBytes);
-    this.#credentials = new Credentials(auth, async (path, auth, request) => {
-      const url = this.url(path);
-      const session = new Session({
-        baseUrl: url.origin,
-        auth,
-        caCertificate,
-        retry,
-        timeout,
-        maxResponseBytes,
-      });
-      session.#credentials.secrets.push(...this.#credentials.secrets);
-      // Other calls may wait for this token, so no call's signal applies.
-      return (await session.request(
-        "POST",
-        url,
-        request,
-        AbortSignal.timeout(TOKEN_TIMEOUT),
-      )).body;
-    });
+
+    this.#credentials = new Credentials(
+      options.auth,
+      this.#requestToken.bind(this),
+    );
     this.#credentials.secrets.push(...secretsIn(options.headers));
   }
 
@@ -88,25 +78,11 @@ export class Session {
 
   /** Resolves a path below the base URL. A full URL is used as it is. */
   url(path: string | URL, query: Query = {}): URL {
+    if (HTTP_URL.test(String(path))) return withQuery(new URL(path), query);
+
     const { origin, pathname, searchParams } = this.#base;
-    const isFull = /^https?:\/\//i.test(String(path));
-    const relative = String(path).replace(/^\/?(?=[^?])/, "/");
-    const url = new URL(
-      isFull ? path : origin +
-        (pathname.replace(/\/+$/, "") + relative).replace(/^\/{2,}/, "/"),
-    );
-    const parameters = {
-      ...!isFull && Object.fromEntries(searchParams),
-      ...query,
-    };
-    for (const [name, values] of Object.entries(parameters)) {
-      if (values === undefined) continue;
-      url.searchParams.delete(name);
-      [values].flat().forEach((it) =>
-        url.searchParams.append(name, String(it))
-      );
-    }
-    return url;
+    const url = new URL(origin + joinPaths(pathname, String(path)));
+    return withQuery(url, { ...Object.fromEntries(searchParams), ...query });
   }
 
   /** Whether a URL's origin receives the credentials. */
@@ -114,7 +90,9 @@ export class Session {
     return origin === this.#base.origin;
   }
 
-  /** Sends a request. `secrets` are redacted from errors, like the credentials. */
+  /**
+   * Sends a request. `secrets` are redacted from errors, like the credentials.
+   */
   async request(
     method: string,
     url: URL,
@@ -122,24 +100,7 @@ export class Session {
     signal?: AbortSignal,
     secrets: string[] = [],
   ): Promise<RestResponse> {
-    const configured = Object.entries(
-      this.isOwn(url.origin) ? this.#options.headers ?? {} : {},
-    );
-    const jsonType = configured.find(([name]) =>
-      name.toLowerCase() === "content-type"
-    )?.[1];
-    const message = {
-      ...encoded(options, jsonType),
-      method,
-      url,
-      timeout: options.timeout ?? this.#options.timeout ?? DEFAULT_TIMEOUT,
-      secrets: [
-        ...secrets,
-        ...secretsIn(options.body),
-        ...secretsIn(options.headers),
-      ],
-    };
-
+    const message = this.#createMessage(method, url, options, secrets);
     const response = await this.#repeat(message, options, signal);
     if (response.status !== 303 || options.followSeeOther === false) {
       return response;
@@ -148,22 +109,81 @@ export class Session {
     // The write is done, so an error from here on must not repeat it or pass for its status.
     const location = new URL(response.headers.get("location")!, response.url);
     const problem = `${requestName(method, url)} returned status 303, but`;
-    const result = await this.request(
-      "GET",
-      location,
-      { abortable: options.abortable },
-      signal,
-      secrets,
-    )
-      .catch((error) => {
-        throw error instanceof RestError
-          ? new Error(`${problem} ${error.message}`)
-          : error;
-      });
-    if (isWebPage(result.body)) {
+    const { abortable } = options;
+
+    let target: RestResponse;
+    try {
+      target = await this.request(
+        "GET",
+        location,
+        { abortable },
+        signal,
+        secrets,
+      );
+    } catch (error) {
+      if (error instanceof RestError) {
+        throw new Error(`${problem} ${error.message}`);
+      }
+      throw error;
+    }
+
+    if (isWebPage(target.body)) {
       throw new Error(`${problem} its target is a web page`);
     }
-    return result;
+    return target;
+  }
+
+  #createMessage(
+    method: string,
+    url: URL,
+    options: RequestOptions,
+    knownSecrets: string[],
+  ): Message {
+    const jsonType = contentTypeIn(this.#headersFor(url));
+    const content = encodeBody(options, jsonType);
+
+    const defaultTimeout = this.#options.timeout ?? DEFAULT_TIMEOUT;
+    const timeout = options.timeout ?? defaultTimeout;
+
+    const secrets = [
+      ...knownSecrets,
+      ...secretsIn(options.body),
+      ...secretsIn(options.headers),
+    ];
+    return { ...content, method, url, timeout, secrets };
+  }
+
+  /**
+   * Returns the configured headers, which only the API's own origin receives.
+   */
+  #headersFor(url: URL): Record<string, string> | undefined {
+    return this.isOwn(url.origin) ? this.#options.headers : undefined;
+  }
+
+  /**
+   * Requests an access token in a session of its own, with other credentials.
+   */
+  async #requestToken(
+    path: string,
+    auth: BasicAuth | undefined,
+    options: RequestOptions,
+  ): Promise<Json> {
+    const url = this.url(path);
+    const { caCertificate, retry, timeout, maxResponseBytes } = this.#options;
+    const session = new Session({
+      baseUrl: url.origin,
+      auth,
+      caCertificate,
+      retry,
+      timeout,
+      maxResponseBytes,
+    });
+    session.secrets.push(...this.secrets);
+
+    // Other calls may wait for this token, so no call's signal applies.
+    const signal = AbortSignal.timeout(TOKEN_TIMEOUT);
+    const response = await session.request("POST", url, options, signal);
+    return response.body;
   }
 
   /** Sends a request until it succeeds or may not be repeated. */
@@ -174,169 +194,253 @@ export class Session {
   ): Promise<RestResponse> {
     const { attempts = 5, delay = 500, maxRetryAfter = 300_000 } =
       this.#options.retry ?? {};
-    const isIdempotent = options.idempotent ??
-      (IDEMPOTENT_METHODS.includes(message.method) ||
-        message.headers.has("idempotency-key"));
+    const isIdempotent = options.idempotent ?? isIdempotentByDefault(message);
     if (options.abortable !== false) message.signal = signal;
+
     for (let attempt = 1;; attempt++) {
       signal?.throwIfAborted();
+
       try {
         return await this.#follow(message, signal);
       } catch (error) {
+        if (attempt >= attempts || !this.#mayRetry(error, isIdempotent)) {
+          throw error;
+        }
+
         const requested = error instanceof RestError
           ? retryAfter(error.headers)
           : undefined;
-        if (
-          attempt >= attempts || (requested ?? 0) > maxRetryAfter ||
-          !this.#mayRetry(error, isIdempotent)
-        ) throw error;
+        if ((requested ?? 0) > maxRetryAfter) throw error;
+
         await sleep(requested ?? backoff(delay, attempt, MAX_DELAY), signal);
       }
     }
   }
 
-  /** A request that is not idempotent is repeated only if it cannot have had an effect. */
+  /**
+   * Whether to retry after an error. A request that is not idempotent is
+   * repeated only if it cannot have had an effect.
+   */
   #mayRetry(error: unknown, isIdempotent: boolean): boolean {
     if (error instanceof RestError) {
       const statuses = this.#options.retry?.statuses ?? RETRIED_STATUSES;
-      return statuses.includes(error.status) &&
-        (isIdempotent || error.status < 500);
+      if (!statuses.includes(error.status)) return false;
+      return isIdempotent || error.status < 500;
     }
-    if (
-      !(error instanceof NetworkError) || /certificate/i.test(error.message)
-    ) return false;
-    return isIdempotent || /\(Connect\)|ECONNREFUSED/.test(error.message);
+
+    if (!(error instanceof NetworkError)) return false;
+    if (/certificate/i.test(error.message)) return false;
+
+    const neverConnected = /\(Connect\)|ECONNREFUSED/.test(error.message);
+    return isIdempotent || neverConnected;
   }
 
+  /** Sends a request and follows its redirects. Throws for an error status. */
   async #follow(first: Message, signal?: AbortSignal): Promise<RestResponse> {
     let message = first;
+
     for (let redirects = 0;; redirects++) {
-      const { status, headers, text } = await this.#authenticated(
-        message,
-        signal,
-      );
+      const reply = await this.#sendRenewingToken(message, signal);
       const response = {
-        status,
-        headers,
-        body: parsed(text),
+        status: reply.status,
+        headers: reply.headers,
+        body: parseBody(reply.text),
         url: message.url,
         redirected: lastSegment(message.url) !== lastSegment(first.url),
       };
-      if (status >= 200 && status < 300) return response;
+      if (isSuccessful(message, reply)) return response;
 
-      const isWrite = !["GET", "HEAD"].includes(message.method);
-      if (isWrite && status === 303 && headers.has("location")) return response;
-
-      const next = redirects < MAX_REDIRECTS &&
-        this.#redirected(message, response);
+      const next = redirects < MAX_REDIRECTS
+        ? redirect(message, reply)
+        : undefined;
       if (!next) {
-        throw new RestError(
-          message.method,
-          response,
-          [...this.secrets, ...message.secrets],
-        );
+        const secrets = [...this.secrets, ...message.secrets];
+        throw new RestError(message.method, response, secrets);
       }
       message = next;
     }
   }
 
-  /** A write follows a redirect only if it stays the same request to the same origin. */
-  #redirected(
-    message: Message,
-    { status, headers }: RestResponse,
-  ): Message | undefined {
-    const location = headers.get("location");
-    if (!location || ![301, 302, 303, 307, 308].includes(status)) return;
-    const url = new URL(location, message.url);
-    const staysAtOrigin = url.origin === message.url.origin;
-    if (["GET", "HEAD"].includes(message.method)) {
-      return {
-        ...message,
-        url,
-        headers: staysAtOrigin ? message.headers : new Headers(),
-      };
-    }
-    return staysAtOrigin && status >= 307 ? { ...message, url } : undefined;
-  }
-
-  /** Sends a request, and again with a new access token if the server rejects one. */
-  async #authenticated(
+  /**
+   * Sends a request, and again with a new access token if the server rejects
+   * one.
+   */
+  async #sendRenewingToken(
     message: Message,
     signal?: AbortSignal,
-    mayRenew = true,
   ): Promise<Reply> {
-    const [url, headers] = [
-      new URL(message.url),
-      new Headers({ accept: "application/json" }),
-    ];
-    const { secrets } = this.#credentials;
-    try {
-      const isOwn = this.isOwn(url.origin);
-      new Headers(isOwn ? this.#options.headers : {}).forEach((value, name) =>
-        headers.set(name, value)
-      );
-      const discard = isOwn
-        ? await unlessAborted(this.#credentials.apply(url, headers), signal)
-        : undefined;
-      message.headers.forEach((value, name) => headers.set(name, value));
-      const reply = await this.#transport.send({ ...message, url, headers })
-        .catch((error) => {
-          if (
-            signal?.aborted ||
-            ["NotCapable", "PermissionDenied"].includes(error.name)
-          ) throw error;
-          if (error instanceof LimitError) {
-            throw new LimitError(
-              `${requestName(message.method, url)} ${error.message}`,
-            );
-          }
+    const { reply, discardToken } = await this.#sendAuthenticated(
+      message,
+      signal,
+    );
+    if (reply.status !== 401 || !discardToken) return reply;
 
-          const reason = reasonOf(error).replace(
-            /^error sending request.*?\): /,
-            "",
-          );
-          throw new NetworkError(
-            `${requestName(message.method, url)} failed: ${
-              redacted(reason, secrets)
-            }`,
-          );
-        });
-      if (reply.status !== 401 || !discard || !mayRenew) return reply;
-      discard();
+    discardToken();
+    const retried = await this.#sendAuthenticated(message, signal);
+    return retried.reply;
+  }
+
+  /** Sends a request once, with the configured headers and the credentials. */
+  async #sendAuthenticated(
+    message: Message,
+    signal?: AbortSignal,
+  ): Promise<{ reply: Reply; discardToken?: () => void }> {
+    const url = new URL(message.url);
+    const headers = new Headers({ accept: "application/json" });
+
+    try {
+      setHeaders(headers, new Headers(this.#headersFor(url)));
+
+      let discardToken: (() => void) | undefined;
+      if (this.isOwn(url.origin)) {
+        const applied = this.#credentials.apply(url, headers);
+        discardToken = await unlessAborted(applied, signal);
+      }
+      setHeaders(headers, message.headers);
+
+      const reply = await this.#send({ ...message, url, headers }, signal);
+      return { reply, discardToken };
     } catch (error) {
       // `Headers` quotes an invalid value.
-      throw error instanceof TypeError
-        ? new TypeError("A header or credential has invalid characters")
-        : error;
+      if (error instanceof TypeError) {
+        throw new TypeError("A header or credential has invalid characters");
+      }
+      throw error;
     }
-    return await this.#authenticated(message, signal, false);
   }
+
+  /** Sends a request as it is, and names it in any error of the transport. */
+  async #send(message: Message, signal?: AbortSignal): Promise<Reply> {
+    try {
+      return await this.#transport.send(message);
+    } catch (error) {
+      if (signal?.aborted) throw error;
+      if (PERMISSION_ERRORS.includes((error as Error).name)) throw error;
+
+      const name = requestName(message.method, message.url);
+      if (error instanceof LimitError) {
+        throw new LimitError(`${name} ${error.message}`);
+      }
+
+      const reason = reasonOf(error).replace(FETCH_ERROR_PREFIX, "");
+      throw new NetworkError(
+        `${name} failed: ${redact(reason, this.secrets)}`,
+      );
+    }
+  }
+}
+
+/** Appends a path or a query to the path of the base URL. */
+function joinPaths(base: string, path: string): string {
+  const prefix = base.replace(/\/+$/, "");
+  const suffix = path.replace(/^\/?(?=[^?])/, "/");
+
+  return `${prefix}${suffix}`.replace(/^\/{2,}/, "/");
+}
+
+/** Replaces the given query parameters in `url`, and returns it. */
+function withQuery(url: URL, query: Query | null): URL {
+  for (const [name, values] of Object.entries(query ?? {})) {
+    if (values === undefined) continue;
+
+    url.searchParams.delete(name);
+    for (const value of [values].flat()) {
+      url.searchParams.append(name, String(value));
+    }
+  }
+
+  return url;
+}
+
+function setHeaders(target: Headers, source: Headers): void {
+  for (const [name, value] of source) target.set(name, value);
+}
+
+function contentTypeIn(
+  headers: Record<string, string> | undefined,
+): string | undefined {
+  for (const [name, value] of Object.entries(headers ?? {})) {
+    if (name.toLowerCase() === "content-type") return value;
+  }
+  return undefined;
+}
+
+function isIdempotentByDefault({ method, headers }: Message): boolean {
+  return IDEMPOTENT_METHODS.includes(method) || headers.has("idempotency-key");
+}
+
+/**
+ * Whether a request has succeeded. A write may refer to its result with status
+ * 303.
+ */
+function isSuccessful(
+  { method }: Message,
+  { status, headers }: Reply,
+): boolean {
+  if (status >= 200 && status < 300) return true;
+
+  const isWrite = !READ_METHODS.includes(method);
+  return isWrite && status === 303 && headers.has("location");
+}
+
+/** Returns the request that follows a redirect, if it is safe to send. */
+function redirect(message: Message, reply: Reply): Message | undefined {
+  const location = reply.headers.get("location");
+  if (!location || !REDIRECT_STATUSES.includes(reply.status)) return undefined;
+
+  const url = new URL(location, message.url);
+  const isSameOrigin = url.origin === message.url.origin;
+
+  if (READ_METHODS.includes(message.method)) {
+    const headers = isSameOrigin ? message.headers : new Headers();
+    return { ...message, url, headers };
+  }
+
+  // A write follows a redirect only if it stays the same request to the same origin.
+  const keepsMethod = reply.status === 307 || reply.status === 308;
+  return isSameOrigin && keepsMethod ? { ...message, url } : undefined;
 }
 
 function lastSegment({ pathname }: URL): string | undefined {
-  return pathname.toLowerCase().split("/").findLast((it) => it !== "");
+  const segments = pathname.toLowerCase().split("/");
+  return segments.findLast((segment) => segment !== "");
 }
 
-function encoded(
+/**
+ * Serializes the body of a request, and sets its content type unless it has
+ * one.
+ */
+function encodeBody(
   options: RequestOptions,
   jsonType = "application/json",
 ): Pick<Message, "headers" | "body"> {
-  const { body } = options;
   const headers = new Headers(options.headers);
-  if (body === undefined) return { headers };
-  const [type, content] = body instanceof Uint8Array
-    ? ["application/octet-stream", new Uint8Array(body)]
-    : body instanceof URLSearchParams
-    ? ["application/x-www-form-urlencoded", body.toString()]
-    : [jsonType, JSON.stringify(body, jsonValue)];
+  if (options.body === undefined) return { headers };
+
+  let type = jsonType;
+  let body: Message["body"];
+  if (options.body instanceof Uint8Array) {
+    type = "application/octet-stream";
+    body = new Uint8Array(options.body);
+  } else if (options.body instanceof URLSearchParams) {
+    type = "application/x-www-form-urlencoded";
+    body = options.body.toString();
+  } else {
+    body = JSON.stringify(options.body, jsonValue);
+  }
+
   if (!headers.has("content-type")) headers.set("content-type", type);
-  return { headers, body: content };
+  return { headers, body };
 }
 
-/** Many servers mislabel JSON, so the content type is ignored. */
-function parsed(text: string): unknown {
+/**
+ * Parses a body as JSON if possible. Many servers mislabel its content type.
+ */
+function parseBody(text: string): unknown {
+  if (text.trim() === "") return undefined;
+
   try {
-    return text.trim() === "" ? undefined : JSON.parse(text, exactInteger);
+    return JSON.parse(text, exactInteger);
   } catch {
     return text;
   }

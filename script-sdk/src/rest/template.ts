@@ -10,20 +10,27 @@ export type Parameters = Record<string, string>;
 /** `{+name}` keeps the slashes in a value. */
 const PLACEHOLDER = /\{(\+?)(\w+)\}/g;
 
-/** A tag for template literals that encodes each value as one path segment. */
+/**
+ * A tag for template literals that encodes each value as one path segment.
+ *
+ * ```ts
+ * import { path } from "@denobridge/script-sdk/rest";
+ *
+ * path`/labels/${"help wanted"}`; // "/labels/help%20wanted"
+ * ```
+ */
 export function path(
   parts: TemplateStringsArray,
   ...values: (string | number | bigint)[]
 ): string {
-  return String.raw(
-    { raw: parts },
-    ...values.map((it) => segment(it, "A value")),
-  );
+  const segments = values.map((value) => encodeSegment(value, "A value"));
+  return String.raw({ raw: parts }, ...segments);
 }
 
-/** The names of the placeholders, in order. */
+/** Returns the names of the placeholders, in order. */
 export function placeholders(template: string): string[] {
-  return [...template.matchAll(PLACEHOLDER)].map(([, , name]) => name);
+  const matches = [...template.matchAll(PLACEHOLDER)];
+  return matches.map(([, , name]) => name);
 }
 
 /** Fills a path template. */
@@ -33,46 +40,71 @@ export function expand(
 ): string {
   return template.replace(PLACEHOLDER, (_, keepsSlashes, name) => {
     const value = parameters[name];
-    const parts = keepsSlashes && value ? value.split("/") : [value];
-    return parts.map((part) => segment(part, `\`${name}\``)).join("/");
+    const subject = `\`${name}\``;
+    if (!keepsSlashes || !value) return encodeSegment(value, subject);
+
+    const parts = value.split("/");
+    return parts.map((part) => encodeSegment(part, subject)).join("/");
   });
 }
 
-/** The values of the placeholders, if the URL's path ends with the template. */
+/** Removes the query and the trailing slash from a path template. */
+export function barePath(template: string): string {
+  return template.replace(/\/?(\?.*)?$/, "");
+}
+
+/**
+ * Returns the values of the placeholders, if the URL's path ends with the
+ * template.
+ */
 export function matchPath(template: string, url: URL): Parameters | undefined {
-  const path = template.replace(/\/?(\?.*)?$/, "");
-  const pattern = path.split(/(\{\+?\w+\})/).map((part, index) => {
-    if (index % 2 === 0) return part.replace(/\W/g, "\\$&");
+  const path = barePath(template);
+  const match = pathPattern(path).exec(url.pathname);
+  if (!match) return undefined;
+
+  const values = match.slice(1).map(decodeURIComponent);
+  const names = placeholders(path);
+  const entries = names.map((name, index) => [name, values[index]]);
+  return Object.fromEntries(entries);
+}
+
+/**
+ * Builds a pattern for the end of a path, with a group for each placeholder.
+ */
+function pathPattern(template: string): RegExp {
+  // Literal text and placeholders alternate.
+  const parts = template.split(/(\{\+?\w+\})/);
+
+  const patterns = parts.map((part, index) => {
+    if (index % 2 === 0) return escapeRegExp(part);
     return part.startsWith("{+") ? "(.+?)" : "([^/]+)";
   });
-
-  const values = new RegExp(`${pattern.join("")}/?$`).exec(url.pathname)?.slice(
-    1,
-  );
-  if (!values) return undefined;
-
-  return Object.fromEntries(
-    placeholders(path).map((
-      name,
-      index,
-    ) => [name, decodeURIComponent(values[index])]),
-  );
+  return new RegExp(`${patterns.join("")}/?$`);
 }
 
-/** Such a segment would address the parent, which a DELETE would then remove. */
-function segment(value: unknown, subject: string): string {
+function escapeRegExp(text: string): string {
+  return text.replace(/\W/g, "\\$&");
+}
+
+/** Encodes a value as one path segment. `subject` names the value in errors. */
+function encodeSegment(value: unknown, subject: string): string {
   const text = String(value ?? "");
-  if (["", ".", ".."].includes(text)) {
+
+  // Such a segment would address the parent, which a DELETE would then remove.
+  if (text === "" || text === "." || text === "..") {
+    const description = text === "" ? "empty" : `"${text}"`;
     throw new Error(
-      `${subject} is part of a path, and cannot be ${
-        text ? `"${text}"` : "empty"
-      }`,
+      `${subject} is part of a path, and cannot be ${description}`,
     );
   }
+
   return encodeURIComponent(text);
 }
 
-/** Converts between an ID and its parts. Only the last part may contain separators unescaped. */
+/**
+ * Converts between an ID and its parts. Only the last part may contain
+ * separators unescaped.
+ */
 export class IdTemplate {
   /** The names of the parts. */
   readonly names: string[];
@@ -81,48 +113,70 @@ export class IdTemplate {
   readonly #escaped: Set<string>;
 
   constructor(template: string) {
-    const literals = template.split(/\{\+?\w+\}/);
     this.names = placeholders(template);
     this.template = template;
-    this.#escaped = new Set("%" + literals.slice(1, -1).join(""));
-    const quoted = literals.map((text) => text.replace(/[^\w]/g, "\\$&"));
-    this.#pattern = new RegExp(`^${quoted.join("(.+?)")}$`, "s");
+
+    const literals = template.split(/\{\+?\w+\}/);
+    const separators = literals.slice(1, -1).join("");
+    this.#escaped = new Set(`%${separators}`);
+
+    const pattern = literals.map(escapeRegExp).join("(.+?)");
+    this.#pattern = new RegExp(`^${pattern}$`, "s");
   }
 
+  /** Joins the parts of an ID. */
   format(parameters: Parameters): string {
-    const escape = (character: string): string =>
-      this.#escaped.has(character)
-        ? `%${character.charCodeAt(0).toString(16).toUpperCase()}`
-        : character;
-    return this.template.replace(
-      PLACEHOLDER,
-      (_, _slashes, name) =>
-        name === this.names.at(-1)
-          ? parameters[name]
-          : [...parameters[name]].map(escape).join(""),
-    );
+    const lastName = this.names.at(-1);
+
+    return this.template.replace(PLACEHOLDER, (_match, _slashes, name) => {
+      const part = parameters[name];
+      return name === lastName ? part : this.#escape(part);
+    });
   }
 
+  /** Like `format`, but returns `undefined` if a part is missing. */
+  formatIfComplete(parameters: Parameters): string | undefined {
+    const isComplete = this.names.every((name) => name in parameters);
+    return isComplete ? this.format(parameters) : undefined;
+  }
+
+  /** Splits an ID into its parts. Throws if it does not match the template. */
   parse(id: string): Parameters {
-    const parts = this.#pattern.exec(id)?.slice(1);
-    if (!parts) {
+    const match = this.#pattern.exec(id);
+    if (!match) {
       throw new Error(
         `The ID "${id}" does not have the format ${this.template}`,
       );
     }
-    const unescape = (part: string): string =>
-      part.replace(
-        /%([2-7][0-9A-F])/gi,
-        (_, hex) => String.fromCharCode(parseInt(hex, 16)),
-      );
-    return Object.fromEntries(
-      this.names.map((
-        name,
-        index,
-      ) => [
-        name,
-        index + 1 < parts.length ? unescape(parts[index]) : parts[index],
-      ]),
-    );
+
+    const parts = match.slice(1);
+    const entries = parts.map((part, index) => {
+      const isLast = index === parts.length - 1;
+      return [this.names[index], isLast ? part : unescapePart(part)];
+    });
+    return Object.fromEntries(entries);
   }
+
+  /** Percent-encodes the separators in a part of an ID. */
+  #escape(part: string): string {
+    let escaped = "";
+
+    for (const character of part) {
+      if (this.#escaped.has(character)) {
+        escaped += `%${character.charCodeAt(0).toString(16).toUpperCase()}`;
+      } else {
+        escaped += character;
+      }
+    }
+
+    return escaped;
+  }
+}
+
+/** Decodes the percent-encoded ASCII characters in a part of an ID. */
+function unescapePart(part: string): string {
+  return part.replace(/%([2-7][0-9A-F])/gi, (_match, hex) => {
+    const code = parseInt(hex, 16);
+    return String.fromCharCode(code);
+  });
 }

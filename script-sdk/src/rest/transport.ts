@@ -42,11 +42,13 @@ export class Transport {
   constructor(certificate: string | undefined, maxBytes: number) {
     this.#maxBytes = maxBytes;
     if (!certificate) return;
+
     if (!certificate.includes("-----BEGIN CERTIFICATE-----")) {
       throw new Error(
         "The CA certificate is not in PEM format\nhint: pass the file's content, not its path",
       );
     }
+
     this.#certificate = certificate;
     this.#client = Deno.createHttpClient({ caCerts: [certificate] });
   }
@@ -55,23 +57,21 @@ export class Transport {
   async send(message: Message): Promise<Reply> {
     const { signal, timeout } = message;
     const expiry = new AbortController();
-    const timer = setTimeout(
-      () => expiry.abort(),
-      Math.min(timeout, MAX_TIMER),
-    );
+    const delay = Math.min(timeout, MAX_TIMER);
+    const timer = setTimeout(() => expiry.abort(), delay);
+
+    const signals = [expiry.signal];
+    if (signal) signals.unshift(signal);
 
     try {
-      const signals = signal ? [signal, expiry.signal] : [expiry.signal];
-      return await this.#sendWithFetch({
-        ...message,
-        signal: AbortSignal.any(signals),
-      });
+      const combined = AbortSignal.any(signals);
+      return await this.#sendWithFetch({ ...message, signal: combined });
     } catch (error) {
       if (!expiry.signal.aborted) throw error;
+
+      const seconds = timeout / 1000;
       throw new LimitError(
-        `timed out after ${
-          timeout / 1000
-        }s. The server may still carry out the request\nhint: raise the API's \`timeout\``,
+        `timed out after ${seconds}s. The server may still carry out the request\nhint: raise the API's \`timeout\``,
       );
     } finally {
       clearTimeout(timer);
@@ -100,19 +100,22 @@ export class Transport {
     if (this.#selfSigned.has(url.origin)) {
       return await this.#sendWithNode(message);
     }
+
     try {
       const response = await fetch(url, {
         ...init,
         redirect: "manual",
         client: this.#client,
       });
-      const { status, headers } = response;
-      return { status, headers, text: await this.#readText(response.body) };
+      const text = await this.#readText(response.body);
+      return { status: response.status, headers: response.headers, text };
     } catch (error) {
+      if (!this.#certificate) throw error;
+
       // `openssl req -x509` marks its certificates as authorities.
-      if (
-        !this.#certificate || !reasonOf(error).includes("CaUsedAsEndEntity")
-      ) throw error;
+      const isSelfSigned = reasonOf(error).includes("CaUsedAsEndEntity");
+      if (!isSelfSigned) throw error;
+
       this.#selfSigned.add(url.origin);
       return await this.#sendWithNode(message);
     }
@@ -123,6 +126,7 @@ export class Transport {
     { method, url, headers, body, signal }: Message,
   ): Promise<Reply> {
     const { request } = await import("node:https");
+
     // Without `rejectUnauthorized`, Node reads it from the environment.
     const options = {
       method,
@@ -131,25 +135,35 @@ export class Transport {
       ca: this.#certificate,
       rejectUnauthorized: true,
     };
-    return await new Promise((resolve, reject) => {
-      request(url, options, (response) => {
-        const received = Object.entries(response.headers).map((
-          [name, value],
-        ): [string, string] => [name, String(value)]);
-        const head = {
-          status: response.statusCode!,
-          headers: new Headers(received),
-        };
-        this.#readText(response).then(
-          (text) => resolve({ ...head, text }),
-          reject,
-        );
-      }).on("error", reject).end(body);
+
+    const { promise, resolve, reject } = Promise.withResolvers<Reply>();
+    const outgoing = request(url, options, (response) => {
+      const status = response.statusCode!;
+      const headers = toHeaders(response.headers);
+      this.#readText(response).then(
+        (text) => resolve({ status, headers, text }),
+        reject,
+      );
     });
+    outgoing.on("error", reject);
+    outgoing.end(body);
+
+    return await promise;
   }
 }
 
-/** The message of a network error. Deno versions put it in different places. */
+function toHeaders(nodeHeaders: Record<string, unknown>): Headers {
+  const headers = new Headers();
+  for (const [name, value] of Object.entries(nodeHeaders)) {
+    headers.append(name, String(value));
+  }
+  return headers;
+}
+
+/**
+ * Returns the message of a network error. Deno versions put it in different
+ * places.
+ */
 export function reasonOf(error: unknown): string {
   const { message, cause } = error as Error;
   return cause instanceof Error ? cause.message : String(message);

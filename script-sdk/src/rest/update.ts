@@ -7,16 +7,21 @@
 import type { Members } from "../provider.ts";
 import { messageOf } from "../thrown.ts";
 import { secretsOf } from "./client.ts";
-import { ignoredProps, waitUntilReady, watch } from "./confirmation.ts";
+import { ignoredProps, pollBriefly, waitUntilReady } from "./confirmation.ts";
 import { bodyOf, lacksOutputs, outputsOf } from "./conversion.ts";
 import { RestError } from "./error.ts";
-import { omitsChosen, patched, repeatedMask } from "./fields.ts";
+import { applyMergePatch, findMask, omitsChosen } from "./fields.ts";
 import { ensureUpdatable } from "./immutable.ts";
 import { awaitJob, isDeferred } from "./jobs.ts";
+import type { Layout } from "./layout.ts";
+import type { RestResponse } from "./options.ts";
 import type { Remote, StepResult } from "./remote.ts";
 import { secretsIn } from "./secrets.ts";
 
-/** How often a merge is tried if the object changes between its read and its write. */
+/**
+ * How often a merge is tried if the object changes between its read and its
+ * write.
+ */
 const MERGE_ATTEMPTS = 4;
 
 /** Applies the props of `remote`, and returns the outputs. */
@@ -34,6 +39,7 @@ export async function updateObject(
   await remote.lock();
   const updated = await sendUpdate(remote, current);
   const job = await awaitJob(remote, updated.response);
+
   const hasJob = job !== undefined || isDeferred(updated.response);
   const isPending = updated.response?.status === 202 && !job;
   if (!hasJob) await undoChangedId(remote, updated.object, current);
@@ -43,31 +49,35 @@ export async function updateObject(
 
   const objects = [updated.object];
   if (hasJob || definition.ready || lacksOutputs(remote, updated.object)) {
-    const isReady = confirmed && (definition.ready?.(confirmed) ?? true);
-    objects.unshift(
-      isReady ? confirmed : await waitUntilReady(remote, isPending),
-    );
+    const isCurrent = confirmed !== null && isReady(remote, confirmed);
+    const object = isCurrent
+      ? confirmed
+      : await waitUntilReady(remote, isPending);
+    objects.unshift(object);
   }
+
   return outputsOf(remote, objects, [updated.object], stored);
 }
 
-/** Sends the update. A request that repeats the server's values reads them first. */
+function isReady({ layout }: Remote, object: Members): boolean {
+  return layout.definition.ready?.(object) ?? true;
+}
+
+/**
+ * Sends the update. A request that repeats the server's values reads them
+ * first.
+ */
 export async function sendUpdate(
   remote: Remote,
   currentProps: Members | null,
   attempt = 1,
 ): Promise<StepResult> {
   const { layout } = remote;
-  const { method, path, merge, ifMatch = true } = layout.step("update");
+  const { merge } = layout.step("update");
 
-  const resetsChosen = typeof layout.definition.update !== "function" &&
-    method === "PUT" &&
-    omitsChosen(layout.props, remote.props);
-  if (!merge && !resetsChosen) {
-    return await remote.run("update", {
-      body: bodyOf(remote, "update", currentProps),
-      currentProps,
-    });
+  if (!merge && !resetsChosenValues(remote)) {
+    const body = bodyOf(remote, "update", currentProps);
+    return await remote.run("update", { body, currentProps });
   }
 
   const { object, response } = await remote.read();
@@ -77,21 +87,14 @@ export async function sendUpdate(
 
   const changes = bodyOf(remote, "update", currentProps, object);
   const body = merge ? mergedBody(remote, object, changes) : changes;
-
-  // An ETag belongs to one URL, and a weak one never matches.
-  const etag = response?.headers.get("etag");
-  const isSameUrl =
-    path.split("?")[0] === layout.step("read").path.split("?")[0];
-  const headers = ifMatch && isSameUrl && etag && !etag.startsWith("W/")
-    ? { "if-match": etag }
-    : undefined;
+  const headers = preconditionHeaders(layout, response);
 
   try {
     return await remote.run("update", { body, currentProps, headers });
   } catch (error) {
-    if (!headers || !(error instanceof RestError) || error.status !== 412) {
-      throw error;
-    }
+    const isStale = error instanceof RestError && error.status === 412;
+    if (!headers || !isStale) throw error;
+
     if (attempt < MERGE_ATTEMPTS) {
       return await sendUpdate(remote, currentProps, attempt + 1);
     }
@@ -102,42 +105,88 @@ export async function sendUpdate(
   }
 }
 
+/**
+ * Whether the update is a PUT that omits a value which the server has chosen.
+ */
+function resetsChosenValues({ layout, props }: Remote): boolean {
+  if (typeof layout.definition.update === "function") return false;
+
+  const { method } = layout.step("update");
+  return method === "PUT" && omitsChosen(layout.props, props);
+}
+
+/**
+ * Returns the headers that make an update fail if the object has changed since
+ * `read`.
+ */
+function preconditionHeaders(
+  layout: Layout,
+  read: RestResponse | undefined,
+): Record<string, string> | undefined {
+  const { path, ifMatch = true } = layout.step("update");
+
+  // An ETag belongs to one URL.
+  const [updatePath] = path.split("?");
+  const [readPath] = layout.step("read").path.split("?");
+  if (!ifMatch || updatePath !== readPath) return undefined;
+
+  // A weak ETag never matches.
+  const etag = read?.headers.get("etag");
+  if (!etag || etag.startsWith("W/")) return undefined;
+
+  return { "if-match": etag };
+}
+
+/** Applies `changes` to the API's object, to send it back as a whole. */
 function mergedBody(
-  { layout, fields, props }: Remote,
+  remote: Remote,
   object: Members,
   changes: Members,
 ): unknown {
-  // The API may have returned placeholders for the fields that it hides.
-  const removals: Members = {};
-  const writeOnly = layout.props.child("writeOnly");
-  for (const name of writeOnly.fields) {
-    fields.write(removals, name, writeOnly.child(name), { value: null });
-  }
-  for (const name of layout.propNames) {
-    const field = layout.props.child(name);
-    if (field.is("x-unreadable")) {
-      fields.write(removals, name, field, { value: null });
-    }
-  }
+  const step = remote.layout.step("update");
+  const readable = applyMergePatch(object, hiddenFieldRemovals(remote));
+  const body = applyMergePatch(readable, changes);
 
-  const body = patched(patched(object, removals), changes);
-  const masked = layout.step("update").body
-    ? undefined
-    : repeatedMask(body, props);
+  const masked = step.body ? undefined : findMask(body, remote.props);
   if (masked !== undefined) {
     throw new Error(
       `The API returned the field "${masked}" as a mask, which the update would write back\n` +
         "hint: declare it as a prop with `x-unreadable`, or set `update.body`",
     );
   }
-  if (layout.step("update").method !== "PATCH") return body;
+  if (step.method !== "PATCH") return body;
 
   // A PATCH would keep a field that it omits.
   const cleared = Object.entries(changes).filter(([, value]) => value === null);
   return { ...body as Members, ...Object.fromEntries(cleared) };
 }
 
-/** Warns if the server has ignored a change. Returns the object if it could be read. */
+/**
+ * Returns a patch that removes the fields for which the API may return
+ * placeholders.
+ */
+function hiddenFieldRemovals({ layout, fields }: Remote): Members {
+  const removals: Members = {};
+
+  const writeOnly = layout.props.child("writeOnly");
+  for (const name of writeOnly.fields) {
+    fields.write(removals, name, writeOnly.child(name), { value: null });
+  }
+
+  for (const name of layout.propNames) {
+    const schema = layout.props.child(name);
+    if (schema.is("x-unreadable")) {
+      fields.write(removals, name, schema, { value: null });
+    }
+  }
+
+  return removals;
+}
+
+/**
+ * Warns if the server has ignored a change. Returns the object if it could be
+ * read.
+ */
 async function confirmUpdate(
   remote: Remote,
   current: Members,
@@ -146,25 +195,9 @@ async function confirmUpdate(
 ): Promise<Members | null> {
   const { context } = remote;
   const failure = remote.failureIn(updated);
-
-  let object: Members | null = null;
-  try {
-    object = await watch(
-      remote,
-      isPending,
-      (it) => it !== null && ignoredProps(remote, current, it).length === 0,
-    );
-    if (!object) {
-      context.warn(
-        "Could not confirm the update",
-        "The server no longer returns the object.",
-      );
-    }
-  } catch (error) {
-    context.warn("Could not confirm the update", messageOf(error));
-  }
-
+  const object = await readUpdated(remote, current, isPending);
   const ignored = object ? ignoredProps(remote, current, object) : [];
+
   if (failure && ignored.length > 0) {
     throw new Error(`The update failed: ${failure}`);
   }
@@ -182,27 +215,61 @@ async function confirmUpdate(
   return object;
 }
 
-/** An ID cannot change in the state, so the object would be lost. */
+/**
+ * Waits for an update to show. Warns and returns `null` if the object cannot be
+ * read.
+ */
+async function readUpdated(
+  remote: Remote,
+  current: Members,
+  isPending: boolean,
+): Promise<Members | null> {
+  const summary = "Could not confirm the update";
+  const isApplied = (object: Members | null): boolean =>
+    object !== null && ignoredProps(remote, current, object).length === 0;
+
+  try {
+    const object = await pollBriefly(remote, isPending, isApplied);
+    if (!object) {
+      remote.context.warn(summary, "The server no longer returns the object.");
+    }
+    return object;
+  } catch (error) {
+    remote.context.warn(summary, messageOf(error));
+    return null;
+  }
+}
+
+/**
+ * Reverts an update that has changed the object's ID, and throws. An ID cannot
+ * change in the state, so the object would be lost.
+ */
 async function undoChangedId(
   remote: Remote,
   updated: unknown,
   current: Members,
 ): Promise<void> {
   const { id, propNames } = remote.layout;
-  const moved = remote.at(remote.idIn(updated) ?? remote.id, current);
-  const isChanged = id.names.some((name) =>
-    !propNames.includes(name) &&
+  const returnedId = remote.idIn(updated) ?? remote.id;
+  const moved = remote.at(returnedId, current);
+
+  const serverParts = id.names.filter((name) => !propNames.includes(name));
+  const isChanged = serverParts.some((name) =>
     moved.parameters[name] !== remote.parameters[name]
   );
 
   // The response may describe a job instead.
   if (!isChanged || await remote.find()) return;
 
-  const outcome = await sendUpdate(moved, remote.props).then(
-    () => "so it was undone",
-    (error) =>
-      `and undoing it failed: ${error.message}. Import the object with that ID`,
-  );
+  let outcome = "so it was undone";
+  try {
+    await sendUpdate(moved, remote.props);
+  } catch (error) {
+    const { message } = error as Error;
+    outcome =
+      `and undoing it failed: ${message}. Import the object with that ID`;
+  }
+
   throw new Error(
     `The update changed the ID to "${moved.id}", ${outcome}\n` +
       "hint: use an ID that never changes, or mark the prop with `x-replaces`",

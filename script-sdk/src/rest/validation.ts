@@ -95,24 +95,50 @@ const JOB_OPTIONS = ["interval", "isDone", "result", "timeout", "url"];
 /** How deep to search schemas, which can be recursive. */
 const MAX_DEPTH = 4;
 
-/** Warnings about the options of an API. */
+/** Returns warnings about the options of an API. */
 export function apiWarnings(options: RestOptions): string[] {
-  return [
+  const unknown = [
     ...unknownOptions(options, API_OPTIONS),
     ...unknownOptions(options.auth, AUTH_OPTIONS, "auth."),
     ...unknownOptions(options.retry, RETRY_OPTIONS, "retry."),
     ...unknownOptions(options.paging, PAGING_OPTIONS, "paging."),
-  ].map((path) => `in \`defineApi\`, ${unknownOptionWarning(path)}`);
+  ];
+
+  return unknown.map((path) =>
+    `in \`defineApi\`, ${unknownOptionWarning(path)}`
+  );
 }
 
-/** Warnings about the parts of a definition that have no effect. */
+/** Returns warnings about the parts of a definition that have no effect. */
 export function definitionWarnings({ definition, props }: Layout): string[] {
+  const warnings = unknownDefinitionOptions(definition).map(
+    unknownOptionWarning,
+  );
+
+  const hasCreateFunction = typeof definition.create === "function";
+  if (definition.exists !== undefined && hasCreateFunction) {
+    warnings.push("`exists` applies only to the errors of a `create` function");
+  }
+
+  for (const path of findLooseObjects(props, ["props"])) {
+    warnings.push(
+      `\`${path}\` is a loose object, but a typed attribute holds only its declared fields\n` +
+        "hint: declare every field, or use `z.record()`",
+    );
+  }
+
+  return warnings;
+}
+
+/** Returns the paths of the unknown options in a definition, at any depth. */
+function unknownDefinitionOptions(definition: AnyDefinition): string[] {
   const unknown = [
     ...unknownOptions(definition, RESOURCE_OPTIONS),
     ...unknownOptions(definition.paging, PAGING_OPTIONS, "paging."),
     ...unknownOptions(definition.job, JOB_OPTIONS, "job."),
     ...unknownOptions(definition.update, UPDATE_OPTIONS, "update."),
   ];
+
   for (const step of ["create", "read", "delete", "list"] as const) {
     unknown.push(...unknownOptions(definition[step], STEP_OPTIONS, `${step}.`));
   }
@@ -120,40 +146,31 @@ export function definitionWarnings({ definition, props }: Layout): string[] {
     unknown.push(...unknownOptions(mapping, FIELD_OPTIONS, `fields.${name}.`));
   }
 
-  const warnings = unknown.map(unknownOptionWarning);
-  if (
-    definition.exists !== undefined && typeof definition.create === "function"
-  ) {
-    warnings.push("`exists` applies only to the errors of a `create` function");
-  }
-  for (const path of looseObjects(props, ["props"])) {
-    warnings.push(
-      `\`${path}\` is a loose object, but a typed attribute holds only its declared fields\n` +
-        "hint: declare every field, or use `z.record()`",
-    );
-  }
-  return warnings;
+  return unknown;
 }
 
-/** The paths of objects that have both declared and arbitrary fields. A union holds any field. */
-function looseObjects(schema: SchemaCursor, path: string[]): string[] {
+/** Finds the paths of objects that have both declared and arbitrary fields. */
+function findLooseObjects(schema: SchemaCursor, path: string[]): string[] {
+  // A union holds any field.
   const types = schema.all("type").filter((type) => type !== "null");
   if (types.length !== 1 || path.length > MAX_DEPTH) return [];
   if (types[0] === "array") {
-    return looseObjects(schema.child(0), [...path, "*"]);
+    return findLooseObjects(schema.child(0), [...path, "*"]);
   }
 
   const nested = schema.fields.flatMap((name) =>
-    looseObjects(schema.child(name), [...path, name])
+    findLooseObjects(schema.child(name), [...path, name])
   );
-  return schema.isLoose && schema.fields.length > 0
-    ? [path.join("."), ...nested]
-    : nested;
+
+  const isMixed = schema.isLoose && schema.fields.length > 0;
+  return isMixed ? [path.join("."), ...nested] : nested;
 }
 
 /** Throws if a definition cannot work. */
 export function validateDefinition(layout: Layout): void {
-  const { definition, props, state, propNames } = layout;
+  const { definition, props, propNames } = layout;
+
+  // Resolving a step throws if its method or path is invalid.
   for (const name of ["create", "read", "update", "delete"] as const) {
     layout.step(name);
   }
@@ -163,34 +180,41 @@ export function validateDefinition(layout: Layout): void {
     throw new Error(`The collection's placeholder {${parent}} must be a prop`);
   }
 
-  const schemas = [
-    props,
-    props.child("writeOnly"),
-    state,
-    state.child("sensitive"),
-  ];
-  const declared = schemas.flatMap((schema) => schema.fields).concat(
-    layout.id.names,
-  );
-  const [field] = unknownOptions(definition.fields, declared);
-  if (field) {
-    throw new Error(
-      `\`fields.${field}\` is not a prop, an output or a placeholder`,
-    );
-  }
-
-  for (const option of ["createOnly", "updateOnly", "unique"] as const) {
-    const unknown = definition[option]?.find((name) =>
-      !propNames.includes(name)
-    );
-    if (unknown) {
-      throw new Error(`\`${option}\` lists "${unknown}", which is not a prop`);
-    }
-  }
+  validateFieldNames(layout);
+  validatePropLists(layout);
 
   if (definition.update === false && props.fields.includes("writeOnly")) {
     throw new Error(
       'A write-only prop needs an update\nhint: mark it "x-sensitive" and "x-unreadable" instead',
     );
+  }
+}
+
+/** Throws if `fields` maps a name that the resource does not have. */
+function validateFieldNames({ definition, props, state, id }: Layout): void {
+  const declared = [
+    ...props.fields,
+    ...props.child("writeOnly").fields,
+    ...state.fields,
+    ...state.child("sensitive").fields,
+    ...id.names,
+  ];
+
+  const [unknown] = unknownOptions(definition.fields, declared);
+  if (unknown) {
+    throw new Error(
+      `\`fields.${unknown}\` is not a prop, an output or a placeholder`,
+    );
+  }
+}
+
+/** Throws if an option that lists props names something else. */
+function validatePropLists({ definition, propNames }: Layout): void {
+  for (const option of ["createOnly", "updateOnly", "unique"] as const) {
+    const names = definition[option] ?? [];
+    const unknown = names.find((name) => !propNames.includes(name));
+    if (unknown) {
+      throw new Error(`\`${option}\` lists "${unknown}", which is not a prop`);
+    }
   }
 }

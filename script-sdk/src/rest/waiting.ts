@@ -13,9 +13,10 @@ export function unlessAborted<T>(
     const abort = (): void => reject(signal?.reason);
     if (signal?.aborted) abort();
     signal?.addEventListener("abort", abort);
-    promise.then(resolve, reject).finally(() =>
-      signal?.removeEventListener("abort", abort)
-    );
+
+    promise
+      .then(resolve, reject)
+      .finally(() => signal?.removeEventListener("abort", abort));
   });
 }
 
@@ -23,21 +24,36 @@ export function unlessAborted<T>(
 export async function sleep(time: number, signal?: AbortSignal): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   const timer = setTimeout(resolve, time);
-  await unlessAborted(promise, signal).finally(() => clearTimeout(timer));
+
+  try {
+    await unlessAborted(promise, signal);
+  } finally {
+    clearTimeout(timer);
+  }
 }
 
-/** The delay after an attempt. It varies, so that parallel calls spread out. */
+/**
+ * Returns the delay after an attempt. It varies, so that parallel calls spread
+ * out.
+ */
 export function backoff(first: number, attempt: number, max: number): number {
-  return Math.min(first * 2 ** (attempt - 1), max) * (0.75 + Math.random() / 4);
+  const delay = Math.min(first * 2 ** (attempt - 1), max);
+  const jitter = 0.75 + Math.random() / 4;
+  return delay * jitter;
 }
 
-/** The delay that a response requests, in milliseconds. */
+/** Returns the delay that a response requests, in milliseconds. */
 export function retryAfter(headers: Headers): number | undefined {
   const value = headers.get("retry-after") ?? "";
+
+  const isSeconds = /^\d+(\.\d+)?$/.test(value);
+  if (isSeconds) return Number(value) * 1000;
+
+  const retryTime = Date.parse(value);
+  if (Number.isNaN(retryTime)) return undefined;
+
   // The server's clock may differ from the local one.
-  const now = Date.parse(headers.get("date") ?? "") || Date.now();
-  const delay = /^\d+(\.\d+)?$/.test(value)
-    ? Number(value) * 1000
-    : Date.parse(value) - now;
-  return Number.isNaN(delay) ? undefined : Math.max(delay, 0);
+  const serverTime = Date.parse(headers.get("date") ?? "");
+  const now = serverTime || Date.now();
+  return Math.max(retryTime - now, 0);
 }

@@ -157,7 +157,7 @@ export class JSocket<ClientMethods, ServerMethods> implements AsyncDisposable {
   readonly #connection: Connection;
   readonly #reader: CloseableReadable;
   readonly #listeners = new Set<LineListener>();
-  readonly #ended: Promise<void>;
+  readonly #finished: Promise<void>;
 
   /** Creates a socket and starts reading immediately. */
   constructor(
@@ -182,8 +182,8 @@ export class JSocket<ClientMethods, ServerMethods> implements AsyncDisposable {
     this.server = new SocketServer(serverMethods(this.client));
 
     // Closing the stream during a read is the normal way to stop.
-    this.#ended = this.#connection.run(reader.readable);
-    this.#ended.catch(() => {});
+    this.#finished = this.#connection.run(reader.readable);
+    this.#finished.catch(() => {});
   }
 
   /** Adds a listener for incoming lines. Returns a function that removes it. */
@@ -205,7 +205,7 @@ export class JSocket<ClientMethods, ServerMethods> implements AsyncDisposable {
   /** Stops reading and waits for the calls that are still running. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#reader.close();
-    await this.#ended.catch(() => {});
+    await this.#finished.catch(() => {});
     await this.#connection.settled();
   }
 

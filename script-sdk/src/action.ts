@@ -5,11 +5,11 @@
  */
 
 import type { CallContext } from "./context.ts";
-import { type DescriptionOptions, schemaMethods } from "./describe.ts";
+import { createSchemaMethods, type DescriptionOptions } from "./describe.ts";
 import type { Diagnostics } from "./diagnostics.ts";
 import type { DescribingSchema } from "./json_schema.ts";
 import { Provider } from "./provider.ts";
-import { type Awaitable, doneMembers, joinProps } from "./wire.ts";
+import { type Awaitable, joinProps, toDoneResponse } from "./wire.ts";
 
 /** The methods that implement an action. */
 export interface ActionProviderMethods<TProps> {
@@ -58,13 +58,13 @@ export class ActionProvider<TProps> extends Provider {
     options?: ActionOptions,
   ) {
     super({
-      ...schemaMethods("action", options?.schema, options),
+      ...createSchemaMethods("action", options?.schema, options),
       async invoke(params, context) {
         const props = joinProps(params.props, params.writeOnlyProps) as TProps;
         const progress = (message: string) => context.progress(message);
 
         const returned = await methods.invoke(props, progress, context);
-        return doneMembers(returned);
+        return toDoneResponse(returned);
       },
     }, options);
   }

@@ -22,7 +22,7 @@ interface ChannelMessage {
 
 /** The part of Node's `process` that implements the channel. */
 interface Channel {
-  send(message: ChannelMessage, sent: (error?: unknown) => void): void;
+  send(message: ChannelMessage, callback: (error?: unknown) => void): void;
   on(event: "message", listener: (message: ChannelMessage) => void): void;
   on(event: "disconnect", listener: () => void): void;
 }
@@ -38,17 +38,18 @@ export async function connectToHost(): Promise<HostStreams> {
   }
 
   const channel = process as Channel;
-  const readable = readableFrom(channel);
+  const readable = createReadable(channel);
 
   // The first message selects the channel, and the host then closes stdin.
   // Discard the request that is already there, so that commands read nothing.
   await send(channel, "");
   await Deno.stdin.readable.pipeTo(new WritableStream());
 
-  return { readable, writable: writableTo(channel) };
+  return { readable, writable: createWritable(channel) };
 }
 
-function readableFrom(channel: Channel): ReadableStream<Uint8Array> {
+/** Creates a stream of the bytes that the host sends over `channel`. */
+function createReadable(channel: Channel): ReadableStream<Uint8Array> {
   const encoder = new TextEncoder();
 
   return new ReadableStream({
@@ -61,7 +62,8 @@ function readableFrom(channel: Channel): ReadableStream<Uint8Array> {
   });
 }
 
-function writableTo(channel: Channel): WritableStream<Uint8Array> {
+/** Creates a stream that sends its bytes to the host, in chunks. */
+function createWritable(channel: Channel): WritableStream<Uint8Array> {
   const decoder = new TextDecoder();
 
   return new WritableStream({
@@ -74,6 +76,7 @@ function writableTo(channel: Channel): WritableStream<Uint8Array> {
   });
 }
 
+/** Sends one message, and resolves once it is written. */
 function send(channel: Channel, text: string): Promise<void> {
   return new Promise((resolve, reject) => {
     channel.send({ denobridge: text }, (error) => {

@@ -19,26 +19,26 @@ import {
 } from "./diagnostics.ts";
 import { exportWithFixes, type Fixes } from "./fixes.ts";
 import { OPTIONAL_METHODS, registerWrapper } from "./lifecycle.ts";
-import { storedId } from "./object_id.ts";
+import { normalizeId } from "./object_id.ts";
 import { SchemaCursor } from "./schema_cursor.ts";
 import { parseLeniently, parseOutput, toInput } from "./lenient.ts";
 import type { PlanType, ResourceMethods } from "./resource.ts";
 import {
   type Check,
+  createPropsCheck,
   parse,
   type Parsed,
   parseOrThrow,
-  propsCheck,
   type Schema,
   type Step,
 } from "./schema.ts";
 import { reportIdOnError } from "./storable.ts";
 import {
-  childOf,
+  getAtPath,
+  getChild,
   isContainer,
+  isSameJson,
   mapValues,
-  sameJson,
-  valueAt,
 } from "./values.ts";
 import {
   joinProps,
@@ -46,7 +46,7 @@ import {
   takeDiagnostics,
   takeValue,
 } from "./wire.ts";
-import { definitionOf } from "./zod_structure.ts";
+import { getDefinition } from "./zod_structure.ts";
 
 /** The methods of a resource, after the constructor has checked their types. */
 // deno-lint-ignore no-explicit-any
@@ -62,20 +62,20 @@ interface OptionalState {
 }
 
 /**
- * Wraps `methods` so that they receive and return parsed values. `fixes` is a
- * function because `denobridge check` passes its candidates in `configure`.
+ * Wraps `methods` so that they receive and return parsed values. The fixes are
+ * read lazily, because `denobridge check` passes its candidates in `configure`.
  */
-export function checkedResource(
+export function createCheckedResource(
   propsSchema: Schema,
   stateSchema: Schema | undefined,
   methods: AnyResource,
-  fixes: () => Fixes | undefined,
+  getFixes: () => Fixes | undefined,
 ): AnyResource {
   const resource = new CheckedResource(
     propsSchema,
     stateSchema,
     methods,
-    fixes,
+    getFixes,
   );
   const checked: AnyResource = {
     create: resource.create.bind(resource),
@@ -121,7 +121,9 @@ class CheckedResource {
     input: unknown,
     context: CreateContext,
   ): Promise<ResultOf<"create"> & OptionalState> {
-    const props = await parseOrThrow(propsCheck(this.#propsSchema, input));
+    const props = await parseOrThrow(
+      createPropsCheck(this.#propsSchema, input),
+    );
     const returned = await this.#methods.create(props, context);
 
     const { rest, diagnostics } = takeDiagnostics(returned);
@@ -146,14 +148,18 @@ class CheckedResource {
     input: unknown,
     context: ReadContext<unknown>,
   ): Promise<ResultOf<"read"> & OptionalState> {
-    const output = await this.#parseStoredProps(input);
-    const known = { input: input ?? undefined, output: snapshot(output) };
-    const returned = await this.#methods.read!(id, output, context);
+    const storedProps = await this.#parseStoredProps(input);
+    const counterpart = {
+      // The input is `null` after an import, which must not become a prop.
+      input: input ?? undefined,
+      output: snapshot(storedProps),
+    };
+    const returned = await this.#methods.read!(id, storedProps, context);
 
     const { rest } = takeDiagnostics(returned);
     if (!isRecord(rest) || rest.exists === false) return returned;
 
-    const props = await toInput(this.#propsSchema, rest.props, known);
+    const props = await toInput(this.#propsSchema, rest.props, counterpart);
     const state = await this.#parseReturnedState(rest.state, context);
     return { ...returned, props: withoutWriteOnly(props) ?? input, state };
   }
@@ -166,19 +172,20 @@ class CheckedResource {
     state: unknown,
     context: CallContext,
   ): Promise<unknown> {
-    const parsed = await parse(propsCheck(this.#propsSchema, next));
+    const parsed = await parse(createPropsCheck(this.#propsSchema, next));
     await rejectNewIssues(this.#propsSchema, parsed.issues, next, current);
 
-    let nextProps = parsed.value;
-    if (parsed.issues.length > 0) {
-      nextProps = await this.#parseInvalidProps(next, context);
-    }
+    const nextProps = parsed.issues.length === 0
+      ? parsed.value
+      : await this.#parseInvalidProps(next, context);
+    const currentProps = await this.#parseStoredProps(current);
+    const currentState = await this.#parseStoredState(state);
 
     const returned = await this.#methods.update!(
       id,
       nextProps,
-      await this.#parseStoredProps(current),
-      await this.#parseStoredState(state),
+      currentProps,
+      currentState,
       context,
     );
 
@@ -186,7 +193,9 @@ class CheckedResource {
     if (!hasError(diagnostics)) {
       await this.#checkReturnedId(id, value, parsed.value, context);
     }
-    if (diagnostics.length > 0 && value === undefined) return returned;
+
+    const hasOnlyDiagnostics = diagnostics.length > 0 && value === undefined;
+    if (hasOnlyDiagnostics) return returned;
 
     const nextState = await this.#parseReturnedState(value, context);
     if (diagnostics.length === 0) return nextState;
@@ -217,29 +226,36 @@ class CheckedResource {
   ): Promise<ResultOf<"modifyPlan">> {
     const schema = this.#propsSchema;
     if (next !== null) {
-      const issues = await planIssues(schema, next, context);
+      const issues = await findPlanIssues(schema, next, context);
       await rejectNewIssues(schema, issues, next, current);
     }
     if (!this.#methods.modifyPlan) return;
 
     const nextProps = await this.#parseStoredProps(next);
     const currentProps = await this.#parseStoredProps(current);
-    const known = { input: next, output: snapshot(nextProps) };
+    const counterpart = { input: next, output: snapshot(nextProps) };
+    const currentState = await this.#parseStoredState(state);
+
     const changes = await this.#methods.modifyPlan(
       id,
       planType,
       nextProps,
       currentProps,
-      await this.#parseStoredState(state),
+      currentState,
       context,
     );
     if (!changes?.modifiedProps) return changes;
 
-    if (sameJson(changes.modifiedProps, currentProps)) {
+    // A script plans no change by returning the current props.
+    if (isSameJson(changes.modifiedProps, currentProps)) {
       return { ...changes, modifiedProps: current };
     }
 
-    const modifiedProps = await toInput(schema, changes.modifiedProps, known);
+    const modifiedProps = await toInput(
+      schema,
+      changes.modifiedProps,
+      counterpart,
+    );
     return { ...changes, modifiedProps };
   }
 
@@ -272,7 +288,8 @@ class CheckedResource {
 
     // Lenient parsing drops the write-only props unless the schema has them.
     const isDeclared = declaresWriteOnly(this.#propsSchema);
-    return joinProps(props, isDeclared ? undefined : context.writeOnly);
+    const droppedProps = isDeclared ? undefined : context.writeOnly;
+    return joinProps(props, droppedProps);
   }
 
   /** Parses the state of an existing object, and reports issues as warnings. */
@@ -283,7 +300,9 @@ class CheckedResource {
     const { value, issues } = await parseState(this.#stateSchema, state);
 
     for (const issue of issues) {
-      if (isUnreadable(this.#outputs, state, relativePath(issue))) continue;
+      const path = getRelativePath(issue);
+      if (isUnreadable(this.#outputs, state, path)) continue;
+
       context.warn(issue.summary, issue.detail, issue.propPath);
     }
 
@@ -296,25 +315,31 @@ class CheckedResource {
     if (!this.#stateSchema) return false;
 
     const { value } = await parseState(this.#stateSchema, state);
-    return childOf(value, "id") !== undefined;
+    return getChild(value, "id") !== undefined;
   }
 
-  /** Reports a new `id` from `update`, because an object's ID cannot change. */
+  /**
+   * Reports a new `id` from `update`, because an ID cannot change. Throws if
+   * the old ID no longer exists, and warns otherwise.
+   */
   async #checkReturnedId(
     id: string,
     state: unknown,
     props: unknown,
     context: CallContext,
   ): Promise<void> {
-    const returnedId = storedId(childOf(state, "id")) ?? id;
+    const returnedId = normalizeId(getChild(state, "id")) ?? id;
     if (returnedId === id) return;
     if (await this.#hasIdOutput(state)) return;
 
     const problem =
       `"update" returned the ID "${returnedId}", but the ID "${id}" cannot change.`;
 
-    const found = await this.#methods.read?.(id, props, { ...context, state });
-    if (childOf(found, "exists") === false) {
+    const readResult = await this.#methods.read?.(id, props, {
+      ...context,
+      state,
+    });
+    if (getChild(readResult, "exists") === false) {
       throw new DiagnosticsError([{
         severity: "error",
         summary: "The object's ID has changed",
@@ -342,17 +367,18 @@ async function parseState(
   try {
     parsed = await parse(check);
   } catch (error) {
-    parsed = { value, issues: [unparsableState(error)] };
+    parsed = { value, issues: [createParseDiagnostic(error)] };
   }
   if (parsed.issues.length === 0) return parsed;
 
   // Lenient parsing drops the secrets unless the schema declares them.
   const lenient = await parseLeniently(schema, value);
-  const secrets = childOf(lenient, "sensitive") ?? childOf(value, "sensitive");
+  const secrets = getChild(lenient, "sensitive") ??
+    getChild(value, "sensitive");
   return { value: joinSensitive(lenient, secrets), issues: parsed.issues };
 }
 
-function unparsableState(error: unknown): Diagnostic {
+function createParseDiagnostic(error: unknown): Diagnostic {
   return {
     severity: "error",
     summary: "Failed to parse the state",
@@ -360,7 +386,10 @@ function unparsableState(error: unknown): Diagnostic {
   };
 }
 
-/** Whether `read` cannot return the value at `path`, or any that it lacks. */
+/**
+ * Whether `read` cannot return the value at `path`, because it or one of its
+ * parents is marked `x-unreadable`.
+ */
 function isUnreadable(
   cursor: SchemaCursor,
   value: unknown,
@@ -370,50 +399,53 @@ function isUnreadable(
 
   const [key, ...rest] = path;
   if (key !== undefined) {
-    return isUnreadable(cursor.child(key), childOf(value, key), rest);
+    return isUnreadable(cursor.child(key), getChild(value, key), rest);
   }
   if (value != null) return false;
 
   // A missing object is unreadable if all of its required fields are.
-  const required = cursor.fields.filter((field) => cursor.requires(field));
-  if (required.length === 0) return false;
+  const requiredFields = cursor.fields.filter((field) =>
+    cursor.requires(field)
+  );
+  if (requiredFields.length === 0) return false;
 
-  return required.every((field) =>
+  return requiredFields.every((field) =>
     isUnreadable(cursor.child(field), undefined, [])
   );
 }
 
 /** Returns the issues that do not depend on unknown or write-only props. */
-async function planIssues(
+async function findPlanIssues(
   schema: Schema,
   props: unknown,
   { unknownPaths }: PlanContext,
 ): Promise<Diagnostic[]> {
   // A transform may need something that only exists during the apply.
-  const check = { ...propsCheck(schema, props), unknown: unknownPaths };
-  const issues = await issuesUnlessThrown(check);
+  const check = { ...createPropsCheck(schema, props), unknownPaths };
+  const issues = await tryFindIssues(check);
 
-  const shape = definitionOf(schema)?.shape;
+  const shape = getDefinition(schema)?.shape;
   const isComplete = unknownPaths.length === 0 && !declaresWriteOnly(schema);
   if (shape && isComplete) return issues;
 
   // A refinement of the whole object may depend on the missing values, whichever
   // field it blames. Keep the issues of complete fields that are invalid alone.
-  const certain: Diagnostic[] = [];
+  const certainIssues: Diagnostic[] = [];
   for (const issue of issues) {
-    const [name] = relativePath(issue);
+    const [name] = getRelativePath(issue);
     if (name === undefined || name === "writeOnly") continue;
     if (unknownPaths.some((path) => path[0] === name)) continue;
 
-    const field = shape?.[name];
-    if (field) {
-      const alone = await parse({ schema: field, value: childOf(props, name) });
-      if (alone.issues.length === 0) continue;
+    const fieldSchema = shape?.[name];
+    if (fieldSchema) {
+      const value = getChild(props, name);
+      const parsed = await parse({ schema: fieldSchema, value });
+      if (parsed.issues.length === 0) continue;
     }
-    certain.push(issue);
+    certainIssues.push(issue);
   }
 
-  return certain;
+  return certainIssues;
 }
 
 /**
@@ -423,30 +455,31 @@ async function planIssues(
 async function rejectNewIssues(
   schema: Schema,
   issues: Diagnostic[],
-  next: unknown,
-  current: unknown,
+  nextProps: unknown,
+  currentProps: unknown,
 ): Promise<void> {
   if (issues.length === 0) return;
 
-  const stored = joinProps(current, childOf(next, "writeOnly"));
-  const oldIssues = await issuesUnlessThrown(propsCheck(schema, stored));
+  const storedProps = joinProps(currentProps, getChild(nextProps, "writeOnly"));
+  const oldIssues = await tryFindIssues(createPropsCheck(schema, storedProps));
 
   const newIssues: Diagnostic[] = [];
   for (const issue of issues) {
-    const path = relativePath(issue);
-    const oldValue = valueAt(current, path);
+    const path = getRelativePath(issue);
+    const oldValue = getAtPath(currentProps, path);
     const isUnchanged = oldValue !== undefined &&
-      sameJson(oldValue, valueAt(next, path));
+      isSameJson(oldValue, getAtPath(nextProps, path));
 
-    if (isUnchanged && oldIssues.some((old) => sameJson(old, issue))) continue;
-    newIssues.push(issue);
+    const isOld = isUnchanged &&
+      oldIssues.some((old) => isSameJson(old, issue));
+    if (!isOld) newIssues.push(issue);
   }
 
   if (newIssues.length > 0) throw new DiagnosticsError(newIssues);
 }
 
 /** Returns the issues of a value, or none if the schema throws. */
-async function issuesUnlessThrown(check: Check): Promise<Diagnostic[]> {
+async function tryFindIssues(check: Check): Promise<Diagnostic[]> {
   try {
     const { issues } = await parse(check);
     return issues;
@@ -456,12 +489,13 @@ async function issuesUnlessThrown(check: Check): Promise<Diagnostic[]> {
 }
 
 /** Returns the path of an issue without its root, `props` or `state`. */
-function relativePath(issue: Diagnostic): Step[] {
+function getRelativePath(issue: Diagnostic): Step[] {
   return issue.propPath?.slice(1) ?? [];
 }
 
+/** Whether a Zod object schema has a `writeOnly` field. */
 function declaresWriteOnly(schema: Schema): boolean {
-  const shape = definitionOf(schema)?.shape;
+  const shape = getDefinition(schema)?.shape;
   return shape?.writeOnly !== undefined;
 }
 

@@ -14,16 +14,16 @@ type Level = keyof typeof PRIORITIES;
 const print = console.error;
 const counts = new Map<string, number>();
 const timers = new Map<string, number>();
-let marksLevels = false;
+let isMarkingLevels = false;
 
 /** Enables log level prefixes, for hosts that request them. */
-export function markLevels(): void {
-  marksLevels = true;
+export function enableLevelPrefixes(): void {
+  isMarkingLevels = true;
 }
 
 /** Writes a message to stderr, with the prefix of its level if enabled. */
 function log(level: Level, data: unknown[]): void {
-  if (!marksLevels) {
+  if (!isMarkingLevels) {
     print(...data);
     return;
   }
@@ -50,11 +50,11 @@ function markLines(item: unknown, mark: string): unknown {
   return item.replace(/\n(?=\S)/g, `\n${mark}`);
 }
 
-function printer(level: Level): (...data: unknown[]) => void {
+function createLogger(level: Level): (...data: unknown[]) => void {
   return (...data) => log(level, data);
 }
 
-const info = printer("info");
+const info = createLogger("info");
 
 function formatTimer(label: string): string {
   const start = timers.get(label);
@@ -67,11 +67,11 @@ function formatTimer(label: string): string {
 // Deno's own versions of these write to standard output without passing
 // through `console.log`, so each has to be replaced by itself.
 Object.assign(console, {
-  error: printer("error"),
-  warn: printer("warning"),
+  error: createLogger("error"),
+  warn: createLogger("warning"),
   log: info,
   info,
-  debug: printer("debug"),
+  debug: createLogger("debug"),
   dir: (value: unknown, options?: Deno.InspectOptions) =>
     info(Deno.inspect(value, options)),
   dirxml: info,

@@ -6,7 +6,7 @@
 
 import type { ProviderConfig } from "./config.ts";
 import type { Diagnostic } from "./diagnostics.ts";
-import { type ObjectId, storedId } from "./object_id.ts";
+import { normalizeId, type ObjectId } from "./object_id.ts";
 
 /** The last argument of every method of a script. */
 export interface CallContext {
@@ -85,11 +85,11 @@ export function createContext(
     signal: caller.signal,
     progress: (message) => caller.progress(message),
     async reportId(id) {
-      const stored = storedId(id);
-      if (stored === undefined) {
+      const normalizedId = normalizeId(id);
+      if (normalizedId === undefined) {
         throw new TypeError("reportId requires a non-empty string or a number");
       }
-      await caller.reportId?.(stored);
+      await caller.reportId?.(normalizedId);
     },
     async lock(key) {
       await caller.lock?.(String(key));

@@ -6,9 +6,9 @@
 
 import type { CallContext } from "./context.ts";
 import {
+  createSchemaMethods,
   type DescriptionOptions,
-  resultSchemas,
-  schemaMethods,
+  toComponentSchemas,
 } from "./describe.ts";
 import type { Diagnostics } from "./diagnostics.ts";
 import type { DescribingSchema } from "./json_schema.ts";
@@ -16,8 +16,8 @@ import { Provider } from "./provider.ts";
 import {
   type Awaitable,
   joinProps,
-  resultMembers,
   takeValue,
+  toResultFields,
   withDiagnostics,
 } from "./wire.ts";
 
@@ -67,16 +67,16 @@ export class DatasourceProvider<TProps, TResult> extends Provider {
     methods: DatasourceProviderMethods<TProps, TResult>,
     options?: DatasourceOptions,
   ) {
-    const schemas = resultSchemas(options?.schema);
+    const schemas = toComponentSchemas(options?.schema);
 
     super({
-      ...schemaMethods("datasource", schemas, options),
+      ...createSchemaMethods("datasource", schemas, options),
       async read(params, context) {
         const props = joinProps(params.props, params.writeOnlyProps) as TProps;
         const returned = await methods.read(props, context);
 
         const { value, diagnostics } = takeValue(returned, "result");
-        return withDiagnostics(resultMembers(value), diagnostics);
+        return withDiagnostics(toResultFields(value), diagnostics);
       },
     }, options);
   }

@@ -5,7 +5,7 @@
  * @module
  */
 
-import { stackFrames } from "./frames.ts";
+import { getStackFrames } from "./frames.ts";
 
 /** A permission, and the host or program that it was needed for. */
 interface Access {
@@ -22,7 +22,7 @@ export function findHiddenDenial(thrown: unknown): string | undefined {
   try {
     if (!(thrown instanceof Error)) return undefined;
 
-    const access = refusedLookup(thrown) ?? unstartedCommand(thrown);
+    const access = detectDeniedLookup(thrown) ?? detectDeniedCommand(thrown);
     if (access === undefined) return undefined;
 
     const { descriptor, target } = access;
@@ -37,8 +37,11 @@ export function findHiddenDenial(thrown: unknown): string | undefined {
   }
 }
 
-/** `node:net` and `node:dns` report a refused host name as `EPERM`. */
-function refusedLookup(error: Error): Access | undefined {
+/**
+ * Returns the network access that `error` may lack. `node:net` and `node:dns`
+ * report a denied host name as `EPERM`.
+ */
+function detectDeniedLookup(error: Error): Access | undefined {
   const { code, hostname } = error as { code?: unknown; hostname?: unknown };
   if (code !== "EPERM" || typeof hostname !== "string") return;
 
@@ -46,13 +49,18 @@ function refusedLookup(error: Error): Access | undefined {
 }
 
 /**
- * A command that ran has a `status` or a `signal`. A refused one has neither.
+ * Returns the run access that `error` may lack, if `execSync` or `execFileSync`
+ * failed to start a command.
  */
-function unstartedCommand(error: Error): Access | undefined {
+function detectDeniedCommand(error: Error): Access | undefined {
   const program = error.message.match(FAILED_COMMAND)?.[1];
-  if (program === undefined || Object.keys(error).length > 0) return;
+  if (program === undefined) return;
 
-  const stack = stackFrames(error).join("\n");
+  // A command that ran has a `status` or a `signal`. A denied one has neither.
+  const hasStarted = Object.keys(error).length > 0;
+  if (hasStarted) return;
+
+  const stack = getStackFrames(error).join("\n");
   const caller = stack.match(/\bexec(File)?Sync\b/);
   if (caller === null) return;
 

@@ -11,15 +11,20 @@ import {
   type DescribingSchema,
   type Direction,
   type JsonObject,
-  jsonSchema,
   takeProperty,
+  toJsonSchema,
 } from "./json_schema.ts";
 import {
   COMPONENT_OPTIONS,
-  unknownOptions,
-  unknownOptionWarning,
+  findUnknownOptions,
+  formatUnknownOption,
 } from "./known_options.ts";
-import type { Members, Method, Methods, ProviderOptions } from "./provider.ts";
+import type {
+  Method,
+  Methods,
+  PlainObject,
+  ProviderOptions,
+} from "./provider.ts";
 import { type FunctionCall, SchemaFunctions } from "./schema_functions.ts";
 import { mapValues } from "./values.ts";
 import { omitUndefined } from "./wire.ts";
@@ -61,10 +66,10 @@ interface SplitSchema {
 }
 
 /** Facts about a component that its schemas do not express. */
-type Facts = Members & { warnings?: string[] };
+type Facts = PlainObject & { warnings?: string[] };
 
 /** Returns the schemas of a component whose outputs are called `result`. */
-export function resultSchemas(
+export function toComponentSchemas(
   schema: { props?: DescribingSchema; result?: DescribingSchema } | undefined,
 ): ComponentSchemas | undefined {
   if (!schema) return schema;
@@ -75,7 +80,7 @@ export function resultSchemas(
  * Creates the `schema` method, and the `evaluate` method that calls functions
  * in the schema. A component without schemas has neither.
  */
-export function schemaMethods(
+export function createSchemaMethods(
   kind: Kind,
   schemas: ComponentSchemas | undefined,
   options: ComponentOptions = {},
@@ -83,7 +88,7 @@ export function schemaMethods(
 ): Methods {
   if (schemas === undefined) return {};
 
-  const describe = (functions: SchemaFunctions): Members => {
+  const describe = (functions: SchemaFunctions): PlainObject => {
     const description = describeComponent(kind, schemas, options, functions);
     addComponentFacts(description, kind, options, facts);
     return description;
@@ -91,7 +96,7 @@ export function schemaMethods(
 
   let functions: SchemaFunctions | undefined;
   return {
-    schema: schemaMethod(() => describe(new SchemaFunctions())),
+    schema: createSchemaMethod(() => describe(new SchemaFunctions())),
 
     async evaluate({ calls }) {
       // Another process may have returned the schema. The names are the same.
@@ -112,13 +117,14 @@ function describeComponent(
   schemas: ComponentSchemas,
   options: ComponentOptions,
   functions: SchemaFunctions,
-): Members {
+): PlainObject {
   const props = exportSchema(schemas.props, "input", functions);
   const state = exportSchema(schemas.state, "output", functions);
 
   // Only resources have write-only props.
-  let inputs: SplitSchema = { rest: props };
-  if (kind === "resource") inputs = splitSchema(props, "writeOnly");
+  const inputs: SplitSchema = kind === "resource"
+    ? splitSchema(props, "writeOnly")
+    : { rest: props };
   const outputs = splitSchema(state, "sensitive");
 
   for (const schema of [inputs.rest, outputs.rest, outputs.taken]) {
@@ -128,8 +134,8 @@ function describeComponent(
   return {
     kind,
     name: options.name,
-    description: options.description ?? descriptionOf(props),
-    deprecated: options.deprecated ?? deprecationOf(props),
+    description: options.description ?? getDescription(props),
+    deprecated: options.deprecated ?? getDeprecation(props),
     props: inputs.rest,
     writeOnlyProps: inputs.taken,
     state: outputs.rest,
@@ -139,12 +145,16 @@ function describeComponent(
   };
 }
 
-function descriptionOf(schema: JsonObject = {}): string | undefined {
-  return nonEmptyString(schema.description) ?? nonEmptyString(schema.title);
+/** Returns the `description` of a schema, or else its `title`. */
+function getDescription(schema: JsonObject = {}): string | undefined {
+  return asNonEmptyString(schema.description) ?? asNonEmptyString(schema.title);
 }
 
-function deprecationOf(schema: JsonObject = {}): string | true | undefined {
-  const message = nonEmptyString(schema["x-deprecated"]);
+/**
+ * Returns the `x-deprecated` message, or else `true` if `deprecated` is set.
+ */
+function getDeprecation(schema: JsonObject = {}): string | true | undefined {
+  const message = asNonEmptyString(schema["x-deprecated"]);
   if (message !== undefined) return message;
 
   return schema.deprecated === true ? true : undefined;
@@ -152,30 +162,31 @@ function deprecationOf(schema: JsonObject = {}): string | true | undefined {
 
 /** Adds the warnings, the fixes and the other facts, where there are any. */
 function addComponentFacts(
-  description: Members,
+  description: PlainObject,
   kind: Kind,
   options: ComponentOptions,
   { warnings = [], ...facts }: Facts,
 ): void {
-  const allWarnings = [...optionWarnings(kind, options), ...warnings];
+  const allWarnings = [...getOptionWarnings(kind, options), ...warnings];
 
   if (allWarnings.length > 0) addFacts(description, { warnings: allWarnings });
   if (options.fixes) addFacts(description, { fixes: options.fixes });
   if (Object.keys(facts).length > 0) addFacts(description, facts);
 }
 
-function optionWarnings(kind: Kind, options: ComponentOptions): string[] {
-  const known = [...COMPONENT_OPTIONS, "fixes", "schema", "stateVersion"];
-  if (kind === "resource") known.push("alwaysPlan");
+function getOptionWarnings(kind: Kind, options: ComponentOptions): string[] {
+  const validNames = [...COMPONENT_OPTIONS, "fixes", "schema", "stateVersion"];
+  if (kind === "resource") validNames.push("alwaysPlan");
 
-  return unknownOptions(options, known).map(unknownOptionWarning);
+  return findUnknownOptions(options, validNames).map(formatUnknownOption);
 }
 
 /** Adds facts about the whole component to a response to `schema`. */
-export function addFacts({ props }: Members, facts: Members): void {
+export function addFacts(response: PlainObject, facts: PlainObject): void {
+  const { props } = response;
   if (!isRecord(props)) return;
 
-  const existing = props["x-component"] as Members | undefined;
+  const existing = props["x-component"] as PlainObject | undefined;
   props["x-component"] = { ...existing, ...facts };
 }
 
@@ -208,23 +219,23 @@ export interface FunctionDescription<
 }
 
 /** Creates the `schema` method of a function provider, if it has signatures. */
-export function functionSchemaMethods(
+export function createFunctionSchemaMethods(
   functions: Readonly<Record<string, FunctionDescription>> | undefined,
   options: DescriptionOptions = {},
 ): Methods {
   if (functions === undefined) return {};
 
-  const describe = (): Members => ({
+  const describe = (): PlainObject => ({
     kind: "function",
     name: options.name,
     description: options.description,
     deprecated: options.deprecated,
     functions: mapValues(functions, describeFunction),
   });
-  return { schema: schemaMethod(describe) };
+  return { schema: createSchemaMethod(describe) };
 }
 
-function describeFunction(signature: FunctionDescription): Members {
+function describeFunction(signature: FunctionDescription): PlainObject {
   const { description, deprecated, parameters, variadic, returns } = signature;
 
   return omitUndefined({
@@ -236,16 +247,16 @@ function describeFunction(signature: FunctionDescription): Members {
   });
 }
 
-function describeParameter(parameter: ParameterDescription): Members {
+function describeParameter(parameter: ParameterDescription): PlainObject {
   const schema = exportSchema(parameter.schema, "input");
   const description = parameter.description ??
-    nonEmptyString(schema?.description);
+    asNonEmptyString(schema?.description);
 
   return omitUndefined({ name: parameter.name, description, schema });
 }
 
 /** Wraps `describe` in a method, so that its errors become rejections. */
-function schemaMethod(describe: () => Members): Method {
+function createSchemaMethod(describe: () => PlainObject): Method {
   // deno-lint-ignore require-await
   return async () => omitUndefined(describe());
 }
@@ -258,7 +269,7 @@ function exportSchema(
 ): JsonObject | undefined {
   if (schema === undefined) return undefined;
 
-  const exported = jsonSchema(schema, direction, functions);
+  const exported = toJsonSchema(schema, direction, functions);
   if (exported !== undefined) return exported;
 
   const { code, message } = RpcError.methodNotFound("schema");
@@ -276,6 +287,6 @@ function splitSchema(
   return takeProperty(schema, name);
 }
 
-function nonEmptyString(value: unknown): string | undefined {
+function asNonEmptyString(value: unknown): string | undefined {
   return typeof value === "string" && value !== "" ? value : undefined;
 }

@@ -48,7 +48,7 @@ export class DiagnosticsError extends Error {
     super(summaries.join("; "));
 
     this.name = "DiagnosticsError";
-    this.diagnostics = withError(diagnostics);
+    this.diagnostics = ensureError(diagnostics);
   }
 
   /** Creates an error for one attribute path. */
@@ -64,7 +64,7 @@ export class DiagnosticsError extends Error {
 }
 
 /** Turns the first diagnostic into an error, unless there is one already. */
-function withError(diagnostics: Diagnostic[]): Diagnostic[] {
+function ensureError(diagnostics: Diagnostic[]): Diagnostic[] {
   if (hasError(diagnostics)) return diagnostics;
   if (diagnostics.length === 0) return [];
 

@@ -6,20 +6,20 @@
 
 import type { CallContext } from "./context.ts";
 import {
+  createSchemaMethods,
   type DescriptionOptions,
-  resultSchemas,
-  schemaMethods,
+  toComponentSchemas,
 } from "./describe.ts";
 import { type Diagnostics, isRecord } from "./diagnostics.ts";
 import { RpcError } from "./json_rpc.ts";
 import type { DescribingSchema } from "./json_schema.ts";
-import { type Members, Provider } from "./provider.ts";
+import { type PlainObject, Provider } from "./provider.ts";
 import {
   type Awaitable,
-  doneMembers,
   joinProps,
-  resultMembers,
   takeDiagnostics,
+  toDoneResponse,
+  toResultFields,
   withDiagnostics,
 } from "./wire.ts";
 
@@ -95,15 +95,15 @@ export class EphemeralResourceProvider<TProps, TResult, TPrivateData = never>
     methods: EphemeralResourceProviderMethods<TProps, TResult, TPrivateData>,
     options?: EphemeralResourceOptions,
   ) {
-    const schemas = resultSchemas(options?.schema);
+    const schemas = toComponentSchemas(options?.schema);
 
     super({
-      ...schemaMethods("ephemeral", schemas, options),
+      ...createSchemaMethods("ephemeral", schemas, options),
 
       async open(params, context) {
         const props = joinProps(params.props, params.writeOnlyProps) as TProps;
         const returned = await methods.open(props, context);
-        return leaseResponse(returned);
+        return toLeaseResponse(returned);
       },
 
       async renew(params, context) {
@@ -111,7 +111,7 @@ export class EphemeralResourceProvider<TProps, TResult, TPrivateData = never>
 
         const privateData = params.privateData as TPrivateData;
         const returned = await methods.renew(privateData, context);
-        return leaseResponse(returned);
+        return toLeaseResponse(returned);
       },
 
       async close(params, context) {
@@ -119,19 +119,19 @@ export class EphemeralResourceProvider<TProps, TResult, TPrivateData = never>
 
         const privateData = params.privateData as TPrivateData;
         const returned = await methods.close(privateData, context);
-        return doneMembers(returned);
+        return toDoneResponse(returned);
       },
     }, options);
   }
 }
 
 /** Converts the return value of `open` or `renew` to a response. */
-function leaseResponse(returned: unknown): Members {
+function toLeaseResponse(returned: unknown): PlainObject {
   const { rest, diagnostics } = takeDiagnostics(returned);
   if (!isRecord(rest)) return withDiagnostics({}, diagnostics);
 
   const { result, renewAt, ...others } = rest;
-  const response = { ...others, ...resultMembers(result) };
+  const response = { ...others, ...toResultFields(result) };
 
   if (renewAt instanceof Date) {
     response.renewAt = Math.floor(renewAt.getTime() / 1000);

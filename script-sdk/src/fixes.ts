@@ -5,9 +5,13 @@
  */
 
 import { isRecord } from "./diagnostics.ts";
-import { type Direction, type JsonObject, jsonSchema } from "./json_schema.ts";
+import {
+  type Direction,
+  type JsonObject,
+  toJsonSchema,
+} from "./json_schema.ts";
 import type { Schema } from "./schema.ts";
-import { childOf } from "./values.ts";
+import { ensureArray, getChild } from "./values.ts";
 
 /** The content of a `NAME.fixes.json` file. */
 export interface Fixes {
@@ -27,7 +31,7 @@ export function addKeywords(schema: unknown, fixes: Fixes | undefined): void {
   const keywordsByPath = fixes?.keywords ?? {};
 
   for (const [path, keywords] of Object.entries(keywordsByPath)) {
-    for (const field of fieldsAt(schema, path.split("."))) {
+    for (const field of findFieldSchemas(schema, path.split("."))) {
       mergeKeywords(field, keywords);
     }
   }
@@ -44,17 +48,20 @@ export function exportWithFixes(
 ): JsonObject | undefined {
   if (!schema) return undefined;
 
-  const exported = jsonSchema(schema, direction);
+  const exported = toJsonSchema(schema, direction);
+  const sensitive = getChild(exported?.properties, "sensitive");
+
   addKeywords(exported, fixes);
-  addKeywords(childOf(exported?.properties, "sensitive"), fixes);
+  addKeywords(sensitive, fixes);
   return exported;
 }
 
+/** Adds the keywords that `field` lacks. Equality rules are combined. */
 function mergeKeywords(field: JsonObject, keywords: JsonObject): void {
   for (const [name, value] of Object.entries(keywords)) {
     if (name === "x-equality") {
-      const ownRules = field[name] ?? [];
-      const rules = new Set([ownRules, value].flat());
+      const ownRules = ensureArray(field[name] ?? []);
+      const rules = new Set([...ownRules, ...ensureArray(value)]);
       field[name] = [...rules];
     } else {
       field[name] ??= value;
@@ -63,20 +70,22 @@ function mergeKeywords(field: JsonObject, keywords: JsonObject): void {
 }
 
 /**
- * Looks through collections and unions, but not references, which other fields
- * share.
+ * Finds the schemas of the field at `path`. Searches collections and unions,
+ * but not references, which other fields share.
  */
-function fieldsAt(schema: unknown, path: string[]): JsonObject[] {
+function findFieldSchemas(schema: unknown, path: string[]): JsonObject[] {
   if (!isRecord(schema)) return [];
   if (path.length === 0) return [schema];
 
   const [name, ...rest] = path;
-  const fields = fieldsAt(childOf(schema.properties, name), rest);
+  const fields = findFieldSchemas(getChild(schema.properties, name), rest);
 
   const { items, additionalProperties, allOf, anyOf, oneOf } = schema;
-  const subschemas = [items, additionalProperties, allOf, anyOf, oneOf].flat();
+  const subschemas = [items, additionalProperties, allOf, anyOf, oneOf].flatMap(
+    ensureArray,
+  );
   for (const subschema of subschemas) {
-    fields.push(...fieldsAt(subschema, path));
+    fields.push(...findFieldSchemas(subschema, path));
   }
 
   return fields;

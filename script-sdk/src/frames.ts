@@ -16,12 +16,12 @@ const LIBRARY = new URL(".", import.meta.url).href;
  * Returns the innermost frames of `thrown` that are in the script's directory,
  * such as `create (bucket.ts:12:5)`. Paths are relative to that directory.
  */
-export function scriptFrames(thrown: unknown): string[] {
+export function getScriptFrames(thrown: unknown): string[] {
   const directory = Deno.mainModule.replace(/[^/]*$/, "");
   if (directory === "") return [];
 
   const frames: string[] = [];
-  for (const frame of stackFrames(thrown)) {
+  for (const frame of getStackFrames(thrown)) {
     if (!frame.includes(directory) || isDependency(frame, directory)) continue;
 
     const relative = frame.replace(directory, "");
@@ -32,7 +32,7 @@ export function scriptFrames(thrown: unknown): string[] {
 }
 
 /** Returns the lines of a stack trace that name a frame. Never throws. */
-export function stackFrames(thrown: unknown): string[] {
+export function getStackFrames(thrown: unknown): string[] {
   try {
     const stack = thrown instanceof Error ? String(thrown.stack) : "";
     return stack.split("\n").filter((line) => /^ +at /.test(line));
@@ -41,6 +41,7 @@ export function stackFrames(thrown: unknown): string[] {
   }
 }
 
+/** Whether a frame is in this library or in an npm package. */
 function isDependency(frame: string, directory: string): boolean {
   const relative = frame.replace(directory, "/");
   return frame.includes(LIBRARY) || relative.includes("/node_modules/");

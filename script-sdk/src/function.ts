@@ -5,12 +5,12 @@
  */
 
 import {
+  createFunctionSchemaMethods,
   type DescriptionOptions,
   type FunctionDescription,
-  functionSchemaMethods,
 } from "./describe.ts";
 import { code, RpcError } from "./json_rpc.ts";
-import { type Members, Provider } from "./provider.ts";
+import { type PlainObject, Provider } from "./provider.ts";
 import { takeDiagnostics, withDiagnostics } from "./wire.ts";
 
 /**
@@ -60,7 +60,7 @@ export class FunctionProvider<TFunctions extends Functions> extends Provider {
       | undefined;
 
     super({
-      ...functionSchemaMethods(signatures, options),
+      ...createFunctionSchemaMethods(signatures, options),
       call: (params) => callFunction(functions, params),
     }, options);
   }
@@ -69,8 +69,8 @@ export class FunctionProvider<TFunctions extends Functions> extends Provider {
 /** Handles a `call` request. */
 async function callFunction(
   functions: Functions,
-  params: Members,
-): Promise<Members> {
+  params: PlainObject,
+): Promise<PlainObject> {
   const name = String(params.function);
   const names = Object.keys(functions);
   if (!names.includes(name)) {
@@ -84,6 +84,8 @@ async function callFunction(
   const returned = await functions[name](...args);
 
   const { rest: result, diagnostics } = takeDiagnostics(returned);
-  if (result === undefined && diagnostics.length > 0) return { diagnostics };
+  const hasOnlyDiagnostics = result === undefined && diagnostics.length > 0;
+  if (hasOnlyDiagnostics) return { diagnostics };
+
   return withDiagnostics({ result: result ?? null }, diagnostics);
 }

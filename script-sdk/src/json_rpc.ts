@@ -5,9 +5,9 @@
  */
 
 import { findHiddenDenial } from "./denials.ts";
-import { scriptFrames } from "./frames.ts";
+import { getScriptFrames } from "./frames.ts";
 import { lines } from "./lines.ts";
-import { causesOf, messageOf, traceOf } from "./thrown.ts";
+import { formatTrace, getCauses, getMessage } from "./thrown.ts";
 
 /** A request ID, chosen by the sender. */
 export type RequestId = string | number;
@@ -98,8 +98,8 @@ export class Connection {
   readonly #writer: WritableStreamDefaultWriter<Uint8Array>;
   readonly #handler: Handler;
   readonly #options: ConnectionOptions;
-  readonly #waiting = new Map<RequestId, PendingRequest>();
-  readonly #running = new Map<RequestId, AbortController>();
+  readonly #pendingRequests = new Map<RequestId, PendingRequest>();
+  readonly #abortControllers = new Map<RequestId, AbortController>();
   readonly #jobs = new Set<Promise<void>>();
   #lastId = 0;
 
@@ -135,7 +135,9 @@ export class Connection {
     await this.#options.onLine?.(line);
     if (line.trim() === "") return;
 
-    const reviver = this.#options.exactIntegers ? exactInteger : undefined;
+    const reviver = this.#options.exactIntegers
+      ? reviveExactInteger
+      : undefined;
     let message: unknown;
     try {
       message = JSON.parse(line, reviver);
@@ -151,17 +153,20 @@ export class Connection {
     }
   }
 
-  /** Calls a method on the peer and waits for the response. */
+  /**
+   * Calls a method on the peer and waits for the response. Rejects if the peer
+   * returns an error or the timeout expires.
+   */
   async request(method: string, params?: unknown): Promise<unknown> {
     const id = ++this.#lastId;
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
     const pending: PendingRequest = { resolve, reject };
-    this.#waiting.set(id, pending);
+    this.#pendingRequests.set(id, pending);
 
     const seconds = this.#options.responseTimeoutSec ?? DEFAULT_TIMEOUT_SECONDS;
     if (seconds !== Infinity) {
       pending.timer = setTimeout(() => {
-        this.#waiting.delete(id);
+        this.#pendingRequests.delete(id);
         reject(new Error(`"${method}" timed out after ${seconds}s`));
       }, seconds * 1000);
     }
@@ -177,7 +182,7 @@ export class Connection {
 
   /** Writes a message. Messages are never interleaved or reordered. */
   async send(message: Record<string, unknown>): Promise<void> {
-    const line = JSON.stringify(message, jsonValue);
+    const line = JSON.stringify(message, jsonReplacer);
     await this.sendLine(line);
     this.#log("sent", message);
   }
@@ -198,6 +203,7 @@ export class Connection {
     const fields = message as Record<string, unknown>;
     this.#log("received", fields);
 
+    // A `null` ID counts as absent.
     const id = (fields.id ?? undefined) as RequestId | undefined;
     const isResponse = "result" in fields || "error" in fields;
     if (typeof fields.method === "string") {
@@ -223,7 +229,7 @@ export class Connection {
 
     const controller = new AbortController();
     const { signal } = controller;
-    if (id !== undefined) this.#running.set(id, controller);
+    if (id !== undefined) this.#abortControllers.set(id, controller);
 
     try {
       const result = await this.#handler(method, params ?? {}, { id, signal });
@@ -233,13 +239,13 @@ export class Connection {
     } catch (error) {
       await this.#reportError(method, id, error, signal.aborted);
     } finally {
-      if (id !== undefined) this.#running.delete(id);
+      if (id !== undefined) this.#abortControllers.delete(id);
     }
   }
 
   #cancel(params: { id?: RequestId } | undefined): void {
     if (params?.id === undefined) return;
-    this.#running.get(params.id)?.abort();
+    this.#abortControllers.get(params.id)?.abort();
   }
 
   /** Reports an error that the handler has thrown. */
@@ -250,14 +256,14 @@ export class Connection {
     aborted: boolean,
   ): Promise<void> {
     const { sendsErrorData, sendsFrames } = this.#options;
-    let response = protocolError(error, sendsErrorData);
-    response ??= errorObject(error, aborted);
+    let response = toCodedError(error, sendsErrorData) ??
+      toInternalError(error, aborted);
     if (sendsFrames) response = withFrames(response, error);
 
     // Notifications have no response, so log the error instead.
     if (id === undefined) {
       if (response.code !== code.methodNotFound) {
-        console.error(`"${method}" failed: ${traceOf(error)}`);
+        console.error(`"${method}" failed: ${formatTrace(error)}`);
       }
       return;
     }
@@ -281,10 +287,10 @@ export class Connection {
 
   /** Settles the outgoing request that a response belongs to. */
   #handleResponse(id: RequestId, response: Record<string, unknown>): void {
-    const pending = this.#waiting.get(id);
+    const pending = this.#pendingRequests.get(id);
     if (!pending) return;
 
-    this.#waiting.delete(id);
+    this.#pendingRequests.delete(id);
     clearTimeout(pending.timer);
 
     if (!response.error) {
@@ -319,32 +325,35 @@ function withFrames(response: ErrorObject, thrown: unknown): ErrorObject {
     response.data === undefined;
   if (!isException || thrown instanceof RpcError) return response;
 
-  const frames = scriptFrames(thrown);
+  const frames = getScriptFrames(thrown);
   if (frames.length === 0) return response;
 
   const data = response.data as object | undefined;
   return { ...response, data: { ...data, frames } };
 }
 
-/** Creates the error object for a thrown value without a code. */
-function errorObject(error: unknown, aborted: boolean): ErrorObject {
+/**
+ * Creates the error object for a thrown value without a code. Any error of an
+ * aborted request counts as its cancellation.
+ */
+function toInternalError(error: unknown, aborted: boolean): ErrorObject {
   if (aborted) return { code: code.cancelled, message: "Cancelled" };
 
   // The host shows the message, so the stack trace only goes to its debug log.
-  if (error instanceof Error) console.debug(traceOf(error));
+  if (error instanceof Error) console.debug(formatTrace(error));
 
-  const causes = causesOf(error);
+  const causes = getCauses(error);
   const denial = findHiddenDenial(error);
   if (denial !== undefined) causes.push(denial);
 
   const data = causes.length > 0 ? { causes } : undefined;
-  return { code: code.internalError, message: messageOf(error), data };
+  return { code: code.internalError, message: getMessage(error), data };
 }
 
 /**
  * Creates the error object for any error with an integer code and a message.
  */
-function protocolError(
+function toCodedError(
   error: unknown,
   sendsData = false,
 ): ErrorObject | undefined {
@@ -370,19 +379,20 @@ function protocolError(
 const { rawJSON } = JSON as unknown as { rawJSON(text: string): unknown };
 
 /**
- * Writes a `bigint` as a number, a `Set` as an array and a `Map` as an object.
+ * A JSON replacer that writes a `bigint` as a number, a `Set` as an array and a
+ * `Map` as an object.
  */
-export function jsonValue(_: string, value: unknown): unknown {
+export function jsonReplacer(_key: string, value: unknown): unknown {
   if (value instanceof Set) return [...value];
   if (value instanceof Map) return Object.fromEntries(value);
   if (typeof value === "bigint") return rawJSON(value.toString());
   return value;
 }
 
-/** Reads an integer that a `number` cannot hold as a `bigint`. */
-export function exactInteger(
+/** A JSON reviver that reads an integer beyond the safe range as a `bigint`. */
+export function reviveExactInteger(
   this: unknown,
-  _: string,
+  _key: string,
   value: unknown,
   context?: { source?: string },
 ): unknown {

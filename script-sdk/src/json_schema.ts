@@ -9,8 +9,8 @@ import { isRecord } from "./diagnostics.ts";
 import type { Schema } from "./schema.ts";
 import { SchemaFunctions } from "./schema_functions.ts";
 import { toArray, toRecord } from "./values.ts";
-import { impliedKeywords } from "./zod_keywords.ts";
-import { metadataOf } from "./zod_structure.ts";
+import { getImpliedKeywords } from "./zod_keywords.ts";
+import { getMetadata } from "./zod_structure.ts";
 
 /** The types of JSON Schema. */
 export type JsonType =
@@ -139,7 +139,7 @@ const LENIENT = {
  *
  * Uses {@link https://standardschema.dev/json-schema}.
  */
-export function jsonSchema(
+export function toJsonSchema(
   schema: DescribingSchema,
   direction: Direction,
   functions: SchemaFunctions = new SchemaFunctions(),
@@ -154,7 +154,7 @@ export function jsonSchema(
   delete exported.$schema;
 
   // Zod omits the examples of a schema that contains a transform.
-  const { examples } = metadataOf(schema);
+  const { examples } = getMetadata(schema);
   if (examples) exported.examples ??= examples;
 
   return exported;
@@ -190,7 +190,10 @@ function findConverter(
   return () => schema;
 }
 
-/** Exports a schema as leniently as its library allows. Never throws. */
+/**
+ * Exports a schema as leniently as its library allows. Returns `undefined` if
+ * every attempt throws.
+ */
 function runExporter(
   exporter: Exporter,
   direction: Direction,
@@ -220,13 +223,13 @@ function completeZodNode(
   functions: SchemaFunctions,
 ): void {
   const keywords = node.jsonSchema;
-  for (const [name, value] of impliedKeywords(node.zodSchema, direction)) {
+  for (const [name, value] of getImpliedKeywords(node.zodSchema, direction)) {
     keywords[name] ??= value;
   }
 
   // Zod would drop functions from the metadata of a schema.
   if ("x-equality" in keywords) {
-    keywords["x-equality"] = functions.name(keywords["x-equality"]);
+    keywords["x-equality"] = functions.nameEquality(keywords["x-equality"]);
   }
 }
 
@@ -236,7 +239,7 @@ export function takeProperty(
   name: string,
 ): { rest: JsonObject; taken: JsonObject | undefined } {
   const { $defs, ...root } = schema;
-  const [rest, taken] = split(root, name, toRecord($defs));
+  const [rest, taken] = splitProperty(root, name, toRecord($defs));
 
   return {
     rest: withDefinitions(rest, $defs),
@@ -253,7 +256,7 @@ function withDefinitions(schema: JsonObject, $defs: unknown): JsonObject {
 }
 
 /** Finds a property in a schema or its `allOf`. Returns `[rest, property]`. */
-function split(
+function splitProperty(
   unresolved: JsonObject,
   name: string,
   defs: JsonObject,
@@ -267,13 +270,14 @@ function split(
   for (const [index, part] of parts.entries()) {
     if (!isRecord(part)) continue;
 
-    const [rest, taken] = split(part, name, defs);
+    const [rest, taken] = splitProperty(part, name, defs);
     if (taken) return [{ ...schema, allOf: parts.with(index, rest) }, taken];
   }
 
   return [schema, undefined];
 }
 
+/** Splits off a property that `schema` declares directly. */
 function splitOwnProperty(
   schema: JsonObject,
   name: string,
@@ -283,7 +287,7 @@ function splitOwnProperty(
   const rest: JsonObject = { ...schema, properties };
 
   const resolved = resolveReference(toRecord(property), defs);
-  const taken = withoutNull(resolved, defs);
+  const taken = unwrapNullable(resolved, defs);
 
   const required = toArray(schema.required);
   if (required.includes(name)) {
@@ -296,7 +300,7 @@ function splitOwnProperty(
   return [rest, taken];
 }
 
-const DEFINITION = "#/$defs/";
+const DEFINITION_PREFIX = "#/$defs/";
 
 /** Resolves `$ref`, keeping its sibling keywords. */
 function resolveReference(schema: JsonObject, defs: JsonObject): JsonObject {
@@ -305,7 +309,7 @@ function resolveReference(schema: JsonObject, defs: JsonObject): JsonObject {
 
   while (true) {
     const { $ref, ...siblings } = resolved;
-    const name = definitionName($ref);
+    const name = parseDefinitionName($ref);
     if (name === undefined || seen.has(name)) return resolved;
 
     const definition = defs[name];
@@ -317,18 +321,21 @@ function resolveReference(schema: JsonObject, defs: JsonObject): JsonObject {
 }
 
 /** Returns the key in `$defs` that a reference points to, if any. */
-function definitionName($ref: unknown): string | undefined {
-  if (typeof $ref !== "string" || !$ref.startsWith(DEFINITION)) {
+function parseDefinitionName($ref: unknown): string | undefined {
+  if (typeof $ref !== "string" || !$ref.startsWith(DEFINITION_PREFIX)) {
     return undefined;
   }
 
   // A JSON Pointer escapes slashes and tildes.
-  const pointer = decodeURIComponent($ref.slice(DEFINITION.length));
+  const pointer = decodeURIComponent($ref.slice(DEFINITION_PREFIX.length));
   return pointer.replaceAll("~1", "/").replaceAll("~0", "~");
 }
 
-/** Removes `null` from the values that a schema allows. */
-function withoutNull(schema: JsonObject, defs: JsonObject): JsonObject {
+/**
+ * Copies a schema, and unwraps it if it is an `anyOf` with one non-null branch.
+ * Otherwise, removes `"null"` from a list in `type`.
+ */
+function unwrapNullable(schema: JsonObject, defs: JsonObject): JsonObject {
   const { anyOf, ...siblings } = schema;
   const branches = toArray(anyOf).filter((branch) => !isNullSchema(branch));
   if (branches.length === 1 && isRecord(branches[0])) {

@@ -16,19 +16,23 @@ export const COMPONENT_OPTIONS = [
   "name",
 ] as const;
 
-/** Returns the paths of the fields of `options` that are not `known`. */
-export function unknownOptions(
+/**
+ * Returns the keys of `options` that are not in `validNames`, with `prefix`.
+ */
+export function findUnknownOptions(
   options: unknown,
-  known: readonly string[],
+  validNames: readonly string[],
   prefix = "",
 ): string[] {
   if (!isRecord(options)) return [];
 
-  const unknown = Object.keys(options).filter((name) => !known.includes(name));
-  return unknown.map((name) => prefix + name);
+  const unknownNames = Object.keys(options).filter((name) =>
+    !validNames.includes(name)
+  );
+  return unknownNames.map((name) => prefix + name);
 }
 
 /** Returns the warning for an unknown option. */
-export function unknownOptionWarning(path: string): string {
+export function formatUnknownOption(path: string): string {
   return `the option \`${path}\` is unknown and has no effect`;
 }

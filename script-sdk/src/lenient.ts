@@ -7,14 +7,18 @@
 
 import { isRecord } from "./diagnostics.ts";
 import { parse, type Schema } from "./schema.ts";
-import { elementFinder, fieldOf, type Translation } from "./translation.ts";
-import { childOf, isContainer, mapChildren, sameJson } from "./values.ts";
 import {
-  childSchema,
-  declaredFields,
+  createElementFinder,
+  getChildCounterpart,
+  type Translation,
+} from "./translation.ts";
+import { getChild, isContainer, isSameJson, mapChildren } from "./values.ts";
+import {
   type Definition,
-  definitionOf,
   describesContainer,
+  getChildSchema,
+  getDeclaredFields,
+  getDefinition,
   unwrap,
 } from "./zod_structure.ts";
 
@@ -26,7 +30,8 @@ export async function parseLeniently(
   const parsed = await tryParse(schema, value);
   if (parsed) return parsed.value;
 
-  const def = definitionOf(await resolve(schema, value));
+  const resolved = await resolveBranch(schema, value);
+  const def = getDefinition(resolved);
   if (!def || value === undefined || value === null) return value;
 
   // A pipe applies two schemas in turn.
@@ -49,11 +54,11 @@ export async function parseLeniently(
 /** Parses each field or element, and drops those that `def` does not allow. */
 function parseChildren(def: Definition, container: object): Promise<unknown> {
   const parseChild = (child: unknown, key: string): unknown => {
-    const schema = childSchema(def, key);
+    const schema = getChildSchema(def, key);
     return schema ? parseLeniently(schema, child) : undefined;
   };
 
-  return mapChildren(container, parseChild, declaredFields(def));
+  return mapChildren(container, parseChild, getDeclaredFields(def));
 }
 
 /** Restores a value whose type JSON does not have. */
@@ -86,90 +91,91 @@ export async function parseOutput(
 
 /** Takes the parts of `parsed` that `stored` lacks or has as the same JSON. */
 function preferStored(stored: unknown, parsed: unknown): unknown {
-  if (stored === undefined || sameJson(stored, parsed)) return parsed;
+  if (stored === undefined || isSameJson(stored, parsed)) return parsed;
   if (!isContainer(stored) || !isContainer(parsed)) return stored;
 
   return mapChildren(
     stored,
-    (child, key) => preferStored(child, childOf(parsed, key)),
+    (child, key) => preferStored(child, getChild(parsed, key)),
     Object.keys(parsed),
   );
 }
 
 /**
  * Converts props that a method returned to the format that users write.
- * Transforms cannot be inverted, so each part that equals its counterpart in
- * `known.output` becomes its counterpart in `known.input`.
+ * Transforms cannot be inverted, so each part that equals the same part of
+ * `counterpart.output` is taken from `counterpart.input`.
  */
 export async function toInput(
   schema: Schema | undefined,
   value: unknown,
-  known: Translation,
+  counterpart: Translation,
 ): Promise<unknown> {
-  if (sameJson(value, known.output)) return known.input;
+  if (isSameJson(value, counterpart.output)) return counterpart.input;
 
   if (!schema) {
     if (!isContainer(value)) return value;
-    return await containerToInput(value, known);
+    return await containerToInput(value, counterpart);
   }
 
   const parsed = await tryParse(schema, value);
-  if (parsed && sameJson(parsed.value, known.output)) return known.input;
+  const isUnchanged = parsed && isSameJson(parsed.value, counterpart.output);
+  if (isUnchanged) return counterpart.input;
   if (value === undefined || value === null) return value;
 
-  return await changedValueToInput(schema, value, known, parsed);
+  return await changedValueToInput(schema, value, counterpart, parsed);
 }
 
 /** Converts a value that differs from its counterpart. */
 async function changedValueToInput(
   schema: Schema,
   value: NonNullable<unknown>,
-  known: Translation,
+  counterpart: Translation,
   parsed: { value: unknown } | undefined,
 ): Promise<unknown> {
-  const resolved = await resolve(schema, value);
-  const def = definitionOf(resolved);
+  const resolved = await resolveBranch(schema, value);
+  const def = getDefinition(resolved);
   if (def && describesContainer(def, value)) {
-    return await structureToInput(def, value, known);
+    return await structureToInput(def, value, counterpart);
   }
 
-  const alternative = await findAlternative(schema, value, known);
+  // The value may have moved here from another element of an array.
+  const alternative = await findAlternative(schema, value, counterpart);
   if (alternative) return alternative.input;
 
   if (def?.reverseTransform) return await encode(resolved, value);
 
   if (!isContainer(value)) {
     // Normalisation such as `trim` is safe to apply; other transforms are not.
-    if (parsed && await parsesToItself(schema, parsed.value)) {
-      return parsed.value;
-    }
-    return value;
+    const isNormalized = parsed && await parsesToItself(schema, parsed.value);
+    return isNormalized ? parsed.value : value;
   }
 
   // In a pipe, the end that is not a transform describes the container.
   if (def?.in) {
-    const isPreprocess = definitionOf(def.in)?.type === "transform";
-    return await toInput(isPreprocess ? def.out : def.in, value, known);
+    const isPreprocess = getDefinition(def.in)?.type === "transform";
+    const containerSchema = isPreprocess ? def.out : def.in;
+    return await toInput(containerSchema, value, counterpart);
   }
 
-  return await containerToInput(value, known, def, parsed?.value);
+  return await containerToInput(value, counterpart, def, parsed?.value);
 }
 
 /** Converts the children of a container whose structure `def` describes. */
 function structureToInput(
   def: Definition,
   container: object,
-  known: Translation,
+  counterpart: Translation,
 ): Promise<unknown> {
-  const findCounterpart = counterpartFinder(container, known, def);
+  const findCounterpart = createCounterpartFinder(container, counterpart, def);
 
   const convertChild = (child: unknown, key: string): unknown => {
-    const schema = childSchema(def, key);
+    const schema = getChildSchema(def, key);
     if (!schema) return undefined;
     return toInput(schema, child, findCounterpart(child, key));
   };
 
-  return mapChildren(container, convertChild, declaredFields(def));
+  return mapChildren(container, convertChild, getDeclaredFields(def));
 }
 
 /**
@@ -178,11 +184,11 @@ function structureToInput(
  */
 function containerToInput(
   container: object,
-  known: Translation,
+  counterpart: Translation,
   def?: Definition,
   parsed?: unknown,
 ): Promise<unknown> {
-  const findCounterpart = counterpartFinder(container, known, def);
+  const findCounterpart = createCounterpartFinder(container, counterpart, def);
 
   return mapChildren(container, (child, key) => {
     const isDropped = isRecord(container) && isRecord(parsed) &&
@@ -193,23 +199,24 @@ function containerToInput(
 }
 
 /** Matches the elements of a list by content, and other children by key. */
-function counterpartFinder(
+function createCounterpartFinder(
   container: object,
-  known: Translation,
+  counterpart: Translation,
   def: Definition | undefined,
 ): (child: unknown, key: string) => Translation {
   const isList = Array.isArray(container) && def?.type !== "tuple";
-  if (isList) return elementFinder(known);
+  if (isList) return createElementFinder(counterpart);
 
-  return (_child, key) => fieldOf(known, key);
+  return (_child, key) => getChildCounterpart(counterpart, key);
 }
 
+/** Whether `value` is valid, and parsing leaves it unchanged. */
 async function parsesToItself(
   schema: Schema,
   value: unknown,
 ): Promise<boolean> {
   const parsed = await tryParse(schema, value);
-  return parsed !== undefined && sameJson(parsed.value, value);
+  return parsed !== undefined && isSameJson(parsed.value, value);
 }
 
 /** Finds an alternative that `schema` parses to `value`. */
@@ -219,11 +226,11 @@ async function findAlternative(
   { alternatives = [] }: Translation,
 ): Promise<Translation | undefined> {
   for (const alternative of alternatives) {
-    if (!sameJson(value, alternative.output)) continue;
+    if (!isSameJson(value, alternative.output)) continue;
 
     // The other element may belong to a different branch of a union.
     const parsed = await tryParse(schema, alternative.input);
-    if (parsed && sameJson(value, parsed.value)) return alternative;
+    if (parsed && isSameJson(value, parsed.value)) return alternative;
   }
   return undefined;
 }
@@ -260,13 +267,13 @@ async function tryParse(
 }
 
 /** Unwraps a schema and chooses the branch of a union that matches best. */
-async function resolve(schema: Schema, value: unknown): Promise<Schema> {
+async function resolveBranch(schema: Schema, value: unknown): Promise<Schema> {
   const unwrapped = unwrap(schema);
-  const options = definitionOf(unwrapped)?.options ?? [];
+  const options = getDefinition(unwrapped)?.options ?? [];
   if (options.length === 0) return unwrapped;
 
   const branches = await Promise.all(
-    options.map((option) => resolve(option, value)),
+    options.map((option) => resolveBranch(option, value)),
   );
   const scores = await Promise.all(
     branches.map((branch) => scoreBranch(branch, value)),
@@ -276,23 +283,26 @@ async function resolve(schema: Schema, value: unknown): Promise<Schema> {
   return branches[scores.indexOf(bestScore)];
 }
 
-/** Rates how well a branch of a union matches a value; higher is better. */
+/**
+ * Rates how well a branch of a union matches a value. A valid value scores
+ * highest. Other containers score one point for each declared field they have.
+ */
 async function scoreBranch(branch: Schema, value: unknown): Promise<number> {
   if (await tryParse(branch, value)) return Infinity;
 
-  const def = definitionOf(branch);
+  const def = getDefinition(branch);
   if (!def || !describesContainer(def, value)) return -Infinity;
 
-  let presentFields = 0;
+  let presentFieldCount = 0;
   for (const [key, field] of Object.entries(def.shape ?? {})) {
-    const child = childOf(value, key);
+    const child = getChild(value, key);
 
     // A literal field with another value selects another branch.
-    const isTag = definitionOf(unwrap(field))?.type === "literal";
+    const isTag = getDefinition(unwrap(field))?.type === "literal";
     if (isTag && !await tryParse(field, child)) return -1;
 
-    if (child !== undefined) presentFields++;
+    if (child !== undefined) presentFieldCount++;
   }
 
-  return presentFields;
+  return presentFieldCount;
 }

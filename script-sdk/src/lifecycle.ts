@@ -38,12 +38,15 @@ export function registerWrapper<T extends object>(
 }
 
 /** Returns the methods as the script wrote them. */
-export function sourceOf(methods: object): object {
+export function unwrapMethods(methods: object): object {
   return sources.get(methods) ?? methods;
 }
 
 /** Returns the ways in which a resource differs from the full lifecycle. */
-export function lifecycleOf(methods: object, alwaysPlan?: boolean): Lifecycle {
+export function describeLifecycle(
+  methods: object,
+  alwaysPlan?: boolean,
+): Lifecycle {
   const missingMethods = OPTIONAL_METHODS.filter((name) =>
     !Reflect.get(methods, name)
   );
@@ -58,7 +61,7 @@ export function lifecycleOf(methods: object, alwaysPlan?: boolean): Lifecycle {
  * Returns warnings for likely mistakes. Deno runs scripts without a type check,
  * so a method named `destroy` would otherwise leave objects behind silently.
  */
-export function lifecycleWarnings(
+export function getLifecycleWarnings(
   methods: object,
   alwaysPlan?: boolean,
 ): string[] {
@@ -73,9 +76,10 @@ export function lifecycleWarnings(
     );
   }
 
-  const { missingMethods } = lifecycleOf(methods);
+  const { missingMethods } = describeLifecycle(methods);
   if (missingMethods === undefined) return warnings;
 
+  // An unknown method may be a misspelling of a missing one.
   const missing = missingMethods.map((name) => `\`${name}\``).join(" or ");
   for (const [name, value] of Object.entries(methods)) {
     if (typeof value !== "function" || KNOWN_METHODS.includes(name)) continue;

@@ -13,7 +13,7 @@ export type ObjectId = string | number | bigint;
 /**
  * Converts an ID to its stored format. Returns `undefined` if it is invalid.
  */
-export function storedId(id: unknown): string | undefined {
+export function normalizeId(id: unknown): string | undefined {
   if (typeof id === "string" && id !== "") return id;
   if (typeof id === "bigint" || Number.isFinite(id)) return String(id);
   return undefined;

@@ -39,13 +39,13 @@ export interface ProviderOptions {
 }
 
 /** The fields of a protocol request or response. */
-export type Members = Record<string, unknown>;
+export type PlainObject = Record<string, unknown>;
 
 /** A protocol method that takes and returns raw fields. */
 export type Method = (
-  params: Members,
+  params: PlainObject,
   context: CreateContext,
-) => Promise<Members>;
+) => Promise<PlainObject>;
 
 /** A provider's methods, by protocol name. */
 export type Methods = Record<string, Method>;
@@ -100,11 +100,12 @@ export abstract class Provider {
    */
   async #call(
     method: string,
-    params: Members,
+    params: PlainObject,
     caller: Caller,
-  ): Promise<Members> {
+  ): Promise<PlainObject> {
     const writeOnly = params.writeOnlyProps ?? params.nextWriteOnlyProps;
     const { context, warnings } = createContext(caller, {
+      // The protocol sends `null` for no props, but scripts expect `undefined`.
       writeOnly: writeOnly ?? undefined,
       config: this.#config,
     });
@@ -128,9 +129,9 @@ export abstract class Provider {
 
 /** Adds warnings to a response, before its own diagnostics. */
 export function withWarnings(
-  response: Members,
+  response: PlainObject,
   warnings: Diagnostic[],
-): Members {
+): PlainObject {
   if (warnings.length === 0) return response;
 
   const diagnostics = (response as Partial<Diagnostics>).diagnostics ?? [];

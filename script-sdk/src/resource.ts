@@ -10,25 +10,34 @@ import type {
   PlanContext,
   ReadContext,
 } from "./context.ts";
-import { type DescriptionOptions, schemaMethods } from "./describe.ts";
+import { createSchemaMethods, type DescriptionOptions } from "./describe.ts";
 import { type Diagnostics, hasError, isRecord } from "./diagnostics.ts";
 import type { Fixes } from "./fixes.ts";
 import { RpcError } from "./json_rpc.ts";
 import type { DescribingSchema } from "./json_schema.ts";
-import { lifecycleOf, lifecycleWarnings, sourceOf } from "./lifecycle.ts";
-import { lifecycle, type Members, type Methods, Provider } from "./provider.ts";
+import {
+  describeLifecycle,
+  getLifecycleWarnings,
+  unwrapMethods,
+} from "./lifecycle.ts";
+import {
+  lifecycle,
+  type Methods,
+  type PlainObject,
+  Provider,
+} from "./provider.ts";
 import { reportIdOnError, withStorableOutputs } from "./storable.ts";
-import { childOf, sameJson, toRecord } from "./values.ts";
+import { getChild, isSameJson, toRecord } from "./values.ts";
 import {
   type Awaitable,
-  doneMembers,
   joinProps,
   joinSensitive,
   omitUndefined,
   splitSensitive,
-  stateMembers,
   takeDiagnostics,
   takeValue,
+  toDoneResponse,
+  toStateFields,
   withDiagnostics,
 } from "./wire.ts";
 
@@ -280,16 +289,22 @@ export class ResourceProvider<TProps, TState = void, TID = string>
     methods: ResourceMethods<TProps, TState, TID>,
     options?: ResourceOptions,
   ) {
-    const schemas = resourceSchemas(methods as AnyResource, options?.schema);
-    const declared = lifecycleOf(methods, options?.alwaysPlan);
-    const warnings = lifecycleWarnings(sourceOf(methods), options?.alwaysPlan);
+    const schemas = completeSchemas(methods as AnyResource, options?.schema);
+    const capabilities = describeLifecycle(methods, options?.alwaysPlan);
+    const warnings = getLifecycleWarnings(
+      unwrapMethods(methods),
+      options?.alwaysPlan,
+    );
 
     super({
       // Only schemas, if there are any, check these types at run time.
-      ...resourceMethods(methods as AnyResource),
-      ...schemaMethods("resource", schemas, options, { ...declared, warnings }),
+      ...createResourceMethods(methods as AnyResource),
+      ...createSchemaMethods("resource", schemas, options, {
+        ...capabilities,
+        warnings,
+      }),
     }, options);
-    this[lifecycle] = declared;
+    this[lifecycle] = capabilities;
   }
 }
 
@@ -299,7 +314,7 @@ type AnyResource = ResourceMethods<any, any, any>;
 /**
  * Returns the schemas to describe. Only a resource with `list` has criteria.
  */
-function resourceSchemas(
+function completeSchemas(
   script: AnyResource,
   schemas: ResourceSchemas | undefined,
 ): ResourceSchemas | undefined {
@@ -310,7 +325,7 @@ function resourceSchemas(
 }
 
 /** Creates the protocol methods that call a script's methods. */
-function resourceMethods(script: AnyResource): Methods {
+function createResourceMethods(script: AnyResource): Methods {
   return {
     create: (params, context) => handleCreate(script, params, context),
     read: (params, context) => handleRead(script, params, context),
@@ -325,24 +340,23 @@ function resourceMethods(script: AnyResource): Methods {
 
 async function handleCreate(
   script: AnyResource,
-  params: Members,
+  params: PlainObject,
   context: CreateContext,
-): Promise<Members> {
+): Promise<PlainObject> {
   const props = joinProps(params.props, params.writeOnlyProps);
   const returned = await script.create(props, context);
 
-  return await reportIdOnError(
-    returned,
-    context,
-    () => withStorableOutputs(stateResponse(returned)),
-  );
+  return await reportIdOnError(returned, context, () => {
+    const response = toStateResponse(returned);
+    return withStorableOutputs(response);
+  });
 }
 
 async function handleRead(
   script: AnyResource,
-  params: Members,
+  params: PlainObject,
   context: CallContext,
-): Promise<Members> {
+): Promise<PlainObject> {
   if (!script.read) throw RpcError.methodNotFound("read");
 
   const { id, props = null, revision } = params;
@@ -352,69 +366,80 @@ async function handleRead(
     : { ...context, state };
 
   const returned = await script.read(id, props, readContext);
-  return stateResponse(returned);
+  return toStateResponse(returned);
 }
 
 async function handleUpdate(
   script: AnyResource,
-  params: Members,
+  params: PlainObject,
   context: CallContext,
-): Promise<Members> {
+): Promise<PlainObject> {
   if (!script.update) throw RpcError.methodNotFound("update");
 
+  const { id, currentProps } = params;
+  const nextProps = joinProps(params.nextProps, params.nextWriteOnlyProps);
+  const currentState = joinSensitive(
+    params.currentState,
+    params.currentSensitiveState,
+  );
   const returned = await script.update(
-    params.id,
-    joinProps(params.nextProps, params.nextWriteOnlyProps),
-    params.currentProps,
-    joinSensitive(params.currentState, params.currentSensitiveState),
+    id,
+    nextProps,
+    currentProps,
+    currentState,
     context,
   );
 
   const { value, diagnostics } = takeValue(returned, "state");
-  return withDiagnostics(stateMembers(value), diagnostics);
+  return withDiagnostics(toStateFields(value), diagnostics);
 }
 
 async function handleDelete(
   script: AnyResource,
-  params: Members,
+  params: PlainObject,
   context: CallContext,
-): Promise<Members> {
+): Promise<PlainObject> {
   if (!script.delete) throw RpcError.methodNotFound("delete");
 
   const state = joinSensitive(params.state, params.sensitiveState);
   const returned = await script.delete(params.id, params.props, state, context);
-  return doneMembers(returned);
+  return toDoneResponse(returned);
 }
 
 async function handleModifyPlan(
   script: AnyResource,
-  params: Members,
+  params: PlainObject,
   context: CallContext,
-): Promise<Members> {
+): Promise<PlainObject> {
   if (!script.modifyPlan) throw RpcError.methodNotFound("modifyPlan");
 
   const unknownPaths = parseUnknownPaths(params.unknownPaths);
+  const currentState = joinSensitive(
+    params.currentState,
+    params.currentSensitiveState,
+  );
+
   const returned = await script.modifyPlan(
     params.id || null,
     params.planType as PlanType,
     params.nextProps ?? null,
     params.currentProps ?? null,
-    joinSensitive(params.currentState, params.currentSensitiveState),
+    currentState,
     { ...context, unknownPaths },
   );
 
-  return planResponse(returned, params.currentSensitiveState);
+  return toPlanResponse(returned, params.currentSensitiveState);
 }
 
 async function handleMigrateState(
   script: AnyResource,
-  params: Members,
+  params: PlainObject,
   context: CallContext,
-): Promise<Members> {
+): Promise<PlainObject> {
   if (!script.migrateState) throw RpcError.methodNotFound("migrateState");
 
   const attributes = await script.migrateState(
-    params.attributes as Members,
+    params.attributes as PlainObject,
     params.fromVersion as number,
     context,
   );
@@ -423,9 +448,9 @@ async function handleMigrateState(
 
 async function handleList(
   script: AnyResource,
-  params: Members,
+  params: PlainObject,
   context: CallContext,
-): Promise<Members> {
+): Promise<PlainObject> {
   if (!script.list) throw RpcError.methodNotFound("list");
 
   const { props, includeObject, limit = null, cursor = null } = params;
@@ -439,28 +464,30 @@ async function handleList(
   const revision = crypto.randomUUID();
   const read: ObjectReader = async (id) => {
     const readContext = { ...context, state: null, revision };
-    return stateResponse(await script.read?.(String(id), null, readContext));
+    const result = await script.read?.(String(id), null, readContext);
+    return toStateResponse(result);
   };
 
   const returned = await script.list(props ?? {}, query, context);
-  return await listResponse(returned, query.includeObject ? read : undefined);
+  const reader = query.includeObject ? read : undefined;
+  return await toListResponse(returned, reader);
 }
 
 /** Reads the props and state of a listed object. */
-type ObjectReader = (id: unknown) => Promise<Members>;
+type ObjectReader = (id: unknown) => Promise<PlainObject>;
 
 /** Converts the return value of `list` to a response. */
-async function listResponse(
+async function toListResponse(
   returned: unknown,
   read?: ObjectReader,
-): Promise<Members> {
+): Promise<PlainObject> {
   const page = Array.isArray(returned) ? { objects: returned } : returned;
   const { rest, diagnostics } = takeDiagnostics(page);
   if (!isRecord(rest)) return withDiagnostics({}, diagnostics);
 
-  const objects: Members[] = [];
+  const objects: PlainObject[] = [];
   for (const item of rest.objects as unknown[]) {
-    objects.push(await listedObject(item, read));
+    objects.push(await toListedObject(item, read));
   }
 
   const response = omitUndefined({ objects, cursor: rest.cursor });
@@ -468,32 +495,37 @@ async function listResponse(
 }
 
 /** Converts an item of a page. `read` completes an item that has only an ID. */
-async function listedObject(
+async function toListedObject(
   item: unknown,
   read?: ObjectReader,
-): Promise<Members> {
-  const { state, ...object }: Members = isRecord(item) ? item : { id: item };
+): Promise<PlainObject> {
+  const { state, ...object }: PlainObject = isRecord(item)
+    ? item
+    : { id: item };
 
   const hasOnlyId = object.id != null && object.props == null && state == null;
   if (!read || !hasOnlyId) {
-    return { ...stateMembers(state), ...omitUndefined(object) };
+    return { ...toStateFields(state), ...omitUndefined(object) };
   }
 
-  const found = await read(object.id);
-  if (found.exists === false) return omitUndefined(object);
-  return { ...found, ...omitUndefined(object) };
+  const readResponse = await read(object.id);
+  if (readResponse.exists === false) return omitUndefined(object);
+  return { ...readResponse, ...omitUndefined(object) };
 }
 
 /** Converts the return value of `create` or `read` to a response. */
-function stateResponse(returned: unknown): Members {
+function toStateResponse(returned: unknown): PlainObject {
   const { rest, diagnostics } = takeDiagnostics(returned);
   const { state, ...others } = toRecord(rest);
 
-  return withDiagnostics({ ...others, ...stateMembers(state) }, diagnostics);
+  return withDiagnostics({ ...others, ...toStateFields(state) }, diagnostics);
 }
 
 /** Converts the return value of `modifyPlan` to a response. */
-function planResponse(returned: unknown, storedSecrets: unknown): Members {
+function toPlanResponse(
+  returned: unknown,
+  storedSecrets: unknown,
+): PlainObject {
   if (returned === undefined || returned === null) return { noChanges: true };
 
   const { rest, diagnostics } = takeDiagnostics(returned);
@@ -509,11 +541,15 @@ function planResponse(returned: unknown, storedSecrets: unknown): Members {
   return withDiagnostics(response, diagnostics);
 }
 
-function hasNewSecret(planned: unknown, stored: unknown): boolean {
-  if (!isRecord(planned) || !isRecord(stored)) return false;
+/** Whether a planned secret differs from the stored one of the same name. */
+function hasNewSecret(
+  plannedSecrets: unknown,
+  storedSecrets: unknown,
+): boolean {
+  if (!isRecord(plannedSecrets) || !isRecord(storedSecrets)) return false;
 
-  return Object.entries(planned).some(([name, secret]) =>
-    !sameJson(secret, childOf(stored, name))
+  return Object.entries(plannedSecrets).some(([name, secret]) =>
+    !isSameJson(secret, getChild(storedSecrets, name))
   );
 }
 

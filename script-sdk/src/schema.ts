@@ -66,11 +66,11 @@ export interface Check {
   /** A protocol field that the schema need not declare. */
   reserved?: "sensitive" | "writeOnly";
   /** The paths of unknown values, whose issues are ignored. */
-  unknown?: readonly (readonly Step[])[];
+  unknownPaths?: readonly (readonly Step[])[];
 }
 
 /** Creates the check of a component's props. */
-export function propsCheck(schema: Schema, value: unknown): Check {
+export function createPropsCheck(schema: Schema, value: unknown): Check {
   return { schema, value, root: "props", reserved: "writeOnly" };
 }
 
@@ -97,19 +97,19 @@ export interface Parsed {
 
 /** Parses a value and returns its issues. A transform may still throw. */
 export async function parse(check: Check): Promise<Parsed> {
-  const { schema, value, root, reserved, unknown = [] } = check;
+  const { schema, value, root, reserved, unknownPaths = [] } = check;
 
   let result = await validate(schema, value);
   if (reserved && isRecord(value) && Object.hasOwn(value, reserved)) {
-    result = await withReserved(schema, value, reserved, result);
+    result = await preserveReservedField(schema, value, reserved, result);
   }
   if (!("issues" in result)) return { value: result.value, issues: [] };
 
   const issues: Diagnostic[] = [];
   for (const issue of result.issues) {
-    const path = pathOf(issue);
-    if (unknown.some((other) => pathsOverlap(other, path))) continue;
-    issues.push(toDiagnostic(issue, root));
+    const path = getIssuePath(issue);
+    const isUnknown = unknownPaths.some((other) => pathsOverlap(other, path));
+    if (!isUnknown) issues.push(toDiagnostic(issue, root));
   }
 
   return { value, issues };
@@ -118,7 +118,7 @@ export async function parse(check: Check): Promise<Parsed> {
 type Result = { value: unknown } | { issues: readonly Issue[] };
 
 /** Preserves a protocol field that the schema does not declare. */
-async function withReserved(
+async function preserveReservedField(
   schema: Schema,
   value: Record<string, unknown>,
   name: string,
@@ -128,7 +128,9 @@ async function withReserved(
 
   if ("issues" in result) {
     // An issue inside the field shows that the schema declares it.
-    const isDeclared = result.issues.some((issue) => pathOf(issue)[0] === name);
+    const isDeclared = result.issues.some((issue) =>
+      getIssuePath(issue)[0] === name
+    );
     if (isDeclared) return result;
 
     // A strict schema may have rejected only the field itself.
@@ -162,7 +164,7 @@ async function safeParse(
   return { value: result.data };
 }
 
-function pathOf(issue: Issue): string[] {
+function getIssuePath(issue: Issue): string[] {
   const steps = issue.path ?? [];
 
   return steps.map((step) => {
@@ -178,11 +180,13 @@ function pathsOverlap(left: readonly Step[], right: readonly Step[]): boolean {
 }
 
 function toDiagnostic(issue: Issue, root: Check["root"]): Diagnostic {
-  const path = pathOf(issue);
+  const path = getIssuePath(issue);
+  const hasPath = root !== undefined && path.length > 0;
+
   return {
     severity: "error",
     summary: SUMMARY,
     detail: issue.message,
-    propPath: root && path.length > 0 ? [root, ...path] : undefined,
+    propPath: hasPath ? [root, ...path] : undefined,
   };
 }

@@ -6,7 +6,7 @@
 
 import { isRecord } from "./diagnostics.ts";
 import type { JsonObject } from "./json_schema.ts";
-import { childOf, valueAt } from "./values.ts";
+import { ensureArray, getAtPath, getChild } from "./values.ts";
 
 /** The schemas that may apply to one value, across unions and references. */
 export class SchemaCursor {
@@ -23,14 +23,14 @@ export class SchemaCursor {
   }
 
   /** Returns the values of a keyword. The items of an array count as values. */
-  all(keyword: string): unknown[] {
+  getAll(keyword: string): unknown[] {
     const schemas = [...this.#schemas.keys()];
     return schemas.flatMap((schema) => schema[keyword] ?? []);
   }
 
   /** Whether a keyword is `true`. */
   is(keyword: string): boolean {
-    return this.all(keyword).includes(true);
+    return this.getAll(keyword).includes(true);
   }
 
   /** The constant default, if there is one. */
@@ -44,7 +44,7 @@ export class SchemaCursor {
   /** The names of the declared fields. */
   get fields(): string[] {
     const names = new Set<string>();
-    for (const properties of this.all("properties")) {
+    for (const properties of this.getAll("properties")) {
       for (const name of Object.keys(properties ?? {})) names.add(name);
     }
     return [...names];
@@ -52,14 +52,16 @@ export class SchemaCursor {
 
   /** Whether an object explicitly allows fields that it does not declare. */
   get isLoose(): boolean {
-    return this.all("additionalProperties").some((schema) => schema !== false);
+    return this.getAll("additionalProperties").some((schema) =>
+      schema !== false
+    );
   }
 
   /** Whether a field must be present and cannot be null. */
   requires(field: string): boolean {
-    if (!this.all("required").includes(field)) return false;
+    if (!this.getAll("required").includes(field)) return false;
 
-    const types = this.child(field).all("type");
+    const types = this.child(field).getAll("type");
     return !types.includes("null");
   }
 
@@ -67,7 +69,7 @@ export class SchemaCursor {
   child(key: string | number): SchemaCursor {
     const child = new SchemaCursor();
     for (const [schema, root] of this.#schemas) {
-      child.#add(subschemaOf(schema, key), root);
+      child.#add(getSubschema(schema, key), root);
     }
     return child;
   }
@@ -78,20 +80,24 @@ export class SchemaCursor {
     this.#schemas.set(schema, root);
 
     const { $ref, allOf, anyOf, oneOf } = schema;
-    for (const part of [allOf, anyOf, oneOf].flat()) {
+    const parts = [allOf, anyOf, oneOf].flatMap(ensureArray);
+    for (const part of parts) {
       this.#add(part, root);
     }
 
     if (typeof $ref === "string") {
       const path = $ref.split("/").slice(1);
-      this.#add(valueAt(root, path), root);
+      this.#add(getAtPath(root, path), root);
     }
   }
 }
 
-/** Returns the schema that applies to a field or an element. */
-function subschemaOf(schema: JsonObject, key: string | number): unknown {
-  const declared = childOf(schema.properties ?? schema.prefixItems, key);
+/**
+ * Returns the declared schema of a field or tuple element, or else the schema
+ * of all other children.
+ */
+function getSubschema(schema: JsonObject, key: string | number): unknown {
+  const declared = getChild(schema.properties ?? schema.prefixItems, key);
   const fallback = schema.items ?? schema.additionalProperties;
   return declared ?? fallback;
 }

@@ -8,13 +8,17 @@
 import { isRecord } from "./diagnostics.ts";
 import type { JsonObject } from "./json_schema.ts";
 import {
-  canonicalJson,
-  childOf,
+  getChild,
   isContainer,
-  sameJson,
+  isSameJson,
+  toCanonicalJson,
   toRecord,
 } from "./values.ts";
-import { allSchemas, type Definition, definitionOf } from "./zod_structure.ts";
+import {
+  collectSchemas,
+  type Definition,
+  getDefinition,
+} from "./zod_structure.ts";
 
 /** One call in an `evaluate` request. */
 export interface FunctionCall {
@@ -38,14 +42,16 @@ export class SchemaFunctions {
   }
 
   /** Replaces the functions in an `x-equality` value with their names. */
-  name(equality: unknown): unknown {
-    if (Array.isArray(equality)) return equality.map((rule) => this.name(rule));
+  nameEquality(equality: unknown): unknown {
+    if (Array.isArray(equality)) {
+      return equality.map((rule) => this.nameEquality(rule));
+    }
     if (typeof equality !== "function") return equality;
 
     let name = this.#comparisons.get(equality);
     if (name === undefined) {
       const equals = equality as Callback;
-      name = this.#add((left, right) => compare(equals, left, right));
+      name = this.#add((left, right) => tryEquals(equals, left, right));
       this.#comparisons.set(equality, name);
     }
 
@@ -56,15 +62,17 @@ export class SchemaFunctions {
   extract(schema: unknown, convert: () => unknown): JsonObject {
     const exportSchema = (): JsonObject => this.#nameComparisons(convert());
 
-    const isZod = definitionOf(schema) !== undefined;
-    if (isZod) return this.#withoutZodDefaults(schema, exportSchema);
+    const isZod = getDefinition(schema) !== undefined;
+    if (isZod) return this.#exportWithPlaceholders(schema, exportSchema);
 
+    // In other libraries, a default that varies between exports is a function.
     const first = exportSchema();
     const second = exportSchema();
     this.#nameVaryingDefaults(first, second, exportSchema);
     return first;
   }
 
+  /** Calls one function. Throws if its name is not registered. */
   #call(call: FunctionCall): unknown {
     const callback = this.#functions[Number(call.function)];
     if (!callback) {
@@ -79,21 +87,23 @@ export class SchemaFunctions {
     if (!isRecord(exported)) return {};
 
     const replacer = (key: string, value: unknown): unknown =>
-      key === "x-equality" ? this.name(value) : value;
+      key === "x-equality" ? this.nameEquality(value) : value;
     return JSON.parse(JSON.stringify(exported, replacer));
   }
 
   /**
-   * Zod would call default functions, so they return placeholders meanwhile.
+   * Exports a Zod schema while its default functions return placeholders,
+   * because Zod would otherwise call them.
    */
-  #withoutZodDefaults(
+  #exportWithPlaceholders(
     root: unknown,
     exportSchema: () => JsonObject,
   ): JsonObject {
     const getters = this.#replaceZodDefaults(root);
 
     try {
-      return JSON.parse(JSON.stringify(exportSchema()), liftPlaceholder);
+      const json = JSON.stringify(exportSchema());
+      return JSON.parse(json, liftPlaceholder);
     } finally {
       for (const [def, getter] of getters) {
         Object.defineProperty(def, "defaultValue", getter);
@@ -108,7 +118,10 @@ export class SchemaFunctions {
     const getters = new Map<Definition, PropertyDescriptor>();
 
     // Derived schemas can share a definition.
-    const schemasByDefinition = Map.groupBy(allSchemas(root), definitionOf);
+    const schemasByDefinition = Map.groupBy(
+      collectSchemas(root),
+      getDefinition,
+    );
     for (const [def, [schema]] of schemasByDefinition) {
       if (!def) continue;
 
@@ -127,10 +140,7 @@ export class SchemaFunctions {
     return getters;
   }
 
-  /**
-   * Names the defaults that differ between two exports of a schema, which is
-   * the only sign of a function in libraries other than Zod.
-   */
+  /** Replaces the defaults in `first` that differ in `second` with names. */
   #nameVaryingDefaults(
     first: unknown,
     second: unknown,
@@ -139,8 +149,8 @@ export class SchemaFunctions {
     if (!isContainer(first)) return;
 
     for (const [key, firstChild] of Object.entries(first)) {
-      const secondChild = childOf(second, key);
-      const exportChild = (): unknown => childOf(exportAgain(), key);
+      const secondChild = getChild(second, key);
+      const exportChild = (): unknown => getChild(exportAgain(), key);
 
       if (key !== "default") {
         this.#nameVaryingDefaults(firstChild, secondChild, exportChild);
@@ -148,7 +158,7 @@ export class SchemaFunctions {
       }
 
       const name = this.#add(exportChild);
-      if (!sameJson(firstChild, secondChild)) {
+      if (!isSameJson(firstChild, secondChild)) {
         Reflect.deleteProperty(first, key);
         Reflect.set(first, DEFAULT_FUNCTION, name);
       }
@@ -164,7 +174,7 @@ export class SchemaFunctions {
 }
 
 /** Calls a script's equality function. An error counts as a difference. */
-async function compare(
+async function tryEquals(
   equals: Callback,
   left: unknown,
   right: unknown,
@@ -180,8 +190,8 @@ async function compare(
 
 /** A JSON reviver that turns a placeholder in `default` into a keyword. */
 function liftPlaceholder(_key: string, schema: unknown): unknown {
-  const placeholder = childOf(schema, "default");
-  const name = childOf(placeholder, DEFAULT_FUNCTION);
+  const placeholder = getChild(schema, "default");
+  const name = getChild(placeholder, DEFAULT_FUNCTION);
   if (!name) return schema;
 
   const { default: _, ...keywords } = toRecord(schema);
@@ -189,23 +199,24 @@ function liftPlaceholder(_key: string, schema: unknown): unknown {
 }
 
 /**
- * Zod hides both constants and functions behind one getter. It copies a
- * constant, and that is the only way to tell it from a function that happens
- * to return the same value twice, such as today's date.
+ * Whether the default of a Zod schema is a function. Zod hides constants and
+ * functions behind one getter, but copies only constants. The copy tells a
+ * constant from a function that returns the same value twice, such as today's
+ * date.
  */
 function hasFunctionDefault(schema: unknown): boolean {
   try {
     const first = readDefault(schema);
     const second = readDefault(schema);
-    if (!sameJson(first.value, second.value)) return true;
+    if (!isSameJson(first.value, second.value)) return true;
 
     // `() => []` is the usual way to write a constant that is not shared.
-    const json = canonicalJson(first.value);
+    const json = toCanonicalJson(first.value);
     if (json === "[]" || json === "{}") return false;
 
     // The lack of a copy only counts if this version of Zod copies constants.
-    const constant = (schema as { default?: Callback }).default?.(0);
-    return !first.copied && readDefault(constant).copied;
+    const constantSchema = (schema as { default?: Callback }).default?.(0);
+    return !first.copied && readDefault(constantSchema).copied;
   } catch {
     // For example, the function needs a permission.
     return true;
@@ -215,20 +226,20 @@ function hasFunctionDefault(schema: unknown): boolean {
 /** Reads a default, and observes the type test with which Zod starts a copy. */
 function readDefault(schema: unknown): { value: unknown; copied: boolean } {
   const { isArray } = Array;
-  const tested: unknown[] = [];
+  const testedValues: unknown[] = [];
 
   Array.isArray = (item): item is unknown[] => {
-    tested.push(item);
+    testedValues.push(item);
     return isArray(item);
   };
 
   let value: unknown;
   try {
-    value = definitionOf(schema)?.defaultValue;
+    value = getDefinition(schema)?.defaultValue;
   } finally {
     Array.isArray = isArray;
   }
 
-  const copied = tested.length > 0 && sameJson(tested[0], value);
+  const copied = testedValues.length > 0 && isSameJson(testedValues[0], value);
   return { value, copied };
 }

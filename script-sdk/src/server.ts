@@ -5,7 +5,7 @@
  */
 
 import { connectToHost } from "./channel.ts";
-import { markLevels } from "./console.ts";
+import { enableLevelPrefixes } from "./console.ts";
 import type { Caller } from "./context.ts";
 import {
   code,
@@ -17,13 +17,13 @@ import {
 import {
   dispatch,
   lifecycle,
-  type Members,
+  type PlainObject,
   type Provider,
   type ProviderOptions,
   withWarnings,
 } from "./provider.ts";
 import { containUncaughtErrors, takeUncaughtErrors } from "./uncaught.ts";
-import { childOf } from "./values.ts";
+import { getChild } from "./values.ts";
 
 /** Set by the testing helpers to disable the stdio server. */
 const TESTING = Symbol.for("denobridge.testing");
@@ -59,16 +59,19 @@ export function serveSoon(provider: Provider, options: ProviderOptions): void {
   if (typeof collect === "function") {
     // Call synchronously: the collector identifies the module from the stack.
     collect((method: string, params: unknown) =>
-      provider[dispatch](method, params, silentCaller())
+      provider[dispatch](method, params, createSilentCaller())
     );
     return;
   }
 
-  onceLoaded(() => serve(provider, options));
+  serveWhenLoaded(() => serve(provider, options));
 }
 
-/** Calls `serve` once the script has finished loading, except in tests. */
-export function onceLoaded(serve: () => Promise<void>): void {
+/**
+ * Calls `serve` once the script has finished loading, except in tests. Exits if
+ * the script already serves something else.
+ */
+export function serveWhenLoaded(serve: () => Promise<void>): void {
   setTimeout(() => {
     if (Object.hasOwn(globalThis, TESTING)) return;
 
@@ -84,6 +87,7 @@ export function onceLoaded(serve: () => Promise<void>): void {
   });
 }
 
+/** Handles requests from the host until it disconnects. */
 async function serve(
   provider: Provider,
   options: ProviderOptions,
@@ -101,11 +105,11 @@ async function serve(
       return {};
     }
 
-    const caller = hostCaller(connection, incoming);
+    const caller = createHostCaller(connection, incoming);
     const response = await provider[dispatch](method, params, caller);
     if (PLAIN_METHODS.includes(method)) return response;
 
-    return withWarnings(response as Members, takeUncaughtErrors());
+    return withWarnings(response as PlainObject, takeUncaughtErrors());
   };
 
   containUncaughtErrors();
@@ -128,8 +132,8 @@ function handleHealth(
   provider: Provider,
   options: ProviderOptions,
   params: unknown,
-): Members {
-  if (childOf(params, "logLevels") === true) markLevels();
+): PlainObject {
+  if (getChild(params, "logLevels") === true) enableLevelPrefixes();
 
   return {
     ok: true,
@@ -150,7 +154,7 @@ export async function shutDown(connection: Connection): Promise<void> {
 }
 
 /** Creates a caller that discards progress and never cancels. */
-function silentCaller(): Caller {
+function createSilentCaller(): Caller {
   return {
     signal: new AbortController().signal,
     progress: () => Promise.resolve(),
@@ -158,7 +162,7 @@ function silentCaller(): Caller {
 }
 
 /** Creates a caller that forwards to the host, on behalf of one request. */
-function hostCaller(connection: Connection, incoming: Incoming): Caller {
+function createHostCaller(connection: Connection, incoming: Incoming): Caller {
   const { id: requestId, signal } = incoming;
 
   return {

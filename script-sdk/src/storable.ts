@@ -7,10 +7,10 @@
 
 import type { CreateContext } from "./context.ts";
 import { type Diagnostic, isRecord } from "./diagnostics.ts";
-import { jsonValue } from "./json_rpc.ts";
-import { storedId } from "./object_id.ts";
-import type { Members } from "./provider.ts";
-import { messageOf } from "./thrown.ts";
+import { jsonReplacer } from "./json_rpc.ts";
+import { normalizeId } from "./object_id.ts";
+import type { PlainObject } from "./provider.ts";
+import { getMessage } from "./thrown.ts";
 
 /** The fields of a response that hold outputs, and their names in a script. */
 const OUTPUT_FIELDS = { state: "state", sensitiveState: "state.sensitive" };
@@ -25,47 +25,56 @@ export async function reportIdOnError<T>(
     return await convert();
   } catch (error) {
     const result = returned as { id?: unknown } | null | undefined;
-    const id = storedId(result?.id);
+    const id = normalizeId(result?.id);
     if (id !== undefined) await context.reportId(id);
     throw error;
   }
 }
 
-/** Replaces each output that JSON cannot hold with an error that names it. */
-export function withStorableOutputs(response: Members): Members {
-  if (serializationError(response) === undefined) return response;
+/**
+ * Returns `response` if JSON can hold it. Otherwise, keeps only its ID,
+ * diagnostics and serializable outputs, and adds an error for each dropped
+ * output.
+ */
+export function withStorableOutputs(response: PlainObject): PlainObject {
+  if (findSerializationError(response) === undefined) return response;
 
-  const reported = response.diagnostics as Diagnostic[] | undefined;
-  const diagnostics = [...reported ?? []];
-  const storable: Members = { id: response.id, diagnostics };
+  const ownDiagnostics = response.diagnostics as Diagnostic[] | undefined;
+  const diagnostics = [...ownDiagnostics ?? []];
+  const storable: PlainObject = { id: response.id, diagnostics };
 
   for (const [field, path] of Object.entries(OUTPUT_FIELDS)) {
-    storable[field] = storableValue(response[field], path, diagnostics);
+    storable[field] = dropUnstorable(response[field], path, diagnostics);
   }
   return storable;
 }
 
-/** Returns `value` without the fields that JSON cannot hold. */
-function storableValue(
+/**
+ * Returns `value` without the fields that JSON cannot hold, and adds an error
+ * to `diagnostics` for each. Drops any other unserializable value entirely.
+ */
+function dropUnstorable(
   value: unknown,
   path: string,
   diagnostics: Diagnostic[],
 ): unknown {
-  const error = serializationError(value);
+  const error = findSerializationError(value);
   if (error === undefined) return value;
 
   if (!isRecord(value)) {
-    diagnostics.push(unstorableOutput(path, error));
+    diagnostics.push(createUnstorableDiagnostic(path, error));
     return undefined;
   }
 
-  const fields: Members = {};
+  const fields: PlainObject = {};
   for (const [name, field] of Object.entries(value)) {
-    const fieldError = serializationError(field);
+    const fieldError = findSerializationError(field);
     if (fieldError === undefined) {
       fields[name] = field;
     } else {
-      diagnostics.push(unstorableOutput(`${path}.${name}`, fieldError));
+      diagnostics.push(
+        createUnstorableDiagnostic(`${path}.${name}`, fieldError),
+      );
     }
   }
   return fields;
@@ -74,17 +83,17 @@ function storableValue(
 /**
  * Returns the reason why `value` cannot be written as JSON, if there is one.
  */
-function serializationError(value: unknown): string | undefined {
+function findSerializationError(value: unknown): string | undefined {
   try {
-    JSON.stringify(value, jsonValue);
+    JSON.stringify(value, jsonReplacer);
     return undefined;
   } catch (error) {
-    const [firstLine] = messageOf(error).split("\n");
+    const [firstLine] = getMessage(error).split("\n");
     return firstLine;
   }
 }
 
-function unstorableOutput(path: string, reason: string): Diagnostic {
+function createUnstorableDiagnostic(path: string, reason: string): Diagnostic {
   return {
     severity: "error",
     summary: "An output cannot be stored",

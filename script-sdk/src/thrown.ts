@@ -5,7 +5,7 @@
  * @module
  */
 
-import { stackFrames } from "./frames.ts";
+import { getStackFrames } from "./frames.ts";
 
 const MAX_CAUSES = 8;
 const MAX_FIELDS = 10;
@@ -25,9 +25,9 @@ const EXPLANATIONS = [
 ];
 
 /** Returns a readable message for any value. Never throws. */
-export function messageOf(thrown: unknown): string {
+export function getMessage(thrown: unknown): string {
   try {
-    if (isObject(thrown)) return objectMessage(thrown);
+    if (isObject(thrown)) return formatObject(thrown);
 
     if (thrown === undefined || thrown === null || thrown === "") {
       return `The script threw ${JSON.stringify(thrown)}`;
@@ -39,23 +39,24 @@ export function messageOf(thrown: unknown): string {
 }
 
 /** Returns the messages of the errors that led to `thrown`, nearest first. */
-export function causesOf(thrown: unknown): string[] {
+export function getCauses(thrown: unknown): string[] {
   // Iterating over a set also visits the entries that the loop adds.
   const seen = new Set([thrown]);
   try {
     for (const error of seen) {
       if (seen.size > MAX_CAUSES) break;
-      for (const cause of directCauses(error)) seen.add(cause);
+      for (const cause of getDirectCauses(error)) seen.add(cause);
     }
   } catch {
     // A getter failed. Report the causes that were found before it.
   }
 
   const causes = [...seen].slice(1, MAX_CAUSES + 1);
-  return causes.map(causeMessage);
+  return causes.map(formatCause);
 }
 
-function directCauses(error: unknown): unknown[] {
+/** Returns an error's `cause`, and the errors of an `AggregateError`. */
+function getDirectCauses(error: unknown): unknown[] {
   if (!isObject(error)) return [];
 
   const aggregated = error instanceof AggregateError ? error.errors : [];
@@ -63,24 +64,27 @@ function directCauses(error: unknown): unknown[] {
   return causes.filter((cause) => cause !== undefined && cause !== null);
 }
 
-/** Like {@linkcode messageOf}, but also shows the name of a plain `Error`. */
-function causeMessage(cause: unknown): string {
+/** Like {@linkcode getMessage}, but also shows the name of a plain `Error`. */
+function formatCause(cause: unknown): string {
   const isPlainError = cause instanceof Error && cause.name === "Error";
-  const message = messageOf(cause);
+  const message = getMessage(cause);
   return isPlainError ? `Error: ${message}` : message;
 }
 
 /** Returns the message of a thrown value, followed by its stack frames. */
-export function traceOf(thrown: unknown): string {
-  return [messageOf(thrown), ...stackFrames(thrown)].join("\n");
+export function formatTrace(thrown: unknown): string {
+  return [getMessage(thrown), ...getStackFrames(thrown)].join("\n");
 }
 
-function objectMessage(thrown: Record<string, unknown>): string {
+/**
+ * Formats an object by its message, or else its explanatory fields, or else the
+ * names of its fields.
+ */
+function formatObject(thrown: Record<string, unknown>): string {
   const { name, message } = thrown;
-  const hasMessage = typeof message === "string" && message !== "";
-  const text = hasMessage ? message : formatExplanation(thrown);
+  const text = isNonEmptyString(message) ? message : formatExplanation(thrown);
 
-  if (thrown instanceof Error) return errorMessage(name, text);
+  if (thrown instanceof Error) return formatError(name, text);
   if (text !== "") return text;
 
   const fields = Object.keys(thrown).slice(0, MAX_FIELDS);
@@ -89,11 +93,9 @@ function objectMessage(thrown: Record<string, unknown>): string {
 }
 
 /** Prefixes the message of an error with its name, unless that is `Error`. */
-function errorMessage(name: unknown, text: string): string {
+function formatError(name: unknown, text: string): string {
   const parts: string[] = [];
-  if (typeof name === "string" && name !== "" && name !== "Error") {
-    parts.push(name);
-  }
+  if (isNonEmptyString(name) && name !== "Error") parts.push(name);
   if (text !== "") parts.push(text);
 
   if (parts.length === 0) return "Error without message";
@@ -105,24 +107,29 @@ export function formatExplanation(thrown: Record<string, unknown>): string {
   const parts: string[] = [];
 
   for (const field of EXPLANATIONS) {
-    const texts = textsIn(thrown[field]);
-    if (texts.length > 0) parts.push(`${field}: ${texts.join("; ")}`);
+    const messages = extractMessages(thrown[field]);
+    if (messages.length > 0) parts.push(`${field}: ${messages.join("; ")}`);
   }
 
   return parts.join(", ");
 }
 
 /** Returns the strings, numbers and messages in a value or a list of values. */
-function textsIn(field: unknown): string[] {
-  const texts: string[] = [];
+function extractMessages(field: unknown): string[] {
+  const items = Array.isArray(field) ? field : [field];
+  const messages: string[] = [];
 
-  for (const item of [field].flat()) {
+  for (const item of items) {
     const value = isObject(item) ? item.message : item;
-    const isText = typeof value === "string" && value !== "";
-    if (isText || Number.isFinite(value)) texts.push(String(value));
+    const isReadable = isNonEmptyString(value) || Number.isFinite(value);
+    if (isReadable) messages.push(String(value));
   }
 
-  return texts;
+  return messages;
+}
+
+function isNonEmptyString(value: unknown): value is string {
+  return typeof value === "string" && value !== "";
 }
 
 function isObject(value: unknown): value is Record<string, unknown> {

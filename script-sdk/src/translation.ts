@@ -4,7 +4,7 @@
  * @module
  */
 
-import { canonicalJson, childOf, isContainer } from "./values.ts";
+import { getChild, isContainer, toCanonicalJson } from "./values.ts";
 
 /** A value before and after parsing. */
 export interface Translation {
@@ -15,12 +15,17 @@ export interface Translation {
 }
 
 /** Returns the counterpart of an object's field or a tuple's element. */
-export function fieldOf(known: Translation, key: string | number): Translation {
-  const alternatives = known.alternatives?.map((other) => fieldOf(other, key));
+export function getChildCounterpart(
+  parent: Translation,
+  key: string | number,
+): Translation {
+  const alternatives = parent.alternatives?.map((other) =>
+    getChildCounterpart(other, key)
+  );
 
   return {
-    input: childOf(known.input, key),
-    output: childOf(known.output, key),
+    input: getChild(parent.input, key),
+    output: getChild(parent.output, key),
     alternatives: alternatives?.filter(isTransformed),
   };
 }
@@ -30,45 +35,51 @@ function isTransformed({ input, output }: Translation): boolean {
 }
 
 /**
- * Finds the counterparts of array elements by content, because a server may
- * reorder and modify them. Among equally good matches, position decides.
+ * Creates a function that finds the counterparts of array elements by content,
+ * because a server may reorder and modify them. Among equally good matches,
+ * position decides.
  */
-export function elementFinder(
-  known: Translation,
+export function createElementFinder(
+  parent: Translation,
 ): (element: unknown, key: string) => Translation {
-  const { input, output, alternatives: otherArrays = [] } = known;
-  const elements = elementsOf({ input, output });
-  const alternatives = [...elements, ...otherArrays.flatMap(elementsOf)];
+  const { input, output, alternatives: otherArrays = [] } = parent;
+  const elements = splitElements({ input, output });
+  const alternatives = [...elements, ...otherArrays.flatMap(splitElements)];
 
   const unmatched = new Map<Translation, Set<string>>();
   for (const element of elements) {
-    unmatched.set(element, new Set(leavesOf(element.output)));
+    const leaves = collectLeaves(element.output);
+    unmatched.set(element, new Set(leaves));
   }
 
   return (element, key) => {
-    const match = takeBestMatch(unmatched, element, elements[Number(key)]);
+    const samePosition = elements[Number(key)];
+    const match = takeBestMatch(unmatched, element, samePosition);
     return { input: match?.input, output: match?.output, alternatives };
   };
 }
 
 /**
  * Removes and returns the candidate that shares the most leaves with `element`.
- * Returns `inPlace` if none shares any.
+ * Returns `samePosition` if none shares any.
  */
 function takeBestMatch(
   candidates: Map<Translation, Set<string>>,
   element: unknown,
-  inPlace: Translation | undefined,
+  samePosition: Translation | undefined,
 ): Translation | undefined {
-  const wanted = leavesOf(element);
-  let best = inPlace;
+  const elementLeaves = collectLeaves(element);
+  let best = samePosition;
   let bestScore = 0;
 
   for (const [candidate, candidateLeaves] of candidates) {
-    const shared = wanted.filter((leaf) => candidateLeaves.has(leaf));
-    const score = shared.length / (wanted.length + candidateLeaves.size);
+    const sharedLeaves = elementLeaves.filter((leaf) =>
+      candidateLeaves.has(leaf)
+    );
+    const score = sharedLeaves.length /
+      (elementLeaves.length + candidateLeaves.size);
 
-    const winsTie = score === bestScore && candidate === inPlace;
+    const winsTie = score === bestScore && candidate === samePosition;
     if (score > bestScore || winsTie) {
       best = candidate;
       bestScore = score;
@@ -79,21 +90,21 @@ function takeBestMatch(
   return best;
 }
 
-function elementsOf(known: Translation): Translation[] {
-  if (!Array.isArray(known.output)) return [];
-  return known.output.map((_, index) => fieldOf(known, index));
+function splitElements(parent: Translation): Translation[] {
+  if (!Array.isArray(parent.output)) return [];
+  return parent.output.map((_, index) => getChildCounterpart(parent, index));
 }
 
 /**
  * Lists the scalars in a value with their paths, ignoring case and array order.
  */
-function leavesOf(value: unknown, path = ""): string[] {
+function collectLeaves(value: unknown, path = ""): string[] {
   if (!isContainer(value)) {
-    return [`${path}=${canonicalJson(value)}`.toLowerCase()];
+    return [`${path}=${toCanonicalJson(value)}`.toLowerCase()];
   }
 
   return Object.entries(value).flatMap(([key, child]) => {
     const childPath = Array.isArray(value) ? path : `${path}.${key}`;
-    return leavesOf(child, childPath);
+    return collectLeaves(child, childPath);
   });
 }

@@ -6,35 +6,35 @@
  */
 
 import type { Diagnostic } from "./diagnostics.ts";
-import { causesOf, messageOf, traceOf } from "./thrown.ts";
+import { formatTrace, getCauses, getMessage } from "./thrown.ts";
 
 /** The messages that no response has reported yet. */
-const pending = new Set<string>();
+const unreportedMessages = new Set<string>();
 
 /** Records uncaught errors and unhandled rejections instead of exiting. */
 export function containUncaughtErrors(): void {
   addEventListener(
     "unhandledrejection",
-    (event) => record(event, event.reason),
+    (event) => recordError(event, event.reason),
   );
-  addEventListener("error", (event) => record(event, event.error));
+  addEventListener("error", (event) => recordError(event, event.error));
 }
 
-function record(event: Event, thrown: unknown): void {
+function recordError(event: Event, thrown: unknown): void {
   // The script has handled the error itself.
   if (event.defaultPrevented) return;
 
   event.preventDefault();
-  console.debug(`Unhandled error: ${traceOf(thrown)}`);
+  console.debug(`Unhandled error: ${formatTrace(thrown)}`);
 
-  const messages = [messageOf(thrown), ...causesOf(thrown)];
-  pending.add(messages.join("\ncaused by: "));
+  const messages = [getMessage(thrown), ...getCauses(thrown)];
+  unreportedMessages.add(messages.join("\ncaused by: "));
 }
 
 /** Returns a warning for each error since the last call of this function. */
 export function takeUncaughtErrors(): Diagnostic[] {
-  const messages = [...pending];
-  pending.clear();
+  const messages = [...unreportedMessages];
+  unreportedMessages.clear();
 
   return messages.map((message) => ({
     severity: "warning",

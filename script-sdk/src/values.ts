@@ -5,21 +5,21 @@
  */
 
 import { isRecord } from "./diagnostics.ts";
-import { jsonValue } from "./json_rpc.ts";
+import { jsonReplacer } from "./json_rpc.ts";
 
 /** Whether two values have the same JSON, apart from the order of keys. */
-export function sameJson(left: unknown, right: unknown): boolean {
-  return left === right || canonicalJson(left) === canonicalJson(right);
+export function isSameJson(left: unknown, right: unknown): boolean {
+  return left === right || toCanonicalJson(left) === toCanonicalJson(right);
 }
 
 /** Serializes a value as JSON with sorted keys. */
-export function canonicalJson(value: unknown): string | undefined {
+export function toCanonicalJson(value: unknown): string | undefined {
   return JSON.stringify(value, sortKeys);
 }
 
 /** A JSON replacer that sorts the keys of objects and maps. */
 function sortKeys(key: string, value: unknown): unknown {
-  const json = jsonValue(key, value);
+  const json = jsonReplacer(key, value);
   if (!isRecord(value) || !isRecord(json)) return json;
 
   const entries = Object.entries(json);
@@ -49,14 +49,19 @@ export function toArray(value: unknown): unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
+/** Returns `value` if it is an array, and otherwise wraps it in one. */
+export function ensureArray(value: unknown): unknown[] {
+  return Array.isArray(value) ? value : [value];
+}
+
 /** Returns the distinct keys of the arrays and plain objects among `values`. */
-export function keysOf(...values: unknown[]): string[] {
+export function collectKeys(...values: unknown[]): string[] {
   const keys = values.filter(isContainer).flatMap(Object.keys);
   return [...new Set(keys)];
 }
 
 /** Returns a value's own field or element, if it has one. */
-export function childOf(value: unknown, key: string | number): unknown {
+export function getChild(value: unknown, key: string | number): unknown {
   if (typeof value !== "object" || value === null) return undefined;
   if (!Object.hasOwn(value, key)) return undefined;
 
@@ -64,20 +69,23 @@ export function childOf(value: unknown, key: string | number): unknown {
 }
 
 /** Returns the part of a value at a path of field names and indexes. */
-export function valueAt(
+export function getAtPath(
   value: unknown,
   path: readonly (string | number)[],
 ): unknown {
-  return path.reduce(childOf, value);
+  return path.reduce(getChild, value);
 }
 
-/** Returns the part of a value at a path such as `meta.next`. */
+/**
+ * Returns the field named `path`, or else the nested field at a dotted path
+ * such as `meta.next`. Without a path, returns `value`.
+ */
 // deno-lint-ignore no-explicit-any
-export function fieldAt(value: unknown, path: string | undefined): any {
+export function getField(value: unknown, path: string | undefined): any {
   if (!path) return value;
 
   // The name of a field can itself contain dots, as in `@odata.nextLink`.
-  return childOf(value, path) ?? valueAt(value, path.split("."));
+  return getChild(value, path) ?? getAtPath(value, path.split("."));
 }
 
 /** Returns an object with the same keys as `object`, and mapped values. */
@@ -91,25 +99,26 @@ export function mapValues<T>(
 }
 
 /**
- * Maps the elements of an array, or the fields of an object and `moreKeys`.
+ * Maps the elements of an array, or the fields of an object and `extraKeys`.
  * Fields that map to `undefined` are omitted.
  */
 export async function mapChildren(
   value: object,
   map: (child: unknown, key: string) => unknown,
-  moreKeys: readonly string[] = [],
+  extraKeys: readonly string[] = [],
 ): Promise<unknown> {
   if (Array.isArray(value)) {
     const elements = value.map((element, index) => map(element, String(index)));
     return await Promise.all(elements);
   }
 
-  const keys = new Set([...moreKeys, ...Object.keys(value)]);
+  const keys = new Set([...extraKeys, ...Object.keys(value)]);
   const pending = [...keys].map(async (key) => {
-    const child = await map(childOf(value, key), key);
+    const child = await map(getChild(value, key), key);
     return [key, child];
   });
 
   const entries = await Promise.all(pending);
-  return Object.fromEntries(entries.filter(([, child]) => child !== undefined));
+  const definedEntries = entries.filter(([, child]) => child !== undefined);
+  return Object.fromEntries(definedEntries);
 }

@@ -11,57 +11,61 @@ import {
   isDiagnostics,
   isRecord,
 } from "./diagnostics.ts";
-import type { Members } from "./provider.ts";
+import type { PlainObject } from "./provider.ts";
 
 /** A value or a promise of a value. */
 export type Awaitable<T> = T | Promise<T>;
 
 /** Adds the write-only props under `writeOnly`, if there are any. */
 export function joinProps(props: unknown, writeOnly: unknown): unknown {
-  return join(props, "writeOnly", writeOnly);
+  return attachField(props, "writeOnly", writeOnly);
 }
 
 /**
  * Adds the secrets of a state or result under `sensitive`, if there are any.
  */
-export function joinSensitive(open: unknown, sensitive: unknown): unknown {
-  return join(open, "sensitive", sensitive);
+export function joinSensitive(plain: unknown, sensitive: unknown): unknown {
+  return attachField(plain, "sensitive", sensitive);
 }
 
-/** Adds a field unless it is empty, which strict schemas would reject. */
-function join(value: unknown, name: string, part: unknown): unknown {
+/**
+ * Adds `part` to an object as the field `name`, unless it is nullish, which
+ * strict schemas would reject. A nullish `value` counts as an empty object, or
+ * becomes `null` if there is nothing to add.
+ */
+function attachField(value: unknown, name: string, part: unknown): unknown {
   if (part === null || part === undefined) return value ?? null;
   if (value === null || value === undefined) return { [name]: part };
   return isRecord(value) ? { ...value, [name]: part } : value;
 }
 
-/** Splits the secrets off: `[open, sensitive]`. */
+/** Splits a value into its plain fields and its `sensitive` field. */
 export function splitSensitive(value: unknown): [unknown, unknown] {
   if (!isRecord(value) || !Object.hasOwn(value, "sensitive")) {
     return [value, undefined];
   }
 
-  const { sensitive, ...open } = value;
-  return [open, sensitive];
+  const { sensitive, ...plain } = value;
+  return [plain, sensitive];
 }
 
 /** Returns the `state` and `sensitiveState` fields of a response. */
-export function stateMembers(state: unknown): Members {
-  const [open, sensitive] = splitSensitive(state);
-  return omitUndefined({ state: open, sensitiveState: sensitive });
+export function toStateFields(state: unknown): PlainObject {
+  const [plain, sensitive] = splitSensitive(state);
+  return omitUndefined({ state: plain, sensitiveState: sensitive });
 }
 
 /** Returns the `result` and `sensitiveResult` fields of a response. */
-export function resultMembers(result: unknown): Members {
-  const [open, sensitive] = splitSensitive(result);
-  return omitUndefined({ result: open, sensitiveResult: sensitive });
+export function toResultFields(result: unknown): PlainObject {
+  const [plain, sensitive] = splitSensitive(result);
+  return omitUndefined({ result: plain, sensitiveResult: sensitive });
 }
 
 /** Removes `undefined` fields. */
-export function omitUndefined(members: Members): Members {
-  const entries = Object.entries(members);
-  const present = entries.filter(([, value]) => value !== undefined);
-  return Object.fromEntries(present);
+export function omitUndefined(fields: PlainObject): PlainObject {
+  const entries = Object.entries(fields);
+  const definedEntries = entries.filter(([, value]) => value !== undefined);
+  return Object.fromEntries(definedEntries);
 }
 
 /** Separates the diagnostics from a method's return value. */
@@ -94,14 +98,14 @@ export function takeValue(
 
 /** Adds diagnostics to a response, if there are any. */
 export function withDiagnostics(
-  members: Members,
+  response: PlainObject,
   diagnostics: Diagnostic[],
-): Members {
-  return diagnostics.length > 0 ? { ...members, diagnostics } : members;
+): PlainObject {
+  return diagnostics.length > 0 ? { ...response, diagnostics } : response;
 }
 
 /** Returns the response of a method that only reports completion. */
-export function doneMembers(returned: unknown): Members {
+export function toDoneResponse(returned: unknown): PlainObject {
   const { diagnostics } = takeDiagnostics(returned);
   if (hasError(diagnostics)) return { diagnostics };
 

@@ -10,7 +10,7 @@ import {
   ActionProvider,
   type ActionProviderMethods,
 } from "./action.ts";
-import { type AnyResource, checkedResource } from "./checked_resource.ts";
+import { type AnyResource, createCheckedResource } from "./checked_resource.ts";
 import {
   type DatasourceOptions,
   DatasourceProvider,
@@ -30,10 +30,10 @@ import {
 } from "./resource.ts";
 import {
   type Check,
+  createPropsCheck,
   type Infer,
   type InferInput,
   parseOrThrow,
-  propsCheck,
   type Schema,
 } from "./schema.ts";
 import { takeDiagnostics, takeValue } from "./wire.ts";
@@ -90,17 +90,18 @@ export class ZodResourceProvider<
       | ZodResourceOptions,
     lastOptions?: ZodResourceOptions,
   ) {
-    let state: Schema | undefined;
-    let rest: unknown[] = [stateSchemaOrMethods, methodsOrOptions];
-    if (isSchema(stateSchemaOrMethods)) {
-      state = stateSchemaOrMethods;
-      rest = [methodsOrOptions, lastOptions];
-    }
+    // Without a state schema, the later arguments move up by one.
+    const hasState = isSchema(stateSchemaOrMethods);
+    const state = hasState ? stateSchemaOrMethods as Schema : undefined;
+    const methods =
+      (hasState ? methodsOrOptions : stateSchemaOrMethods) as AnyResource;
+    const options = (hasState ? lastOptions : methodsOrOptions) as
+      | ZodResourceOptions
+      | undefined;
 
-    const [methods, options] = rest as [AnyResource, ZodResourceOptions?];
     const getFixes = () => options?.fixes;
 
-    super(checkedResource(propsSchema, state, methods, getFixes), {
+    super(createCheckedResource(propsSchema, state, methods, getFixes), {
       ...options,
       schema: { ...options?.schema, props: propsSchema, state },
     });
@@ -137,9 +138,11 @@ export class ZodDatasourceProvider<
   ) {
     super({
       async read(input, context) {
-        const props = await parseOrThrow(propsCheck(propsSchema, input));
+        const props = await parseOrThrow(createPropsCheck(propsSchema, input));
         const returned = await methods.read(props as Infer<TProps>, context);
-        return await checkResult(returned, resultSchema) as Infer<TResult>;
+        return await parseReturnedResult(returned, resultSchema) as Infer<
+          TResult
+        >;
       },
     }, { ...options, schema: { props: propsSchema, result: resultSchema } });
   }
@@ -171,7 +174,7 @@ export class ZodEphemeralResourceProvider<
     options?: Omit<EphemeralResourceOptions, "schema">,
   ) {
     super(
-      checkedEphemeral(
+      createCheckedEphemeral(
         propsSchema,
         resultSchema,
         privateDataSchema,
@@ -193,7 +196,7 @@ export class ZodActionProvider<TProps extends Schema>
   ) {
     super({
       async invoke(input, progress, context) {
-        const props = await parseOrThrow(propsCheck(propsSchema, input));
+        const props = await parseOrThrow(createPropsCheck(propsSchema, input));
         return await methods.invoke(props as Infer<TProps>, progress, context);
       },
     }, { ...options, schema: { props: propsSchema } });
@@ -218,7 +221,7 @@ async function parseResult(schema: Schema, value: unknown): Promise<unknown> {
 }
 
 /** Parses a result that is returned alone or alongside diagnostics. */
-async function checkResult(
+async function parseReturnedResult(
   returned: unknown,
   schema: Schema,
 ): Promise<unknown> {
@@ -241,7 +244,7 @@ async function parsePrivateData(
 }
 
 /** Parses the private data in the return value of `open` or `renew`. */
-async function checkLease<T>(schema: Schema, lease: T): Promise<T> {
+async function parseLease<T>(schema: Schema, lease: T): Promise<T> {
   if (!isRecord(lease) || lease.privateData == null) return lease;
 
   const privateData = await parsePrivateData(schema, lease.privateData);
@@ -249,7 +252,7 @@ async function checkLease<T>(schema: Schema, lease: T): Promise<T> {
 }
 
 /** Wraps `methods` so that they receive and return parsed values. */
-function checkedEphemeral(
+function createCheckedEphemeral(
   propsSchema: Schema,
   resultSchema: Schema,
   privateDataSchema: Schema,
@@ -257,9 +260,9 @@ function checkedEphemeral(
 ): AnyEphemeral {
   const checked: AnyEphemeral = {
     async open(input, context) {
-      const props = await parseOrThrow(propsCheck(propsSchema, input));
+      const props = await parseOrThrow(createPropsCheck(propsSchema, input));
       const returned = await methods.open(props, context);
-      const lease = await checkLease(privateDataSchema, returned);
+      const lease = await parseLease(privateDataSchema, returned);
 
       const { rest } = takeDiagnostics(lease);
       if (!isRecord(rest)) return lease;
@@ -271,16 +274,16 @@ function checkedEphemeral(
 
   const { renew, close } = methods;
   if (renew) {
-    checked.renew = async (stored, context) => {
-      const privateData = await parsePrivateData(privateDataSchema, stored);
+    checked.renew = async (storedData, context) => {
+      const privateData = await parsePrivateData(privateDataSchema, storedData);
       const returned = await renew.call(methods, privateData, context);
-      return await checkLease(privateDataSchema, returned);
+      return await parseLease(privateDataSchema, returned);
     };
   }
 
   if (close) {
-    checked.close = async (stored, context) => {
-      const privateData = await parsePrivateData(privateDataSchema, stored);
+    checked.close = async (storedData, context) => {
+      const privateData = await parsePrivateData(privateDataSchema, storedData);
       return await close.call(methods, privateData, context);
     };
   }

@@ -6,14 +6,14 @@
 
 import type { Direction } from "./json_schema.ts";
 import { parse, type Schema } from "./schema.ts";
-import { definitionOf, metadataOf } from "./zod_structure.ts";
+import { getDefinition, getMetadata } from "./zod_structure.ts";
 
 /** Returns the keywords to add to a schema that does not set them itself. */
-export function impliedKeywords(
+export function getImpliedKeywords(
   schema: Schema,
   direction: Direction,
 ): [string, unknown][] {
-  const keywords = pipeKeywords(schema);
+  const keywords = collectPipeKeywords(schema);
 
   // Inputs that reach the script as the same string are no change.
   if (direction === "input" && rewritesStrings(schema)) {
@@ -25,6 +25,7 @@ export function impliedKeywords(
   return keywords;
 }
 
+/** Whether two inputs are both valid, and parse to the same string. */
 async function parseToSameString(
   schema: Schema,
   leftInput: unknown,
@@ -39,16 +40,19 @@ async function parseToSameString(
   return typeof left.value === "string" && left.value === right.value;
 }
 
-/** Zod describes one end of a pipe, but a mark on either end must count. */
-function pipeKeywords(schema: Schema): [string, unknown][] {
-  const def = definitionOf(schema);
+/**
+ * Collects the `x-` keywords of both ends of a pipe. Zod exports only one end,
+ * but a keyword on either must count.
+ */
+function collectPipeKeywords(schema: Schema): [string, unknown][] {
+  const def = getDefinition(schema);
   if (!def?.in || !def.out) return [];
 
   const keywords: [string, unknown][] = [];
   for (const end of [def.in, def.out]) {
-    const metadata = Object.entries(metadataOf(end));
+    const metadata = Object.entries(getMetadata(end));
     const extensions = metadata.filter(([name]) => name.startsWith("x-"));
-    keywords.push(...extensions, ...pipeKeywords(end));
+    keywords.push(...extensions, ...collectPipeKeywords(end));
   }
 
   return keywords;
@@ -58,13 +62,13 @@ function pipeKeywords(schema: Schema): [string, unknown][] {
  * Whether a schema changes strings, with a transform or a check like `trim`.
  */
 function rewritesStrings(schema: Schema): boolean {
-  const def = definitionOf(schema);
+  const def = getDefinition(schema);
   if (def === undefined) return false;
 
-  const isStringPipe = definitionOf(def.in)?.type === "string";
+  const isStringPipe = getDefinition(def.in)?.type === "string";
   if (isStringPipe) return true;
   if (def.type !== "string") return false;
 
   const checks = def.checks ?? [];
-  return checks.some((check) => definitionOf(check)?.check === "overwrite");
+  return checks.some((check) => getDefinition(check)?.check === "overwrite");
 }

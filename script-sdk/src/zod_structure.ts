@@ -38,30 +38,30 @@ interface Internals {
   parent?: Schema;
 }
 
-function internalsOf(schema: unknown): Internals | undefined {
+function getInternals(schema: unknown): Internals | undefined {
   return (schema as { _zod?: Internals } | null | undefined)?._zod;
 }
 
 /** Returns the metadata that `meta()` has attached to a Zod schema. */
-export function metadataOf(schema: object): Record<string, unknown> {
+export function getMetadata(schema: object): Record<string, unknown> {
   if (!("meta" in schema) || typeof schema.meta !== "function") return {};
   return schema.meta() ?? {};
 }
 
 /** Returns the names of the fields that an object's definition declares. */
-export function declaredFields(def: Definition): string[] {
+export function getDeclaredFields(def: Definition): string[] {
   return Object.keys(def.shape ?? {});
 }
 
 /** Returns the definition of a Zod schema, or `undefined` for other values. */
-export function definitionOf(schema: unknown): Definition | undefined {
-  return internalsOf(schema)?.def;
+export function getDefinition(schema: unknown): Definition | undefined {
+  return getInternals(schema)?.def;
 }
 
 /** Removes wrappers such as `optional`, `default` and `lazy`. */
 export function unwrap(schema: Schema): Schema {
-  const inner = definitionOf(schema)?.innerType ??
-    internalsOf(schema)?.innerType;
+  const inner = getDefinition(schema)?.innerType ??
+    getInternals(schema)?.innerType;
   return inner ? unwrap(inner) : schema;
 }
 
@@ -69,7 +69,10 @@ export function unwrap(schema: Schema): Schema {
  * Returns the schema of a field or element, or `undefined` if parsing would
  * drop it.
  */
-export function childSchema(def: Definition, key: string): Schema | undefined {
+export function getChildSchema(
+  def: Definition,
+  key: string,
+): Schema | undefined {
   if (def.shape && Object.hasOwn(def.shape, key)) return def.shape[key];
 
   // A definition has only the fields for its own kind of container.
@@ -77,7 +80,7 @@ export function childSchema(def: Definition, key: string): Schema | undefined {
   const otherField = def.valueType ?? def.catchall;
   const child = tupleItem ?? def.element ?? otherField;
 
-  if (definitionOf(child)?.type === "never") return undefined;
+  if (getDefinition(child)?.type === "never") return undefined;
   return child;
 }
 
@@ -89,27 +92,32 @@ export function describesContainer(def: Definition, value: unknown): boolean {
 }
 
 /** Returns a Zod schema and all schemas inside it, in a repeatable order. */
-export function allSchemas(root: unknown): Set<unknown> {
+export function collectSchemas(root: unknown): Set<unknown> {
   // Iterating over a set also visits the entries that the loop adds.
   const schemas = new Set([root]);
   for (const schema of schemas) {
-    for (const child of referencedSchemas(schema)) schemas.add(child);
+    for (const child of getReferencedSchemas(schema)) schemas.add(child);
   }
 
   return schemas;
 }
 
 /** Returns the schemas that a Zod schema directly contains or derives from. */
-function referencedSchemas(schema: unknown): unknown[] {
-  const { def, innerType, parent } = internalsOf(schema) ?? {};
+function getReferencedSchemas(schema: unknown): unknown[] {
+  const { def, innerType, parent } = getInternals(schema) ?? {};
   if (!def) return [];
 
-  const groups = [
-    [parent, innerType, def.innerType, def.in, def.out, def.left, def.right],
-    [def.catchall, def.valueType, def.element, def.rest],
-    Object.values(def.shape ?? {}),
-    def.items,
-    def.options,
+  const wrapped = [parent, innerType, def.innerType];
+  const operands = [def.in, def.out, def.left, def.right];
+  const children = [
+    def.catchall,
+    def.valueType,
+    def.element,
+    def.rest,
+    ...Object.values(def.shape ?? {}),
+    ...def.items ?? [],
+    ...def.options ?? [],
   ];
-  return groups.flat().filter(Boolean);
+
+  return [...wrapped, ...operands, ...children].filter(Boolean);
 }

@@ -5,7 +5,7 @@
  */
 
 import { Connection, type Handler, RpcError } from "../json_rpc.ts";
-import { onceLoaded, shutDown } from "../server.ts";
+import { serveWhenLoaded, shutDown } from "../server.ts";
 import { toRecord } from "../values.ts";
 import { DENOBRIDGE_VERSION } from "../version.ts";
 import type { Awaitable } from "../wire.ts";
@@ -57,7 +57,7 @@ export interface IntegrationOptions {
 }
 
 /** The key of the internal dispatch method, for the testing helpers. */
-export const ask: unique symbol = Symbol("ask");
+export const dispatch: unique symbol = Symbol("dispatch");
 
 /** Writes a line to the host's log. */
 type Log = HookContext["log"];
@@ -77,12 +77,12 @@ export class Integration {
   /** Starts handling requests once the script has finished loading. */
   constructor(options: IntegrationOptions) {
     this.#options = options;
-    this.#hooks = hooksByMethod(options.hooks);
-    onceLoaded(() => this.#serve());
+    this.#hooks = indexHooksByMethod(options.hooks);
+    serveWhenLoaded(() => this.#serve());
   }
 
   /** Dispatches a protocol request. */
-  async [ask](
+  async [dispatch](
     method: string,
     params: unknown,
     signal: AbortSignal,
@@ -117,7 +117,7 @@ export class Integration {
     }
 
     const handler = this.#options.hooks[hook] as AnyHook;
-    const context = { ...this.#context(this.#initialize, log), signal };
+    const context = { ...this.#createContext(this.#initialize, log), signal };
 
     const result = await handler(event, context);
     return result ?? pass();
@@ -131,7 +131,8 @@ export class Integration {
     }
 
     this.#initialize = { ...initialize, settings: initialize.settings ?? {} };
-    await this.#options.initialize?.(this.#context(this.#initialize, log));
+    const context = this.#createContext(this.#initialize, log);
+    await this.#options.initialize?.(context);
 
     const { name, version, filter } = this.#options;
     const response: Record<string, unknown> = {
@@ -144,7 +145,10 @@ export class Integration {
     return response;
   }
 
-  #context(initialize: Initialize, log: Log): Omit<HookContext, "signal"> {
+  #createContext(
+    initialize: Initialize,
+    log: Log,
+  ): Omit<HookContext, "signal"> {
     return { initialize, settings: initialize.settings, log };
   }
 
@@ -153,7 +157,7 @@ export class Integration {
       connection.notify("log", { level, message }).catch(() => {});
     };
     const handler: Handler = async (method, params, { signal }) => {
-      const response = await this[ask](method, params, signal, log);
+      const response = await this[dispatch](method, params, signal, log);
       if (method === "shutdown") shutDown(connection);
       return response;
     };
@@ -171,7 +175,7 @@ export class Integration {
 /**
  * Maps protocol methods to the hooks that handle them. Rejects unknown hooks.
  */
-function hooksByMethod(hooks: Hooks): Map<string, Hook> {
+function indexHooksByMethod(hooks: Hooks): Map<string, Hook> {
   const byMethod = new Map<string, Hook>();
 
   for (const hook of Object.keys(hooks) as Hook[]) {
@@ -213,26 +217,26 @@ export function integration(options: IntegrationOptions): Integration {
 export type Further = Omit<Result, "status" | "message" | "messages">;
 
 /** Returns a result that allows the operation. */
-export function pass(further: Omit<Result, "status"> = {}): Result {
-  return { status: "pass", ...further };
+export function pass(extraFields: Omit<Result, "status"> = {}): Result {
+  return { status: "pass", ...extraFields };
 }
 
 /** Returns a result that shows one or more warnings. */
 export function warn(
   message: string | string[],
-  further: Further = {},
+  extraFields: Further = {},
 ): Result {
-  return { status: "warn", ...messageFields(message), ...further };
+  return { status: "warn", ...toMessageFields(message), ...extraFields };
 }
 
 /** Returns a result that reports one or more policy violations. */
 export function fail(
   message: string | string[],
-  further: Further = {},
+  extraFields: Further = {},
 ): Result {
-  return { status: "fail", ...messageFields(message), ...further };
+  return { status: "fail", ...toMessageFields(message), ...extraFields };
 }
 
-function messageFields(message: string | string[]): Partial<Result> {
+function toMessageFields(message: string | string[]): Partial<Result> {
   return typeof message === "string" ? { message } : { messages: message };
 }

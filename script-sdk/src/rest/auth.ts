@@ -81,7 +81,12 @@ export class Credentials {
     if (!auth) return;
 
     ensureComplete(auth);
-    this.secrets.push(...secretValues(auth));
+    this.addSecrets(getSecretValues(auth));
+  }
+
+  /** Adds values to redact from errors. */
+  addSecrets(secrets: readonly string[]): void {
+    this.secrets.push(...secrets);
   }
 
   /**
@@ -101,13 +106,14 @@ export class Credentials {
     return undefined;
   }
 
+  /** Sets the access token, and renews it first if it is about to expire. */
   async #applyOAuth2(auth: OAuth2Auth, headers: Headers): Promise<() => void> {
-    let token = this.#accessToken(auth);
+    let token = this.#getAccessToken(auth);
 
     const { renewAt } = await token;
     if (renewAt < Date.now()) {
       this.#discard(token);
-      token = this.#accessToken(auth);
+      token = this.#getAccessToken(auth);
     }
 
     const { value } = await token;
@@ -130,7 +136,7 @@ export class Credentials {
   }
 
   /** Returns the cached access token. Concurrent calls share one request. */
-  #accessToken(auth: OAuth2Auth): Promise<AccessToken> {
+  #getAccessToken(auth: OAuth2Auth): Promise<AccessToken> {
     this.#token ??= this.#requestToken(auth).catch((cause) => {
       this.#token = undefined;
 
@@ -142,9 +148,9 @@ export class Credentials {
   }
 
   async #requestToken(auth: OAuth2Auth): Promise<AccessToken> {
-    const { body, basic } = tokenRequest(auth);
+    const { body, basicAuth } = buildTokenRequest(auth);
     const options = { body, idempotent: true };
-    const response = await this.#request(auth.tokenUrl, basic, options);
+    const response = await this.#request(auth.tokenUrl, basicAuth, options);
 
     const value = response?.access_token;
     if (typeof value !== "string" || value === "") {
@@ -177,13 +183,14 @@ function ensureSet(name: string, value: string | undefined): void {
   );
 }
 
-function secretValues(
+function getSecretValues(
   auth: Partial<TokenAuth & BasicAuth & OAuth2Auth>,
 ): string[] {
   const values = [auth.token?.trim(), auth.clientSecret, auth.password];
   return values.filter((value): value is string => Boolean(value));
 }
 
+/** Adds a token to the query if `auth.query` is set, or else to a header. */
 function applyToken(auth: TokenAuth, url: URL, headers: Headers): void {
   const token = auth.token!.trim();
   if (auth.query) {
@@ -197,9 +204,9 @@ function applyToken(auth: TokenAuth, url: URL, headers: Headers): void {
 }
 
 /** Builds the body of a token request, and its basic authentication if any. */
-function tokenRequest(
+function buildTokenRequest(
   auth: OAuth2Auth,
-): { body: URLSearchParams; basic?: BasicAuth } {
+): { body: URLSearchParams; basicAuth?: BasicAuth } {
   const { clientId = "", clientSecret = "" } = auth;
   const body = new URLSearchParams({
     grant_type: "client_credentials",
@@ -214,5 +221,5 @@ function tokenRequest(
 
   const username = encodeURIComponent(clientId);
   const password = encodeURIComponent(clientSecret);
-  return { body, basic: { username, password } };
+  return { body, basicAuth: { username, password } };
 }

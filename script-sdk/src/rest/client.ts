@@ -6,8 +6,8 @@
 
 import type { ProviderConfig } from "../config.ts";
 import type { CallContext } from "../context.ts";
-import { childOf } from "../values.ts";
-import { requestName, RestError } from "./error.ts";
+import { getChild } from "../values.ts";
+import { describeRequest, RestError } from "./error.ts";
 import type {
   Json,
   ListingOptions,
@@ -18,12 +18,12 @@ import type {
   RestOptions,
   RestResponse,
 } from "./options.ts";
-import { items, type Listing } from "./paging.ts";
+import { iterateItems, type Listing } from "./paging.ts";
 import { isWebPage } from "./reason.ts";
-import { stringsIn } from "./secrets.ts";
+import { collectStrings } from "./secrets.ts";
 import { Session } from "./session.ts";
-import { apiWarnings } from "./validation.ts";
-import { backoff, sleep } from "./waiting.ts";
+import { getApiWarnings } from "./validation.ts";
+import { getBackoffDelay, sleep } from "./waiting.ts";
 
 const MAX_POLL_INTERVAL = 10_000;
 
@@ -65,8 +65,8 @@ export function defineApi(
     }
 
     const client = new RestClient(cached.options, signal);
-    const secrets = stringsIn([childOf(config, "sensitive"), writeOnly]);
-    secretsOf(client).push(...secrets);
+    const sensitiveConfig = getChild(config, "sensitive");
+    addSecrets(client, collectStrings([sensitiveConfig, writeOnly]));
     return client;
   }
 
@@ -82,17 +82,18 @@ function warnAboutOptions(
   options: RestOptions,
   warn: CallContext["warn"] | undefined,
 ): void {
-  const warnings = apiWarnings(options);
-  if (warnings.length === 0 || optionsWithoutSettings(api)) return;
+  const warnings = getApiWarnings(options);
+  if (warnings.length === 0) return;
 
-  warn?.("Unknown option", warnings.join("\n"));
+  const isAlreadyReported = Boolean(tryGetDefaultOptions(api));
+  if (!isAlreadyReported) warn?.("Unknown option", warnings.join("\n"));
 }
 
 /**
  * Returns an API's options, if its function works before the provider is
  * configured.
  */
-export function optionsWithoutSettings(api: Api): RestOptions | undefined {
+export function tryGetDefaultOptions(api: Api): RestOptions | undefined {
   const configure = definitions.get(api);
   const emptyConfig: unknown = { sensitive: {} };
 
@@ -103,11 +104,8 @@ export function optionsWithoutSettings(api: Api): RestOptions | undefined {
   }
 }
 
-/**
- * Returns the values that a client redacts from its errors. Callers add their
- * own.
- */
-export function secretsOf(client: RestClient): string[] {
+/** Returns the values that a client redacts from its errors. */
+export function getSecrets(client: RestClient): string[] {
   const existing = redactions.get(client);
   if (existing) return existing;
 
@@ -117,8 +115,13 @@ export function secretsOf(client: RestClient): string[] {
   return secrets;
 }
 
+/** Adds values that a client redacts from its errors. */
+export function addSecrets(client: RestClient, secrets: string[]): void {
+  redactions.set(client, [...getSecrets(client), ...secrets]);
+}
+
 /** Describes the requests for the pages of a collection. */
-export function listingOf(
+export function createListing(
   client: RestClient,
   path: string,
   options: ListingOptions,
@@ -130,26 +133,31 @@ export function listingOf(
     ...rest
   } = options;
 
-  const shared = { idempotent: true, ...rest, body: rest.body ?? undefined };
-  if (isPost(method)) shared.body ??= {};
+  // A `null` body counts as none. A POST always sends an object.
+  const pageOptions = {
+    idempotent: true,
+    ...rest,
+    body: rest.body ?? undefined,
+  };
+  if (isPost(method)) pageOptions.body ??= {};
 
   function requestUrl(url: URL): Promise<RestResponse> {
     // Another origin receives neither the headers nor the body.
-    const origin = sessions.get(client.options)?.url(path).origin;
+    const origin = sessions.get(client.options)?.resolveUrl(path).origin;
     if (url.origin !== origin) return client.request("GET", url);
 
-    return client.request(method, url, shared);
+    return client.request(method, url, pageOptions);
   }
 
   function request(page: URL | Query): Promise<RestResponse> {
     if (page instanceof URL) return requestUrl(page);
 
-    if (pagesInBody(method, paging)) {
-      const body = { ...shared.body, ...page };
-      return client.request(method, path, { ...shared, query, body });
+    if (sendsPagingInBody(method, paging)) {
+      const body = { ...pageOptions.body, ...page };
+      return client.request(method, path, { ...pageOptions, query, body });
     }
     return client.request(method, path, {
-      ...shared,
+      ...pageOptions,
       query: { ...query, ...page },
     });
   }
@@ -158,7 +166,7 @@ export function listingOf(
 }
 
 /** Whether the paging parameters go in the body instead of the query. */
-function pagesInBody(method: string, paging: Paging): boolean {
+function sendsPagingInBody(method: string, paging: Paging): boolean {
   if (paging.in) return paging.in === "body";
   return isPost(method);
 }
@@ -171,13 +179,16 @@ function hasNotFoundStatus({ status }: RestError): boolean {
   return status === 404 || status === 410;
 }
 
-/** Fails unless the API itself answers at `verifyPath`, if that is set. */
+/**
+ * Requests `verifyPath`, if it is set. Throws if the request fails, is
+ * redirected or returns a web page.
+ */
 export async function verifyCredentials(api: RestClient): Promise<void> {
   const { verifyPath } = api.options;
   if (verifyPath === undefined) return;
 
   const { body, redirected, url } = await api.request("GET", verifyPath);
-  const name = requestName("GET", url);
+  const name = describeRequest("GET", url);
 
   if (isWebPage(body)) throw new Error(`${name} returned a web page`);
   if (redirected) throw new Error(`${name} is the target of a redirect`);
@@ -217,13 +228,13 @@ export class RestClient {
     path: string | URL,
     options: RequestOptions = {},
   ): Promise<RestResponse<T>> {
-    const url = this.#session.url(path, options.query);
+    const url = this.#session.resolveUrl(path, options.query);
     return await this.#session.request(
       method.toUpperCase(),
       url,
       options,
       this.#signal,
-      secretsOf(this),
+      getSecrets(this),
     );
   }
 
@@ -279,14 +290,17 @@ export class RestClient {
     return this.unlessMissing(this.get<T>(path, options));
   }
 
-  /** Returns `null` if `request` fails because its object is missing. */
+  /**
+   * Returns `null` if `request` fails because its object is missing. Throws
+   * instead if the request for `verifyPath` fails too.
+   */
   async unlessMissing<T>(request: Promise<T>): Promise<T | null> {
     try {
       return await request;
     } catch (error) {
-      if (!(error instanceof RestError) || !this.#meansMissing(error)) {
-        throw error;
-      }
+      const isMissing = error instanceof RestError &&
+        this.#isMissingError(error);
+      if (!isMissing) throw error;
 
       // Some APIs respond to invalid credentials as if the object were missing.
       await verifyCredentials(this).catch((cause) => {
@@ -303,12 +317,13 @@ export class RestClient {
     path: string,
     options: ListingOptions = {},
   ): AsyncGenerator<T> {
-    return items(listingOf(this, path, options));
+    return iterateItems(createListing(this, path, options));
   }
 
   /**
-   * Repeats `source` until `isDone` accepts its result. A path or URL is read
-   * with `find`. To stop at a failed state, throw from `isDone`.
+   * Repeats `source` until `isDone` accepts its result, and throws on timeout.
+   * A path or URL is read with `find`. To stop at a failed state, throw from
+   * `isDone`.
    */
   async poll<T = Json>(
     source: string | URL | (() => Promise<T | null>),
@@ -326,28 +341,28 @@ export class RestClient {
 
       const remaining = deadline - Date.now();
       if (remaining <= 0) {
-        const name = this.#sourceName(source);
+        const name = this.#describeSource(source);
         throw new Error(
           `Timed out after ${timeout / 1000}s while polling ${name}`,
         );
       }
 
-      const delay = backoff(interval, attempt, MAX_POLL_INTERVAL);
+      const delay = getBackoffDelay(interval, attempt, MAX_POLL_INTERVAL);
       await sleep(Math.min(delay, remaining), this.#signal);
     }
   }
 
-  #sourceName(source: string | URL | (() => unknown)): string {
+  #describeSource(source: string | URL | (() => unknown)): string {
     if (typeof source === "function") return "the object";
-    return requestName("GET", this.#session.url(source));
+    return describeRequest("GET", this.#session.resolveUrl(source));
   }
 
   /** Whether an error shows that the requested object does not exist. */
-  #meansMissing(error: RestError): boolean {
+  #isMissingError(error: RestError): boolean {
     if (AUTH_STATUSES.includes(error.status) || error.redirected) return false;
 
     // Another origin received no credentials.
-    if (!this.#session.isOwn(error.origin)) return false;
+    if (!this.#session.isOwnOrigin(error.origin)) return false;
 
     const { isNotFound = hasNotFoundStatus } = this.options;
     return isNotFound(error);

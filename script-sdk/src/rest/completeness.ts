@@ -1,5 +1,5 @@
 /**
- * Reads what a page says about the rest of its collection.
+ * Reads what a page reports about the rest of its collection.
  *
  * Fields are recognized by their usual names. Such a guess can fail a listing,
  * but never ends one early.
@@ -8,7 +8,7 @@
  */
 
 import { isRecord } from "../diagnostics.ts";
-import { fieldAt } from "../values.ts";
+import { getField } from "../values.ts";
 import type { Paging, RestResponse } from "./options.ts";
 
 const MAX_DEPTH = 3;
@@ -47,37 +47,38 @@ interface Field {
 }
 
 /** Reads the totals and markers of a page. */
-export function extentOf(
+export function readExtent(
   { body, headers }: RestResponse,
   paging: Paging,
 ): Extent {
-  const fields = fieldsOf(body, []);
+  const fields = collectFields(body, []);
 
-  let total = declaredCount(body, paging, "total");
-  if (paging.total === undefined) {
-    const header = headers.get("x-total-count") ?? headers.get("x-total");
-    total = guessCount(fields, TOTAL, header);
-  }
-
-  let pageCount = declaredCount(body, paging, "pageCount");
-  if (paging.pageCount === undefined) {
-    pageCount = guessCount(fields, PAGE_COUNT, headers.get("x-total-pages"));
-  }
+  // Only guess a count if its option is absent. `false` disables the count.
+  const totalHeader = headers.get("x-total-count") ?? headers.get("x-total");
+  const total = paging.total === undefined
+    ? guessCount(fields, TOTAL, totalHeader)
+    : readDeclaredCount(body, paging, "total");
+  const pageCount = paging.pageCount === undefined
+    ? guessCount(fields, PAGE_COUNT, headers.get("x-total-pages"))
+    : readDeclaredCount(body, paging, "pageCount");
 
   const markers = fields.filter(isMarker);
-  const more = markers.find(announcesMore);
+  const moreMarker = markers.find(indicatesMorePages);
 
   return {
     total,
     pageCount,
     pageSize: guessCount(fields, PAGE_SIZE),
-    more: more?.path,
-    isLast: markers.length > 0 && !more,
+    more: moreMarker?.path,
+    isLast: markers.length > 0 && !moreMarker,
   };
 }
 
-/** Reads the field that a paging option names, if it names one. */
-function declaredCount(
+/**
+ * Reads the field that a paging option names, if it names one. Throws if the
+ * field holds no count.
+ */
+function readDeclaredCount(
   body: unknown,
   paging: Paging,
   option: "total" | "pageCount",
@@ -85,7 +86,7 @@ function declaredCount(
   const path = paging[option];
   if (!path) return undefined;
 
-  const count = parseCount(fieldAt(body, path));
+  const count = parseCount(getField(body, path));
   if (count === undefined) {
     throw new Error(
       `The page has no number in its field "${path}"\nhint: check \`paging.${option}\``,
@@ -115,12 +116,13 @@ function isMarker({ name, value }: Field): boolean {
   return LAST.test(name) && typeof value === "boolean";
 }
 
-function announcesMore({ name, value }: Field): boolean {
+/** Whether a marker states that another page follows. */
+function indicatesMorePages({ name, value }: Field): boolean {
   return LAST.test(name) ? !value : Boolean(value);
 }
 
 /** Collects the fields outside the page's lists. */
-function fieldsOf(object: unknown, parents: string[]): Field[] {
+function collectFields(object: unknown, parents: string[]): Field[] {
   if (!isRecord(object) || parents.length >= MAX_DEPTH) return [];
 
   const fields: Field[] = [];
@@ -129,7 +131,7 @@ function fieldsOf(object: unknown, parents: string[]): Field[] {
     const name = key.toLowerCase().replace(/[^a-z]/g, "");
 
     fields.push({ path: steps.join("."), name, value });
-    fields.push(...fieldsOf(value, steps));
+    fields.push(...collectFields(value, steps));
   }
 
   return fields;

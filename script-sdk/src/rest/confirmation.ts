@@ -5,16 +5,16 @@
  */
 
 import { isRecord } from "../diagnostics.ts";
-import type { Members } from "../provider.ts";
+import type { PlainObject } from "../provider.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
 import {
-  canonicalJson,
-  childOf,
+  getChild,
   isEmpty,
+  isSameJson,
   mapValues,
-  sameJson,
+  toCanonicalJson,
 } from "../values.ts";
-import { propsOf } from "./conversion.ts";
+import { extractProps, lacksOutputs } from "./conversion.ts";
 import { isChosenByServer } from "./fields.ts";
 import type { Remote } from "./remote.ts";
 
@@ -30,18 +30,19 @@ const UNOBSERVED_JOB_TIMEOUT = 120_000;
 const TIMESTAMP = /^\d{4}-\d\d-\d\dT/;
 
 /**
- * Reads the object until `isDone` accepts it or the time is up, and returns the
- * last result.
+ * Reads the object until `isDone` accepts it or the lag has passed, and returns
+ * the last result. With `isPending`, waits as long as a job may take.
  */
 export function pollBriefly(
   remote: Remote,
-  isPending: boolean,
-  isDone: (object: Members | null) => boolean,
-): Promise<Members | null> {
+  isDone: (object: PlainObject | null) => boolean,
+  { isPending = false } = {},
+): Promise<PlainObject | null> {
   const lag = remote.lag ?? DEFAULT_LAG;
   const jobTimeout = remote.layout.definition.job?.timeout ??
     UNOBSERVED_JOB_TIMEOUT;
-  const deadline = Date.now() + (isPending ? jobTimeout : lag);
+  const timeout = isPending ? jobTimeout : lag;
+  const deadline = Date.now() + timeout;
 
   return remote.api.poll(
     () => remote.find(),
@@ -50,15 +51,39 @@ export function pollBriefly(
   );
 }
 
-/** Waits until the object is visible and ready, and returns it. */
+/** Waits briefly for the object to appear. Returns `null` if it does not. */
+export function pollUntilVisible(
+  remote: Remote,
+  options?: { isPending: boolean },
+): Promise<PlainObject | null> {
+  return pollBriefly(remote, (object) => object !== null, options);
+}
+
+/**
+ * Whether the outputs of a write must be read from the server, because the
+ * object in its response may be outdated or incomplete.
+ */
+export function needsFinalRead(
+  remote: Remote,
+  returnedObject: unknown,
+  hasJob: boolean,
+): boolean {
+  if (hasJob || remote.layout.definition.ready) return true;
+  return lacksOutputs(remote, returnedObject);
+}
+
+/**
+ * Waits until the object is visible and ready, and returns it. Throws if it
+ * stays missing or the job timeout expires.
+ */
 export async function waitUntilReady(
   remote: Remote,
   isPending: boolean,
-): Promise<Members> {
+): Promise<PlainObject> {
   const { ready, job } = remote.layout.definition;
   const deadline = Date.now() + (remote.lag ?? VISIBILITY_TIMEOUT);
 
-  const isDone = (object: Members | null): boolean => {
+  const isDone = (object: PlainObject | null): boolean => {
     if (object) return ready ? ready(object) : true;
 
     // While a job is pending, only its own timeout ends the wait.
@@ -75,23 +100,28 @@ export async function waitUntilReady(
 }
 
 /**
- * Returns the props that changed since `current`, but still have their old
+ * Returns the props that changed since `storedProps`, but still have their old
  * value in the API's object.
  */
-export function ignoredProps(
+export function findIgnoredProps(
   remote: Remote,
-  current: Members,
-  object: Members,
+  storedProps: PlainObject,
+  object: PlainObject,
 ): string[] {
   const { layout, fields, props } = remote;
-  const observed = propsOf(remote, object);
+  const observedProps = extractProps(remote, object);
 
   return layout.propNames.filter((name) => {
-    const isSent = fields.mapping(name).write !== false;
+    const isSent = fields.getMapping(name).write !== false;
     if (!isSent) return false;
 
     const schema = layout.props.child(name);
-    return isIgnored(schema, current[name], props?.[name], observed[name]);
+    return isIgnored(
+      schema,
+      storedProps[name],
+      props?.[name],
+      observedProps[name],
+    );
   });
 }
 
@@ -101,28 +131,30 @@ export function ignoredProps(
  */
 function isIgnored(
   schema: SchemaCursor,
-  before: unknown,
-  wanted: unknown,
+  stored: unknown,
+  planned: unknown,
   observed: unknown,
 ): boolean {
   if (schema.is("x-unreadable")) return false;
-  if (sameJson(before, wanted) || isAlike(wanted, observed)) return false;
-  if (wanted == null && isChosenByServer(schema)) return false;
+  if (isSameJson(stored, planned) || isAlike(planned, observed)) return false;
+  if (planned == null && isChosenByServer(schema)) return false;
 
   // A server cannot normalize one boolean to the other.
-  if (typeof wanted === "boolean" && typeof observed === "boolean") return true;
-
-  if (!isRecord(wanted) || !isRecord(observed)) {
-    return isAlike(before, observed);
+  if (typeof planned === "boolean" && typeof observed === "boolean") {
+    return true;
   }
 
-  const keys = new Set([...Object.keys(wanted), ...Object.keys(before ?? {})]);
+  if (!isRecord(planned) || !isRecord(observed)) {
+    return isAlike(stored, observed);
+  }
+
+  const keys = new Set([...Object.keys(planned), ...Object.keys(stored ?? {})]);
   return [...keys].some((key) =>
     isIgnored(
       schema.child(key),
-      childOf(before, key),
-      childOf(wanted, key),
-      childOf(observed, key),
+      getChild(stored, key),
+      getChild(planned, key),
+      getChild(observed, key),
     )
   );
 }
@@ -132,14 +164,14 @@ function isIgnored(
  * normalize.
  */
 export function isAlike(left: unknown, right: unknown): boolean {
-  return sameJson(normalize(left), normalize(right));
+  return isSameJson(normalize(left), normalize(right));
 }
 
 function normalize(value: unknown): unknown {
   if (isEmpty(value) || value === false || value === 0) return undefined;
 
   if (Array.isArray(value)) {
-    const items = value.map((item) => canonicalJson(normalize(item)));
+    const items = value.map((item) => toCanonicalJson(normalize(item)));
     return items.sort();
   }
   if (value instanceof Date) return value.getTime();

@@ -4,36 +4,36 @@
  * @module
  */
 
-import type { Members } from "../provider.ts";
+import type { PlainObject } from "../provider.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
-import { childOf, isEmpty } from "../values.ts";
+import { getChild, isEmpty } from "../values.ts";
 import { omitUndefined } from "../wire.ts";
 import {
   coerceScalar,
   type Fields,
+  getUndeclaredKeys,
   isUnset,
-  undeclaredKeys,
 } from "./fields.ts";
 import type { Layout } from "./layout.ts";
 import type { Remote } from "./remote.ts";
-import { placeholders } from "./template.ts";
+import { getPlaceholders } from "./template.ts";
 
 /** Extracts the props from the API's object. */
-export function propsOf(remote: Remote, object: Members): Members {
-  const props: Members = {};
+export function extractProps(remote: Remote, object: PlainObject): PlainObject {
+  const props: PlainObject = {};
 
   for (const name of remote.layout.propNames) {
     props[name] = readProp(remote, object, name);
   }
-  for (const name of looseProps(remote.layout, remote.props)) {
-    props[name] = childOf(object, name);
+  for (const name of getUndeclaredProps(remote.layout, remote.props)) {
+    props[name] = getChild(object, name);
   }
 
   return omitUndefined(props);
 }
 
 /** Reads one declared prop. Returns `undefined` if it is not set. */
-function readProp(remote: Remote, object: Members, name: string): unknown {
+function readProp(remote: Remote, object: PlainObject, name: string): unknown {
   const { layout, fields, parameters } = remote;
   const schema = layout.props.child(name);
   const stored = remote.props?.[name] ?? null;
@@ -41,10 +41,10 @@ function readProp(remote: Remote, object: Members, name: string): unknown {
   const isInId = layout.id.names.includes(name);
   const idPart = isInId ? coerceScalar(parameters[name], schema) : undefined;
 
-  // A response does not state such a prop reliably.
+  // A response does not state an unreadable prop or a parent reliably.
   if (schema.is("x-unreadable") || layout.parents.includes(name)) {
     if (idPart !== undefined) return idPart;
-    return stored ?? undefined;
+    return stored === null ? undefined : stored;
   }
 
   const value = fields.read(object, name, schema, stored) ?? idPart;
@@ -52,33 +52,34 @@ function readProp(remote: Remote, object: Members, name: string): unknown {
 }
 
 /**
- * Converts the props to a request body. `object` is the API's object, for a
- * request that replaces it.
+ * Converts the props to a request body. An update clears the `storedProps` that
+ * were removed, and repeats the values that the server chose in `serverObject`.
  */
-export function bodyOf(
+export function createRequestBody(
   remote: Remote,
   step: "create" | "update",
-  current?: Members | null,
-  object?: Members,
-): Members {
+  storedProps?: PlainObject | null,
+  serverObject?: PlainObject,
+): PlainObject {
   const { layout, fields } = remote;
   const props = remote.props ?? {};
-  const { method, merge, mergePatch } = layout.step(step);
-  const body: Members = {};
+  const { method, merge, mergePatch } = layout.getStep(step);
+  const body: PlainObject = {};
 
   // A plain PUT removes the fields that it omits. Other updates must clear them.
   const clearsRemoved = step === "update" && (method !== "PUT" || merge);
-  const previous = clearsRemoved && current ? current : {};
+  const clearableProps = clearsRemoved && storedProps ? storedProps : {};
 
   for (const name of layout.propNames) {
     if (!isSent(layout, step, name)) continue;
 
+    // The server supplies a prop that is also an output, so it is not cleared.
     const isOutput = clearsRemoved && layout.state.fields.includes(name);
     fields.write(body, name, layout.props.child(name), {
       value: props[name],
-      previous: isOutput ? undefined : previous[name],
+      previous: isOutput ? undefined : clearableProps[name],
       clearsKeys: merge || mergePatch,
-      remote: object,
+      remote: serverObject,
     });
   }
 
@@ -87,8 +88,13 @@ export function bodyOf(
     fields.write(body, name, writeOnly.child(name), { value });
   }
 
-  for (const name of looseProps(layout, previous)) body[name] = null;
-  for (const name of looseProps(layout, props)) body[name] = props[name];
+  // Clear the stored undeclared props, then set those that remain.
+  for (const name of getUndeclaredProps(layout, clearableProps)) {
+    body[name] = null;
+  }
+  for (const name of getUndeclaredProps(layout, props)) {
+    body[name] = props[name];
+  }
   return body;
 }
 
@@ -100,21 +106,26 @@ function isSent(
 ): boolean {
   if (layout.parents.includes(name)) return false;
 
-  const { method, path, merge } = layout.step(step);
+  const { method, path, merge } = layout.getStep(step);
   const sendsWholeObject = method === "PUT" || merge;
-  if (!sendsWholeObject && placeholders(path).includes(name)) return false;
+  const isInPath = getPlaceholders(path).includes(name);
+  if (isInPath && !sendsWholeObject) return false;
 
   const { createOnly, updateOnly } = layout.definition;
   if (step === "create") return !updateOnly?.includes(name);
   if (sendsWholeObject) return true;
 
-  if (method === "PATCH" && layout.replaces(name)) return false;
+  // A partial update omits the props that it cannot change.
+  if (method === "PATCH" && layout.requiresReplacement(name)) return false;
   return !createOnly?.includes(name);
 }
 
 /** Returns the names of the props that a loose schema does not declare. */
-function looseProps(layout: Layout, props: Members | null): string[] {
-  const names = undeclaredKeys(layout.props, props);
+function getUndeclaredProps(
+  layout: Layout,
+  props: PlainObject | null,
+): string[] {
+  const names = getUndeclaredKeys(layout.props, props);
   return names.filter((name) => name !== "writeOnly");
 }
 
@@ -125,9 +136,9 @@ export function lacksOutputs(
 ): boolean {
   for (const schema of [layout.state, layout.state.child("sensitive")]) {
     for (const name of schema.fields) {
-      if (name === "sensitive" || schema.child(name).is("x-unreadable")) {
-        continue;
-      }
+      const isGroup = name === "sensitive";
+      if (isGroup || schema.child(name).is("x-unreadable")) continue;
+
       if (fields.read(object, name) === undefined) return true;
     }
   }
@@ -135,10 +146,10 @@ export function lacksOutputs(
 }
 
 /**
- * Extracts the outputs from `objects`, of which earlier ones win. Only the
- * `responses` to a change can have unreadable outputs.
+ * Extracts the outputs from `objects`, of which earlier ones win. Unreadable
+ * outputs come from the `responses` to a write, or else from `stored`.
  */
-export function outputsOf(
+export function extractOutputs(
   { layout, fields }: Remote,
   objects: unknown[],
   responses: unknown[],
@@ -147,15 +158,15 @@ export function outputsOf(
   if (!layout.definition.state) return undefined;
 
   const sources = { fields, objects, responses };
-  const outputs: Members = {};
+  const outputs: PlainObject = {};
   for (const name of layout.state.fields) {
     const schema = layout.state.child(name);
-    const previous = childOf(stored, name);
+    const storedOutput = getChild(stored, name);
 
     if (name === "sensitive") {
-      outputs[name] = readOutputGroup(sources, schema, previous);
+      outputs[name] = readOutputGroup(sources, schema, storedOutput);
     } else {
-      outputs[name] = readOutput(sources, name, schema, previous);
+      outputs[name] = readOutput(sources, name, schema, storedOutput);
     }
   }
 
@@ -174,18 +185,21 @@ function readOutputGroup(
   sources: OutputSources,
   group: SchemaCursor,
   stored: unknown,
-): Members {
-  const outputs: Members = {};
+): PlainObject {
+  const outputs: PlainObject = {};
 
   for (const name of group.fields) {
-    const previous = childOf(stored, name);
-    outputs[name] = readOutput(sources, name, group.child(name), previous);
+    const storedOutput = getChild(stored, name);
+    outputs[name] = readOutput(sources, name, group.child(name), storedOutput);
   }
 
   return omitUndefined(outputs);
 }
 
-/** Reads one output from the first source that has it. */
+/**
+ * Reads one output from the first object that has it. An unreadable output
+ * comes from the first response that has it, or else keeps its stored value.
+ */
 function readOutput(
   { fields, objects, responses }: OutputSources,
   name: string,
@@ -198,7 +212,9 @@ function readOutput(
     return objects.map(read).find((value) => value !== undefined);
   }
 
-  const issued = responses.map(read).find((value) => !isEmpty(value));
-  if (issued !== undefined) return issued;
+  const returnedValue = responses.map(read).find((value) => !isEmpty(value));
+  if (returnedValue !== undefined) return returnedValue;
+
+  // A stored `null` means that the output was never set.
   return stored ?? undefined;
 }

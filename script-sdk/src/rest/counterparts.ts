@@ -5,7 +5,7 @@
  * @module
  */
 
-import { canonicalJson, childOf, isContainer, toArray } from "../values.ts";
+import { getChild, isContainer, toArray, toCanonicalJson } from "../values.ts";
 
 /**
  * Returns, for each item, a distinct element of `list` with equal scalar
@@ -19,6 +19,7 @@ export function findCounterparts(
 ): unknown[] {
   const matcher = new Matcher(items, toArray(list), apiNames);
 
+  // Try the strictest comparison first.
   matcher.matchBy();
   matcher.matchBy("id");
   matcher.matchBy("name");
@@ -53,28 +54,33 @@ class Matcher {
    * Matches the remaining items by one field, or by all their scalar fields.
    */
   matchBy(field?: string): void {
-    const returned = this.#returnedFields();
-    const scalars = this.#items.map((item) => scalarFields(item, returned));
+    const returnedFields = this.#getReturnedFields();
+    const scalarsByItem = this.#items.map((item) =>
+      getScalarFields(item, returnedFields)
+    );
 
     // An item that sets more fields has fewer candidates, so it chooses first.
     const order = [...this.#items.keys()];
-    order.sort((left, right) => scalars[right].length - scalars[left].length);
+    order.sort((left, right) =>
+      scalarsByItem[right].length - scalarsByItem[left].length
+    );
 
     for (const index of order) {
       if (this.matches.has(index)) continue;
 
-      let names = scalars[index];
+      let names = scalarsByItem[index];
       if (field !== undefined) names = names.filter((name) => name === field);
       if (names.length > 0) this.#match(index, names);
     }
   }
 
   /**
-   * Matches one item with an element that agrees with it in `names`, if any.
+   * Matches one item with an element that has the same values for `names`, if
+   * any. Throws if the choice is ambiguous.
    */
   #match(index: number, names: string[]): void {
     const candidates = [...this.#unmatchedElements].filter((candidate) =>
-      this.#agrees(candidate, this.#items[index], names)
+      this.#hasSameValues(candidate, this.#items[index], names)
     );
     if (candidates.length === 0) return;
 
@@ -93,16 +99,17 @@ class Matcher {
   }
 
   /** Whether an element has the same values as `item`, whatever their types. */
-  #agrees(candidate: number, item: unknown, names: string[]): boolean {
+  #hasSameValues(candidate: number, item: unknown, names: string[]): boolean {
     return names.every((name) => {
       const value = this.#read(this.#elements[candidate], name);
-      return String(value) === String(childOf(item, name));
+      return String(value) === String(getChild(item, name));
     });
   }
 
   /**
-   * Position decides only if each candidate still has such an item in its
-   * place.
+   * Whether position can decide between `candidates`. It can if they include
+   * `index`, and each has an unmatched item with the same values at its
+   * position.
    */
   #isInPlace(index: number, candidates: number[], names: string[]): boolean {
     if (!candidates.includes(index)) return false;
@@ -112,9 +119,10 @@ class Matcher {
       if (this.matches.has(candidate)) return false;
 
       const other = this.#items[candidate];
-      if (names.some((name) => childOf(other, name) !== childOf(item, name))) {
-        return false;
-      }
+      const isSame = names.every((name) =>
+        getChild(other, name) === getChild(item, name)
+      );
+      if (!isSame) return false;
     }
     return true;
   }
@@ -127,7 +135,7 @@ class Matcher {
     for (const candidate of candidates) {
       const element = this.#elements[candidate];
       const values = names.map((name) => this.#read(element, name));
-      variants.add(canonicalJson(values));
+      variants.add(toCanonicalJson(values));
     }
 
     return variants.size === 1;
@@ -136,22 +144,23 @@ class Matcher {
   /**
    * Returns the declared fields that at least one of the server's elements has.
    */
-  #returnedFields(): string[] {
+  #getReturnedFields(): string[] {
     const names = [...this.#apiNames.keys()];
     return names.filter((name) =>
       this.#elements.some((element) => this.#read(element, name) != null)
     );
   }
 
+  /** Reads a declared field of a server's element by its API name. */
   #read(element: unknown, name: string): unknown {
-    return childOf(element, this.#apiNames.get(name)!);
+    return getChild(element, this.#apiNames.get(name)!);
   }
 }
 
 /** Returns those of `names` for which `item` has a scalar value. */
-function scalarFields(item: unknown, names: string[]): string[] {
+function getScalarFields(item: unknown, names: string[]): string[] {
   return names.filter((name) => {
-    const value = childOf(item, name);
+    const value = getChild(item, name);
     return value !== undefined && !isContainer(value);
   });
 }

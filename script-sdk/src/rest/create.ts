@@ -6,11 +6,19 @@
 
 import type { CreateContext } from "../context.ts";
 import { isRecord } from "../diagnostics.ts";
-import { pollBriefly, waitUntilReady } from "./confirmation.ts";
-import { bodyOf, lacksOutputs, outputsOf } from "./conversion.ts";
+import {
+  needsFinalRead,
+  pollUntilVisible,
+  waitUntilReady,
+} from "./confirmation.ts";
+import { createRequestBody, extractOutputs } from "./conversion.ts";
 import { RestError } from "./error.ts";
-import { idFromAcceptedBody, idFromJob, idFromResponse } from "./identity.ts";
-import { awaitJob, isDeferred, startsJob } from "./jobs.ts";
+import {
+  extractJobResultId,
+  resolveAcceptedId,
+  resolveCreatedId,
+} from "./identity.ts";
+import { awaitJob, hasUnobservedJob, isDeferred, startsJob } from "./jobs.ts";
 import type { RestResponse } from "./options.ts";
 import type { Remote, StepResult } from "./remote.ts";
 import { sendUpdate } from "./update.ts";
@@ -22,10 +30,10 @@ export async function createObject(
   planned: Remote,
   context: CreateContext,
 ): Promise<{ id: string; state: unknown }> {
-  const { definition } = planned.layout;
-
   await planned.lock();
-  if (!definition.overwrite) {
+
+  // Many APIs would silently take over an existing object.
+  if (!planned.layout.definition.overwrite) {
     await ensureIdIsFree(planned);
     await ensureUnique(planned);
   }
@@ -34,29 +42,49 @@ export async function createObject(
   const hasJob = startsJob(planned, created.response);
   const { id, job } = await awaitCreate(planned, created, hasJob, context);
 
-  const remote = planned.at(id);
+  const remote = planned.withId(id);
   warnAboutLargeId(remote);
 
-  const isPending = created.response?.status === 202 && !job;
-  const responses = [created.object];
+  const isPending = hasUnobservedJob(created.response, job);
+  const state = await finishCreate(remote, created.object, {
+    hasJob,
+    isPending,
+  });
+  return { id, state };
+}
+
+/**
+ * Sends the update that a new object may need, and returns its outputs. A read
+ * takes precedence over the update's response, and that over the create's.
+ */
+async function finishCreate(
+  remote: Remote,
+  createdObject: unknown,
+  { hasJob, isPending }: { hasJob: boolean; isPending: boolean },
+): Promise<unknown> {
+  let responses = [createdObject];
   if (needsUpdate(remote)) {
     await waitUntilReady(remote, isPending);
-    responses.unshift(await updateNewObject(remote));
+    const updatedObject = await updateNewObject(remote);
+    responses = [updatedObject, createdObject];
   }
 
-  const objects = [...responses];
-  if (hasJob || definition.ready || lacksOutputs(remote, responses[0])) {
-    objects.unshift(await waitUntilReady(remote, isPending));
-  } else if (definition.read === "collection") {
-    await warnUnlessListed(remote);
+  const [latestResponse] = responses;
+  if (needsFinalRead(remote, latestResponse, hasJob)) {
+    const readyObject = await waitUntilReady(remote, isPending);
+    return extractOutputs(remote, [readyObject, ...responses], responses);
   }
 
-  return { id, state: outputsOf(remote, objects, responses) };
+  // No read has shown yet that a refresh will find the object in the listing.
+  const readsCollection = remote.layout.definition.read === "collection";
+  if (readsCollection) await warnUnlessListed(remote);
+
+  return extractOutputs(remote, responses, responses);
 }
 
 /**
  * Waits for the job of a create, if any, and reports the ID as soon as it is
- * known.
+ * known. Throws if neither the response nor the job identifies the object.
  */
 async function awaitCreate(
   remote: Remote,
@@ -65,22 +93,23 @@ async function awaitCreate(
   context: CreateContext,
 ): Promise<{ id: string; job: RestResponse | undefined }> {
   // Report the ID before the wait, which can fail.
-  let id = await idFromResponse(remote, created);
-  if (hasJob) id ??= await idFromAcceptedBody(remote, created);
+  let id = await resolveCreatedId(remote, created);
+  if (hasJob) id ??= await resolveAcceptedId(remote, created);
   if (id !== undefined) await context.reportId(id);
 
   const job = await awaitJob(remote, created.response);
   if (id !== undefined) return { id, job };
 
-  if (job) id = idFromJob(remote, job);
-  if (id === undefined) throw missingIdError(remote, hasJob);
+  if (job) id = extractJobResultId(remote, job);
+  if (id === undefined) throw createMissingIdError(remote, hasJob);
 
   await context.reportId(id);
   return { id, job };
 }
 
 /**
- * Sends the update that follows a create. Returns the object in its response.
+ * Sends the update that follows a create. Returns the object in its response,
+ * unless the response describes a job.
  */
 async function updateNewObject(remote: Remote): Promise<unknown> {
   const { object, response } = await sendUpdate(remote, remote.props);
@@ -89,9 +118,12 @@ async function updateNewObject(remote: Remote): Promise<unknown> {
   return isDeferred(response) ? undefined : object;
 }
 
+/** Warns if an integer output would round a part of the ID. */
 function warnAboutLargeId({ layout, parameters, context }: Remote): void {
   for (const name of layout.id.names) {
-    const isInteger = layout.state.child(name).all("type").includes("integer");
+    const isInteger = layout.state.child(name).getAll("type").includes(
+      "integer",
+    );
     const isTooLarge = Number(parameters[name]) > Number.MAX_SAFE_INTEGER;
 
     if (isInteger && isTooLarge) {
@@ -103,6 +135,7 @@ function warnAboutLargeId({ layout, parameters, context }: Remote): void {
   }
 }
 
+/** Whether an update must follow the create, to set the remaining props. */
 function needsUpdate({ layout, props }: Remote): boolean {
   const { updateAfterCreate, updateOnly = [] } = layout.definition;
   if (updateAfterCreate) return true;
@@ -130,7 +163,7 @@ async function ensureIdIsFree(remote: Remote): Promise<void> {
     );
   }
 
-  if (existing) throw existsError(remote.id);
+  if (existing) throw createExistsError(remote.id);
 }
 
 /**
@@ -138,7 +171,7 @@ async function ensureIdIsFree(remote: Remote): Promise<void> {
  * object.
  */
 function addsToCollection({ layout }: Remote): boolean {
-  const { method, path } = layout.step("create");
+  const { method, path } = layout.getStep("create");
   return method === "POST" && path !== layout.definition.path;
 }
 
@@ -146,17 +179,18 @@ function addsToCollection({ layout }: Remote): boolean {
 async function ensureUnique(remote: Remote): Promise<void> {
   const { layout, fields, props } = remote;
   const { unique = [] } = layout.definition;
-  if (unique.every((name) => props?.[name] == null)) return;
+  const hasUniqueValue = unique.some((name) => props?.[name] != null);
+  if (!hasUniqueValue) return;
 
-  for await (const item of remote.items(true)) {
-    const id = layout.id.format(remote.parametersOfItem(item));
-    const object = isRecord(item) ? item : await remote.at(id).find();
+  for await (const item of remote.items({ provesAbsence: true })) {
+    const id = remote.getItemId(item);
+    const object = isRecord(item) ? item : await remote.withId(id).find();
 
     const isTaken = unique.every((name) => {
       const value = fields.read(object, name, layout.props.child(name));
       return layout.isSameValue(name, value, props?.[name]);
     });
-    if (isTaken) throw existsError(id);
+    if (isTaken) throw createExistsError(id);
   }
 }
 
@@ -164,32 +198,37 @@ async function ensureUnique(remote: Remote): Promise<void> {
  * Sends the create, and throws if the server reports a conflict or a failure.
  */
 async function sendCreate(remote: Remote): Promise<StepResult> {
-  const body = bodyOf(remote, "create");
+  const body = createRequestBody(remote, "create");
 
   let created: StepResult;
   try {
     created = await remote.run("create", { body });
   } catch (error) {
-    if (error instanceof RestError && meansExists(remote, error)) {
-      throw existsError(remote.hasId ? remote.id : undefined, error);
+    if (error instanceof RestError && indicatesConflict(remote, error)) {
+      const existingId = remote.hasId ? remote.id : undefined;
+      throw createExistsError(existingId, error);
     }
     throw error;
   }
 
-  const isConflict = created.response && meansExists(remote, created.response);
+  const isConflict = created.response &&
+    indicatesConflict(remote, created.response);
   if (isConflict && !remote.layout.definition.overwrite) {
-    throw existsError(await idFromResponse(remote, created));
+    const existingId = await resolveCreatedId(remote, created);
+    throw createExistsError(existingId);
   }
 
-  // The object may exist although the response reports an error.
-  const failure = remote.failureIn(created);
+  const failure = remote.findFailure(created);
   if (!failure) return created;
-  if (remote.hasId && await pollBriefly(remote, false, Boolean)) return created;
+
+  // The object may exist although the response reports an error.
+  if (remote.hasId && await pollUntilVisible(remote)) return created;
 
   throw new Error(`The create failed: ${failure}`);
 }
 
-function meansExists(
+/** Whether a response matches the `exists` option of the definition. */
+function indicatesConflict(
   remote: Remote,
   response: Pick<RestResponse, "status" | "headers" | "body">,
 ): boolean {
@@ -199,12 +238,13 @@ function meansExists(
   return exists === response.status;
 }
 
+/** Warns if a new object does not appear in its collection. */
 async function warnUnlessListed(remote: Remote): Promise<void> {
   let detail =
     "The next refresh may treat it as deleted.\nhint: check `paging` and `list`";
 
   try {
-    const object = await pollBriefly(remote, false, Boolean);
+    const object = await pollUntilVisible(remote);
     if (object) return;
   } catch (error) {
     detail = String((error as Error).message);
@@ -214,14 +254,14 @@ async function warnUnlessListed(remote: Remote): Promise<void> {
   remote.context.warn("The new object was not found in its collection", detail);
 }
 
-function existsError(id: string | undefined, cause?: Error): Error {
+function createExistsError(id: string | undefined, cause?: Error): Error {
   const hint = id === undefined ? "import it" : `import it with the ID "${id}"`;
   const options = cause ? { cause } : undefined;
 
   return new Error(`The object already exists\nhint: ${hint}`, options);
 }
 
-function missingIdError(remote: Remote, hasJob: boolean): Error {
+function createMissingIdError(remote: Remote, hasJob: boolean): Error {
   const consequence = "If an object was created, it is not in the state.";
   if (hasJob) {
     return new Error(
@@ -231,7 +271,7 @@ function missingIdError(remote: Remote, hasJob: boolean): Error {
 
   const { layout, fields, parameters } = remote;
   const name = layout.id.names.find((part) => !(part in parameters))!;
-  const apiName = fields.mapping(name).read;
+  const apiName = fields.getMapping(name).read;
   return new Error(
     `The response has no field "${apiName}" for the ID. ${consequence}\nhint: set \`unwrap\` or \`fields.${name}\``,
   );

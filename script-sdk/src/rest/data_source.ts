@@ -7,16 +7,16 @@
 import { DatasourceProvider } from "../datasource.ts";
 import type { DescriptionOptions } from "../describe.ts";
 import { parseLeniently } from "../lenient.ts";
-import type { Members } from "../provider.ts";
+import type { PlainObject } from "../provider.ts";
 import {
+  createPropsCheck,
   type Infer,
   parseOrThrow,
-  propsCheck,
   type Schema,
 } from "../schema.ts";
 import { omitUndefined } from "../wire.ts";
 import type { Api } from "./client.ts";
-import { outputsOf } from "./conversion.ts";
+import { extractOutputs } from "./conversion.ts";
 import type { RestDefinition } from "./definition.ts";
 import { type AnyDefinition, Layout } from "./layout.ts";
 import { Remote } from "./remote.ts";
@@ -106,7 +106,9 @@ export class RestDataSource<TProps extends Schema, TResult extends Schema>
 
     super({
       async read(input, context) {
-        const parsed = await parseOrThrow(propsCheck(props, input)) as Members;
+        const parsed = await parseOrThrow(
+          createPropsCheck(props, input),
+        ) as PlainObject;
         const remote = new Remote(layout, api(context), context, parsed);
 
         const object = await remote.find();
@@ -114,7 +116,7 @@ export class RestDataSource<TProps extends Schema, TResult extends Schema>
           throw new Error(`The object "${remote.id}" does not exist`);
         }
 
-        const outputs = outputsOf(remote, [object], []);
+        const outputs = extractOutputs(remote, [object], []);
         return await parseLeniently(result, outputs) as Infer<TResult>;
       },
     }, { ...options, schema: { props, result } });

@@ -4,24 +4,28 @@
  * @module
  */
 
-import { messageOf } from "../thrown.ts";
+import { getMessage } from "../thrown.ts";
 import { IncompleteListing } from "./completeness.ts";
 import { pollBriefly } from "./confirmation.ts";
 import { RestError } from "./error.ts";
-import { awaitJob } from "./jobs.ts";
+import { awaitJob, hasUnobservedJob } from "./jobs.ts";
 import type { Remote } from "./remote.ts";
 
-/** Deletes the object. A missing one counts as deleted. */
+/**
+ * Deletes the object. A missing one counts as deleted. If the object remains,
+ * throws if the server reported a failure, and warns otherwise.
+ */
 export async function deleteObject(remote: Remote): Promise<void> {
   const { definition, isSingleton } = remote.layout;
 
   await remote.lock();
   const deleted = await remote.runUnlessMissing("delete");
   const job = await awaitJob(remote, deleted.response);
-  const failure = remote.failureIn(deleted);
+  const failure = remote.findFailure(deleted);
 
-  const isPending = deleted.response?.status === 202 && !job;
-  if (!failure && (definition.ready || isPending)) {
+  // A slow delete has only finished once the object is gone.
+  const isSlow = definition.ready || hasUnobservedJob(deleted.response, job);
+  if (isSlow && !failure) {
     await remote.api.poll(
       () => remote.find(),
       (object) => !object,
@@ -32,6 +36,8 @@ export async function deleteObject(remote: Remote): Promise<void> {
 
   // Deleting a singleton usually resets it.
   if (isSingleton && !failure) return;
+
+  // A reported failure does not matter if the object is gone.
   if (!await stillExists(remote)) return;
 
   if (failure) throw new Error(`The delete failed: ${failure}`);
@@ -42,14 +48,17 @@ export async function deleteObject(remote: Remote): Promise<void> {
   );
 }
 
-/** Whether the server still returns the object after the usual lag. */
+/**
+ * Whether the server still returns the object after the usual lag. A failed
+ * read counts as `false`, with a warning if the error is unexpected.
+ */
 async function stillExists(remote: Remote): Promise<boolean> {
   try {
-    const object = await pollBriefly(remote, false, (found) => !found);
+    const object = await pollBriefly(remote, (object) => object === null);
     return object !== null;
   } catch (error) {
     if (!isExpectedAfterDelete(error)) {
-      remote.context.warn("Could not confirm the delete", messageOf(error));
+      remote.context.warn("Could not confirm the delete", getMessage(error));
     }
     return false;
   }

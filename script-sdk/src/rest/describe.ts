@@ -5,13 +5,13 @@
  */
 
 import { addFacts } from "../describe.ts";
-import type { Members } from "../provider.ts";
-import { childOf, toRecord } from "../values.ts";
-import { type Api, optionsWithoutSettings } from "./client.ts";
+import type { PlainObject } from "../provider.ts";
+import { getChild, toRecord } from "../values.ts";
+import { type Api, tryGetDefaultOptions } from "./client.ts";
 import { hasUpdateRequest, type Layout } from "./layout.ts";
 import {
-  apiWarnings,
-  definitionWarnings,
+  getApiWarnings,
+  getDefinitionWarnings,
   validateDefinition,
 } from "./validation.ts";
 
@@ -22,32 +22,36 @@ import {
 export function describeResource(
   api: Api,
   layout: Layout,
-  described: Members,
-): Members {
+  response: PlainObject,
+): PlainObject {
   const { definition, id } = layout;
   validateDefinition(layout);
 
-  mark(described.props, "x-replaces", (name) => layout.replaces(name));
-  mark(described.state, "x-stable", (name) => id.names.includes(name));
+  markProperties(
+    response.props,
+    "x-replaces",
+    (name) => layout.requiresReplacement(name),
+  );
+  markProperties(response.state, "x-stable", (name) => id.names.includes(name));
 
-  const options = optionsWithoutSettings(api);
-  const warnings = definitionWarnings(layout);
-  if (options) warnings.push(...apiWarnings(options));
+  const options = tryGetDefaultOptions(api);
+  const warnings = getDefinitionWarnings(layout);
+  if (options) warnings.push(...getApiWarnings(options));
 
-  addFacts(described, {
+  addFacts(response, {
     warnings,
     importId: id.template,
     sharesReads: definition.read === "collection",
-    rest: restFacts(layout),
+    rest: getRestFacts(layout),
   });
-  return described;
+  return response;
 }
 
 /** Returns the facts that `denobridge check` needs about a REST resource. */
-function restFacts(layout: Layout): Members {
+function getRestFacts(layout: Layout): PlainObject {
   const { definition } = layout;
   const update = hasUpdateRequest(definition)
-    ? layout.step("update")
+    ? layout.getStep("update")
     : undefined;
 
   return {
@@ -61,16 +65,16 @@ function restFacts(layout: Layout): Members {
   };
 }
 
-/** Sets a keyword on the properties of `schema` that `applies` accepts. */
-function mark(
+/** Sets a keyword on the properties of `schema` that `predicate` accepts. */
+function markProperties(
   schema: unknown,
   keyword: string,
-  applies: (name: string) => boolean,
+  predicate: (name: string) => boolean,
 ): void {
-  const properties = toRecord(childOf(schema, "properties"));
+  const properties = toRecord(getChild(schema, "properties"));
 
   for (const [name, property] of Object.entries(properties)) {
-    if (!applies(name)) continue;
+    if (!predicate(name)) continue;
     properties[name] = { ...toRecord(property), [keyword]: true };
   }
 }

@@ -5,7 +5,7 @@
  */
 
 import type { Json, RestResponse } from "./options.ts";
-import { reasonIn } from "./reason.ts";
+import { extractReason } from "./reason.ts";
 
 /** A response with a status other than 2xx. */
 export class RestError extends Error {
@@ -15,8 +15,8 @@ export class RestError extends Error {
 
   /** Creates an error whose message omits the query and the `secrets`. */
   constructor(method: string, response: RestResponse, secrets: string[] = []) {
-    const request = requestName(method, response.url);
-    const reason = reasonIn(response.body, secrets);
+    const request = describeRequest(method, response.url);
+    const reason = extractReason(response.body, secrets);
 
     let message = `${request} returned status ${response.status}`;
     if (reason !== "") message += `: ${reason}`;
@@ -49,6 +49,6 @@ export class RestError extends Error {
 }
 
 /** Identifies a request. The query may hold credentials. */
-export function requestName(method: string, url: URL): string {
+export function describeRequest(method: string, url: URL): string {
   return `${method} ${url.origin}${url.pathname}`;
 }

@@ -5,10 +5,16 @@
  */
 
 import { isRecord } from "../diagnostics.ts";
-import { jsonValue } from "../json_rpc.ts";
-import type { Members } from "../provider.ts";
+import { jsonReplacer } from "../json_rpc.ts";
+import type { PlainObject } from "../provider.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
-import { childOf, fieldAt, isContainer, isEmpty, toRecord } from "../values.ts";
+import {
+  getChild,
+  getField,
+  isContainer,
+  isEmpty,
+  toRecord,
+} from "../values.ts";
 import { omitUndefined } from "../wire.ts";
 import { findCounterparts } from "./counterparts.ts";
 import type { FieldMapping } from "./definition.ts";
@@ -44,10 +50,10 @@ export class Fields {
   }
 
   /** Returns the mapping of a top-level field, with both names. */
-  mapping(
+  getMapping(
     name: string,
   ): FieldMapping & { read: string; write: string | false } {
-    const declared = childOf(this.#mappings, name) ?? {};
+    const declared = getChild(this.#mappings, name) ?? {};
     const mapping: FieldMapping = typeof declared === "string"
       ? { name: declared }
       : declared;
@@ -66,30 +72,30 @@ export class Fields {
     schema?: SchemaCursor,
     stored?: unknown,
   ): unknown {
-    const { read, decode } = this.mapping(name);
-    const found = fieldAt(object, read);
+    const { read, decode } = this.getMapping(name);
+    const value = getField(object, read);
 
-    if (decode && found != null) return decode(found);
-    return schema ? this.#decode(found, schema, stored) : found;
+    if (decode && value != null) return decode(value);
+    return schema ? this.#decode(value, schema, stored) : value;
   }
 
   /**
-   * Adds a top-level prop to a request body. A value in `previous` that the
-   * configuration no longer has is cleared.
+   * Adds a top-level prop to a request body. A value in `change.previous` that
+   * the configuration no longer has is cleared.
    */
   write(
-    body: Members,
+    body: PlainObject,
     name: string,
     schema: SchemaCursor,
     change: Change,
   ): void {
-    const { write, encode } = this.mapping(name);
+    const { write, encode } = this.getMapping(name);
 
     let value: unknown;
     if (encode && change.value != null) {
       value = encode(change.value);
     } else {
-      const remote = write ? fieldAt(change.remote, write) : undefined;
+      const remote = write ? getField(change.remote, write) : undefined;
       value = this.#encode(schema, { ...change, remote });
     }
 
@@ -97,8 +103,8 @@ export class Fields {
   }
 
   /** Returns the API's name for a declared field of a nested object. */
-  #nestedName(parent: SchemaCursor, name: string): string {
-    const [apiName] = parent.child(name).all("x-api-name");
+  #getNestedName(parent: SchemaCursor, name: string): string {
+    const [apiName] = parent.child(name).getAll("x-api-name");
     return String(apiName ?? this.#rename(name));
   }
 
@@ -113,22 +119,23 @@ export class Fields {
     if (!Array.isArray(value)) return coerceScalar(value, schema);
 
     return value.map((item, index) => {
-      const storedItem = storedChild(stored, index);
+      const storedItem = getStoredChild(stored, index);
       return this.#decode(item, schema.child(index), storedItem) ?? item;
     });
   }
 
+  /** Converts a nested object: first its declared fields, then any others. */
   #decodeObject(
-    object: Members,
+    object: PlainObject,
     schema: SchemaCursor,
     stored: unknown,
-  ): Members {
+  ): PlainObject {
     const entries: [string, unknown][] = [];
-    const apiNames = this.#nestedNames(schema);
+    const apiNames = this.#getNestedNames(schema);
 
     for (const [name, apiName] of apiNames) {
-      const storedField = storedChild(stored, name);
-      const field = childOf(object, apiName);
+      const storedField = getStoredChild(stored, name);
+      const field = getChild(object, apiName);
       const decoded = this.#decode(field, schema.child(name), storedField);
 
       const isOmitted = isUnset(decoded, schema, name, storedField);
@@ -139,18 +146,15 @@ export class Fields {
     const isMap = apiNames.size === 0;
     const keys = isMap
       ? Object.keys(object)
-      : undeclaredKeys(schema, stored ?? object);
+      : getUndeclaredKeys(schema, stored ?? object);
     const managed = new Set(apiNames.values());
 
     for (const key of keys) {
       if (managed.has(key)) continue;
 
-      const field = childOf(object, key);
-      const decoded = this.#decode(
-        field,
-        schema.child(key),
-        storedChild(stored, key),
-      );
+      const field = getChild(object, key);
+      const storedField = getStoredChild(stored, key);
+      const decoded = this.#decode(field, schema.child(key), storedField);
       entries.push([key, decoded ?? field]);
     }
 
@@ -158,10 +162,10 @@ export class Fields {
   }
 
   /** Returns the API's name for each declared field of a nested object. */
-  #nestedNames(schema: SchemaCursor): Map<string, string> {
+  #getNestedNames(schema: SchemaCursor): Map<string, string> {
     const names = new Map<string, string>();
     for (const name of schema.fields) {
-      names.set(name, this.#nestedName(schema, name));
+      names.set(name, this.#getNestedName(schema, name));
     }
     return names;
   }
@@ -177,14 +181,15 @@ export class Fields {
 
   /** Repeats the server's choice, or clears the previous value. */
   #encodeOmitted(schema: SchemaCursor, change: Change): unknown {
+    // The server's `null` is no choice, so it is not sent back.
     if (isChosenByServer(schema)) return change.remote ?? undefined;
 
     // In a merge, an empty object changes nothing, so clear each of its keys.
-    const empty = clearingValue(schema, change.previous);
-    if (change.clearsKeys && isRecord(empty)) {
-      return this.#encodeObject(schema, empty, change);
+    const emptyValue = getClearingValue(schema, change.previous);
+    if (change.clearsKeys && isRecord(emptyValue)) {
+      return this.#encodeObject(schema, emptyValue, change);
     }
-    return empty;
+    return emptyValue;
   }
 
   #encodeArray(
@@ -192,9 +197,12 @@ export class Fields {
     items: unknown[],
     { clearsKeys, remote }: Change,
   ): unknown[] {
-    const usesRemote = clearsKeys || omitsChosen(schema, items);
-    const apiNames = this.#nestedNames(schema.child(0));
-    const matches = findCounterparts(items, usesRemote ? remote : [], apiNames);
+    // The server's elements only matter if the request repeats their values.
+    const usesRemote = clearsKeys || omitsServerValue(schema, items);
+    const candidates = usesRemote ? remote : [];
+
+    const apiNames = this.#getNestedNames(schema.child(0));
+    const matches = findCounterparts(items, candidates, apiNames);
 
     return items.map((value, index) => {
       const change = { value, clearsKeys, remote: matches[index] };
@@ -206,27 +214,30 @@ export class Fields {
     schema: SchemaCursor,
     object: object,
     { previous, clearsKeys, remote }: Change,
-  ): Members {
-    const apiNames = this.#nestedNames(schema);
-    const entries = clearsKeys ? unmanagedFields(remote, apiNames) : [];
+  ): PlainObject {
+    const apiNames = this.#getNestedNames(schema);
 
+    // A merge must repeat the fields that the configuration does not manage.
+    const entries = clearsKeys ? getUnmanagedFields(remote, apiNames) : [];
+
+    // Removed fields are always cleared, but removed map keys only in a merge.
     const previousKeys = Object.keys(previous ?? {});
-    const clearable = previousKeys.filter((key) =>
+    const clearableKeys = previousKeys.filter((key) =>
       clearsKeys || apiNames.has(key)
     );
     const keys = new Set([
       ...Object.keys(object),
-      ...clearable,
+      ...clearableKeys,
       ...apiNames.keys(),
     ]);
 
     for (const key of keys) {
       const apiName = apiNames.get(key) ?? key;
       const encoded = this.#encode(schema.child(key), {
-        value: childOf(object, key),
-        previous: childOf(previous, key),
+        value: getChild(object, key),
+        previous: getChild(previous, key),
         clearsKeys,
-        remote: childOf(remote, apiName),
+        remote: getChild(remote, apiName),
       });
       entries.push([apiName, encoded]);
     }
@@ -236,14 +247,14 @@ export class Fields {
 }
 
 /** Sets the field at a path such as `spec.size`, and creates its parents. */
-function setField(body: Members, path: string, value: unknown): void {
+function setField(body: PlainObject, path: string, value: unknown): void {
   const steps = path.split(".");
   const name = steps.pop()!;
 
   let parent = body;
   for (const step of steps) {
     parent[step] ??= {};
-    parent = parent[step] as Members;
+    parent = parent[step] as PlainObject;
   }
   parent[name] = value;
 }
@@ -254,7 +265,7 @@ function setField(body: Members, path: string, value: unknown): void {
 function decodeNull(schema: SchemaCursor): unknown {
   if (schema.default != null) return schema.default;
 
-  const isNullable = schema.all("type").includes("null");
+  const isNullable = schema.getAll("type").includes("null");
   return isNullable ? null : undefined;
 }
 
@@ -262,13 +273,13 @@ function decodeNull(schema: SchemaCursor): unknown {
  * Returns a part of a stored prop, or `null` if it is not set. Outputs have
  * none.
  */
-function storedChild(stored: unknown, key: string | number): unknown {
+function getStoredChild(stored: unknown, key: string | number): unknown {
   if (stored === undefined) return undefined;
-  return childOf(stored, key) ?? null;
+  return getChild(stored, key) ?? null;
 }
 
-/** Returns the fields of the API's object that the schema does not declare. */
-function unmanagedFields(
+/** Returns the non-null fields of the API's object that the schema lacks. */
+function getUnmanagedFields(
   remote: unknown,
   apiNames: Map<string, string>,
 ): [string, unknown][] {
@@ -294,7 +305,10 @@ export interface Change {
 }
 
 /** Whether `value` leaves any field to the server. */
-export function omitsChosen(schema: SchemaCursor, value: unknown): boolean {
+export function omitsServerValue(
+  schema: SchemaCursor,
+  value: unknown,
+): boolean {
   if (value === undefined) return isChosenByServer(schema);
 
   let keys: (string | number)[] = [];
@@ -305,30 +319,30 @@ export function omitsChosen(schema: SchemaCursor, value: unknown): boolean {
   }
 
   return keys.some((key) =>
-    omitsChosen(schema.child(key), childOf(value, key))
+    omitsServerValue(schema.child(key), getChild(value, key))
   );
 }
 
 /**
- * Finds the path of a value such as `****` in `body` that the props in `own` do
+ * Returns the path of the first mask in `body`, such as `****`, that `props` do
  * not contain.
  */
 export function findMask(
   body: unknown,
-  own: unknown,
+  props: unknown,
   path: string[] = [],
 ): string | undefined {
   if (typeof body === "string") {
     if (!MASK.test(body)) return undefined;
 
-    const isConfigured = JSON.stringify(own, jsonValue).includes(body);
+    const isConfigured = JSON.stringify(props, jsonReplacer).includes(body);
     return isConfigured ? undefined : path.join(".");
   }
   if (!isContainer(body)) return undefined;
 
   for (const [key, field] of Object.entries(body)) {
-    const found = findMask(field, own, [...path, key]);
-    if (found !== undefined) return found;
+    const maskPath = findMask(field, props, [...path, key]);
+    if (maskPath !== undefined) return maskPath;
   }
   return undefined;
 }
@@ -344,14 +358,17 @@ export function isUnset(
   stored: unknown,
 ): boolean {
   if (stored !== null || !isEmpty(value)) return false;
-  if (parent.all("required").includes(name)) return false;
+  if (parent.getAll("required").includes(name)) return false;
 
   const schema = parent.child(name);
   return schema.default === undefined && !isChosenByServer(schema);
 }
 
 /** Returns the keys of a loose object that its schema does not declare. */
-export function undeclaredKeys(schema: SchemaCursor, value: unknown): string[] {
+export function getUndeclaredKeys(
+  schema: SchemaCursor,
+  value: unknown,
+): string[] {
   if (!schema.isLoose || !isRecord(value)) return [];
 
   const declared = schema.fields;
@@ -366,9 +383,9 @@ export function isChosenByServer(schema: SchemaCursor): boolean {
 /**
  * Returns the value that removes `previous`, if there is anything to remove.
  */
-function clearingValue(schema: SchemaCursor, previous: unknown): unknown {
+function getClearingValue(schema: SchemaCursor, previous: unknown): unknown {
   if (previous == null || isChosenByServer(schema)) return undefined;
-  if (!schema.all("x-equality").includes("empty-is-absent")) return null;
+  if (!schema.getAll("x-equality").includes("empty-is-absent")) return null;
 
   if (typeof previous === "string") return "";
   if (Array.isArray(previous)) return [];
@@ -380,7 +397,7 @@ function clearingValue(schema: SchemaCursor, previous: unknown): unknown {
  * Converts between numbers and strings, which APIs use interchangeably for IDs.
  */
 export function coerceScalar(value: unknown, schema: SchemaCursor): unknown {
-  const types = schema.all("type");
+  const types = schema.getAll("type");
   const allowsString = types.includes("string");
   const allowsNumber = types.includes("number") || types.includes("integer");
 
@@ -399,7 +416,7 @@ function isExactNumber(text: string): boolean {
   return !Number.isNaN(number) && String(number) === text;
 }
 
-/** Applies a JSON Merge Patch. */
+/** Applies a JSON Merge Patch (RFC 7396), without modifying `target`. */
 export function applyMergePatch(target: unknown, patch: unknown): unknown {
   if (!isRecord(patch) || !isContainer(patch)) return patch;
 

@@ -5,99 +5,110 @@
  * @module
  */
 
-import { storedId } from "../object_id.ts";
-import { childOf, isContainer, sameJson } from "../values.ts";
-import { isAlike, pollBriefly } from "./confirmation.ts";
-import { idInUrl, jobUrl, linkIn, startsJob } from "./jobs.ts";
+import { normalizeId } from "../object_id.ts";
+import { getChild, isContainer, isSameJson } from "../values.ts";
+import { isAlike, pollUntilVisible } from "./confirmation.ts";
+import { getHeaderUrl, getJobUrl, parseIdFromUrl, startsJob } from "./jobs.ts";
 import type { RestResponse } from "./options.ts";
 import type { Remote, StepResult } from "./remote.ts";
-import { stringsIn } from "./secrets.ts";
+import { collectStrings } from "./secrets.ts";
 
-/** Returns the ID, if the props or the response to the create determine it. */
-export async function idFromResponse(
+/**
+ * Returns the ID of a new object, if the props or the response determine it.
+ * The body takes precedence over the `Location` header.
+ */
+export async function resolveCreatedId(
   remote: Remote,
   { object, response }: StepResult,
 ): Promise<string | undefined> {
   const hasJob = startsJob(remote, response);
-  const located = idInUrl(remote, linkIn(response));
-  if (hasJob) return remote.hasId ? remote.id : located;
+  const location = getHeaderUrl(response);
+  const locationId = parseIdFromUrl(remote, location);
 
-  const returned = remote.idIn(object);
+  // The body may describe the job instead of the object.
+  if (hasJob) return remote.hasId ? remote.id : locationId;
+
+  const bodyId = remote.extractId(object);
   if (!remote.hasId) {
-    const id = returned ?? located;
-    return id ?? await idFromAlias(remote, response);
+    return bodyId ?? locationId ?? await resolveAliasId(remote, location);
   }
-  if (returned === remote.id) return returned;
+  if (bodyId === remote.id) return bodyId;
 
-  // The server has normalized the name, or the response describes something else.
-  const found = await remote.find().catch(() => null);
-  return found ? remote.idIn(found) : returned;
+  // The server has normalized the name, or the body describes something else.
+  const serverObject = await remote.find().catch(() => null);
+  return serverObject ? remote.extractId(serverObject) : bodyId;
 }
 
 /**
- * Accepts a `Location` of another format if the object's path returns the same
- * object.
+ * Takes the ID from the last segment of a `location` of another format, if that
+ * URL and the object's path return the same body.
  */
-async function idFromAlias(
+async function resolveAliasId(
   remote: Remote,
-  response: RestResponse | undefined,
+  location: URL | undefined,
 ): Promise<string | undefined> {
-  const location = linkIn(response);
   if (!location) return undefined;
 
   const segment = location.pathname.split("/").findLast((part) => part !== "");
   if (!segment) return undefined;
 
-  const id = withLastPart(remote, decodeURIComponent(segment));
+  const id = completeId(remote, decodeURIComponent(segment));
   if (!id) return undefined;
 
-  const aliased = await remote.api.get(location).catch(() => undefined);
-  const direct = await remote.at(id).read().catch(() => undefined);
-  if (aliased === undefined) return undefined;
+  const aliasBody = await remote.api.get(location).catch(() => undefined);
+  const directResult = await remote.withId(id).read().catch(() => undefined);
+  if (aliasBody === undefined) return undefined;
 
-  const body = direct?.response?.body ?? direct?.object;
-  return sameJson(aliased, body) ? id : undefined;
+  const directBody = directResult?.response?.body ?? directResult?.object;
+  return isSameJson(aliasBody, directBody) ? id : undefined;
 }
 
-/** Returns the ID that a finished job names. */
-export function idFromJob(
+/**
+ * Returns the ID that a finished job names. Tries the job's URL and `Location`,
+ * then `job.result` if it is set. Otherwise, tries a single link in the body,
+ * then an embedded object that matches the props.
+ */
+export function extractJobResultId(
   remote: Remote,
   job: RestResponse,
 ): string | undefined {
-  const located = idInUrl(remote, job.url) ?? idInUrl(remote, linkIn(job));
-  if (located !== undefined) return located;
+  const location = getHeaderUrl(job);
+  const urlId = parseIdFromUrl(remote, job.url) ??
+    parseIdFromUrl(remote, location);
+  if (urlId !== undefined) return urlId;
 
-  const resultOf = remote.layout.definition.job?.result;
-  if (resultOf) return idFromJobResult(remote, resultOf(job.body));
+  const getResult = remote.layout.definition.job?.result;
+  if (getResult) return parseJobResult(remote, getResult(job.body));
 
-  const linked = linkedIds(remote, job);
-  if (linked.length === 1) return linked[0];
+  const ids = collectLinkedIds(remote, job);
+  if (ids.length === 1) return ids[0];
 
-  const embedded = childOf(job.body, "result") ?? childOf(job.body, "response");
+  const embedded = getChild(job.body, "result") ??
+    getChild(job.body, "response");
   if (compareWithProps(remote, embedded) !== "equal") return undefined;
-  return remote.idIn(embedded);
+  return remote.extractId(embedded);
 }
 
 /** Accepts either the object or the last part of its ID from `job.result`. */
-function idFromJobResult(remote: Remote, result: unknown): string | undefined {
-  const lastPart = storedId(result);
-  if (lastPart === undefined) return remote.idIn(result);
+function parseJobResult(remote: Remote, result: unknown): string | undefined {
+  const lastPart = normalizeId(result);
+  if (lastPart === undefined) return remote.extractId(result);
 
-  return withLastPart(remote, lastPart);
+  return completeId(remote, lastPart);
 }
 
 /** Returns the distinct IDs of the objects that the body of a job links to. */
-function linkedIds(remote: Remote, job: RestResponse): string[] {
-  const configured = stringsIn(remote.props);
+function collectLinkedIds(remote: Remote, job: RestResponse): string[] {
+  const propStrings = collectStrings(remote.props);
   const ids = new Set<string>();
 
-  for (const text of stringsIn(job.body)) {
+  for (const text of collectStrings(job.body)) {
     const isLink = /^(https?:\/)?\//.test(text) && URL.canParse(text, job.url);
 
     // A link that the props contain names another object, such as the source of a copy.
-    if (!isLink || configured.includes(text)) continue;
+    if (!isLink || propStrings.includes(text)) continue;
 
-    const id = idInUrl(remote, new URL(text, job.url));
+    const id = parseIdFromUrl(remote, new URL(text, job.url));
     if (id !== undefined) ids.add(id);
   }
 
@@ -108,34 +119,30 @@ function linkedIds(remote: Remote, job: RestResponse): string[] {
  * Returns the ID in the body of an accepted create, if that body is the object
  * and not a job with an ID of its own.
  */
-export async function idFromAcceptedBody(
+export async function resolveAcceptedId(
   remote: Remote,
   { object, response }: StepResult,
 ): Promise<string | undefined> {
-  const id = remote.idIn(object);
+  const id = remote.extractId(object);
   if (id === undefined) return undefined;
 
-  const candidate = remote.at(id);
-  const job = jobUrl(remote, response);
-  const isEcho = compareWithProps(remote, object) === "equal";
-  if (job !== undefined && (!isEcho || containsId(job, candidate))) {
-    return undefined;
-  }
+  const candidate = remote.withId(id);
+  const url = getJobUrl(remote, response);
+  const echoesProps = compareWithProps(remote, object) === "equal";
 
-  if (isEcho) {
-    // An object that repeats the props may take long to appear.
-    const found = await candidate.find().catch(() => null);
-    if (found && compareWithProps(remote, found) === "different") {
-      return undefined;
-    }
-    return id;
-  }
+  const isJobBody = url !== undefined &&
+    (!echoesProps || containsId(url, candidate));
+  if (isJobBody) return undefined;
 
-  const found = await pollBriefly(candidate, true, Boolean);
-  if (!found || compareWithProps(remote, found) === "different") {
-    return undefined;
-  }
-  return id;
+  // A body that repeats the props is trusted before the object appears. Any
+  // other body needs the object as proof.
+  const serverObject = echoesProps
+    ? await candidate.find().catch(() => null)
+    : await pollUntilVisible(candidate, { isPending: true });
+  if (!serverObject) return echoesProps ? id : undefined;
+
+  const isOtherObject = compareWithProps(remote, serverObject) === "different";
+  return isOtherObject ? undefined : id;
 }
 
 /** Whether a URL contains the last part of an object's ID. */
@@ -148,7 +155,8 @@ function containsId(
 }
 
 /**
- * Compares an object with the required scalar props, or else with all of them.
+ * Compares an object with the required scalar props that it has, or else with
+ * the optional ones. Returns `"unknown"` if it has neither.
  */
 function compareWithProps(
   remote: Remote,
@@ -158,7 +166,7 @@ function compareWithProps(
   const read = (name: string): unknown =>
     remote.fields.read(object, name, schema.child(name));
 
-  const comparable = propNames.filter((name) => {
+  const comparableNames = propNames.filter((name) => {
     if (parents.includes(name) || schema.child(name).is("x-unreadable")) {
       return false;
     }
@@ -167,19 +175,19 @@ function compareWithProps(
     const isScalar = value != null && !isContainer(value);
     return isScalar && read(name) != null;
   });
-  if (comparable.length === 0) return "unknown";
+  if (comparableNames.length === 0) return "unknown";
 
-  const required = comparable.filter((name) => schema.requires(name));
-  const compared = required.length > 0 ? required : comparable;
+  const requiredNames = comparableNames.filter((name) => schema.requires(name));
+  const names = requiredNames.length > 0 ? requiredNames : comparableNames;
 
-  for (const name of compared) {
+  for (const name of names) {
     if (!isAlike(remote.props?.[name], read(name))) return "different";
   }
   return "equal";
 }
 
 /** Completes the known parts of an ID with its last part. */
-function withLastPart(remote: Remote, lastPart: string): string | undefined {
+function completeId(remote: Remote, lastPart: string): string | undefined {
   const { id } = remote.layout;
   const lastName = id.names.at(-1)!;
 

@@ -6,11 +6,17 @@
 
 import type { PlanContext } from "../context.ts";
 import { DiagnosticsError, isRecord } from "../diagnostics.ts";
-import type { Members } from "../provider.ts";
+import type { PlainObject } from "../provider.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
-import { childOf, isContainer, isEmpty, keysOf, sameJson } from "../values.ts";
+import {
+  collectKeys,
+  getChild,
+  isContainer,
+  isEmpty,
+  isSameJson,
+} from "../values.ts";
 import { isAlike } from "./confirmation.ts";
-import { propsOf } from "./conversion.ts";
+import { extractProps } from "./conversion.ts";
 import { isChosenByServer } from "./fields.ts";
 import type { Layout } from "./layout.ts";
 import type { Remote } from "./remote.ts";
@@ -21,40 +27,40 @@ import type { Remote } from "./remote.ts";
  */
 export function ensurePlannable(
   layout: Layout,
-  next: Members,
-  current: Members,
+  plannedProps: PlainObject,
+  storedProps: PlainObject,
   { unknownPaths }: PlanContext,
 ): void {
   const isUnknown = (name: string): boolean =>
     unknownPaths.some((path) => path.length === 0 || path[0] === name);
   const isChanged = (name: string): boolean =>
-    differs(layout.props.child(name), current[name], next[name]);
+    hasChanged(layout.props.child(name), storedProps[name], plannedProps[name]);
 
   const mayBeReplaced = layout.propNames.some((name) =>
-    layout.replaces(name) && (isUnknown(name) || isChanged(name))
+    layout.requiresReplacement(name) && (isUnknown(name) || isChanged(name))
   );
   if (mayBeReplaced) return;
 
-  const refused = layout.createOnly.find((name) =>
+  const changedName = layout.createOnly.find((name) =>
     !isUnknown(name) && isChanged(name)
   );
-  if (refused) throw createOnlyError(refused);
+  if (changedName) throw buildCreateOnlyError(changedName);
 }
 
 /** Fails before an update that would not reach the server. */
 export async function ensureUpdatable(
   remote: Remote,
-  current: Members,
+  storedProps: PlainObject,
 ): Promise<void> {
   const { layout } = remote;
-  const next = remote.props ?? {};
+  const plannedProps = remote.props ?? {};
 
   // The generic provider does not apply `x-replaces`.
   for (const name of layout.propNames) {
     if (!isFixed(layout, name)) continue;
-    if (current[name] == null || next[name] == null) continue;
+    if (storedProps[name] == null || plannedProps[name] == null) continue;
 
-    if (!layout.isSameValue(name, current[name], next[name])) {
+    if (!layout.isSameValue(name, storedProps[name], plannedProps[name])) {
       throw new Error(
         `\`${name}\` cannot be updated in place\nhint: replace the resource`,
       );
@@ -63,10 +69,12 @@ export async function ensureUpdatable(
 
   for (const name of layout.createOnly) {
     const schema = layout.props.child(name);
-    if (differs(schema, current[name], next[name])) throw createOnlyError(name);
+    if (hasChanged(schema, storedProps[name], plannedProps[name])) {
+      throw buildCreateOnlyError(name);
+    }
 
-    const isAdded = current[name] == null && next[name] != null;
-    if (isAdded) await checkAddedProp(remote, name, next[name]);
+    const isAdded = storedProps[name] == null && plannedProps[name] != null;
+    if (isAdded) await checkAddedProp(remote, name, plannedProps[name]);
   }
 }
 
@@ -75,12 +83,12 @@ function isFixed(layout: Layout, name: string): boolean {
   if (layout.props.child(name).is("x-unreadable")) return false;
   if (layout.id.names.includes(name)) return true;
 
-  return layout.definition.update === false && layout.replaces(name);
+  return layout.definition.update === false && layout.requiresReplacement(name);
 }
 
 /**
  * Checks a `createOnly` prop that is not stored, because the server chose or
- * hides it.
+ * hides it. Throws if the server has another value, and warns if it hides it.
  */
 async function checkAddedProp(
   remote: Remote,
@@ -99,32 +107,33 @@ async function checkAddedProp(
   const object = await remote.find();
   if (!object) return;
 
-  const actual = propsOf(remote, object)[name];
-  if (!isAlike(actual, value)) throw createOnlyError(name);
+  const serverProps = extractProps(remote, object);
+  if (!isAlike(serverProps[name], value)) throw buildCreateOnlyError(name);
 }
 
 /** Whether two values are known to differ. */
-function differs(
+function hasChanged(
   schema: SchemaCursor,
   before: unknown,
   after: unknown,
 ): boolean {
   if (before == null || after == null) {
+    // An absent value proves nothing if the server chooses or hides it.
     if (isChosenByServer(schema) || schema.is("x-unreadable")) return false;
     return !isEmpty(before) || !isEmpty(after);
   }
 
   const areContainers = isContainer(before) && isContainer(after);
   if (!areContainers || isRecord(before) !== isRecord(after)) {
-    return !sameJson(before, after);
+    return !isSameJson(before, after);
   }
 
-  return keysOf(before, after).some((key) =>
-    differs(schema.child(key), childOf(before, key), childOf(after, key))
+  return collectKeys(before, after).some((key) =>
+    hasChanged(schema.child(key), getChild(before, key), getChild(after, key))
   );
 }
 
-function createOnlyError(name: string): DiagnosticsError {
+function buildCreateOnlyError(name: string): DiagnosticsError {
   return DiagnosticsError.at(
     ["props", name],
     "The value cannot be changed",

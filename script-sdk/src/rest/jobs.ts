@@ -4,12 +4,12 @@
  * @module
  */
 
-import { childOf, fieldAt, isEmpty } from "../values.ts";
-import { requestName, RestError } from "./error.ts";
+import { getChild, getField, isEmpty } from "../values.ts";
+import { describeRequest, RestError } from "./error.ts";
 import type { Json, RestResponse } from "./options.ts";
 import { isWebPage } from "./reason.ts";
 import type { Remote } from "./remote.ts";
-import { barePath, matchPath } from "./template.ts";
+import { matchPath, trimPath } from "./template.ts";
 
 const JOB_HEADERS = ["operation-location", "azure-asyncoperation", "location"];
 
@@ -25,16 +25,27 @@ export function isDeferred(response: RestResponse | undefined): boolean {
   return response?.status === 202 || response?.status === 303;
 }
 
+/**
+ * Whether a write may still be running: the server has accepted it with status
+ * 202, but {@linkcode awaitJob} has not seen its job finish.
+ */
+export function hasUnobservedJob(
+  response: RestResponse | undefined,
+  finishedJob: RestResponse | undefined,
+): boolean {
+  return response?.status === 202 && finishedJob === undefined;
+}
+
 /** Whether a write finishes only after its response. */
 export function startsJob(
   remote: Remote,
   response: RestResponse | undefined,
 ): boolean {
-  return isDeferred(response) || jobUrl(remote, response) !== undefined;
+  return isDeferred(response) || getJobUrl(remote, response) !== undefined;
 }
 
 /** Returns the URL in a header of a response, if it has a valid one. */
-export function linkIn(
+export function getHeaderUrl(
   response: RestResponse | undefined,
   header = "location",
 ): URL | undefined {
@@ -46,26 +57,30 @@ export function linkIn(
   return new URL(link, response.url);
 }
 
-/** Returns the ID in a URL, if the URL has the format of the object's path. */
-export function idInUrl(
+/**
+ * Returns the ID in a URL that matches the object's path, or else the path of
+ * an item in its collection. Known parts of the ID take precedence.
+ */
+export function parseIdFromUrl(
   remote: Remote,
   url: URL | undefined,
 ): string | undefined {
   if (!url) return undefined;
 
   const { definition, collection, id } = remote.layout;
-  const itemPath = `${barePath(collection)}/{${id.names.at(-1)}}`;
-  const found = matchPath(definition.path, url) ?? matchPath(itemPath, url);
-  if (!found) return undefined;
+  const itemPath = `${trimPath(collection)}/{${id.names.at(-1)}}`;
+  const urlParameters = matchPath(definition.path, url) ??
+    matchPath(itemPath, url);
+  if (!urlParameters) return undefined;
 
-  return id.formatIfComplete({ ...found, ...remote.parameters });
+  return id.formatIfComplete({ ...urlParameters, ...remote.parameters });
 }
 
 /**
- * Returns the URL of the job that a write has started, if the response names
- * one.
+ * Returns the URL of the job that a write has started, if any. Uses `job.url`
+ * if it is set, and otherwise the headers of a deferred response.
  */
-export function jobUrl(
+export function getJobUrl(
   remote: Remote,
   response: RestResponse | undefined,
 ): string | URL | undefined {
@@ -77,8 +92,8 @@ export function jobUrl(
 
   // A link to the object itself is not a job.
   for (const header of JOB_HEADERS) {
-    const url = linkIn(response, header);
-    if (url && idInUrl(remote, url) === undefined) return url;
+    const url = getHeaderUrl(response, header);
+    if (url && parseIdFromUrl(remote, url) === undefined) return url;
   }
   return undefined;
 }
@@ -91,25 +106,26 @@ export async function awaitJob(
   remote: Remote,
   response: RestResponse | undefined,
 ): Promise<RestResponse | undefined> {
-  const url = jobUrl(remote, response);
+  const url = getJobUrl(remote, response);
   if (url === undefined) return undefined;
 
-  let finished: RestResponse | undefined;
-  const stopsPolling = (job: RestResponse | null): boolean => {
+  let finishedJob: RestResponse | undefined;
+  const shouldStop = (job: RestResponse | null): boolean => {
     if (!job) return true;
 
     const isDone = isJobDone(remote, job);
-    if (isDone) finished = job;
+    if (isDone) finishedJob = job;
 
     // Polling a job of an unfamiliar format would never end.
     return isDone !== false;
   };
 
   const options = remote.layout.definition.job;
-  await remote.api.poll(() => readJob(remote, url), stopsPolling, options);
-  return finished;
+  await remote.api.poll(() => readJob(remote, url), shouldStop, options);
+  return finishedJob;
 }
 
+/** Reads a job. Returns `null` if it is unavailable and `job` is not set. */
 async function readJob(
   remote: Remote,
   url: string | URL,
@@ -123,27 +139,33 @@ async function readJob(
   }
 }
 
+/** Whether an error is a status below 500 or a missing permission. */
 function isUnavailable(error: unknown): boolean {
   if (error instanceof RestError) return error.status < 500;
   return error instanceof Deno.errors.NotCapable;
 }
 
-/** Whether a job has finished. Returns `undefined` for an unfamiliar format. */
+/**
+ * Whether a job has finished. Returns `undefined` for an unfamiliar format.
+ * Throws if the job has failed or is a web page.
+ */
 function isJobDone(
   remote: Remote,
   { body, status, url }: RestResponse,
 ): boolean | undefined {
   if (isWebPage(body)) {
     throw new Error(
-      `The write led to ${requestName("GET", url)}, which is a web page`,
+      `The write led to ${describeRequest("GET", url)}, which is a web page`,
     );
   }
-  if (idInUrl(remote, url) !== undefined) return true;
+
+  // A finished job may redirect to the object.
+  if (parseIdFromUrl(remote, url) !== undefined) return true;
 
   const isDone = remote.layout.definition.job?.isDone;
   if (isDone) return Boolean(isDone(body));
 
-  const job: Json = fieldAt(body, remote.wrapper) ?? body;
+  const job: Json = getField(body, remote.wrapper) ?? body;
   switch (guessJobState(job)) {
     case "failed":
       throw new Error(
@@ -164,11 +186,11 @@ function isJobDone(
 function guessJobState(
   job: Json,
 ): "pending" | "succeeded" | "failed" | "unknown" {
-  const status = childOf(job, "status") ?? childOf(job, "state");
+  const status = getChild(job, "status") ?? getChild(job, "state");
   const word = String(status).toLowerCase().replace(/[^a-z]/g, "");
   if (FAILED.test(word)) return "failed";
 
-  const done = childOf(job, "done");
+  const done = getChild(job, "done");
   if (done === true || SUCCEEDED.test(word)) {
     const hasError = job.error && !isEmpty(job.error);
     return hasError ? "failed" : "succeeded";

@@ -8,11 +8,11 @@ import { exportWithFixes, type Fixes } from "../fixes.ts";
 import type { Direction } from "../json_schema.ts";
 import type { SafeParseSchema, Schema } from "../schema.ts";
 import { SchemaCursor } from "../schema_cursor.ts";
-import { childOf, sameJson } from "../values.ts";
+import { getChild, isSameJson } from "../values.ts";
 import { omitUndefined } from "../wire.ts";
 import type { ListOptions, RestDefinition, StepOptions } from "./definition.ts";
 import type { Json } from "./options.ts";
-import { IdTemplate, type Parameters, placeholders } from "./template.ts";
+import { getPlaceholders, IdTemplate, type Parameters } from "./template.ts";
 
 /** A definition, after the constructor has checked its types. */
 export type AnyDefinition = RestDefinition<
@@ -46,17 +46,17 @@ export class Layout {
   #props: SchemaCursor | undefined;
   #state: SchemaCursor | undefined;
 
+  /** Throws if the `id` template lacks a placeholder that a path uses. */
   constructor(definition: AnyDefinition) {
-    this.definition = withFixedOptions(definition);
-    this.collection = definition.collection ?? parentPath(definition.path);
-    this.parents = placeholders(this.collection);
+    this.definition = withStoredOptions(definition);
+    this.collection = definition.collection ?? getParentPath(definition.path);
+    this.parents = getPlaceholders(this.collection);
 
-    const names = [
-      ...new Set([...this.parents, ...placeholders(definition.path)]),
-    ];
-    this.id = new IdTemplate(
-      definition.id ?? defaultId(names, definition.path),
-    );
+    const pathNames = getPlaceholders(definition.path);
+    const names = [...new Set([...this.parents, ...pathNames])];
+    const template = definition.id ??
+      createDefaultIdTemplate(names, definition.path);
+    this.id = new IdTemplate(template);
 
     const missing = names.find((name) => !this.id.names.includes(name));
     if (missing) {
@@ -69,14 +69,14 @@ export class Layout {
   /** The schema of the props, which is exported on first use. */
   get props(): SchemaCursor {
     const { props, fixes } = this.definition;
-    this.#props ??= cursorOf(props, "input", fixes);
+    this.#props ??= createCursor(props, "input", fixes);
     return this.#props;
   }
 
   /** The schema of the outputs, which is exported on first use. */
   get state(): SchemaCursor {
     const { state, fixes } = this.definition;
-    this.#state ??= cursorOf(state, "output", fixes);
+    this.#state ??= createCursor(state, "output", fixes);
     return this.#state;
   }
 
@@ -99,7 +99,7 @@ export class Layout {
   /** The props whose changes are refused. */
   get createOnly(): string[] {
     const names = this.definition.createOnly ?? [];
-    return names.filter((name) => !this.replaces(name));
+    return names.filter((name) => !this.requiresReplacement(name));
   }
 
   /** The request that lists the collection. */
@@ -116,8 +116,8 @@ export class Layout {
   }
 
   /** Returns the method, the path and the options of a step. */
-  step(name: StepName): StepOptions<Json> & Endpoint {
-    const options = stepOptions(this.definition, name);
+  getStep(name: StepName): StepOptions<Json> & Endpoint {
+    const options = parseStepOptions(this.definition, name);
 
     const defaultMethod = options.merge ? "PUT" : METHODS[name];
     const method = options.method?.toUpperCase() ?? defaultMethod;
@@ -129,14 +129,14 @@ export class Layout {
   }
 
   /** Whether changing a prop needs a new object. */
-  replaces(name: string): boolean {
+  requiresReplacement(name: string): boolean {
     const { update, fields, createOnly } = this.definition;
     if (this.props.child(name).is("x-replaces")) return true;
     if (createOnly?.includes(name)) return false;
     if (this.id.names.includes(name)) return true;
 
     // Without an update, only a prop that is never sent can change in place.
-    const isSent = childOf(fields?.[name], "write") !== false;
+    const isSent = getChild(fields?.[name], "write") !== false;
     return update === false && isSent;
   }
 
@@ -145,16 +145,16 @@ export class Layout {
    * case.
    */
   isSameValue(name: string, left: unknown, right: unknown): boolean {
-    return sameJson(
-      this.#comparable(name, left),
-      this.#comparable(name, right),
+    return isSameJson(
+      this.#normalizeCase(name, left),
+      this.#normalizeCase(name, right),
     );
   }
 
   /** Returns a string that is equal for all spellings of one ID. */
-  comparableId(parameters: Parameters): string {
+  toComparableId(parameters: Parameters): string {
     const parts = this.id.names.map((name) =>
-      this.#comparable(name, parameters[name])
+      this.#normalizeCase(name, parameters[name])
     );
     return JSON.stringify(parts);
   }
@@ -163,10 +163,10 @@ export class Layout {
    * Converts the value of a prop or output to lower case if its case does not
    * matter.
    */
-  #comparable(name: string, value: unknown): unknown {
+  #normalizeCase(name: string, value: unknown): unknown {
     const rules = [
-      ...this.props.child(name).all("x-equality"),
-      ...this.state.child(name).all("x-equality"),
+      ...this.props.child(name).getAll("x-equality"),
+      ...this.state.child(name).getAll("x-equality"),
     ];
 
     if (typeof value === "string" && rules.includes("case-insensitive")) {
@@ -184,14 +184,14 @@ export function hasUpdateRequest({ update }: AnyDefinition): boolean {
 /**
  * Removes the last segment of a path, and keeps any trailing slash and query.
  */
-function parentPath(path: string): string {
+function getParentPath(path: string): string {
   return path.replace(/\/[^/?]*(\/?)(\?.*)?$/, "$1$2");
 }
 
 /**
  * Joins the placeholders to an ID template. A path without any is its own ID.
  */
-function defaultId(names: string[], path: string): string {
+function createDefaultIdTemplate(names: string[], path: string): string {
   if (names.length === 0) return path;
   return names.map((name) => `{${name}}`).join("/");
 }
@@ -200,25 +200,36 @@ function defaultId(names: string[], path: string): string {
  * Adds the options in `fixes` to a definition. The script's own options win,
  * except that lists and the update's options are combined.
  */
-function withFixedOptions(definition: AnyDefinition): AnyDefinition {
-  const fixed: Partial<AnyDefinition> = definition.fixes?.options ?? {};
-  const merged = { ...fixed, ...definition };
+function withStoredOptions(definition: AnyDefinition): AnyDefinition {
+  const storedOptions: Partial<AnyDefinition> = definition.fixes?.options ?? {};
+  const merged = { ...storedOptions, ...definition };
 
-  if (fixed.createOnly) {
+  if (storedOptions.createOnly) {
     // The author may have removed a prop since the fix was stored.
-    const props = cursorOf(definition.props, "input").fields;
-    const added = fixed.createOnly.filter((name) => props.includes(name));
+    const propNames = createCursor(definition.props, "input").fields;
+    const added = storedOptions.createOnly.filter((name) =>
+      propNames.includes(name)
+    );
     const declared = definition.createOnly ?? [];
     merged.createOnly = [...declared, ...added];
   }
 
-  if (typeof fixed.update === "object" && hasUpdateRequest(definition)) {
-    merged.update = { ...fixed.update, ...stepOptions(definition, "update") };
+  if (
+    typeof storedOptions.update === "object" && hasUpdateRequest(definition)
+  ) {
+    merged.update = {
+      ...storedOptions.update,
+      ...parseStepOptions(definition, "update"),
+    };
   }
   return merged;
 }
 
-function stepOptions(
+/**
+ * Returns the options that a definition declares for a step. Throws if a string
+ * is neither a method nor a path.
+ */
+function parseStepOptions(
   definition: AnyDefinition,
   name: StepName,
 ): StepOptions<Json> {
@@ -245,7 +256,8 @@ function parseEndpoint(text: string): Partial<Endpoint> | undefined {
   return omitUndefined({ method, path });
 }
 
-function cursorOf(
+/** Exports a schema with its fixes. Throws if the schema's library cannot. */
+function createCursor(
   schema: Schema | undefined,
   direction: Direction,
   fixes?: Fixes,

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Members } from "../provider.ts";
+import type { PlainObject } from "../provider.ts";
 
 /**
  * How long a listing is shared, in milliseconds. Other clients write to the API
@@ -13,7 +13,7 @@ import type { Members } from "../provider.ts";
 const MAX_AGE = 60_000;
 
 /** The objects of a collection, by ID. */
-export type Index = Map<string, Members>;
+export type Index = Map<string, PlainObject>;
 
 /**
  * The listings of one resource type that were requested since the provider's
@@ -23,26 +23,27 @@ export class SharedListings {
   #revision: unknown;
   readonly #listings = new Map<
     string,
-    { index: Promise<Index>; started: number }
-  >();
-
-  /**
-   * Discards the listings if denobridge reports that any script has written
-   * since.
+    { index: Promise<Index>; startedAt: number }
+  >(); /**
+   * Discards the listings if `revision` shows that any script has written since
+   * they were requested.
    */
-  at(revision: unknown): this {
+
+  setRevision(revision: unknown): void {
     if (revision !== this.#revision) this.#listings.clear();
     this.#revision = revision;
-    return this;
   }
 
-  /** Returns the listing of `collection`, and calls `load` if there is none. */
+  /**
+   * Returns the listing of `collection`. Calls `load` if there is none, or if
+   * it has expired.
+   */
   get(collection: string, load: () => Promise<Index>): Promise<Index> {
     const cached = this.#listings.get(collection);
-    if (cached && Date.now() - cached.started < MAX_AGE) return cached.index;
+    if (cached && Date.now() - cached.startedAt < MAX_AGE) return cached.index;
 
     const index = load();
-    this.#listings.set(collection, { index, started: Date.now() });
+    this.#listings.set(collection, { index, startedAt: Date.now() });
     return index;
   }
 }

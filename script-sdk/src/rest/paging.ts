@@ -4,9 +4,9 @@
  * @module
  */
 
-import { canonicalJson, childOf, fieldAt } from "../values.ts";
-import { type Extent, extentOf, IncompleteListing } from "./completeness.ts";
-import { requestName, RestError } from "./error.ts";
+import { getChild, getField, toCanonicalJson } from "../values.ts";
+import { type Extent, IncompleteListing, readExtent } from "./completeness.ts";
+import { describeRequest, RestError } from "./error.ts";
 import type {
   Json,
   Paging,
@@ -44,16 +44,16 @@ interface Progress {
 }
 
 /** Yields every item. Fails instead of returning a list that is incomplete. */
-export function items(listing: Listing): AsyncGenerator<Json> {
+export function iterateItems(listing: Listing): AsyncGenerator<Json> {
   const { style = "link" } = listing.paging;
 
   switch (style) {
     case "page":
     case "offset":
-      return numberedItems(listing);
+      return iterateNumberedPages(listing);
     case "link":
     case "cursor":
-      return linkedItems(listing);
+      return iterateLinkedPages(listing);
     default:
       throw new Error(
         `Invalid \`paging.style\` "${style}": expected link, cursor, page or offset`,
@@ -65,33 +65,34 @@ export function items(listing: Listing): AsyncGenerator<Json> {
  * Yields the items of pages that are requested by number or offset. A short
  * page is not always the last, so this continues until a page is empty.
  */
-async function* numberedItems(listing: Listing): AsyncGenerator<Json> {
+async function* iterateNumberedPages(listing: Listing): AsyncGenerator<Json> {
   const { paging } = listing;
   const { style, first = 1 } = paging;
   const visited = new Set<string | undefined>();
 
-  const firstPage = await requestPage(listing, style === "page" ? first : 0);
+  const firstPosition = style === "page" ? first : 0;
+  const firstPage = await requestPage(listing, firstPosition);
   const progress = startProgress(listing, firstPage);
 
   let response: RestResponse | undefined = firstPage;
   while (response) {
-    const found = itemsIn(response, listing);
-    if (found.length === 0) break;
+    const pageItems = extractItems(response, listing);
+    if (pageItems.length === 0) break;
 
     // A server that ignores the parameter returns the first page again.
-    const content = canonicalJson(found);
+    const content = toCanonicalJson(pageItems);
     if (visited.has(content)) {
       ensureAllReceived(progress);
-      ensureLastPage(progress, extentOf(response, paging));
+      ensureLastPage(progress, readExtent(response, paging));
       return;
     }
     visited.add(content);
 
-    yield* found;
+    yield* pageItems;
     progress.pages++;
-    progress.count += found.length;
+    progress.count += pageItems.length;
 
-    if (reachedDeclaredEnd(progress, response, paging)) break;
+    if (hasReachedDeclaredEnd(progress, response, paging)) break;
     response = await requestNextNumberedPage(listing, progress);
   }
 
@@ -102,14 +103,17 @@ async function* numberedItems(listing: Listing): AsyncGenerator<Json> {
 }
 
 /** Whether the fields that `paging` names show that no page follows. */
-function reachedDeclaredEnd(
+function hasReachedDeclaredEnd(
   progress: Progress,
   response: RestResponse,
   paging: Paging,
 ): boolean {
   if (!paging.total && !paging.pageCount) return false;
 
-  const { total = Infinity, pageCount = Infinity } = extentOf(response, paging);
+  const { total = Infinity, pageCount = Infinity } = readExtent(
+    response,
+    paging,
+  );
   if (paging.total && progress.count >= total) return true;
   if (paging.pageCount && progress.pages >= pageCount) return true;
   return false;
@@ -136,7 +140,7 @@ async function requestNextNumberedPage(
 }
 
 /** Yields the items of pages that each name the next one. */
-async function* linkedItems(listing: Listing): AsyncGenerator<Json> {
+async function* iterateLinkedPages(listing: Listing): AsyncGenerator<Json> {
   const { paging } = listing;
   const visited = new Set<string>();
 
@@ -144,12 +148,12 @@ async function* linkedItems(listing: Listing): AsyncGenerator<Json> {
   const progress = startProgress(listing, response);
 
   while (true) {
-    const found = itemsIn(response, listing);
-    yield* found;
+    const pageItems = extractItems(response, listing);
+    yield* pageItems;
     progress.pages++;
-    progress.count += found.length;
+    progress.count += pageItems.length;
 
-    const next = nextIn(response, paging);
+    const next = findNextPage(response, paging);
     if (next === undefined) break;
     if (visited.has(String(next))) {
       throw new Error(`${progress.name} links back to an earlier page`);
@@ -162,14 +166,16 @@ async function* linkedItems(listing: Listing): AsyncGenerator<Json> {
   ensureAllReceived(progress);
 
   // The declared field overrules any guess from other fields.
-  if (paging.next && fieldAt(response.body, paging.next) !== undefined) return;
+  if (paging.next && getField(response.body, paging.next) !== undefined) return;
 
-  ensureLastPage(progress, extentOf(response, paging));
-  if (listing.provesAbsence && !paging.next && !response.headers.has("link")) {
-    ensureNotFull(progress);
-  }
+  ensureLastPage(progress, readExtent(response, paging));
+
+  // Without any sign of paging, a full page may hide further items.
+  const hasNextSource = paging.next || response.headers.has("link");
+  if (listing.provesAbsence && !hasNextSource) ensureNotFull(progress);
 }
 
+/** Requests a page by its URL, or by its number, offset or cursor. */
 function requestPage(
   { request, paging }: Listing,
   position: URL | QueryValue | undefined,
@@ -187,19 +193,21 @@ function startProgress(
   return {
     pages: 0,
     count: 0,
-    extent: extentOf(response, paging),
-    name: requestName(method, response.url),
+    extent: readExtent(response, paging),
+    name: describeRequest(method, response.url),
   };
 }
 
 /**
- * The status of a later page must not make the whole collection look missing.
+ * Rethrows a `RestError` as a plain error. The status of a later page must not
+ * make the whole collection look missing.
  */
 function rethrowWithoutStatus(error: unknown): never {
   if (error instanceof RestError) throw new Error(error.message);
   throw error;
 }
 
+/** Throws if fewer items or pages arrived than the first page announced. */
 function ensureAllReceived({ name, count, pages, extent }: Progress): void {
   const { total = 0, pageCount = 0 } = extent;
   if (count < total) {
@@ -214,6 +222,7 @@ function ensureAllReceived({ name, count, pages, extent }: Progress): void {
   }
 }
 
+/** Throws if a page states that another one follows. */
 function ensureLastPage({ name }: Progress, { more }: Extent): void {
   if (more) {
     throw new IncompleteListing(
@@ -235,47 +244,58 @@ function ensureNotFull({ name, count, pages, extent }: Progress): void {
   }
 }
 
-function itemsIn(
-  { body, url }: RestResponse,
-  { method, paging, unwrap }: Listing,
-): unknown[] {
-  const { items } = paging;
-  const candidates = typeof items === "function"
-    ? [items(body)]
-    : [body, fieldAt(body, items), fieldAt(fieldAt(body, unwrap), items)];
+/** Returns the items of a page. Throws if the page holds no list. */
+function extractItems(response: RestResponse, listing: Listing): unknown[] {
+  const list = findList(response.body, listing);
+  if (Array.isArray(list)) return list;
 
-  for (const candidate of candidates) {
-    if (Array.isArray(candidate)) return candidate;
+  // Some servers write an empty list as `null`.
+  if (list === null) return [];
 
-    // Some servers write an empty list as `null`.
-    if (candidate === null) return [];
-  }
-
-  const name = requestName(method, url);
+  const name = describeRequest(listing.method, response.url);
   throw new Error(
     `${name} did not return a list\nhint: set \`paging.items\` to the field with the items`,
   );
 }
 
+/**
+ * Calls `paging.items` if it is a function. Otherwise, looks for a list in the
+ * body itself, then in that field, then in that field of the wrapped object.
+ */
+function findList(body: unknown, { paging, unwrap }: Listing): unknown {
+  const { items: selector } = paging;
+  if (typeof selector === "function") return selector(body);
+
+  const wrapped = getField(body, unwrap);
+  const candidates = [
+    body,
+    getField(body, selector),
+    getField(wrapped, selector),
+  ];
+  return candidates.find((value) => Array.isArray(value) || value === null);
+}
+
 /** Returns the cursor or the URL of the next page, if there is one. */
-function nextIn(
+function findNextPage(
   { body, headers, url }: RestResponse,
   { style, next }: Paging,
 ): URL | QueryValue | undefined {
   if (style === "cursor") {
     if (!next) throw new Error("Paging by cursor requires `paging.next`");
-    return fieldAt(body, next) || undefined;
+
+    // APIs mark the last page with an empty or null cursor.
+    return getField(body, next) || undefined;
   }
 
-  const link = next ? fieldAt(body, next) : guessLink(headers, body);
+  const link = next ? getField(body, next) : guessLink(headers, body);
   return link ? new URL(link, url) : undefined;
 }
 
 function guessLink(headers: Headers, body: unknown): string | undefined {
-  return linkInHeader(headers) ?? linkInBody(body);
+  return findHeaderLink(headers) ?? findBodyLink(body);
 }
 
-function linkInHeader(headers: Headers): string | undefined {
+function findHeaderLink(headers: Headers): string | undefined {
   const header = headers.get("link") ?? "";
 
   for (const [, target, parameters] of header.matchAll(LINK)) {
@@ -284,8 +304,8 @@ function linkInHeader(headers: Headers): string | undefined {
   return undefined;
 }
 
-function linkInBody(body: unknown): string | undefined {
-  const next = childOf(body, "next");
+function findBodyLink(body: unknown): string | undefined {
+  const next = getChild(body, "next");
   if (typeof next !== "string") return undefined;
 
   // A field of this name can also hold a cursor.

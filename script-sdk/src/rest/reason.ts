@@ -36,13 +36,14 @@ const ENTITIES: Record<string, string> = {
  * Returns the explanation in a body as one line of bounded length, without the
  * `secrets`. The line is empty if the body has no text.
  */
-export function reasonIn(body: unknown, secrets: string[]): string {
+export function extractReason(body: unknown, secrets: string[]): string {
   let text: string;
   if (typeof body === "string") {
     const start = redact(body, secrets).slice(0, MAX_TEXT);
-    text = withoutMarkup(start);
+    text = stripMarkup(start);
   } else {
-    text = describe(explanatoryPart(body), 0);
+    const explanation = selectExplanation(body);
+    text = formatValue(explanation, 0);
   }
 
   const line = redact(text, secrets).replace(/[\s\p{Cc}]+/gu, " ").trim();
@@ -58,7 +59,8 @@ export function isWebPage(body: unknown): boolean {
   return typeof body === "string" && /^\s*</.test(body);
 }
 
-function withoutMarkup(text: string): string {
+/** Reduces a web page to its text. Returns any other string unchanged. */
+function stripMarkup(text: string): string {
   if (!isWebPage(text)) return text;
 
   return text
@@ -68,10 +70,10 @@ function withoutMarkup(text: string): string {
 }
 
 /**
- * Prefers the fields that are named like an explanation, and lists of messages
- * for one field.
+ * Returns the fields of a body that look like an explanation, or the whole body
+ * if they explain nothing.
  */
-function explanatoryPart(body: unknown): unknown {
+function selectExplanation(body: unknown): unknown {
   if (!isRecord(body)) return body;
 
   const entries = Object.entries(body).filter(([name, value]) =>
@@ -79,11 +81,10 @@ function explanatoryPart(body: unknown): unknown {
   );
 
   // A code or a flag alone explains nothing.
-  for (const [name, value] of entries) {
-    if (name === "code" || !value || value === true) continue;
-    return Object.fromEntries(entries);
-  }
-  return body;
+  const isInformative = entries.some(([name, value]) =>
+    name !== "code" && value && value !== true
+  );
+  return isInformative ? Object.fromEntries(entries) : body;
 }
 
 /** Whether a field, or any field inside it, looks like an explanation. */
@@ -96,7 +97,7 @@ function isExplanation(name: string, value: unknown, depth: number): boolean {
 }
 
 /** Formats a JSON value as text, without its confidential fields. */
-function describe(value: unknown, depth: number): string {
+function formatValue(value: unknown, depth: number): string {
   if (value == null || depth > MAX_DEPTH) return "";
   if (!isContainer(value)) return String(value);
 
@@ -105,7 +106,7 @@ function describe(value: unknown, depth: number): string {
   for (const [name, field] of Object.entries(value).slice(0, MAX_ENTRIES)) {
     if (isConfidential(name, field)) continue;
 
-    const text = describe(field, depth + 1);
+    const text = formatValue(field, depth + 1);
     if (text === "") continue;
 
     const needsLabel = !isList && name !== "message";

@@ -6,13 +6,14 @@
 
 import type { CallContext } from "../context.ts";
 import { isRecord } from "../diagnostics.ts";
-import { storedId } from "../object_id.ts";
-import type { Members } from "../provider.ts";
-import { fieldAt, isEmpty, toRecord } from "../values.ts";
+import { normalizeId } from "../object_id.ts";
+import type { PlainObject } from "../provider.ts";
+import { getField, isEmpty, toRecord } from "../values.ts";
 import {
-  listingOf,
+  addSecrets,
+  createListing,
+  getSecrets,
   type RestClient,
-  secretsOf,
   verifyCredentials,
 } from "./client.ts";
 import { IncompleteListing } from "./completeness.ts";
@@ -22,9 +23,9 @@ import { Fields } from "./fields.ts";
 import type { Layout, StepName } from "./layout.ts";
 import type { Index, SharedListings } from "./listings.ts";
 import type { Json, RestResponse } from "./options.ts";
-import { items, type Listing } from "./paging.ts";
-import { reasonIn } from "./reason.ts";
-import { secretsIn } from "./secrets.ts";
+import { iterateItems, type Listing } from "./paging.ts";
+import { extractReason } from "./reason.ts";
+import { collectSecrets } from "./secrets.ts";
 import { expand, type Parameters } from "./template.ts";
 
 /**
@@ -43,7 +44,7 @@ export interface StepResult {
 /** The inputs of a step that writes. */
 interface StepInput {
   body?: unknown;
-  currentProps?: Members | null;
+  currentProps?: PlainObject | null;
   headers?: Record<string, string>;
 }
 
@@ -58,14 +59,16 @@ export class Remote {
     readonly layout: Layout,
     readonly api: RestClient,
     readonly context: CallContext,
-    readonly props: Members | null,
+    readonly props: PlainObject | null,
     id?: string,
   ) {
     this.fields = new Fields(layout.definition.fields, api.options.naming);
-    secretsOf(api).push(...secretsIn(props, layout.props));
+    addSecrets(api, collectSecrets(props, layout.props));
 
     for (const [name, value] of Object.entries(props ?? {})) {
-      const text = typeof value === "boolean" ? String(value) : storedId(value);
+      const text = typeof value === "boolean"
+        ? String(value)
+        : normalizeId(value);
       if (text !== undefined) this.parameters[name] = text;
     }
 
@@ -89,7 +92,7 @@ export class Remote {
   }
 
   /**
-   * How long reads may lag behind a write, if the resource or the API says so.
+   * How long reads may lag behind a write, if the resource or the API sets it.
    */
   get lag(): number | undefined {
     const { lag = this.api.options.lag } = this.layout.definition;
@@ -97,7 +100,7 @@ export class Remote {
   }
 
   /** Returns the object with another ID. */
-  at(id: string, props: Members | null = this.props): Remote {
+  withId(id: string, props: PlainObject | null = this.props): Remote {
     return new Remote(this.layout, this.api, this.context, props, id);
   }
 
@@ -117,11 +120,13 @@ export class Remote {
 
   /** Sends the request of a step, or calls its function. */
   async run(name: StepName, input: StepInput = {}): Promise<StepResult> {
-    const request = this.#stepRequest(input);
-    const custom = this.layout.definition[name];
-    if (typeof custom === "function") return { object: await custom(request) };
+    const request = this.#createStepRequest(input);
+    const customStep = this.layout.definition[name];
+    if (typeof customStep === "function") {
+      return { object: await customStep(request) };
+    }
 
-    const step = this.layout.step(name);
+    const step = this.layout.getStep(name);
     const headers = new Headers({ ...input.headers, ...step.headers });
     if (step.mergePatch && !headers.has("content-type")) {
       headers.set("content-type", "application/merge-patch+json");
@@ -137,7 +142,8 @@ export class Remote {
       followSeeOther: name === "read",
     });
 
-    const object = fieldAt(response.body, this.wrapper) ?? undefined;
+    // `null` is reserved for a missing object, so a null body must not yield it.
+    const object = getField(response.body, this.wrapper) ?? undefined;
     return { object, response };
   }
 
@@ -153,21 +159,22 @@ export class Remote {
   }
 
   /** Reads the object from the server. Returns `null` if it is missing. */
-  async find(): Promise<Members | null> {
+  async find(): Promise<PlainObject | null> {
     const { object } = await this.read();
     return object;
   }
 
   /** Like `find`, but also returns the response. */
-  async read(): Promise<StepResult & { object: Members | null }> {
+  async read(): Promise<StepResult & { object: PlainObject | null }> {
     if (this.layout.definition.read === "collection") {
-      return { object: await this.api.unlessMissing(this.#search()) };
+      const object = await this.api.unlessMissing(this.#search());
+      return { object };
     }
 
     const { object, response } = await this.runUnlessMissing("read");
     if (object === null) return { object };
 
-    const failure = this.failureIn({ object, response });
+    const failure = this.findFailure({ object, response });
     if (failure) throw new Error(`The read failed: ${failure}`);
     if (!isRecord(object)) {
       throw new Error(
@@ -182,18 +189,22 @@ export class Remote {
    * Like `find`, but tries a shared listing first. Only a new listing proves
    * absence.
    */
-  async findListed(listings: SharedListings): Promise<Members | null> {
-    const listing = listings.get(this.#listingKey(), () => this.#index());
+  async findListed(listings: SharedListings): Promise<PlainObject | null> {
+    const listing = listings.get(
+      this.#getListingKey(),
+      () => this.#buildIndex(),
+    );
 
     // If the listing fails, `find` reports the error for this call.
     const index = await listing.catch(() => undefined);
-    const listed = index?.get(this.layout.comparableId(this.parameters));
+    const id = this.layout.toComparableId(this.parameters);
+    const listed = index?.get(id);
 
     return listed ?? await this.find();
   }
 
   /** Returns a key that all objects in the same listing share. */
-  #listingKey(): string {
+  #getListingKey(): string {
     const { layout, parameters } = this;
     const { list } = layout.definition;
 
@@ -208,16 +219,16 @@ export class Remote {
   }
 
   /** Yields the items of the collection, which are objects or names. */
-  async *items(provesAbsence = false): AsyncGenerator<Json> {
+  async *items({ provesAbsence = false } = {}): AsyncGenerator<Json> {
     const { list, emptyListStatus } = this.layout.definition;
     if (typeof list === "function") {
-      yield* await list(this.#stepRequest({}));
+      yield* await list(this.#createStepRequest({}));
       return;
     }
 
-    const listing = await this.#listing();
+    const listing = await this.#createListing();
     try {
-      yield* items({ ...listing, provesAbsence });
+      yield* iterateItems({ ...listing, provesAbsence });
     } catch (error) {
       const isEmptyList = error instanceof RestError &&
         error.status === emptyListStatus;
@@ -229,32 +240,38 @@ export class Remote {
   }
 
   /** Describes the requests that list the collection. */
-  async #listing(): Promise<Listing> {
+  async #createListing(): Promise<Listing> {
     const { paging = this.api.options.paging } = this.layout.definition;
     const { method, path, headers, body } = this.layout.listStep;
 
-    const listing = listingOf(this.api, expand(path, this.parameters), {
+    const listing = createListing(this.api, expand(path, this.parameters), {
       method,
       headers,
-      body: await body?.(this.#stepRequest({})),
+      body: await body?.(this.#createStepRequest({})),
       paging: { style: "link", ...paging },
     });
     return { ...listing, unwrap: this.wrapper };
   }
 
-  /** Returns the parts of the ID of an item of the collection. */
-  parametersOfItem(item: unknown): Parameters {
+  /** Returns the ID of an item of the collection. */
+  getItemId(item: unknown): string {
+    const parameters = this.#getItemParameters(item);
+    return this.layout.id.format(parameters);
+  }
+
+  /** Returns the parts of an item's ID. Throws if the item lacks one. */
+  #getItemParameters(item: unknown): Parameters {
     const parameters = { ...this.parameters };
     const lastName = this.layout.id.names.at(-1);
 
     for (const name of this.layout.ownIdParts) {
-      let value = storedId(this.fields.read(item, name));
+      let value = normalizeId(this.fields.read(item, name));
 
       // An item that is not an object is the last part of its own ID.
-      if (name === lastName) value ??= storedId(item);
+      if (name === lastName) value ??= normalizeId(item);
 
       if (value === undefined) {
-        const apiName = this.fields.mapping(name).read;
+        const apiName = this.fields.getMapping(name).read;
         throw new Error(
           `An item of the collection has no field "${apiName}" for the ID\nhint: set \`fields.${name}\``,
         );
@@ -269,11 +286,11 @@ export class Remote {
    * Returns the ID that a response states. Parts that it lacks keep their known
    * values.
    */
-  idIn(object: unknown): string | undefined {
+  extractId(object: unknown): string | undefined {
     const parameters = { ...this.parameters };
 
     for (const name of this.layout.ownIdParts) {
-      const returned = storedId(this.fields.read(object, name));
+      const returned = normalizeId(this.fields.read(object, name));
       const part = chooseIdPart(parameters[name], returned);
       if (part === undefined) return undefined;
 
@@ -287,7 +304,7 @@ export class Remote {
    * Returns the server's reason, if it reports an error with a successful
    * status.
    */
-  failureIn({ object, response }: StepResult): string | undefined {
+  findFailure({ object, response }: StepResult): string | undefined {
     const body = object ?? response?.body;
     if (!isRecord(body) || !reportsError(body)) return undefined;
 
@@ -303,10 +320,14 @@ export class Remote {
 
   /** Returns the explanation in a body, without secrets. */
   explain(body: unknown): string {
-    return reasonIn(body, secretsOf(this.api));
+    return extractReason(body, getSecrets(this.api));
   }
 
-  #stepRequest({ body, currentProps }: StepInput): StepRequest<Json> {
+  /**
+   * Creates the argument of a step's function. Paths are expanded on access,
+   * because their placeholders may not be known yet.
+   */
+  #createStepRequest({ body, currentProps }: StepInput): StepRequest<Json> {
     const { api, context, layout, parameters, props } = this;
     return {
       api,
@@ -324,7 +345,11 @@ export class Remote {
     };
   }
 
-  #isDeleted(object: Members): boolean {
+  /**
+   * Whether the API only keeps a record of the object. `isDeleted` takes
+   * precedence over a `deleted` field.
+   */
+  #isDeleted(object: PlainObject): boolean {
     const { definition, propNames, state } = this.layout;
     const isDeleted = definition.isDeleted?.(object);
     if (isDeleted != null) return isDeleted;
@@ -338,27 +363,31 @@ export class Remote {
    * Yields the objects of the collection that exist, each with its comparable
    * ID.
    */
-  async *#entries(provesAbsence: boolean): AsyncGenerator<[string, Members]> {
-    for await (const item of this.items(provesAbsence)) {
+  async *#entries(
+    { provesAbsence = false } = {},
+  ): AsyncGenerator<[string, PlainObject]> {
+    for await (const item of this.items({ provesAbsence })) {
       const object = toRecord(item);
       if (this.#isDeleted(object)) continue;
 
-      yield [this.layout.comparableId(this.parametersOfItem(item)), object];
+      const parameters = this.#getItemParameters(item);
+      yield [this.layout.toComparableId(parameters), object];
     }
   }
 
-  async #index(): Promise<Index> {
+  /** Lists the collection, and indexes its objects by comparable ID. */
+  async #buildIndex(): Promise<Index> {
     // Of items with the same ID, the first one counts, as in a search.
-    const entries = await Array.fromAsync(this.#entries(false));
-    return new Map(entries.reverse());
+    const entries = await Array.fromAsync(this.#entries());
+    return new Map(entries.toReversed());
   }
 
   /** Searches a new listing for the object. Returns `null` if it is missing. */
-  async #search(attempt = 1): Promise<Members | null> {
-    const wanted = this.layout.comparableId(this.parameters);
+  async #search(attempt = 1): Promise<PlainObject | null> {
+    const targetId = this.layout.toComparableId(this.parameters);
     try {
-      for await (const [id, object] of this.#entries(true)) {
-        if (id === wanted) return object;
+      for await (const [id, object] of this.#entries({ provesAbsence: true })) {
+        if (id === targetId) return object;
       }
     } catch (error) {
       const mayRetry = error instanceof IncompleteListing &&
@@ -376,21 +405,21 @@ export class Remote {
   }
 }
 
-/** Prefers the part of an ID that the API has returned to the known one. */
+/** Prefers the part of an ID that the API has returned to the current one. */
 function chooseIdPart(
-  known: string | undefined,
-  returned: string | undefined,
+  currentPart: string | undefined,
+  returnedPart: string | undefined,
 ): string | undefined {
-  if (known === undefined) return returned;
-  if (returned === undefined) return known;
+  if (currentPart === undefined) return returnedPart;
+  if (returnedPart === undefined) return currentPart;
 
   // Some APIs return the path of the object, or of an operation, as `name`.
-  const isPath = returned.includes("/") && !known.includes("/");
-  return isPath ? known : returned;
+  const isPath = returnedPart.includes("/") && !currentPart.includes("/");
+  return isPath ? currentPart : returnedPart;
 }
 
 /** Whether a body has one of the usual fields that report an error. */
-function reportsError(body: Members): boolean {
+function reportsError(body: PlainObject): boolean {
   if (body.success === false || body.ok === false) return true;
 
   const error = body.error || body.errors;

@@ -4,17 +4,20 @@
  * @module
  */
 
-import { type AnyResource, checkedResource } from "../checked_resource.ts";
+import {
+  type AnyResource,
+  createCheckedResource,
+} from "../checked_resource.ts";
 import type { CallContext, Caller, ReadContext } from "../context.ts";
 import { isRecord } from "../diagnostics.ts";
 import type { Fixes } from "../fixes.ts";
 import type { JsonSchema } from "../json_schema.ts";
-import { dispatch, type Members } from "../provider.ts";
+import { dispatch, type PlainObject } from "../provider.ts";
 import { type ReadResult, ResourceProvider } from "../resource.ts";
 import type { Infer, Schema } from "../schema.ts";
 import type { StateOf } from "../zod.ts";
 import type { Api } from "./client.ts";
-import { outputsOf, propsOf } from "./conversion.ts";
+import { extractOutputs, extractProps } from "./conversion.ts";
 import { createObject } from "./create.ts";
 import type { RestDefinition } from "./definition.ts";
 import { deleteObject } from "./delete.ts";
@@ -33,10 +36,7 @@ interface Binding {
   api: Api;
   definition: AnyDefinition;
   layout: Layout;
-  /**
-   * Whether `denobridge check` is the host. It needs the differences of a plan
-   * that would be refused.
-   */
+  /** Whether `denobridge check` is the host. */
   isTrial?: boolean;
 }
 
@@ -65,12 +65,12 @@ export class RestResource<TProps extends Schema, TState = void>
     const binding = { api, definition: untyped, layout: new Layout(untyped) };
 
     const { props, state } = untyped;
-    const list = listSchema(binding.layout.parents);
+    const list = createListSchema(binding.layout.parents);
     const getFixes = (): Fixes | undefined => binding.layout.definition.fixes;
-    const methods = checkedResource(
+    const methods = createCheckedResource(
       props,
       state,
-      restMethods(binding),
+      createRestMethods(binding),
       getFixes,
     );
 
@@ -90,7 +90,7 @@ export class RestResource<TProps extends Schema, TState = void>
     if (method !== "schema") return response;
 
     const { api, layout } = this.#binding;
-    return describeResource(api, layout, response as Members);
+    return describeResource(api, layout, response as PlainObject);
   }
 
   /**
@@ -113,7 +113,7 @@ export class RestResource<TProps extends Schema, TState = void>
 }
 
 /** Returns the schema of the criteria of `list`, which name the parents. */
-function listSchema(parents: string[]): JsonSchema {
+function createListSchema(parents: string[]): JsonSchema {
   const entries = parents.map((name) => [name, { type: "string" }]);
   const properties = Object.fromEntries(entries);
 
@@ -121,50 +121,54 @@ function listSchema(parents: string[]): JsonSchema {
 }
 
 /** Creates the resource methods that send the requests of a definition. */
-function restMethods(binding: Binding): AnyResource {
+function createRestMethods(binding: Binding): AnyResource {
   const { definition } = binding;
   const listings = new SharedListings();
 
-  function open(
+  function createRemote(
     context: CallContext,
-    props: Members | null,
+    props: PlainObject | null,
     id?: string,
   ): Remote {
     return new Remote(binding.layout, binding.api(context), context, props, id);
   }
 
   const methods: AnyResource = {
-    create: (props, context) => createObject(open(context, props), context),
+    create: (props, context) =>
+      createObject(createRemote(context, props), context),
     read: (id, props, context) =>
-      readObject(open(context, props, id), listings, context),
-    update: (id, next, current, state, context) =>
-      updateObject(open(context, next, id), current, state),
+      readObject(createRemote(context, props, id), listings, context),
+    update: (id, nextProps, currentProps, state, context) =>
+      updateObject(createRemote(context, nextProps, id), currentProps, state),
     delete: (id, props, _state, context) =>
-      deleteObject(open(context, props, id)),
+      deleteObject(createRemote(context, props, id)),
     migrateState: definition.migrateState?.bind(definition),
 
-    async modifyPlan(id, planType, next, current, state, context) {
+    async modifyPlan(id, planType, nextProps, currentProps, state, context) {
       const changes = await definition.modifyPlan?.(
         id,
         planType,
-        next,
-        current,
+        nextProps,
+        currentProps,
         state,
         context,
       );
 
       const isUpdate = planType === "update" && !changes?.requiresReplacement;
-      if (binding.isTrial || !isUpdate || !next || !current) return changes;
+      if (!isUpdate || !nextProps || !currentProps) return changes;
 
-      const planned = changes?.modifiedProps ?? next;
-      ensurePlannable(binding.layout, planned, current, context);
+      // `denobridge check` needs to see the plans that would be refused.
+      if (binding.isTrial) return changes;
+
+      const plannedProps = changes?.modifiedProps ?? nextProps;
+      ensurePlannable(binding.layout, plannedProps, currentProps, context);
       return changes;
     },
   };
 
   if (isListable(definition)) {
     methods.list = (parents, { limit }, context) =>
-      listObjects(open(context, parents), limit);
+      listObjects(createRemote(context, parents), limit);
   }
 
   return methods;
@@ -181,16 +185,21 @@ async function readObject(
   remote: Remote,
   listings: SharedListings,
   { revision, state }: ReadContext<unknown>,
-): Promise<ReadResult<Members, unknown>> {
+): Promise<ReadResult<PlainObject, unknown>> {
   const readsCollection = remote.layout.definition.read === "collection";
-  const object = readsCollection && revision !== undefined
-    ? await remote.findListed(listings.at(revision))
+
+  // Only reads with the same revision may share a listing.
+  const sharesListing = readsCollection && revision !== undefined;
+  if (sharesListing) listings.setRevision(revision);
+
+  const object = sharesListing
+    ? await remote.findListed(listings)
     : await remote.find();
   if (!object) return { exists: false };
 
   return {
-    props: propsOf(remote, object),
-    state: outputsOf(remote, [object], [], state),
+    props: extractProps(remote, object),
+    state: extractOutputs(remote, [object], [], state),
   };
 }
 
@@ -199,14 +208,15 @@ async function listObjects(
   remote: Remote,
   limit: number | null,
 ): Promise<{ id: string; displayName?: string }[]> {
-  const found = [];
+  const objects = [];
   for await (const item of remote.items()) {
     const name = remote.fields.read(item, "name");
-    found.push({
-      id: remote.layout.id.format(remote.parametersOfItem(item)),
+    objects.push({
+      id: remote.getItemId(item),
       displayName: typeof name === "string" ? name : undefined,
     });
-    if (found.length === limit) break;
+    if (objects.length === limit) break;
   }
-  return found;
+
+  return objects;
 }

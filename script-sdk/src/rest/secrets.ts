@@ -18,8 +18,8 @@ export function isCredentialName(name: string): boolean {
 }
 
 /** Collects the non-empty strings in a value, at any depth. */
-export function stringsIn(value: unknown): string[] {
-  if (isContainer(value)) return Object.values(value).flatMap(stringsIn);
+export function collectStrings(value: unknown): string[] {
+  if (isContainer(value)) return Object.values(value).flatMap(collectStrings);
   return typeof value === "string" && value !== "" ? [value] : [];
 }
 
@@ -27,33 +27,36 @@ export function stringsIn(value: unknown): string[] {
  * Collects the strings that `schema` marks as sensitive, or that are named like
  * a credential.
  */
-export function secretsIn(value: unknown, schema?: SchemaCursor): string[] {
-  if (schema?.is("x-sensitive")) return stringsIn(value);
+export function collectSecrets(
+  value: unknown,
+  schema?: SchemaCursor,
+): string[] {
+  if (schema?.is("x-sensitive")) return collectStrings(value);
   if (!isContainer(value)) return [];
 
   return Object.entries(value).flatMap(([name, field]) => {
-    if (isCredentialName(name)) return stringsIn(field);
-    return secretsIn(field, schema?.child(name));
+    if (isCredentialName(name)) return collectStrings(field);
+    return collectSecrets(field, schema?.child(name));
   });
 }
 
 /** Removes secrets in their usual encodings, and the queries of URLs. */
-export function redact(text: string, secrets: string[]): string {
+export function redact(text: string, secrets: readonly string[]): string {
   // A secret may contain a shorter one, so remove the longest first.
-  const spellings = [...new Set(secrets.flatMap(spellingsOf))];
-  spellings.sort((left, right) => right.length - left.length);
+  const encodings = [...new Set(secrets.flatMap(getEncodings))];
+  encodings.sort((left, right) => right.length - left.length);
 
   // Splitting keeps a short secret from matching inside an earlier replacement.
   let parts = text.split(REPLACEMENT);
-  for (const spelling of spellings) {
-    parts = parts.flatMap((part) => part.split(spelling));
+  for (const encoding of encodings) {
+    parts = parts.flatMap((part) => part.split(encoding));
   }
 
   return parts.join(REPLACEMENT).replace(URL_WITH_QUERY, "$1");
 }
 
 /** Returns a secret as it appears in plain text, JSON, a URL and a form. */
-function spellingsOf(secret: string): string[] {
+function getEncodings(secret: string): string[] {
   const inJson = JSON.stringify(secret).slice(1, -1);
   const inUrl = encodeURIComponent(secret.toWellFormed());
   const inForm = new URLSearchParams({ "": secret }).toString().slice(1);

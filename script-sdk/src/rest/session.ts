@@ -4,9 +4,10 @@
  * @module
  */
 
-import { exactInteger, jsonValue } from "../json_rpc.ts";
+import { jsonReplacer, reviveExactInteger } from "../json_rpc.ts";
+import { ensureArray } from "../values.ts";
 import { type BasicAuth, Credentials } from "./auth.ts";
-import { requestName, RestError } from "./error.ts";
+import { describeRequest, RestError } from "./error.ts";
 import type {
   Json,
   Query,
@@ -15,15 +16,20 @@ import type {
   RestResponse,
 } from "./options.ts";
 import { isWebPage } from "./reason.ts";
-import { redact, secretsIn } from "./secrets.ts";
+import { collectSecrets, redact } from "./secrets.ts";
 import {
+  getNetworkReason,
   LimitError,
   type Message,
-  reasonOf,
   type Reply,
   Transport,
 } from "./transport.ts";
-import { backoff, retryAfter, sleep, unlessAborted } from "./waiting.ts";
+import {
+  getBackoffDelay,
+  parseRetryAfter,
+  sleep,
+  unlessAborted,
+} from "./waiting.ts";
 
 const IDEMPOTENT_METHODS = ["GET", "HEAD", "OPTIONS", "PUT", "DELETE"];
 const RETRIED_STATUSES = [408, 429, 502, 503, 504];
@@ -68,25 +74,25 @@ export class Session {
       options.auth,
       this.#requestToken.bind(this),
     );
-    this.#credentials.secrets.push(...secretsIn(options.headers));
+    this.#credentials.addSecrets(collectSecrets(options.headers));
   }
 
   /** The credentials, for redaction. */
-  get secrets(): string[] {
+  get secrets(): readonly string[] {
     return this.#credentials.secrets;
   }
 
   /** Resolves a path below the base URL. A full URL is used as it is. */
-  url(path: string | URL, query: Query = {}): URL {
-    if (HTTP_URL.test(String(path))) return withQuery(new URL(path), query);
+  resolveUrl(path: string | URL, query: Query = {}): URL {
+    if (HTTP_URL.test(String(path))) return applyQuery(new URL(path), query);
 
     const { origin, pathname, searchParams } = this.#base;
     const url = new URL(origin + joinPaths(pathname, String(path)));
-    return withQuery(url, { ...Object.fromEntries(searchParams), ...query });
+    return applyQuery(url, { ...Object.fromEntries(searchParams), ...query });
   }
 
   /** Whether a URL's origin receives the credentials. */
-  isOwn(origin: string): boolean {
+  isOwnOrigin(origin: string): boolean {
     return origin === this.#base.origin;
   }
 
@@ -101,14 +107,16 @@ export class Session {
     secrets: string[] = [],
   ): Promise<RestResponse> {
     const message = this.#createMessage(method, url, options, secrets);
-    const response = await this.#repeat(message, options, signal);
-    if (response.status !== 303 || options.followSeeOther === false) {
-      return response;
-    }
+    const response = await this.#sendWithRetries(message, options, signal);
 
-    // The write is done, so an error from here on must not repeat it or pass for its status.
+    const followsSeeOther = response.status === 303 &&
+      options.followSeeOther !== false;
+    if (!followsSeeOther) return response;
+
+    // The write is done, so a later error must neither repeat it nor be mistaken
+    // for its status.
     const location = new URL(response.headers.get("location")!, response.url);
-    const problem = `${requestName(method, url)} returned status 303, but`;
+    const problem = `${describeRequest(method, url)} returned status 303, but`;
     const { abortable } = options;
 
     let target: RestResponse;
@@ -137,18 +145,19 @@ export class Session {
     method: string,
     url: URL,
     options: RequestOptions,
-    knownSecrets: string[],
+    clientSecrets: string[],
   ): Message {
-    const jsonType = contentTypeIn(this.#headersFor(url));
+    const configuredHeaders = this.#getConfiguredHeaders(url);
+    const jsonType = findContentType(configuredHeaders);
     const content = encodeBody(options, jsonType);
 
     const defaultTimeout = this.#options.timeout ?? DEFAULT_TIMEOUT;
     const timeout = options.timeout ?? defaultTimeout;
 
     const secrets = [
-      ...knownSecrets,
-      ...secretsIn(options.body),
-      ...secretsIn(options.headers),
+      ...clientSecrets,
+      ...collectSecrets(options.body),
+      ...collectSecrets(options.headers),
     ];
     return { ...content, method, url, timeout, secrets };
   }
@@ -156,8 +165,8 @@ export class Session {
   /**
    * Returns the configured headers, which only the API's own origin receives.
    */
-  #headersFor(url: URL): Record<string, string> | undefined {
-    return this.isOwn(url.origin) ? this.#options.headers : undefined;
+  #getConfiguredHeaders(url: URL): Record<string, string> | undefined {
+    return this.isOwnOrigin(url.origin) ? this.#options.headers : undefined;
   }
 
   /**
@@ -168,7 +177,7 @@ export class Session {
     auth: BasicAuth | undefined,
     options: RequestOptions,
   ): Promise<Json> {
-    const url = this.url(path);
+    const url = this.resolveUrl(path);
     const { caCertificate, retry, timeout, maxResponseBytes } = this.#options;
     const session = new Session({
       baseUrl: url.origin,
@@ -178,7 +187,7 @@ export class Session {
       timeout,
       maxResponseBytes,
     });
-    session.secrets.push(...this.secrets);
+    session.#credentials.addSecrets(this.secrets);
 
     // Other calls may wait for this token, so no call's signal applies.
     const signal = AbortSignal.timeout(TOKEN_TIMEOUT);
@@ -187,7 +196,7 @@ export class Session {
   }
 
   /** Sends a request until it succeeds or may not be repeated. */
-  async #repeat(
+  async #sendWithRetries(
     message: Message,
     options: RequestOptions,
     signal?: AbortSignal,
@@ -201,18 +210,19 @@ export class Session {
       signal?.throwIfAborted();
 
       try {
-        return await this.#follow(message, signal);
+        return await this.#sendWithRedirects(message, signal);
       } catch (error) {
-        if (attempt >= attempts || !this.#mayRetry(error, isIdempotent)) {
-          throw error;
-        }
+        if (attempt >= attempts) throw error;
+        if (!this.#mayRetry(error, isIdempotent)) throw error;
 
-        const requested = error instanceof RestError
-          ? retryAfter(error.headers)
+        // The server's `Retry-After` takes precedence over the backoff.
+        const serverDelay = error instanceof RestError
+          ? parseRetryAfter(error.headers)
           : undefined;
-        if ((requested ?? 0) > maxRetryAfter) throw error;
+        if ((serverDelay ?? 0) > maxRetryAfter) throw error;
 
-        await sleep(requested ?? backoff(delay, attempt, MAX_DELAY), signal);
+        const pause = serverDelay ?? getBackoffDelay(delay, attempt, MAX_DELAY);
+        await sleep(pause, signal);
       }
     }
   }
@@ -236,7 +246,10 @@ export class Session {
   }
 
   /** Sends a request and follows its redirects. Throws for an error status. */
-  async #follow(first: Message, signal?: AbortSignal): Promise<RestResponse> {
+  async #sendWithRedirects(
+    first: Message,
+    signal?: AbortSignal,
+  ): Promise<RestResponse> {
     let message = first;
 
     for (let redirects = 0;; redirects++) {
@@ -246,12 +259,12 @@ export class Session {
         headers: reply.headers,
         body: parseBody(reply.text),
         url: message.url,
-        redirected: lastSegment(message.url) !== lastSegment(first.url),
+        redirected: getLastSegment(message.url) !== getLastSegment(first.url),
       };
       if (isSuccessful(message, reply)) return response;
 
       const next = redirects < MAX_REDIRECTS
-        ? redirect(message, reply)
+        ? createRedirectMessage(message, reply)
         : undefined;
       if (!next) {
         const secrets = [...this.secrets, ...message.secrets];
@@ -289,10 +302,12 @@ export class Session {
     const headers = new Headers({ accept: "application/json" });
 
     try {
-      setHeaders(headers, new Headers(this.#headersFor(url)));
+      // Credentials override the API's headers, and the request's override both.
+      const configuredHeaders = new Headers(this.#getConfiguredHeaders(url));
+      setHeaders(headers, configuredHeaders);
 
       let discardToken: (() => void) | undefined;
-      if (this.isOwn(url.origin)) {
+      if (this.isOwnOrigin(url.origin)) {
         const applied = this.#credentials.apply(url, headers);
         discardToken = await unlessAborted(applied, signal);
       }
@@ -317,12 +332,12 @@ export class Session {
       if (signal?.aborted) throw error;
       if (PERMISSION_ERRORS.includes((error as Error).name)) throw error;
 
-      const name = requestName(message.method, message.url);
+      const name = describeRequest(message.method, message.url);
       if (error instanceof LimitError) {
         throw new LimitError(`${name} ${error.message}`);
       }
 
-      const reason = reasonOf(error).replace(FETCH_ERROR_PREFIX, "");
+      const reason = getNetworkReason(error).replace(FETCH_ERROR_PREFIX, "");
       throw new NetworkError(
         `${name} failed: ${redact(reason, this.secrets)}`,
       );
@@ -332,6 +347,7 @@ export class Session {
 
 /** Appends a path or a query to the path of the base URL. */
 function joinPaths(base: string, path: string): string {
+  // Join with exactly one slash, unless `path` is empty or only a query.
   const prefix = base.replace(/\/+$/, "");
   const suffix = path.replace(/^\/?(?=[^?])/, "/");
 
@@ -339,12 +355,12 @@ function joinPaths(base: string, path: string): string {
 }
 
 /** Replaces the given query parameters in `url`, and returns it. */
-function withQuery(url: URL, query: Query | null): URL {
+function applyQuery(url: URL, query: Query | null): URL {
   for (const [name, values] of Object.entries(query ?? {})) {
     if (values === undefined) continue;
 
     url.searchParams.delete(name);
-    for (const value of [values].flat()) {
+    for (const value of ensureArray(values)) {
       url.searchParams.append(name, String(value));
     }
   }
@@ -356,7 +372,8 @@ function setHeaders(target: Headers, source: Headers): void {
   for (const [name, value] of source) target.set(name, value);
 }
 
-function contentTypeIn(
+/** Returns the `Content-Type` in `headers`, whatever the case of its name. */
+function findContentType(
   headers: Record<string, string> | undefined,
 ): string | undefined {
   for (const [name, value] of Object.entries(headers ?? {})) {
@@ -384,7 +401,10 @@ function isSuccessful(
 }
 
 /** Returns the request that follows a redirect, if it is safe to send. */
-function redirect(message: Message, reply: Reply): Message | undefined {
+function createRedirectMessage(
+  message: Message,
+  reply: Reply,
+): Message | undefined {
   const location = reply.headers.get("location");
   if (!location || !REDIRECT_STATUSES.includes(reply.status)) return undefined;
 
@@ -401,7 +421,7 @@ function redirect(message: Message, reply: Reply): Message | undefined {
   return isSameOrigin && keepsMethod ? { ...message, url } : undefined;
 }
 
-function lastSegment({ pathname }: URL): string | undefined {
+function getLastSegment({ pathname }: URL): string | undefined {
   const segments = pathname.toLowerCase().split("/");
   return segments.findLast((segment) => segment !== "");
 }
@@ -426,7 +446,7 @@ function encodeBody(
     type = "application/x-www-form-urlencoded";
     body = options.body.toString();
   } else {
-    body = JSON.stringify(options.body, jsonValue);
+    body = JSON.stringify(options.body, jsonReplacer);
   }
 
   if (!headers.has("content-type")) headers.set("content-type", type);
@@ -440,7 +460,7 @@ function parseBody(text: string): unknown {
   if (text.trim() === "") return undefined;
 
   try {
-    return JSON.parse(text, exactInteger);
+    return JSON.parse(text, reviveExactInteger);
   } catch {
     return text;
   }

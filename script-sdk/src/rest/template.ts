@@ -28,12 +28,12 @@ export function path(
 }
 
 /** Returns the names of the placeholders, in order. */
-export function placeholders(template: string): string[] {
+export function getPlaceholders(template: string): string[] {
   const matches = [...template.matchAll(PLACEHOLDER)];
   return matches.map(([, , name]) => name);
 }
 
-/** Fills a path template. */
+/** Fills a path template. Throws if a segment would be empty, `.` or `..`. */
 export function expand(
   template: string,
   parameters: Partial<Parameters>,
@@ -49,7 +49,7 @@ export function expand(
 }
 
 /** Removes the query and the trailing slash from a path template. */
-export function barePath(template: string): string {
+export function trimPath(template: string): string {
   return template.replace(/\/?(\?.*)?$/, "");
 }
 
@@ -58,12 +58,12 @@ export function barePath(template: string): string {
  * template.
  */
 export function matchPath(template: string, url: URL): Parameters | undefined {
-  const path = barePath(template);
-  const match = pathPattern(path).exec(url.pathname);
+  const path = trimPath(template);
+  const match = createPathPattern(path).exec(url.pathname);
   if (!match) return undefined;
 
   const values = match.slice(1).map(decodeURIComponent);
-  const names = placeholders(path);
+  const names = getPlaceholders(path);
   const entries = names.map((name, index) => [name, values[index]]);
   return Object.fromEntries(entries);
 }
@@ -71,7 +71,7 @@ export function matchPath(template: string, url: URL): Parameters | undefined {
 /**
  * Builds a pattern for the end of a path, with a group for each placeholder.
  */
-function pathPattern(template: string): RegExp {
+function createPathPattern(template: string): RegExp {
   // Literal text and placeholders alternate.
   const parts = template.split(/(\{\+?\w+\})/);
 
@@ -86,7 +86,10 @@ function escapeRegExp(text: string): string {
   return text.replace(/\W/g, "\\$&");
 }
 
-/** Encodes a value as one path segment. `subject` names the value in errors. */
+/**
+ * Encodes a value as one path segment. Throws if it is empty, `.` or `..`, and
+ * names it `subject` in the error.
+ */
 function encodeSegment(value: unknown, subject: string): string {
   const text = String(value ?? "");
 
@@ -110,15 +113,15 @@ export class IdTemplate {
   readonly names: string[];
   readonly template: string;
   readonly #pattern: RegExp;
-  readonly #escaped: Set<string>;
+  readonly #reservedCharacters: Set<string>;
 
   constructor(template: string) {
-    this.names = placeholders(template);
+    this.names = getPlaceholders(template);
     this.template = template;
 
     const literals = template.split(/\{\+?\w+\}/);
     const separators = literals.slice(1, -1).join("");
-    this.#escaped = new Set(`%${separators}`);
+    this.#reservedCharacters = new Set(`%${separators}`);
 
     const pattern = literals.map(escapeRegExp).join("(.+?)");
     this.#pattern = new RegExp(`^${pattern}$`, "s");
@@ -162,8 +165,9 @@ export class IdTemplate {
     let escaped = "";
 
     for (const character of part) {
-      if (this.#escaped.has(character)) {
-        escaped += `%${character.charCodeAt(0).toString(16).toUpperCase()}`;
+      if (this.#reservedCharacters.has(character)) {
+        const hex = character.charCodeAt(0).toString(16).toUpperCase();
+        escaped += `%${hex}`;
       } else {
         escaped += character;
       }

@@ -14,7 +14,7 @@ export interface Message {
   headers: Headers;
   body?: Uint8Array<ArrayBuffer> | string;
   signal?: AbortSignal;
-  /** The time limit in milliseconds, including the response's body. */
+  /** The timeout in milliseconds, including the response's body. */
   timeout: number;
   /** The values to redact from errors, besides the credentials. */
   secrets: string[];
@@ -53,18 +53,20 @@ export class Transport {
     this.#client = Deno.createHttpClient({ caCerts: [certificate] });
   }
 
-  /** Sends a request without following redirects. */
+  /**
+   * Sends a request without following redirects. Throws a {@linkcode
+   * LimitError} if it times out or its response is too large.
+   */
   async send(message: Message): Promise<Reply> {
     const { signal, timeout } = message;
     const expiry = new AbortController();
     const delay = Math.min(timeout, MAX_TIMER);
     const timer = setTimeout(() => expiry.abort(), delay);
 
-    const signals = [expiry.signal];
-    if (signal) signals.unshift(signal);
-
     try {
-      const combined = AbortSignal.any(signals);
+      const combined = signal
+        ? AbortSignal.any([signal, expiry.signal])
+        : expiry.signal;
       return await this.#sendWithFetch({ ...message, signal: combined });
     } catch (error) {
       if (!expiry.signal.aborted) throw error;
@@ -78,6 +80,7 @@ export class Transport {
     }
   }
 
+  /** Decodes a body. Throws a {@linkcode LimitError} if it is too large. */
   async #readText(chunks: AsyncIterable<Uint8Array> | null): Promise<string> {
     const decoder = new TextDecoder();
     let text = "";
@@ -95,6 +98,9 @@ export class Transport {
     return text + decoder.decode();
   }
 
+  /**
+   * Sends a request with `fetch`, or with Node if the origin is self-signed.
+   */
   async #sendWithFetch(message: Message): Promise<Reply> {
     const { url, ...init } = message;
     if (this.#selfSigned.has(url.origin)) {
@@ -113,7 +119,9 @@ export class Transport {
       if (!this.#certificate) throw error;
 
       // `openssl req -x509` marks its certificates as authorities.
-      const isSelfSigned = reasonOf(error).includes("CaUsedAsEndEntity");
+      const isSelfSigned = getNetworkReason(error).includes(
+        "CaUsedAsEndEntity",
+      );
       if (!isSelfSigned) throw error;
 
       this.#selfSigned.add(url.origin);
@@ -121,7 +129,10 @@ export class Transport {
     }
   }
 
-  /** Node's TLS client accepts such a certificate if it is itself trusted. */
+  /**
+   * Sends a request with Node's TLS client, which accepts a trusted authority
+   * as the server's own certificate.
+   */
   async #sendWithNode(
     { method, url, headers, body, signal }: Message,
   ): Promise<Reply> {
@@ -164,7 +175,7 @@ function toHeaders(nodeHeaders: Record<string, unknown>): Headers {
  * Returns the message of a network error. Deno versions put it in different
  * places.
  */
-export function reasonOf(error: unknown): string {
+export function getNetworkReason(error: unknown): string {
   const { message, cause } = error as Error;
   return cause instanceof Error ? cause.message : String(message);
 }

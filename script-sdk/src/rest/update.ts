@@ -4,19 +4,24 @@
  * @module
  */
 
-import type { Members } from "../provider.ts";
-import { messageOf } from "../thrown.ts";
-import { secretsOf } from "./client.ts";
-import { ignoredProps, pollBriefly, waitUntilReady } from "./confirmation.ts";
-import { bodyOf, lacksOutputs, outputsOf } from "./conversion.ts";
+import type { PlainObject } from "../provider.ts";
+import { getMessage } from "../thrown.ts";
+import { addSecrets } from "./client.ts";
+import {
+  findIgnoredProps,
+  needsFinalRead,
+  pollBriefly,
+  waitUntilReady,
+} from "./confirmation.ts";
+import { createRequestBody, extractOutputs } from "./conversion.ts";
 import { RestError } from "./error.ts";
-import { applyMergePatch, findMask, omitsChosen } from "./fields.ts";
+import { applyMergePatch, findMask, omitsServerValue } from "./fields.ts";
 import { ensureUpdatable } from "./immutable.ts";
-import { awaitJob, isDeferred } from "./jobs.ts";
+import { awaitJob, hasUnobservedJob, isDeferred } from "./jobs.ts";
 import type { Layout } from "./layout.ts";
 import type { RestResponse } from "./options.ts";
 import type { Remote, StepResult } from "./remote.ts";
-import { secretsIn } from "./secrets.ts";
+import { collectSecrets } from "./secrets.ts";
 
 /**
  * How often a merge is tried if the object changes between its read and its
@@ -27,56 +32,68 @@ const MERGE_ATTEMPTS = 4;
 /** Applies the props of `remote`, and returns the outputs. */
 export async function updateObject(
   remote: Remote,
-  current: Members,
-  stored: unknown,
+  currentProps: PlainObject,
+  currentState: unknown,
 ): Promise<unknown> {
-  const { definition, props } = remote.layout;
-  secretsOf(remote.api).push(...secretsIn(current, props));
+  const { definition, props: propsSchema } = remote.layout;
+  addSecrets(remote.api, collectSecrets(currentProps, propsSchema));
+  await ensureUpdatable(remote, currentProps);
 
-  await ensureUpdatable(remote, current);
-  if (definition.update === false) return stored ?? undefined;
+  // Without a request, the outputs stay. A `null` state means there are none.
+  if (definition.update === false) return currentState ?? undefined;
 
   await remote.lock();
-  const updated = await sendUpdate(remote, current);
+  const updated = await sendUpdate(remote, currentProps);
   const job = await awaitJob(remote, updated.response);
-
   const hasJob = job !== undefined || isDeferred(updated.response);
-  const isPending = updated.response?.status === 202 && !job;
-  if (!hasJob) await undoChangedId(remote, updated.object, current);
+  const isPending = hasUnobservedJob(updated.response, job);
+
+  // The ID in the response of a job may be that of the job.
+  if (!hasJob) await undoChangedId(remote, updated.object, currentProps);
 
   if (definition.ready) await waitUntilReady(remote, isPending);
-  const confirmed = await confirmUpdate(remote, current, updated, isPending);
+  const confirmed = await confirmUpdate(
+    remote,
+    currentProps,
+    updated,
+    isPending,
+  );
 
-  const objects = [updated.object];
-  if (hasJob || definition.ready || lacksOutputs(remote, updated.object)) {
-    const isCurrent = confirmed !== null && isReady(remote, confirmed);
-    const object = isCurrent
-      ? confirmed
-      : await waitUntilReady(remote, isPending);
-    objects.unshift(object);
+  const responses = [updated.object];
+  if (!needsFinalRead(remote, updated.object, hasJob)) {
+    return extractOutputs(remote, responses, responses, currentState);
   }
 
-  return outputsOf(remote, objects, [updated.object], stored);
+  // A read takes precedence over the response. Reuse the last one if possible.
+  const readyObject = confirmed !== null && isReady(remote, confirmed)
+    ? confirmed
+    : await waitUntilReady(remote, isPending);
+  return extractOutputs(
+    remote,
+    [readyObject, ...responses],
+    responses,
+    currentState,
+  );
 }
 
-function isReady({ layout }: Remote, object: Members): boolean {
+function isReady({ layout }: Remote, object: PlainObject): boolean {
   return layout.definition.ready?.(object) ?? true;
 }
 
 /**
  * Sends the update. A request that repeats the server's values reads them
- * first.
+ * first, and starts over if the object changes in between.
  */
 export async function sendUpdate(
   remote: Remote,
-  currentProps: Members | null,
+  currentProps: PlainObject | null,
   attempt = 1,
 ): Promise<StepResult> {
   const { layout } = remote;
-  const { merge } = layout.step("update");
+  const { merge } = layout.getStep("update");
 
   if (!merge && !resetsChosenValues(remote)) {
-    const body = bodyOf(remote, "update", currentProps);
+    const body = createRequestBody(remote, "update", currentProps);
     return await remote.run("update", { body, currentProps });
   }
 
@@ -85,9 +102,9 @@ export async function sendUpdate(
     throw new Error("The object no longer exists\nhint: refresh the state");
   }
 
-  const changes = bodyOf(remote, "update", currentProps, object);
-  const body = merge ? mergedBody(remote, object, changes) : changes;
-  const headers = preconditionHeaders(layout, response);
+  const changes = createRequestBody(remote, "update", currentProps, object);
+  const body = merge ? createMergedBody(remote, object, changes) : changes;
+  const headers = createPreconditionHeaders(layout, response);
 
   try {
     return await remote.run("update", { body, currentProps, headers });
@@ -111,46 +128,51 @@ export async function sendUpdate(
 function resetsChosenValues({ layout, props }: Remote): boolean {
   if (typeof layout.definition.update === "function") return false;
 
-  const { method } = layout.step("update");
-  return method === "PUT" && omitsChosen(layout.props, props);
+  const { method } = layout.getStep("update");
+  return method === "PUT" && omitsServerValue(layout.props, props);
 }
 
 /**
  * Returns the headers that make an update fail if the object has changed since
- * `read`.
+ * `readResponse`.
  */
-function preconditionHeaders(
+function createPreconditionHeaders(
   layout: Layout,
-  read: RestResponse | undefined,
+  readResponse: RestResponse | undefined,
 ): Record<string, string> | undefined {
-  const { path, ifMatch = true } = layout.step("update");
+  const { path, ifMatch = true } = layout.getStep("update");
 
   // An ETag belongs to one URL.
   const [updatePath] = path.split("?");
-  const [readPath] = layout.step("read").path.split("?");
+  const [readPath] = layout.getStep("read").path.split("?");
   if (!ifMatch || updatePath !== readPath) return undefined;
 
   // A weak ETag never matches.
-  const etag = read?.headers.get("etag");
+  const etag = readResponse?.headers.get("etag");
   if (!etag || etag.startsWith("W/")) return undefined;
 
   return { "if-match": etag };
 }
 
-/** Applies `changes` to the API's object, to send it back as a whole. */
-function mergedBody(
+/**
+ * Applies `changes` to the API's object, to send it back as a whole. Throws if
+ * the result would overwrite a secret with its mask.
+ */
+function createMergedBody(
   remote: Remote,
-  object: Members,
-  changes: Members,
+  object: PlainObject,
+  changes: PlainObject,
 ): unknown {
-  const step = remote.layout.step("update");
-  const readable = applyMergePatch(object, hiddenFieldRemovals(remote));
+  const step = remote.layout.getStep("update");
+  const removals = createRemovalPatch(remote);
+  const readable = applyMergePatch(object, removals);
   const body = applyMergePatch(readable, changes);
 
-  const masked = step.body ? undefined : findMask(body, remote.props);
-  if (masked !== undefined) {
+  // A custom body decides for itself which fields to send.
+  const maskPath = step.body ? undefined : findMask(body, remote.props);
+  if (maskPath !== undefined) {
     throw new Error(
-      `The API returned the field "${masked}" as a mask, which the update would write back\n` +
+      `The API returned the field "${maskPath}" as a mask, which the update would write back\n` +
         "hint: declare it as a prop with `x-unreadable`, or set `update.body`",
     );
   }
@@ -158,15 +180,15 @@ function mergedBody(
 
   // A PATCH would keep a field that it omits.
   const cleared = Object.entries(changes).filter(([, value]) => value === null);
-  return { ...body as Members, ...Object.fromEntries(cleared) };
+  return { ...body as PlainObject, ...Object.fromEntries(cleared) };
 }
 
 /**
  * Returns a patch that removes the fields for which the API may return
  * placeholders.
  */
-function hiddenFieldRemovals({ layout, fields }: Remote): Members {
-  const removals: Members = {};
+function createRemovalPatch({ layout, fields }: Remote): PlainObject {
+  const removals: PlainObject = {};
 
   const writeOnly = layout.props.child("writeOnly");
   for (const name of writeOnly.fields) {
@@ -184,28 +206,30 @@ function hiddenFieldRemovals({ layout, fields }: Remote): Members {
 }
 
 /**
- * Warns if the server has ignored a change. Returns the object if it could be
- * read.
+ * Warns if the server has ignored a change or reported an error, and throws if
+ * it did both. Returns the object if it could be read.
  */
 async function confirmUpdate(
   remote: Remote,
-  current: Members,
+  currentProps: PlainObject,
   updated: StepResult,
   isPending: boolean,
-): Promise<Members | null> {
+): Promise<PlainObject | null> {
   const { context } = remote;
-  const failure = remote.failureIn(updated);
-  const object = await readUpdated(remote, current, isPending);
-  const ignored = object ? ignoredProps(remote, current, object) : [];
+  const failure = remote.findFailure(updated);
+  const object = await readUpdated(remote, currentProps, isPending);
+  const ignoredNames = object
+    ? findIgnoredProps(remote, currentProps, object)
+    : [];
 
-  if (failure && ignored.length > 0) {
+  if (failure && ignoredNames.length > 0) {
     throw new Error(`The update failed: ${failure}`);
   }
   if (failure) {
     context.warn("The server reported an error for the update", failure);
   }
 
-  for (const name of ignored) {
+  for (const name of ignoredNames) {
     context.warn(
       "The server ignored a change",
       `The update succeeded, but \`${name}\` still has its previous value. A refresh will show the difference.`,
@@ -221,21 +245,22 @@ async function confirmUpdate(
  */
 async function readUpdated(
   remote: Remote,
-  current: Members,
+  currentProps: PlainObject,
   isPending: boolean,
-): Promise<Members | null> {
+): Promise<PlainObject | null> {
   const summary = "Could not confirm the update";
-  const isApplied = (object: Members | null): boolean =>
-    object !== null && ignoredProps(remote, current, object).length === 0;
+  const isApplied = (object: PlainObject | null): boolean =>
+    object !== null &&
+    findIgnoredProps(remote, currentProps, object).length === 0;
 
   try {
-    const object = await pollBriefly(remote, isPending, isApplied);
+    const object = await pollBriefly(remote, isApplied, { isPending });
     if (!object) {
       remote.context.warn(summary, "The server no longer returns the object.");
     }
     return object;
   } catch (error) {
-    remote.context.warn(summary, messageOf(error));
+    remote.context.warn(summary, getMessage(error));
     return null;
   }
 }
@@ -246,12 +271,12 @@ async function readUpdated(
  */
 async function undoChangedId(
   remote: Remote,
-  updated: unknown,
-  current: Members,
+  updatedObject: unknown,
+  currentProps: PlainObject,
 ): Promise<void> {
   const { id, propNames } = remote.layout;
-  const returnedId = remote.idIn(updated) ?? remote.id;
-  const moved = remote.at(returnedId, current);
+  const returnedId = remote.extractId(updatedObject) ?? remote.id;
+  const moved = remote.withId(returnedId, currentProps);
 
   const serverParts = id.names.filter((name) => !propNames.includes(name));
   const isChanged = serverParts.some((name) =>

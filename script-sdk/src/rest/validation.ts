@@ -6,8 +6,8 @@
 
 import {
   COMPONENT_OPTIONS,
-  unknownOptions,
-  unknownOptionWarning,
+  findUnknownOptions,
+  formatUnknownOption,
 } from "../known_options.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
 import type { AnyDefinition, Layout } from "./layout.ts";
@@ -96,24 +96,23 @@ const JOB_OPTIONS = ["interval", "isDone", "result", "timeout", "url"];
 const MAX_DEPTH = 4;
 
 /** Returns warnings about the options of an API. */
-export function apiWarnings(options: RestOptions): string[] {
-  const unknown = [
-    ...unknownOptions(options, API_OPTIONS),
-    ...unknownOptions(options.auth, AUTH_OPTIONS, "auth."),
-    ...unknownOptions(options.retry, RETRY_OPTIONS, "retry."),
-    ...unknownOptions(options.paging, PAGING_OPTIONS, "paging."),
+export function getApiWarnings(options: RestOptions): string[] {
+  const unknownPaths = [
+    ...findUnknownOptions(options, API_OPTIONS),
+    ...findUnknownOptions(options.auth, AUTH_OPTIONS, "auth."),
+    ...findUnknownOptions(options.retry, RETRY_OPTIONS, "retry."),
+    ...findUnknownOptions(options.paging, PAGING_OPTIONS, "paging."),
   ];
 
-  return unknown.map((path) =>
-    `in \`defineApi\`, ${unknownOptionWarning(path)}`
+  return unknownPaths.map((path) =>
+    `in \`defineApi\`, ${formatUnknownOption(path)}`
   );
 }
 
 /** Returns warnings about the parts of a definition that have no effect. */
-export function definitionWarnings({ definition, props }: Layout): string[] {
-  const warnings = unknownDefinitionOptions(definition).map(
-    unknownOptionWarning,
-  );
+export function getDefinitionWarnings({ definition, props }: Layout): string[] {
+  const unknownPaths = findUnknownDefinitionOptions(definition);
+  const warnings = unknownPaths.map(formatUnknownOption);
 
   const hasCreateFunction = typeof definition.create === "function";
   if (definition.exists !== undefined && hasCreateFunction) {
@@ -131,28 +130,32 @@ export function definitionWarnings({ definition, props }: Layout): string[] {
 }
 
 /** Returns the paths of the unknown options in a definition, at any depth. */
-function unknownDefinitionOptions(definition: AnyDefinition): string[] {
-  const unknown = [
-    ...unknownOptions(definition, RESOURCE_OPTIONS),
-    ...unknownOptions(definition.paging, PAGING_OPTIONS, "paging."),
-    ...unknownOptions(definition.job, JOB_OPTIONS, "job."),
-    ...unknownOptions(definition.update, UPDATE_OPTIONS, "update."),
+function findUnknownDefinitionOptions(definition: AnyDefinition): string[] {
+  const unknownPaths = [
+    ...findUnknownOptions(definition, RESOURCE_OPTIONS),
+    ...findUnknownOptions(definition.paging, PAGING_OPTIONS, "paging."),
+    ...findUnknownOptions(definition.job, JOB_OPTIONS, "job."),
+    ...findUnknownOptions(definition.update, UPDATE_OPTIONS, "update."),
   ];
 
   for (const step of ["create", "read", "delete", "list"] as const) {
-    unknown.push(...unknownOptions(definition[step], STEP_OPTIONS, `${step}.`));
+    unknownPaths.push(
+      ...findUnknownOptions(definition[step], STEP_OPTIONS, `${step}.`),
+    );
   }
   for (const [name, mapping] of Object.entries(definition.fields ?? {})) {
-    unknown.push(...unknownOptions(mapping, FIELD_OPTIONS, `fields.${name}.`));
+    unknownPaths.push(
+      ...findUnknownOptions(mapping, FIELD_OPTIONS, `fields.${name}.`),
+    );
   }
 
-  return unknown;
+  return unknownPaths;
 }
 
 /** Finds the paths of objects that have both declared and arbitrary fields. */
 function findLooseObjects(schema: SchemaCursor, path: string[]): string[] {
   // A union holds any field.
-  const types = schema.all("type").filter((type) => type !== "null");
+  const types = schema.getAll("type").filter((type) => type !== "null");
   if (types.length !== 1 || path.length > MAX_DEPTH) return [];
   if (types[0] === "array") {
     return findLooseObjects(schema.child(0), [...path, "*"]);
@@ -172,12 +175,16 @@ export function validateDefinition(layout: Layout): void {
 
   // Resolving a step throws if its method or path is invalid.
   for (const name of ["create", "read", "update", "delete"] as const) {
-    layout.step(name);
+    layout.getStep(name);
   }
 
-  const parent = layout.parents.find((name) => !propNames.includes(name));
-  if (parent) {
-    throw new Error(`The collection's placeholder {${parent}} must be a prop`);
+  const undeclaredParent = layout.parents.find((name) =>
+    !propNames.includes(name)
+  );
+  if (undeclaredParent) {
+    throw new Error(
+      `The collection's placeholder {${undeclaredParent}} must be a prop`,
+    );
   }
 
   validateFieldNames(layout);
@@ -192,7 +199,7 @@ export function validateDefinition(layout: Layout): void {
 
 /** Throws if `fields` maps a name that the resource does not have. */
 function validateFieldNames({ definition, props, state, id }: Layout): void {
-  const declared = [
+  const declaredNames = [
     ...props.fields,
     ...props.child("writeOnly").fields,
     ...state.fields,
@@ -200,10 +207,10 @@ function validateFieldNames({ definition, props, state, id }: Layout): void {
     ...id.names,
   ];
 
-  const [unknown] = unknownOptions(definition.fields, declared);
-  if (unknown) {
+  const [unknownName] = findUnknownOptions(definition.fields, declaredNames);
+  if (unknownName) {
     throw new Error(
-      `\`fields.${unknown}\` is not a prop, an output or a placeholder`,
+      `\`fields.${unknownName}\` is not a prop, an output or a placeholder`,
     );
   }
 }
@@ -212,9 +219,11 @@ function validateFieldNames({ definition, props, state, id }: Layout): void {
 function validatePropLists({ definition, propNames }: Layout): void {
   for (const option of ["createOnly", "updateOnly", "unique"] as const) {
     const names = definition[option] ?? [];
-    const unknown = names.find((name) => !propNames.includes(name));
-    if (unknown) {
-      throw new Error(`\`${option}\` lists "${unknown}", which is not a prop`);
+    const unknownName = names.find((name) => !propNames.includes(name));
+    if (unknownName) {
+      throw new Error(
+        `\`${option}\` lists "${unknownName}", which is not a prop`,
+      );
     }
   }
 }

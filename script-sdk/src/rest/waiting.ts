@@ -20,10 +20,13 @@ export function unlessAborted<T>(
   });
 }
 
-/** Waits for some milliseconds. */
-export async function sleep(time: number, signal?: AbortSignal): Promise<void> {
+/** Resolves after a delay, or rejects as soon as `signal` is aborted. */
+export async function sleep(
+  milliseconds: number,
+  signal?: AbortSignal,
+): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
-  const timer = setTimeout(resolve, time);
+  const timer = setTimeout(resolve, milliseconds);
 
   try {
     await unlessAborted(promise, signal);
@@ -36,14 +39,18 @@ export async function sleep(time: number, signal?: AbortSignal): Promise<void> {
  * Returns the delay after an attempt. It varies, so that parallel calls spread
  * out.
  */
-export function backoff(first: number, attempt: number, max: number): number {
-  const delay = Math.min(first * 2 ** (attempt - 1), max);
+export function getBackoffDelay(
+  initialDelay: number,
+  attempt: number,
+  maxDelay: number,
+): number {
+  const delay = Math.min(initialDelay * 2 ** (attempt - 1), maxDelay);
   const jitter = 0.75 + Math.random() / 4;
   return delay * jitter;
 }
 
 /** Returns the delay that a response requests, in milliseconds. */
-export function retryAfter(headers: Headers): number | undefined {
+export function parseRetryAfter(headers: Headers): number | undefined {
   const value = headers.get("retry-after") ?? "";
 
   const isSeconds = /^\d+(\.\d+)?$/.test(value);

@@ -6,7 +6,7 @@
 
 import type { ActionProvider } from "../action.ts";
 import type { Diagnostic } from "../diagnostics.ts";
-import { call, type CallOptions, warningsOf } from "./call.ts";
+import { call, type CallOptions, getWarnings } from "./call.ts";
 
 /** The result of invoking an action. */
 export interface Invoked {
@@ -41,5 +41,5 @@ export async function invoke<TProps>(
   const response = await call(provider, "invoke", { props }, callOptions);
   if (response.done === false) throw new Error('"invoke" returned done: false');
 
-  return { progress, warnings: warningsOf(response) };
+  return { progress, warnings: getWarnings(response) };
 }

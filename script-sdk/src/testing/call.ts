@@ -12,9 +12,9 @@ import {
   isDiagnostics,
   isRecord,
 } from "../diagnostics.ts";
-import { code, jsonValue, RpcError } from "../json_rpc.ts";
-import { storedId } from "../object_id.ts";
-import { dispatch, type Members, type Provider } from "../provider.ts";
+import { code, jsonReplacer, RpcError } from "../json_rpc.ts";
+import { normalizeId } from "../object_id.ts";
+import { dispatch, type PlainObject, type Provider } from "../provider.ts";
 
 /** For each key of `context.lock`, the end of the last call that wants it. */
 const locks = new Map<string, Promise<unknown>>();
@@ -34,17 +34,17 @@ export class OperationFailed extends Error {
   /** All diagnostics in the response. */
   readonly diagnostics: Diagnostic[];
   /** The full response. After a failed `create`, it may contain an ID. */
-  readonly answer: Members;
+  readonly answer: PlainObject;
 
   /** Creates the error from a method's response. */
-  constructor(method: string, answer: Members & Diagnostics) {
-    const { diagnostics } = answer;
+  constructor(method: string, response: PlainObject & Diagnostics) {
+    const { diagnostics } = response;
     const lines = diagnostics.map(formatDiagnostic);
     super([`"${method}" failed:`, ...lines].join("\n  "));
 
     this.name = "OperationFailed";
     this.diagnostics = diagnostics;
-    this.answer = answer;
+    this.answer = response;
   }
 }
 
@@ -67,20 +67,20 @@ function formatDiagnostic(diagnostic: Diagnostic): string {
 export async function call(
   provider: Provider,
   method: string,
-  params: Members,
+  params: PlainObject,
   options: CallOptions = {},
-): Promise<Members> {
-  const ended = Promise.withResolvers<void>();
-  const caller = testCaller(options, ended.promise);
+): Promise<PlainObject> {
+  const finished = Promise.withResolvers<void>();
+  const caller = createTestCaller(options, finished.promise);
 
   let returned: unknown;
   try {
     returned = await provider[dispatch](method, roundTrip(params), caller);
   } finally {
-    ended.resolve();
+    finished.resolve();
   }
 
-  const response = roundTrip(withExactIds(returned)) as Members;
+  const response = roundTrip(withExactIds(returned)) as PlainObject;
   if (isDiagnostics(response) && hasError(response.diagnostics)) {
     throw new OperationFailed(method, response);
   }
@@ -88,9 +88,12 @@ export async function call(
 }
 
 /**
- * Creates the caller for one call, which holds its lock until `ended` resolves.
+ * Creates the caller for one call, which holds its lock until `finished` resolves.
  */
-function testCaller(options: CallOptions, ended: Promise<void>): Caller {
+function createTestCaller(
+  options: CallOptions,
+  finished: Promise<void>,
+): Caller {
   let heldKey: string | undefined;
 
   return {
@@ -109,8 +112,9 @@ function testCaller(options: CallOptions, ended: Promise<void>): Caller {
       }
       heldKey = key;
 
+      // Queue up behind the calls that requested the key earlier.
       const previous = locks.get(key);
-      locks.set(key, Promise.all([previous, ended]));
+      locks.set(key, Promise.all([previous, finished]));
       await previous;
     },
   };
@@ -122,7 +126,7 @@ function withExactIds(response: unknown): unknown {
 
   const { id, objects } = response;
   const converted = { ...response };
-  if (typeof id === "bigint") converted.id = storedId(id);
+  if (typeof id === "bigint") converted.id = normalizeId(id);
   if (Array.isArray(objects)) converted.objects = objects.map(withExactIds);
 
   return converted;
@@ -131,7 +135,7 @@ function withExactIds(response: unknown): unknown {
 /** Calls an optional method. Returns `undefined` if it is not implemented. */
 export async function callOptional(
   ...args: Parameters<typeof call>
-): Promise<Members | undefined> {
+): Promise<PlainObject | undefined> {
   try {
     return await call(...args);
   } catch (error) {
@@ -143,22 +147,24 @@ export async function callOptional(
 }
 
 /** Returns the warnings in a successful response. */
-export function warningsOf(response: Members): Diagnostic[] {
+export function getWarnings(response: PlainObject): Diagnostic[] {
   return isDiagnostics(response) ? response.diagnostics : [];
 }
 
 /** Round-trips a value through JSON. */
 export function roundTrip(value: unknown): unknown {
-  const text = JSON.stringify(value, jsonValue);
+  const text = JSON.stringify(value, jsonReplacer);
   return text === undefined ? null : JSON.parse(text);
 }
 
-/** Whether two values are the same on the wire. */
-export function sameOnWire(left: unknown, right: unknown): boolean {
-  return normalizedJson(left) === normalizedJson(right);
+/**
+ * Whether two values have the same JSON, ignoring key order and null fields.
+ */
+export function isSameOnWire(left: unknown, right: unknown): boolean {
+  return toNormalizedJson(left) === toNormalizedJson(right);
 }
 
-function normalizedJson(value: unknown): string {
+function toNormalizedJson(value: unknown): string {
   return JSON.stringify(roundTrip(value), normalizeFields);
 }
 

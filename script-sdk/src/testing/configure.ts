@@ -16,7 +16,7 @@ export async function configure(
   provider: Provider,
   config: unknown,
 ): Promise<void> {
-  const [open, sensitive] = splitSensitive(config);
-  const params = { config: open ?? null, sensitiveConfig: sensitive ?? null };
+  const [plain, sensitive] = splitSensitive(config);
+  const params = { config: plain ?? null, sensitiveConfig: sensitive ?? null };
   await call(provider, "configure", params);
 }

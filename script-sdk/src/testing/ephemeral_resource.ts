@@ -37,6 +37,8 @@ export async function open<TProps, TResult, TPrivateData>(
 ): Promise<Opened<TResult>> {
   const opened = await call(provider, "open", { props });
   let renewAt = opened.renewAt as number | undefined;
+
+  // Requests omit private data that is `null`.
   let privateData = opened.privateData ?? undefined;
 
   async function renew(): Promise<void> {

@@ -5,7 +5,7 @@
  */
 
 import { type Hook, type HookEvents, methods } from "../integration/hooks.ts";
-import { ask, type Integration } from "../integration/integration.ts";
+import { dispatch, type Integration } from "../integration/integration.ts";
 import type {
   Initialize,
   Resource,
@@ -34,7 +34,7 @@ export class IntegrationUnderTest implements AsyncDisposable {
   readonly log: string[];
   readonly #integration: Integration;
   #seq = 0;
-  #isOver = false;
+  #isShutDown = false;
 
   /** See {@linkcode startIntegration}. */
   constructor(
@@ -50,7 +50,7 @@ export class IntegrationUnderTest implements AsyncDisposable {
   /**
    * Calls a hook with an event and returns its result.
    *
-   * @throws if the hook throws or is not defined.
+   * @throws if the hook throws, is not defined or returns an invalid status.
    */
   async ask<H extends Hook>(
     hook: H,
@@ -69,9 +69,9 @@ export class IntegrationUnderTest implements AsyncDisposable {
 
   /** Shuts the integration down. Repeated calls have no effect. */
   async shutdown(reason: ShutdownReason = "complete"): Promise<void> {
-    if (this.#isOver) return;
+    if (this.#isShutDown) return;
 
-    this.#isOver = true;
+    this.#isShutDown = true;
     await this.#call("shutdown", { reason }, new AbortController().signal);
   }
 
@@ -80,7 +80,7 @@ export class IntegrationUnderTest implements AsyncDisposable {
     params: unknown,
     signal: AbortSignal,
   ): Promise<unknown> {
-    const response = await this.#integration[ask](
+    const response = await this.#integration[dispatch](
       method,
       roundTrip(params),
       signal,
@@ -117,11 +117,11 @@ export async function startIntegration(
     protocol_version: 1,
     available_hooks: Object.values(methods),
     host: { name: "terraform", version: null, kind: "terraform", ...host },
-    run: defaultRun(0),
+    run: createDefaultRun(0),
     settings,
   };
 
-  const initialized = await integration[ask](
+  const initialized = await integration[dispatch](
     "initialize",
     roundTrip(params),
     new AbortController().signal,
@@ -137,7 +137,7 @@ export async function startIntegration(
 
 const PROVIDER = "registry.terraform.io/hashicorp/example";
 
-function defaultRun(seq: number): Run {
+function createDefaultRun(seq: number): Run {
   return {
     id: "test",
     seq,
@@ -152,9 +152,9 @@ function defaultRun(seq: number): Run {
   };
 }
 
-function completeResource(part: Partial<Resource> = {}): Resource {
-  const type = part.type ?? "example_server";
-  const name = part.name ?? "web";
+function completeResource(overrides: Partial<Resource> = {}): Resource {
+  const type = overrides.type ?? "example_server";
+  const name = overrides.name ?? "web";
 
   return {
     type,
@@ -167,7 +167,7 @@ function completeResource(part: Partial<Resource> = {}): Resource {
     id: null,
     identity: null,
     provider: PROVIDER,
-    ...part,
+    ...overrides,
   };
 }
 
@@ -175,23 +175,26 @@ function completeResource(part: Partial<Resource> = {}): Resource {
 function completeEvent(hook: Hook, seq: number, event: object): unknown {
   const partial: { run?: Partial<Run>; resource?: Partial<Resource> } = event;
 
-  const stage = /apply|InvokeAction/i.test(hook) ? "apply" : "plan";
-  const run = { ...defaultRun(seq), stage, phase: stage, ...partial.run };
+  const runsDuringApply = /apply|InvokeAction/i.test(hook);
+  const stage = runsDuringApply ? "apply" : "plan";
+  const run = { ...createDefaultRun(seq), stage, phase: stage, ...partial.run };
 
+  // The events of a stage are not about a resource.
   if (hook.includes("Stage")) {
     const { operation, workspace } = run;
     return { operation, workspace, ...event, run };
   }
 
   const resource = completeResource(partial.resource);
-  return { ...defaultFields(hook), ...event, run, resource };
+  return { ...createDefaultFields(hook), ...event, run, resource };
 }
 
 /** Returns the default fields of an event about one resource. */
-function defaultFields(hook: Hook): Record<string, unknown> {
+function createDefaultFields(hook: Hook): Record<string, unknown> {
   const fields: Record<string, unknown> = {};
 
-  if (/Plan|Apply|Refresh/.test(hook)) {
+  const isManagedResource = /Plan|Apply|Refresh/.test(hook);
+  if (isManagedResource) {
     fields.prior_state = null;
   } else {
     fields.config = {};

@@ -5,19 +5,19 @@
  */
 
 import type { Diagnostic } from "../diagnostics.ts";
-import { storedId } from "../object_id.ts";
-import { lifecycle, type Members } from "../provider.ts";
+import { normalizeId } from "../object_id.ts";
+import { lifecycle, type PlainObject } from "../provider.ts";
 import type { PlanType, ResourceProvider } from "../resource.ts";
-import { childOf } from "../values.ts";
+import { getChild } from "../values.ts";
 import { joinSensitive } from "../wire.ts";
 import {
   call,
   callOptional,
   type CallOptions,
+  getWarnings,
+  isSameOnWire,
   OperationFailed,
   roundTrip,
-  sameOnWire,
-  warningsOf,
 } from "./call.ts";
 import { Rules, withDefaults } from "./rules.ts";
 
@@ -92,17 +92,17 @@ export class ResourceUnderTest<
 
   /** The object's ID. */
   get id(): TID {
-    return this.#object().id as TID;
+    return this.#requireStored().id as TID;
   }
 
   /** The stored props. */
   get props(): TProps {
-    return this.#object().props as TProps;
+    return this.#requireStored().props as TProps;
   }
 
   /** The stored state, with secrets under `sensitive`. */
   get state(): TState {
-    const { state, sensitiveState } = this.#object();
+    const { state, sensitiveState } = this.#requireStored();
     return joinSensitive(state, sensitiveState) as TState;
   }
 
@@ -119,77 +119,80 @@ export class ResourceUnderTest<
   async #plan(
     props: TProps | null,
     unknownPaths?: (string | number)[][],
-  ): Promise<{ plan: Plan; filled: TProps | null }> {
-    const known = this.#stored;
-    const next = withoutWriteOnly(props);
-    if (!known && next === null) {
-      return { plan: { action: "none", warnings: [] }, filled: null };
+  ): Promise<{ plan: Plan; plannedProps: TProps | null }> {
+    const stored = this.#stored;
+    const nextProps = withoutWriteOnly(props);
+    if (!stored && nextProps === null) {
+      return { plan: { action: "none", warnings: [] }, plannedProps: null };
     }
 
-    const planType = planTypeOf(known, next);
-    const params = {
-      id: known?.id ?? null,
+    const planType = getPlanType(stored, nextProps);
+    const response = await callOptional(this.#provider, "modifyPlan", {
+      id: stored?.id ?? null,
       planType,
-      nextProps: next,
-      ...this.#current(),
+      nextProps,
+      ...this.#getCurrentFields(),
       unknownPaths: unknownPaths?.map((path) => ["nextProps", ...path]),
-    };
-    const changes = await callOptional(this.#provider, "modifyPlan", params) ??
-      {};
+    });
+    const changes = response ?? {};
 
-    let filled = props;
-    if (changes.modifiedProps) {
-      filled = withDefaults(props, changes.modifiedProps) as TProps;
-    }
+    const plannedProps = changes.modifiedProps
+      ? withDefaults(props, changes.modifiedProps) as TProps
+      : props;
 
-    let action: Plan["action"] = planType;
-    if (known && next !== null) {
-      action = await this.#chooseAction(filled, known.props, changes);
-    }
+    // An update may turn out to be a replacement, or no change at all.
+    const action = planType === "update"
+      ? await this.#chooseAction(plannedProps, stored?.props, changes)
+      : planType;
 
     const { plannedState } = changes;
-    const warnings = warningsOf(changes);
-    return { plan: { action, plannedState, warnings }, filled };
+    const warnings = getWarnings(changes);
+    return { plan: { action, plannedState, warnings }, plannedProps };
   }
 
-  /** Decides how to apply `props` to an existing object. */
+  /** Decides how to apply `plannedProps` to an existing object. */
   async #chooseAction(
-    props: unknown,
+    plannedProps: unknown,
     storedProps: unknown,
-    changes: Members,
+    changes: PlainObject,
   ): Promise<Plan["action"]> {
     if (this.#tainted) return "replace";
 
-    const rules = Rules.of(await this.#schema(), "props");
-    const wanted = roundTrip(withoutWriteOnly(props));
-    const stored = roundTrip(storedProps);
+    const schema = await this.#fetchSchema();
+    const rules = Rules.of(schema, "props");
+    const plannedJson = roundTrip(withoutWriteOnly(plannedProps));
+    const storedJson = roundTrip(storedProps);
 
     // A script plans no change by returning the stored props.
     const { modifiedProps, requiresReplacement } = changes;
-    const keepsProps = modifiedProps && sameOnWire(modifiedProps, stored);
-    const isEdited = !keepsProps && rules.changed(wanted, stored);
+    const keepsProps = modifiedProps && isSameOnWire(modifiedProps, storedJson);
+    const isEdited = !keepsProps && rules.hasChanged(plannedJson, storedJson);
     if (!isEdited && !this.#requestsChange(changes)) return "none";
 
-    if (requiresReplacement === true || !this.#has("update")) return "replace";
-    if (isEdited && rules.replaces(wanted, stored)) return "replace";
+    if (requiresReplacement === true || !this.#implements("update")) {
+      return "replace";
+    }
+    if (isEdited && rules.requiresReplacement(plannedJson, storedJson)) {
+      return "replace";
+    }
     return "update";
   }
 
   /**
    * Whether a response to `modifyPlan` changes an object that was not edited.
    */
-  #requestsChange(changes: Members): boolean {
+  #requestsChange(changes: PlainObject): boolean {
     if (!this.#provider[lifecycle].alwaysPlan) return false;
     if (changes.requiresReplacement || changes.requiresUpdate) return true;
 
-    const state = this.#stored?.state;
-    const planned = Object.entries(changes.plannedState ?? {});
-    return planned.some(([name, output]) =>
-      !sameOnWire(output, childOf(state, name))
+    const storedState = this.#stored?.state;
+    const plannedOutputs = Object.entries(changes.plannedState ?? {});
+    return plannedOutputs.some(([name, output]) =>
+      !isSameOnWire(output, getChild(storedState, name))
     );
   }
 
-  #has(method: string): boolean {
+  #implements(method: string): boolean {
     const { missingMethods = [] } = this.#provider[lifecycle];
     return !missingMethods.includes(method);
   }
@@ -199,9 +202,8 @@ export class ResourceUnderTest<
    * then reads it back. Throws if `read` reports drift, because users would see
    * a change in every plan.
    */
-  async apply(given: TProps | TInput): Promise<Plan> {
-    const props = given as TProps;
-    const { plan, filled } = await this.#plan(props);
+  async apply(props: TProps | TInput): Promise<Plan> {
+    const { plan, plannedProps } = await this.#plan(props as TProps);
 
     if (plan.action === "replace") {
       // Hosts plan the new object as a create.
@@ -210,11 +212,16 @@ export class ResourceUnderTest<
       return plan;
     }
 
-    const rules = Rules.of(await this.#schema(), "props");
-    const stored = this.#stored?.props;
-    const applied = rules.withUnreadableDefaults(filled ?? props, stored);
-    if (plan.action === "update") await this.#update(applied);
-    if (plan.action === "create") await this.#create(applied);
+    const schema = await this.#fetchSchema();
+    const rules = Rules.of(schema, "props");
+    const storedProps = this.#stored?.props;
+    const appliedProps = rules.withUnreadableDefaults(
+      plannedProps ?? props,
+      storedProps,
+    );
+
+    if (plan.action === "update") await this.#update(appliedProps);
+    if (plan.action === "create") await this.#create(appliedProps);
 
     assertPlannedState(plan.plannedState, this.#stored?.state);
     await this.#checkRead();
@@ -227,13 +234,18 @@ export class ResourceUnderTest<
     return this.#stored !== undefined;
   }
 
-  /** Imports an existing object by its ID. */
+  /**
+   * Imports an existing object by its ID. Throws if the object is missing or
+   * the resource has no `read`.
+   */
   async import(id: TID, props: TProps | null = null): Promise<void> {
-    if (!this.#has("read")) throw new Error('Cannot import without "read"');
+    if (!this.#implements("read")) {
+      throw new Error('Cannot import without "read"');
+    }
 
     this.#tainted = false;
     this.#stored = {
-      id: storedId(id),
+      id: normalizeId(id),
       props,
       state: null,
       sensitiveState: null,
@@ -248,7 +260,7 @@ export class ResourceUnderTest<
   async destroy(): Promise<void> {
     if (!this.#stored) return;
 
-    if (this.#has("delete")) {
+    if (this.#implements("delete")) {
       const { done } = await this.#call("delete", { ...this.#stored });
       if (done === false) throw new Error('"delete" returned done: false');
     }
@@ -261,9 +273,12 @@ export class ResourceUnderTest<
     await this.destroy();
   }
 
+  /**
+   * Creates the object. After a failure, an object with an ID stays tainted.
+   */
   async #create(input: unknown): Promise<void> {
     const props = withoutWriteOnly(input);
-    const params = { props, writeOnlyProps: writeOnlyOf(input) };
+    const params = { props, writeOnlyProps: getWriteOnly(input) };
     const reportId = (id: string): void => this.#storeCreated(props, { id });
     this.#tainted = false;
 
@@ -272,7 +287,7 @@ export class ResourceUnderTest<
       this.#storeCreated(props, response);
 
       const id = response.id ?? this.#stored?.id;
-      if (storedId(id) === undefined) {
+      if (normalizeId(id) === undefined) {
         throw new Error(
           `"create" must return an id that is a non-empty string or a number, not ${response.id}`,
         );
@@ -291,36 +306,36 @@ export class ResourceUnderTest<
   /**
    * Stores a new object, if its ID is in `response` or was reported earlier.
    */
-  #storeCreated(props: unknown, response: Members): void {
-    const id = storedId(response.id) ?? this.#stored?.id;
+  #storeCreated(props: unknown, response: PlainObject): void {
+    const id = normalizeId(response.id) ?? this.#stored?.id;
     if (!id) return;
 
     const { state = null, sensitiveState = null } = response;
     this.#stored = { id, props, state, sensitiveState };
   }
 
+  /** Updates the object. Throws if an output marked `x-stable` changes. */
   async #update(input: unknown): Promise<void> {
-    const before = this.#object();
+    const before = this.#requireStored();
     const props = withoutWriteOnly(input);
     const response = await this.#call("update", {
       id: before.id,
       nextProps: props,
-      nextWriteOnlyProps: writeOnlyOf(input),
-      ...this.#current(),
+      nextWriteOnlyProps: getWriteOnly(input),
+      ...this.#getCurrentFields(),
     });
 
-    const schema = await this.#schema();
+    const schema = await this.#fetchSchema();
     const after = { ...before, props };
     for (const part of OUTPUTS) {
-      after[part] = Rules.of(schema, part).updated(
-        before[part],
-        response[part],
-      );
+      const rules = Rules.of(schema, part);
+      after[part] = rules.mergeUpdate(before[part], response[part]);
     }
     this.#stored = after;
 
     for (const part of OUTPUTS) {
-      if (Rules.of(schema, part).destabilized(before[part], after[part])) {
+      const rules = Rules.of(schema, part);
+      if (rules.hasChangedStableOutput(before[part], after[part])) {
         throw new Error('"update" changed an output that is marked x-stable');
       }
     }
@@ -330,33 +345,36 @@ export class ResourceUnderTest<
    * Reads the object without storing it. Returns `undefined` if it is missing.
    */
   async #read(): Promise<StoredObject | undefined> {
-    const stored = this.#object();
-    if (!this.#has("read")) return stored;
+    const stored = this.#requireStored();
+    if (!this.#implements("read")) return stored;
 
     const response = await this.#call("read", { ...stored });
     if (response.exists === false) return undefined;
 
-    const schema = await this.#schema();
-    const found = { ...stored };
+    const schema = await this.#fetchSchema();
+    const refreshed = { ...stored };
     for (const part of STORED_PARTS) {
       const rules = Rules.of(schema, part);
-      found[part] = rules.refreshed(stored[part], response[part]);
+      refreshed[part] = rules.mergeRead(stored[part], response[part]);
     }
 
-    return found;
+    return refreshed;
   }
 
   /** Reads the object back after an apply, and throws if it has drifted. */
   async #checkRead(): Promise<void> {
-    const stored = this.#object();
-    const found = await this.#read();
-    if (!found) throw new Error('"read" did not find the object after apply');
+    const stored = this.#requireStored();
+    const refreshed = await this.#read();
+    if (!refreshed) {
+      throw new Error('"read" did not find the object after apply');
+    }
 
-    const schema = await this.#schema();
+    const schema = await this.#fetchSchema();
     for (const part of STORED_PARTS) {
       const rules = Rules.of(schema, part);
-      if (rules.drifted(roundTrip(stored[part]), found[part])) {
-        const mismatch = formatMismatch(found[part], stored[part]);
+      const storedJson = roundTrip(stored[part]);
+      if (rules.hasDrifted(storedJson, refreshed[part])) {
+        const mismatch = formatMismatch(refreshed[part], stored[part]);
         throw new Error(
           `"read" returned unexpected ${part} after apply: ${mismatch}`,
         );
@@ -364,28 +382,27 @@ export class ResourceUnderTest<
     }
 
     // A host stores the values that the server chose.
-    const props = Rules.of(schema, "props").withChosen(
-      stored.props,
-      found.props,
-    );
-    this.#stored = { ...found, props };
+    const propRules = Rules.of(schema, "props");
+    const props = propRules.withComputedProps(stored.props, refreshed.props);
+    this.#stored = { ...refreshed, props };
   }
 
   async #call(
     method: string,
-    params: Members,
+    params: PlainObject,
     options: CallOptions = {},
-  ): Promise<Members> {
+  ): Promise<PlainObject> {
     const response = await call(this.#provider, method, params, {
       ...options,
       progress: (message) => this.progress.push(message),
     });
 
-    this.warnings.push(...warningsOf(response));
+    this.warnings.push(...getWarnings(response));
     return response;
   }
 
-  async #schema(): Promise<Members> {
+  /** Returns the response to `schema`, or an empty one if the call fails. */
+  async #fetchSchema(): Promise<PlainObject> {
     try {
       return await call(this.#provider, "schema", {});
     } catch {
@@ -394,7 +411,8 @@ export class ResourceUnderTest<
     }
   }
 
-  #current(): Members {
+  /** Returns the request fields that describe the stored object. */
+  #getCurrentFields(): PlainObject {
     return {
       currentProps: this.#stored?.props ?? null,
       currentState: this.#stored?.state ?? null,
@@ -402,7 +420,8 @@ export class ResourceUnderTest<
     };
   }
 
-  #object(): StoredObject {
+  /** Returns the stored object, and throws if there is none. */
+  #requireStored(): StoredObject {
     if (!this.#stored) {
       throw new Error(
         "The object does not exist\nhint: call apply() or import() first",
@@ -412,26 +431,29 @@ export class ResourceUnderTest<
   }
 }
 
-function writeOnlyOf(props: unknown): unknown {
+function getWriteOnly(props: unknown): unknown {
   return (props as { writeOnly?: unknown } | null)?.writeOnly;
 }
 
 function withoutWriteOnly(props: unknown): unknown {
-  if (writeOnlyOf(props) === undefined) return props;
+  if (getWriteOnly(props) === undefined) return props;
 
-  const { writeOnly: _, ...rest } = props as Members;
+  const { writeOnly: _, ...rest } = props as PlainObject;
   return rest;
 }
 
-function planTypeOf(stored: StoredObject | undefined, next: unknown): PlanType {
+function getPlanType(
+  stored: StoredObject | undefined,
+  nextProps: unknown,
+): PlanType {
   if (!stored) return "create";
-  return next === null ? "delete" : "update";
+  return nextProps === null ? "delete" : "update";
 }
 
 /** Throws unless `state` has every value that `modifyPlan` has promised. */
 function assertPlannedState(plannedState: unknown, state: unknown): void {
   const expected = withDefaults(plannedState, state);
-  if (sameOnWire(expected, state)) return;
+  if (isSameOnWire(expected, state)) return;
 
   const mismatch = formatMismatch(state, plannedState);
   throw new Error(`The state differs from plannedState: ${mismatch}`);

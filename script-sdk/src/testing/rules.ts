@@ -7,19 +7,19 @@
  */
 
 import { isRecord } from "../diagnostics.ts";
-import type { Members } from "../provider.ts";
+import type { PlainObject } from "../provider.ts";
 import { SchemaCursor } from "../schema_cursor.ts";
-import { canonicalJson, childOf, isEmpty, keysOf } from "../values.ts";
-import { sameOnWire } from "./call.ts";
+import { collectKeys, getChild, isEmpty, toCanonicalJson } from "../values.ts";
+import { isSameOnWire } from "./call.ts";
 
 /** Converts the strings that an `x-equality` rule equates to one value. */
 const NORMAL_FORMS: Record<string, (text: string) => unknown> = {
   "case-insensitive": (text) => text.toLowerCase(),
-  json: (text) => canonicalJson(JSON.parse(text)),
+  json: (text) => toCanonicalJson(JSON.parse(text)),
   timestamp: (text) => new Date(text).toISOString(),
 };
 
-/** A value that differs from the wanted one. */
+/** A value that differs from the expected one. */
 interface Difference {
   /** The rules of the value. */
   rules: Rules;
@@ -41,45 +41,48 @@ export class Rules {
   }
 
   /** Returns the rules of one part of a response to `schema`. */
-  static of(schema: Members, part: string): Rules {
+  static of(schema: PlainObject, part: string): Rules {
     if (part !== "props") return new Rules(SchemaCursor.of(schema[part]));
 
     // A prop that is also an output is filled in by the server.
-    const props = SchemaCursor.of(schema.props).fields;
-    const outputs = SchemaCursor.of(schema.state, schema.sensitiveState).fields;
-    const shared = outputs.filter((name) => props.includes(name));
+    const propNames = SchemaCursor.of(schema.props).fields;
+    const outputNames =
+      SchemaCursor.of(schema.state, schema.sensitiveState).fields;
+    const sharedNames = outputNames.filter((name) => propNames.includes(name));
 
-    const entries = shared.map((name) => [name, { "x-computed": true }]);
+    const entries = sharedNames.map((name) => [name, { "x-computed": true }]);
     const computed = { properties: Object.fromEntries(entries) };
     return new Rules(SchemaCursor.of(schema.props, computed));
   }
 
-  /** Whether the configuration asks for a value other than the stored one. */
-  changed(wanted: unknown, stored: unknown): boolean {
-    return this.#differences(wanted, stored).length > 0;
+  /** Whether the configuration differs from the stored value. */
+  hasChanged(planned: unknown, stored: unknown): boolean {
+    return this.#findDifferences(planned, stored).length > 0;
   }
 
-  /** Whether a value marked `x-replaces` has changed. */
-  replaces(wanted: unknown, stored: unknown): boolean {
-    for (const { rules, isUnrecorded } of this.#differences(wanted, stored)) {
+  /** Whether a recorded value that is marked `x-replaces` has changed. */
+  requiresReplacement(planned: unknown, stored: unknown): boolean {
+    for (
+      const { rules, isUnrecorded } of this.#findDifferences(planned, stored)
+    ) {
       if (!isUnrecorded && rules.#isMarked("x-replaces")) return true;
     }
     return false;
   }
 
   /** Whether `read` found a difference that no equality rule can explain. */
-  drifted(wanted: unknown, found: unknown): boolean {
-    for (const { rules } of this.#differences(wanted, found)) {
+  hasDrifted(stored: unknown, actual: unknown): boolean {
+    for (const { rules } of this.#findDifferences(stored, actual)) {
       // An equality function, which is not called here, appears as an object.
-      const hasFunction = rules.#inherited("x-equality").some(isRecord);
+      const hasFunction = rules.#collectInherited("x-equality").some(isRecord);
       if (!hasFunction) return true;
     }
     return false;
   }
 
   /** Whether an update has changed an output that is marked `x-stable`. */
-  destabilized(before: unknown, after: unknown): boolean {
-    const differences = this.#differences(before, after);
+  hasChangedStableOutput(before: unknown, after: unknown): boolean {
+    const differences = this.#findDifferences(before, after);
     return differences.some(({ rules }) => rules.#isMarked("x-stable"));
   }
 
@@ -87,27 +90,29 @@ export class Rules {
    * Completes the result of `read` with the stored values that it cannot
    * return.
    */
-  refreshed(stored: unknown, found: unknown): unknown {
+  mergeRead(stored: unknown, returned: unknown): unknown {
     const cursor = this.#cursor;
     if (cursor.is("x-unreadable")) return stored;
 
-    if (found == null && this.#parent) {
+    // An omitted field that must exist or cannot change was not removed.
+    if (returned == null && this.#parent) {
       const isFixed = cursor.is("x-replaces") || cursor.is("x-stable");
-      return this.#isRequired || isFixed ? stored : found;
+      const keepsStored = this.#isRequired || isFixed;
+      return keepsStored ? stored : returned;
     }
 
-    return this.#merge("refreshed", stored, found);
+    return this.#merge("mergeRead", stored, returned);
   }
 
   /** Adds the server's values for the top-level props that it chooses. */
-  withChosen(props: unknown, found: unknown): unknown {
+  withComputedProps(props: unknown, returnedProps: unknown): unknown {
     if (!isRecord(props)) return props;
 
     const completed = { ...props };
-    for (const key of keysOf(found)) {
-      const isOmitted = childOf(props, key) == null;
-      if (isOmitted && this.#child(key).#isFilledIn) {
-        completed[key] = childOf(found, key);
+    for (const key of collectKeys(returnedProps)) {
+      const isOmitted = getChild(props, key) == null;
+      if (isOmitted && this.#child(key).#isComputed) {
+        completed[key] = getChild(returnedProps, key);
       }
     }
 
@@ -117,14 +122,15 @@ export class Rules {
   /**
    * Records the defaults of unreadable props, unless the object was imported.
    */
-  withUnreadableDefaults(props: unknown, stored: unknown): unknown {
+  withUnreadableDefaults(props: unknown, storedProps: unknown): unknown {
     const defaults: [string, unknown][] = [];
 
     for (const key of this.#cursor.fields) {
       const field = this.#cursor.child(key);
       if (!field.is("x-unreadable") || field.default == null) continue;
 
-      const isRecorded = stored === undefined || childOf(stored, key) != null;
+      const isRecorded = storedProps === undefined ||
+        getChild(storedProps, key) != null;
       if (isRecorded) defaults.push([key, field.default]);
     }
 
@@ -133,27 +139,29 @@ export class Rules {
   }
 
   /** Whether the server or a function supplies an omitted value. */
-  get #isFilledIn(): boolean {
+  get #isComputed(): boolean {
     const cursor = this.#cursor;
     if (cursor.is("x-computed") || cursor.is("x-stable")) return true;
 
-    return cursor.all("x-default-function").length > 0;
+    return cursor.getAll("x-default-function").length > 0;
   }
 
   /**
    * Completes the outputs of an update with the unreadable ones that it omits.
    */
-  updated(stored: unknown, returned: unknown): unknown {
+  mergeUpdate(stored: unknown, returned: unknown): unknown {
     if (this.#cursor.is("x-unreadable") && isEmpty(returned)) return stored;
+
+    // An omitted field that must exist was not removed.
     if (returned == null && this.#parent) {
       return this.#isRequired ? stored : returned;
     }
-    return this.#merge("updated", stored, returned);
+    return this.#merge("mergeUpdate", stored, returned);
   }
 
   /** Applies `method` to each field or element of `value`. */
   #merge(
-    method: "refreshed" | "updated",
+    method: "mergeRead" | "mergeUpdate",
     stored: unknown,
     value: unknown,
   ): unknown {
@@ -166,9 +174,9 @@ export class Rules {
     if (value != null && !isRecord(value)) return value;
 
     const entries: [string, unknown][] = [];
-    for (const key of keysOf(value, stored)) {
+    for (const key of collectKeys(value, stored)) {
       const rules = this.#child(key);
-      const merged = rules[method](childOf(stored, key), childOf(value, key));
+      const merged = rules[method](getChild(stored, key), getChild(value, key));
       if (merged !== undefined) entries.push([key, merged]);
     }
 
@@ -177,34 +185,39 @@ export class Rules {
   }
 
   /** Finds the values that differ, at any depth. */
-  #differences(wanted: unknown, actual: unknown): Difference[] {
-    if (wanted == null && (this.#isFilledIn || actual == null)) return [];
+  #findDifferences(expected: unknown, actual: unknown): Difference[] {
+    // An omitted value accepts whatever the server or a function supplies.
+    if (expected == null && this.#isComputed) return [];
+    if (expected == null && actual == null) return [];
 
     const cursor = this.#cursor;
-    if (actual == null && (this.#isRequired || cursor.is("x-unreadable"))) {
-      return [{ rules: this, isUnrecorded: true }];
-    }
+    const isUnrecorded = actual == null &&
+      (this.#isRequired || cursor.is("x-unreadable"));
+    if (isUnrecorded) return [{ rules: this, isUnrecorded }];
 
-    wanted ??= cursor.default;
+    expected ??= cursor.default;
     actual ??= cursor.default;
-    if (this.#equates(wanted, actual)) return [];
+    if (this.#areEquivalent(expected, actual)) return [];
 
-    if (Array.isArray(wanted) && Array.isArray(actual)) {
-      actual = this.#inOrderOf(wanted, actual);
+    if (Array.isArray(expected) && Array.isArray(actual)) {
+      actual = this.#alignElements(expected, actual);
     }
 
-    const nested = this.#childDifferences(wanted, actual);
-    if (this.#haveSameStructure(wanted, actual)) return nested;
+    const nested = this.#findChildDifferences(expected, actual);
+    if (this.#haveSameStructure(expected, actual)) return nested;
     return [{ rules: this, isUnrecorded: false }, ...nested];
   }
 
-  #childDifferences(wanted: unknown, actual: unknown): Difference[] {
+  #findChildDifferences(expected: unknown, actual: unknown): Difference[] {
     // The fields of an absent object are not required, except at the root.
     const exists = actual != null || !this.#parent;
 
-    return keysOf(wanted, actual).flatMap((key) => {
+    return collectKeys(expected, actual).flatMap((key) => {
       const rules = this.#child(key, exists);
-      return rules.#differences(childOf(wanted, key), childOf(actual, key));
+      return rules.#findDifferences(
+        getChild(expected, key),
+        getChild(actual, key),
+      );
     });
   }
 
@@ -220,36 +233,38 @@ export class Rules {
   }
 
   /** Whether two values are the same, or equal under an `x-equality` rule. */
-  #equates(left: unknown, right: unknown): boolean {
-    if (sameOnWire(left, right)) return true;
+  #areEquivalent(left: unknown, right: unknown): boolean {
+    if (isSameOnWire(left, right)) return true;
 
     if (isEmpty(left) && isEmpty(right)) {
-      return this.#cursor.all("x-equality").includes("empty-is-absent");
+      return this.#cursor.getAll("x-equality").includes("empty-is-absent");
     }
     if (typeof left !== "string" || typeof right !== "string") return false;
 
-    const rules = this.#inherited("x-equality");
-    return rules.some((rule) => equalUnder(String(rule), left, right));
+    const rules = this.#collectInherited("x-equality");
+    return rules.some((rule) => areEqualByRule(String(rule), left, right));
   }
 
   /** Sorts an unordered array, so that equal elements share a position. */
-  #inOrderOf(wanted: unknown[], actual: unknown[]): unknown[] {
-    if (!this.#cursor.all("x-equality").includes("unordered")) return actual;
+  #alignElements(expected: unknown[], actual: unknown[]): unknown[] {
+    if (!this.#cursor.getAll("x-equality").includes("unordered")) return actual;
 
     const unmatched = [...actual];
     const matches = new Map<number, unknown>();
-    for (const [index, item] of wanted.entries()) {
+    for (const [index, item] of expected.entries()) {
       const rules = this.#child(index);
-      const found = unmatched.findIndex((other) => !rules.changed(item, other));
-      if (found === -1) continue;
+      const matchIndex = unmatched.findIndex((other) =>
+        !rules.hasChanged(item, other)
+      );
+      if (matchIndex === -1) continue;
 
-      matches.set(index, unmatched[found]);
-      unmatched.splice(found, 1);
+      matches.set(index, unmatched[matchIndex]);
+      unmatched.splice(matchIndex, 1);
     }
 
     // The other elements fill the gaps in their original order.
     const sorted: unknown[] = [];
-    for (const index of wanted.keys()) {
+    for (const index of expected.keys()) {
       if (matches.has(index)) {
         sorted.push(matches.get(index));
       } else if (unmatched.length > 0) {
@@ -262,23 +277,27 @@ export class Rules {
 
   /** Whether a keyword is `true` here or on any parent. */
   #isMarked(keyword: string): boolean {
-    return this.#inherited(keyword).includes(true);
+    return this.#collectInherited(keyword).includes(true);
   }
 
   /** Returns the values of a keyword here and on all parents. */
-  #inherited(keyword: string): unknown[] {
-    const outer = this.#parent ? this.#parent.#inherited(keyword) : [];
-    return [...outer, ...this.#cursor.all(keyword)];
+  #collectInherited(keyword: string): unknown[] {
+    const outer = this.#parent ? this.#parent.#collectInherited(keyword) : [];
+    return [...outer, ...this.#cursor.getAll(keyword)];
   }
 
-  #child(key: string | number, exists = true): Rules {
-    const isRequired = exists && this.#cursor.requires(String(key));
+  /**
+   * Returns the rules of a field or element. It can only be required if its
+   * parent exists.
+   */
+  #child(key: string | number, parentExists = true): Rules {
+    const isRequired = parentExists && this.#cursor.requires(String(key));
     return new Rules(this.#cursor.child(key), this, isRequired);
   }
 }
 
 /** Whether two strings have the same normal form under an `x-equality` rule. */
-function equalUnder(rule: string, left: string, right: string): boolean {
+function areEqualByRule(rule: string, left: string, right: string): boolean {
   const normalize = NORMAL_FORMS[rule];
   if (normalize === undefined) return false;
 
@@ -297,7 +316,7 @@ export function withDefaults(value: unknown, defaults: unknown): unknown {
 
   if (Array.isArray(value)) {
     return value.map((item, index) =>
-      withDefaults(item, childOf(defaults, index))
+      withDefaults(item, getChild(defaults, index))
     );
   }
   if (!isRecord(value) || !isRecord(defaults)) return value;
@@ -310,8 +329,8 @@ export function withDefaults(value: unknown, defaults: unknown): unknown {
 }
 
 /**
- * Finds the element of `stored` with the same `id` or `name`, or else the same
- * position.
+ * Finds the element of `stored` with the same `id` as `item`, or the same
+ * `name` if either side has no IDs. Without names too, uses the same position.
  */
 function findPredecessor(
   stored: unknown,
@@ -324,10 +343,10 @@ function findPredecessor(
   const candidates = [stored[index], ...stored];
 
   for (const key of ["id", "name"]) {
-    const wanted = childOf(item, key);
-    const isStored = candidates.some((other) => childOf(other, key) != null);
-    if (wanted != null && isStored) {
-      return candidates.find((other) => childOf(other, key) === wanted);
+    const identifier = getChild(item, key);
+    const hasKey = candidates.some((other) => getChild(other, key) != null);
+    if (identifier != null && hasKey) {
+      return candidates.find((other) => getChild(other, key) === identifier);
     }
   }
 

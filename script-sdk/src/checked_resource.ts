@@ -28,7 +28,7 @@ import {
   createPropsCheck,
   parse,
   type Parsed,
-  parseOrThrow,
+  parseProps,
   type Schema,
   type Step,
 } from "./schema.ts";
@@ -121,9 +121,7 @@ class CheckedResource {
     input: unknown,
     context: CreateContext,
   ): Promise<ResultOf<"create"> & OptionalState> {
-    const props = await parseOrThrow(
-      createPropsCheck(this.#propsSchema, input),
-    );
+    const props = await parseProps(this.#propsSchema, input);
     const returned = await this.#methods.create(props, context);
 
     const { rest, diagnostics } = takeDiagnostics(returned);
@@ -159,26 +157,37 @@ class CheckedResource {
     const { rest } = takeDiagnostics(returned);
     if (!isRecord(rest) || rest.exists === false) return returned;
 
-    const props = await toInput(this.#propsSchema, rest.props, counterpart);
+    const returnedProps = await toInput(
+      this.#propsSchema,
+      rest.props,
+      counterpart,
+    );
+    const props = withoutWriteOnly(returnedProps) ?? input;
     const state = await this.#parseReturnedState(rest.state, context);
-    return { ...returned, props: withoutWriteOnly(props) ?? input, state };
+    return { ...returned, props, state };
   }
 
   /** Validates the changed props, updates the object and parses its state. */
   async update(
     id: string,
-    next: unknown,
-    current: unknown,
+    nextInput: unknown,
+    currentInput: unknown,
     state: unknown,
     context: CallContext,
   ): Promise<unknown> {
-    const parsed = await parse(createPropsCheck(this.#propsSchema, next));
-    await rejectNewIssues(this.#propsSchema, parsed.issues, next, current);
+    const check = createPropsCheck(this.#propsSchema, nextInput);
+    const parsed = await parse(check);
+    await rejectNewIssues(
+      this.#propsSchema,
+      parsed.issues,
+      nextInput,
+      currentInput,
+    );
 
     const nextProps = parsed.issues.length === 0
       ? parsed.value
-      : await this.#parseInvalidProps(next, context);
-    const currentProps = await this.#parseStoredProps(current);
+      : await this.#parseInvalidProps(nextInput, context);
+    const currentProps = await this.#parseStoredProps(currentInput);
     const currentState = await this.#parseStoredState(state);
 
     const returned = await this.#methods.update!(
@@ -219,21 +228,21 @@ class CheckedResource {
   async modifyPlan(
     id: string | null,
     planType: PlanType,
-    next: unknown,
-    current: unknown,
+    nextInput: unknown,
+    currentInput: unknown,
     state: unknown,
     context: PlanContext,
   ): Promise<ResultOf<"modifyPlan">> {
     const schema = this.#propsSchema;
-    if (next !== null) {
-      const issues = await findPlanIssues(schema, next, context);
-      await rejectNewIssues(schema, issues, next, current);
+    if (nextInput !== null) {
+      const issues = await findPlanIssues(schema, nextInput, context);
+      await rejectNewIssues(schema, issues, nextInput, currentInput);
     }
     if (!this.#methods.modifyPlan) return;
 
-    const nextProps = await this.#parseStoredProps(next);
-    const currentProps = await this.#parseStoredProps(current);
-    const counterpart = { input: next, output: snapshot(nextProps) };
+    const nextProps = await this.#parseStoredProps(nextInput);
+    const currentProps = await this.#parseStoredProps(currentInput);
+    const counterpart = { input: nextInput, output: snapshot(nextProps) };
     const currentState = await this.#parseStoredState(state);
 
     const changes = await this.#methods.modifyPlan(
@@ -248,7 +257,7 @@ class CheckedResource {
 
     // A script plans no change by returning the current props.
     if (isSameJson(changes.modifiedProps, currentProps)) {
-      return { ...changes, modifiedProps: current };
+      return { ...changes, modifiedProps: currentInput };
     }
 
     const modifiedProps = await toInput(
@@ -372,10 +381,10 @@ async function parseState(
   if (parsed.issues.length === 0) return parsed;
 
   // Lenient parsing drops the secrets unless the schema declares them.
-  const lenient = await parseLeniently(schema, value);
-  const secrets = getChild(lenient, "sensitive") ??
+  const lenientState = await parseLeniently(schema, value);
+  const secrets = getChild(lenientState, "sensitive") ??
     getChild(value, "sensitive");
-  return { value: joinSensitive(lenient, secrets), issues: parsed.issues };
+  return { value: joinSensitive(lenientState, secrets), issues: parsed.issues };
 }
 
 function createParseDiagnostic(error: unknown): Diagnostic {
@@ -460,8 +469,10 @@ async function rejectNewIssues(
 ): Promise<void> {
   if (issues.length === 0) return;
 
-  const storedProps = joinProps(currentProps, getChild(nextProps, "writeOnly"));
-  const oldIssues = await tryFindIssues(createPropsCheck(schema, storedProps));
+  // Write-only props are never stored, so the old props borrow the new ones.
+  const writeOnly = getChild(nextProps, "writeOnly");
+  const oldProps = joinProps(currentProps, writeOnly);
+  const oldIssues = await tryFindIssues(createPropsCheck(schema, oldProps));
 
   const newIssues: Diagnostic[] = [];
   for (const issue of issues) {

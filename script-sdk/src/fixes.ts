@@ -78,12 +78,12 @@ function findFieldSchemas(schema: unknown, path: string[]): JsonObject[] {
   if (path.length === 0) return [schema];
 
   const [name, ...rest] = path;
-  const fields = findFieldSchemas(getChild(schema.properties, name), rest);
+  const property = getChild(schema.properties, name);
+  const fields = findFieldSchemas(property, rest);
 
   const { items, additionalProperties, allOf, anyOf, oneOf } = schema;
-  const subschemas = [items, additionalProperties, allOf, anyOf, oneOf].flatMap(
-    ensureArray,
-  );
+  const keywords = [items, additionalProperties, allOf, anyOf, oneOf];
+  const subschemas = keywords.flatMap(ensureArray);
   for (const subschema of subschemas) {
     fields.push(...findFieldSchemas(subschema, path));
   }

@@ -115,7 +115,7 @@ export async function toInput(
 
   if (!schema) {
     if (!isContainer(value)) return value;
-    return await containerToInput(value, counterpart);
+    return await convertUndeclaredChildren(value, counterpart);
   }
 
   const parsed = await tryParse(schema, value);
@@ -123,11 +123,11 @@ export async function toInput(
   if (isUnchanged) return counterpart.input;
   if (value === undefined || value === null) return value;
 
-  return await changedValueToInput(schema, value, counterpart, parsed);
+  return await convertChangedValue(schema, value, counterpart, parsed);
 }
 
 /** Converts a value that differs from its counterpart. */
-async function changedValueToInput(
+async function convertChangedValue(
   schema: Schema,
   value: NonNullable<unknown>,
   counterpart: Translation,
@@ -136,7 +136,7 @@ async function changedValueToInput(
   const resolved = await resolveBranch(schema, value);
   const def = getDefinition(resolved);
   if (def && describesContainer(def, value)) {
-    return await structureToInput(def, value, counterpart);
+    return await convertDeclaredChildren(def, value, counterpart);
   }
 
   // The value may have moved here from another element of an array.
@@ -158,11 +158,16 @@ async function changedValueToInput(
     return await toInput(containerSchema, value, counterpart);
   }
 
-  return await containerToInput(value, counterpart, def, parsed?.value);
+  return await convertUndeclaredChildren(
+    value,
+    counterpart,
+    def,
+    parsed?.value,
+  );
 }
 
 /** Converts the children of a container whose structure `def` describes. */
-function structureToInput(
+function convertDeclaredChildren(
   def: Definition,
   container: object,
   counterpart: Translation,
@@ -182,7 +187,7 @@ function structureToInput(
  * Converts the children of any other container, except those that `parsed`
  * lacks.
  */
-function containerToInput(
+function convertUndeclaredChildren(
   container: object,
   counterpart: Translation,
   def?: Definition,

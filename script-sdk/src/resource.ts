@@ -291,18 +291,14 @@ export class ResourceProvider<TProps, TState = void, TID = string>
   ) {
     const schemas = completeSchemas(methods as AnyResource, options?.schema);
     const capabilities = describeLifecycle(methods, options?.alwaysPlan);
-    const warnings = getLifecycleWarnings(
-      unwrapMethods(methods),
-      options?.alwaysPlan,
-    );
+    const ownMethods = unwrapMethods(methods);
+    const warnings = getLifecycleWarnings(ownMethods, options?.alwaysPlan);
+    const facts = { ...capabilities, warnings };
 
     super({
       // Only schemas, if there are any, check these types at run time.
       ...createResourceMethods(methods as AnyResource),
-      ...createSchemaMethods("resource", schemas, options, {
-        ...capabilities,
-        warnings,
-      }),
+      ...createSchemaMethods("resource", schemas, options, facts),
     }, options);
     this[lifecycle] = capabilities;
   }

@@ -89,6 +89,16 @@ export async function parseOrThrow(check: Check): Promise<unknown> {
   return value;
 }
 
+/**
+ * Parses the props of a component.
+ *
+ * @throws {DiagnosticsError} with the issues of invalid props.
+ */
+export function parseProps(schema: Schema, props: unknown): Promise<unknown> {
+  const check = createPropsCheck(schema, props);
+  return parseOrThrow(check);
+}
+
 /** A parsed value. With issues, it is the original one. */
 export interface Parsed {
   value: unknown;

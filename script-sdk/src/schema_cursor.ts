@@ -52,9 +52,8 @@ export class SchemaCursor {
 
   /** Whether an object explicitly allows fields that it does not declare. */
   get isLoose(): boolean {
-    return this.getAll("additionalProperties").some((schema) =>
-      schema !== false
-    );
+    const schemas = this.getAll("additionalProperties");
+    return schemas.some((schema) => schema !== false);
   }
 
   /** Whether a field must be present and cannot be null. */

@@ -118,10 +118,8 @@ export class SchemaFunctions {
     const getters = new Map<Definition, PropertyDescriptor>();
 
     // Derived schemas can share a definition.
-    const schemasByDefinition = Map.groupBy(
-      collectSchemas(root),
-      getDefinition,
-    );
+    const schemas = collectSchemas(root);
+    const schemasByDefinition = Map.groupBy(schemas, getDefinition);
     for (const [def, [schema]] of schemasByDefinition) {
       if (!def) continue;
 

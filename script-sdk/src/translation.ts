@@ -30,6 +30,7 @@ export function getChildCounterpart(
   };
 }
 
+/** Whether parsing has replaced a value that was present. */
 function isTransformed({ input, output }: Translation): boolean {
   return input !== undefined && input !== output;
 }
@@ -76,8 +77,8 @@ function takeBestMatch(
     const sharedLeaves = elementLeaves.filter((leaf) =>
       candidateLeaves.has(leaf)
     );
-    const score = sharedLeaves.length /
-      (elementLeaves.length + candidateLeaves.size);
+    const leafCount = elementLeaves.length + candidateLeaves.size;
+    const score = sharedLeaves.length / leafCount;
 
     const winsTie = score === bestScore && candidate === samePosition;
     if (score > bestScore || winsTie) {

@@ -30,10 +30,10 @@ import {
 } from "./resource.ts";
 import {
   type Check,
-  createPropsCheck,
   type Infer,
   type InferInput,
   parseOrThrow,
+  parseProps,
   type Schema,
 } from "./schema.ts";
 import { takeDiagnostics, takeValue } from "./wire.ts";
@@ -93,12 +93,11 @@ export class ZodResourceProvider<
     // Without a state schema, the later arguments move up by one.
     const hasState = isSchema(stateSchemaOrMethods);
     const state = hasState ? stateSchemaOrMethods as Schema : undefined;
-    const methods =
-      (hasState ? methodsOrOptions : stateSchemaOrMethods) as AnyResource;
-    const options = (hasState ? lastOptions : methodsOrOptions) as
-      | ZodResourceOptions
-      | undefined;
+    const methodsArg = hasState ? methodsOrOptions : stateSchemaOrMethods;
+    const optionsArg = hasState ? lastOptions : methodsOrOptions;
 
+    const methods = methodsArg as AnyResource;
+    const options = optionsArg as ZodResourceOptions | undefined;
     const getFixes = () => options?.fixes;
 
     super(createCheckedResource(propsSchema, state, methods, getFixes), {
@@ -138,11 +137,10 @@ export class ZodDatasourceProvider<
   ) {
     super({
       async read(input, context) {
-        const props = await parseOrThrow(createPropsCheck(propsSchema, input));
+        const props = await parseProps(propsSchema, input);
         const returned = await methods.read(props as Infer<TProps>, context);
-        return await parseReturnedResult(returned, resultSchema) as Infer<
-          TResult
-        >;
+        const result = await parseReturnedResult(returned, resultSchema);
+        return result as Infer<TResult>;
       },
     }, { ...options, schema: { props: propsSchema, result: resultSchema } });
   }
@@ -196,7 +194,7 @@ export class ZodActionProvider<TProps extends Schema>
   ) {
     super({
       async invoke(input, progress, context) {
-        const props = await parseOrThrow(createPropsCheck(propsSchema, input));
+        const props = await parseProps(propsSchema, input);
         return await methods.invoke(props as Infer<TProps>, progress, context);
       },
     }, { ...options, schema: { props: propsSchema } });
@@ -260,7 +258,7 @@ function createCheckedEphemeral(
 ): AnyEphemeral {
   const checked: AnyEphemeral = {
     async open(input, context) {
-      const props = await parseOrThrow(createPropsCheck(propsSchema, input));
+      const props = await parseProps(propsSchema, input);
       const returned = await methods.open(props, context);
       const lease = await parseLease(privateDataSchema, returned);
 

@@ -7,6 +7,7 @@
 
 import { isRecord } from "./diagnostics.ts";
 import type { Schema } from "./schema.ts";
+import { ensureArray } from "./values.ts";
 
 /** The fields of a Zod definition that this library reads. */
 export interface Definition {
@@ -115,8 +116,8 @@ function getReferencedSchemas(schema: unknown): unknown[] {
     def.element,
     def.rest,
     ...Object.values(def.shape ?? {}),
-    ...def.items ?? [],
-    ...def.options ?? [],
+    ...ensureArray(def.items),
+    ...ensureArray(def.options),
   ];
 
   return [...wrapped, ...operands, ...children].filter(Boolean);

@@ -317,7 +317,8 @@ export class RestClient {
     path: string,
     options: ListingOptions = {},
   ): AsyncGenerator<T> {
-    return iterateItems(createListing(this, path, options));
+    const listing = createListing(this, path, options);
+    return iterateItems(listing);
   }
 
   /**

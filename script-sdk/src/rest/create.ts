@@ -121,9 +121,8 @@ async function updateNewObject(remote: Remote): Promise<unknown> {
 /** Warns if an integer output would round a part of the ID. */
 function warnAboutLargeId({ layout, parameters, context }: Remote): void {
   for (const name of layout.id.names) {
-    const isInteger = layout.state.child(name).getAll("type").includes(
-      "integer",
-    );
+    const types = layout.state.child(name).getAll("type");
+    const isInteger = types.includes("integer");
     const isTooLarge = Number(parameters[name]) > Number.MAX_SAFE_INTEGER;
 
     if (isInteger && isTooLarge) {
@@ -250,6 +249,7 @@ async function warnUnlessListed(remote: Remote): Promise<void> {
     detail = String((error as Error).message);
   }
 
+  // An error without a message gives the user nothing to act on.
   if (detail === "") return;
   remote.context.warn("The new object was not found in its collection", detail);
 }

@@ -8,12 +8,7 @@ import { DatasourceProvider } from "../datasource.ts";
 import type { DescriptionOptions } from "../describe.ts";
 import { parseLeniently } from "../lenient.ts";
 import type { PlainObject } from "../provider.ts";
-import {
-  createPropsCheck,
-  type Infer,
-  parseOrThrow,
-  type Schema,
-} from "../schema.ts";
+import { type Infer, parseProps, type Schema } from "../schema.ts";
 import { omitUndefined } from "../wire.ts";
 import type { Api } from "./client.ts";
 import { extractOutputs } from "./conversion.ts";
@@ -106,9 +101,7 @@ export class RestDataSource<TProps extends Schema, TResult extends Schema>
 
     super({
       async read(input, context) {
-        const parsed = await parseOrThrow(
-          createPropsCheck(props, input),
-        ) as PlainObject;
+        const parsed = await parseProps(props, input) as PlainObject;
         const remote = new Remote(layout, api(context), context, parsed);
 
         const object = await remote.find();

@@ -72,8 +72,8 @@ export class Fields {
     schema?: SchemaCursor,
     stored?: unknown,
   ): unknown {
-    const { read, decode } = this.getMapping(name);
-    const value = getField(object, read);
+    const { read: apiName, decode } = this.getMapping(name);
+    const value = getField(object, apiName);
 
     if (decode && value != null) return decode(value);
     return schema ? this.#decode(value, schema, stored) : value;
@@ -89,17 +89,18 @@ export class Fields {
     schema: SchemaCursor,
     change: Change,
   ): void {
-    const { write, encode } = this.getMapping(name);
+    const { write: apiName, encode } = this.getMapping(name);
 
     let value: unknown;
     if (encode && change.value != null) {
       value = encode(change.value);
     } else {
-      const remote = write ? getField(change.remote, write) : undefined;
+      const remote = apiName ? getField(change.remote, apiName) : undefined;
       value = this.#encode(schema, { ...change, remote });
     }
 
-    if (write !== false && value !== undefined) setField(body, write, value);
+    if (apiName === false || value === undefined) return;
+    setField(body, apiName, value);
   }
 
   /** Returns the API's name for a declared field of a nested object. */

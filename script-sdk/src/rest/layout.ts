@@ -214,13 +214,10 @@ function withStoredOptions(definition: AnyDefinition): AnyDefinition {
     merged.createOnly = [...declared, ...added];
   }
 
-  if (
-    typeof storedOptions.update === "object" && hasUpdateRequest(definition)
-  ) {
-    merged.update = {
-      ...storedOptions.update,
-      ...parseStepOptions(definition, "update"),
-    };
+  const { update: storedUpdate } = storedOptions;
+  if (typeof storedUpdate === "object" && hasUpdateRequest(definition)) {
+    const ownUpdate = parseStepOptions(definition, "update");
+    merged.update = { ...storedUpdate, ...ownUpdate };
   }
   return merged;
 }

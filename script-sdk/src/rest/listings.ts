@@ -15,20 +15,23 @@ const MAX_AGE = 60_000;
 /** The objects of a collection, by ID. */
 export type Index = Map<string, PlainObject>;
 
+interface CachedListing {
+  index: Promise<Index>;
+  startedAt: number;
+}
+
 /**
  * The listings of one resource type that were requested since the provider's
  * last write.
  */
 export class SharedListings {
   #revision: unknown;
-  readonly #listings = new Map<
-    string,
-    { index: Promise<Index>; startedAt: number }
-  >(); /**
+  readonly #listings = new Map<string, CachedListing>();
+
+  /**
    * Discards the listings if `revision` shows that any script has written since
    * they were requested.
    */
-
   setRevision(revision: unknown): void {
     if (revision !== this.#revision) this.#listings.clear();
     this.#revision = revision;

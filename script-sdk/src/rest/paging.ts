@@ -110,10 +110,9 @@ function hasReachedDeclaredEnd(
 ): boolean {
   if (!paging.total && !paging.pageCount) return false;
 
-  const { total = Infinity, pageCount = Infinity } = readExtent(
-    response,
-    paging,
-  );
+  const extent = readExtent(response, paging);
+  const { total = Infinity, pageCount = Infinity } = extent;
+
   if (paging.total && progress.count >= total) return true;
   if (paging.pageCount && progress.pages >= pageCount) return true;
   return false;
@@ -291,6 +290,7 @@ function findNextPage(
   return link ? new URL(link, url) : undefined;
 }
 
+/** Finds the next page in the `Link` header, or else in the field `next`. */
 function guessLink(headers: Headers, body: unknown): string | undefined {
   return findHeaderLink(headers) ?? findBodyLink(body);
 }

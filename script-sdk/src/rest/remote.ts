@@ -142,7 +142,7 @@ export class Remote {
       followSeeOther: name === "read",
     });
 
-    // `null` is reserved for a missing object, so a null body must not yield it.
+    // Only a missing object is `null`, so a `null` body must not look like one.
     const object = getField(response.body, this.wrapper) ?? undefined;
     return { object, response };
   }
@@ -244,7 +244,8 @@ export class Remote {
     const { paging = this.api.options.paging } = this.layout.definition;
     const { method, path, headers, body } = this.layout.listStep;
 
-    const listing = createListing(this.api, expand(path, this.parameters), {
+    const collectionPath = expand(path, this.parameters);
+    const listing = createListing(this.api, collectionPath, {
       method,
       headers,
       body: await body?.(this.#createStepRequest({})),

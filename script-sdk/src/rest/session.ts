@@ -97,7 +97,8 @@ export class Session {
   }
 
   /**
-   * Sends a request. `secrets` are redacted from errors, like the credentials.
+   * Sends a request, and fetches the result that a write refers to with status
+   * 303. `secrets` are redacted from errors, like the credentials.
    */
   async request(
     method: string,
@@ -116,7 +117,9 @@ export class Session {
     // The write is done, so a later error must neither repeat it nor be mistaken
     // for its status.
     const location = new URL(response.headers.get("location")!, response.url);
-    const problem = `${describeRequest(method, url)} returned status 303, but`;
+    const errorPrefix = `${
+      describeRequest(method, url)
+    } returned status 303, but`;
     const { abortable } = options;
 
     let target: RestResponse;
@@ -130,13 +133,13 @@ export class Session {
       );
     } catch (error) {
       if (error instanceof RestError) {
-        throw new Error(`${problem} ${error.message}`);
+        throw new Error(`${errorPrefix} ${error.message}`);
       }
       throw error;
     }
 
     if (isWebPage(target.body)) {
-      throw new Error(`${problem} its target is a web page`);
+      throw new Error(`${errorPrefix} its target is a web page`);
     }
     return target;
   }

@@ -54,8 +54,8 @@ export class Transport {
   }
 
   /**
-   * Sends a request without following redirects. Throws a {@linkcode
-   * LimitError} if it times out or its response is too large.
+   * Sends a request without following redirects. Throws a `LimitError` if it
+   * times out or its response is too large.
    */
   async send(message: Message): Promise<Reply> {
     const { signal, timeout } = message;
@@ -119,9 +119,8 @@ export class Transport {
       if (!this.#certificate) throw error;
 
       // `openssl req -x509` marks its certificates as authorities.
-      const isSelfSigned = getNetworkReason(error).includes(
-        "CaUsedAsEndEntity",
-      );
+      const reason = getNetworkReason(error);
+      const isSelfSigned = reason.includes("CaUsedAsEndEntity");
       if (!isSelfSigned) throw error;
 
       this.#selfSigned.add(url.origin);

@@ -65,15 +65,12 @@ export async function updateObject(
   }
 
   // A read takes precedence over the response. Reuse the last one if possible.
-  const readyObject = confirmed !== null && isReady(remote, confirmed)
+  const isReusable = confirmed !== null && isReady(remote, confirmed);
+  const readyObject = isReusable
     ? confirmed
     : await waitUntilReady(remote, isPending);
-  return extractOutputs(
-    remote,
-    [readyObject, ...responses],
-    responses,
-    currentState,
-  );
+  const objects = [readyObject, updated.object];
+  return extractOutputs(remote, objects, responses, currentState);
 }
 
 function isReady({ layout }: Remote, object: PlainObject): boolean {
@@ -282,9 +279,11 @@ async function undoChangedId(
   const isChanged = serverParts.some((name) =>
     moved.parameters[name] !== remote.parameters[name]
   );
+  if (!isChanged) return;
 
-  // The response may describe a job instead.
-  if (!isChanged || await remote.find()) return;
+  // If the old ID still works, the response has described a job instead.
+  const original = await remote.find();
+  if (original) return;
 
   let outcome = "so it was undone";
   try {

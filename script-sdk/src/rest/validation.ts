@@ -97,22 +97,22 @@ const MAX_DEPTH = 4;
 
 /** Returns warnings about the options of an API. */
 export function getApiWarnings(options: RestOptions): string[] {
-  const unknownPaths = [
+  const optionPaths = [
     ...findUnknownOptions(options, API_OPTIONS),
     ...findUnknownOptions(options.auth, AUTH_OPTIONS, "auth."),
     ...findUnknownOptions(options.retry, RETRY_OPTIONS, "retry."),
     ...findUnknownOptions(options.paging, PAGING_OPTIONS, "paging."),
   ];
 
-  return unknownPaths.map((path) =>
+  return optionPaths.map((path) =>
     `in \`defineApi\`, ${formatUnknownOption(path)}`
   );
 }
 
 /** Returns warnings about the parts of a definition that have no effect. */
 export function getDefinitionWarnings({ definition, props }: Layout): string[] {
-  const unknownPaths = findUnknownDefinitionOptions(definition);
-  const warnings = unknownPaths.map(formatUnknownOption);
+  const optionPaths = findUnknownDefinitionOptions(definition);
+  const warnings = optionPaths.map(formatUnknownOption);
 
   const hasCreateFunction = typeof definition.create === "function";
   if (definition.exists !== undefined && hasCreateFunction) {
@@ -131,7 +131,7 @@ export function getDefinitionWarnings({ definition, props }: Layout): string[] {
 
 /** Returns the paths of the unknown options in a definition, at any depth. */
 function findUnknownDefinitionOptions(definition: AnyDefinition): string[] {
-  const unknownPaths = [
+  const optionPaths = [
     ...findUnknownOptions(definition, RESOURCE_OPTIONS),
     ...findUnknownOptions(definition.paging, PAGING_OPTIONS, "paging."),
     ...findUnknownOptions(definition.job, JOB_OPTIONS, "job."),
@@ -139,17 +139,17 @@ function findUnknownDefinitionOptions(definition: AnyDefinition): string[] {
   ];
 
   for (const step of ["create", "read", "delete", "list"] as const) {
-    unknownPaths.push(
+    optionPaths.push(
       ...findUnknownOptions(definition[step], STEP_OPTIONS, `${step}.`),
     );
   }
   for (const [name, mapping] of Object.entries(definition.fields ?? {})) {
-    unknownPaths.push(
+    optionPaths.push(
       ...findUnknownOptions(mapping, FIELD_OPTIONS, `fields.${name}.`),
     );
   }
 
-  return unknownPaths;
+  return optionPaths;
 }
 
 /** Finds the paths of objects that have both declared and arbitrary fields. */

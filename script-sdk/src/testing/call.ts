@@ -80,7 +80,8 @@ export async function call(
     finished.resolve();
   }
 
-  const response = roundTrip(withExactIds(returned)) as PlainObject;
+  const exact = withExactIds(returned);
+  const response = roundTrip(exact) as PlainObject;
   if (isDiagnostics(response) && hasError(response.diagnostics)) {
     throw new OperationFailed(method, response);
   }
@@ -88,7 +89,8 @@ export async function call(
 }
 
 /**
- * Creates the caller for one call, which holds its lock until `finished` resolves.
+ * Creates the caller for one call, which holds its lock until `finished`
+ * resolves.
  */
 function createTestCaller(
   options: CallOptions,

@@ -160,7 +160,8 @@ export class ResourceUnderTest<
 
     const schema = await this.#fetchSchema();
     const rules = Rules.of(schema, "props");
-    const plannedJson = roundTrip(withoutWriteOnly(plannedProps));
+    const storableProps = withoutWriteOnly(plannedProps);
+    const plannedJson = roundTrip(storableProps);
     const storedJson = roundTrip(storedProps);
 
     // A script plans no change by returning the stored props.
@@ -169,13 +170,10 @@ export class ResourceUnderTest<
     const isEdited = !keepsProps && rules.hasChanged(plannedJson, storedJson);
     if (!isEdited && !this.#requestsChange(changes)) return "none";
 
-    if (requiresReplacement === true || !this.#implements("update")) {
-      return "replace";
-    }
-    if (isEdited && rules.requiresReplacement(plannedJson, storedJson)) {
-      return "replace";
-    }
-    return "update";
+    const mustReplace = requiresReplacement === true ||
+      !this.#implements("update") ||
+      (isEdited && rules.requiresReplacement(plannedJson, storedJson));
+    return mustReplace ? "replace" : "update";
   }
 
   /**

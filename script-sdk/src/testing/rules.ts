@@ -46,9 +46,10 @@ export class Rules {
 
     // A prop that is also an output is filled in by the server.
     const propNames = SchemaCursor.of(schema.props).fields;
-    const outputNames =
-      SchemaCursor.of(schema.state, schema.sensitiveState).fields;
-    const sharedNames = outputNames.filter((name) => propNames.includes(name));
+    const outputs = SchemaCursor.of(schema.state, schema.sensitiveState);
+    const sharedNames = outputs.fields.filter((name) =>
+      propNames.includes(name)
+    );
 
     const entries = sharedNames.map((name) => [name, { "x-computed": true }]);
     const computed = { properties: Object.fromEntries(entries) };
@@ -62,12 +63,10 @@ export class Rules {
 
   /** Whether a recorded value that is marked `x-replaces` has changed. */
   requiresReplacement(planned: unknown, stored: unknown): boolean {
-    for (
-      const { rules, isUnrecorded } of this.#findDifferences(planned, stored)
-    ) {
-      if (!isUnrecorded && rules.#isMarked("x-replaces")) return true;
-    }
-    return false;
+    const differences = this.#findDifferences(planned, stored);
+    return differences.some(({ rules, isUnrecorded }) =>
+      !isUnrecorded && rules.#isMarked("x-replaces")
+    );
   }
 
   /** Whether `read` found a difference that no equality rule can explain. */
@@ -210,10 +209,10 @@ export class Rules {
 
   #findChildDifferences(expected: unknown, actual: unknown): Difference[] {
     // The fields of an absent object are not required, except at the root.
-    const exists = actual != null || !this.#parent;
+    const parentExists = actual != null || !this.#parent;
 
     return collectKeys(expected, actual).flatMap((key) => {
-      const rules = this.#child(key, exists);
+      const rules = this.#child(key, parentExists);
       return rules.#findDifferences(
         getChild(expected, key),
         getChild(actual, key),

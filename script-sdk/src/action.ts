@@ -8,7 +8,7 @@ import type { CallContext } from "./context.ts";
 import { createSchemaMethods, type DescriptionOptions } from "./describe.ts";
 import type { Diagnostics } from "./diagnostics.ts";
 import type { DescribingSchema } from "./json_schema.ts";
-import { Provider } from "./provider.ts";
+import { type Methods, Provider } from "./provider.ts";
 import { type Awaitable, joinProps, toDoneResponse } from "./wire.ts";
 
 /** The methods that implement an action. */
@@ -59,13 +59,22 @@ export class ActionProvider<TProps> extends Provider {
   ) {
     super({
       ...createSchemaMethods("action", options?.schema, options),
-      async invoke(params, context) {
-        const props = joinProps(params.props, params.writeOnlyProps) as TProps;
-        const progress = (message: string) => context.progress(message);
-
-        const returned = await methods.invoke(props, progress, context);
-        return toDoneResponse(returned);
-      },
+      ...createProtocolMethods(methods),
     }, options);
   }
+}
+
+/** Creates the handler of the `invoke` request, which calls the script. */
+function createProtocolMethods<TProps>(
+  methods: ActionProviderMethods<TProps>,
+): Methods {
+  return {
+    async invoke(params, context) {
+      const props = joinProps(params.props, params.writeOnlyProps) as TProps;
+      const progress = (message: string) => context.progress(message);
+
+      const returned = await methods.invoke(props, progress, context);
+      return toDoneResponse(returned);
+    },
+  };
 }

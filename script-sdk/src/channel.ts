@@ -30,7 +30,10 @@ interface Channel {
 /** The most bytes to send in one message. The host limits their size. */
 const CHUNK_SIZE = 64 * 1024;
 
-/** Connects to the host's channel if there is one, or else to stdio. */
+/**
+ * Returns streams over the IPC channel (`process.send`) if the host has opened
+ * one, or else stdin and stdout.
+ */
 export async function connectToHost(): Promise<HostStreams> {
   const { process } = globalThis as { process?: Partial<Channel> };
   if (process?.send === undefined) {
@@ -40,9 +43,10 @@ export async function connectToHost(): Promise<HostStreams> {
   const channel = process as Channel;
   const readable = createReadable(channel);
 
-  // The first message selects the channel, and the host then closes stdin.
-  // Discard the request that is already there, so that commands read nothing.
+  // Any message makes the host switch to the channel and close stdin.
   await send(channel, "");
+
+  // Drain the request already on stdin, so that subprocesses cannot read it.
   await Deno.stdin.readable.pipeTo(new WritableStream());
 
   return { readable, writable: createWritable(channel) };
@@ -76,7 +80,7 @@ function createWritable(channel: Channel): WritableStream<Uint8Array> {
   });
 }
 
-/** Sends one message, and resolves once it is written. */
+/** Sends `text` to the host as one message, and resolves once it is written. */
 function send(channel: Channel, text: string): Promise<void> {
   return new Promise((resolve, reject) => {
     channel.send({ denobridge: text }, (error) => {

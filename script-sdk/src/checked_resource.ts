@@ -82,13 +82,14 @@ export function createCheckedResource(
     read: resource.read.bind(resource),
     update: resource.update.bind(resource),
     delete: resource.delete.bind(resource),
-    // Always present: a replacement must fail before it deletes the object.
+    // Present even if the script has none, so that invalid props fail the plan
+    // before a replacement deletes the object.
     modifyPlan: resource.modifyPlan.bind(resource),
     migrateState: methods.migrateState?.bind(methods),
     list: methods.list?.bind(methods),
   };
 
-  // The wrapper must lack the same methods as the script.
+  // The host supplies the missing methods, so the wrapper must lack them too.
   for (const name of OPTIONAL_METHODS) {
     if (!methods[name]) delete checked[name];
   }
@@ -102,7 +103,7 @@ class CheckedResource {
   readonly #stateSchema: Schema | undefined;
   readonly #methods: AnyResource;
   readonly #getFixes: () => Fixes | undefined;
-  #outputCursor: SchemaCursor | undefined;
+  #cachedOutputSchema: SchemaCursor | undefined;
 
   constructor(
     propsSchema: Schema,
@@ -127,13 +128,14 @@ class CheckedResource {
     const { rest, diagnostics } = takeDiagnostics(returned);
     if (!isRecord(rest)) return returned;
 
-    // The object exists, so its ID is returned whatever its state.
+    // The object exists now, so the host needs its ID even if parsing throws.
     const { value: state, issues } = await reportIdOnError(
       rest,
       context,
       () => parseState(this.#stateSchema, rest.state),
     );
 
+    // A failed `create` may return a partial state, so its issues are noise.
     if (hasError(diagnostics)) return { ...rest, state, diagnostics };
     return { ...rest, state, diagnostics: [...diagnostics, ...issues] };
   }
@@ -147,6 +149,8 @@ class CheckedResource {
     context: ReadContext<unknown>,
   ): Promise<ResultOf<"read"> & OptionalState> {
     const storedProps = await this.#parseStoredProps(input);
+
+    // Record the props before and after parsing, so that `toInput` can undo it.
     const counterpart = {
       // The input is `null` after an import, which must not become a prop.
       input: input ?? undefined,
@@ -162,6 +166,8 @@ class CheckedResource {
       rest.props,
       counterpart,
     );
+
+    // Keep the stored props if the script returned none.
     const props = withoutWriteOnly(returnedProps) ?? input;
     const state = await this.#parseReturnedState(rest.state, context);
     return { ...returned, props, state };
@@ -175,15 +181,11 @@ class CheckedResource {
     state: unknown,
     context: CallContext,
   ): Promise<unknown> {
-    const check = createPropsCheck(this.#propsSchema, nextInput);
-    const parsed = await parse(check);
-    await rejectNewIssues(
-      this.#propsSchema,
-      parsed.issues,
-      nextInput,
-      currentInput,
-    );
+    const schema = this.#propsSchema;
+    const parsed = await parse(createPropsCheck(schema, nextInput));
+    await rejectNewIssues(schema, parsed.issues, nextInput, currentInput);
 
+    // Any remaining issues are in values that the object already has.
     const nextProps = parsed.issues.length === 0
       ? parsed.value
       : await this.#parseInvalidProps(nextInput, context);
@@ -234,6 +236,8 @@ class CheckedResource {
     context: PlanContext,
   ): Promise<ResultOf<"modifyPlan">> {
     const schema = this.#propsSchema;
+
+    // The next props are `null` in a plan that deletes the object.
     if (nextInput !== null) {
       const issues = await findPlanIssues(schema, nextInput, context);
       await rejectNewIssues(schema, issues, nextInput, currentInput);
@@ -242,6 +246,8 @@ class CheckedResource {
 
     const nextProps = await this.#parseStoredProps(nextInput);
     const currentProps = await this.#parseStoredProps(currentInput);
+
+    // Record the props before and after parsing, so that `toInput` can undo it.
     const counterpart = { input: nextInput, output: snapshot(nextProps) };
     const currentState = await this.#parseStoredState(state);
 
@@ -268,14 +274,14 @@ class CheckedResource {
     return { ...changes, modifiedProps };
   }
 
-  /** The schema of the outputs, which is exported on first use. */
-  get #outputs(): SchemaCursor {
-    if (this.#outputCursor === undefined) {
+  /** The JSON Schema of the state, with its fixes. Computed on first use. */
+  get #outputSchema(): SchemaCursor {
+    if (this.#cachedOutputSchema === undefined) {
       const fixes = this.#getFixes();
       const exported = exportWithFixes(this.#stateSchema, "output", fixes);
-      this.#outputCursor = SchemaCursor.of(exported);
+      this.#cachedOutputSchema = SchemaCursor.of(exported);
     }
-    return this.#outputCursor;
+    return this.#cachedOutputSchema;
   }
 
   async #parseStoredProps(props: unknown): Promise<unknown> {
@@ -288,7 +294,7 @@ class CheckedResource {
     return await parseOutput(this.#stateSchema, state);
   }
 
-  /** Parses new props whose only invalid values are already stored. */
+  /** Parses invalid props leniently, and keeps their write-only props. */
   async #parseInvalidProps(
     input: unknown,
     context: CallContext,
@@ -296,8 +302,8 @@ class CheckedResource {
     const props = await this.#parseStoredProps(input);
 
     // Lenient parsing drops the write-only props unless the schema has them.
-    const isDeclared = declaresWriteOnly(this.#propsSchema);
-    const droppedProps = isDeclared ? undefined : context.writeOnly;
+    const schemaHasWriteOnly = declaresWriteOnly(this.#propsSchema);
+    const droppedProps = schemaHasWriteOnly ? undefined : context.writeOnly;
     return joinProps(props, droppedProps);
   }
 
@@ -309,8 +315,9 @@ class CheckedResource {
     const { value, issues } = await parseState(this.#stateSchema, state);
 
     for (const issue of issues) {
+      // An output that the server never returns is expected to be missing.
       const path = getRelativePath(issue);
-      if (isUnreadable(this.#outputs, state, path)) continue;
+      if (isUnreadable(this.#outputSchema, state, path)) continue;
 
       context.warn(issue.summary, issue.detail, issue.propPath);
     }
@@ -320,9 +327,10 @@ class CheckedResource {
 
   /** Whether `id` is one of the resource's outputs. */
   async #hasIdOutput(state: unknown): Promise<boolean> {
-    if (this.#outputs.fields.includes("id")) return true;
+    if (this.#outputSchema.fields.includes("id")) return true;
     if (!this.#stateSchema) return false;
 
+    // The JSON Schema may not list every field, so check if parsing keeps `id`.
     const { value } = await parseState(this.#stateSchema, state);
     return getChild(value, "id") !== undefined;
   }
@@ -339,6 +347,8 @@ class CheckedResource {
   ): Promise<void> {
     const returnedId = normalizeId(getChild(state, "id")) ?? id;
     if (returnedId === id) return;
+
+    // An output named `id` is ordinary state, and may differ from the ID.
     if (await this.#hasIdOutput(state)) return;
 
     const problem =
@@ -364,7 +374,10 @@ class CheckedResource {
   }
 }
 
-/** Parses a returned state as far as possible, and returns its issues. */
+/**
+ * Parses a state that a method returned. If it is invalid or the schema throws,
+ * returns the leniently parsed state together with the issues.
+ */
 async function parseState(
   schema: Schema | undefined,
   value: unknown,
@@ -406,6 +419,7 @@ function isUnreadable(
 ): boolean {
   if (cursor.is("x-unreadable")) return true;
 
+  // Walk down to the value, checking each parent on the way.
   const [key, ...rest] = path;
   if (key !== undefined) {
     return isUnreadable(cursor.child(key), getChild(value, key), rest);
@@ -423,43 +437,53 @@ function isUnreadable(
   );
 }
 
-/** Returns the issues that do not depend on unknown or write-only props. */
+/**
+ * Validates planned props. Returns only the issues that cannot be caused by
+ * values that the plan lacks: unknown values and write-only props.
+ */
 async function findPlanIssues(
   schema: Schema,
   props: unknown,
   { unknownPaths }: PlanContext,
 ): Promise<Diagnostic[]> {
-  // A transform may need something that only exists during the apply.
+  // Ignore a schema that throws: a transform may need something, such as a
+  // file, that only exists during the apply.
   const check = { ...createPropsCheck(schema, props), unknownPaths };
   const issues = await tryFindIssues(check);
 
-  const shape = getDefinition(schema)?.shape;
-  const isComplete = unknownPaths.length === 0 && !declaresWriteOnly(schema);
-  if (shape && isComplete) return issues;
+  const fieldSchemas = getDefinition(schema)?.shape;
+  const hasAllValues = unknownPaths.length === 0 && !declaresWriteOnly(schema);
+  if (fieldSchemas && hasAllValues) return issues;
 
-  // A refinement of the whole object may depend on the missing values, whichever
-  // field it blames. Keep the issues of complete fields that are invalid alone.
   const certainIssues: Diagnostic[] = [];
   for (const issue of issues) {
-    const [name] = getRelativePath(issue);
-    if (name === undefined || name === "writeOnly") continue;
-    if (unknownPaths.some((path) => path[0] === name)) continue;
+    // Skip issues of the whole object, and of fields that lack values.
+    const [field] = getRelativePath(issue);
+    if (field === undefined || field === "writeOnly") continue;
+    if (unknownPaths.some((path) => path[0] === field)) continue;
 
-    const fieldSchema = shape?.[name];
-    if (fieldSchema) {
-      const value = getChild(props, name);
-      const parsed = await parse({ schema: fieldSchema, value });
-      if (parsed.issues.length === 0) continue;
+    // If the field is valid alone, the issue comes from a refinement of the
+    // whole object, which may depend on the missing values.
+    const fieldSchema = fieldSchemas?.[field];
+    if (fieldSchema && await isValid(fieldSchema, getChild(props, field))) {
+      continue;
     }
+
     certainIssues.push(issue);
   }
 
   return certainIssues;
 }
 
+async function isValid(schema: Schema, value: unknown): Promise<boolean> {
+  const { issues } = await parse({ schema, value });
+  return issues.length === 0;
+}
+
 /**
- * Throws `issues`, except those of values that the object already has. Such a
- * value can come from the server, for example through `ignore_changes`.
+ * Throws a `DiagnosticsError` with the `issues` that the next props introduce.
+ * An unchanged value that was already invalid is accepted, because it may come
+ * from the server, for example through `ignore_changes`.
  */
 async function rejectNewIssues(
   schema: Schema,
@@ -469,21 +493,22 @@ async function rejectNewIssues(
 ): Promise<void> {
   if (issues.length === 0) return;
 
-  // Write-only props are never stored, so the old props borrow the new ones.
+  // Write-only props are never stored, so validate with those of the next
+  // props.
   const writeOnly = getChild(nextProps, "writeOnly");
-  const oldProps = joinProps(currentProps, writeOnly);
-  const oldIssues = await tryFindIssues(createPropsCheck(schema, oldProps));
+  const check = createPropsCheck(schema, joinProps(currentProps, writeOnly));
+  const currentIssues = await tryFindIssues(check);
 
   const newIssues: Diagnostic[] = [];
   for (const issue of issues) {
     const path = getRelativePath(issue);
-    const oldValue = getAtPath(currentProps, path);
-    const isUnchanged = oldValue !== undefined &&
-      isSameJson(oldValue, getAtPath(nextProps, path));
+    const currentValue = getAtPath(currentProps, path);
+    const isUnchanged = currentValue !== undefined &&
+      isSameJson(currentValue, getAtPath(nextProps, path));
 
-    const isOld = isUnchanged &&
-      oldIssues.some((old) => isSameJson(old, issue));
-    if (!isOld) newIssues.push(issue);
+    const wasAlreadyInvalid = isUnchanged &&
+      currentIssues.some((currentIssue) => isSameJson(currentIssue, issue));
+    if (!wasAlreadyInvalid) newIssues.push(issue);
   }
 
   if (newIssues.length > 0) throw new DiagnosticsError(newIssues);

@@ -11,43 +11,54 @@ const PRIORITIES = { error: 3, warning: 4, info: 6, debug: 7 } as const;
 
 type Level = keyof typeof PRIORITIES;
 
-const print = console.error;
+/** A line break before an unindented line: in `"a\nb"`, but not `"a\n  b"`. */
+const BREAK_BEFORE_UNINDENTED_LINE = /\n(?=\S)/g;
+
+/** Deno's own `console.error`, saved before this module replaces it. */
+const printToStderr = console.error;
 const counts = new Map<string, number>();
 const timers = new Map<string, number>();
-let isMarkingLevels = false;
+let usesLevelPrefixes = false;
 
 /** Enables log level prefixes, for hosts that request them. */
 export function enableLevelPrefixes(): void {
-  isMarkingLevels = true;
+  usesLevelPrefixes = true;
 }
 
-/** Writes a message to stderr, with the prefix of its level if enabled. */
+/**
+ * Writes a message to stderr. If level prefixes are enabled, the message starts
+ * with one, such as `<3>` for an error.
+ */
 function log(level: Level, data: unknown[]): void {
-  if (!isMarkingLevels) {
-    print(...data);
+  if (!usesLevelPrefixes) {
+    printToStderr(...data);
     return;
   }
   if (data.length === 0) return;
 
-  const mark = `<${PRIORITIES[level]}>`;
-  const [first, ...rest] = data.map((item) => markLines(item, mark));
+  const prefix = `<${PRIORITIES[level]}>`;
+  const [first, ...rest] = data.map((item) => prefixLaterLines(item, prefix));
 
-  // A command may have left its last line unfinished. The host skips empty
-  // lines. A leading string may contain format specifiers.
+  // Start a new line, because a subprocess may have left one unfinished. The
+  // host skips empty lines.
+  const lineStart = `\n${prefix}`;
+
+  // Format specifiers such as `%d` only work in the first argument.
   if (typeof first === "string") {
-    print(`\n${mark}${first}`, ...rest);
+    printToStderr(`${lineStart}${first}`, ...rest);
   } else {
-    print(`\n${mark}`, first, ...rest);
+    printToStderr(lineStart, first, ...rest);
   }
 }
 
 /**
- * Repeats `mark` on the further lines of a string. The host reads one line at a
- * time, and only an indented line keeps the previous level.
+ * Adds `prefix` to each unindented line of a string, except the first line. The
+ * host gives an indented line the level of the line before it. Other values are
+ * returned unchanged.
  */
-function markLines(item: unknown, mark: string): unknown {
+function prefixLaterLines(item: unknown, prefix: string): unknown {
   if (typeof item !== "string") return item;
-  return item.replace(/\n(?=\S)/g, `\n${mark}`);
+  return item.replace(BREAK_BEFORE_UNINDENTED_LINE, `\n${prefix}`);
 }
 
 function createLogger(level: Level): (...data: unknown[]) => void {
@@ -56,6 +67,7 @@ function createLogger(level: Level): (...data: unknown[]) => void {
 
 const info = createLogger("info");
 
+/** Formats the elapsed time of a `console.time` timer: `load: 1.250 ms`. */
 function formatTimer(label: string): string {
   const start = timers.get(label);
   if (start === undefined) return `Timer '${label}' does not exist`;

@@ -72,7 +72,10 @@ export interface Caller {
   lock?(key: string): Promise<unknown>;
 }
 
-/** Creates a context and the array that collects its warnings. */
+/**
+ * Creates the context for one call of a script's method. `context.warn` appends
+ * to the returned `warnings`; the other functions forward to `caller`.
+ */
 export function createContext(
   caller: Caller,
   values: { config: unknown; writeOnly: unknown },

@@ -12,7 +12,7 @@ import {
 } from "./describe.ts";
 import type { Diagnostics } from "./diagnostics.ts";
 import type { DescribingSchema } from "./json_schema.ts";
-import { Provider } from "./provider.ts";
+import { type Methods, Provider } from "./provider.ts";
 import {
   type Awaitable,
   joinProps,
@@ -71,13 +71,22 @@ export class DatasourceProvider<TProps, TResult> extends Provider {
 
     super({
       ...createSchemaMethods("datasource", schemas, options),
-      async read(params, context) {
-        const props = joinProps(params.props, params.writeOnlyProps) as TProps;
-        const returned = await methods.read(props, context);
-
-        const { value, diagnostics } = takeValue(returned, "result");
-        return withDiagnostics(toResultFields(value), diagnostics);
-      },
+      ...createProtocolMethods(methods),
     }, options);
   }
+}
+
+/** Creates the handler of the `read` request, which calls the script. */
+function createProtocolMethods<TProps, TResult>(
+  methods: DatasourceProviderMethods<TProps, TResult>,
+): Methods {
+  return {
+    async read(params, context) {
+      const props = joinProps(params.props, params.writeOnlyProps) as TProps;
+      const returned = await methods.read(props, context);
+
+      const { value, diagnostics } = takeValue(returned, "result");
+      return withDiagnostics(toResultFields(value), diagnostics);
+    },
+  };
 }

@@ -13,10 +13,15 @@ interface Access {
   target: string;
 }
 
+/** Captures the program in a message such as `Command failed: git status`. */
 const FAILED_COMMAND = /^Command failed: (\S+)/;
 
+/** Matches `execSync` or `execFileSync` in a stack trace. */
+const SYNC_EXEC_FUNCTION = /\bexec(File)?Sync\b/;
+
 /**
- * Returns Deno's message for the missing permission behind `thrown`, if any.
+ * Returns Deno's "Requires ... access" message if `thrown` is an error that a
+ * `node:` module raised in place of a permission error.
  */
 export function findHiddenDenial(thrown: unknown): string | undefined {
   try {
@@ -25,6 +30,7 @@ export function findHiddenDenial(thrown: unknown): string | undefined {
     const access = detectDeniedLookup(thrown) ?? detectDeniedCommand(thrown);
     if (access === undefined) return undefined;
 
+    // The error has another cause if the script has the permission.
     const { descriptor, target } = access;
     const { state } = Deno.permissions.querySync(descriptor);
     if (state === "granted") return undefined;
@@ -32,7 +38,7 @@ export function findHiddenDenial(thrown: unknown): string | undefined {
     const { name } = descriptor;
     return `Requires ${name} access to "${target}", run again with the --allow-${name} flag`;
   } catch {
-    // A getter failed, or the target is not a valid name.
+    // A getter of `thrown` threw, or `querySync` rejected the host or program.
     return undefined;
   }
 }
@@ -56,15 +62,17 @@ function detectDeniedCommand(error: Error): Access | undefined {
   const program = error.message.match(FAILED_COMMAND)?.[1];
   if (program === undefined) return;
 
-  // A command that ran has a `status` or a `signal`. A denied one has neither.
+  // The error of a command that ran has fields such as `status` and `signal`.
+  // The error of a denied command has none.
   const hasStarted = Object.keys(error).length > 0;
   if (hasStarted) return;
 
   const stack = getStackFrames(error).join("\n");
-  const caller = stack.match(/\bexec(File)?Sync\b/);
-  if (caller === null) return;
+  const execFunction = stack.match(SYNC_EXEC_FUNCTION)?.[0];
+  if (execFunction === undefined) return;
 
+  // `execSync` starts a shell, so the permission applies to the shell.
   const shell = Deno.build.os === "windows" ? "cmd.exe" : "/bin/sh";
-  const command = caller[0] === "execSync" ? shell : program;
+  const command = execFunction === "execSync" ? shell : program;
   return { descriptor: { name: "run", command }, target: command };
 }

@@ -11,6 +11,7 @@ import {
   type DescribingSchema,
   type Direction,
   type JsonObject,
+  type SplitSchema,
   takeProperty,
   toJsonSchema,
 } from "./json_schema.ts";
@@ -59,14 +60,8 @@ interface ComponentOptions extends DescriptionOptions {
   fixes?: Fixes;
 }
 
-/** The schema of one property, and the schema of the others. */
-interface SplitSchema {
-  rest?: JsonObject;
-  taken?: JsonObject;
-}
-
-/** Facts about a component that its schemas do not express. */
-type Facts = PlainObject & { warnings?: string[] };
+/** The fields of `x-component`, a keyword that describes a whole component. */
+type ComponentMetadata = PlainObject & { warnings?: string[] };
 
 /** Returns the schemas of a component whose outputs are called `result`. */
 export function toComponentSchemas(
@@ -84,34 +79,40 @@ export function createSchemaMethods(
   kind: Kind,
   schemas: ComponentSchemas | undefined,
   options: ComponentOptions = {},
-  facts: Facts = {},
+  metadata: ComponentMetadata = {},
 ): Methods {
   if (schemas === undefined) return {};
 
   const describe = (functions: SchemaFunctions): PlainObject => {
     const description = describeComponent(kind, schemas, options, functions);
-    addComponentFacts(description, kind, options, facts);
+    addComponentMetadata(description, kind, options, metadata);
     return description;
   };
 
-  let functions: SchemaFunctions | undefined;
+  let registeredFunctions: SchemaFunctions | undefined;
   return {
     schema: createSchemaMethod(() => describe(new SchemaFunctions())),
 
     async evaluate({ calls }) {
-      // Another process may have returned the schema. The names are the same.
-      if (functions === undefined) {
-        functions = new SchemaFunctions();
-        describe(functions);
+      // The host may have requested the schema from another process. Exporting
+      // it again registers the same functions under the same names.
+      if (registeredFunctions === undefined) {
+        registeredFunctions = new SchemaFunctions();
+        describe(registeredFunctions);
       }
 
-      const results = await functions.evaluate(calls as FunctionCall[]);
+      const results = await registeredFunctions.evaluate(
+        calls as FunctionCall[],
+      );
       return { results };
     },
   };
 }
 
-/** Exports a component's schemas, and registers their functions. */
+/**
+ * Builds a component's response to `schema`. Functions in the schemas, such as
+ * custom equality rules, are registered in `functions`.
+ */
 function describeComponent(
   kind: Kind,
   schemas: ComponentSchemas,
@@ -121,13 +122,14 @@ function describeComponent(
   const props = exportSchema(schemas.props, "input", functions);
   const state = exportSchema(schemas.state, "output", functions);
 
+  // The protocol describes write-only props and sensitive outputs separately.
   // Only resources have write-only props.
-  const inputs: SplitSchema = kind === "resource"
+  const inputs: Partial<SplitSchema> = kind === "resource"
     ? splitSchema(props, "writeOnly")
     : { rest: props };
   const outputs = splitSchema(state, "sensitive");
 
-  for (const schema of [inputs.rest, outputs.rest, outputs.taken]) {
+  for (const schema of [inputs.rest, outputs.rest, outputs.property]) {
     addKeywords(schema, options.fixes);
   }
 
@@ -137,9 +139,9 @@ function describeComponent(
     description: options.description ?? getDescription(props),
     deprecated: options.deprecated ?? getDeprecation(props),
     props: inputs.rest,
-    writeOnlyProps: inputs.taken,
+    writeOnlyProps: inputs.property,
     state: outputs.rest,
-    sensitiveState: outputs.taken,
+    sensitiveState: outputs.property,
     list: exportSchema(schemas.list, "input"),
     stateVersion: options.stateVersion,
   };
@@ -157,23 +159,30 @@ function getDeprecation(schema: JsonObject = {}): string | true | undefined {
   const message = asNonEmptyString(schema["x-deprecated"]);
   if (message !== undefined) return message;
 
-  return schema.deprecated === true ? true : undefined;
+  if (schema.deprecated === true) return true;
+  return undefined;
 }
 
-/** Adds the warnings, the fixes and the other facts, where there are any. */
-function addComponentFacts(
+/**
+ * Adds `metadata`, the script's fixes and warnings about unknown options to the
+ * description's `x-component`. Leaves the keyword out if there is nothing to
+ * add.
+ */
+function addComponentMetadata(
   description: PlainObject,
   kind: Kind,
   options: ComponentOptions,
-  { warnings = [], ...facts }: Facts,
+  metadata: ComponentMetadata,
 ): void {
+  const { warnings = [], ...otherFields } = metadata;
   const allWarnings = [...getOptionWarnings(kind, options), ...warnings];
 
   if (allWarnings.length > 0) addFacts(description, { warnings: allWarnings });
   if (options.fixes) addFacts(description, { fixes: options.fixes });
-  if (Object.keys(facts).length > 0) addFacts(description, facts);
+  if (Object.keys(otherFields).length > 0) addFacts(description, otherFields);
 }
 
+/** Returns a warning for each option that this kind of component lacks. */
 function getOptionWarnings(kind: Kind, options: ComponentOptions): string[] {
   const validNames = [...COMPONENT_OPTIONS, "fixes", "schema", "stateVersion"];
   if (kind === "resource") validNames.push("alwaysPlan");
@@ -181,7 +190,10 @@ function getOptionWarnings(kind: Kind, options: ComponentOptions): string[] {
   return findUnknownOptions(options, validNames).map(formatUnknownOption);
 }
 
-/** Adds facts about the whole component to a response to `schema`. */
+/**
+ * Merges `facts` into the `x-component` keyword of the props schema in a
+ * response to `schema`. Does nothing if the response has no props schema.
+ */
 export function addFacts(response: PlainObject, facts: PlainObject): void {
   const { props } = response;
   if (!isRecord(props)) return;
@@ -235,6 +247,7 @@ export function createFunctionSchemaMethods(
   return { schema: createSchemaMethod(describe) };
 }
 
+/** Converts a signature to its entry in the response to `schema`. */
 function describeFunction(signature: FunctionDescription): PlainObject {
   const { description, deprecated, parameters, variadic, returns } = signature;
 
@@ -247,6 +260,7 @@ function describeFunction(signature: FunctionDescription): PlainObject {
   });
 }
 
+/** Converts a parameter, whose description defaults to that of its schema. */
 function describeParameter(parameter: ParameterDescription): PlainObject {
   const schema = exportSchema(parameter.schema, "input");
   const description = parameter.description ??
@@ -255,7 +269,10 @@ function describeParameter(parameter: ParameterDescription): PlainObject {
   return omitUndefined({ name: parameter.name, description, schema });
 }
 
-/** Wraps `describe` in a method, so that its errors become rejections. */
+/**
+ * Creates a method that responds with the defined fields of `describe()`. The
+ * method is async so that it rejects, rather than throws, if `describe` fails.
+ */
 function createSchemaMethod(describe: () => PlainObject): Method {
   // deno-lint-ignore require-await
   return async () => omitUndefined(describe());
@@ -279,10 +296,11 @@ function exportSchema(
   );
 }
 
+/** Separates the property `name` from a schema, if there is a schema. */
 function splitSchema(
   schema: JsonObject | undefined,
   name: string,
-): SplitSchema {
+): Partial<SplitSchema> {
   if (schema === undefined) return {};
   return takeProperty(schema, name);
 }

@@ -13,7 +13,7 @@ import {
 import { type Diagnostics, isRecord } from "./diagnostics.ts";
 import { RpcError } from "./json_rpc.ts";
 import type { DescribingSchema } from "./json_schema.ts";
-import { type PlainObject, Provider } from "./provider.ts";
+import { type Methods, type PlainObject, Provider } from "./provider.ts";
 import {
   type Awaitable,
   joinProps,
@@ -99,39 +99,51 @@ export class EphemeralResourceProvider<TProps, TResult, TPrivateData = never>
 
     super({
       ...createSchemaMethods("ephemeral", schemas, options),
-
-      async open(params, context) {
-        const props = joinProps(params.props, params.writeOnlyProps) as TProps;
-        const returned = await methods.open(props, context);
-        return toLeaseResponse(returned);
-      },
-
-      async renew(params, context) {
-        if (!methods.renew) throw RpcError.methodNotFound("renew");
-
-        const privateData = params.privateData as TPrivateData;
-        const returned = await methods.renew(privateData, context);
-        return toLeaseResponse(returned);
-      },
-
-      async close(params, context) {
-        if (!methods.close) throw RpcError.methodNotFound("close");
-
-        const privateData = params.privateData as TPrivateData;
-        const returned = await methods.close(privateData, context);
-        return toDoneResponse(returned);
-      },
+      ...createProtocolMethods(methods),
     }, options);
   }
 }
 
-/** Converts the return value of `open` or `renew` to a response. */
+/** Creates the handlers of the `open`, `renew` and `close` requests. */
+function createProtocolMethods<TProps, TResult, TPrivateData>(
+  methods: EphemeralResourceProviderMethods<TProps, TResult, TPrivateData>,
+): Methods {
+  return {
+    async open(params, context) {
+      const props = joinProps(params.props, params.writeOnlyProps) as TProps;
+      const returned = await methods.open(props, context);
+      return toLeaseResponse(returned);
+    },
+
+    async renew(params, context) {
+      if (!methods.renew) throw RpcError.methodNotFound("renew");
+
+      const privateData = params.privateData as TPrivateData;
+      const returned = await methods.renew(privateData, context);
+      return toLeaseResponse(returned);
+    },
+
+    async close(params, context) {
+      if (!methods.close) throw RpcError.methodNotFound("close");
+
+      const privateData = params.privateData as TPrivateData;
+      const returned = await methods.close(privateData, context);
+      return toDoneResponse(returned);
+    },
+  };
+}
+
+/**
+ * Converts the return value of `open` or `renew` to a response. Moves the
+ * result's secrets to `sensitiveResult`, and converts a `Date` in `renewAt` to
+ * a Unix timestamp in seconds.
+ */
 function toLeaseResponse(returned: unknown): PlainObject {
   const { rest, diagnostics } = takeDiagnostics(returned);
   if (!isRecord(rest)) return withDiagnostics({}, diagnostics);
 
-  const { result, renewAt, ...others } = rest;
-  const response = { ...others, ...toResultFields(result) };
+  const { result, renewAt, ...otherFields } = rest;
+  const response = { ...otherFields, ...toResultFields(result) };
 
   if (renewAt instanceof Date) {
     response.renewAt = Math.floor(renewAt.getTime() / 1000);

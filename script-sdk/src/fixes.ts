@@ -24,8 +24,8 @@ export interface Fixes {
 }
 
 /**
- * Adds the stored keywords to an exported schema. The script's own keywords
- * win.
+ * Adds each entry of `fixes.keywords` to the field at its dotted path in a JSON
+ * Schema, in place. Keywords that the schema already sets take precedence.
  */
 export function addKeywords(schema: unknown, fixes: Fixes | undefined): void {
   const keywordsByPath = fixes?.keywords ?? {};
@@ -38,8 +38,9 @@ export function addKeywords(schema: unknown, fixes: Fixes | undefined): void {
 }
 
 /**
- * Exports a schema and adds the stored keywords, including those of the fields
- * under `sensitive`. Returns `undefined` if there is no schema to export.
+ * Converts a schema to JSON Schema and adds `fixes.keywords`, whose paths may
+ * also name fields under `sensitive`. Returns `undefined` if there is no schema
+ * or its library cannot convert it.
  */
 export function exportWithFixes(
   schema: Schema | undefined,
@@ -56,7 +57,10 @@ export function exportWithFixes(
   return exported;
 }
 
-/** Adds the keywords that `field` lacks. Equality rules are combined. */
+/**
+ * Adds the keywords that `field` lacks. `x-equality` is a list of rules, so it
+ * becomes the union of both lists.
+ */
 function mergeKeywords(field: JsonObject, keywords: JsonObject): void {
   for (const [name, value] of Object.entries(keywords)) {
     if (name === "x-equality") {
@@ -70,8 +74,8 @@ function mergeKeywords(field: JsonObject, keywords: JsonObject): void {
 }
 
 /**
- * Finds the schemas of the field at `path`. Searches collections and unions,
- * but not references, which other fields share.
+ * Finds every schema of the field at `path`, such as `["rules", "port"]`. Skips
+ * `$ref`, because a change to its target would affect other fields too.
  */
 function findFieldSchemas(schema: unknown, path: string[]): JsonObject[] {
   if (!isRecord(schema)) return [];
@@ -79,14 +83,15 @@ function findFieldSchemas(schema: unknown, path: string[]): JsonObject[] {
 
   const [name, ...rest] = path;
   const property = getChild(schema.properties, name);
-  const fields = findFieldSchemas(property, rest);
+  const matches = findFieldSchemas(property, rest);
 
+  // Paths have no segment for an element or a union branch, so search those
+  // with the whole path.
   const { items, additionalProperties, allOf, anyOf, oneOf } = schema;
-  const keywords = [items, additionalProperties, allOf, anyOf, oneOf];
-  const subschemas = keywords.flatMap(ensureArray);
-  for (const subschema of subschemas) {
-    fields.push(...findFieldSchemas(subschema, path));
+  const nested = [items, additionalProperties, allOf, anyOf, oneOf];
+  for (const subschema of nested.flatMap(ensureArray)) {
+    matches.push(...findFieldSchemas(subschema, path));
   }
 
-  return fields;
+  return matches;
 }

@@ -66,7 +66,10 @@ export class FunctionProvider<TFunctions extends Functions> extends Provider {
   }
 }
 
-/** Handles a `call` request. */
+/**
+ * Calls the function that a `call` request names, and returns its result and
+ * diagnostics. Throws if the script has no such function.
+ */
 async function callFunction(
   functions: Functions,
   params: PlainObject,
@@ -87,5 +90,6 @@ async function callFunction(
   const hasOnlyDiagnostics = result === undefined && diagnostics.length > 0;
   if (hasOnlyDiagnostics) return { diagnostics };
 
+  // JSON would omit an `undefined` result.
   return withDiagnostics({ result: result ?? null }, diagnostics);
 }

@@ -100,7 +100,7 @@ export class Connection {
   readonly #options: ConnectionOptions;
   readonly #pendingRequests = new Map<RequestId, PendingRequest>();
   readonly #abortControllers = new Map<RequestId, AbortController>();
-  readonly #jobs = new Set<Promise<void>>();
+  readonly #activeTasks = new Set<Promise<void>>();
   #lastId = 0;
 
   /** Reads nothing until {@linkcode run} or {@linkcode receive} is called. */
@@ -117,9 +117,10 @@ export class Connection {
   /** Handles requests until the stream ends and all responses are sent. */
   async run(readable: ReadableStream<Uint8Array>): Promise<void> {
     for await (const line of lines(readable)) {
-      const job = this.receive(line);
-      this.#jobs.add(job);
-      job.finally(() => this.#jobs.delete(job));
+      // Keep reading, because a handler may wait for a later message.
+      const task = this.receive(line);
+      this.#activeTasks.add(task);
+      task.finally(() => this.#activeTasks.delete(task));
     }
 
     await this.settled();
@@ -127,7 +128,7 @@ export class Connection {
 
   /** Waits for the requests received so far to complete. */
   async settled(): Promise<void> {
-    await Promise.allSettled([...this.#jobs]);
+    await Promise.allSettled([...this.#activeTasks]);
   }
 
   /** Processes one line, and resolves once any response is sent. */
@@ -146,6 +147,7 @@ export class Connection {
       return;
     }
 
+    // An array is a batch. An empty one is rejected as an invalid request.
     if (Array.isArray(message) && message.length > 0) {
       await Promise.all(message.map((item) => this.#handleMessage(item)));
     } else {
@@ -163,12 +165,13 @@ export class Connection {
     const pending: PendingRequest = { resolve, reject };
     this.#pendingRequests.set(id, pending);
 
-    const seconds = this.#options.responseTimeoutSec ?? DEFAULT_TIMEOUT_SECONDS;
-    if (seconds !== Infinity) {
+    const timeoutSec = this.#options.responseTimeoutSec ??
+      DEFAULT_TIMEOUT_SECONDS;
+    if (timeoutSec !== Infinity) {
       pending.timer = setTimeout(() => {
         this.#pendingRequests.delete(id);
-        reject(new Error(`"${method}" timed out after ${seconds}s`));
-      }, seconds * 1000);
+        reject(new Error(`"${method}" timed out after ${timeoutSec}s`));
+      }, timeoutSec * 1000);
     }
 
     await this.send({ jsonrpc: "2.0", id, method, params });
@@ -215,7 +218,10 @@ export class Connection {
     }
   }
 
-  /** Runs the handler, and sends its response unless `id` is absent. */
+  /**
+   * Runs the handler and sends its response. A notification has no `id`, so it
+   * gets no response and cannot be cancelled.
+   */
   async #handleRequest(
     method: string,
     params: unknown,
@@ -243,12 +249,13 @@ export class Connection {
     }
   }
 
+  /** Aborts the signal of the request with `params.id`, if it is running. */
   #cancel(params: { id?: RequestId } | undefined): void {
     if (params?.id === undefined) return;
     this.#abortControllers.get(params.id)?.abort();
   }
 
-  /** Reports an error that the handler has thrown. */
+  /** Sends a handler's error as the response, or logs it for a notification. */
   async #reportError(
     method: string,
     id: RequestId | undefined,
@@ -256,23 +263,28 @@ export class Connection {
     aborted: boolean,
   ): Promise<void> {
     const { sendsErrorData, sendsFrames } = this.#options;
-    let response = toCodedError(error, sendsErrorData) ??
+    let errorObject = toCodedError(error, sendsErrorData) ??
       toInternalError(error, aborted);
-    if (sendsFrames) response = withFrames(response, error);
+    if (sendsFrames) errorObject = withFrames(errorObject, error);
 
-    // Notifications have no response, so log the error instead.
     if (id === undefined) {
-      if (response.code !== code.methodNotFound) {
-        console.error(`"${method}" failed: ${formatTrace(error)}`);
-      }
+      // A peer may send notifications that this side does not implement.
+      if (errorObject.code === code.methodNotFound) return;
+
+      console.error(`"${method}" failed: ${formatTrace(error)}`);
       return;
     }
 
     try {
-      await this.#sendError(id, response.code, response.message, response.data);
+      await this.#sendError(
+        id,
+        errorObject.code,
+        errorObject.message,
+        errorObject.data,
+      );
     } catch {
-      // The data may not be serializable.
-      await this.#sendError(id, response.code, response.message);
+      // The data may not be serializable, so retry without it.
+      await this.#sendError(id, errorObject.code, errorObject.message);
     }
   }
 
@@ -288,6 +300,8 @@ export class Connection {
   /** Settles the outgoing request that a response belongs to. */
   #handleResponse(id: RequestId, response: Record<string, unknown>): void {
     const pending = this.#pendingRequests.get(id);
+
+    // The request may have timed out already.
     if (!pending) return;
 
     this.#pendingRequests.delete(id);
@@ -303,6 +317,7 @@ export class Connection {
     pending.reject(new RpcError(errorCode, error.message ?? "", error.data));
   }
 
+  /** Logs a line such as `sent lock #3`. Payloads may hold secrets. */
   #log(event: "sent" | "received", message: Record<string, unknown>): void {
     if (!this.#options.log) return;
 
@@ -319,17 +334,20 @@ interface ErrorObject {
   data?: unknown;
 }
 
-/** Adds the location of `thrown`, unless the script chose the response. */
-function withFrames(response: ErrorObject, thrown: unknown): ErrorObject {
-  const isException = response.code === code.internalError ||
-    response.data === undefined;
-  if (!isException || thrown instanceof RpcError) return response;
+/**
+ * Adds the script's stack frames from `thrown` to the error's `data`. An
+ * `RpcError`, or an error with its own code and data, is left unchanged.
+ */
+function withFrames(error: ErrorObject, thrown: unknown): ErrorObject {
+  const hasOwnCodeAndData = error.code !== code.internalError &&
+    error.data !== undefined;
+  if (hasOwnCodeAndData || thrown instanceof RpcError) return error;
 
   const frames = getScriptFrames(thrown);
-  if (frames.length === 0) return response;
+  if (frames.length === 0) return error;
 
-  const data = response.data as object | undefined;
-  return { ...response, data: { ...data, frames } };
+  const data = error.data as object | undefined;
+  return { ...error, data: { ...data, frames } };
 }
 
 /**
@@ -342,6 +360,7 @@ function toInternalError(error: unknown, aborted: boolean): ErrorObject {
   // The host shows the message, so the stack trace only goes to its debug log.
   if (error instanceof Error) console.debug(formatTrace(error));
 
+  // The host suggests a grant if one of the causes is a permission error.
   const causes = getCauses(error);
   const denial = findHiddenDenial(error);
   if (denial !== undefined) causes.push(denial);
@@ -351,11 +370,13 @@ function toInternalError(error: unknown, aborted: boolean): ErrorObject {
 }
 
 /**
- * Creates the error object for any error with an integer code and a message.
+ * Creates the error object for an error with an integer `code` and a `message`,
+ * or returns `undefined` for any other value. Includes the `data` of an RPC
+ * error, and that of other errors only if `alwaysSendsData` is set.
  */
 function toCodedError(
   error: unknown,
-  sendsData = false,
+  alwaysSendsData = false,
 ): ErrorObject | undefined {
   try {
     const { code, message, data, name } = error as RpcError;
@@ -366,9 +387,11 @@ function toCodedError(
     // An aborted `fetch` throws a DOMException, whose legacy code is unrelated.
     if (error instanceof DOMException) return undefined;
 
-    // With an HTTP or gRPC status as its code, the data belongs to a client.
-    const isRpcError = sendsData || code < 0 || name === "RpcError";
-    return { code, message, data: isRpcError ? data : undefined };
+    // JSON-RPC codes are negative. Other codes are usually HTTP or gRPC
+    // statuses from a client library, whose `data` is not meant for the user.
+    const isRpcError = code < 0 || name === "RpcError";
+    const includesData = alwaysSendsData || isRpcError;
+    return { code, message, data: includesData ? data : undefined };
   } catch {
     // The thrown value is nullish, or one of its getters failed.
     return undefined;
@@ -389,6 +412,9 @@ export function jsonReplacer(_key: string, value: unknown): unknown {
   return value;
 }
 
+/** A JSON number without a fraction or an exponent, such as `-12`. */
+const INTEGER_LITERAL = /^-?\d+$/;
+
 /** A JSON reviver that reads an integer beyond the safe range as a `bigint`. */
 export function reviveExactInteger(
   this: unknown,
@@ -398,8 +424,9 @@ export function reviveExactInteger(
 ): unknown {
   if (typeof value !== "number" || Number.isSafeInteger(value)) return value;
 
+  // `value` may be rounded already, so parse the original JSON text.
   const source = context?.source;
-  if (source === undefined || !/^-?\d+$/.test(source)) return value;
+  if (source === undefined || !INTEGER_LITERAL.test(source)) return value;
 
   return BigInt(source);
 }

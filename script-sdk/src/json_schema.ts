@@ -124,18 +124,20 @@ export type Direction = "input" | "output";
 /** A JSON Schema in object form. */
 export type JsonObject = Record<string, unknown>;
 
-const TARGET = "draft-2020-12";
+const TARGET_DRAFT = "draft-2020-12";
 
 // Options that make Zod, ArkType and Valibot export unrepresentable types as
 // `{}`, which allows any value. Each library ignores the others' options.
-const LENIENT = {
+const LENIENT_EXPORT_OPTIONS = {
   unrepresentable: "any",
   fallback: { default: () => ({}) },
   errorMode: "ignore",
 };
 
 /**
- * Exports JSON Schema, or returns `undefined` if the library cannot.
+ * Converts a schema to JSON Schema, or returns `undefined` if its library has
+ * no exporter. JSON cannot hold functions, such as custom equality rules, so
+ * they are registered in `functions`.
  *
  * Uses {@link https://standardschema.dev/json-schema}.
  */
@@ -144,6 +146,7 @@ export function toJsonSchema(
   direction: Direction,
   functions: SchemaFunctions = new SchemaFunctions(),
 ): JsonObject | undefined {
+  // In JSON Schema, `true` allows every value and `false` allows none.
   if (schema === true) return {};
   if (schema === false) return { not: {} };
 
@@ -183,6 +186,7 @@ function findConverter(
   const exporter = standard?.jsonSchema?.[direction];
   if (exporter) return () => runExporter(exporter, direction, functions);
 
+  // Older schema libraries have `safeParse` but no `~standard`.
   const isLibrarySchema = Boolean(standard) || "safeParse" in schema;
   if (isLibrarySchema) return undefined;
 
@@ -191,19 +195,24 @@ function findConverter(
 }
 
 /**
- * Exports a schema as leniently as its library allows. Returns `undefined` if
- * every attempt throws.
+ * Runs an exporter with options that tolerate types that JSON lacks, and
+ * retries without those options if it throws. Returns `undefined` if both
+ * attempts throw.
  */
 function runExporter(
   exporter: Exporter,
   direction: Direction,
   functions: SchemaFunctions,
 ): unknown {
+  // Zod calls `override` for each subschema that it has exported.
   const override = (node: ZodNode): void =>
     completeZodNode(node, direction, functions);
   const attempts = [
-    { target: TARGET, libraryOptions: { ...LENIENT, override } },
-    { target: TARGET },
+    {
+      target: TARGET_DRAFT,
+      libraryOptions: { ...LENIENT_EXPORT_OPTIONS, override },
+    },
+    { target: TARGET_DRAFT },
   ];
 
   for (const options of attempts) {
@@ -216,7 +225,7 @@ function runExporter(
   return undefined;
 }
 
-/** Adds the keywords that Zod's exporter would omit. */
+/** Adds the keywords that Zod's exporter omits to one exported subschema. */
 function completeZodNode(
   node: ZodNode,
   direction: Direction,
@@ -227,27 +236,35 @@ function completeZodNode(
     keywords[name] ??= value;
   }
 
-  // Zod would drop functions from the metadata of a schema.
+  // Zod drops functions from the export, so replace each one with a name.
   if ("x-equality" in keywords) {
     keywords["x-equality"] = functions.nameEquality(keywords["x-equality"]);
   }
 }
 
-/** Splits an object schema into the schema of one property and the rest. */
-export function takeProperty(
-  schema: JsonObject,
-  name: string,
-): { rest: JsonObject; taken: JsonObject | undefined } {
+/** An object schema, split into one property and everything else. */
+export interface SplitSchema {
+  /** The object schema without the property. */
+  rest: JsonObject;
+  /** The schema of the property, if the object declares it. */
+  property?: JsonObject;
+}
+
+/**
+ * Splits an object schema into the schema of the property `name` and the rest.
+ * Each part keeps `$defs` if it needs them.
+ */
+export function takeProperty(schema: JsonObject, name: string): SplitSchema {
   const { $defs, ...root } = schema;
-  const [rest, taken] = splitProperty(root, name, toRecord($defs));
+  const { rest, property } = splitProperty(root, name, toRecord($defs));
 
   return {
     rest: withDefinitions(rest, $defs),
-    taken: taken && withDefinitions(taken, $defs),
+    property: property && withDefinitions(property, $defs),
   };
 }
 
-/** Adds `$defs` to a part of a schema that has references. */
+/** Adds `$defs` to `schema` if it contains a `$ref` at any depth. */
 function withDefinitions(schema: JsonObject, $defs: unknown): JsonObject {
   const hasReferences = JSON.stringify(schema).includes('"$ref"');
   if (!hasReferences || !isRecord($defs)) return schema;
@@ -255,54 +272,66 @@ function withDefinitions(schema: JsonObject, $defs: unknown): JsonObject {
   return { ...schema, $defs };
 }
 
-/** Finds a property in a schema or its `allOf`. Returns `[rest, property]`. */
+/**
+ * Splits off the property `name`, from the schema itself or else from the first
+ * member of its `allOf` that declares it. Follows references into `defs`.
+ */
 function splitProperty(
-  unresolved: JsonObject,
+  schemaOrReference: JsonObject,
   name: string,
   defs: JsonObject,
-): [JsonObject, JsonObject | undefined] {
-  const schema = resolveReference(unresolved, defs);
+): SplitSchema {
+  const schema = resolveReference(schemaOrReference, defs);
   if (Object.hasOwn(toRecord(schema.properties), name)) {
     return splitOwnProperty(schema, name, defs);
   }
 
-  const parts = toArray(schema.allOf);
-  for (const [index, part] of parts.entries()) {
-    if (!isRecord(part)) continue;
+  const members = toArray(schema.allOf);
+  for (const [index, member] of members.entries()) {
+    if (!isRecord(member)) continue;
 
-    const [rest, taken] = splitProperty(part, name, defs);
-    if (taken) return [{ ...schema, allOf: parts.with(index, rest) }, taken];
+    const { rest, property } = splitProperty(member, name, defs);
+    if (!property) continue;
+
+    const allOf = members.with(index, rest);
+    return { rest: { ...schema, allOf }, property };
   }
 
-  return [schema, undefined];
+  return { rest: schema };
 }
 
-/** Splits off a property that `schema` declares directly. */
+/**
+ * Splits off a property that `schema` declares directly. The property's schema
+ * is returned with its reference resolved and without its `null` alternative.
+ */
 function splitOwnProperty(
   schema: JsonObject,
   name: string,
   defs: JsonObject,
-): [JsonObject, JsonObject] {
-  const { [name]: property, ...properties } = toRecord(schema.properties);
-  const rest: JsonObject = { ...schema, properties };
+): SplitSchema {
+  const { [name]: declared, ...otherProperties } = toRecord(schema.properties);
+  const rest: JsonObject = { ...schema, properties: otherProperties };
 
-  const resolved = resolveReference(toRecord(property), defs);
-  const taken = unwrapNullable(resolved, defs);
+  const resolved = resolveReference(toRecord(declared), defs);
+  const property = unwrapNullable(resolved, defs);
 
   const required = toArray(schema.required);
   if (required.includes(name)) {
     rest.required = required.filter((other) => other !== name);
   } else {
-    // The fields of an optional object are optional too.
-    delete taken.required;
+    // The whole property may be absent, so none of its fields is required.
+    delete property.required;
   }
 
-  return [rest, taken];
+  return { rest, property };
 }
 
 const DEFINITION_PREFIX = "#/$defs/";
 
-/** Resolves `$ref`, keeping its sibling keywords. */
+/**
+ * Replaces a top-level `$ref` with its definition, repeatedly. Keywords beside
+ * the `$ref` take precedence. Stops at a circular or unknown reference.
+ */
 function resolveReference(schema: JsonObject, defs: JsonObject): JsonObject {
   const seen = new Set<string>();
   let resolved = schema;
@@ -320,20 +349,22 @@ function resolveReference(schema: JsonObject, defs: JsonObject): JsonObject {
   }
 }
 
-/** Returns the key in `$defs` that a reference points to, if any. */
+/** Returns `Rule` for `#/$defs/Rule`, and `undefined` for other references. */
 function parseDefinitionName($ref: unknown): string | undefined {
   if (typeof $ref !== "string" || !$ref.startsWith(DEFINITION_PREFIX)) {
     return undefined;
   }
 
-  // A JSON Pointer escapes slashes and tildes.
+  // A JSON Pointer writes `/` as `~1` and `~` as `~0`.
   const pointer = decodeURIComponent($ref.slice(DEFINITION_PREFIX.length));
   return pointer.replaceAll("~1", "/").replaceAll("~0", "~");
 }
 
 /**
- * Copies a schema, and unwraps it if it is an `anyOf` with one non-null branch.
- * Otherwise, removes `"null"` from a list in `type`.
+ * Returns a copy of a schema without its `null` alternative. Both
+ * `{ anyOf: [{ type: "object" }, { type: "null" }] }` and
+ * `{ type: ["object", "null"] }` become `{ type: "object" }`. An `anyOf` with
+ * several other branches is left unchanged.
  */
 function unwrapNullable(schema: JsonObject, defs: JsonObject): JsonObject {
   const { anyOf, ...siblings } = schema;

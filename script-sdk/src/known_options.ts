@@ -17,7 +17,8 @@ export const COMPONENT_OPTIONS = [
 ] as const;
 
 /**
- * Returns the keys of `options` that are not in `validNames`, with `prefix`.
+ * Returns the keys of `options` that are not in `validNames`. Prepends `prefix`
+ * to each, so that a nested option is reported by its full path.
  */
 export function findUnknownOptions(
   options: unknown,

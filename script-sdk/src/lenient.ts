@@ -22,7 +22,11 @@ import {
   unwrap,
 } from "./zod_structure.ts";
 
-/** Applies defaults and transforms where possible; keeps invalid parts. */
+/**
+ * Parses `value` without failing. If it is invalid, parses each of its parts
+ * instead: valid parts get their defaults and transforms, and invalid parts are
+ * kept.
+ */
 export async function parseLeniently(
   schema: Schema,
   value: unknown,
@@ -30,6 +34,7 @@ export async function parseLeniently(
   const parsed = await tryParse(schema, value);
   if (parsed) return parsed.value;
 
+  // Only a Zod schema has a definition that describes its parts.
   const resolved = await resolveBranch(schema, value);
   const def = getDefinition(resolved);
   if (!def || value === undefined || value === null) return value;
@@ -47,7 +52,7 @@ export async function parseLeniently(
     return Object.assign({}, left, right);
   }
 
-  if (!describesContainer(def, value)) return revive(def.type, value);
+  if (!describesContainer(def, value)) return reviveFromJson(def.type, value);
   return await parseChildren(def, value);
 }
 
@@ -61,8 +66,11 @@ function parseChildren(def: Definition, container: object): Promise<unknown> {
   return mapChildren(container, parseChild, getDeclaredFields(def));
 }
 
-/** Restores a value whose type JSON does not have. */
-function revive(type: string, value: unknown): unknown {
+/**
+ * Converts a JSON value back to the `Date`, `bigint`, `Set` or `Map` that the
+ * Zod type `type` expects. Returns any other value unchanged.
+ */
+function reviveFromJson(type: string, value: unknown): unknown {
   switch (type) {
     case "date":
       return typeof value === "string" ? new Date(value) : value;
@@ -89,7 +97,11 @@ export async function parseOutput(
   return await preferStored(stored, parsed);
 }
 
-/** Takes the parts of `parsed` that `stored` lacks or has as the same JSON. */
+/**
+ * Merges a stored value with the result of parsing it again. `parsed` supplies
+ * missing parts (defaults) and parts with the same JSON (such as a `Date`). Any
+ * other difference may come from a repeated transform, so `stored` wins.
+ */
 function preferStored(stored: unknown, parsed: unknown): unknown {
   if (stored === undefined || isSameJson(stored, parsed)) return parsed;
   if (!isContainer(stored) || !isContainer(parsed)) return stored;
@@ -103,8 +115,11 @@ function preferStored(stored: unknown, parsed: unknown): unknown {
 
 /**
  * Converts props that a method returned to the format that users write.
- * Transforms cannot be inverted, so each part that equals the same part of
- * `counterpart.output` is taken from `counterpart.input`.
+ *
+ * Transforms cannot be inverted, so this relies on `counterpart`: the same
+ * props as the user wrote them (`input`) and as the schema parsed them
+ * (`output`). If `"1h"` was parsed to `3600`, a returned `3600` becomes `"1h"`
+ * again.
  */
 export async function toInput(
   schema: Schema | undefined,
@@ -118,6 +133,7 @@ export async function toInput(
     return await convertUndeclaredChildren(value, counterpart);
   }
 
+  // The value may be in the input format already, with another spelling.
   const parsed = await tryParse(schema, value);
   const isUnchanged = parsed && isSameJson(parsed.value, counterpart.output);
   if (isUnchanged) return counterpart.input;
@@ -126,7 +142,11 @@ export async function toInput(
   return await convertChangedValue(schema, value, counterpart, parsed);
 }
 
-/** Converts a value that differs from its counterpart. */
+/**
+ * Converts a returned value that differs from `counterpart.output` to the
+ * format that users write. `parsed` is the result of parsing `value`, if it is
+ * valid.
+ */
 async function convertChangedValue(
   schema: Schema,
   value: NonNullable<unknown>,
@@ -143,12 +163,14 @@ async function convertChangedValue(
   const alternative = await findAlternative(schema, value, counterpart);
   if (alternative) return alternative.input;
 
+  // Unlike a plain transform, a Zod codec can be inverted.
   if (def?.reverseTransform) return await encode(resolved, value);
 
   if (!isContainer(value)) {
-    // Normalisation such as `trim` is safe to apply; other transforms are not.
-    const isNormalized = parsed && await parsesToItself(schema, parsed.value);
-    return isNormalized ? parsed.value : value;
+    // Apply a transform only if repeating it changes nothing, as with `trim`,
+    // because the result will be parsed again.
+    const isIdempotent = parsed && await parsesToItself(schema, parsed.value);
+    return isIdempotent ? parsed.value : value;
   }
 
   // In a pipe, the end that is not a transform describes the container.
@@ -166,7 +188,10 @@ async function convertChangedValue(
   );
 }
 
-/** Converts the children of a container whose structure `def` describes. */
+/**
+ * Applies {@linkcode toInput} to each field or element of `container`, with its
+ * schema from `def`. Drops those that have no schema.
+ */
 function convertDeclaredChildren(
   def: Definition,
   container: object,
@@ -184,8 +209,9 @@ function convertDeclaredChildren(
 }
 
 /**
- * Converts the children of any other container, except those that `parsed`
- * lacks.
+ * Applies {@linkcode toInput} to each field or element of a container whose
+ * children have no schemas. If the `parsed` container is given, drops the
+ * fields that parsing removed.
  */
 function convertUndeclaredChildren(
   container: object,
@@ -203,7 +229,11 @@ function convertUndeclaredChildren(
   });
 }
 
-/** Matches the elements of a list by content, and other children by key. */
+/**
+ * Creates a function that finds the part of `counterpart` for a child of
+ * `container`. A server may reorder a list, so its elements are matched by
+ * content. Fields and tuple elements are matched by key.
+ */
 function createCounterpartFinder(
   container: object,
   counterpart: Translation,
@@ -224,7 +254,10 @@ async function parsesToItself(
   return parsed !== undefined && isSameJson(parsed.value, value);
 }
 
-/** Finds an alternative that `schema` parses to `value`. */
+/**
+ * Searches `alternatives`, the same field in the other elements of an array,
+ * for one whose input `schema` parses to `value`.
+ */
 async function findAlternative(
   schema: Schema,
   value: unknown,
@@ -288,23 +321,33 @@ async function resolveBranch(schema: Schema, value: unknown): Promise<Schema> {
   return branches[scores.indexOf(bestScore)];
 }
 
+/** The scores of a union branch that do not come from counting fields. */
+const BRANCH_SCORE = {
+  valid: Infinity,
+  wrongDiscriminator: -1,
+  wrongType: -Infinity,
+} as const;
+
 /**
- * Rates how well a branch of a union matches a value. A valid value scores
- * highest. Other containers score one point for each declared field they have.
+ * Rates how well a branch of a union matches a value; higher is better. An
+ * invalid object of the right type scores one point for each declared field
+ * that it has.
  */
 async function scoreBranch(branch: Schema, value: unknown): Promise<number> {
-  if (await tryParse(branch, value)) return Infinity;
+  if (await tryParse(branch, value)) return BRANCH_SCORE.valid;
 
   const def = getDefinition(branch);
-  if (!def || !describesContainer(def, value)) return -Infinity;
+  if (!def || !describesContainer(def, value)) return BRANCH_SCORE.wrongType;
 
   let presentFieldCount = 0;
   for (const [key, field] of Object.entries(def.shape ?? {})) {
     const child = getChild(value, key);
 
-    // A literal field with another value selects another branch.
-    const isTag = getDefinition(unwrap(field))?.type === "literal";
-    if (isTag && !await tryParse(field, child)) return -1;
+    // A literal field, such as `kind: "tcp"`, identifies its branch.
+    const isDiscriminator = getDefinition(unwrap(field))?.type === "literal";
+    if (isDiscriminator && !await tryParse(field, child)) {
+      return BRANCH_SCORE.wrongDiscriminator;
+    }
 
     if (child !== undefined) presentFieldCount++;
   }

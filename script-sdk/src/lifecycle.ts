@@ -26,23 +26,26 @@ export interface Lifecycle {
 /**
  * The script's own methods, for each wrapper that the library put around them.
  */
-const sources = new WeakMap<object, object>();
+const methodsByWrapper = new WeakMap<object, object>();
 
 /** Records that `wrapper` calls the script's `methods`, and returns it. */
 export function registerWrapper<T extends object>(
   methods: object,
   wrapper: T,
 ): T {
-  sources.set(wrapper, methods);
+  methodsByWrapper.set(wrapper, methods);
   return wrapper;
 }
 
 /** Returns the methods as the script wrote them. */
 export function unwrapMethods(methods: object): object {
-  return sources.get(methods) ?? methods;
+  return methodsByWrapper.get(methods) ?? methods;
 }
 
-/** Returns the ways in which a resource differs from the full lifecycle. */
+/**
+ * Reports which of `read`, `update` and `delete` a resource lacks, and whether
+ * it sets `alwaysPlan`. Omits each field that has nothing to report.
+ */
 export function describeLifecycle(
   methods: object,
   alwaysPlan?: boolean,
@@ -76,11 +79,20 @@ export function getLifecycleWarnings(
     );
   }
 
-  const { missingMethods } = describeLifecycle(methods);
-  if (missingMethods === undefined) return warnings;
+  return [...warnings, ...getUnknownMethodWarnings(methods)];
+}
 
-  // An unknown method may be a misspelling of a missing one.
+/**
+ * Returns a warning for each method that may be a misspelling of a missing one.
+ * If no method is missing, unknown methods are assumed to be helpers.
+ */
+function getUnknownMethodWarnings(methods: object): string[] {
+  const { missingMethods } = describeLifecycle(methods);
+  if (missingMethods === undefined) return [];
+
   const missing = missingMethods.map((name) => `\`${name}\``).join(" or ");
+
+  const warnings: string[] = [];
   for (const [name, value] of Object.entries(methods)) {
     if (typeof value !== "function" || KNOWN_METHODS.includes(name)) continue;
     warnings.push(

@@ -14,6 +14,8 @@ export async function* lines(
   let pieces: string[] = [];
   for await (const chunk of readable) {
     const text = decoder.decode(chunk, { stream: true });
+
+    // The text up to the first line break continues the current line.
     const [continuation, ...lineStarts] = text.split("\n");
     pieces.push(continuation);
 
@@ -23,6 +25,7 @@ export async function* lines(
     }
   }
 
+  // The stream may end without a line break.
   pieces.push(decoder.decode());
   const lastLine = trimCarriageReturn(pieces.join(""));
   if (lastLine !== "") yield lastLine;

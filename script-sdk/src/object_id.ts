@@ -11,7 +11,8 @@
 export type ObjectId = string | number | bigint;
 
 /**
- * Converts an ID to its stored format. Returns `undefined` if it is invalid.
+ * Converts an ID to a string. Returns `undefined` unless it is a non-empty
+ * string, a finite number or a `bigint`.
  */
 export function normalizeId(id: unknown): string | undefined {
   if (typeof id === "string" && id !== "") return id;

@@ -75,7 +75,10 @@ export abstract class Provider {
     serveSoon(this, options);
   }
 
-  /** Dispatches a protocol request. */
+  /**
+   * Handles a protocol request. `configure` stores the provider's configuration
+   * for later calls; any other request goes to the method of the same name.
+   */
   async [dispatch](
     method: string,
     params: unknown,
@@ -97,12 +100,14 @@ export abstract class Provider {
 
   /**
    * Calls a method with a new context, and adds its warnings to the response.
+   * A thrown `DiagnosticsError` becomes a response with diagnostics.
    */
   async #call(
     method: string,
     params: PlainObject,
     caller: Caller,
   ): Promise<PlainObject> {
+    // A request with `nextProps` names this field `nextWriteOnlyProps`.
     const writeOnly = params.writeOnlyProps ?? params.nextWriteOnlyProps;
     const { context, warnings } = createContext(caller, {
       // The protocol sends `null` for no props, but scripts expect `undefined`.
@@ -118,7 +123,7 @@ export abstract class Provider {
         return withWarnings({ diagnostics: error.diagnostics }, warnings);
       }
 
-      // A JSON-RPC error cannot carry diagnostics.
+      // A JSON-RPC error cannot carry diagnostics, so log the warnings instead.
       for (const { summary, detail } of warnings) {
         console.error(`warning: ${summary}: ${detail}`);
       }

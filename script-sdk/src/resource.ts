@@ -293,13 +293,15 @@ export class ResourceProvider<TProps, TState = void, TID = string>
     const capabilities = describeLifecycle(methods, options?.alwaysPlan);
     const ownMethods = unwrapMethods(methods);
     const warnings = getLifecycleWarnings(ownMethods, options?.alwaysPlan);
-    const facts = { ...capabilities, warnings };
 
-    super({
-      // Only schemas, if there are any, check these types at run time.
-      ...createResourceMethods(methods as AnyResource),
-      ...createSchemaMethods("resource", schemas, options, facts),
-    }, options);
+    // Only schemas, if there are any, check the script's types at run time.
+    const resourceMethods = createResourceMethods(methods as AnyResource);
+    const schemaMethods = createSchemaMethods("resource", schemas, options, {
+      ...capabilities,
+      warnings,
+    });
+
+    super({ ...resourceMethods, ...schemaMethods }, options);
     this[lifecycle] = capabilities;
   }
 }
@@ -308,7 +310,8 @@ export class ResourceProvider<TProps, TState = void, TID = string>
 type AnyResource = ResourceMethods<any, any, any>;
 
 /**
- * Returns the schemas to describe. Only a resource with `list` has criteria.
+ * Adjusts the schema of the search criteria to the script: a script without
+ * `list` has none, and a script with `list` accepts any object by default.
  */
 function completeSchemas(
   script: AnyResource,
@@ -334,6 +337,7 @@ function createResourceMethods(script: AnyResource): Methods {
   };
 }
 
+/** Calls `create`. Its ID reaches the host even if the outputs are invalid. */
 async function handleCreate(
   script: AnyResource,
   params: PlainObject,
@@ -348,6 +352,9 @@ async function handleCreate(
   });
 }
 
+/**
+ * Calls `read`, and passes the stored state and the revision in its context.
+ */
 async function handleRead(
   script: AnyResource,
   params: PlainObject,
@@ -365,6 +372,7 @@ async function handleRead(
   return toStateResponse(returned);
 }
 
+/** Calls `update`, and responds with the new state. */
 async function handleUpdate(
   script: AnyResource,
   params: PlainObject,
@@ -390,6 +398,7 @@ async function handleUpdate(
   return withDiagnostics(toStateFields(value), diagnostics);
 }
 
+/** Calls `delete`, and reports completion unless it returns an error. */
 async function handleDelete(
   script: AnyResource,
   params: PlainObject,
@@ -402,6 +411,7 @@ async function handleDelete(
   return toDoneResponse(returned);
 }
 
+/** Calls `modifyPlan`, with `null` for each argument that the plan lacks. */
 async function handleModifyPlan(
   script: AnyResource,
   params: PlainObject,
@@ -427,6 +437,7 @@ async function handleModifyPlan(
   return toPlanResponse(returned, params.currentSensitiveState);
 }
 
+/** Calls `migrateState`, and responds with the converted attributes. */
 async function handleMigrateState(
   script: AnyResource,
   params: PlainObject,
@@ -442,6 +453,7 @@ async function handleMigrateState(
   return { attributes };
 }
 
+/** Calls `list`, and responds with one page of objects. */
 async function handleList(
   script: AnyResource,
   params: PlainObject,
@@ -456,29 +468,43 @@ async function handleList(
     cursor,
   };
 
+  const returned = await script.list(props ?? {}, query, context);
+  const read = query.includeObject
+    ? createObjectReader(script, context)
+    : undefined;
+  return await toListResponse(returned, read);
+}
+
+/** Creates the function that calls `read` for the objects of one page. */
+function createObjectReader(
+  script: AnyResource,
+  context: CallContext,
+): ObjectReader {
   // No write separates the reads of one page, so they share a revision.
   const revision = crypto.randomUUID();
-  const read: ObjectReader = async (id) => {
-    const readContext = { ...context, state: null, revision };
-    const result = await script.read?.(String(id), null, readContext);
-    return toStateResponse(result);
-  };
 
-  const returned = await script.list(props ?? {}, query, context);
-  const reader = query.includeObject ? read : undefined;
-  return await toListResponse(returned, reader);
+  return async (id) => {
+    const readContext = { ...context, state: null, revision };
+    const returned = await script.read?.(String(id), null, readContext);
+    return toStateResponse(returned);
+  };
 }
 
 /** Reads the props and state of a listed object. */
 type ObjectReader = (id: unknown) => Promise<PlainObject>;
 
-/** Converts the return value of `list` to a response. */
+/**
+ * Converts the return value of `list`, an array or a page, to a response. If
+ * given, `read` completes the items that have only an ID.
+ */
 async function toListResponse(
   returned: unknown,
   read?: ObjectReader,
 ): Promise<PlainObject> {
   const page = Array.isArray(returned) ? { objects: returned } : returned;
   const { rest, diagnostics } = takeDiagnostics(page);
+
+  // `list` has returned only diagnostics, or nothing.
   if (!isRecord(rest)) return withDiagnostics({}, diagnostics);
 
   const objects: PlainObject[] = [];
@@ -495,18 +521,19 @@ async function toListedObject(
   item: unknown,
   read?: ObjectReader,
 ): Promise<PlainObject> {
-  const { state, ...object }: PlainObject = isRecord(item)
-    ? item
-    : { id: item };
+  const object: PlainObject = isRecord(item) ? item : { id: item };
+  const { state, ...fields } = object;
 
-  const hasOnlyId = object.id != null && object.props == null && state == null;
+  const hasOnlyId = fields.id != null && fields.props == null && state == null;
   if (!read || !hasOnlyId) {
-    return { ...toStateFields(state), ...omitUndefined(object) };
+    return { ...toStateFields(state), ...omitUndefined(fields) };
   }
 
-  const readResponse = await read(object.id);
-  if (readResponse.exists === false) return omitUndefined(object);
-  return { ...readResponse, ...omitUndefined(object) };
+  // An object that was deleted after `list` returned it keeps its bare entry.
+  const readResponse = await read(fields.id);
+  if (readResponse.exists === false) return omitUndefined(fields);
+
+  return { ...readResponse, ...omitUndefined(fields) };
 }
 
 /** Converts the return value of `create` or `read` to a response. */
@@ -527,8 +554,9 @@ function toPlanResponse(
   const { rest, diagnostics } = takeDiagnostics(returned);
   if (hasError(diagnostics)) return { diagnostics };
 
-  // Secrets cannot be planned, so they stay unknown until apply. The host never
-  // sees a new one, and must be told that it requires an update.
+  // The response omits planned secrets, which stay unknown until apply. The
+  // host therefore cannot see that a secret changes, so request the update
+  // here.
   const { plannedState, ...response } = toRecord(rest);
   const [state, secrets] = splitSensitive(plannedState);
   if (hasNewSecret(secrets, storedSecrets)) response.requiresUpdate = true;

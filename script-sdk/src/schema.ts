@@ -105,7 +105,11 @@ export interface Parsed {
   issues: Diagnostic[];
 }
 
-/** Parses a value and returns its issues. A transform may still throw. */
+/**
+ * Parses a value. Returns issues as diagnostics instead of throwing, and
+ * ignores those about unknown values. An error thrown by a transform still
+ * propagates.
+ */
 export async function parse(check: Check): Promise<Parsed> {
   const { schema, value, root, reserved, unknownPaths = [] } = check;
 
@@ -127,14 +131,18 @@ export async function parse(check: Check): Promise<Parsed> {
 
 type Result = { value: unknown } | { issues: readonly Issue[] };
 
-/** Preserves a protocol field that the schema does not declare. */
+/**
+ * Corrects the `result` of validating `value` for a schema that does not
+ * declare the reserved field `name`, such as `writeOnly`. Such a schema either
+ * rejects the field or strips it, but the field must pass through unchanged.
+ */
 async function preserveReservedField(
   schema: Schema,
   value: Record<string, unknown>,
   name: string,
   result: Result,
 ): Promise<Result> {
-  const { [name]: reserved, ...others } = value;
+  const { [name]: reservedValue, ...otherFields } = value;
 
   if ("issues" in result) {
     // An issue inside the field shows that the schema declares it.
@@ -144,13 +152,13 @@ async function preserveReservedField(
     if (isDeclared) return result;
 
     // A strict schema may have rejected only the field itself.
-    result = await validate(schema, others);
+    result = await validate(schema, otherFields);
     if ("issues" in result) return result;
   }
 
   const parsed = result.value;
-  if (!isRecord(parsed) || Object.hasOwn(parsed, name)) return result;
-  return { value: { ...parsed, [name]: reserved } };
+  const lacksField = isRecord(parsed) && !Object.hasOwn(parsed, name);
+  return lacksField ? { value: { ...parsed, [name]: reservedValue } } : result;
 }
 
 /** Validates a value through whichever interface the schema has. */
@@ -162,6 +170,7 @@ async function validate(schema: Schema, value: unknown): Promise<Result> {
   return { value: result.value };
 }
 
+/** Validates a value with a Zod-style schema, asynchronously if possible. */
 async function safeParse(
   schema: SafeParseSchema & { safeParseAsync?: SafeParseSchema["safeParse"] },
   value: unknown,
@@ -174,6 +183,7 @@ async function safeParse(
   return { value: result.data };
 }
 
+/** Returns the path of an issue as strings. A step is a key or `{ key }`. */
 function getIssuePath(issue: Issue): string[] {
   const steps = issue.path ?? [];
 
@@ -189,6 +199,7 @@ function pathsOverlap(left: readonly Step[], right: readonly Step[]): boolean {
   return common.every((step, index) => String(step) === String(right[index]));
 }
 
+/** Converts an issue to an error. Only an issue below `root` gets a path. */
 function toDiagnostic(issue: Issue, root: Check["root"]): Diagnostic {
   const path = getIssuePath(issue);
   const hasPath = root !== undefined && path.length > 0;

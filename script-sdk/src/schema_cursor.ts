@@ -22,7 +22,7 @@ export class SchemaCursor {
     return cursor;
   }
 
-  /** Returns the values of a keyword. The items of an array count as values. */
+  /** Collects the values of a keyword from all schemas, flattening arrays. */
   getAll(keyword: string): unknown[] {
     const schemas = [...this.#schemas.keys()];
     return schemas.flatMap((schema) => schema[keyword] ?? []);
@@ -73,7 +73,10 @@ export class SchemaCursor {
     return child;
   }
 
-  /** Adds a schema, and all schemas that it combines or refers to. */
+  /**
+   * Adds a schema, and all schemas that it combines or refers to. `root` is the
+   * document in which references are resolved.
+   */
   #add(schema: unknown, root: unknown): void {
     if (!isRecord(schema) || this.#schemas.has(schema)) return;
     this.#schemas.set(schema, root);
@@ -85,6 +88,7 @@ export class SchemaCursor {
     }
 
     if (typeof $ref === "string") {
+      // For example, `#/$defs/Node` becomes `["$defs", "Node"]`.
       const path = $ref.split("/").slice(1);
       this.#add(getAtPath(root, path), root);
     }

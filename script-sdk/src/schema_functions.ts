@@ -41,13 +41,17 @@ export class SchemaFunctions {
     return Promise.all(results);
   }
 
-  /** Replaces the functions in an `x-equality` value with their names. */
+  /**
+   * Registers each function in an `x-equality` rule or list of rules, and
+   * replaces it with a reference such as `{ function: "0" }`.
+   */
   nameEquality(equality: unknown): unknown {
     if (Array.isArray(equality)) {
       return equality.map((rule) => this.nameEquality(rule));
     }
     if (typeof equality !== "function") return equality;
 
+    // A function keeps its name when a schema is exported again.
     let name = this.#comparisons.get(equality);
     if (name === undefined) {
       const equals = equality as Callback;
@@ -58,14 +62,18 @@ export class SchemaFunctions {
     return { function: name };
   }
 
-  /** Runs `convert` and returns its JSON Schema, with names for functions. */
+  /**
+   * Exports `schema` as JSON Schema by calling `convert`. Registers its default
+   * and equality functions, and replaces them with their names.
+   */
   extract(schema: unknown, convert: () => unknown): JsonObject {
     const exportSchema = (): JsonObject => this.#nameComparisons(convert());
 
     const isZod = getDefinition(schema) !== undefined;
     if (isZod) return this.#exportWithPlaceholders(schema, exportSchema);
 
-    // In other libraries, a default that varies between exports is a function.
+    // Other libraries call a default function during the export, so the only
+    // sign of one is a default that differs between two exports.
     const first = exportSchema();
     const second = exportSchema();
     this.#nameVaryingDefaults(first, second, exportSchema);
@@ -99,25 +107,27 @@ export class SchemaFunctions {
     root: unknown,
     exportSchema: () => JsonObject,
   ): JsonObject {
-    const getters = this.#replaceZodDefaults(root);
+    const originalGetters = this.#replaceZodDefaults(root);
 
     try {
       const json = JSON.stringify(exportSchema());
       return JSON.parse(json, liftPlaceholder);
     } finally {
-      for (const [def, getter] of getters) {
+      for (const [def, getter] of originalGetters) {
         Object.defineProperty(def, "defaultValue", getter);
       }
     }
   }
 
   /**
-   * Replaces default functions with placeholders, and returns their getters.
+   * Registers the defaults in a Zod schema, and overwrites each default
+   * function with a placeholder such as `{ "x-default-function": "0" }`.
+   * Returns the original `defaultValue` getters, which the caller must restore.
    */
   #replaceZodDefaults(root: unknown): Map<Definition, PropertyDescriptor> {
     const getters = new Map<Definition, PropertyDescriptor>();
 
-    // Derived schemas can share a definition.
+    // Derived schemas can share a definition. Visit each definition only once.
     const schemas = collectSchemas(root);
     const schemasByDefinition = Map.groupBy(schemas, getDefinition);
     for (const [def, [schema]] of schemasByDefinition) {
@@ -126,7 +136,8 @@ export class SchemaFunctions {
       const getter = Object.getOwnPropertyDescriptor(def, "defaultValue");
       if (!getter?.get) continue;
 
-      // Named even if constant: names must not depend on permissions.
+      // Register constants too. Names are indexes that must be the same in
+      // every process, but `hasFunctionDefault` can depend on permissions.
       const name = this.#add(() => def.defaultValue);
       if (!hasFunctionDefault(schema)) continue;
 
@@ -138,7 +149,11 @@ export class SchemaFunctions {
     return getters;
   }
 
-  /** Replaces the defaults in `first` that differ in `second` with names. */
+  /**
+   * Compares the same part of two exports. In `first`, replaces each `default`
+   * that differs with the name of a function that computes a new value.
+   * `exportAgain` returns that part of a fresh export.
+   */
   #nameVaryingDefaults(
     first: unknown,
     second: unknown,
@@ -155,6 +170,7 @@ export class SchemaFunctions {
         continue;
       }
 
+      // Register constants too, so that names do not depend on the comparison.
       const name = this.#add(exportChild);
       if (!isSameJson(firstChild, secondChild)) {
         Reflect.deleteProperty(first, key);
@@ -186,7 +202,10 @@ async function tryEquals(
   }
 }
 
-/** A JSON reviver that turns a placeholder in `default` into a keyword. */
+/**
+ * A JSON reviver that turns `{ default: { "x-default-function": "0" } }` into
+ * `{ "x-default-function": "0" }`.
+ */
 function liftPlaceholder(_key: string, schema: unknown): unknown {
   const placeholder = getChild(schema, "default");
   const name = getChild(placeholder, DEFAULT_FUNCTION);
@@ -212,7 +231,7 @@ function hasFunctionDefault(schema: unknown): boolean {
     const json = toCanonicalJson(first.value);
     if (json === "[]" || json === "{}") return false;
 
-    // The lack of a copy only counts if this version of Zod copies constants.
+    // Some versions of Zod copy nothing, so test a known constant as a control.
     const constantSchema = (schema as { default?: Callback }).default?.(0);
     return !first.copied && readDefault(constantSchema).copied;
   } catch {
@@ -221,7 +240,11 @@ function hasFunctionDefault(schema: unknown): boolean {
   }
 }
 
-/** Reads a default, and observes the type test with which Zod starts a copy. */
+/**
+ * Reads the default of a Zod schema, and reports whether Zod copied it. Zod
+ * starts a copy by passing the value to `Array.isArray`, so this function spies
+ * on `Array.isArray` during the read.
+ */
 function readDefault(schema: unknown): { value: unknown; copied: boolean } {
   const { isArray } = Array;
   const testedValues: unknown[] = [];

@@ -35,7 +35,12 @@ const TESTING = Symbol.for("denobridge.testing");
 const COLLECTING = Symbol.for("denobridge.collecting");
 
 /** The methods whose responses cannot have diagnostics. */
-const PLAIN_METHODS = ["configure", "evaluate", "migrateState", "schema"];
+const METHODS_WITHOUT_DIAGNOSTICS = [
+  "configure",
+  "evaluate",
+  "migrateState",
+  "schema",
+];
 
 /** Client libraries often fill the default of ten frames with their own. */
 const STACK_TRACE_LIMIT = 50;
@@ -53,7 +58,10 @@ export function disableConcurrencyByDefault(): void {
   concurrentByDefault = false;
 }
 
-/** Serves a provider once the script's modules have all been evaluated. */
+/**
+ * Serves a provider once the script's modules have all been evaluated. During
+ * schema collection, passes the provider to the collector instead.
+ */
 export function serveSoon(provider: Provider, options: ProviderOptions): void {
   const collect = Reflect.get(globalThis, COLLECTING);
   if (typeof collect === "function") {
@@ -101,13 +109,14 @@ async function serve(
   const handler: Handler = async (method, params, incoming) => {
     if (method === "health") return handleHealth(provider, options, params);
     if (method === "shutdown") {
+      // Not awaited, because `shutDown` waits for this response.
       shutDown(connection);
       return {};
     }
 
     const caller = createHostCaller(connection, incoming);
     const response = await provider[dispatch](method, params, caller);
-    if (PLAIN_METHODS.includes(method)) return response;
+    if (METHODS_WITHOUT_DIAGNOSTICS.includes(method)) return response;
 
     return withWarnings(response as PlainObject, takeUncaughtErrors());
   };
@@ -137,12 +146,21 @@ function handleHealth(
 
   return {
     ok: true,
-    concurrent: options.concurrent ?? concurrentByDefault,
-    exclusive: options.concurrent === false ? true : undefined,
+    ...describeConcurrency(options.concurrent),
     configure: true,
     cancel: true,
     ...provider[lifecycle],
   };
+}
+
+/** Converts the `concurrent` option to the fields of a `health` response. */
+function describeConcurrency(
+  concurrent: boolean | undefined,
+): { concurrent: boolean; exclusive?: true } {
+  // Only an explicit opt-out also forbids parallel calls in other processes.
+  if (concurrent === false) return { concurrent: false, exclusive: true };
+
+  return { concurrent: concurrent ?? concurrentByDefault };
 }
 
 /** Exits after responding to all pending requests. */

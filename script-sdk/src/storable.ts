@@ -15,7 +15,11 @@ import { getMessage } from "./thrown.ts";
 /** The fields of a response that hold outputs, and their names in a script. */
 const OUTPUT_FIELDS = { state: "state", sensitiveState: "state.sensitive" };
 
-/** Converts the result of `create`, and reports its ID if that fails. */
+/**
+ * Runs `convert` on behalf of a `create` that has `returned` a result. If it
+ * throws, first reports the ID in that result, so that the host still tracks
+ * the new object.
+ */
 export async function reportIdOnError<T>(
   returned: unknown,
   context: CreateContext,
@@ -50,8 +54,9 @@ export function withStorableOutputs(response: PlainObject): PlainObject {
 }
 
 /**
- * Returns `value` without the fields that JSON cannot hold, and adds an error
- * to `diagnostics` for each. Drops any other unserializable value entirely.
+ * Drops the parts of `value` that JSON cannot hold, and adds an error to
+ * `diagnostics` for each. An object loses only the affected top-level fields;
+ * any other value becomes `undefined`. Errors refer to the value as `path`.
  */
 function dropUnstorable(
   value: unknown,

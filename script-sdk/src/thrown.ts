@@ -29,11 +29,13 @@ export function getMessage(thrown: unknown): string {
   try {
     if (isObject(thrown)) return formatObject(thrown);
 
+    // On their own, these values would make an empty or confusing message.
     if (thrown === undefined || thrown === null || thrown === "") {
       return `The script threw ${JSON.stringify(thrown)}`;
     }
     return String(thrown);
   } catch {
+    // A getter or a proxy has thrown.
     return "The script threw a value that cannot be read";
   }
 }
@@ -51,6 +53,7 @@ export function getCauses(thrown: unknown): string[] {
     // A getter failed. Report the causes that were found before it.
   }
 
+  // The first entry is `thrown` itself.
   const causes = [...seen].slice(1, MAX_CAUSES + 1);
   return causes.map(formatCause);
 }
@@ -102,7 +105,10 @@ function formatError(name: unknown, text: string): string {
   return parts.join(": ");
 }
 
-/** Formats the fields of an object that explain an error. */
+/**
+ * Formats the fields of an object that explain an error, for example as
+ * `status: 400, errors: too long; not unique`. Returns `""` if it has none.
+ */
 export function formatExplanation(thrown: Record<string, unknown>): string {
   const parts: string[] = [];
 
@@ -114,7 +120,10 @@ export function formatExplanation(thrown: Record<string, unknown>): string {
   return parts.join(", ");
 }
 
-/** Returns the strings, numbers and messages in a value or a list of values. */
+/**
+ * Returns the non-empty strings and finite numbers in a value or a list of
+ * values. An object stands for its `message`.
+ */
 function extractMessages(field: unknown): string[] {
   const items = Array.isArray(field) ? field : [field];
   const messages: string[] = [];

@@ -14,7 +14,10 @@ export interface Translation {
   alternatives?: Translation[];
 }
 
-/** Returns the counterpart of an object's field or a tuple's element. */
+/**
+ * Narrows a translation to one field or tuple element. Keeps only the
+ * alternatives in which parsing has changed that child.
+ */
 export function getChildCounterpart(
   parent: Translation,
   key: string | number,
@@ -36,33 +39,38 @@ function isTransformed({ input, output }: Translation): boolean {
 }
 
 /**
- * Creates a function that finds the counterparts of array elements by content,
- * because a server may reorder and modify them. Among equally good matches,
- * position decides.
+ * Creates a function that pairs each element of an array from the server with
+ * an element of the stored array `parent`. It compares content, because a
+ * server may reorder and modify elements. `key` is the element's index, which
+ * decides among equally good matches.
  */
 export function createElementFinder(
   parent: Translation,
 ): (element: unknown, key: string) => Translation {
   const { input, output, alternatives: otherArrays = [] } = parent;
-  const elements = splitElements({ input, output });
-  const alternatives = [...elements, ...otherArrays.flatMap(splitElements)];
+  const storedElements = splitElements({ input, output });
+  const otherElements = otherArrays.flatMap(splitElements);
+  const alternatives = [...storedElements, ...otherElements];
 
   const unmatched = new Map<Translation, Set<string>>();
-  for (const element of elements) {
-    const leaves = collectLeaves(element.output);
-    unmatched.set(element, new Set(leaves));
+  for (const stored of storedElements) {
+    const leaves = collectLeaves(stored.output);
+    unmatched.set(stored, new Set(leaves));
   }
 
   return (element, key) => {
-    const samePosition = elements[Number(key)];
+    const samePosition = storedElements[Number(key)];
     const match = takeBestMatch(unmatched, element, samePosition);
     return { input: match?.input, output: match?.output, alternatives };
   };
 }
 
 /**
- * Removes and returns the candidate that shares the most leaves with `element`.
- * Returns `samePosition` if none shares any.
+ * Removes and returns the candidate that is most similar to `element`.
+ * `candidates` maps each one to its {@linkcode collectLeaves | leaves}.
+ *
+ * `samePosition` wins a tie. If no candidate is similar at all, returns
+ * `samePosition` and removes nothing.
  */
 function takeBestMatch(
   candidates: Map<Translation, Set<string>>,
@@ -71,33 +79,40 @@ function takeBestMatch(
 ): Translation | undefined {
   const elementLeaves = collectLeaves(element);
   let best = samePosition;
-  let bestScore = 0;
+  let bestSimilarity = 0;
 
   for (const [candidate, candidateLeaves] of candidates) {
-    const sharedLeaves = elementLeaves.filter((leaf) =>
-      candidateLeaves.has(leaf)
-    );
-    const leafCount = elementLeaves.length + candidateLeaves.size;
-    const score = sharedLeaves.length / leafCount;
-
-    const winsTie = score === bestScore && candidate === samePosition;
-    if (score > bestScore || winsTie) {
+    const similarity = measureSimilarity(elementLeaves, candidateLeaves);
+    const winsTie = similarity === bestSimilarity && candidate === samePosition;
+    if (similarity > bestSimilarity || winsTie) {
       best = candidate;
-      bestScore = score;
+      bestSimilarity = similarity;
     }
   }
 
-  if (best && bestScore > 0) candidates.delete(best);
+  if (best && bestSimilarity > 0) candidates.delete(best);
   return best;
 }
 
+/**
+ * Returns the number of leaves that two values share, relative to their
+ * combined size. With a plain count, a large value that merely contains the
+ * other one would score as high as an exact match.
+ */
+function measureSimilarity(left: string[], right: Set<string>): number {
+  const shared = left.filter((leaf) => right.has(leaf));
+  return shared.length / (left.length + right.size);
+}
+
+/** Splits the translation of an array into one for each element. */
 function splitElements(parent: Translation): Translation[] {
   if (!Array.isArray(parent.output)) return [];
   return parent.output.map((_, index) => getChildCounterpart(parent, index));
 }
 
 /**
- * Lists the scalars in a value with their paths, ignoring case and array order.
+ * Lists the leaves of a value: its scalars with their paths, in lowercase and
+ * without array indexes. `{ tags: ["A", 1] }` has `.tags="a"` and `.tags=1`.
  */
 function collectLeaves(value: unknown, path = ""): string[] {
   if (!isContainer(value)) {

@@ -20,6 +20,7 @@ export function containUncaughtErrors(): void {
   addEventListener("error", (event) => recordError(event, event.error));
 }
 
+/** Stops an uncaught error from ending the process, and queues its message. */
 function recordError(event: Event, thrown: unknown): void {
   // The script has handled the error itself.
   if (event.defaultPrevented) return;

@@ -17,7 +17,9 @@ export function toCanonicalJson(value: unknown): string | undefined {
   return JSON.stringify(value, sortKeys);
 }
 
-/** A JSON replacer that sorts the keys of objects and maps. */
+/**
+ * Like {@linkcode jsonReplacer}, but also sorts the keys of objects and maps.
+ */
 function sortKeys(key: string, value: unknown): unknown {
   const json = jsonReplacer(key, value);
   if (!isRecord(value) || !isRecord(json)) return json;
@@ -99,8 +101,10 @@ export function mapValues<T>(
 }
 
 /**
- * Maps the elements of an array, or the fields of an object and `extraKeys`.
- * Fields that map to `undefined` are omitted.
+ * Copies an array or object, mapping its elements or fields concurrently.
+ *
+ * For an object, `map` is also called for each of `extraKeys`, even if the
+ * object lacks it. Fields that map to `undefined` are omitted.
  */
 export async function mapChildren(
   value: object,

@@ -28,15 +28,13 @@ export function joinSensitive(plain: unknown, sensitive: unknown): unknown {
   return attachField(plain, "sensitive", sensitive);
 }
 
-/**
- * Adds `part` to an object as the field `name`, unless it is nullish, which
- * strict schemas would reject. A nullish `value` counts as an empty object, or
- * becomes `null` if there is nothing to add.
- */
-function attachField(value: unknown, name: string, part: unknown): unknown {
-  if (part === null || part === undefined) return value ?? null;
-  if (value === null || value === undefined) return { [name]: part };
-  return isRecord(value) ? { ...value, [name]: part } : value;
+/** Returns a copy of the object `value` with `field` added under `name`. */
+function attachField(value: unknown, name: string, field: unknown): unknown {
+  // Strict schemas would reject the extra key, even with a nullish value.
+  if (field === null || field === undefined) return value ?? null;
+
+  const object = value ?? {};
+  return isRecord(object) ? { ...object, [name]: field } : value;
 }
 
 /** Splits a value into its plain fields and its `sensitive` field. */
@@ -68,7 +66,10 @@ export function omitUndefined(fields: PlainObject): PlainObject {
   return Object.fromEntries(definedEntries);
 }
 
-/** Separates the diagnostics from a method's return value. */
+/**
+ * Separates the diagnostics from a method's return value. `rest` is `undefined`
+ * if the method has returned only diagnostics.
+ */
 export function takeDiagnostics(
   returned: unknown,
 ): { rest: unknown; diagnostics: Diagnostic[] } {
@@ -80,8 +81,12 @@ export function takeDiagnostics(
 }
 
 /**
- * Extracts a returned value. Alongside diagnostics, the value is either the
- * field `name` or all the remaining fields.
+ * Splits a method's return value into its value and its diagnostics. A value
+ * that comes with diagnostics may be wrapped in the field `name`. For the name
+ * `state`, both of these have the value `{ size: 1 }`:
+ *
+ * - `{ size: 1, diagnostics: [warning] }`
+ * - `{ state: { size: 1 }, diagnostics: [warning] }`
  */
 export function takeValue(
   returned: unknown,

@@ -92,18 +92,24 @@ export class ZodResourceProvider<
   ) {
     // Without a state schema, the later arguments move up by one.
     const hasState = isSchema(stateSchemaOrMethods);
-    const state = hasState ? stateSchemaOrMethods as Schema : undefined;
+    const stateSchema = hasState ? stateSchemaOrMethods as Schema : undefined;
     const methodsArg = hasState ? methodsOrOptions : stateSchemaOrMethods;
     const optionsArg = hasState ? lastOptions : methodsOrOptions;
-
-    const methods = methodsArg as AnyResource;
     const options = optionsArg as ZodResourceOptions | undefined;
-    const getFixes = () => options?.fixes;
 
-    super(createCheckedResource(propsSchema, state, methods, getFixes), {
-      ...options,
-      schema: { ...options?.schema, props: propsSchema, state },
-    });
+    const checkedMethods = createCheckedResource(
+      propsSchema,
+      stateSchema,
+      methodsArg as AnyResource,
+      () => options?.fixes,
+    );
+    const schema = {
+      ...options?.schema,
+      props: propsSchema,
+      state: stateSchema,
+    };
+
+    super(checkedMethods, { ...options, schema });
   }
 }
 
@@ -135,14 +141,17 @@ export class ZodDatasourceProvider<
     methods: DatasourceProviderMethods<Infer<TProps>, Infer<TResult>>,
     options?: Omit<DatasourceOptions, "schema">,
   ) {
-    super({
+    const checkedMethods: typeof methods = {
       async read(input, context) {
         const props = await parseProps(propsSchema, input);
         const returned = await methods.read(props as Infer<TProps>, context);
         const result = await parseReturnedResult(returned, resultSchema);
         return result as Infer<TResult>;
       },
-    }, { ...options, schema: { props: propsSchema, result: resultSchema } });
+    };
+    const schema = { props: propsSchema, result: resultSchema };
+
+    super(checkedMethods, { ...options, schema });
   }
 }
 
@@ -171,15 +180,15 @@ export class ZodEphemeralResourceProvider<
     >,
     options?: Omit<EphemeralResourceOptions, "schema">,
   ) {
-    super(
-      createCheckedEphemeral(
-        propsSchema,
-        resultSchema,
-        privateDataSchema,
-        methods as AnyEphemeral,
-      ),
-      { ...options, schema: { props: propsSchema, result: resultSchema } },
+    const checkedMethods = createCheckedEphemeral(
+      propsSchema,
+      resultSchema,
+      privateDataSchema,
+      methods as AnyEphemeral,
     );
+    const schema = { props: propsSchema, result: resultSchema };
+
+    super(checkedMethods, { ...options, schema });
   }
 }
 
@@ -192,12 +201,14 @@ export class ZodActionProvider<TProps extends Schema>
     methods: ActionProviderMethods<Infer<TProps>>,
     options?: Omit<ActionOptions, "schema">,
   ) {
-    super({
+    const checkedMethods: typeof methods = {
       async invoke(input, progress, context) {
         const props = await parseProps(propsSchema, input);
         return await methods.invoke(props as Infer<TProps>, progress, context);
       },
-    }, { ...options, schema: { props: propsSchema } });
+    };
+
+    super(checkedMethods, { ...options, schema: { props: propsSchema } });
   }
 }
 
@@ -205,6 +216,7 @@ export class ZodActionProvider<TProps extends Schema>
 // deno-lint-ignore no-explicit-any
 type AnyEphemeral = EphemeralResourceProviderMethods<any, any, any>;
 
+/** Whether a value is a Zod-style schema or a Standard Schema. */
 function isSchema(value: unknown): value is Schema {
   // ArkType's schemas are functions.
   if (typeof value === "function") return "~standard" in value;
@@ -233,6 +245,7 @@ async function parseReturnedResult(
   return { result, diagnostics };
 }
 
+/** Parses the private data of an ephemeral resource, if there is any. */
 async function parsePrivateData(
   schema: Schema,
   value: unknown,
@@ -241,12 +254,15 @@ async function parsePrivateData(
   return await parseOrThrow({ schema, value });
 }
 
-/** Parses the private data in the return value of `open` or `renew`. */
-async function parseLease<T>(schema: Schema, lease: T): Promise<T> {
-  if (!isRecord(lease) || lease.privateData == null) return lease;
+/** Returns the return value of `open` or `renew` with parsed private data. */
+async function withParsedPrivateData<T>(
+  schema: Schema,
+  returned: T,
+): Promise<T> {
+  if (!isRecord(returned) || returned.privateData == null) return returned;
 
-  const privateData = await parsePrivateData(schema, lease.privateData);
-  return { ...lease, privateData };
+  const privateData = await parsePrivateData(schema, returned.privateData);
+  return { ...returned, privateData };
 }
 
 /** Wraps `methods` so that they receive and return parsed values. */
@@ -260,22 +276,24 @@ function createCheckedEphemeral(
     async open(input, context) {
       const props = await parseProps(propsSchema, input);
       const returned = await methods.open(props, context);
-      const lease = await parseLease(privateDataSchema, returned);
+      const opened = await withParsedPrivateData(privateDataSchema, returned);
 
-      const { rest } = takeDiagnostics(lease);
-      if (!isRecord(rest)) return lease;
+      // There is no result to parse if `open` has returned only diagnostics.
+      const { rest } = takeDiagnostics(opened);
+      if (!isRecord(rest)) return opened;
 
       const result = await parseResult(resultSchema, rest.result);
-      return { ...lease, result };
+      return { ...opened, result };
     },
   };
 
+  // An optional method that the script lacks must stay absent.
   const { renew, close } = methods;
   if (renew) {
     checked.renew = async (storedData, context) => {
       const privateData = await parsePrivateData(privateDataSchema, storedData);
       const returned = await renew.call(methods, privateData, context);
-      return await parseLease(privateDataSchema, returned);
+      return await withParsedPrivateData(privateDataSchema, returned);
     };
   }
 

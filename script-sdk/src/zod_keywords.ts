@@ -8,14 +8,17 @@ import type { Direction } from "./json_schema.ts";
 import { parse, type Schema } from "./schema.ts";
 import { getDefinition, getMetadata } from "./zod_structure.ts";
 
-/** Returns the keywords to add to a schema that does not set them itself. */
+/**
+ * Returns the `x-` keywords that a Zod schema implies, as name-value pairs:
+ * those inside a pipe, and an equality rule for an input that rewrites strings.
+ */
 export function getImpliedKeywords(
   schema: Schema,
   direction: Direction,
 ): [string, unknown][] {
   const keywords = collectPipeKeywords(schema);
 
-  // Inputs that reach the script as the same string are no change.
+  // With `trim()`, for example, editing "a" to "a " must not plan an update.
   if (direction === "input" && rewritesStrings(schema)) {
     const equals = (left: unknown, right: unknown): Promise<boolean> =>
       parseToSameString(schema, left, right);
@@ -65,10 +68,12 @@ function rewritesStrings(schema: Schema): boolean {
   const def = getDefinition(schema);
   if (def === undefined) return false;
 
+  // `z.string().transform(...)` is a pipe whose input is a string.
   const isStringPipe = getDefinition(def.in)?.type === "string";
   if (isStringPipe) return true;
   if (def.type !== "string") return false;
 
+  // Zod implements `trim`, `toLowerCase` and the like as "overwrite" checks.
   const checks = def.checks ?? [];
   return checks.some((check) => getDefinition(check)?.check === "overwrite");
 }

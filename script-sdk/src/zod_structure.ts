@@ -61,6 +61,7 @@ export function getDefinition(schema: unknown): Definition | undefined {
 
 /** Removes wrappers such as `optional`, `default` and `lazy`. */
 export function unwrap(schema: Schema): Schema {
+  // Only `lazy` keeps its inner schema outside its definition.
   const inner = getDefinition(schema)?.innerType ??
     getInternals(schema)?.innerType;
   return inner ? unwrap(inner) : schema;
@@ -81,6 +82,7 @@ export function getChildSchema(
   const otherField = def.valueType ?? def.catchall;
   const child = tupleItem ?? def.element ?? otherField;
 
+  // A strict object has `never` as the schema of its undeclared fields.
   if (getDefinition(child)?.type === "never") return undefined;
   return child;
 }

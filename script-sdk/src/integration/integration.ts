@@ -104,6 +104,9 @@ export class Integration {
     return null;
   }
 
+  /**
+   * Calls the hook for a protocol method. A hook that returns nothing passes.
+   */
   async #handleEvent(
     method: string,
     event: unknown,
@@ -123,6 +126,7 @@ export class Integration {
     return result ?? pass();
   }
 
+  /** Runs the script's `initialize`, and responds with the subscribed hooks. */
   async #handleInitialize(initialize: Initialize, log: Log): Promise<unknown> {
     if (initialize.protocol_version !== PROTOCOL_VERSION) {
       throw new Error(
@@ -152,12 +156,16 @@ export class Integration {
     return { initialize, settings: initialize.settings, log };
   }
 
+  /** Handles requests on stdin and stdout, and exits when the host is done. */
   async #serve(): Promise<void> {
     const log: Log = (level, message) => {
+      // Logging is best effort: a failed write must not crash the integration.
       connection.notify("log", { level, message }).catch(() => {});
     };
     const handler: Handler = async (method, params, { signal }) => {
       const response = await this[dispatch](method, params, signal, log);
+
+      // Not awaited, because `shutDown` waits for this response.
       if (method === "shutdown") shutDown(connection);
       return response;
     };

@@ -16,7 +16,9 @@ import { code, jsonReplacer, RpcError } from "../json_rpc.ts";
 import { normalizeId } from "../object_id.ts";
 import { dispatch, type PlainObject, type Provider } from "../provider.ts";
 
-/** For each key of `context.lock`, the end of the last call that wants it. */
+/**
+ * For each key of `context.lock`, a promise that all its calls have finished.
+ */
 const locks = new Map<string, Promise<unknown>>();
 
 /** Options for a test call. */
@@ -48,6 +50,9 @@ export class OperationFailed extends Error {
   }
 }
 
+/**
+ * Formats a diagnostic, for example as `error: Invalid (props.name): too long`.
+ */
 function formatDiagnostic(diagnostic: Diagnostic): string {
   const { severity, summary, detail, propPath } = diagnostic;
 
@@ -80,8 +85,7 @@ export async function call(
     finished.resolve();
   }
 
-  const exact = withExactIds(returned);
-  const response = roundTrip(exact) as PlainObject;
+  const response = roundTrip(stringifyBigIntIds(returned)) as PlainObject;
   if (isDiagnostics(response) && hasError(response.diagnostics)) {
     throw new OperationFailed(method, response);
   }
@@ -89,8 +93,8 @@ export async function call(
 }
 
 /**
- * Creates the caller for one call, which holds its lock until `finished`
- * resolves.
+ * Creates a stand-in for the host during one call. If the call acquires a lock,
+ * it holds the lock until `finished` resolves.
  */
 function createTestCaller(
   options: CallOptions,
@@ -122,14 +126,19 @@ function createTestCaller(
   };
 }
 
-/** Converts `bigint` IDs to strings, because parsing JSON would round them. */
-function withExactIds(response: unknown): unknown {
+/**
+ * Converts the `bigint` IDs of a response and its listed objects to strings,
+ * because parsing JSON would round them.
+ */
+function stringifyBigIntIds(response: unknown): unknown {
   if (!isRecord(response)) return response;
 
   const { id, objects } = response;
   const converted = { ...response };
   if (typeof id === "bigint") converted.id = normalizeId(id);
-  if (Array.isArray(objects)) converted.objects = objects.map(withExactIds);
+  if (Array.isArray(objects)) {
+    converted.objects = objects.map(stringifyBigIntIds);
+  }
 
   return converted;
 }

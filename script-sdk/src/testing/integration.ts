@@ -135,8 +135,15 @@ export async function startIntegration(
   );
 }
 
+/** Matches the hooks of the apply stage, such as `preApply`. */
+const APPLY_HOOK = /apply|InvokeAction/i;
+
+/** Matches the hooks about a managed resource, such as `postRefresh`. */
+const MANAGED_RESOURCE_HOOK = /Plan|Apply|Refresh/;
+
 const PROVIDER = "registry.terraform.io/hashicorp/example";
 
+/** Returns the run of a test event. `seq` is the number of the event. */
 function createDefaultRun(seq: number): Run {
   return {
     id: "test",
@@ -152,6 +159,7 @@ function createDefaultRun(seq: number): Run {
   };
 }
 
+/** Fills in the fields that a test has omitted from a resource. */
 function completeResource(overrides: Partial<Resource> = {}): Resource {
   const type = overrides.type ?? "example_server";
   const name = overrides.name ?? "web";
@@ -171,12 +179,11 @@ function completeResource(overrides: Partial<Resource> = {}): Resource {
   };
 }
 
-/** Fills in the fields that a test has omitted from an event. */
+/** Fills in the fields that a test has omitted from its `seq`th event. */
 function completeEvent(hook: Hook, seq: number, event: object): unknown {
   const partial: { run?: Partial<Run>; resource?: Partial<Resource> } = event;
 
-  const runsDuringApply = /apply|InvokeAction/i.test(hook);
-  const stage = runsDuringApply ? "apply" : "plan";
+  const stage = APPLY_HOOK.test(hook) ? "apply" : "plan";
   const run = { ...createDefaultRun(seq), stage, phase: stage, ...partial.run };
 
   // The events of a stage are not about a resource.
@@ -193,8 +200,7 @@ function completeEvent(hook: Hook, seq: number, event: object): unknown {
 function createDefaultFields(hook: Hook): Record<string, unknown> {
   const fields: Record<string, unknown> = {};
 
-  const isManagedResource = /Plan|Apply|Refresh/.test(hook);
-  if (isManagedResource) {
+  if (MANAGED_RESOURCE_HOOK.test(hook)) {
     fields.prior_state = null;
   } else {
     fields.config = {};

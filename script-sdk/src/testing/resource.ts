@@ -31,7 +31,10 @@ export interface Plan {
   warnings: Diagnostic[];
 }
 
+/** The fields of a stored object that hold its outputs. */
 const OUTPUTS = ["state", "sensitiveState"] as const;
+
+/** The fields of a stored object that have a schema. */
 const STORED_PARTS = ["props", ...OUTPUTS] as const;
 
 /** An object as a host stores it. */
@@ -115,7 +118,10 @@ export class ResourceUnderTest<
     return plan;
   }
 
-  /** Returns the plan, and the props with the defaults from `modifiedProps`. */
+  /**
+   * Plans a change, and calls `modifyPlan` if the script has it. `plannedProps`
+   * are `props` plus the defaults that `modifyPlan` has supplied.
+   */
   async #plan(
     props: TProps | null,
     unknownPaths?: (string | number)[][],
@@ -150,12 +156,16 @@ export class ResourceUnderTest<
     return { plan: { action, plannedState, warnings }, plannedProps };
   }
 
-  /** Decides how to apply `plannedProps` to an existing object. */
+  /**
+   * Decides whether an existing object is updated, replaced or left alone.
+   * `changes` is the response to `modifyPlan`.
+   */
   async #chooseAction(
     plannedProps: unknown,
     storedProps: unknown,
     changes: PlainObject,
   ): Promise<Plan["action"]> {
+    // The object was left behind by a failed `create`.
     if (this.#tainted) return "replace";
 
     const schema = await this.#fetchSchema();
@@ -177,7 +187,8 @@ export class ResourceUnderTest<
   }
 
   /**
-   * Whether a response to `modifyPlan` changes an object that was not edited.
+   * Whether a response to `modifyPlan` requests a change although no prop was
+   * edited, explicitly or by planning a new output. This needs `alwaysPlan`.
    */
   #requestsChange(changes: PlainObject): boolean {
     if (!this.#provider[lifecycle].alwaysPlan) return false;
@@ -222,7 +233,7 @@ export class ResourceUnderTest<
     if (plan.action === "create") await this.#create(appliedProps);
 
     assertPlannedState(plan.plannedState, this.#stored?.state);
-    await this.#checkRead();
+    await this.#refreshAfterApply();
     return plan;
   }
 
@@ -272,7 +283,8 @@ export class ResourceUnderTest<
   }
 
   /**
-   * Creates the object. After a failure, an object with an ID stays tainted.
+   * Calls `create` and stores the object. If the call fails after it has
+   * reported or returned an ID, stores the object as tainted and rethrows.
    */
   async #create(input: unknown): Promise<void> {
     const props = withoutWriteOnly(input);
@@ -291,6 +303,7 @@ export class ResourceUnderTest<
         );
       }
     } catch (error) {
+      // A response with error diagnostics can still contain an ID.
       if (error instanceof OperationFailed) {
         this.#storeCreated(props, error.answer);
       }
@@ -329,6 +342,8 @@ export class ResourceUnderTest<
       const rules = Rules.of(schema, part);
       after[part] = rules.mergeUpdate(before[part], response[part]);
     }
+
+    // The update has happened, so store it even if the check below fails.
     this.#stored = after;
 
     for (const part of OUTPUTS) {
@@ -359,8 +374,11 @@ export class ResourceUnderTest<
     return refreshed;
   }
 
-  /** Reads the object back after an apply, and throws if it has drifted. */
-  async #checkRead(): Promise<void> {
+  /**
+   * Reads the object back after an apply, and throws if it is missing or has
+   * drifted. Otherwise, stores the refreshed outputs and computed props.
+   */
+  async #refreshAfterApply(): Promise<void> {
     const stored = this.#requireStored();
     const refreshed = await this.#read();
     if (!refreshed) {
@@ -385,6 +403,7 @@ export class ResourceUnderTest<
     this.#stored = { ...refreshed, props };
   }
 
+  /** Calls a method, and records its progress messages and warnings. */
   async #call(
     method: string,
     params: PlainObject,
@@ -450,6 +469,7 @@ function getPlanType(
 
 /** Throws unless `state` has every value that `modifyPlan` has promised. */
 function assertPlannedState(plannedState: unknown, state: unknown): void {
+  // Outputs that were not planned may have any value.
   const expected = withDefaults(plannedState, state);
   if (isSameOnWire(expected, state)) return;
 

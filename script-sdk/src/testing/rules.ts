@@ -40,20 +40,17 @@ export class Rules {
     this.#isRequired = isRequired;
   }
 
-  /** Returns the rules of one part of a response to `schema`. */
-  static of(schema: PlainObject, part: string): Rules {
-    if (part !== "props") return new Rules(SchemaCursor.of(schema[part]));
+  /**
+   * Returns the rules for the props, state or sensitive state of a resource.
+   *
+   * @param schemas The resource's response to the `schema` method.
+   * @param part `"props"`, `"state"` or `"sensitiveState"`.
+   */
+  static of(schemas: PlainObject, part: string): Rules {
+    if (part !== "props") return new Rules(SchemaCursor.of(schemas[part]));
 
-    // A prop that is also an output is filled in by the server.
-    const propNames = SchemaCursor.of(schema.props).fields;
-    const outputs = SchemaCursor.of(schema.state, schema.sensitiveState);
-    const sharedNames = outputs.fields.filter((name) =>
-      propNames.includes(name)
-    );
-
-    const entries = sharedNames.map((name) => [name, { "x-computed": true }]);
-    const computed = { properties: Object.fromEntries(entries) };
-    return new Rules(SchemaCursor.of(schema.props, computed));
+    const overlay = createComputedPropsOverlay(schemas);
+    return new Rules(SchemaCursor.of(schemas.props, overlay));
   }
 
   /** Whether the configuration differs from the stored value. */
@@ -61,7 +58,10 @@ export class Rules {
     return this.#findDifferences(planned, stored).length > 0;
   }
 
-  /** Whether a recorded value that is marked `x-replaces` has changed. */
+  /**
+   * Whether a value that is marked `x-replaces` has changed. A value that was
+   * never stored, for example after an import, does not count.
+   */
   requiresReplacement(planned: unknown, stored: unknown): boolean {
     const differences = this.#findDifferences(planned, stored);
     return differences.some(({ rules, isUnrecorded }) =>
@@ -69,10 +69,13 @@ export class Rules {
     );
   }
 
-  /** Whether `read` found a difference that no equality rule can explain. */
+  /**
+   * Whether `read` has returned a value that differs from the stored one.
+   * Ignores values that have an equality function, which tests do not call.
+   */
   hasDrifted(stored: unknown, actual: unknown): boolean {
     for (const { rules } of this.#findDifferences(stored, actual)) {
-      // An equality function, which is not called here, appears as an object.
+      // In a schema, an equality function is an object: `{ function: "0" }`.
       const hasFunction = rules.#collectInherited("x-equality").some(isRecord);
       if (!hasFunction) return true;
     }
@@ -94,16 +97,16 @@ export class Rules {
     if (cursor.is("x-unreadable")) return stored;
 
     // An omitted field that must exist or cannot change was not removed.
-    if (returned == null && this.#parent) {
+    if (returned == null && !this.#isRoot) {
       const isFixed = cursor.is("x-replaces") || cursor.is("x-stable");
       const keepsStored = this.#isRequired || isFixed;
       return keepsStored ? stored : returned;
     }
 
-    return this.#merge("mergeRead", stored, returned);
+    return this.#mergeChildren("mergeRead", stored, returned);
   }
 
-  /** Adds the server's values for the top-level props that it chooses. */
+  /** Fills each omitted, computed top-level prop from `returnedProps`. */
   withComputedProps(props: unknown, returnedProps: unknown): unknown {
     if (!isRecord(props)) return props;
 
@@ -119,22 +122,29 @@ export class Rules {
   }
 
   /**
-   * Records the defaults of unreadable props, unless the object was imported.
+   * Fills in the schema's default for each omitted prop that is marked
+   * `x-unreadable`. `storedProps` is `undefined` for a new object.
    */
   withUnreadableDefaults(props: unknown, storedProps: unknown): unknown {
+    const isNewObject = storedProps === undefined;
     const defaults: [string, unknown][] = [];
 
     for (const key of this.#cursor.fields) {
       const field = this.#cursor.child(key);
       if (!field.is("x-unreadable") || field.default == null) continue;
 
-      const isRecorded = storedProps === undefined ||
-        getChild(storedProps, key) != null;
-      if (isRecorded) defaults.push([key, field.default]);
+      // An imported object has no stored value, and may not have the default.
+      const isStored = getChild(storedProps, key) != null;
+      if (isNewObject || isStored) defaults.push([key, field.default]);
     }
 
     if (defaults.length === 0) return props;
     return withDefaults(props, Object.fromEntries(defaults));
+  }
+
+  /** Whether these rules are for a whole object, and not a value inside it. */
+  get #isRoot(): boolean {
+    return this.#parent === undefined;
   }
 
   /** Whether the server or a function supplies an omitted value. */
@@ -152,43 +162,52 @@ export class Rules {
     if (this.#cursor.is("x-unreadable") && isEmpty(returned)) return stored;
 
     // An omitted field that must exist was not removed.
-    if (returned == null && this.#parent) {
+    if (returned == null && !this.#isRoot) {
       return this.#isRequired ? stored : returned;
     }
-    return this.#merge("mergeUpdate", stored, returned);
+    return this.#mergeChildren("mergeUpdate", stored, returned);
   }
 
-  /** Applies `method` to each field or element of `value`. */
-  #merge(
+  /**
+   * Merges each field or element of `returned` with its stored counterpart by
+   * calling `method`. Returns a scalar unchanged.
+   */
+  #mergeChildren(
     method: "mergeRead" | "mergeUpdate",
     stored: unknown,
-    value: unknown,
+    returned: unknown,
   ): unknown {
-    if (Array.isArray(value)) {
-      return value.map((item, index) => {
-        const storedItem = findPredecessor(stored, item, index);
+    if (Array.isArray(returned)) {
+      return returned.map((item, index) => {
+        const storedItem = findStoredElement(stored, item, index);
         return this.#child(index)[method](storedItem, item);
       });
     }
-    if (value != null && !isRecord(value)) return value;
+    if (returned != null && !isRecord(returned)) return returned;
 
     const entries: [string, unknown][] = [];
-    for (const key of collectKeys(value, stored)) {
-      const rules = this.#child(key);
-      const merged = rules[method](getChild(stored, key), getChild(value, key));
+    for (const key of collectKeys(returned, stored)) {
+      const storedField = getChild(stored, key);
+      const returnedField = getChild(returned, key);
+      const merged = this.#child(key)[method](storedField, returnedField);
       if (merged !== undefined) entries.push([key, merged]);
     }
 
-    if (value == null && entries.length === 0) return null;
+    // An absent object stays absent, unless it has kept a stored field.
+    if (returned == null && entries.length === 0) return null;
     return Object.fromEntries(entries);
   }
 
-  /** Finds the values that differ, at any depth. */
+  /**
+   * Finds the values that differ, at any depth, after applying defaults and
+   * equality rules.
+   */
   #findDifferences(expected: unknown, actual: unknown): Difference[] {
     // An omitted value accepts whatever the server or a function supplies.
     if (expected == null && this.#isComputed) return [];
     if (expected == null && actual == null) return [];
 
+    // A required or unreadable value is only absent if it was never stored.
     const cursor = this.#cursor;
     const isUnrecorded = actual == null &&
       (this.#isRequired || cursor.is("x-unreadable"));
@@ -202,14 +221,16 @@ export class Rules {
       actual = this.#alignElements(expected, actual);
     }
 
+    // A container is itself a difference only if its type or length differs.
     const nested = this.#findChildDifferences(expected, actual);
     if (this.#haveSameStructure(expected, actual)) return nested;
     return [{ rules: this, isUnrecorded: false }, ...nested];
   }
 
+  /** Finds the differences inside the fields or elements of two values. */
   #findChildDifferences(expected: unknown, actual: unknown): Difference[] {
     // The fields of an absent object are not required, except at the root.
-    const parentExists = actual != null || !this.#parent;
+    const parentExists = actual != null || this.#isRoot;
 
     return collectKeys(expected, actual).flatMap((key) => {
       const rules = this.#child(key, parentExists);
@@ -225,7 +246,7 @@ export class Rules {
     if (Array.isArray(left) && Array.isArray(right)) {
       return left.length === right.length;
     }
-    if (this.#parent) return isRecord(left) && isRecord(right);
+    if (!this.#isRoot) return isRecord(left) && isRecord(right);
 
     // At the root, an absent value counts as an empty object.
     return [left, right].every((value) => !value || isRecord(value));
@@ -244,7 +265,10 @@ export class Rules {
     return rules.some((rule) => areEqualByRule(String(rule), left, right));
   }
 
-  /** Sorts an unordered array, so that equal elements share a position. */
+  /**
+   * If the array is marked `unordered`, reorders `actual` so that each element
+   * is at the index of an equal element of `expected`, where there is one.
+   */
   #alignElements(expected: unknown[], actual: unknown[]): unknown[] {
     if (!this.#cursor.getAll("x-equality").includes("unordered")) return actual;
 
@@ -295,6 +319,19 @@ export class Rules {
   }
 }
 
+/**
+ * Creates a schema to apply on top of the props schema. It marks each prop that
+ * is also an output as `x-computed`, because the server fills such a prop in.
+ */
+function createComputedPropsOverlay(schemas: PlainObject): PlainObject {
+  const propNames = SchemaCursor.of(schemas.props).fields;
+  const outputs = SchemaCursor.of(schemas.state, schemas.sensitiveState);
+  const sharedNames = outputs.fields.filter((name) => propNames.includes(name));
+
+  const properties = sharedNames.map((name) => [name, { "x-computed": true }]);
+  return { properties: Object.fromEntries(properties) };
+}
+
 /** Whether two strings have the same normal form under an `x-equality` rule. */
 function areEqualByRule(rule: string, left: string, right: string): boolean {
   const normalize = NORMAL_FORMS[rule];
@@ -308,7 +345,10 @@ function areEqualByRule(rule: string, left: string, right: string): boolean {
   }
 }
 
-/** Completes a JSON value with the fields that only `defaults` has. */
+/**
+ * Fills the absent and null parts of a JSON value from `defaults`, at any
+ * depth. Arrays are completed element by element, and keep their length.
+ */
 export function withDefaults(value: unknown, defaults: unknown): unknown {
   if (defaults === undefined || defaults === null) return value;
   if (value === undefined || value === null) return defaults;
@@ -328,10 +368,11 @@ export function withDefaults(value: unknown, defaults: unknown): unknown {
 }
 
 /**
- * Finds the element of `stored` with the same `id` as `item`, or the same
- * `name` if either side has no IDs. Without names too, uses the same position.
+ * Finds the element of `stored` that corresponds to `item`. Compares by `id` if
+ * both sides have IDs, or else by `name` if both have names, or else by
+ * `index`.
  */
-function findPredecessor(
+function findStoredElement(
   stored: unknown,
   item: unknown,
   index: number,

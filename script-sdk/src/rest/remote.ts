@@ -29,11 +29,12 @@ import { collectSecrets } from "./secrets.ts";
 import { expand, type Parameters } from "./template.ts";
 
 /**
- * A concurrent change can move an item to a page that has already been read.
+ * How often a search lists the collection if the listing is incomplete. A
+ * concurrent change can move an item to a page that has already been read.
  */
 const LISTING_ATTEMPTS = 3;
 
-/** The result of a step. */
+/** The result of a step, which is a create, a read, an update or a delete. */
 export interface StepResult {
   /** The body without its wrapper, or the result of the step's function. */
   object: unknown;
@@ -65,6 +66,7 @@ export class Remote {
     this.fields = new Fields(layout.definition.fields, api.options.naming);
     addSecrets(api, collectSecrets(props, layout.props));
 
+    // Any prop that is a string, a number or a boolean can fill a placeholder.
     for (const [name, value] of Object.entries(props ?? {})) {
       const text = typeof value === "boolean"
         ? String(value)
@@ -99,12 +101,15 @@ export class Remote {
     return lag;
   }
 
-  /** Returns the object with another ID. */
+  /** Returns a `Remote` for another ID of the same resource. */
   withId(id: string, props: PlainObject | null = this.props): Remote {
     return new Remote(this.layout, this.api, this.context, props, id);
   }
 
-  /** Takes the lock of the API or the resource, if either has one. */
+  /**
+   * Waits for other changes that must not overlap with this one: all changes to
+   * an API without `concurrentWrites`, or those with the same `lock` key.
+   */
   async lock(): Promise<void> {
     const { baseUrl, concurrentWrites } = this.api.options;
 
@@ -118,14 +123,20 @@ export class Remote {
     await this.context.lock(`${baseUrl} ${key}`);
   }
 
-  /** Sends the request of a step, or calls its function. */
+  /**
+   * Runs a create, a read, an update or a delete. Calls the definition's
+   * function for that step if it has one, and otherwise sends the request.
+   */
   async run(name: StepName, input: StepInput = {}): Promise<StepResult> {
-    const request = this.#createStepRequest(input);
     const customStep = this.layout.definition[name];
-    if (typeof customStep === "function") {
-      return { object: await customStep(request) };
-    }
+    if (typeof customStep !== "function") return await this.#send(name, input);
 
+    const request = this.#createStepRequest(input);
+    return { object: await customStep(request) };
+  }
+
+  /** Sends the HTTP request of a step, and unwraps the response's object. */
+  async #send(name: StepName, input: StepInput): Promise<StepResult> {
     const step = this.layout.getStep(name);
     const headers = new Headers({ ...input.headers, ...step.headers });
     if (step.mergePatch && !headers.has("content-type")) {
@@ -133,12 +144,16 @@ export class Remote {
     }
 
     const path = expand(step.path, this.parameters);
-    const body = step.body ? await step.body(request) : input.body;
+    const body = step.body
+      ? await step.body(this.#createStepRequest(input))
+      : input.body;
+
     const response = await this.api.request(step.method, path, {
       body,
       headers: Object.fromEntries(headers),
       // The response is the only record of a new object's ID.
       abortable: name !== "create",
+      // The callers of a write inspect its `Location` themselves.
       followSeeOther: name === "read",
     });
 
@@ -149,7 +164,8 @@ export class Remote {
 
   /** Like `run`, but the object is `null` if it is missing. */
   async runUnlessMissing(name: StepName): Promise<StepResult> {
-    // A function may send other requests too, so its errors prove nothing.
+    // A function may request other objects too, so a 404 from it does not prove
+    // that this object is missing.
     if (typeof this.layout.definition[name] === "function") {
       return await this.run(name);
     }
@@ -174,6 +190,7 @@ export class Remote {
     const { object, response } = await this.runUnlessMissing("read");
     if (object === null) return { object };
 
+    // Some APIs report an error with a successful status.
     const failure = this.findFailure({ object, response });
     if (failure) throw new Error(`The read failed: ${failure}`);
     if (!isRecord(object)) {
@@ -186,8 +203,8 @@ export class Remote {
   }
 
   /**
-   * Like `find`, but tries a shared listing first. Only a new listing proves
-   * absence.
+   * Like `find`, but first looks in a listing that other reads share. That
+   * listing may be outdated, so an object that it lacks is looked up again.
    */
   async findListed(listings: SharedListings): Promise<PlainObject | null> {
     const listing = listings.get(
@@ -198,9 +215,9 @@ export class Remote {
     // If the listing fails, `find` reports the error for this call.
     const index = await listing.catch(() => undefined);
     const id = this.layout.toComparableId(this.parameters);
-    const listed = index?.get(id);
+    const listedObject = index?.get(id);
 
-    return listed ?? await this.find();
+    return listedObject ?? await this.find();
   }
 
   /** Returns a key that all objects in the same listing share. */
@@ -213,12 +230,17 @@ export class Remote {
       return expand(layout.listStep.path, parameters);
     }
 
-    // A function or a body may select the listing by any parent.
-    const parents = layout.id.names.slice(0, -1);
-    return JSON.stringify(parents.map((name) => parameters[name]));
+    // The path does not identify the listing: a function or a body may depend
+    // on any part of the ID but the last.
+    const parentNames = layout.id.names.slice(0, -1);
+    return JSON.stringify(parentNames.map((name) => parameters[name]));
   }
 
-  /** Yields the items of the collection, which are objects or names. */
+  /**
+   * Yields the items of the collection, which are objects or names. Set
+   * `provesAbsence` if an unlisted object will count as deleted, so that an
+   * incomplete listing throws.
+   */
   async *items({ provesAbsence = false } = {}): AsyncGenerator<Json> {
     const { list, emptyListStatus } = this.layout.definition;
     if (typeof list === "function") {
@@ -284,15 +306,15 @@ export class Remote {
   }
 
   /**
-   * Returns the ID that a response states. Parts that it lacks keep their known
-   * values.
+   * Returns the ID of an object from a response. Parts that the object lacks
+   * keep their current values. Returns `undefined` if a part has neither.
    */
   extractId(object: unknown): string | undefined {
     const parameters = { ...this.parameters };
 
     for (const name of this.layout.ownIdParts) {
-      const returned = normalizeId(this.fields.read(object, name));
-      const part = chooseIdPart(parameters[name], returned);
+      const returnedPart = normalizeId(this.fields.read(object, name));
+      const part = chooseIdPart(parameters[name], returnedPart);
       if (part === undefined) return undefined;
 
       parameters[name] = part;
@@ -302,21 +324,21 @@ export class Remote {
   }
 
   /**
-   * Returns the server's reason, if it reports an error with a successful
-   * status.
+   * Returns the server's explanation if a successful response has an error as
+   * its body, such as `{ ok: false, error: "Name taken" }`.
    */
   findFailure({ object, response }: StepResult): string | undefined {
     const body = object ?? response?.body;
     if (!isRecord(body) || !reportsError(body)) return undefined;
 
-    // The object itself may have a field such as `error`.
+    // A body with a declared field is the object, so its `error` is just data.
     const { id, propNames, state } = this.layout;
-    const names = [...id.names, ...propNames, ...state.fields];
-    const isObject = names.some((name) =>
+    const declaredNames = [...id.names, ...propNames, ...state.fields];
+    const hasDeclaredField = declaredNames.some((name) =>
       this.fields.read(body, name) !== undefined
     );
 
-    return isObject ? undefined : this.explain(body);
+    return hasDeclaredField ? undefined : this.explain(body);
   }
 
   /** Returns the explanation in a body, without secrets. */
@@ -347,8 +369,8 @@ export class Remote {
   }
 
   /**
-   * Whether the API only keeps a record of the object. `isDeleted` takes
-   * precedence over a `deleted` field.
+   * Whether an object that the API still returns is marked as deleted. Uses the
+   * definition's `isDeleted`, or else looks for `deleted: true`.
    */
   #isDeleted(object: PlainObject): boolean {
     const { definition, propNames, state } = this.layout;
@@ -361,8 +383,8 @@ export class Remote {
   }
 
   /**
-   * Yields the objects of the collection that exist, each with its comparable
-   * ID.
+   * Yields `[id, object]` for each item that is not marked as deleted. The ID
+   * is normalized by `Layout.toComparableId`.
    */
   async *#entries(
     { provesAbsence = false } = {},
@@ -378,12 +400,16 @@ export class Remote {
 
   /** Lists the collection, and indexes its objects by comparable ID. */
   async #buildIndex(): Promise<Index> {
-    // Of items with the same ID, the first one counts, as in a search.
     const entries = await Array.fromAsync(this.#entries());
+
+    // A map keeps the last duplicate. Reverse to keep the first, like `#search`.
     return new Map(entries.toReversed());
   }
 
-  /** Searches a new listing for the object. Returns `null` if it is missing. */
+  /**
+   * Lists the collection until it finds the object, and starts over if the
+   * listing is incomplete. Returns `null` if the object is missing.
+   */
   async #search(attempt = 1): Promise<PlainObject | null> {
     const targetId = this.layout.toComparableId(this.parameters);
     try {
@@ -398,7 +424,7 @@ export class Remote {
       return await this.#search(attempt + 1);
     }
 
-    // An anonymous user may see only part of the collection.
+    // With invalid credentials, an API may list only its public objects.
     await verifyCredentials(this.api).catch((cause) => {
       throw new Error(`The credentials may be wrong: ${cause.message}`);
     });
@@ -406,7 +432,10 @@ export class Remote {
   }
 }
 
-/** Prefers the part of an ID that the API has returned to the current one. */
+/**
+ * Chooses between the current and the returned value of one part of an ID. The
+ * returned value wins, unless it is a path and the current one is not.
+ */
 function chooseIdPart(
   currentPart: string | undefined,
   returnedPart: string | undefined,

@@ -31,12 +31,14 @@ import { updateObject } from "./update.ts";
 /** The setting in which `denobridge check` passes the fixes that it tries. */
 const TRIAL_SETTING = "denobridgeTrialFixes";
 
-/** What the methods of a resource share. */
-interface Binding {
+/** The state that the methods of a resource share. */
+interface SharedState {
   api: Api;
+  /** The definition as the script declares it. */
   definition: AnyDefinition;
+  /** Replaced when `denobridge check` passes fixes to try. */
   layout: Layout;
-  /** Whether `denobridge check` is the host. */
+  /** Whether `denobridge check` is running the script. */
   isTrial?: boolean;
 }
 
@@ -57,28 +59,34 @@ interface Binding {
  */
 export class RestResource<TProps extends Schema, TState = void>
   extends ResourceProvider<Infer<TProps>, StateOf<TState>> {
-  readonly #binding: Binding;
+  readonly #shared: SharedState;
 
   /** Starts handling requests once the script has finished loading. */
   constructor(api: Api, definition: RestDefinition<TProps, TState>) {
-    const untyped = definition as unknown as AnyDefinition;
-    const binding = { api, definition: untyped, layout: new Layout(untyped) };
+    const anyDefinition = definition as unknown as AnyDefinition;
+    const layout = new Layout(anyDefinition);
+    const shared = { api, definition: anyDefinition, layout };
 
-    const { props, state } = untyped;
-    const list = createListSchema(binding.layout.parents);
-    const getFixes = (): Fixes | undefined => binding.layout.definition.fixes;
+    const { props, state } = anyDefinition;
+    const list = createListSchema(layout.parents);
+
+    // Look the fixes up on each use, because `configure` may replace the layout.
+    const getFixes = (): Fixes | undefined => shared.layout.definition.fixes;
     const methods = createCheckedResource(
       props,
       state,
-      createRestMethods(binding),
+      createRestMethods(shared),
       getFixes,
     );
 
     super(methods, { ...definition, schema: { props, state, list } });
-    this.#binding = binding;
+    this.#shared = shared;
   }
 
-  /** Dispatches a protocol request. */
+  /**
+   * Dispatches a protocol request. Also applies the fixes in a `configure`
+   * request, and adds the REST details to the response to `schema`.
+   */
   override async [dispatch](
     method: string,
     params: unknown,
@@ -89,30 +97,33 @@ export class RestResource<TProps extends Schema, TState = void>
     const response = await super[dispatch](method, params, caller);
     if (method !== "schema") return response;
 
-    const { api, layout } = this.#binding;
+    const { api, layout } = this.#shared;
     return describeResource(api, layout, response as PlainObject);
   }
 
   /**
-   * Applies the fixes in a `configure` request, and returns the request without
-   * them.
+   * Rebuilds the layout with the fixes that `denobridge check` wants to try, if
+   * a `configure` request has any. Returns the parameters without that setting.
    */
   #applyTrialFixes(params: unknown): unknown {
     if (!isRecord(params) || !isRecord(params.config)) return params;
     if (!(TRIAL_SETTING in params.config)) return params;
 
-    const { [TRIAL_SETTING]: json, ...config } = params.config;
-    const binding = this.#binding;
-    binding.isTrial = true;
+    const { [TRIAL_SETTING]: fixesJson, ...config } = params.config;
+    const shared = this.#shared;
+    shared.isTrial = true;
 
-    const fixes = JSON.parse(String(json));
-    binding.layout = new Layout({ ...binding.definition, fixes });
+    const fixes = JSON.parse(String(fixesJson));
+    shared.layout = new Layout({ ...shared.definition, fixes });
 
     return { ...params, config };
   }
 }
 
-/** Returns the schema of the criteria of `list`, which name the parents. */
+/**
+ * Returns the schema of the arguments of `list`: a required string for each
+ * placeholder of the collection, such as `org` in `/orgs/{org}/teams`.
+ */
 function createListSchema(parents: string[]): JsonSchema {
   const entries = parents.map((name) => [name, { type: "string" }]);
   const properties = Object.fromEntries(entries);
@@ -121,8 +132,8 @@ function createListSchema(parents: string[]): JsonSchema {
 }
 
 /** Creates the resource methods that send the requests of a definition. */
-function createRestMethods(binding: Binding): AnyResource {
-  const { definition } = binding;
+function createRestMethods(shared: SharedState): AnyResource {
+  const { definition } = shared;
   const listings = new SharedListings();
 
   function createRemote(
@@ -130,7 +141,7 @@ function createRestMethods(binding: Binding): AnyResource {
     props: PlainObject | null,
     id?: string,
   ): Remote {
-    return new Remote(binding.layout, binding.api(context), context, props, id);
+    return new Remote(shared.layout, shared.api(context), context, props, id);
   }
 
   const methods: AnyResource = {
@@ -143,27 +154,7 @@ function createRestMethods(binding: Binding): AnyResource {
     delete: (id, props, _state, context) =>
       deleteObject(createRemote(context, props, id)),
     migrateState: definition.migrateState?.bind(definition),
-
-    async modifyPlan(id, planType, nextProps, currentProps, state, context) {
-      const changes = await definition.modifyPlan?.(
-        id,
-        planType,
-        nextProps,
-        currentProps,
-        state,
-        context,
-      );
-
-      const isUpdate = planType === "update" && !changes?.requiresReplacement;
-      if (!isUpdate || !nextProps || !currentProps) return changes;
-
-      // `denobridge check` needs to see the plans that would be refused.
-      if (binding.isTrial) return changes;
-
-      const plannedProps = changes?.modifiedProps ?? nextProps;
-      ensurePlannable(binding.layout, plannedProps, currentProps, context);
-      return changes;
-    },
+    modifyPlan: createModifyPlan(shared),
   };
 
   if (isListable(definition)) {
@@ -172,6 +163,33 @@ function createRestMethods(binding: Binding): AnyResource {
   }
 
   return methods;
+}
+
+/**
+ * Creates a `modifyPlan` method that calls the definition's own, and then
+ * checks that a planned update can be applied in place.
+ */
+function createModifyPlan(shared: SharedState): AnyResource["modifyPlan"] {
+  return async (id, planType, nextProps, currentProps, state, context) => {
+    const changes = await shared.definition.modifyPlan?.(
+      id,
+      planType,
+      nextProps,
+      currentProps,
+      state,
+      context,
+    );
+
+    const isUpdate = planType === "update" && !changes?.requiresReplacement;
+    if (!isUpdate || !nextProps || !currentProps) return changes;
+
+    // `denobridge check` needs to see the plans that would be refused.
+    if (shared.isTrial) return changes;
+
+    const plannedProps = changes?.modifiedProps ?? nextProps;
+    ensurePlannable(shared.layout, plannedProps, currentProps, context);
+    return changes;
+  };
 }
 
 /** By default, only a path with a placeholder belongs to a collection. */
@@ -188,7 +206,7 @@ async function readObject(
 ): Promise<ReadResult<PlainObject, unknown>> {
   const readsCollection = remote.layout.definition.read === "collection";
 
-  // Only reads with the same revision may share a listing.
+  // The revision changes with every write. Without one, a listing may be stale.
   const sharesListing = readsCollection && revision !== undefined;
   if (sharesListing) listings.setRevision(revision);
 
@@ -203,7 +221,10 @@ async function readObject(
   };
 }
 
-/** Lists the IDs of the objects below the parents in the props. */
+/**
+ * Lists the ID and name of up to `limit` objects. The props of `remote` fill
+ * the placeholders of the collection's path.
+ */
 async function listObjects(
   remote: Remote,
   limit: number | null,

@@ -8,13 +8,17 @@ import type { SchemaCursor } from "../schema_cursor.ts";
 import { isContainer } from "../values.ts";
 
 const REPLACEMENT = "(sensitive)";
+
+/** A URL such as `https://host/path?key=1`. Captures the part before `?`. */
 const URL_WITH_QUERY = /(https?:\/\/[^\s?]{0,2048})\?[^\s)]*/g;
-const CREDENTIAL =
+
+/** The end of a name such as `clientSecret` or `X-Api-Key`. */
+const CREDENTIAL_NAME =
   /(password|passphrase|secret|token|authorization|cookie|(api|access|private|secret)[_-]?key)$/i;
 
 /** Whether a field or header is likely to hold a credential. */
 export function isCredentialName(name: string): boolean {
-  return CREDENTIAL.test(name);
+  return CREDENTIAL_NAME.test(name);
 }
 
 /** Collects the non-empty strings in a value, at any depth. */
@@ -40,7 +44,10 @@ export function collectSecrets(
   });
 }
 
-/** Removes secrets in their usual encodings, and the queries of URLs. */
+/**
+ * Replaces secrets in their usual encodings with `(sensitive)`. Also removes
+ * the query of every URL, because it may hold a token.
+ */
 export function redact(text: string, secrets: readonly string[]): string {
   // A secret may contain a shorter one, so remove the longest first.
   const encodings = [...new Set(secrets.flatMap(getEncodings))];
@@ -52,14 +59,20 @@ export function redact(text: string, secrets: readonly string[]): string {
     parts = parts.flatMap((part) => part.split(encoding));
   }
 
-  return parts.join(REPLACEMENT).replace(URL_WITH_QUERY, "$1");
+  const redacted = parts.join(REPLACEMENT);
+  return redacted.replace(URL_WITH_QUERY, "$1");
 }
 
 /** Returns a secret as it appears in plain text, JSON, a URL and a form. */
 function getEncodings(secret: string): string[] {
-  const inJson = JSON.stringify(secret).slice(1, -1);
+  const quoted = JSON.stringify(secret);
+  const inJson = quoted.slice(1, -1);
+
+  // `encodeURIComponent` throws for a lone surrogate.
   const inUrl = encodeURIComponent(secret.toWellFormed());
-  const inForm = new URLSearchParams({ "": secret }).toString().slice(1);
+
+  const form = new URLSearchParams({ value: secret }).toString();
+  const inForm = form.slice("value=".length);
 
   return [secret, inJson, inUrl, inForm];
 }

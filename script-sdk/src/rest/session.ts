@@ -36,20 +36,49 @@ const RETRIED_STATUSES = [408, 429, 502, 503, 504];
 const READ_METHODS = ["GET", "HEAD"];
 const REDIRECT_STATUSES = [301, 302, 303, 307, 308];
 const PERMISSION_ERRORS = ["NotCapable", "PermissionDenied"];
+
+/** The start of a full URL, such as `https://`. */
 const HTTP_URL = /^https?:\/\//i;
 
 /** The start of a message from `fetch`, which repeats the URL. */
 const FETCH_ERROR_PREFIX = /^error sending request.*?\): /;
 
+/** Part of a network error such as `invalid peer certificate: Expired`. */
+const CERTIFICATE_ERROR = /certificate/i;
+
+/** How `fetch` and Node report that they could not open a connection. */
+const CONNECT_ERROR = /\(Connect\)|ECONNREFUSED/;
+
+/** The end of `/api/` or `/api//`. */
+const TRAILING_SLASHES = /\/+$/;
+
+/**
+ * The optional slash at the start of `/users` or `users`. Does not match an
+ * empty path or a bare query such as `?page=2`.
+ */
+const PATH_START = /^\/?(?=[^?])/;
+
+/** The start of `//users`. */
+const REPEATED_LEADING_SLASHES = /^\/{2,}/;
+
 const MAX_REDIRECTS = 5;
+const DEFAULT_MAX_BYTES = 64 * 2 ** 20;
+
+// Times are in milliseconds.
 const MAX_DELAY = 30_000;
 const DEFAULT_TIMEOUT = 300_000;
-const DEFAULT_MAX_BYTES = 64 * 2 ** 20;
 const TOKEN_TIMEOUT = 120_000;
 
 /** A request that received no complete response. */
 class NetworkError extends Error {
   override name = "NetworkError";
+}
+
+/** A request with its credentials. */
+interface AuthenticatedMessage {
+  message: Message;
+  /** Discards the OAuth2 access token, if the request uses one. */
+  discardToken?: () => void;
 }
 
 /** The state that all calls to one API share. */
@@ -59,6 +88,7 @@ export class Session {
   readonly #transport: Transport;
   readonly #credentials: Credentials;
 
+  /** Throws if the base URL, the certificate or a credential is invalid. */
   constructor(options: RestOptions) {
     const { baseUrl, caCertificate, maxResponseBytes = DEFAULT_MAX_BYTES } =
       options;
@@ -82,13 +112,17 @@ export class Session {
     return this.#credentials.secrets;
   }
 
-  /** Resolves a path below the base URL. A full URL is used as it is. */
+  /**
+   * Appends a path to the base URL, and sets the parameters of the base URL and
+   * of `query`. A full URL ignores the base URL, and only receives `query`.
+   */
   resolveUrl(path: string | URL, query: Query = {}): URL {
     if (HTTP_URL.test(String(path))) return applyQuery(new URL(path), query);
 
     const { origin, pathname, searchParams } = this.#base;
     const url = new URL(origin + joinPaths(pathname, String(path)));
-    return applyQuery(url, { ...Object.fromEntries(searchParams), ...query });
+    const baseQuery = Object.fromEntries(searchParams);
+    return applyQuery(url, { ...baseQuery, ...query });
   }
 
   /** Whether a URL's origin receives the credentials. */
@@ -114,45 +148,31 @@ export class Session {
       options.followSeeOther !== false;
     if (!followsSeeOther) return response;
 
-    // The write is done, so a later error must neither repeat it nor be mistaken
-    // for its status.
     const location = new URL(response.headers.get("location")!, response.url);
-    const errorPrefix = `${
-      describeRequest(method, url)
-    } returned status 303, but`;
     const { abortable } = options;
+    const pendingResult = this.request(
+      "GET",
+      location,
+      { abortable },
+      signal,
+      secrets,
+    );
 
-    let target: RestResponse;
-    try {
-      target = await this.request(
-        "GET",
-        location,
-        { abortable },
-        signal,
-        secrets,
-      );
-    } catch (error) {
-      if (error instanceof RestError) {
-        throw new Error(`${errorPrefix} ${error.message}`);
-      }
-      throw error;
-    }
-
-    if (isWebPage(target.body)) {
-      throw new Error(`${errorPrefix} its target is a web page`);
-    }
-    return target;
+    const write = describeRequest(method, url);
+    return await checkSeeOtherResult(pendingResult, write);
   }
 
+  /** Encodes a request, and collects the secrets that its errors must omit. */
   #createMessage(
     method: string,
     url: URL,
     options: RequestOptions,
     clientSecrets: string[],
   ): Message {
+    // An API may have its own type for JSON, such as `application/vnd.api+json`.
     const configuredHeaders = this.#getConfiguredHeaders(url);
-    const jsonType = findContentType(configuredHeaders);
-    const content = encodeBody(options, jsonType);
+    const jsonContentType = findContentType(configuredHeaders);
+    const content = encodeBody(options, jsonContentType);
 
     const defaultTimeout = this.#options.timeout ?? DEFAULT_TIMEOUT;
     const timeout = options.timeout ?? defaultTimeout;
@@ -173,7 +193,8 @@ export class Session {
   }
 
   /**
-   * Requests an access token in a session of its own, with other credentials.
+   * Posts to the OAuth2 token endpoint, and returns the response's body. Uses a
+   * separate session, because this one would wait for the token to authenticate.
    */
   async #requestToken(
     path: string,
@@ -207,6 +228,9 @@ export class Session {
     const { attempts = 5, delay = 500, maxRetryAfter = 300_000 } =
       this.#options.retry ?? {};
     const isIdempotent = options.idempotent ?? isIdempotentByDefault(message);
+
+    // Cancellation always prevents the next attempt. With `message.signal`, it
+    // also interrupts the one in progress.
     if (options.abortable !== false) message.signal = signal;
 
     for (let attempt = 1;; attempt++) {
@@ -222,7 +246,8 @@ export class Session {
         const serverDelay = error instanceof RestError
           ? parseRetryAfter(error.headers)
           : undefined;
-        if ((serverDelay ?? 0) > maxRetryAfter) throw error;
+        const isTooLong = (serverDelay ?? 0) > maxRetryAfter;
+        if (isTooLong) throw error;
 
         const pause = serverDelay ?? getBackoffDelay(delay, attempt, MAX_DELAY);
         await sleep(pause, signal);
@@ -238,31 +263,40 @@ export class Session {
     if (error instanceof RestError) {
       const statuses = this.#options.retry?.statuses ?? RETRIED_STATUSES;
       if (!statuses.includes(error.status)) return false;
-      return isIdempotent || error.status < 500;
+
+      // A 4xx status is a refusal, but a 5xx status may follow a change.
+      const wasRefused = error.status < 500;
+      return isIdempotent || wasRefused;
     }
 
     if (!(error instanceof NetworkError)) return false;
-    if (/certificate/i.test(error.message)) return false;
 
-    const neverConnected = /\(Connect\)|ECONNREFUSED/.test(error.message);
+    // The server would present the same certificate again.
+    if (CERTIFICATE_ERROR.test(error.message)) return false;
+
+    const neverConnected = CONNECT_ERROR.test(error.message);
     return isIdempotent || neverConnected;
   }
 
   /** Sends a request and follows its redirects. Throws for an error status. */
   async #sendWithRedirects(
-    first: Message,
+    original: Message,
     signal?: AbortSignal,
   ): Promise<RestResponse> {
-    let message = first;
+    let message = original;
 
     for (let redirects = 0;; redirects++) {
       const reply = await this.#sendRenewingToken(message, signal);
+
+      // A new last segment suggests another object, such as a sign-in page.
+      const redirected =
+        getLastSegment(message.url) !== getLastSegment(original.url);
       const response = {
         status: reply.status,
         headers: reply.headers,
         body: parseBody(reply.text),
         url: message.url,
-        redirected: getLastSegment(message.url) !== getLastSegment(first.url),
+        redirected,
       };
       if (isSuccessful(message, reply)) return response;
 
@@ -278,8 +312,8 @@ export class Session {
   }
 
   /**
-   * Sends a request, and again with a new access token if the server rejects
-   * one.
+   * Sends a request. If the server rejects its OAuth2 access token, sends it
+   * once more with a new token.
    */
   async #sendRenewingToken(
     message: Message,
@@ -301,25 +335,13 @@ export class Session {
     message: Message,
     signal?: AbortSignal,
   ): Promise<{ reply: Reply; discardToken?: () => void }> {
-    const url = new URL(message.url);
-    const headers = new Headers({ accept: "application/json" });
-
     try {
-      // Credentials override the API's headers, and the request's override both.
-      const configuredHeaders = new Headers(this.#getConfiguredHeaders(url));
-      setHeaders(headers, configuredHeaders);
-
-      let discardToken: (() => void) | undefined;
-      if (this.isOwnOrigin(url.origin)) {
-        const applied = this.#credentials.apply(url, headers);
-        discardToken = await unlessAborted(applied, signal);
-      }
-      setHeaders(headers, message.headers);
-
-      const reply = await this.#send({ ...message, url, headers }, signal);
-      return { reply, discardToken };
+      const authenticated = await this.#authenticate(message, signal);
+      const reply = await this.#send(authenticated.message, signal);
+      return { reply, discardToken: authenticated.discardToken };
     } catch (error) {
-      // `Headers` quotes an invalid value.
+      // A `TypeError` can include a secret, so it is replaced. `Headers` quotes
+      // an invalid value, and `#send` does not redact after a cancellation.
       if (error instanceof TypeError) {
         throw new TypeError("A header or credential has invalid characters");
       }
@@ -327,34 +349,90 @@ export class Session {
     }
   }
 
-  /** Sends a request as it is, and names it in any error of the transport. */
+  /**
+   * Returns a copy of a request with all its headers. Only the API's own origin
+   * receives the configured headers and the credentials.
+   */
+  async #authenticate(
+    message: Message,
+    signal?: AbortSignal,
+  ): Promise<AuthenticatedMessage> {
+    const url = new URL(message.url);
+    const headers = new Headers({ accept: "application/json" });
+
+    // Credentials override the API's headers, and the request's override both.
+    const configuredHeaders = new Headers(this.#getConfiguredHeaders(url));
+    setHeaders(headers, configuredHeaders);
+
+    let discardToken: (() => void) | undefined;
+    if (this.isOwnOrigin(url.origin)) {
+      discardToken = await unlessAborted(
+        this.#credentials.apply(url, headers),
+        signal,
+      );
+    }
+    setHeaders(headers, message.headers);
+
+    return { message: { ...message, url, headers }, discardToken };
+  }
+
+  /** Sends a request once, and adds its method and URL to a transport error. */
   async #send(message: Message, signal?: AbortSignal): Promise<Reply> {
     try {
       return await this.#transport.send(message);
     } catch (error) {
+      // A cancellation or a missing Deno permission is not a network error.
       if (signal?.aborted) throw error;
       if (PERMISSION_ERRORS.includes((error as Error).name)) throw error;
 
-      const name = describeRequest(message.method, message.url);
+      const request = describeRequest(message.method, message.url);
       if (error instanceof LimitError) {
-        throw new LimitError(`${name} ${error.message}`);
+        throw new LimitError(`${request} ${error.message}`);
       }
 
       const reason = getNetworkReason(error).replace(FETCH_ERROR_PREFIX, "");
       throw new NetworkError(
-        `${name} failed: ${redact(reason, this.secrets)}`,
+        `${request} failed: ${redact(reason, this.secrets)}`,
       );
     }
   }
 }
 
-/** Appends a path or a query to the path of the base URL. */
-function joinPaths(base: string, path: string): string {
-  // Join with exactly one slash, unless `path` is empty or only a query.
-  const prefix = base.replace(/\/+$/, "");
-  const suffix = path.replace(/^\/?(?=[^?])/, "/");
+/**
+ * Awaits the GET that follows a write with status 303. Throws if it fails or
+ * returns a web page. `write` describes the write, such as `POST https://…`.
+ */
+async function checkSeeOtherResult(
+  pendingResult: Promise<RestResponse>,
+  write: string,
+): Promise<RestResponse> {
+  const errorPrefix = `${write} returned status 303, but`;
 
-  return `${prefix}${suffix}`.replace(/^\/{2,}/, "/");
+  let result: RestResponse;
+  try {
+    result = await pendingResult;
+  } catch (error) {
+    if (!(error instanceof RestError)) throw error;
+
+    // The write is done. Callers would mistake a `RestError` for its failure.
+    throw new Error(`${errorPrefix} ${error.message}`);
+  }
+
+  if (isWebPage(result.body)) {
+    throw new Error(`${errorPrefix} its target is a web page`);
+  }
+  return result;
+}
+
+/**
+ * Appends a path or a query to the path of the base URL. `/v1/` and `users`
+ * become `/v1/users`, and `/v1/` and `?page=2` become `/v1?page=2`.
+ */
+function joinPaths(base: string, path: string): string {
+  const prefix = base.replace(TRAILING_SLASHES, "");
+  const suffix = path.replace(PATH_START, "/");
+
+  return `${prefix}${suffix}`.replace(REPEATED_LEADING_SLASHES, "/");
 }
 
 /** Replaces the given query parameters in `url`, and returns it. */
@@ -415,49 +493,53 @@ function createRedirectMessage(
   const isSameOrigin = url.origin === message.url.origin;
 
   if (READ_METHODS.includes(message.method)) {
+    // The request's own headers may hold secrets for the original origin.
     const headers = isSameOrigin ? message.headers : new Headers();
     return { ...message, url, headers };
   }
 
-  // A write follows a redirect only if it stays the same request to the same origin.
+  // A write must stay the same request to the same origin. Only 307 and 308
+  // preserve its method and body.
   const keepsMethod = reply.status === 307 || reply.status === 308;
   return isSameOrigin && keepsMethod ? { ...message, url } : undefined;
 }
 
+/** Returns the last non-empty segment of a path, in lower case. */
 function getLastSegment({ pathname }: URL): string | undefined {
   const segments = pathname.toLowerCase().split("/");
   return segments.findLast((segment) => segment !== "");
 }
 
 /**
- * Serializes the body of a request, and sets its content type unless it has
- * one.
+ * Serializes the body of a request as bytes, a form or JSON. Returns it with
+ * the request's headers, to which it adds any missing `Content-Type`.
  */
 function encodeBody(
   options: RequestOptions,
-  jsonType = "application/json",
+  jsonContentType = "application/json",
 ): Pick<Message, "headers" | "body"> {
   const headers = new Headers(options.headers);
   if (options.body === undefined) return { headers };
 
-  let type = jsonType;
+  let contentType = jsonContentType;
   let body: Message["body"];
   if (options.body instanceof Uint8Array) {
-    type = "application/octet-stream";
+    contentType = "application/octet-stream";
     body = new Uint8Array(options.body);
   } else if (options.body instanceof URLSearchParams) {
-    type = "application/x-www-form-urlencoded";
+    contentType = "application/x-www-form-urlencoded";
     body = options.body.toString();
   } else {
     body = JSON.stringify(options.body, jsonReplacer);
   }
 
-  if (!headers.has("content-type")) headers.set("content-type", type);
+  if (!headers.has("content-type")) headers.set("content-type", contentType);
   return { headers, body };
 }
 
 /**
- * Parses a body as JSON if possible. Many servers mislabel its content type.
+ * Parses a body as JSON, or else returns the text. A blank body is `undefined`.
+ * Ignores the content type, because many servers mislabel it.
  */
 function parseBody(text: string): unknown {
   if (text.trim() === "") return undefined;

@@ -7,8 +7,26 @@
 /** The values of a template's placeholders. */
 export type Parameters = Record<string, string>;
 
-/** `{+name}` keeps the slashes in a value. */
+/**
+ * `{name}`, or `{+name}`, which keeps the slashes in a value. Captures the plus
+ * sign and the name.
+ */
 const PLACEHOLDER = /\{(\+?)(\w+)\}/g;
+
+/** Splits `/a/{b}/c` into `/a/` and `/c`. */
+const SPLIT_DROPPING_PLACEHOLDERS = /\{\+?\w+\}/;
+
+/** Splits `/a/{b}/c` into `/a/`, `{b}` and `/c`. */
+const SPLIT_KEEPING_PLACEHOLDERS = /(\{\+?\w+\})/;
+
+/** The `/?full=1` in `/users/?full=1`. Both parts are optional. */
+const TRAILING_SLASH_AND_QUERY = /\/?(\?.*)?$/;
+
+/** A character that may be special in a regular expression, such as `.`. */
+const NON_WORD_CHARACTER = /\W/g;
+
+/** An escape from `%20` to `%7F`. Captures the hexadecimal digits. */
+const ASCII_ESCAPE = /%([2-7][0-9A-F])/gi;
 
 /**
  * A tag for template literals that encodes each value as one path segment.
@@ -24,6 +42,8 @@ export function path(
   ...values: (string | number | bigint)[]
 ): string {
   const segments = values.map((value) => encodeSegment(value, "A value"));
+
+  // Despite its name, `String.raw` only interleaves the two lists here.
   return String.raw({ raw: parts }, ...segments);
 }
 
@@ -33,29 +53,33 @@ export function getPlaceholders(template: string): string[] {
   return matches.map(([, , name]) => name);
 }
 
-/** Fills a path template. Throws if a segment would be empty, `.` or `..`. */
+/**
+ * Fills a path template with percent-encoded values. The value `a/b` becomes
+ * `a%2Fb` for `{name}`, and stays `a/b` for `{+name}`. Throws if a segment would
+ * be empty, `.` or `..`.
+ */
 export function expand(
   template: string,
   parameters: Partial<Parameters>,
 ): string {
-  return template.replace(PLACEHOLDER, (_, keepsSlashes, name) => {
+  return template.replace(PLACEHOLDER, (_match, modifier, name) => {
     const value = parameters[name];
-    const subject = `\`${name}\``;
-    if (!keepsSlashes || !value) return encodeSegment(value, subject);
+    const keepsSlashes = modifier === "+";
+    const segments = keepsSlashes && value ? value.split("/") : [value];
 
-    const parts = value.split("/");
-    return parts.map((part) => encodeSegment(part, subject)).join("/");
+    const subject = `\`${name}\``;
+    return segments.map((segment) => encodeSegment(segment, subject)).join("/");
   });
 }
 
 /** Removes the query and the trailing slash from a path template. */
 export function trimPath(template: string): string {
-  return template.replace(/\/?(\?.*)?$/, "");
+  return template.replace(TRAILING_SLASH_AND_QUERY, "");
 }
 
 /**
  * Returns the values of the placeholders, if the URL's path ends with the
- * template.
+ * template. `/users/{id}` matches `/v1/users/7` with `{ id: "7" }`.
  */
 export function matchPath(template: string, url: URL): Parameters | undefined {
   const path = trimPath(template);
@@ -73,22 +97,25 @@ export function matchPath(template: string, url: URL): Parameters | undefined {
  */
 function createPathPattern(template: string): RegExp {
   // Literal text and placeholders alternate.
-  const parts = template.split(/(\{\+?\w+\})/);
+  const parts = template.split(SPLIT_KEEPING_PLACEHOLDERS);
 
   const patterns = parts.map((part, index) => {
-    if (index % 2 === 0) return escapeRegExp(part);
-    return part.startsWith("{+") ? "(.+?)" : "([^/]+)";
+    const isLiteral = index % 2 === 0;
+    if (isLiteral) return escapeRegExp(part);
+
+    const allowsSlashes = part.startsWith("{+");
+    return allowsSlashes ? "(.+?)" : "([^/]+)";
   });
   return new RegExp(`${patterns.join("")}/?$`);
 }
 
 function escapeRegExp(text: string): string {
-  return text.replace(/\W/g, "\\$&");
+  return text.replace(NON_WORD_CHARACTER, "\\$&");
 }
 
 /**
- * Encodes a value as one path segment. Throws if it is empty, `.` or `..`, and
- * names it `subject` in the error.
+ * Encodes a value as one path segment. Throws if it is empty, `.` or `..`. The
+ * error refers to the value as `subject`.
  */
 function encodeSegment(value: unknown, subject: string): string {
   const text = String(value ?? "");
@@ -106,7 +133,8 @@ function encodeSegment(value: unknown, subject: string): string {
 
 /**
  * Converts between an ID and its parts. Only the last part may contain
- * separators unescaped.
+ * separators unescaped: with `{org}/{name}`, the parts `a/b` and `c/d` form the
+ * ID `a%2Fb/c/d`.
  */
 export class IdTemplate {
   /** The names of the parts. */
@@ -115,23 +143,27 @@ export class IdTemplate {
   readonly #pattern: RegExp;
   readonly #reservedCharacters: Set<string>;
 
+  /** Takes a template such as `{org}/{name}`. */
   constructor(template: string) {
     this.names = getPlaceholders(template);
     this.template = template;
 
-    const literals = template.split(/\{\+?\w+\}/);
+    const literals = template.split(SPLIT_DROPPING_PLACEHOLDERS);
+
+    // The text between placeholders separates the parts. `%` starts an escape.
     const separators = literals.slice(1, -1).join("");
     this.#reservedCharacters = new Set(`%${separators}`);
 
+    // The groups are lazy, so any further separators end up in the last part.
     const pattern = literals.map(escapeRegExp).join("(.+?)");
     this.#pattern = new RegExp(`^${pattern}$`, "s");
   }
 
-  /** Joins the parts of an ID. */
+  /** Joins the parts of an ID, and escapes separators in all but the last. */
   format(parameters: Parameters): string {
     const lastName = this.names.at(-1);
 
-    return this.template.replace(PLACEHOLDER, (_match, _slashes, name) => {
+    return this.template.replace(PLACEHOLDER, (_match, _modifier, name) => {
       const part = parameters[name];
       return name === lastName ? part : this.#escape(part);
     });
@@ -160,7 +192,7 @@ export class IdTemplate {
     return Object.fromEntries(entries);
   }
 
-  /** Percent-encodes the separators in a part of an ID. */
+  /** Percent-encodes `%` and the separators in a part of an ID. */
   #escape(part: string): string {
     let escaped = "";
 
@@ -179,7 +211,7 @@ export class IdTemplate {
 
 /** Decodes the percent-encoded ASCII characters in a part of an ID. */
 function unescapePart(part: string): string {
-  return part.replace(/%([2-7][0-9A-F])/gi, (_match, hex) => {
+  return part.replace(ASCII_ESCAPE, (_match, hex) => {
     const code = parseInt(hex, 16);
     return String.fromCharCode(code);
   });

@@ -5,7 +5,7 @@
  */
 
 /** A longer delay would make a timer fire at once. */
-const MAX_TIMER = 2 ** 31 - 1;
+const MAX_TIMER_DELAY = 2 ** 31 - 1;
 
 /** A request that can be sent several times. */
 export interface Message {
@@ -35,10 +35,13 @@ export class Transport {
   readonly #certificate: string | undefined;
   readonly #client: Deno.HttpClient | undefined;
   /** The origins whose certificate `fetch` rejects for being an authority. */
-  readonly #selfSigned = new Set<string>();
-
+  readonly #selfSignedOrigins = new Set<string>();
   readonly #maxBytes: number;
 
+  /**
+   * Trusts `certificate` in addition to the default authorities, and limits
+   * response bodies to `maxBytes`. Throws if the certificate is not PEM.
+   */
   constructor(certificate: string | undefined, maxBytes: number) {
     this.#maxBytes = maxBytes;
     if (!certificate) return;
@@ -59,17 +62,17 @@ export class Transport {
    */
   async send(message: Message): Promise<Reply> {
     const { signal, timeout } = message;
-    const expiry = new AbortController();
-    const delay = Math.min(timeout, MAX_TIMER);
-    const timer = setTimeout(() => expiry.abort(), delay);
+    const timeoutController = new AbortController();
+    const delay = Math.min(timeout, MAX_TIMER_DELAY);
+    const timer = setTimeout(() => timeoutController.abort(), delay);
 
     try {
-      const combined = signal
-        ? AbortSignal.any([signal, expiry.signal])
-        : expiry.signal;
-      return await this.#sendWithFetch({ ...message, signal: combined });
+      const combinedSignal = signal
+        ? AbortSignal.any([signal, timeoutController.signal])
+        : timeoutController.signal;
+      return await this.#sendWithFetch({ ...message, signal: combinedSignal });
     } catch (error) {
-      if (!expiry.signal.aborted) throw error;
+      if (!timeoutController.signal.aborted) throw error;
 
       const seconds = timeout / 1000;
       throw new LimitError(
@@ -99,11 +102,12 @@ export class Transport {
   }
 
   /**
-   * Sends a request with `fetch`, or with Node if the origin is self-signed.
+   * Sends a request with `fetch`. If `fetch` rejects a self-signed certificate,
+   * uses Node for this request and all later ones to the same origin.
    */
   async #sendWithFetch(message: Message): Promise<Reply> {
     const { url, ...init } = message;
-    if (this.#selfSigned.has(url.origin)) {
+    if (this.#selfSignedOrigins.has(url.origin)) {
       return await this.#sendWithNode(message);
     }
 
@@ -116,14 +120,10 @@ export class Transport {
       const text = await this.#readText(response.body);
       return { status: response.status, headers: response.headers, text };
     } catch (error) {
-      if (!this.#certificate) throw error;
+      // Node can only accept the server's certificate if it is configured.
+      if (!this.#certificate || !isSelfSignedError(error)) throw error;
 
-      // `openssl req -x509` marks its certificates as authorities.
-      const reason = getNetworkReason(error);
-      const isSelfSigned = reason.includes("CaUsedAsEndEntity");
-      if (!isSelfSigned) throw error;
-
-      this.#selfSigned.add(url.origin);
+      this.#selfSignedOrigins.add(url.origin);
       return await this.#sendWithNode(message);
     }
   }
@@ -149,9 +149,9 @@ export class Transport {
     const { promise, resolve, reject } = Promise.withResolvers<Reply>();
     const outgoing = request(url, options, (response) => {
       const status = response.statusCode!;
-      const headers = toHeaders(response.headers);
+      const responseHeaders = toHeaders(response.headers);
       this.#readText(response).then(
-        (text) => resolve({ status, headers, text }),
+        (text) => resolve({ status, headers: responseHeaders, text }),
         reject,
       );
     });
@@ -162,6 +162,15 @@ export class Transport {
   }
 }
 
+/**
+ * Whether `fetch` has rejected a server's certificate for being marked as an
+ * authority, as those from `openssl req -x509` are. Only the message shows it.
+ */
+function isSelfSignedError(error: unknown): boolean {
+  return getNetworkReason(error).includes("CaUsedAsEndEntity");
+}
+
+/** Converts Node's response headers. Repeated values are joined by commas. */
 function toHeaders(nodeHeaders: Record<string, unknown>): Headers {
   const headers = new Headers();
   for (const [name, value] of Object.entries(nodeHeaders)) {
@@ -171,8 +180,8 @@ function toHeaders(nodeHeaders: Record<string, unknown>): Headers {
 }
 
 /**
- * Returns the message of a network error. Deno versions put it in different
- * places.
+ * Returns the message of a network error. Some Deno versions put it in the
+ * error's `cause`.
  */
 export function getNetworkReason(error: unknown): string {
   const { message, cause } = error as Error;

@@ -29,7 +29,10 @@ import { collectSecrets } from "./secrets.ts";
  */
 const MERGE_ATTEMPTS = 4;
 
-/** Applies the props of `remote`, and returns the outputs. */
+/**
+ * Updates the object from `currentProps` to `remote.props`, waits for the
+ * change to take effect, and returns the outputs.
+ */
 export async function updateObject(
   remote: Remote,
   currentProps: PlainObject,
@@ -52,25 +55,26 @@ export async function updateObject(
   if (!hasJob) await undoChangedId(remote, updated.object, currentProps);
 
   if (definition.ready) await waitUntilReady(remote, isPending);
-  const confirmed = await confirmUpdate(
+  const confirmedObject = await confirmUpdate(
     remote,
     currentProps,
     updated,
     isPending,
   );
 
+  // A read takes precedence over the response, so it comes first.
   const responses = [updated.object];
-  if (!needsFinalRead(remote, updated.object, hasJob)) {
-    return extractOutputs(remote, responses, responses, currentState);
+  const sources = [...responses];
+  if (needsFinalRead(remote, updated.object, hasJob)) {
+    const isReusable = confirmedObject !== null &&
+      isReady(remote, confirmedObject);
+    const readyObject = isReusable
+      ? confirmedObject
+      : await waitUntilReady(remote, isPending);
+    sources.unshift(readyObject);
   }
 
-  // A read takes precedence over the response. Reuse the last one if possible.
-  const isReusable = confirmed !== null && isReady(remote, confirmed);
-  const readyObject = isReusable
-    ? confirmed
-    : await waitUntilReady(remote, isPending);
-  const objects = [readyObject, updated.object];
-  return extractOutputs(remote, objects, responses, currentState);
+  return extractOutputs(remote, sources, responses, currentState);
 }
 
 function isReady({ layout }: Remote, object: PlainObject): boolean {
@@ -78,8 +82,8 @@ function isReady({ layout }: Remote, object: PlainObject): boolean {
 }
 
 /**
- * Sends the update. A request that repeats the server's values reads them
- * first, and starts over if the object changes in between.
+ * Sends the update. If the body must include values from the server, reads the
+ * object first, and starts over if it changes between the read and the write.
  */
 export async function sendUpdate(
   remote: Remote,
@@ -89,7 +93,8 @@ export async function sendUpdate(
   const { layout } = remote;
   const { merge } = layout.getStep("update");
 
-  if (!merge && !resetsChosenValues(remote)) {
+  const needsServerValues = merge || wouldResetServerValues(remote);
+  if (!needsServerValues) {
     const body = createRequestBody(remote, "update", currentProps);
     return await remote.run("update", { body, currentProps });
   }
@@ -106,6 +111,7 @@ export async function sendUpdate(
   try {
     return await remote.run("update", { body, currentProps, headers });
   } catch (error) {
+    // Status 412 only proves a concurrent change if `If-Match` was sent.
     const isStale = error instanceof RestError && error.status === 412;
     if (!headers || !isStale) throw error;
 
@@ -120,9 +126,10 @@ export async function sendUpdate(
 }
 
 /**
- * Whether the update is a PUT that omits a value which the server has chosen.
+ * Whether the update is a PUT, which replaces the whole object, and the props
+ * omit a value that the server chooses.
  */
-function resetsChosenValues({ layout, props }: Remote): boolean {
+function wouldResetServerValues({ layout, props }: Remote): boolean {
   if (typeof layout.definition.update === "function") return false;
 
   const { method } = layout.getStep("update");
@@ -130,8 +137,8 @@ function resetsChosenValues({ layout, props }: Remote): boolean {
 }
 
 /**
- * Returns the headers that make an update fail if the object has changed since
- * `readResponse`.
+ * Returns an `If-Match` header that makes an update fail if the object has
+ * changed since `readResponse`, or `undefined` if its ETag cannot be used.
  */
 function createPreconditionHeaders(
   layout: Layout,
@@ -153,7 +160,7 @@ function createPreconditionHeaders(
 
 /**
  * Applies `changes` to the API's object, to send it back as a whole. Throws if
- * the result would overwrite a secret with its mask.
+ * the result would overwrite a secret with a mask such as `****`.
  */
 function createMergedBody(
   remote: Remote,
@@ -162,8 +169,8 @@ function createMergedBody(
 ): unknown {
   const step = remote.layout.getStep("update");
   const removals = createRemovalPatch(remote);
-  const readable = applyMergePatch(object, removals);
-  const body = applyMergePatch(readable, changes);
+  const readableFields = applyMergePatch(object, removals);
+  const body = applyMergePatch(readableFields, changes);
 
   // A custom body decides for itself which fields to send.
   const maskPath = step.body ? undefined : findMask(body, remote.props);
@@ -175,21 +182,21 @@ function createMergedBody(
   }
   if (step.method !== "PATCH") return body;
 
-  // A PATCH would keep a field that it omits.
+  // Merging has dropped the null fields, but a PATCH needs them to clear values.
   const cleared = Object.entries(changes).filter(([, value]) => value === null);
   return { ...body as PlainObject, ...Object.fromEntries(cleared) };
 }
 
 /**
- * Returns a patch that removes the fields for which the API may return
- * placeholders.
+ * Returns a merge patch that removes the write-only and unreadable props. The
+ * API may return a mask or a hash for them, which must not be written back.
  */
 function createRemovalPatch({ layout, fields }: Remote): PlainObject {
   const removals: PlainObject = {};
 
-  const writeOnly = layout.props.child("writeOnly");
-  for (const name of writeOnly.fields) {
-    fields.write(removals, name, writeOnly.child(name), { value: null });
+  const writeOnlySchema = layout.props.child("writeOnly");
+  for (const name of writeOnlySchema.fields) {
+    fields.write(removals, name, writeOnlySchema.child(name), { value: null });
   }
 
   for (const name of layout.propNames) {
@@ -219,6 +226,7 @@ async function confirmUpdate(
     ? findIgnoredProps(remote, currentProps, object)
     : [];
 
+  // An error in a successful response is only fatal if a change is missing too.
   if (failure && ignoredNames.length > 0) {
     throw new Error(`The update failed: ${failure}`);
   }
@@ -237,8 +245,8 @@ async function confirmUpdate(
 }
 
 /**
- * Waits for an update to show. Warns and returns `null` if the object cannot be
- * read.
+ * Polls briefly until the object shows every change, and returns the last read.
+ * Warns and returns `null` if the object is missing or the read fails.
  */
 async function readUpdated(
   remote: Remote,
@@ -273,13 +281,16 @@ async function undoChangedId(
 ): Promise<void> {
   const { id, propNames } = remote.layout;
   const returnedId = remote.extractId(updatedObject) ?? remote.id;
-  const moved = remote.withId(returnedId, currentProps);
 
+  // Updating `renamed` restores the previous props at the new ID.
+  const renamed = remote.withId(returnedId, currentProps);
+
+  // Only compare the parts that the server assigns, not those from the props.
   const serverParts = id.names.filter((name) => !propNames.includes(name));
-  const isChanged = serverParts.some((name) =>
-    moved.parameters[name] !== remote.parameters[name]
+  const isIdChanged = serverParts.some((name) =>
+    renamed.parameters[name] !== remote.parameters[name]
   );
-  if (!isChanged) return;
+  if (!isIdChanged) return;
 
   // If the old ID still works, the response has described a job instead.
   const original = await remote.find();
@@ -287,7 +298,7 @@ async function undoChangedId(
 
   let outcome = "so it was undone";
   try {
-    await sendUpdate(moved, remote.props);
+    await sendUpdate(renamed, remote.props);
   } catch (error) {
     const { message } = error as Error;
     outcome =
@@ -295,7 +306,7 @@ async function undoChangedId(
   }
 
   throw new Error(
-    `The update changed the ID to "${moved.id}", ${outcome}\n` +
+    `The update changed the ID to "${renamed.id}", ${outcome}\n` +
       "hint: use an ID that never changes, or mark the prop with `x-replaces`",
   );
 }

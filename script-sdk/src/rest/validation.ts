@@ -1,5 +1,5 @@
 /**
- * Finds mistakes in the options of an API and in the definition of a resource.
+ * Finds errors in the options of an API and in the definition of a resource.
  *
  * @module
  */
@@ -152,24 +152,32 @@ function findUnknownDefinitionOptions(definition: AnyDefinition): string[] {
   return optionPaths;
 }
 
-/** Finds the paths of objects that have both declared and arbitrary fields. */
+/**
+ * Finds the objects that have both declared and arbitrary fields. Returns paths
+ * such as `props.rules.*`, where `*` stands for the items of an array.
+ */
 function findLooseObjects(schema: SchemaCursor, path: string[]): string[] {
-  // A union holds any field.
+  // An attribute without a single type is dynamic, so it loses no fields.
   const types = schema.getAll("type").filter((type) => type !== "null");
   if (types.length !== 1 || path.length > MAX_DEPTH) return [];
+
   if (types[0] === "array") {
     return findLooseObjects(schema.child(0), [...path, "*"]);
   }
 
-  const nested = schema.fields.flatMap((name) =>
+  const nestedPaths = schema.fields.flatMap((name) =>
     findLooseObjects(schema.child(name), [...path, name])
   );
 
-  const isMixed = schema.isLoose && schema.fields.length > 0;
-  return isMixed ? [path.join("."), ...nested] : nested;
+  // Without declared fields, the object is a map and keeps every key.
+  const isLooseObject = schema.isLoose && schema.fields.length > 0;
+  return isLooseObject ? [path.join("."), ...nestedPaths] : nestedPaths;
 }
 
-/** Throws if a definition cannot work. */
+/**
+ * Throws if a definition has an invalid step, refers to an undeclared field, or
+ * has write-only props without an update to send them.
+ */
 export function validateDefinition(layout: Layout): void {
   const { definition, props, propNames } = layout;
 
@@ -199,6 +207,7 @@ export function validateDefinition(layout: Layout): void {
 
 /** Throws if `fields` maps a name that the resource does not have. */
 function validateFieldNames({ definition, props, state, id }: Layout): void {
+  // Write-only props and sensitive outputs are nested in a field of their own.
   const declaredNames = [
     ...props.fields,
     ...props.child("writeOnly").fields,
@@ -215,7 +224,7 @@ function validateFieldNames({ definition, props, state, id }: Layout): void {
   }
 }
 
-/** Throws if an option that lists props names something else. */
+/** Throws if `createOnly`, `updateOnly` or `unique` lists an unknown prop. */
 function validatePropLists({ definition, propNames }: Layout): void {
   for (const option of ["createOnly", "updateOnly", "unique"] as const) {
     const names = definition[option] ?? [];

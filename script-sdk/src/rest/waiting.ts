@@ -4,6 +4,9 @@
  * @module
  */
 
+/** A `Retry-After` value such as `120` or `1.5`, as opposed to a date. */
+const SECONDS = /^\d+(\.\d+)?$/;
+
 /** Settles like `promise`, or rejects as soon as `signal` is aborted. */
 export function unlessAborted<T>(
   promise: Promise<T>,
@@ -36,8 +39,9 @@ export async function sleep(
 }
 
 /**
- * Returns the delay after an attempt. It varies, so that parallel calls spread
- * out.
+ * Returns the delay after an attempt, counted from 1. The delay doubles with
+ * each attempt up to `maxDelay`. It is then shortened at random by up to a
+ * quarter, so that parallel calls spread out.
  */
 export function getBackoffDelay(
   initialDelay: number,
@@ -49,12 +53,13 @@ export function getBackoffDelay(
   return delay * jitter;
 }
 
-/** Returns the delay that a response requests, in milliseconds. */
+/**
+ * Converts the seconds or the date in `Retry-After` to a delay in milliseconds.
+ * Returns `undefined` if the header is missing or invalid.
+ */
 export function parseRetryAfter(headers: Headers): number | undefined {
   const value = headers.get("retry-after") ?? "";
-
-  const isSeconds = /^\d+(\.\d+)?$/.test(value);
-  if (isSeconds) return Number(value) * 1000;
+  if (SECONDS.test(value)) return Number(value) * 1000;
 
   const retryTime = Date.parse(value);
   if (Number.isNaN(retryTime)) return undefined;

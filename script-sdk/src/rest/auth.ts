@@ -72,8 +72,8 @@ export class Credentials {
   #token: Promise<AccessToken> | undefined;
 
   /**
-   * Fails if a credential is missing: many APIs hide objects from anonymous
-   * users.
+   * Throws if a credential is missing. Many APIs hide objects from anonymous
+   * users, so the objects would look deleted.
    */
   constructor(auth: Auth | undefined, request: TokenRequest) {
     this.#auth = auth;
@@ -106,22 +106,27 @@ export class Credentials {
     return undefined;
   }
 
-  /** Sets the access token, and renews it first if it is about to expire. */
+  /**
+   * Adds the access token to `headers`, and renews it first if it is about to
+   * expire. Returns a function that discards the token.
+   */
   async #applyOAuth2(auth: OAuth2Auth, headers: Headers): Promise<() => void> {
-    let token = this.#getAccessToken(auth);
+    let tokenPromise = this.#getAccessToken(auth);
 
-    const { renewAt } = await token;
+    const { renewAt } = await tokenPromise;
     if (renewAt < Date.now()) {
-      this.#discard(token);
-      token = this.#getAccessToken(auth);
+      this.#discard(tokenPromise);
+      tokenPromise = this.#getAccessToken(auth);
     }
 
-    const { value } = await token;
+    const { value } = await tokenPromise;
     headers.set("authorization", `Bearer ${value}`);
-    return () => this.#discard(token);
+    return () => this.#discard(tokenPromise);
   }
 
+  /** Adds basic authentication to `headers`, and redacts it from errors. */
   #applyBasic(auth: BasicAuth, headers: Headers): void {
+    // `btoa` only accepts Latin-1, so convert the string to UTF-8 bytes first.
     const credentials = `${auth.username}:${auth.password ?? ""}`;
     const bytes = new TextEncoder().encode(credentials);
     const encoded = btoa(String.fromCharCode(...bytes));
@@ -140,13 +145,15 @@ export class Credentials {
     this.#token ??= this.#requestToken(auth).catch((cause) => {
       this.#token = undefined;
 
-      // The status of the token endpoint must not pass for that of an object.
+      // Throw a plain error. A `RestError` with status 404 from the token
+      // endpoint would make the requested object look deleted.
       throw new Error(`Failed to get an OAuth2 token: ${cause.message}`);
     });
 
     return this.#token;
   }
 
+  /** Requests a new access token. One without `expires_in` never expires. */
   async #requestToken(auth: OAuth2Auth): Promise<AccessToken> {
     const { body, basicAuth } = buildTokenRequest(auth);
     const options = { body, idempotent: true };
@@ -158,8 +165,8 @@ export class Credentials {
     }
     this.secrets.push(value);
 
-    const lifetime = 1000 * Number(response.expires_in ?? Infinity);
-    return { value, renewAt: Date.now() + RENEWAL_POINT * lifetime };
+    const lifetimeMs = 1000 * Number(response.expires_in ?? Infinity);
+    return { value, renewAt: Date.now() + RENEWAL_POINT * lifetimeMs };
   }
 }
 
@@ -219,6 +226,7 @@ function buildTokenRequest(
     return { body };
   }
 
+  // RFC 6749, section 2.3.1, requires both values to be URL-encoded.
   const username = encodeURIComponent(clientId);
   const password = encodeURIComponent(clientSecret);
   return { body, basicAuth: { username, password } };

@@ -30,9 +30,12 @@ const MAX_POLL_INTERVAL = 10_000;
 /** The statuses with which a server or a proxy rejects credentials. */
 const AUTH_STATUSES = [401, 403, 407];
 
-const sessions = new WeakMap<RestOptions, Session>();
-const redactions = new WeakMap<RestClient, string[]>();
-const definitions = new WeakMap<Api, (config: ProviderConfig) => RestOptions>();
+const sessionsByOptions = new WeakMap<RestOptions, Session>();
+const secretsByClient = new WeakMap<RestClient, string[]>();
+const configureByApi = new WeakMap<
+  Api,
+  (config: ProviderConfig) => RestOptions
+>();
 
 /** Returns the client for one call of a script. */
 export type Api = (
@@ -70,12 +73,13 @@ export function defineApi(
     return client;
   }
 
-  definitions.set(api, configure);
+  configureByApi.set(api, configure);
   return api;
 }
 
 /**
- * Reports unknown options, unless that happened when the package was loaded.
+ * Warns about unknown options. Skips an API that has default options, because
+ * the response to `schema` has already reported them.
  */
 function warnAboutOptions(
   api: Api,
@@ -90,11 +94,11 @@ function warnAboutOptions(
 }
 
 /**
- * Returns an API's options, if its function works before the provider is
- * configured.
+ * Returns an API's options for an empty provider configuration, or `undefined`
+ * if the function passed to `defineApi` throws for it.
  */
 export function tryGetDefaultOptions(api: Api): RestOptions | undefined {
-  const configure = definitions.get(api);
+  const configure = configureByApi.get(api);
   const emptyConfig: unknown = { sensitive: {} };
 
   try {
@@ -104,20 +108,23 @@ export function tryGetDefaultOptions(api: Api): RestOptions | undefined {
   }
 }
 
-/** Returns the values that a client redacts from its errors. */
+/**
+ * Returns the values that a client redacts from its errors. They start as a
+ * copy of its session's credentials.
+ */
 export function getSecrets(client: RestClient): string[] {
-  const existing = redactions.get(client);
+  const existing = secretsByClient.get(client);
   if (existing) return existing;
 
-  const session = sessions.get(client.options);
+  const session = sessionsByOptions.get(client.options);
   const secrets = session ? [...session.secrets] : [];
-  redactions.set(client, secrets);
+  secretsByClient.set(client, secrets);
   return secrets;
 }
 
 /** Adds values that a client redacts from its errors. */
 export function addSecrets(client: RestClient, secrets: string[]): void {
-  redactions.set(client, [...getSecrets(client), ...secrets]);
+  secretsByClient.set(client, [...getSecrets(client), ...secrets]);
 }
 
 /** Describes the requests for the pages of a collection. */
@@ -130,21 +137,17 @@ export function createListing(
     method = "GET",
     paging = client.options.paging ?? { style: "link" },
     query,
-    ...rest
+    ...requestOptions
   } = options;
 
-  // A `null` body counts as none. A POST always sends an object.
-  const pageOptions = {
-    idempotent: true,
-    ...rest,
-    body: rest.body ?? undefined,
-  };
-  if (isPost(method)) pageOptions.body ??= {};
+  const pageOptions = createPageOptions(method, requestOptions);
 
   function requestUrl(url: URL): Promise<RestResponse> {
+    const session = sessionsByOptions.get(client.options);
+    const collectionOrigin = session?.resolveUrl(path).origin;
+
     // Another origin receives neither the headers nor the body.
-    const origin = sessions.get(client.options)?.resolveUrl(path).origin;
-    if (url.origin !== origin) return client.request("GET", url);
+    if (url.origin !== collectionOrigin) return client.request("GET", url);
 
     return client.request(method, url, pageOptions);
   }
@@ -163,6 +166,19 @@ export function createListing(
   }
 
   return { method, paging, request, unwrap: client.options.unwrap };
+}
+
+/** Returns the options that the requests for all pages share. */
+function createPageOptions(
+  method: string,
+  options: RequestOptions,
+): RequestOptions & { body?: object } {
+  // A POST always sends an object. Other methods omit a `null` body.
+  const defaultBody = isPost(method) ? {} : undefined;
+  const body = options.body ?? defaultBody;
+
+  // Listing changes nothing, so even a POST can be retried.
+  return { idempotent: true, ...options, body };
 }
 
 /** Whether the paging parameters go in the body instead of the query. */
@@ -188,10 +204,11 @@ export async function verifyCredentials(api: RestClient): Promise<void> {
   if (verifyPath === undefined) return;
 
   const { body, redirected, url } = await api.request("GET", verifyPath);
-  const name = describeRequest("GET", url);
+  const request = describeRequest("GET", url);
 
-  if (isWebPage(body)) throw new Error(`${name} returned a web page`);
-  if (redirected) throw new Error(`${name} is the target of a redirect`);
+  // A server may send an anonymous user to a sign-in page with status 200.
+  if (isWebPage(body)) throw new Error(`${request} returned a web page`);
+  if (redirected) throw new Error(`${request} is the target of a redirect`);
 }
 
 /**
@@ -217,9 +234,9 @@ export class RestClient {
   /** Creates a client. `signal` cancels all requests and waits. */
   constructor(options: RestOptions, signal?: AbortSignal) {
     this.options = options;
-    this.#session = sessions.get(options) ?? new Session(options);
+    this.#session = sessionsByOptions.get(options) ?? new Session(options);
     this.#signal = signal;
-    sessions.set(options, this.#session);
+    sessionsByOptions.set(options, this.#session);
   }
 
   /** Sends a request, and returns the status and headers too. */
@@ -360,9 +377,11 @@ export class RestClient {
 
   /** Whether an error shows that the requested object does not exist. */
   #isMissingError(error: RestError): boolean {
+    // Rejected credentials and a redirect to another path, such as a sign-in
+    // page, reveal nothing about the object.
     if (AUTH_STATUSES.includes(error.status) || error.redirected) return false;
 
-    // Another origin received no credentials.
+    // Another origin received no credentials, so it may hide the object.
     if (!this.#session.isOwnOrigin(error.origin)) return false;
 
     const { isNotFound = hasNotFoundStatus } = this.options;

@@ -1,8 +1,8 @@
 /**
  * Reads what a page reports about the rest of its collection.
  *
- * Fields are recognized by their usual names. Such a guess can fail a listing,
- * but never ends one early.
+ * Fields are recognized by their usual names. Such a guess can make a listing
+ * throw, but never ends one early.
  *
  * @module
  */
@@ -11,16 +11,22 @@ import { isRecord } from "../diagnostics.ts";
 import { getField } from "../values.ts";
 import type { Paging, RestResponse } from "./options.ts";
 
+/** How many levels of nested objects are searched for paging fields. */
 const MAX_DEPTH = 3;
 
-// These match names in lower case and without punctuation.
+// These match field names in lower case and with letters only.
+/** The number of items, such as `total_count` or `@odata.count`. */
 const TOTAL =
   /^(odata)?(count|numfound|total(count|elements|entries|hits|items|records|results|rows|size)?)$/;
+/** The number of pages, such as `total_pages`. */
 const PAGE_COUNT = /^(totalpages?|numpages|pagecount|lastpage|pages)$/;
+/** The number of items on a full page, such as `per_page`. */
 const PAGE_SIZE = /^(limit|perpage|pagesize|maxresults)$/;
-const MORE =
+/** A field that is set if a page follows, such as `has_more` or `next`. */
+const HAS_NEXT_PAGE =
   /^(odata)?(next(page)?(cursor|link|marker|offset|token|ur[il])?|continu(e|ationtoken)|(has)?more|hasnext(page)?|(is)?truncated)$/;
-const LAST = /^(is)?last(page)?$/;
+/** A field that is true on the last page, such as `is_last`. */
+const IS_LAST_PAGE = /^(is)?last(page)?$/;
 
 /** A listing that may lack items. */
 export class IncompleteListing extends Error {
@@ -29,28 +35,33 @@ export class IncompleteListing extends Error {
   }
 }
 
-/** The size of a collection, as far as a page states it. */
-export interface Extent {
+/** The paging metadata in a response. */
+export interface PageInfo {
   total?: number;
   pageCount?: number;
   pageSize?: number;
   /** The path of a field which states that another page follows. */
-  more?: string;
+  nextPageField?: string;
   /** Whether a field states that no page follows. */
   isLast: boolean;
 }
 
 interface Field {
+  /** The dotted path in the body, such as `meta.has_more`. */
   path: string;
-  name: string;
+  /** The key in lower case and with letters only, such as `hasmore`. */
+  normalizedName: string;
   value: unknown;
 }
 
-/** Reads the totals and markers of a page. */
-export function readExtent(
+/**
+ * Reads the counts in a page, and whether another page follows. A marker is a
+ * field that states the latter, such as `has_more` or `is_last`.
+ */
+export function readPageInfo(
   { body, headers }: RestResponse,
   paging: Paging,
-): Extent {
+): PageInfo {
   const fields = collectFields(body, []);
 
   // Only guess a count if its option is absent. `false` disables the count.
@@ -63,14 +74,14 @@ export function readExtent(
     : readDeclaredCount(body, paging, "pageCount");
 
   const markers = fields.filter(isMarker);
-  const moreMarker = markers.find(indicatesMorePages);
+  const nextPageMarker = markers.find(indicatesMorePages);
 
   return {
     total,
     pageCount,
     pageSize: guessCount(fields, PAGE_SIZE),
-    more: moreMarker?.path,
-    isLast: markers.length > 0 && !moreMarker,
+    nextPageField: nextPageMarker?.path,
+    isLast: markers.length > 0 && !nextPageMarker,
   };
 }
 
@@ -103,40 +114,46 @@ function guessCount(
   pattern: RegExp,
   header?: string | null,
 ): number | undefined {
-  const matches = fields.filter((field) => pattern.test(field.name));
+  const matches = fields.filter((field) => pattern.test(field.normalizedName));
   const values = [header, ...matches.map((field) => field.value)];
 
   const counts = values.map(parseCount).filter((count) => count !== undefined);
   return counts.length > 0 ? Math.max(...counts) : undefined;
 }
 
-/** Whether a field states if another page follows. */
-function isMarker({ name, value }: Field): boolean {
-  if (MORE.test(name)) return true;
-  return LAST.test(name) && typeof value === "boolean";
+/** Whether a field is a marker, such as `has_more` or `is_last`. */
+function isMarker({ normalizedName, value }: Field): boolean {
+  if (HAS_NEXT_PAGE.test(normalizedName)) return true;
+
+  // `last` and `last_page` can also hold a link or a page number.
+  return IS_LAST_PAGE.test(normalizedName) && typeof value === "boolean";
 }
 
 /** Whether a marker states that another page follows. */
-function indicatesMorePages({ name, value }: Field): boolean {
-  return LAST.test(name) ? !value : Boolean(value);
+function indicatesMorePages({ normalizedName, value }: Field): boolean {
+  return IS_LAST_PAGE.test(normalizedName) ? !value : Boolean(value);
 }
 
-/** Collects the fields outside the page's lists. */
-function collectFields(object: unknown, parents: string[]): Field[] {
-  if (!isRecord(object) || parents.length >= MAX_DEPTH) return [];
+/**
+ * Collects the fields of an object and of its nested objects, down to
+ * `MAX_DEPTH`. Skips the contents of arrays, which hold the page's items.
+ */
+function collectFields(object: unknown, parentKeys: string[]): Field[] {
+  if (!isRecord(object) || parentKeys.length >= MAX_DEPTH) return [];
 
   const fields: Field[] = [];
   for (const [key, value] of Object.entries(object)) {
-    const steps = [...parents, key];
-    const name = key.toLowerCase().replace(/[^a-z]/g, "");
+    const keys = [...parentKeys, key];
+    const normalizedName = key.toLowerCase().replace(/[^a-z]/g, "");
 
-    fields.push({ path: steps.join("."), name, value });
-    fields.push(...collectFields(value, steps));
+    fields.push({ path: keys.join("."), normalizedName, value });
+    fields.push(...collectFields(value, keys));
   }
 
   return fields;
 }
 
+/** Parses a non-negative integer, such as `42` or `"42"`. */
 function parseCount(value: unknown): number | undefined {
   if (typeof value !== "number" && typeof value !== "string") return undefined;
   return /^\d+$/.test(String(value)) ? Number(value) : undefined;

@@ -30,8 +30,9 @@ const UNOBSERVED_JOB_TIMEOUT = 120_000;
 const TIMESTAMP = /^\d{4}-\d\d-\d\dT/;
 
 /**
- * Reads the object until `isDone` accepts it or the lag has passed, and returns
- * the last result. With `isPending`, waits as long as a job may take.
+ * Reads the object until `isDone` accepts it or the timeout expires, and
+ * returns the last result either way. The timeout is the `lag` option, or the
+ * job timeout if `isPending` states that a job may still be running.
  */
 export function pollBriefly(
   remote: Remote,
@@ -44,6 +45,7 @@ export function pollBriefly(
   const timeout = isPending ? jobTimeout : lag;
   const deadline = Date.now() + timeout;
 
+  // `poll` throws on its own timeout, so check the deadline here instead.
   return remote.api.poll(
     () => remote.find(),
     (object) => isDone(object) || Date.now() >= deadline,
@@ -73,24 +75,26 @@ export function needsFinalRead(
 }
 
 /**
- * Waits until the object is visible and ready, and returns it. Throws if it
- * stays missing or the job timeout expires.
+ * Waits until the object exists and the `ready` option accepts it, and returns
+ * it. Throws if it stays missing or the job timeout expires. `isPending` states
+ * that a job may still be running.
  */
 export async function waitUntilReady(
   remote: Remote,
   isPending: boolean,
 ): Promise<PlainObject> {
   const { ready, job } = remote.layout.definition;
-  const deadline = Date.now() + (remote.lag ?? VISIBILITY_TIMEOUT);
+  const visibilityTimeout = remote.lag ?? VISIBILITY_TIMEOUT;
+  const visibleBy = Date.now() + visibilityTimeout;
 
-  const isDone = (object: PlainObject | null): boolean => {
+  const shouldStop = (object: PlainObject | null): boolean => {
     if (object) return ready ? ready(object) : true;
 
     // While a job is pending, only its own timeout ends the wait.
-    return !isPending && Date.now() >= deadline;
+    return !isPending && Date.now() >= visibleBy;
   };
 
-  const object = await remote.api.poll(() => remote.find(), isDone, job);
+  const object = await remote.api.poll(() => remote.find(), shouldStop, job);
   if (!object) {
     throw new Error(
       "The object was written, but cannot be read\nhint: check `path` and `paging`",
@@ -126,8 +130,9 @@ export function findIgnoredProps(
 }
 
 /**
- * Whether the server has ignored a change. A value that is neither the old nor
- * the new one counts as normalized.
+ * Whether the server has ignored the change from `stored` to `planned`, at any
+ * depth. If `observed` is neither of them, the server is assumed to have
+ * applied the change and normalized the value.
  */
 function isIgnored(
   schema: SchemaCursor,
@@ -137,6 +142,8 @@ function isIgnored(
 ): boolean {
   if (schema.is("x-unreadable")) return false;
   if (isSameJson(stored, planned) || isAlike(planned, observed)) return false;
+
+  // The server may keep its value if the configuration no longer sets one.
   if (planned == null && isChosenByServer(schema)) return false;
 
   // A server cannot normalize one boolean to the other.
@@ -167,6 +174,11 @@ export function isAlike(left: unknown, right: unknown): boolean {
   return isSameJson(normalize(left), normalize(right));
 }
 
+/**
+ * Converts a value to a format for comparison. Empty values, `false` and `0`
+ * become `undefined`, arrays are sorted, and timestamps become milliseconds.
+ * Other scalars become trimmed strings in lower case.
+ */
 function normalize(value: unknown): unknown {
   if (isEmpty(value) || value === false || value === 0) return undefined;
 

@@ -41,10 +41,11 @@ function readProp(remote: Remote, object: PlainObject, name: string): unknown {
   const isInId = layout.id.names.includes(name);
   const idPart = isInId ? coerceScalar(parameters[name], schema) : undefined;
 
-  // A response does not state an unreadable prop or a parent reliably.
+  // Responses often omit or mask unreadable props and the IDs of parents, so
+  // take those from the object's ID or the state.
   if (schema.is("x-unreadable") || layout.parents.includes(name)) {
     if (idPart !== undefined) return idPart;
-    return stored === null ? undefined : stored;
+    return stored ?? undefined;
   }
 
   const value = fields.read(object, name, schema, stored) ?? idPart;
@@ -61,41 +62,82 @@ export function createRequestBody(
   storedProps?: PlainObject | null,
   serverObject?: PlainObject,
 ): PlainObject {
-  const { layout, fields } = remote;
-  const props = remote.props ?? {};
-  const { method, merge, mergePatch } = layout.getStep(step);
-  const body: PlainObject = {};
+  const clearableProps = getClearableProps(remote.layout, step, storedProps);
 
-  // A plain PUT removes the fields that it omits. Other updates must clear them.
-  const clearsRemoved = step === "update" && (method !== "PUT" || merge);
-  const clearableProps = clearsRemoved && storedProps ? storedProps : {};
+  const body: PlainObject = {};
+  addDeclaredProps(body, remote, step, clearableProps, serverObject);
+  addWriteOnlyProps(body, remote);
+  addUndeclaredProps(body, remote, clearableProps);
+  return body;
+}
+
+/**
+ * Returns the stored props that a request must clear explicitly if the
+ * configuration no longer sets them.
+ */
+function getClearableProps(
+  layout: Layout,
+  step: "create" | "update",
+  storedProps: PlainObject | null | undefined,
+): PlainObject {
+  if (step === "create" || !storedProps) return {};
+
+  // A plain PUT already removes the fields that it omits.
+  const { method, merge } = layout.getStep(step);
+  return method === "PUT" && !merge ? {} : storedProps;
+}
+
+/** Adds the props that the schema declares and the step sends to `body`. */
+function addDeclaredProps(
+  body: PlainObject,
+  { layout, fields, props }: Remote,
+  step: "create" | "update",
+  clearableProps: PlainObject,
+  serverObject: PlainObject | undefined,
+): void {
+  const { merge, mergePatch } = layout.getStep(step);
 
   for (const name of layout.propNames) {
     if (!isSent(layout, step, name)) continue;
 
     // The server supplies a prop that is also an output, so it is not cleared.
-    const isOutput = clearsRemoved && layout.state.fields.includes(name);
+    const isAlsoOutput = layout.state.fields.includes(name);
     fields.write(body, name, layout.props.child(name), {
-      value: props[name],
-      previous: isOutput ? undefined : clearableProps[name],
-      clearsKeys: merge || mergePatch,
-      remote: serverObject,
+      value: props?.[name],
+      previous: isAlsoOutput ? undefined : clearableProps[name],
+      isMerge: merge || mergePatch,
+      serverValue: serverObject,
     });
   }
+}
 
-  const writeOnly = layout.props.child("writeOnly");
-  for (const [name, value] of Object.entries(props.writeOnly ?? {})) {
-    fields.write(body, name, writeOnly.child(name), { value });
+/** Adds the props in the `writeOnly` group to the top level of `body`. */
+function addWriteOnlyProps(
+  body: PlainObject,
+  { layout, fields, props }: Remote,
+): void {
+  const group = layout.props.child("writeOnly");
+
+  for (const [name, value] of Object.entries(props?.writeOnly ?? {})) {
+    fields.write(body, name, group.child(name), { value });
   }
+}
 
-  // Clear the stored undeclared props, then set those that remain.
+/**
+ * Copies the props that a loose schema does not declare to `body`. Those that
+ * only `clearableProps` has become `null`.
+ */
+function addUndeclaredProps(
+  body: PlainObject,
+  { layout, props }: Remote,
+  clearableProps: PlainObject,
+): void {
   for (const name of getUndeclaredProps(layout, clearableProps)) {
     body[name] = null;
   }
   for (const name of getUndeclaredProps(layout, props)) {
-    body[name] = props[name];
+    body[name] = props?.[name];
   }
-  return body;
 }
 
 /** Whether a prop belongs in the body of a step's request. */
@@ -104,6 +146,7 @@ function isSent(
   step: "create" | "update",
   name: string,
 ): boolean {
+  // The path already identifies the object's parents.
   if (layout.parents.includes(name)) return false;
 
   const { method, path, merge } = layout.getStep(step);
@@ -136,6 +179,7 @@ export function lacksOutputs(
 ): boolean {
   for (const schema of [layout.state, layout.state.child("sensitive")]) {
     for (const name of schema.fields) {
+      // `sensitive` only groups outputs, and the outer loop visits those.
       const isGroup = name === "sensitive";
       if (isGroup || schema.child(name).is("x-unreadable")) continue;
 
@@ -176,7 +220,9 @@ export function extractOutputs(
 /** The API's objects from which outputs are read. */
 interface OutputSources {
   fields: Fields;
+  /** The sources of readable outputs, in order of precedence. */
   objects: unknown[];
+  /** The objects that writes returned. Only they hold unreadable outputs. */
   responses: unknown[];
 }
 

@@ -8,16 +8,17 @@
 import { getChild, isContainer, toArray, toCanonicalJson } from "../values.ts";
 
 /**
- * Returns, for each item, a distinct element of `list` with equal scalar
- * fields, or else the same `id` or `name`. `apiNames` has the API's name for
- * each declared field.
+ * Returns the server's element for each configured item, or `undefined` if it
+ * has none. An element matches if its scalar fields are equal, or else its
+ * `id`, or else its `name`. Each element is used once. `apiNames` maps each
+ * declared field to the API's name for it.
  */
 export function findCounterparts(
   items: unknown[],
-  list: unknown,
+  serverList: unknown,
   apiNames: Map<string, string>,
 ): unknown[] {
-  const matcher = new Matcher(items, toArray(list), apiNames);
+  const matcher = new Matcher(items, toArray(serverList), apiNames);
 
   // Try the strictest comparison first.
   matcher.matchBy();
@@ -75,8 +76,9 @@ class Matcher {
   }
 
   /**
-   * Matches one item with an element that has the same values for `names`, if
-   * any. Throws if the choice is ambiguous.
+   * Pairs the item at `index` with an unmatched element that has the same
+   * values for the fields in `names`, if any. Throws if the choice is
+   * ambiguous.
    */
   #match(index: number, names: string[]): void {
     const candidates = [...this.#unmatchedElements].filter((candidate) =>
@@ -84,8 +86,8 @@ class Matcher {
     );
     if (candidates.length === 0) return;
 
-    const isInPlace = this.#isInPlace(index, candidates, names);
-    if (!isInPlace && !this.#areInterchangeable(candidates)) {
+    const keepsPosition = this.#canMatchByPosition(index, candidates, names);
+    if (!keepsPosition && !this.#areInterchangeable(candidates)) {
       const fields = names.join(", ");
       throw new Error(
         `Element ${index} of a list matches several elements on the server by ${fields}\n` +
@@ -93,12 +95,15 @@ class Matcher {
       );
     }
 
-    const chosen = isInPlace ? index : candidates[0];
+    const chosen = keepsPosition ? index : candidates[0];
     this.#unmatchedElements.delete(chosen);
     this.matches.set(index, this.#elements[chosen]);
   }
 
-  /** Whether an element has the same values as `item`, whatever their types. */
+  /**
+   * Whether the element at index `candidate` has the values of `item` for the
+   * fields in `names`. Compares them as strings, so `1` equals `"1"`.
+   */
   #hasSameValues(candidate: number, item: unknown, names: string[]): boolean {
     return names.every((name) => {
       const value = this.#read(this.#elements[candidate], name);
@@ -107,11 +112,16 @@ class Matcher {
   }
 
   /**
-   * Whether position can decide between `candidates`. It can if they include
-   * `index`, and each has an unmatched item with the same values at its
-   * position.
+   * Whether the item at `index` can take the element at the same index,
+   * although `candidates` may hold other element indexes too. It can if every
+   * candidate's index holds an unmatched item with the same values for `names`,
+   * so that all of them can pair up by position.
    */
-  #isInPlace(index: number, candidates: number[], names: string[]): boolean {
+  #canMatchByPosition(
+    index: number,
+    candidates: number[],
+    names: string[],
+  ): boolean {
     if (!candidates.includes(index)) return false;
 
     const item = this.#items[index];
@@ -127,7 +137,7 @@ class Matcher {
     return true;
   }
 
-  /** Whether some elements are equal in all declared fields. */
+  /** Whether the elements at these indexes are equal in all declared fields. */
   #areInterchangeable(candidates: number[]): boolean {
     const names = [...this.#apiNames.keys()];
     const variants = new Set<string | undefined>();

@@ -54,8 +54,9 @@ export async function createObject(
 }
 
 /**
- * Sends the update that a new object may need, and returns its outputs. A read
- * takes precedence over the update's response, and that over the create's.
+ * Sends the update that a new object may need, and returns its outputs. They
+ * come from a final read if one is needed, then from the update's response,
+ * then from the create's.
  */
 async function finishCreate(
   remote: Remote,
@@ -75,7 +76,7 @@ async function finishCreate(
     return extractOutputs(remote, [readyObject, ...responses], responses);
   }
 
-  // No read has shown yet that a refresh will find the object in the listing.
+  // A refresh will search the collection, so check that it lists the object.
   const readsCollection = remote.layout.definition.read === "collection";
   if (readsCollection) await warnUnlessListed(remote);
 
@@ -92,7 +93,7 @@ async function awaitCreate(
   hasJob: boolean,
   context: CreateContext,
 ): Promise<{ id: string; job: RestResponse | undefined }> {
-  // Report the ID before the wait, which can fail.
+  // Report the ID first, so that the state tracks the object if the job fails.
   let id = await resolveCreatedId(remote, created);
   if (hasJob) id ??= await resolveAcceptedId(remote, created);
   if (id !== undefined) await context.reportId(id);
@@ -145,13 +146,15 @@ function needsUpdate({ layout, props }: Remote): boolean {
 /** Throws if the props determine the ID, and an object already has it. */
 async function ensureIdIsFree(remote: Remote): Promise<void> {
   const { layout, context } = remote;
+  // A path without placeholders names a singleton, which always exists.
   if (!remote.hasId || layout.id.names.length === 0) return;
 
   let existing: unknown;
   try {
     existing = await remote.find();
   } catch (error) {
-    // Some APIs use these statuses for a missing object.
+    // Some APIs use these statuses for a missing object. Continuing is only safe
+    // if the create cannot overwrite an existing one.
     const mayBeMissing = error instanceof RestError &&
       [400, 403].includes(error.status);
     if (!addsToCollection(remote) || !mayBeMissing) throw error;
@@ -183,6 +186,8 @@ async function ensureUnique(remote: Remote): Promise<void> {
 
   for await (const item of remote.items({ provesAbsence: true })) {
     const id = remote.getItemId(item);
+
+    // A collection may list only names, so read the object for such an item.
     const object = isRecord(item) ? item : await remote.withId(id).find();
 
     const isTaken = unique.every((name) => {
@@ -197,19 +202,9 @@ async function ensureUnique(remote: Remote): Promise<void> {
  * Sends the create, and throws if the server reports a conflict or a failure.
  */
 async function sendCreate(remote: Remote): Promise<StepResult> {
-  const body = createRequestBody(remote, "create");
+  const created = await runCreateStep(remote);
 
-  let created: StepResult;
-  try {
-    created = await remote.run("create", { body });
-  } catch (error) {
-    if (error instanceof RestError && indicatesConflict(remote, error)) {
-      const existingId = remote.hasId ? remote.id : undefined;
-      throw createExistsError(existingId, error);
-    }
-    throw error;
-  }
-
+  // Some APIs report an existing object with a successful status.
   const isConflict = created.response &&
     indicatesConflict(remote, created.response);
   if (isConflict && !remote.layout.definition.overwrite) {
@@ -224,6 +219,24 @@ async function sendCreate(remote: Remote): Promise<StepResult> {
   if (remote.hasId && await pollUntilVisible(remote)) return created;
 
   throw new Error(`The create failed: ${failure}`);
+}
+
+/**
+ * Runs the `create` step. An error response that matches the `exists` option
+ * becomes an error that suggests an import.
+ */
+async function runCreateStep(remote: Remote): Promise<StepResult> {
+  const body = createRequestBody(remote, "create");
+
+  try {
+    return await remote.run("create", { body });
+  } catch (error) {
+    if (error instanceof RestError && indicatesConflict(remote, error)) {
+      const existingId = remote.hasId ? remote.id : undefined;
+      throw createExistsError(existingId, error);
+    }
+    throw error;
+  }
 }
 
 /** Whether a response matches the `exists` option of the definition. */
@@ -261,6 +274,10 @@ function createExistsError(id: string | undefined, cause?: Error): Error {
   return new Error(`The object already exists\nhint: ${hint}`, options);
 }
 
+/**
+ * Creates the error for a create that did not reveal the object's ID. The hint
+ * names the options for a job, or else the missing field.
+ */
 function createMissingIdError(remote: Remote, hasJob: boolean): Error {
   const consequence = "If an object was created, it is not in the state.";
   if (hasJob) {

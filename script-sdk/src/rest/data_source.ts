@@ -4,6 +4,7 @@
  * @module
  */
 
+import type { CallContext } from "../context.ts";
 import { DatasourceProvider } from "../datasource.ts";
 import type { DescriptionOptions } from "../describe.ts";
 import { parseLeniently } from "../lenient.ts";
@@ -78,7 +79,7 @@ export class RestDataSource<TProps extends Schema, TResult extends Schema>
       unwrap,
       ...options
     } = definition;
-    const requests = omitUndefined({
+    const requestOptions = omitUndefined({
       collection,
       emptyListStatus,
       fields,
@@ -90,28 +91,29 @@ export class RestDataSource<TProps extends Schema, TResult extends Schema>
       unwrap,
     });
 
-    // The stored keywords describe the resource's props and outputs, so only
-    // the stored options apply.
+    // `fixes` come from the resource for the same object. Their schema keywords
+    // describe that resource's props and outputs, so only their options apply.
     const layout = new Layout({
-      ...requests,
+      ...requestOptions,
       props,
       state: result,
       fixes: { options: fixes?.options },
     } as AnyDefinition);
 
-    super({
-      async read(input, context) {
-        const parsed = await parseProps(props, input) as PlainObject;
-        const remote = new Remote(layout, api(context), context, parsed);
+    async function readResult(
+      input: Infer<TProps>,
+      context: CallContext,
+    ): Promise<Infer<TResult>> {
+      const parsed = await parseProps(props, input) as PlainObject;
+      const remote = new Remote(layout, api(context), context, parsed);
 
-        const object = await remote.find();
-        if (!object) {
-          throw new Error(`The object "${remote.id}" does not exist`);
-        }
+      const object = await remote.find();
+      if (!object) throw new Error(`The object "${remote.id}" does not exist`);
 
-        const outputs = extractOutputs(remote, [object], []);
-        return await parseLeniently(result, outputs) as Infer<TResult>;
-      },
-    }, { ...options, schema: { props, result } });
+      const outputs = extractOutputs(remote, [object], []);
+      return await parseLeniently(result, outputs) as Infer<TResult>;
+    }
+
+    super({ read: readResult }, { ...options, schema: { props, result } });
   }
 }

@@ -23,9 +23,10 @@ export async function deleteObject(remote: Remote): Promise<void> {
   const job = await awaitJob(remote, deleted.response);
   const failure = remote.findFailure(deleted);
 
-  // A slow delete has only finished once the object is gone.
-  const isSlow = definition.ready || hasUnobservedJob(deleted.response, job);
-  if (isSlow && !failure) {
+  // With `ready` or a job that may still be running, the delete is
+  // asynchronous. It has only finished once the object is gone.
+  const isAsync = definition.ready || hasUnobservedJob(deleted.response, job);
+  if (isAsync && !failure) {
     await remote.api.poll(
       () => remote.find(),
       (object) => !object,
@@ -34,7 +35,7 @@ export async function deleteObject(remote: Remote): Promise<void> {
     return;
   }
 
-  // Deleting a singleton usually resets it.
+  // Deleting a singleton usually resets it, so it is expected to remain.
   if (isSingleton && !failure) return;
 
   // A reported failure does not matter if the object is gone.
@@ -64,6 +65,7 @@ async function stillExists(remote: Remote): Promise<boolean> {
   }
 }
 
+/** Whether a read can fail with this error merely because of a delete. */
 function isExpectedAfterDelete(error: unknown): boolean {
   // Parallel deletes shift the pages of a collection.
   if (error instanceof IncompleteListing) return true;

@@ -16,8 +16,9 @@ import {
 } from "./validation.ts";
 
 /**
- * Validates the definition, and adds keywords and facts to the response to
- * `schema`.
+ * Validates the definition, and completes the response to `schema` in place.
+ * Marks the props that force a replacement and the outputs in the ID, and adds
+ * metadata such as warnings and the import ID format.
  */
 export function describeResource(
   api: Api,
@@ -47,7 +48,7 @@ export function describeResource(
   return response;
 }
 
-/** Returns the facts that `denobridge check` needs about a REST resource. */
+/** Returns the metadata that `denobridge check` needs about a REST resource. */
 function getRestFacts(layout: Layout): PlainObject {
   const { definition } = layout;
   const update = hasUpdateRequest(definition)

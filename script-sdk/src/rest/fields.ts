@@ -26,12 +26,13 @@ const NAMINGS = {
   PascalCase: (name: string): string => name[0].toUpperCase() + name.slice(1),
 };
 
-/** The position between two words of a camelCase name. */
+/** The position between two words, as in `user|Id` or `HTTP|Server`. */
 const WORD_BOUNDARY = /(?<=[a-z\d])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])/g;
 
-/** A value that an API returns in place of a secret. */
+/** A placeholder for a secret, such as `****` or `[redacted]`. */
 const MASK = /^([*•]{3,}|\W*(redacted|masked|hidden)\W+|REDACTED)$/;
 
+/** Converts camelCase to lower-case words, such as `apiURL` to `api_url`. */
 function separateWords(name: string, separator: string): string {
   return name.replace(WORD_BOUNDARY, separator).toLowerCase();
 }
@@ -49,7 +50,10 @@ export class Fields {
     this.#rename = naming ? NAMINGS[naming] : (name) => name;
   }
 
-  /** Returns the mapping of a top-level field, with both names. */
+  /**
+   * Returns the mapping of a top-level field, with defaults for its name in
+   * responses (`read`) and in requests (`write`).
+   */
   getMapping(
     name: string,
   ): FieldMapping & { read: string; write: string | false } {
@@ -63,8 +67,9 @@ export class Fields {
   }
 
   /**
-   * Reads a top-level field of the API's object. Returns `undefined` if it is
-   * absent.
+   * Reads a top-level field of the API's object, or `undefined` if it is
+   * absent. Converts the value with the field's `decode` function, or else
+   * along `schema`. `stored` is the prop's value in the state.
    */
   read(
     object: unknown,
@@ -95,8 +100,10 @@ export class Fields {
     if (encode && change.value != null) {
       value = encode(change.value);
     } else {
-      const remote = apiName ? getField(change.remote, apiName) : undefined;
-      value = this.#encode(schema, { ...change, remote });
+      const serverValue = apiName
+        ? getField(change.serverValue, apiName)
+        : undefined;
+      value = this.#encode(schema, { ...change, serverValue });
     }
 
     if (apiName === false || value === undefined) return;
@@ -121,7 +128,10 @@ export class Fields {
 
     return value.map((item, index) => {
       const storedItem = getStoredChild(stored, index);
-      return this.#decode(item, schema.child(index), storedItem) ?? item;
+      const decoded = this.#decode(item, schema.child(index), storedItem);
+
+      // An array cannot omit an element, so keep a `null`.
+      return decoded ?? item;
     });
   }
 
@@ -131,10 +141,22 @@ export class Fields {
     schema: SchemaCursor,
     stored: unknown,
   ): PlainObject {
-    const entries: [string, unknown][] = [];
-    const apiNames = this.#getNestedNames(schema);
+    const entries = [
+      ...this.#decodeDeclaredFields(object, schema, stored),
+      ...this.#decodeUndeclaredFields(object, schema, stored),
+    ];
+    return omitUndefined(Object.fromEntries(entries));
+  }
 
-    for (const [name, apiName] of apiNames) {
+  /** Converts the declared fields of an object. Unset ones are `undefined`. */
+  #decodeDeclaredFields(
+    object: PlainObject,
+    schema: SchemaCursor,
+    stored: unknown,
+  ): [string, unknown][] {
+    const entries: [string, unknown][] = [];
+
+    for (const [name, apiName] of this.#getNestedNames(schema)) {
       const storedField = getStoredChild(stored, name);
       const field = getChild(object, apiName);
       const decoded = this.#decode(field, schema.child(name), storedField);
@@ -143,15 +165,27 @@ export class Fields {
       entries.push([name, isOmitted ? undefined : decoded]);
     }
 
-    // In a loose prop, a field that only the server has set is not drift.
-    const isMap = apiNames.size === 0;
+    return entries;
+  }
+
+  /** Converts the entries of a map, or the extra fields of a loose object. */
+  #decodeUndeclaredFields(
+    object: PlainObject,
+    schema: SchemaCursor,
+    stored: unknown,
+  ): [string, unknown][] {
+    const declaredApiNames = new Set(this.#getNestedNames(schema).values());
+
+    // A loose prop only keeps its stored keys, so that a field which the server
+    // adds does not show as drift.
+    const isMap = declaredApiNames.size === 0;
     const keys = isMap
       ? Object.keys(object)
       : getUndeclaredKeys(schema, stored ?? object);
-    const managed = new Set(apiNames.values());
 
+    const entries: [string, unknown][] = [];
     for (const key of keys) {
-      if (managed.has(key)) continue;
+      if (declaredApiNames.has(key)) continue;
 
       const field = getChild(object, key);
       const storedField = getStoredChild(stored, key);
@@ -159,7 +193,7 @@ export class Fields {
       entries.push([key, decoded ?? field]);
     }
 
-    return omitUndefined(Object.fromEntries(entries));
+    return entries;
   }
 
   /** Returns the API's name for each declared field of a nested object. */
@@ -180,51 +214,63 @@ export class Fields {
     return value;
   }
 
-  /** Repeats the server's choice, or clears the previous value. */
+  /**
+   * Returns the value to send for a field that the configuration omits: the
+   * server's current value if the server chooses it, or else a value that
+   * clears the previous one. Returns `undefined` to send nothing.
+   */
   #encodeOmitted(schema: SchemaCursor, change: Change): unknown {
-    // The server's `null` is no choice, so it is not sent back.
-    if (isChosenByServer(schema)) return change.remote ?? undefined;
+    // `null` means that the server has not chosen a value, so omit the field.
+    if (isChosenByServer(schema)) return change.serverValue ?? undefined;
 
     // In a merge, an empty object changes nothing, so clear each of its keys.
-    const emptyValue = getClearingValue(schema, change.previous);
-    if (change.clearsKeys && isRecord(emptyValue)) {
-      return this.#encodeObject(schema, emptyValue, change);
+    const clearingValue = getClearingValue(schema, change.previous);
+    if (change.isMerge && isRecord(clearingValue)) {
+      return this.#encodeObject(schema, clearingValue, change);
     }
-    return emptyValue;
+    return clearingValue;
   }
 
+  /**
+   * Converts an array for a request. Pairs each item with the server's element
+   * for it, so that the item can repeat the values that the server has added.
+   */
   #encodeArray(
     schema: SchemaCursor,
     items: unknown[],
-    { clearsKeys, remote }: Change,
+    { isMerge, serverValue }: Change,
   ): unknown[] {
     // The server's elements only matter if the request repeats their values.
-    const usesRemote = clearsKeys || omitsServerValue(schema, items);
-    const candidates = usesRemote ? remote : [];
+    const repeatsServerValues = isMerge || omitsServerValue(schema, items);
+    const candidates = repeatsServerValues ? serverValue : [];
 
     const apiNames = this.#getNestedNames(schema.child(0));
     const matches = findCounterparts(items, candidates, apiNames);
 
     return items.map((value, index) => {
-      const change = { value, clearsKeys, remote: matches[index] };
+      const change = { value, isMerge, serverValue: matches[index] };
       return this.#encode(schema.child(index), change);
     });
   }
 
+  /**
+   * Converts a nested object or a map for a request, and clears the keys that
+   * the configuration has removed.
+   */
   #encodeObject(
     schema: SchemaCursor,
     object: object,
-    { previous, clearsKeys, remote }: Change,
+    { previous, isMerge, serverValue }: Change,
   ): PlainObject {
     const apiNames = this.#getNestedNames(schema);
 
     // A merge must repeat the fields that the configuration does not manage.
-    const entries = clearsKeys ? getUnmanagedFields(remote, apiNames) : [];
+    const entries = isMerge ? getUnmanagedFields(serverValue, apiNames) : [];
 
     // Removed fields are always cleared, but removed map keys only in a merge.
     const previousKeys = Object.keys(previous ?? {});
     const clearableKeys = previousKeys.filter((key) =>
-      clearsKeys || apiNames.has(key)
+      isMerge || apiNames.has(key)
     );
     const keys = new Set([
       ...Object.keys(object),
@@ -237,8 +283,8 @@ export class Fields {
       const encoded = this.#encode(schema.child(key), {
         value: getChild(object, key),
         previous: getChild(previous, key),
-        clearsKeys,
-        remote: getChild(remote, apiName),
+        isMerge,
+        serverValue: getChild(serverValue, apiName),
       });
       entries.push([apiName, encoded]);
     }
@@ -261,7 +307,8 @@ function setField(body: PlainObject, path: string, value: unknown): void {
 }
 
 /**
- * Converts the API's `null` to the default, or omits it unless it is allowed.
+ * Converts the API's `null` to the schema's default. Without one, returns
+ * `null` if the schema allows it, and `undefined` otherwise.
  */
 function decodeNull(schema: SchemaCursor): unknown {
   if (schema.default != null) return schema.default;
@@ -271,8 +318,8 @@ function decodeNull(schema: SchemaCursor): unknown {
 }
 
 /**
- * Returns a part of a stored prop, or `null` if it is not set. Outputs have
- * none.
+ * Returns a field or element of a stored prop, or `null` if it is not set.
+ * `undefined` stands for an output, and is passed on to its children.
  */
 function getStoredChild(stored: unknown, key: string | number): unknown {
   if (stored === undefined) return undefined;
@@ -281,14 +328,14 @@ function getStoredChild(stored: unknown, key: string | number): unknown {
 
 /** Returns the non-null fields of the API's object that the schema lacks. */
 function getUnmanagedFields(
-  remote: unknown,
+  serverValue: unknown,
   apiNames: Map<string, string>,
 ): [string, unknown][] {
   // A map declares no fields, and the configuration manages all of its keys.
   if (apiNames.size === 0) return [];
 
   const managed = new Set(apiNames.values());
-  const entries = Object.entries(toRecord(remote));
+  const entries = Object.entries(toRecord(serverValue));
   return entries.filter(([key, field]) => !managed.has(key) && field !== null);
 }
 
@@ -300,12 +347,15 @@ export interface Change {
    * Whether the value is merged: removed map keys are null, and unmanaged
    * fields stay.
    */
-  clearsKeys?: boolean;
-  /** The API's object, for a request that replaces it. */
-  remote?: unknown;
+  isMerge?: boolean;
+  /**
+   * The server's current value, for a request that must repeat parts of it.
+   * `Fields.write` takes the whole object here, and selects the field itself.
+   */
+  serverValue?: unknown;
 }
 
-/** Whether `value` leaves any field to the server. */
+/** Whether `value` omits, at any depth, a field that the server chooses. */
 export function omitsServerValue(
   schema: SchemaCursor,
   value: unknown,
@@ -349,8 +399,8 @@ export function findMask(
 }
 
 /**
- * Whether a field's value is only the API's way to write an unset optional
- * prop.
+ * Whether an empty `value` from the API, such as `""` or `[]`, stands for an
+ * optional prop that is not set. `stored` is `null` for such a prop.
  */
 export function isUnset(
   value: unknown,
@@ -361,6 +411,7 @@ export function isUnset(
   if (stored !== null || !isEmpty(value)) return false;
   if (parent.getAll("required").includes(name)) return false;
 
+  // A prop with a default or a server-chosen value is never unset.
   const schema = parent.child(name);
   return schema.default === undefined && !isChosenByServer(schema);
 }
@@ -382,7 +433,9 @@ export function isChosenByServer(schema: SchemaCursor): boolean {
 }
 
 /**
- * Returns the value that removes `previous`, if there is anything to remove.
+ * Returns the value that clears `previous`, or `undefined` if there is nothing
+ * to clear. That value is `null`, or `""`, `[]` or `{}` for a field whose
+ * `x-equality` includes `empty-is-absent`.
  */
 function getClearingValue(schema: SchemaCursor, previous: unknown): unknown {
   if (previous == null || isChosenByServer(schema)) return undefined;
@@ -395,7 +448,8 @@ function getClearingValue(schema: SchemaCursor, previous: unknown): unknown {
 }
 
 /**
- * Converts between numbers and strings, which APIs use interchangeably for IDs.
+ * Converts a number to a string or the reverse, if the schema only allows the
+ * other type. APIs use `42` and `"42"` interchangeably for IDs.
  */
 export function coerceScalar(value: unknown, schema: SchemaCursor): unknown {
   const types = schema.getAll("type");

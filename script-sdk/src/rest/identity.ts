@@ -13,6 +13,12 @@ import type { RestResponse } from "./options.ts";
 import type { Remote, StepResult } from "./remote.ts";
 import { collectStrings } from "./secrets.ts";
 
+/** The start of a URL or an absolute path: `http://`, `https://` or `/`. */
+const LINK_START = /^(https?:\/)?\//;
+
+/** The characters between the values in a URL such as `/jobs/1?of=2&x=3`. */
+const URL_SEPARATOR = /[/?=&]/;
+
 /**
  * Returns the ID of a new object, if the props or the response determine it.
  * The body takes precedence over the `Location` header.
@@ -34,14 +40,16 @@ export async function resolveCreatedId(
   }
   if (bodyId === remote.id) return bodyId;
 
-  // The server has normalized the name, or the body describes something else.
+  // The body and the props disagree: the server has normalized the name, or the
+  // body describes something else. Prefer the object at the configured ID.
   const serverObject = await remote.find().catch(() => null);
   return serverObject ? remote.extractId(serverObject) : bodyId;
 }
 
 /**
- * Takes the ID from the last segment of a `location` of another format, if that
- * URL and the object's path return the same body.
+ * Takes the ID from the last segment of a `location` that does not match the
+ * object's path, such as `/v2/things/7` for `/items/{id}`. Only trusts that ID
+ * if both URLs return the same body.
  */
 async function resolveAliasId(
   remote: Remote,
@@ -80,8 +88,9 @@ export function extractJobResultId(
   const getResult = remote.layout.definition.job?.result;
   if (getResult) return parseJobResult(remote, getResult(job.body));
 
-  const ids = collectLinkedIds(remote, job);
-  if (ids.length === 1) return ids[0];
+  // With links to several objects, the new one cannot be identified.
+  const linkedIds = collectLinkedIds(remote, job);
+  if (linkedIds.length === 1) return linkedIds[0];
 
   const embedded = getChild(job.body, "result") ??
     getChild(job.body, "response");
@@ -103,7 +112,7 @@ function collectLinkedIds(remote: Remote, job: RestResponse): string[] {
   const ids = new Set<string>();
 
   for (const text of collectStrings(job.body)) {
-    const isLink = /^(https?:\/)?\//.test(text) && URL.canParse(text, job.url);
+    const isLink = LINK_START.test(text) && URL.canParse(text, job.url);
 
     // A link that the props contain names another object, such as the source of a copy.
     if (!isLink || propStrings.includes(text)) continue;
@@ -116,8 +125,8 @@ function collectLinkedIds(remote: Remote, job: RestResponse): string[] {
 }
 
 /**
- * Returns the ID in the body of an accepted create, if that body is the object
- * and not a job with an ID of its own.
+ * Returns the ID in the response to a create that started a job, if the body
+ * describes the new object and not the job.
  */
 export async function resolveAcceptedId(
   remote: Remote,
@@ -127,11 +136,13 @@ export async function resolveAcceptedId(
   if (id === undefined) return undefined;
 
   const candidate = remote.withId(id);
-  const url = getJobUrl(remote, response);
+  const jobUrl = getJobUrl(remote, response);
   const echoesProps = compareWithProps(remote, object) === "equal";
 
-  const isJobBody = url !== undefined &&
-    (!echoesProps || containsId(url, candidate));
+  // If there is a job, the body describes it unless it repeats the props. An ID
+  // that appears in the job's URL is the job's own.
+  const isJobBody = jobUrl !== undefined &&
+    (!echoesProps || containsId(jobUrl, candidate));
   if (isJobBody) return undefined;
 
   // A body that repeats the props is trusted before the object appears. Any
@@ -151,12 +162,12 @@ function containsId(
   { layout, parameters }: Remote,
 ): boolean {
   const lastPart = parameters[layout.id.names.at(-1)!];
-  return String(url).split(/[/?=&]/).includes(lastPart);
+  return String(url).split(URL_SEPARATOR).includes(lastPart);
 }
 
 /**
- * Compares an object with the required scalar props that it has, or else with
- * the optional ones. Returns `"unknown"` if it has neither.
+ * Compares the API's object with the scalar props that both it and the
+ * configuration set. Returns `"unknown"` if there are none.
  */
 function compareWithProps(
   remote: Remote,
@@ -177,6 +188,7 @@ function compareWithProps(
   });
   if (comparableNames.length === 0) return "unknown";
 
+  // Servers may override optional props, so prefer the required ones.
   const requiredNames = comparableNames.filter((name) => schema.requires(name));
   const names = requiredNames.length > 0 ? requiredNames : comparableNames;
 

@@ -31,6 +31,7 @@ export function ensurePlannable(
   storedProps: PlainObject,
   { unknownPaths }: PlanContext,
 ): void {
+  // An empty path means that all props are unknown.
   const isUnknown = (name: string): boolean =>
     unknownPaths.some((path) => path.length === 0 || path[0] === name);
   const isChanged = (name: string): boolean =>
@@ -47,7 +48,10 @@ export function ensurePlannable(
   if (changedName) throw buildCreateOnlyError(changedName);
 }
 
-/** Fails before an update that would not reach the server. */
+/**
+ * Throws if an update changes a prop that it cannot change on the server: a
+ * part of the ID, a prop that needs a replacement, or a `createOnly` prop.
+ */
 export async function ensureUpdatable(
   remote: Remote,
   storedProps: PlainObject,
@@ -55,17 +59,8 @@ export async function ensureUpdatable(
   const { layout } = remote;
   const plannedProps = remote.props ?? {};
 
-  // The generic provider does not apply `x-replaces`.
-  for (const name of layout.propNames) {
-    if (!isFixed(layout, name)) continue;
-    if (storedProps[name] == null || plannedProps[name] == null) continue;
-
-    if (!layout.isSameValue(name, storedProps[name], plannedProps[name])) {
-      throw new Error(
-        `\`${name}\` cannot be updated in place\nhint: replace the resource`,
-      );
-    }
-  }
+  // The generic provider ignores `x-replaces`, so it plans such an update.
+  ensureFixedPropsUnchanged(layout, storedProps, plannedProps);
 
   for (const name of layout.createOnly) {
     const schema = layout.props.child(name);
@@ -78,6 +73,26 @@ export async function ensureUpdatable(
   }
 }
 
+/** Throws if a prop that only a replacement can change has a new value. */
+function ensureFixedPropsUnchanged(
+  layout: Layout,
+  storedProps: PlainObject,
+  plannedProps: PlainObject,
+): void {
+  for (const name of layout.propNames) {
+    if (!isFixed(layout, name)) continue;
+
+    // The server may supply an absent value, so it proves no change.
+    if (storedProps[name] == null || plannedProps[name] == null) continue;
+
+    if (!layout.isSameValue(name, storedProps[name], plannedProps[name])) {
+      throw new Error(
+        `\`${name}\` cannot be updated in place\nhint: replace the resource`,
+      );
+    }
+  }
+}
+
 /** Whether a readable prop can only change through a replacement. */
 function isFixed(layout: Layout, name: string): boolean {
   if (layout.props.child(name).is("x-unreadable")) return false;
@@ -87,8 +102,9 @@ function isFixed(layout: Layout, name: string): boolean {
 }
 
 /**
- * Checks a `createOnly` prop that is not stored, because the server chose or
- * hides it. Throws if the server has another value, and warns if it hides it.
+ * Checks a `createOnly` prop that the configuration sets but the state lacks,
+ * as after an import. Throws if the server has another value. Only warns for an
+ * unreadable prop, which cannot be compared.
  */
 async function checkAddedProp(
   remote: Remote,
@@ -124,6 +140,7 @@ function hasChanged(
   }
 
   const areContainers = isContainer(before) && isContainer(after);
+  // Compare two objects or two arrays by key, and anything else as a whole.
   if (!areContainers || isRecord(before) !== isRecord(after)) {
     return !isSameJson(before, after);
   }

@@ -11,6 +11,7 @@ import { isWebPage } from "./reason.ts";
 import type { Remote } from "./remote.ts";
 import { matchPath, trimPath } from "./template.ts";
 
+/** The headers that can hold a job's URL, in order of precedence. */
 const JOB_HEADERS = ["operation-location", "azure-asyncoperation", "location"];
 
 // These match a status in lower case and without punctuation.
@@ -99,8 +100,9 @@ export function getJobUrl(
 }
 
 /**
- * Polls the job of a write, and throws if it fails. Returns its last response,
- * or `undefined` if there is no job whose end can be determined.
+ * Polls the job that a write has started, and returns the finished job's
+ * response. Throws if the job fails. Returns `undefined` if there is no job, or
+ * if it is unavailable or has an unfamiliar format.
  */
 export async function awaitJob(
   remote: Remote,
@@ -125,7 +127,10 @@ export async function awaitJob(
   return finishedJob;
 }
 
-/** Reads a job. Returns `null` if it is unavailable and `job` is not set. */
+/**
+ * Reads a job. Returns `null` if it is unavailable, unless the definition has a
+ * `job` option and so expects it to be readable.
+ */
 async function readJob(
   remote: Remote,
   url: string | URL,
@@ -133,13 +138,14 @@ async function readJob(
   try {
     return await remote.api.request("GET", url);
   } catch (error) {
-    // A job may expire or be off limits. The object then shows the result.
+    // A job may expire or need other permissions. The caller can still poll the
+    // object itself.
     if (isUnavailable(error) && !remote.layout.definition.job) return null;
     throw error;
   }
 }
 
-/** Whether an error is a status below 500 or a missing permission. */
+/** Whether an error is a status below 500, or Deno denying network access. */
 function isUnavailable(error: unknown): boolean {
   if (error instanceof RestError) return error.status < 500;
   return error instanceof Deno.errors.NotCapable;
@@ -176,26 +182,28 @@ function isJobDone(
     case "pending":
       return false;
     case "unknown":
+      // Status 202 means that the job is still running, whatever its format.
       return status === 202 ? false : undefined;
   }
 }
 
 /**
- * Reads the state of a job from the fields and words that APIs commonly use.
+ * Guesses the state of a job from its `status`, `state`, `done` and `error`
+ * fields, as in `{ "status": "IN_PROGRESS" }` or `{ "done": true }`.
  */
 function guessJobState(
   job: Json,
 ): "pending" | "succeeded" | "failed" | "unknown" {
   const status = getChild(job, "status") ?? getChild(job, "state");
-  const word = String(status).toLowerCase().replace(/[^a-z]/g, "");
-  if (FAILED.test(word)) return "failed";
+  const normalizedStatus = String(status).toLowerCase().replace(/[^a-z]/g, "");
+  if (FAILED.test(normalizedStatus)) return "failed";
 
   const done = getChild(job, "done");
-  if (done === true || SUCCEEDED.test(word)) {
+  if (done === true || SUCCEEDED.test(normalizedStatus)) {
     const hasError = job.error && !isEmpty(job.error);
     return hasError ? "failed" : "succeeded";
   }
 
-  if (done === false || PENDING.test(word)) return "pending";
+  if (done === false || PENDING.test(normalizedStatus)) return "pending";
   return "unknown";
 }

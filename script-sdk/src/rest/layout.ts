@@ -28,12 +28,21 @@ interface Endpoint {
   path: string;
 }
 
-const METHODS = {
+const DEFAULT_METHODS = {
   create: "POST",
   read: "GET",
   update: "PATCH",
   delete: "DELETE",
 };
+
+/**
+ * The last segment of a path, such as `/{id}` in `/users/{id}/?v=2`. Captures
+ * the trailing slash and the query.
+ */
+const LAST_SEGMENT = /\/[^/?]*(\/?)(\?.*)?$/;
+
+/** Captures an optional method and an optional path, as in `PUT /users`. */
+const ENDPOINT = /^([A-Z]+)?\s*(\/.*)?$/;
 
 /** The parts of a resource that do not depend on a call. */
 export class Layout {
@@ -93,10 +102,15 @@ export class Layout {
   /** Whether the API, or each parent, has only one such object. */
   get isSingleton(): boolean {
     if (this.id.names.length === 0) return true;
+
+    // An object that only its parents identify, and that a create overwrites.
     return this.ownIdParts.length === 0 && this.definition.overwrite === true;
   }
 
-  /** The props whose changes are refused. */
+  /**
+   * The `createOnly` props whose changes are refused instead of replacing the
+   * object.
+   */
   get createOnly(): string[] {
     const names = this.definition.createOnly ?? [];
     return names.filter((name) => !this.requiresReplacement(name));
@@ -108,6 +122,7 @@ export class Layout {
     const defaults = { method: "GET", path: this.collection };
 
     if (typeof list === "string") {
+      // A string in another format, such as a full URL, is used as the path.
       const endpoint = parseEndpoint(list) ?? { path: list };
       return { ...defaults, ...endpoint };
     }
@@ -119,11 +134,15 @@ export class Layout {
   getStep(name: StepName): StepOptions<Json> & Endpoint {
     const options = parseStepOptions(this.definition, name);
 
-    const defaultMethod = options.merge ? "PUT" : METHODS[name];
+    // A merge sends the whole object back.
+    const defaultMethod = options.merge ? "PUT" : DEFAULT_METHODS[name];
     const method = options.method?.toUpperCase() ?? defaultMethod;
 
-    const isAddition = name === "create" && method !== "PUT";
-    const defaultPath = isAddition ? this.collection : this.definition.path;
+    // A create goes to the collection, except that a PUT names the object itself.
+    const addsToCollection = name === "create" && method !== "PUT";
+    const defaultPath = addsToCollection
+      ? this.collection
+      : this.definition.path;
 
     return { ...options, method, path: options.path ?? defaultPath };
   }
@@ -132,6 +151,8 @@ export class Layout {
   requiresReplacement(name: string): boolean {
     const { update, fields, createOnly } = this.definition;
     if (this.props.child(name).is("x-replaces")) return true;
+
+    // A change to a `createOnly` prop is refused instead.
     if (createOnly?.includes(name)) return false;
     if (this.id.names.includes(name)) return true;
 
@@ -141,8 +162,8 @@ export class Layout {
   }
 
   /**
-   * Whether two values of a prop or output are equal, apart from any irrelevant
-   * case.
+   * Whether two values of a prop or output are equal. Ignores case if its
+   * `x-equality` includes `case-insensitive`.
    */
   isSameValue(name: string, left: unknown, right: unknown): boolean {
     return isSameJson(
@@ -185,11 +206,12 @@ export function hasUpdateRequest({ update }: AnyDefinition): boolean {
  * Removes the last segment of a path, and keeps any trailing slash and query.
  */
 function getParentPath(path: string): string {
-  return path.replace(/\/[^/?]*(\/?)(\?.*)?$/, "$1$2");
+  return path.replace(LAST_SEGMENT, "$1$2");
 }
 
 /**
- * Joins the placeholders to an ID template. A path without any is its own ID.
+ * Joins placeholder names to an ID template, such as `{org}/{id}`. A path
+ * without placeholders is its own ID.
  */
 function createDefaultIdTemplate(names: string[], path: string): string {
   if (names.length === 0) return path;
@@ -197,8 +219,9 @@ function createDefaultIdTemplate(names: string[], path: string): string {
 }
 
 /**
- * Adds the options in `fixes` to a definition. The script's own options win,
- * except that lists and the update's options are combined.
+ * Adds the options that `denobridge check` stored in `fixes` to a definition.
+ * The script's own options win, except that the `createOnly` lists and the
+ * `update` options are combined.
  */
 function withStoredOptions(definition: AnyDefinition): AnyDefinition {
   const storedOptions: Partial<AnyDefinition> = definition.fixes?.options ?? {};
@@ -233,6 +256,8 @@ function parseStepOptions(
   const step = definition[name];
   if (typeof step === "object") return step;
   if (typeof step !== "string") return {};
+
+  // This keyword selects a search of the collection, not a method or a path.
   if (name === "read" && step === "collection") return {};
 
   const endpoint = parseEndpoint(step);
@@ -246,14 +271,17 @@ function parseStepOptions(
 
 /** Parses a method, a path or both, such as `PUT /users/{name}`. */
 function parseEndpoint(text: string): Partial<Endpoint> | undefined {
-  const match = /^([A-Z]+)?\s*(\/.*)?$/.exec(text);
+  const match = ENDPOINT.exec(text);
   if (!match) return undefined;
 
   const [, method, path] = match;
   return omitUndefined({ method, path });
 }
 
-/** Exports a schema with its fixes. Throws if the schema's library cannot. */
+/**
+ * Converts a schema to JSON Schema, applies `fixes`, and returns a cursor at
+ * its root. Throws if the schema's library cannot export JSON Schema.
+ */
 function createCursor(
   schema: Schema | undefined,
   direction: Direction,

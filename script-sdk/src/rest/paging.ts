@@ -5,7 +5,11 @@
  */
 
 import { getChild, getField, toCanonicalJson } from "../values.ts";
-import { type Extent, IncompleteListing, readExtent } from "./completeness.ts";
+import {
+  IncompleteListing,
+  type PageInfo,
+  readPageInfo,
+} from "./completeness.ts";
 import { describeRequest, RestError } from "./error.ts";
 import type {
   Json,
@@ -15,9 +19,15 @@ import type {
   RestResponse,
 } from "./options.ts";
 
-/** The target and the parameters of one link in a `Link` header. */
+/**
+ * One link in a `Link` header, such as `</items?page=2>; rel="next"`. Captures
+ * the target and the parameters.
+ */
 const LINK = /<([^>]*)>([^<]*)/g;
+/** A link parameter such as `; rel="next"` or `; rel="last next"`. */
 const REL_NEXT = /;\s*rel\s*=\s*"?([^";,]*\s)?next\b/i;
+/** The start of a URL, a path or a query: `https://`, `/` or `?`. */
+const LINK_START = /^(https?:\/)?[/?]/;
 
 /** A collection to iterate over. */
 export interface Listing {
@@ -35,12 +45,12 @@ export interface Listing {
 
 /** What has been received so far. */
 interface Progress {
-  pages: number;
-  count: number;
-  /** The extent of the first page. Later ones reflect concurrent changes. */
-  extent: Extent;
-  /** The first request, for messages. */
-  name: string;
+  pagesRead: number;
+  itemsRead: number;
+  /** The first page's metadata. Later pages reflect concurrent changes. */
+  firstPageInfo: PageInfo;
+  /** The method and URL of the first request, for error messages. */
+  requestLabel: string;
 }
 
 /** Yields every item. Fails instead of returning a list that is incomplete. */
@@ -68,7 +78,7 @@ export function iterateItems(listing: Listing): AsyncGenerator<Json> {
 async function* iterateNumberedPages(listing: Listing): AsyncGenerator<Json> {
   const { paging } = listing;
   const { style, first = 1 } = paging;
-  const visited = new Set<string | undefined>();
+  const seenPages = new Set<string | undefined>();
 
   const firstPosition = style === "page" ? first : 0;
   const firstPage = await requestPage(listing, firstPosition);
@@ -81,28 +91,32 @@ async function* iterateNumberedPages(listing: Listing): AsyncGenerator<Json> {
 
     // A server that ignores the parameter returns the first page again.
     const content = toCanonicalJson(pageItems);
-    if (visited.has(content)) {
+    if (seenPages.has(content)) {
       ensureAllReceived(progress);
-      ensureLastPage(progress, readExtent(response, paging));
+      ensureLastPage(progress, readPageInfo(response, paging));
       return;
     }
-    visited.add(content);
+    seenPages.add(content);
 
     yield* pageItems;
-    progress.pages++;
-    progress.count += pageItems.length;
+    progress.pagesRead++;
+    progress.itemsRead += pageItems.length;
 
     if (hasReachedDeclaredEnd(progress, response, paging)) break;
     response = await requestNextNumberedPage(listing, progress);
   }
 
-  // Some servers count items that they hide, which only matters for absence.
+  // Some servers count items that they hide. So only enforce a guessed count if
+  // an unlisted object would be treated as missing.
   if (listing.provesAbsence || paging.total || paging.pageCount) {
     ensureAllReceived(progress);
   }
 }
 
-/** Whether the fields that `paging` names show that no page follows. */
+/**
+ * Whether all items or pages have arrived, according to the field that
+ * `paging.total` or `paging.pageCount` names. Guessed counts are ignored.
+ */
 function hasReachedDeclaredEnd(
   progress: Progress,
   response: RestResponse,
@@ -110,23 +124,26 @@ function hasReachedDeclaredEnd(
 ): boolean {
   if (!paging.total && !paging.pageCount) return false;
 
-  const extent = readExtent(response, paging);
-  const { total = Infinity, pageCount = Infinity } = extent;
+  const pageInfo = readPageInfo(response, paging);
+  const { total = Infinity, pageCount = Infinity } = pageInfo;
 
-  if (paging.total && progress.count >= total) return true;
-  if (paging.pageCount && progress.pages >= pageCount) return true;
+  if (paging.total && progress.itemsRead >= total) return true;
+  if (paging.pageCount && progress.pagesRead >= pageCount) return true;
   return false;
 }
 
 /**
- * Requests the next page. Returns `undefined` if its number is past the end.
+ * Requests the next page by number or offset. Returns `undefined` for status
+ * 404 on a page number, which some servers send after the last page.
  */
 async function requestNextNumberedPage(
   listing: Listing,
   progress: Progress,
 ): Promise<RestResponse | undefined> {
   const { style, first = 1 } = listing.paging;
-  const position = style === "page" ? first + progress.pages : progress.count;
+  const position = style === "page"
+    ? first + progress.pagesRead
+    : progress.itemsRead;
 
   try {
     return await requestPage(listing, position);
@@ -138,7 +155,7 @@ async function requestNextNumberedPage(
   }
 }
 
-/** Yields the items of pages that each name the next one. */
+/** Yields the items of pages that each hold the URL or cursor of the next. */
 async function* iterateLinkedPages(listing: Listing): AsyncGenerator<Json> {
   const { paging } = listing;
   const visited = new Set<string>();
@@ -149,13 +166,13 @@ async function* iterateLinkedPages(listing: Listing): AsyncGenerator<Json> {
   while (true) {
     const pageItems = extractItems(response, listing);
     yield* pageItems;
-    progress.pages++;
-    progress.count += pageItems.length;
+    progress.pagesRead++;
+    progress.itemsRead += pageItems.length;
 
     const next = findNextPage(response, paging);
     if (next === undefined) break;
     if (visited.has(String(next))) {
-      throw new Error(`${progress.name} links back to an earlier page`);
+      throw new Error(`${progress.requestLabel} links back to an earlier page`);
     }
     visited.add(String(next));
 
@@ -163,15 +180,23 @@ async function* iterateLinkedPages(listing: Listing): AsyncGenerator<Json> {
   }
 
   ensureAllReceived(progress);
+  ensureNoPageFollows(listing, progress, response);
+}
 
-  // The declared field overrules any guess from other fields.
+/** Throws if a page without a next link or cursor may not be the last one. */
+function ensureNoPageFollows(
+  { paging, provesAbsence }: Listing,
+  progress: Progress,
+  response: RestResponse,
+): void {
+  // An empty `paging.next` field marks the end, whatever other fields suggest.
   if (paging.next && getField(response.body, paging.next) !== undefined) return;
 
-  ensureLastPage(progress, readExtent(response, paging));
+  ensureLastPage(progress, readPageInfo(response, paging));
 
   // Without any sign of paging, a full page may hide further items.
-  const hasNextSource = paging.next || response.headers.has("link");
-  if (listing.provesAbsence && !hasNextSource) ensureNotFull(progress);
+  const hasPagingLinks = paging.next || response.headers.has("link");
+  if (provesAbsence && !hasPagingLinks) ensureNotFull(progress);
 }
 
 /** Requests a page by its URL, or by its number, offset or cursor. */
@@ -185,15 +210,16 @@ function requestPage(
   return request({ ...paging.query, [parameter]: position });
 }
 
+/** Creates the progress of a listing from the response for its first page. */
 function startProgress(
   { method, paging }: Listing,
   response: RestResponse,
 ): Progress {
   return {
-    pages: 0,
-    count: 0,
-    extent: readExtent(response, paging),
-    name: describeRequest(method, response.url),
+    pagesRead: 0,
+    itemsRead: 0,
+    firstPageInfo: readPageInfo(response, paging),
+    requestLabel: describeRequest(method, response.url),
   };
 }
 
@@ -207,38 +233,49 @@ function rethrowWithoutStatus(error: unknown): never {
 }
 
 /** Throws if fewer items or pages arrived than the first page announced. */
-function ensureAllReceived({ name, count, pages, extent }: Progress): void {
-  const { total = 0, pageCount = 0 } = extent;
-  if (count < total) {
-    throw new IncompleteListing(`${name} returned ${count} of ${total} items`);
+function ensureAllReceived(
+  { requestLabel, itemsRead, pagesRead, firstPageInfo }: Progress,
+): void {
+  const { total = 0, pageCount = 0 } = firstPageInfo;
+  if (itemsRead < total) {
+    throw new IncompleteListing(
+      `${requestLabel} returned ${itemsRead} of ${total} items`,
+    );
   }
 
   // An empty collection may count as one page.
-  if (Math.max(pages, 1) < pageCount) {
+  if (Math.max(pagesRead, 1) < pageCount) {
     throw new IncompleteListing(
-      `${name} returned ${pages} of ${pageCount} pages`,
+      `${requestLabel} returned ${pagesRead} of ${pageCount} pages`,
     );
   }
 }
 
 /** Throws if a page states that another one follows. */
-function ensureLastPage({ name }: Progress, { more }: Extent): void {
-  if (more) {
+function ensureLastPage(
+  { requestLabel }: Progress,
+  { nextPageField }: PageInfo,
+): void {
+  if (nextPageField) {
     throw new IncompleteListing(
-      `${name} has more pages, according to its field "${more}"`,
+      `${requestLabel} has more pages, according to its field "${nextPageField}"`,
     );
   }
 }
 
 /** Throws if the only page is full, and nothing states that it is the last. */
-function ensureNotFull({ name, count, pages, extent }: Progress): void {
-  const hasSize = extent.total !== undefined || extent.pageCount !== undefined;
-  if (extent.isLast || hasSize) return;
+function ensureNotFull(
+  { requestLabel, itemsRead, pagesRead, firstPageInfo }: Progress,
+): void {
+  // `ensureAllReceived` checks a collection that states its size.
+  const hasSize = firstPageInfo.total !== undefined ||
+    firstPageInfo.pageCount !== undefined;
+  if (firstPageInfo.isLast || hasSize) return;
 
-  const isFull = count > 0 && count === extent.pageSize;
-  if (pages === 1 && isFull) {
+  const isFull = itemsRead > 0 && itemsRead === firstPageInfo.pageSize;
+  if (pagesRead === 1 && isFull) {
     throw new IncompleteListing(
-      `${name} returned a full page of ${count} items, so more may follow`,
+      `${requestLabel} returned a full page of ${itemsRead} items, so more may follow`,
     );
   }
 }
@@ -251,15 +288,16 @@ function extractItems(response: RestResponse, listing: Listing): unknown[] {
   // Some servers write an empty list as `null`.
   if (list === null) return [];
 
-  const name = describeRequest(listing.method, response.url);
+  const requestLabel = describeRequest(listing.method, response.url);
   throw new Error(
-    `${name} did not return a list\nhint: set \`paging.items\` to the field with the items`,
+    `${requestLabel} did not return a list\nhint: set \`paging.items\` to the field with the items`,
   );
 }
 
 /**
- * Calls `paging.items` if it is a function. Otherwise, looks for a list in the
- * body itself, then in that field, then in that field of the wrapped object.
+ * Returns the list in a body. Calls `paging.items` if it is a function.
+ * Otherwise, returns the first array or `null` among `body`,
+ * `body[paging.items]` and `body[unwrap][paging.items]`.
  */
 function findList(body: unknown, { paging, unwrap }: Listing): unknown {
   const { items: selector } = paging;
@@ -295,6 +333,7 @@ function guessLink(headers: Headers, body: unknown): string | undefined {
   return findHeaderLink(headers) ?? findBodyLink(body);
 }
 
+/** Returns the target of the `rel="next"` link in the `Link` header. */
 function findHeaderLink(headers: Headers): string | undefined {
   const header = headers.get("link") ?? "";
 
@@ -304,11 +343,11 @@ function findHeaderLink(headers: Headers): string | undefined {
   return undefined;
 }
 
+/** Returns the body's `next` field, if it holds a URL, a path or a query. */
 function findBodyLink(body: unknown): string | undefined {
   const next = getChild(body, "next");
   if (typeof next !== "string") return undefined;
 
   // A field of this name can also hold a cursor.
-  const isLink = /^(https?:\/)?[/?]/.test(next);
-  return isLink ? next : undefined;
+  return LINK_START.test(next) ? next : undefined;
 }

@@ -106,8 +106,35 @@ async function serve(
     );
   }
 
-  const handler: Handler = async (method, params, incoming) => {
+  containUncaughtErrors();
+
+  // Errors must show the script's frames below those of client libraries.
+  Error.stackTraceLimit = Math.max(Error.stackTraceLimit, STACK_TRACE_LIMIT);
+
+  const { readable, writable } = await connectToHost();
+  const handler = createHandler(provider, options, () => connection);
+  const connection: Connection = new Connection(writable, handler, {
+    exactIntegers: options.exactIntegers,
+    sendsFrames: true,
+    // The only request to the host waits for a lock, which can take any time.
+    responseTimeoutSec: Infinity,
+  });
+  await connection.run(readable);
+}
+
+/**
+ * Creates the handler that routes the host's requests to `provider`. A
+ * connection needs its handler first, so the handler looks it up later.
+ */
+function createHandler(
+  provider: Provider,
+  options: ProviderOptions,
+  getConnection: () => Connection,
+): Handler {
+  return async (method, params, incoming) => {
     if (method === "health") return handleHealth(provider, options, params);
+
+    const connection = getConnection();
     if (method === "shutdown") {
       // Not awaited, because `shutDown` waits for this response.
       shutDown(connection);
@@ -120,18 +147,6 @@ async function serve(
 
     return withWarnings(response as PlainObject, takeUncaughtErrors());
   };
-
-  containUncaughtErrors();
-  Error.stackTraceLimit = Math.max(Error.stackTraceLimit, STACK_TRACE_LIMIT);
-
-  const { readable, writable } = await connectToHost();
-  const connection = new Connection(writable, handler, {
-    exactIntegers: options.exactIntegers,
-    sendsFrames: true,
-    // The only request to the host waits for a lock.
-    responseTimeoutSec: Infinity,
-  });
-  await connection.run(readable);
 }
 
 /**

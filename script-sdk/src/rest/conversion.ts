@@ -177,16 +177,19 @@ export function lacksOutputs(
   { layout, fields }: Remote,
   object: unknown,
 ): boolean {
-  for (const schema of [layout.state, layout.state.child("sensitive")]) {
-    for (const name of schema.fields) {
-      // `sensitive` only groups outputs, and the outer loop visits those.
-      const isGroup = name === "sensitive";
-      if (isGroup || schema.child(name).is("x-unreadable")) continue;
+  const plainNames = getReadableNames(layout.state);
+  const sensitiveNames = getReadableNames(layout.state.child("sensitive"));
 
-      if (fields.read(object, name) === undefined) return true;
-    }
-  }
-  return false;
+  const names = [...plainNames, ...sensitiveNames];
+  return names.some((name) => fields.read(object, name) === undefined);
+}
+
+/** Returns the outputs in `schema` that a read can return. */
+function getReadableNames(schema: SchemaCursor): string[] {
+  // `sensitive` is a group of outputs, not an output.
+  const names = schema.fields.filter((name) => name !== "sensitive");
+
+  return names.filter((name) => !schema.child(name).is("x-unreadable"));
 }
 
 /**

@@ -6,6 +6,7 @@
 
 import type { CreateContext } from "../context.ts";
 import { isRecord } from "../diagnostics.ts";
+import { getMessage } from "../thrown.ts";
 import {
   needsFinalRead,
   pollUntilVisible,
@@ -252,19 +253,22 @@ function indicatesConflict(
 
 /** Warns if a new object does not appear in its collection. */
 async function warnUnlessListed(remote: Remote): Promise<void> {
-  let detail =
-    "The next refresh may treat it as deleted.\nhint: check `paging` and `list`";
+  const { context } = remote;
+  const summary = "The new object was not found in its collection";
 
   try {
     const object = await pollUntilVisible(remote);
     if (object) return;
   } catch (error) {
-    detail = String((error as Error).message);
+    const reason = error instanceof Error ? error.message : getMessage(error);
+    context.warn(summary, reason);
+    return;
   }
 
-  // An error without a message gives the user nothing to act on.
-  if (detail === "") return;
-  remote.context.warn("The new object was not found in its collection", detail);
+  context.warn(
+    summary,
+    "The next refresh may treat it as deleted.\nhint: check `paging` and `list`",
+  );
 }
 
 function createExistsError(id: string | undefined, cause?: Error): Error {

@@ -45,7 +45,7 @@ export function ensurePlannable(
   const changedName = layout.createOnly.find((name) =>
     !isUnknown(name) && isChanged(name)
   );
-  if (changedName) throw buildCreateOnlyError(changedName);
+  if (changedName) throw createImmutablePropError(changedName);
 }
 
 /**
@@ -65,7 +65,7 @@ export async function ensureUpdatable(
   for (const name of layout.createOnly) {
     const schema = layout.props.child(name);
     if (hasChanged(schema, storedProps[name], plannedProps[name])) {
-      throw buildCreateOnlyError(name);
+      throw createImmutablePropError(name);
     }
 
     const isAdded = storedProps[name] == null && plannedProps[name] != null;
@@ -124,7 +124,7 @@ async function checkAddedProp(
   if (!object) return;
 
   const serverProps = extractProps(remote, object);
-  if (!isAlike(serverProps[name], value)) throw buildCreateOnlyError(name);
+  if (!isAlike(serverProps[name], value)) throw createImmutablePropError(name);
 }
 
 /** Whether two values are known to differ. */
@@ -150,7 +150,7 @@ function hasChanged(
   );
 }
 
-function buildCreateOnlyError(name: string): DiagnosticsError {
+function createImmutablePropError(name: string): DiagnosticsError {
   return DiagnosticsError.at(
     ["props", name],
     "The value cannot be changed",

@@ -72,21 +72,18 @@ export class IntegrationUnderTest implements AsyncDisposable {
     if (this.#isShutDown) return;
 
     this.#isShutDown = true;
-    await this.#call("shutdown", { reason }, new AbortController().signal);
+    await this.#call("shutdown", { reason });
   }
 
   async #call(
     method: string,
     params: unknown,
-    signal: AbortSignal,
+    signal?: AbortSignal,
   ): Promise<unknown> {
-    const response = await this.#integration[dispatch](
-      method,
-      roundTrip(params),
+    return await callIntegration(this.#integration, method, params, {
       signal,
-      (level, message) => this.log.push(`${level}: ${message}`),
-    );
-    return roundTrip(response);
+      log: this.log,
+    });
   }
 
   /** Shuts the integration down. */
@@ -105,35 +102,58 @@ export class IntegrationUnderTest implements AsyncDisposable {
  * await using policy = await startIntegration(naming);
  * const result = await policy.ask("prePlan", { proposed_state: { name: "Web" } });
  * ```
+ *
+ * @param integration The integration to start.
+ * @param settings The integration's settings, as in the configuration file.
+ * @param host The fields of the host that differ from those of Terraform.
+ * @returns The integration, after its `initialize` hook has run.
  */
 export async function startIntegration(
   integration: Integration,
   settings: Record<string, unknown> = {},
   host: Partial<Initialize["host"]> = {},
 ): Promise<IntegrationUnderTest> {
-  const log: string[] = [];
   const params: Initialize = {
     core_version: DENOBRIDGE_VERSION,
     protocol_version: 1,
     available_hooks: Object.values(methods),
     host: { name: "terraform", version: null, kind: "terraform", ...host },
-    run: createDefaultRun(0),
+    run: createDefaultRun(INITIAL_SEQ),
     settings,
   };
 
-  const initialized = await integration[dispatch](
-    "initialize",
+  const log: string[] = [];
+  const response = await callIntegration(integration, "initialize", params, {
+    log,
+  });
+
+  const initialized = response as IntegrationUnderTest["initialized"];
+  return new IntegrationUnderTest(integration, initialized, log);
+}
+
+/**
+ * Calls a method with values that pass through JSON, as on the wire, and
+ * appends the logged messages to `options.log`.
+ */
+async function callIntegration(
+  integration: Integration,
+  method: string,
+  params: unknown,
+  options: { log: string[]; signal?: AbortSignal },
+): Promise<unknown> {
+  const { log, signal = new AbortController().signal } = options;
+
+  const response = await integration[dispatch](
+    method,
     roundTrip(params),
-    new AbortController().signal,
+    signal,
     (level, message) => log.push(`${level}: ${message}`),
   );
-
-  return new IntegrationUnderTest(
-    integration,
-    roundTrip(initialized) as IntegrationUnderTest["initialized"],
-    log,
-  );
+  return roundTrip(response);
 }
+
+/** The sequence number of `initialize`, which precedes the first event. */
+const INITIAL_SEQ = 0;
 
 /** Matches the hooks of the apply stage, such as `preApply`. */
 const APPLY_HOOK = /apply|InvokeAction/i;

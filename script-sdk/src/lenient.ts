@@ -153,8 +153,8 @@ async function convertChangedValue(
   counterpart: Translation,
   parsed: { value: unknown } | undefined,
 ): Promise<unknown> {
-  const resolved = await resolveBranch(schema, value);
-  const def = getDefinition(resolved);
+  const branchSchema = await resolveBranch(schema, value);
+  const def = getDefinition(branchSchema);
   if (def && describesContainer(def, value)) {
     return await convertDeclaredChildren(def, value, counterpart);
   }
@@ -164,7 +164,8 @@ async function convertChangedValue(
   if (alternative) return alternative.input;
 
   // Unlike a plain transform, a Zod codec can be inverted.
-  if (def?.reverseTransform) return await encode(resolved, value);
+  const isCodec = def?.reverseTransform !== undefined;
+  if (isCodec) return await encode(branchSchema, value);
 
   if (!isContainer(value)) {
     // Apply a transform only if repeating it changes nothing, as with `trim`,

@@ -72,7 +72,7 @@ type AnyHook = (
 export class Integration {
   readonly #options: IntegrationOptions;
   readonly #hooks: ReadonlyMap<string, Hook>;
-  #initialize: Initialize | undefined;
+  #initializeParams: Initialize | undefined;
 
   /** Starts handling requests once the script has finished loading. */
   constructor(options: IntegrationOptions) {
@@ -115,27 +115,30 @@ export class Integration {
   ): Promise<Result> {
     const hook = this.#hooks.get(method);
     if (hook === undefined) throw RpcError.methodNotFound(method);
-    if (this.#initialize === undefined) {
+    if (this.#initializeParams === undefined) {
       throw new Error(`Received "${method}" before "initialize"`);
     }
 
     const handler = this.#options.hooks[hook] as AnyHook;
-    const context = { ...this.#createContext(this.#initialize, log), signal };
+    const context = {
+      ...this.#createContext(this.#initializeParams, log),
+      signal,
+    };
 
     const result = await handler(event, context);
     return result ?? pass();
   }
 
   /** Runs the script's `initialize`, and responds with the subscribed hooks. */
-  async #handleInitialize(initialize: Initialize, log: Log): Promise<unknown> {
-    if (initialize.protocol_version !== PROTOCOL_VERSION) {
+  async #handleInitialize(params: Initialize, log: Log): Promise<unknown> {
+    if (params.protocol_version !== PROTOCOL_VERSION) {
       throw new Error(
-        `unsupported protocol version: expected ${PROTOCOL_VERSION}, found ${initialize.protocol_version}`,
+        `unsupported protocol version: expected ${PROTOCOL_VERSION}, found ${params.protocol_version}`,
       );
     }
 
-    this.#initialize = { ...initialize, settings: initialize.settings ?? {} };
-    const context = this.#createContext(this.#initialize, log);
+    this.#initializeParams = { ...params, settings: params.settings ?? {} };
+    const context = this.#createContext(this.#initializeParams, log);
     await this.#options.initialize?.(context);
 
     const { name, version, filter } = this.#options;

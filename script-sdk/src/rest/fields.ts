@@ -473,7 +473,8 @@ function isExactNumber(text: string): boolean {
 
 /** Applies a JSON Merge Patch (RFC 7396), without modifying `target`. */
 export function applyMergePatch(target: unknown, patch: unknown): unknown {
-  if (!isRecord(patch) || !isContainer(patch)) return patch;
+  const isPlainObject = isRecord(patch) && isContainer(patch);
+  if (!isPlainObject) return patch;
 
   const fields = new Map(Object.entries(toRecord(target)));
   for (const [key, value] of Object.entries(patch)) {

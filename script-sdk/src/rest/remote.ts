@@ -263,16 +263,19 @@ export class Remote {
 
   /** Describes the requests that list the collection. */
   async #createListing(): Promise<Listing> {
-    const { paging = this.api.options.paging } = this.layout.definition;
-    const { method, path, headers, body } = this.layout.listStep;
+    const { paging: pagingOptions = this.api.options.paging } =
+      this.layout.definition;
+    const { method, path, headers, body: createBody } = this.layout.listStep;
 
     const collectionPath = expand(path, this.parameters);
+    const body = await createBody?.(this.#createStepRequest({}));
     const listing = createListing(this.api, collectionPath, {
       method,
       headers,
-      body: await body?.(this.#createStepRequest({})),
-      paging: { style: "link", ...paging },
+      body,
+      paging: { style: "link", ...pagingOptions },
     });
+
     return { ...listing, unwrap: this.wrapper };
   }
 

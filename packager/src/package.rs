@@ -38,7 +38,7 @@ pub async fn load_package(
 ) -> Result<LoadedPackage, BuildError> {
     for permission in &options.allow {
         if let Err(problem) = folder::check_permission(permission) {
-            return Err(BuildError::Argument { option: "allow", given: permission.clone(), problem });
+            return Err(BuildError::Argument { option: "request", given: permission.clone(), problem });
         }
     }
 

@@ -20,6 +20,9 @@ use super::{PackageRequest, PackageSettings, ProviderSpec};
 use crate::git::GitSource;
 use crate::lifecycle_flags::{LifecycleFlags, OrderArg};
 
+/// The spelling of `--request` in a project file. The project may pin a plugin version that knows only this one.
+pub const STORED_REQUEST_FLAG: &str = "--allow";
+
 /// If set to `1` or `true`, the help also lists the options for generating documentation.
 const DEV_MODE_ENV: &str = "PULUMI_DEV";
 

@@ -4,6 +4,7 @@ use std::io::Write as _;
 use std::time::{Duration, Instant};
 
 use denobridge_core::mask::Secrets;
+use denobridge_core::url::redact_urls;
 
 use crate::Error;
 
@@ -47,7 +48,9 @@ impl Console {
     /// Announces a step that may take long.
     pub(crate) fn print_step(&mut self, message: &str) {
         self.last_progress = Instant::now();
-        let _ = writeln!(std::io::stderr(), "{message}");
+
+        // A provider's source can be a URL with credentials.
+        let _ = writeln!(std::io::stderr(), "{}", redact_urls(message));
     }
 
     pub(crate) fn report_progress(&mut self, done: usize, total: usize) {

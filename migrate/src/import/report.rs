@@ -239,7 +239,7 @@ impl ImportReport {
     fn print_text(&self, options: &ImportOptions, console: &Console) {
         let with_status = |status| self.objects.iter().filter(move |row| row.status == status);
         let mask = |text: &str| console.secrets.mask(text).into_owned();
-        let shorten = |reason: &str| Vec::from_iter(mask(reason).lines().take(MAX_REASON_LINES)).join("\n");
+        let shorten = |reason: &str| shorten_reason(&mask(reason));
 
         let mut rows = Vec::new();
         for row in with_status(ObjectStatus::Import) {
@@ -316,5 +316,30 @@ impl ImportReport {
         if new > 0 && !options.write {
             console.print("Nothing was written. Pass --write to generate the code.");
         }
+    }
+}
+
+/// Limits a reason to [`MAX_REASON_LINES`], and says where to find the rest, which may include a hint.
+fn shorten_reason(reason: &str) -> String {
+    let mut lines: Vec<_> = reason.lines().collect();
+    if lines.len() > MAX_REASON_LINES {
+        lines.truncate(MAX_REASON_LINES);
+        lines.push("(truncated; pass --json for the full message)");
+    }
+
+    lines.join("\n")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn marks_only_truncated_reasons() {
+        let short = "line\n".repeat(MAX_REASON_LINES);
+        let long = format!("{short}hint: grant the permission");
+
+        assert_eq!(shorten_reason(&short), short.trim_end());
+        assert_eq!(shorten_reason(&long), format!("{short}(truncated; pass --json for the full message)"));
     }
 }

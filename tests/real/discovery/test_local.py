@@ -4,7 +4,7 @@ import sqlite3
 from contextlib import closing
 
 from discovery.importer import Importer
-from harness.sandbox import ROOT, denobridge_binary
+from harness.sandbox import ROOT, denobridge_binary, free_port
 
 
 def test_secret_ids_are_not_printed(tools_for):
@@ -13,6 +13,16 @@ def test_secret_ids_are_not_printed(tools_for):
     importer = Importer(tools, "random")
     for flags in ([], ["--json"]):
         assert importer.run("--ids=ids.txt", *flags, succeeds=False).count("its import ID contains a secret") == 2
+    assert "Hidden" not in tools.transcript
+
+
+def test_url_credentials_are_not_printed(tools_for):
+    tools = tools_for()
+    source = f"git::https://user:Hidden1Value@localhost:{free_port()}/scripts.git"
+
+    result = tools.run_read_only("import", source, "--tool=terraform", "--dir=project", succeeds=False)
+
+    assert "Loading the provider git::https://" in result.stderr
     assert "Hidden" not in tools.transcript
 
 

@@ -66,7 +66,6 @@ class User(Sandbox):
             "NPM_CONFIG_REGISTRY": os.environ.get("NPM_CONFIG_REGISTRY", "https://registry.npmjs.org/"),
             "NPM_CONFIG_UPDATE_NOTIFIER": "false",
             "PIP_DISABLE_PIP_VERSION_CHECK": "1",
-            "PULUMI_HOME": str(home / ".pulumi"),
             "PULUMI_PLUGIN_DOWNLOAD_URL_OVERRIDES": ".*=disabled://plugins",
             "USER": "tester",
         }

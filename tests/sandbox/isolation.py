@@ -45,6 +45,8 @@ class Sandbox:
             "NO_COLOR": "1",
             "PATH": os.pathsep.join(map(str, path)),
             "PULUMI_CONFIG_PASSPHRASE": "test",
+            # Pulumi prefers the home directory in the user database to HOME.
+            "PULUMI_HOME": str(home / ".pulumi"),
         }
 
     def execute(

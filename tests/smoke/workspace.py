@@ -95,7 +95,6 @@ class Workspace(Sandbox):
         env = {name: os.environ[name] for name in INHERITED_VARIABLES if name in os.environ}
         env |= self.env
         env["USER"] = "smoke"
-        env["PULUMI_HOME"] = str(self.home / ".pulumi")
 
         if self.is_windows:
             for name in ["APPDATA", "LOCALAPPDATA", "USERPROFILE"]:

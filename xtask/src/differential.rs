@@ -34,6 +34,7 @@ pub(crate) fn test_command(project: &Project, tools: &ToolPaths, markers: &str) 
 
 fn python_command(project: &Project, tools: &ToolPaths, module: &str) -> Result<Command> {
     let mut command = Command::new(tools.get(Tool::Python)?);
+    project.share_build(&mut command);
     command.args(["-m", module]).current_dir(project.path("tests/real"));
     command.env("DENOBRIDGE", project.build_binary(Profile::Dev)?);
     Ok(command)

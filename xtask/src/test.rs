@@ -63,6 +63,12 @@ const CRITICAL_KEYWORDS: [&str; 13] = [
     "write_only",
 ];
 
+/// The re-encoded variants that run without `--all` contain one of these words.
+const REENCODED_KEYWORDS: [&str; 2] = ["/life_cycle", "/secrets"];
+
+/// Further end-to-end cases that do not fit into the time limit of CI, and run only with `--all`.
+const SLOW_CASES: [&str; 3] = ["install/dist", "opentofu/stored_state", "reports/U43_large_messages"];
+
 /// Selects the end-to-end cases of `--quick`, without their variants, whose names have a suffix in parentheses.
 const QUICK_CASE_ARGS: [&str; 3] = ["/life_cycle", "--skip", "("];
 
@@ -168,7 +174,7 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
         );
     } else if options.runs_every_suite() && !options.all {
         println!(
-            "not run: the real-provider tests marked `slow`, most re-encoded cases and the derive's compile errors\n\
+            "not run: the slow real-provider tests and cases, most re-encoded cases and the derive's compile errors\n\
              hint: pass --all to run them"
         );
     }
@@ -227,8 +233,9 @@ fn select_jobs(project: &Project, tools: &ToolPaths, suite: &TestSuite, options:
         return Ok(jobs);
     }
 
-    let critical_cases = select_cases(end_to_end.tests(), is_critical);
-    let other_cases = select_cases(end_to_end.tests(), |name| !is_critical(name) && (options.all || !is_slow(name)));
+    let is_selected = |name: &str| options.all || !is_slow(name);
+    let critical_cases = select_cases(end_to_end.tests(), |name| is_selected(name) && is_critical(name));
+    let other_cases = select_cases(end_to_end.tests(), |name| is_selected(name) && !is_critical(name));
     let other_markers = if options.all { "not (critical or languages)" } else { "not (critical or languages or slow)" };
 
     let mut doctests = project.cargo();
@@ -261,9 +268,13 @@ fn is_critical(name: &str) -> bool {
     CRITICAL_KEYWORDS.iter().any(|keyword| name.contains(keyword))
 }
 
-/// Returns `true` if a case that is not critical runs only with `--all`.
+/// Returns `true` if a case runs only with `--all`.
 fn is_slow(name: &str) -> bool {
-    name.ends_with(REENCODED_SUFFIX) && !name.contains("/life_cycle")
+    if name.ends_with(REENCODED_SUFFIX) {
+        return !REENCODED_KEYWORDS.iter().any(|keyword| name.contains(keyword));
+    }
+
+    SLOW_CASES.contains(&name)
 }
 
 /// Returns the arguments that run the selected cases. The harness accepts only one filter, so they skip all other cases.
@@ -396,7 +407,8 @@ mod tests {
     }
 
     #[test]
-    fn only_reencoded_variants_are_slow() {
+    fn selects_slow_cases() {
+        assert!(is_slow("install/dist"));
         assert!(is_slow("pulumi/http (re-encoded)"));
         assert!(!is_slow("pulumi/http"));
         assert!(!is_slow("pulumi/life_cycle (re-encoded)"));

@@ -1,4 +1,4 @@
-"""Rust providers, built as their authors build them: without the Cargo features of the rest of the workspace."""
+"""Builds the Rust providers, and runs Terraform with them."""
 
 import json
 import subprocess
@@ -13,10 +13,16 @@ PARITY = "example.com/test/parity"
 
 
 @pytest.fixture(scope="session")
-def artifacts():
+def artifacts(request):
     """Cargo's messages about the providers and their dependencies."""
-    packages = ["--package=denobridge-example-gitea", "--package=denobridge-parity-provider"]
-    command = ["cargo", "build", "--locked", "--message-format=json-render-diagnostics", *packages]
+    if any(item.get_closest_marker("default_features") for item in request.session.items):
+        # Authors build a provider without the Cargo features of this workspace. That compiles most dependencies again.
+        targets = ["--package=denobridge-example-gitea", "--package=denobridge-parity-provider"]
+    else:
+        # Including a workspace test selects the features of `cargo test`, and so reuses its build.
+        targets = ["--workspace", "--test=bounded", "--bin=terraform-provider-gitea", "--bin=terraform-provider-parity"]
+
+    command = ["cargo", "build", "--locked", "--message-format=json-render-diagnostics", *targets]
     messages = map(json.loads, subprocess.check_output(command, cwd=ROOT).splitlines())
     return [message for message in messages if message["reason"] == "compiler-artifact"]
 

@@ -27,6 +27,7 @@ def test_guide_compiles_with_its_dependencies(artifacts, tmp_path):
     assert result.returncode == 0, result.stderr
 
 
+@pytest.mark.default_features
 def test_serde_json_has_its_default_behavior(terraform, workspace):
     text = json.dumps('{"weight":33.30,"kind":"Split"}')
     (workspace.directory / "main.tf").write_text(f'output "text" {{ value = provider::parity::reprint({text}) }}\n')

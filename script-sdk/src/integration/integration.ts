@@ -57,7 +57,7 @@ export interface IntegrationOptions {
 }
 
 /** The key of the internal dispatch method, for the testing helpers. */
-export const dispatch: unique symbol = Symbol("dispatch");
+export const ask: unique symbol = Symbol("ask");
 
 /** Writes a line to the host's log. */
 type Log = HookContext["log"];
@@ -82,7 +82,7 @@ export class Integration {
   }
 
   /** Dispatches a protocol request. */
-  async [dispatch](
+  async [ask](
     method: string,
     params: unknown,
     signal: AbortSignal,
@@ -166,7 +166,7 @@ export class Integration {
       connection.notify("log", { level, message }).catch(() => {});
     };
     const handler: Handler = async (method, params, { signal }) => {
-      const response = await this[dispatch](method, params, signal, log);
+      const response = await this[ask](method, params, signal, log);
 
       // Not awaited, because `shutDown` waits for this response.
       if (method === "shutdown") shutDown(connection);

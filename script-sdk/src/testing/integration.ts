@@ -5,7 +5,7 @@
  */
 
 import { type Hook, type HookEvents, methods } from "../integration/hooks.ts";
-import { dispatch, type Integration } from "../integration/integration.ts";
+import { ask, type Integration } from "../integration/integration.ts";
 import type {
   Initialize,
   Resource,
@@ -143,7 +143,7 @@ async function callIntegration(
 ): Promise<unknown> {
   const { log, signal = new AbortController().signal } = options;
 
-  const response = await integration[dispatch](
+  const response = await integration[ask](
     method,
     roundTrip(params),
     signal,

@@ -48,6 +48,8 @@ def prepare_programs(folder: Path, hosts: list[Path]) -> None:
 class User(Sandbox):
     """Runs shell commands in an empty home folder. Root runs them as `nobody`."""
 
+    timeout_seconds = 600
+
     def __init__(self, home: Path, programs: Path) -> None:
         super().__init__(home, [programs])
         self.programs = programs

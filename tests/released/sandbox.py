@@ -47,6 +47,8 @@ def terraform_platform() -> str:
 class Sandbox(isolation.Sandbox):
     """Holds a release's sources at the top level. Commands run in `work/`."""
 
+    timeout_seconds = 300
+
     def __init__(self, root: Path, release: Path) -> None:
         self.root = root.resolve()
         self.release = release

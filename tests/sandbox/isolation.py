@@ -36,6 +36,8 @@ class CommandError(Exception):
 class Sandbox:
     """The environment of a test's commands. It inherits no variable unless a suite adds it to `env`."""
 
+    timeout_seconds = TIMEOUT_SECONDS
+
     def __init__(self, home: Path, path: Sequence[str | Path]) -> None:
         home.mkdir(exist_ok=True)
 
@@ -67,7 +69,7 @@ class Sandbox:
             input=stdin,
             capture_output=True,
             text=True,
-            timeout=TIMEOUT_SECONDS,
+            timeout=self.timeout_seconds,
             check=False,
             **options,
         )

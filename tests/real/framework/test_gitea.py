@@ -9,7 +9,7 @@ import pytest
 
 from harness import terraform
 from harness.pulumi import Pulumi
-from harness.sandbox import ROOT, tool
+from harness.sandbox import ROOT, tool, write_cli_config
 from harness.servers.gitea import USERNAME, Gitea
 
 ADDRESS = "example.com/demo/gitea"
@@ -57,8 +57,7 @@ def terraform_host(workspace, release, name):
         return run("apply", "-auto-approve").applied
 
     config = workspace.directory / "terraformrc"
-    config.write_text(f'provider_installation {{\nfilesystem_mirror {{\npath = "{release / "mirror"}"\n}}\n}}\n')
-    workspace.env["TF_CLI_CONFIG_FILE"] = str(config)
+    workspace.env["TF_CLI_CONFIG_FILE"] = write_cli_config(config, mirror=release / "mirror")
     return SimpleNamespace(apply=apply, destroy=lambda: run("destroy", "-auto-approve"))
 
 

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from harness.pulumi import GoBridge, Pulumi
-from harness.sandbox import ROOT, TIMEOUT_SECONDS, denobridge_binary, provider_binary
+from harness.sandbox import ROOT, TIMEOUT_SECONDS, denobridge_binary, provider_binary, write_cli_config
 from harness.workspace import Workspace
 
 
@@ -109,9 +109,8 @@ class TerraformProject(Project):
             wrapper.unlink()
             wrapper.symlink_to(denobridge_binary())
             folder = wrapper.parent
-        config = self.directory / "terraformrc"
-        config.write_text(f'provider_installation {{\ndev_overrides {{\n"hashicorp/local" = "{folder}"\n}}\n}}\n')
-        workspace.env |= {"TF_CLI_CONFIG_FILE": str(config), "TF_DISABLE_PLUGIN_TLS": "1"}
+        config = write_cli_config(self.directory / "terraformrc", overrides={"hashicorp/local": folder})
+        workspace.env |= {"TF_CLI_CONFIG_FILE": config, "TF_DISABLE_PLUGIN_TLS": "1"}
 
     def write(self, **contents):
         files = {name: {"filename": f"{name}.object", "content": content} for name, content in contents.items()}

@@ -3,7 +3,7 @@
 import json
 import re
 
-from harness.sandbox import ROOT, TOOLS, denobridge_binary
+from harness.sandbox import ROOT, TOOLS, denobridge_binary, write_cli_config
 from harness.servers.gitea import PASSWORD, USERNAME, Gitea
 from harness.workspace import Workspace
 from scripts.host import deno_environment
@@ -19,9 +19,7 @@ def test_guide(session):
     gitea = session.shared(Gitea)
     with Workspace(session, []) as workspace:
         root = workspace.directory
-        (root / "terraform.rc").write_text(
-            'provider_installation {\n filesystem_mirror { path = "terraform.d/plugins" }\n}\n'
-        )
+        write_cli_config(root / "terraform.rc", mirror="terraform.d/plugins")
         env = workspace.env | session.shared(deno_environment)
         env |= {
             "GITEA": f"http://127.0.0.1:{gitea.port}",

@@ -18,7 +18,7 @@ import {
   isRecord,
 } from "./diagnostics.ts";
 import { exportWithFixes, type Fixes } from "./fixes.ts";
-import { OPTIONAL_METHODS, registerWrapper } from "./lifecycle.ts";
+import { callUpdate, OPTIONAL_METHODS, registerWrapper } from "./lifecycle.ts";
 import { normalizeId } from "./object_id.ts";
 import { SchemaCursor } from "./schema_cursor.ts";
 import { parseLeniently, parseOutput, toInput } from "./lenient.ts";
@@ -40,12 +40,7 @@ import {
   isSameJson,
   mapValues,
 } from "./values.ts";
-import {
-  joinProps,
-  joinSensitive,
-  takeDiagnostics,
-  takeValue,
-} from "./wire.ts";
+import { joinProps, joinSensitive, takeDiagnostics } from "./wire.ts";
 import { getDefinition } from "./zod_structure.ts";
 
 /** The methods of a resource, after the constructor has checked their types. */
@@ -182,7 +177,8 @@ class CheckedResource {
     context: CallContext,
   ): Promise<unknown> {
     const schema = this.#propsSchema;
-    const parsed = await parse(createPropsCheck(schema, nextInput));
+    const check = createPropsCheck(schema, nextInput);
+    const parsed = await parse(check);
     await rejectNewIssues(schema, parsed.issues, nextInput, currentInput);
 
     // Any remaining issues are in values that the object already has.
@@ -192,21 +188,18 @@ class CheckedResource {
     const currentProps = await this.#parseStoredProps(currentInput);
     const currentState = await this.#parseStoredState(state);
 
-    const returned = await this.#methods.update!(
-      id,
-      nextProps,
-      currentProps,
-      currentState,
+    const update = { id, nextProps, currentProps, currentState };
+    const { value, diagnostics } = await callUpdate(
+      this.#methods,
+      update,
       context,
     );
-
-    const { value, diagnostics } = takeValue(returned, "state");
     if (!hasError(diagnostics)) {
       await this.#checkReturnedId(id, value, parsed.value, context);
     }
 
     const hasOnlyDiagnostics = diagnostics.length > 0 && value === undefined;
-    if (hasOnlyDiagnostics) return returned;
+    if (hasOnlyDiagnostics) return { diagnostics };
 
     const nextState = await this.#parseReturnedState(value, context);
     if (diagnostics.length === 0) return nextState;
@@ -262,16 +255,13 @@ class CheckedResource {
     if (!changes?.modifiedProps) return changes;
 
     // A script plans no change by returning the current props.
-    if (isSameJson(changes.modifiedProps, currentProps)) {
+    const { modifiedProps } = changes;
+    if (isSameJson(modifiedProps, currentProps)) {
       return { ...changes, modifiedProps: currentInput };
     }
 
-    const modifiedProps = await toInput(
-      schema,
-      changes.modifiedProps,
-      counterpart,
-    );
-    return { ...changes, modifiedProps };
+    const modifiedInput = await toInput(schema, modifiedProps, counterpart);
+    return { ...changes, modifiedProps: modifiedInput };
   }
 
   /** The JSON Schema of the state, with its fixes. Computed on first use. */
@@ -284,11 +274,13 @@ class CheckedResource {
     return this.#cachedOutputSchema;
   }
 
+  /** Parses stored props, if there are any. Never fails. */
   async #parseStoredProps(props: unknown): Promise<unknown> {
     if (!props) return props;
     return await parseLeniently(this.#propsSchema, props);
   }
 
+  /** Parses a stored state without applying its transforms again. */
   async #parseStoredState(state: unknown): Promise<unknown> {
     if (!this.#stateSchema || !state) return state;
     return await parseOutput(this.#stateSchema, state);
@@ -354,24 +346,29 @@ class CheckedResource {
     const problem =
       `"update" returned the ID "${returnedId}", but the ID "${id}" cannot change.`;
 
-    const readResult = await this.#methods.read?.(id, props, {
-      ...context,
-      state,
-    });
-    if (getChild(readResult, "exists") === false) {
-      throw new DiagnosticsError([{
-        severity: "error",
-        summary: "The object's ID has changed",
-        detail:
-          `${problem} The state now refers to an object that does not exist.\n\n` +
-          `hint: remove the resource from the state and import it with the ID "${returnedId}". ` +
-          `Mark the props that form the ID "x-replaces"`,
-      }]);
-    }
+    const readContext = { ...context, state };
+    const readResult = await this.#methods.read?.(id, props, readContext);
+    const isLost = getChild(readResult, "exists") === false;
+    if (isLost) throw createChangedIdError(problem, returnedId);
 
     const hint = "hint: do not return `id`, or declare it in the state schema";
     context.warn("The returned ID was not stored", `${problem}\n\n${hint}`);
   }
+}
+
+/** Creates the error for an update that has moved the object to `newId`. */
+function createChangedIdError(
+  problem: string,
+  newId: string,
+): DiagnosticsError {
+  return new DiagnosticsError([{
+    severity: "error",
+    summary: "The object's ID has changed",
+    detail:
+      `${problem} The state now refers to an object that does not exist.\n\n` +
+      `hint: remove the resource from the state and import it with the ID "${newId}". ` +
+      `Mark the props that form the ID "x-replaces"`,
+  }]);
 }
 
 /**
@@ -395,11 +392,13 @@ async function parseState(
 
   // Lenient parsing drops the secrets unless the schema declares them.
   const lenientState = await parseLeniently(schema, value);
-  const secrets = getChild(lenientState, "sensitive") ??
-    getChild(value, "sensitive");
+  const parsedSecrets = getChild(lenientState, "sensitive");
+  const secrets = parsedSecrets ?? getChild(value, "sensitive");
+
   return { value: joinSensitive(lenientState, secrets), issues: parsed.issues };
 }
 
+/** Creates the diagnostic for an error that the state schema has thrown. */
 function createParseDiagnostic(error: unknown): Diagnostic {
   return {
     severity: "error",
@@ -460,14 +459,15 @@ async function findPlanIssues(
     // Skip issues of the whole object, and of fields that lack values.
     const [field] = getRelativePath(issue);
     if (field === undefined || field === "writeOnly") continue;
-    if (unknownPaths.some((path) => path[0] === field)) continue;
+
+    const hasUnknownValue = unknownPaths.some((path) => path[0] === field);
+    if (hasUnknownValue) continue;
 
     // If the field is valid alone, the issue comes from a refinement of the
     // whole object, which may depend on the missing values.
     const fieldSchema = fieldSchemas?.[field];
-    if (fieldSchema && await isValid(fieldSchema, getChild(props, field))) {
-      continue;
-    }
+    const fieldValue = getChild(props, field);
+    if (fieldSchema && await isValid(fieldSchema, fieldValue)) continue;
 
     certainIssues.push(issue);
   }
@@ -475,6 +475,7 @@ async function findPlanIssues(
   return certainIssues;
 }
 
+/** Whether `schema` accepts `value`. */
 async function isValid(schema: Schema, value: unknown): Promise<boolean> {
   const { issues } = await parse({ schema, value });
   return issues.length === 0;
@@ -499,19 +500,26 @@ async function rejectNewIssues(
   const check = createPropsCheck(schema, joinProps(currentProps, writeOnly));
   const currentIssues = await tryFindIssues(check);
 
-  const newIssues: Diagnostic[] = [];
-  for (const issue of issues) {
+  const newIssues = issues.filter((issue) => {
     const path = getRelativePath(issue);
-    const currentValue = getAtPath(currentProps, path);
-    const isUnchanged = currentValue !== undefined &&
-      isSameJson(currentValue, getAtPath(nextProps, path));
+    if (!isUnchangedAt(path, currentProps, nextProps)) return true;
 
-    const wasAlreadyInvalid = isUnchanged &&
-      currentIssues.some((currentIssue) => isSameJson(currentIssue, issue));
-    if (!wasAlreadyInvalid) newIssues.push(issue);
-  }
-
+    return !currentIssues.some((current) => isSameJson(current, issue));
+  });
   if (newIssues.length > 0) throw new DiagnosticsError(newIssues);
+}
+
+/** Whether the value at `path` is set, and is the same in both props. */
+function isUnchangedAt(
+  path: Step[],
+  currentProps: unknown,
+  nextProps: unknown,
+): boolean {
+  const currentValue = getAtPath(currentProps, path);
+  if (currentValue === undefined) return false;
+
+  const nextValue = getAtPath(nextProps, path);
+  return isSameJson(currentValue, nextValue);
 }
 
 /** Returns the issues of a value, or none if the schema throws. */
@@ -526,7 +534,8 @@ async function tryFindIssues(check: Check): Promise<Diagnostic[]> {
 
 /** Returns the path of an issue without its root, `props` or `state`. */
 function getRelativePath(issue: Diagnostic): Step[] {
-  return issue.propPath?.slice(1) ?? [];
+  const path = issue.propPath ?? [];
+  return path.slice(1);
 }
 
 /** Whether a Zod object schema has a `writeOnly` field. */
@@ -535,6 +544,7 @@ function declaresWriteOnly(schema: Schema): boolean {
   return shape?.writeOnly !== undefined;
 }
 
+/** Returns the props without their `writeOnly` group. */
 function withoutWriteOnly(props: unknown): unknown {
   if (!isRecord(props)) return props;
 

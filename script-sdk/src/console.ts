@@ -61,6 +61,7 @@ function prefixLaterLines(item: unknown, prefix: string): unknown {
   return item.replace(BREAK_BEFORE_UNINDENTED_LINE, `\n${prefix}`);
 }
 
+/** Creates a replacement for a console method that logs at `level`. */
 function createLogger(level: Level): (...data: unknown[]) => void {
   return (...data) => log(level, data);
 }

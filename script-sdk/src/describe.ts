@@ -263,8 +263,8 @@ function describeFunction(signature: FunctionDescription): PlainObject {
 /** Converts a parameter, whose description defaults to that of its schema. */
 function describeParameter(parameter: ParameterDescription): PlainObject {
   const schema = exportSchema(parameter.schema, "input");
-  const description = parameter.description ??
-    asNonEmptyString(schema?.description);
+  const schemaDescription = asNonEmptyString(schema?.description);
+  const description = parameter.description ?? schemaDescription;
 
   return omitUndefined({ name: parameter.name, description, schema });
 }
@@ -305,6 +305,7 @@ function splitSchema(
   return takeProperty(schema, name);
 }
 
+/** Returns `value` if it is a non-empty string, or else `undefined`. */
 function asNonEmptyString(value: unknown): string | undefined {
   return typeof value === "string" && value !== "" ? value : undefined;
 }

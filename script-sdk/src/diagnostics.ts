@@ -86,6 +86,7 @@ export function isDiagnostics(value: unknown): value is Diagnostics {
   return value.diagnostics.every(isDiagnostic);
 }
 
+/** Whether a value has the `severity` and `summary` of a diagnostic. */
 function isDiagnostic(value: unknown): boolean {
   if (!isRecord(value)) return false;
   return typeof value.severity === "string" &&

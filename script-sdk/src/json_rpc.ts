@@ -163,19 +163,27 @@ export class Connection {
     const id = ++this.#lastId;
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
     const pending: PendingRequest = { resolve, reject };
-    this.#pendingRequests.set(id, pending);
 
-    const timeoutSec = this.#options.responseTimeoutSec ??
-      DEFAULT_TIMEOUT_SECONDS;
-    if (timeoutSec !== Infinity) {
-      pending.timer = setTimeout(() => {
-        this.#pendingRequests.delete(id);
-        reject(new Error(`"${method}" timed out after ${timeoutSec}s`));
-      }, timeoutSec * 1000);
-    }
+    this.#pendingRequests.set(id, pending);
+    pending.timer = this.#startTimeout(id, method, reject);
 
     await this.send({ jsonrpc: "2.0", id, method, params });
     return await promise;
+  }
+
+  /** Starts the timer that rejects a request, unless there is no timeout. */
+  #startTimeout(
+    id: RequestId,
+    method: string,
+    reject: PendingRequest["reject"],
+  ): PendingRequest["timer"] {
+    const seconds = this.#options.responseTimeoutSec ?? DEFAULT_TIMEOUT_SECONDS;
+    if (seconds === Infinity) return undefined;
+
+    return setTimeout(() => {
+      this.#pendingRequests.delete(id);
+      reject(new Error(`"${method}" timed out after ${seconds}s`));
+    }, seconds * 1000);
   }
 
   /** Sends a notification, which has no response. */
@@ -209,6 +217,7 @@ export class Connection {
     // A `null` ID counts as absent.
     const id = (fields.id ?? undefined) as RequestId | undefined;
     const isResponse = "result" in fields || "error" in fields;
+
     if (typeof fields.method === "string") {
       await this.#handleRequest(fields.method, fields.params, id);
     } else if (id !== undefined && isResponse) {
@@ -243,7 +252,7 @@ export class Connection {
         await this.send({ jsonrpc: "2.0", id, result: result ?? null });
       }
     } catch (error) {
-      await this.#reportError(method, id, error, signal.aborted);
+      await this.#reportError(method, id, error, signal);
     } finally {
       if (id !== undefined) this.#abortControllers.delete(id);
     }
@@ -260,34 +269,30 @@ export class Connection {
     method: string,
     id: RequestId | undefined,
     error: unknown,
-    aborted: boolean,
+    signal: AbortSignal,
   ): Promise<void> {
-    const { sendsErrorData, sendsFrames } = this.#options;
-    let errorObject = toCodedError(error, sendsErrorData) ??
-      toInternalError(error, aborted);
-    if (sendsFrames) errorObject = withFrames(errorObject, error);
-
-    if (id === undefined) {
-      // A peer may send notifications that this side does not implement.
-      if (errorObject.code === code.methodNotFound) return;
-
-      console.error(`"${method}" failed: ${formatTrace(error)}`);
+    const errorObject = toErrorObject(error, signal, this.#options);
+    if (id !== undefined) {
+      await this.#sendErrorObject(id, errorObject);
       return;
     }
 
+    // A peer may send notifications that this side does not implement.
+    if (errorObject.code === code.methodNotFound) return;
+
+    console.error(`"${method}" failed: ${formatTrace(error)}`);
+  }
+
+  /** Sends an error response, without its data if that is not serializable. */
+  async #sendErrorObject(id: RequestId, error: ErrorObject): Promise<void> {
     try {
-      await this.#sendError(
-        id,
-        errorObject.code,
-        errorObject.message,
-        errorObject.data,
-      );
+      await this.#sendError(id, error.code, error.message, error.data);
     } catch {
-      // The data may not be serializable, so retry without it.
-      await this.#sendError(id, errorObject.code, errorObject.message);
+      await this.#sendError(id, error.code, error.message);
     }
   }
 
+  /** Sends an error response. `id` is `null` if the request has no ID. */
   async #sendError(
     id: RequestId | null,
     code: number,
@@ -334,6 +339,18 @@ interface ErrorObject {
   data?: unknown;
 }
 
+/** Converts a value that a handler has thrown to the `error` of a response. */
+function toErrorObject(
+  thrown: unknown,
+  signal: AbortSignal,
+  options: ConnectionOptions,
+): ErrorObject {
+  const codedError = toCodedError(thrown, options);
+  const error = codedError ?? toInternalError(thrown, signal);
+
+  return options.sendsFrames ? withFrames(error, thrown) : error;
+}
+
 /**
  * Adds the script's stack frames from `thrown` to the error's `data`. An
  * `RpcError`, or an error with its own code and data, is left unchanged.
@@ -354,8 +371,8 @@ function withFrames(error: ErrorObject, thrown: unknown): ErrorObject {
  * Creates the error object for a thrown value without a code. Any error of an
  * aborted request counts as its cancellation.
  */
-function toInternalError(error: unknown, aborted: boolean): ErrorObject {
-  if (aborted) return { code: code.cancelled, message: "Cancelled" };
+function toInternalError(error: unknown, signal: AbortSignal): ErrorObject {
+  if (signal.aborted) return { code: code.cancelled, message: "Cancelled" };
 
   // The host shows the message, so the stack trace only goes to its debug log.
   if (error instanceof Error) console.debug(formatTrace(error));
@@ -372,11 +389,11 @@ function toInternalError(error: unknown, aborted: boolean): ErrorObject {
 /**
  * Creates the error object for an error with an integer `code` and a `message`,
  * or returns `undefined` for any other value. Includes the `data` of an RPC
- * error, and that of other errors only if `alwaysSendsData` is set.
+ * error, and that of other errors only if `sendsErrorData` is set.
  */
 function toCodedError(
   error: unknown,
-  alwaysSendsData = false,
+  { sendsErrorData }: ConnectionOptions,
 ): ErrorObject | undefined {
   try {
     const { code, message, data, name } = error as RpcError;
@@ -390,7 +407,7 @@ function toCodedError(
     // JSON-RPC codes are negative. Other codes are usually HTTP or gRPC
     // statuses from a client library, whose `data` is not meant for the user.
     const isRpcError = code < 0 || name === "RpcError";
-    const includesData = alwaysSendsData || isRpcError;
+    const includesData = sendsErrorData || isRpcError;
     return { code, message, data: includesData ? data : undefined };
   } catch {
     // The thrown value is nullish, or one of its getters failed.

@@ -381,6 +381,7 @@ function unwrapNullable(schema: JsonObject, defs: JsonObject): JsonObject {
   return { ...schema };
 }
 
+/** Whether a schema allows only `null`. */
 function isNullSchema(schema: unknown): boolean {
   return isRecord(schema) && schema.type === "null";
 }

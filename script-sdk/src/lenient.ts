@@ -22,6 +22,11 @@ import {
   unwrap,
 } from "./zod_structure.ts";
 
+/** The result of parsing a valid value. */
+interface ValidResult {
+  value: unknown;
+}
+
 /**
  * Parses `value` without failing. If it is invalid, parses each of its parts
  * instead: valid parts get their defaults and transforms, and invalid parts are
@@ -151,7 +156,7 @@ async function convertChangedValue(
   schema: Schema,
   value: NonNullable<unknown>,
   counterpart: Translation,
-  parsed: { value: unknown } | undefined,
+  parsed: ValidResult | undefined,
 ): Promise<unknown> {
   const branchSchema = await resolveBranch(schema, value);
   const def = getDefinition(branchSchema);
@@ -167,26 +172,48 @@ async function convertChangedValue(
   const isCodec = def?.reverseTransform !== undefined;
   if (isCodec) return await encode(branchSchema, value);
 
-  if (!isContainer(value)) {
-    // Apply a transform only if repeating it changes nothing, as with `trim`,
-    // because the result will be parsed again.
-    const isIdempotent = parsed && await parsesToItself(schema, parsed.value);
-    return isIdempotent ? parsed.value : value;
+  if (!isContainer(value)) return await convertScalar(schema, value, parsed);
+  return await convertOpaqueContainer(def, value, counterpart, parsed);
+}
+
+/**
+ * Returns the parsed scalar if parsing it again changes nothing, as with
+ * `trim`. Otherwise returns `value`, because the result will be parsed again.
+ */
+async function convertScalar(
+  schema: Schema,
+  value: unknown,
+  parsed: ValidResult | undefined,
+): Promise<unknown> {
+  if (!parsed) return value;
+
+  const isIdempotent = await parsesToItself(schema, parsed.value);
+  return isIdempotent ? parsed.value : value;
+}
+
+/**
+ * Converts an array or object whose definition does not list its children: a
+ * pipe, a schema such as `z.unknown()`, or a schema of another library.
+ */
+async function convertOpaqueContainer(
+  def: Definition | undefined,
+  container: object,
+  counterpart: Translation,
+  parsed: ValidResult | undefined,
+): Promise<unknown> {
+  if (!def?.in) {
+    return await convertUndeclaredChildren(
+      container,
+      counterpart,
+      def,
+      parsed?.value,
+    );
   }
 
   // In a pipe, the end that is not a transform describes the container.
-  if (def?.in) {
-    const isPreprocess = getDefinition(def.in)?.type === "transform";
-    const containerSchema = isPreprocess ? def.out : def.in;
-    return await toInput(containerSchema, value, counterpart);
-  }
-
-  return await convertUndeclaredChildren(
-    value,
-    counterpart,
-    def,
-    parsed?.value,
-  );
+  const isPreprocess = getDefinition(def.in)?.type === "transform";
+  const containerSchema = isPreprocess ? def.out : def.in;
+  return await toInput(containerSchema, container, counterpart);
 }
 
 /**
@@ -226,6 +253,7 @@ function convertUndeclaredChildren(
     const isDropped = isRecord(container) && isRecord(parsed) &&
       !(key in parsed);
     if (isDropped) return undefined;
+
     return toInput(undefined, child, findCounterpart(child, key));
   });
 }
@@ -274,6 +302,7 @@ async function findAlternative(
   return undefined;
 }
 
+/** A Zod schema whose transform can be reversed. */
 interface Codec {
   encodeAsync(value: unknown): Promise<unknown>;
 }
@@ -296,7 +325,7 @@ async function encode(codec: Schema, value: unknown): Promise<unknown> {
 async function tryParse(
   schema: Schema,
   value: unknown,
-): Promise<{ value: unknown } | undefined> {
+): Promise<ValidResult | undefined> {
   try {
     const parsed = await parse({ schema, value });
     return parsed.issues.length === 0 ? parsed : undefined;
@@ -308,7 +337,8 @@ async function tryParse(
 /** Unwraps a schema and chooses the branch of a union that matches best. */
 async function resolveBranch(schema: Schema, value: unknown): Promise<Schema> {
   const unwrapped = unwrap(schema);
-  const options = getDefinition(unwrapped)?.options ?? [];
+  const def = getDefinition(unwrapped);
+  const options = def?.options ?? [];
   if (options.length === 0) return unwrapped;
 
   const branches = await Promise.all(
@@ -345,7 +375,8 @@ async function scoreBranch(branch: Schema, value: unknown): Promise<number> {
     const child = getChild(value, key);
 
     // A literal field, such as `kind: "tcp"`, identifies its branch.
-    const isDiscriminator = getDefinition(unwrap(field))?.type === "literal";
+    const fieldDef = getDefinition(unwrap(field));
+    const isDiscriminator = fieldDef?.type === "literal";
     if (isDiscriminator && !await tryParse(field, child)) {
       return BRANCH_SCORE.wrongDiscriminator;
     }

@@ -1,9 +1,14 @@
 /**
- * Describes the optional parts of a resource's lifecycle to the host, which
- * supplies the behaviour of the missing methods.
+ * The optional parts of a resource's lifecycle. The host supplies the behaviour
+ * of the missing methods.
  *
  * @module
  */
+
+import type { AnyResource } from "./checked_resource.ts";
+import type { CallContext } from "./context.ts";
+import type { Diagnostic } from "./diagnostics.ts";
+import { takeValue } from "./wire.ts";
 
 /** The methods that a resource may omit. */
 export const OPTIONAL_METHODS = ["read", "update", "delete"] as const;
@@ -21,6 +26,38 @@ const KNOWN_METHODS: readonly string[] = [
 export interface Lifecycle {
   missingMethods?: string[];
   alwaysPlan?: true;
+}
+
+/** The options of a resource that affect its lifecycle. */
+interface LifecycleOptions {
+  alwaysPlan?: boolean;
+}
+
+/** The values that a resource's `update` receives. */
+interface Update {
+  id: unknown;
+  nextProps: unknown;
+  currentProps: unknown;
+  currentState: unknown;
+}
+
+/**
+ * Calls `update`, which the resource must have. Returns the new state as
+ * `value`, apart from the diagnostics.
+ */
+export async function callUpdate(
+  methods: AnyResource,
+  { id, nextProps, currentProps, currentState }: Update,
+  context: CallContext,
+): Promise<{ value: unknown; diagnostics: Diagnostic[] }> {
+  const returned = await methods.update!(
+    id,
+    nextProps,
+    currentProps,
+    currentState,
+    context,
+  );
+  return takeValue(returned, "state");
 }
 
 /**
@@ -48,7 +85,7 @@ export function unwrapMethods(methods: object): object {
  */
 export function describeLifecycle(
   methods: object,
-  alwaysPlan?: boolean,
+  options?: LifecycleOptions,
 ): Lifecycle {
   const missingMethods = OPTIONAL_METHODS.filter((name) =>
     !Reflect.get(methods, name)
@@ -56,7 +93,7 @@ export function describeLifecycle(
 
   const lifecycle: Lifecycle = {};
   if (missingMethods.length > 0) lifecycle.missingMethods = missingMethods;
-  if (alwaysPlan === true) lifecycle.alwaysPlan = true;
+  if (options?.alwaysPlan === true) lifecycle.alwaysPlan = true;
   return lifecycle;
 }
 
@@ -66,11 +103,11 @@ export function describeLifecycle(
  */
 export function getLifecycleWarnings(
   methods: object,
-  alwaysPlan?: boolean,
+  options?: LifecycleOptions,
 ): string[] {
   const warnings: string[] = [];
 
-  if (alwaysPlan && !Reflect.get(methods, "modifyPlan")) {
+  if (options?.alwaysPlan && !Reflect.get(methods, "modifyPlan")) {
     warnings.push("the option `alwaysPlan` has no effect without `modifyPlan`");
   }
   if (Object.hasOwn(methods, "alwaysPlan")) {

@@ -31,6 +31,7 @@ export async function* lines(
   if (lastLine !== "") yield lastLine;
 }
 
+/** Removes the `\r` that remains of a Windows line ending. */
 function trimCarriageReturn(line: string): string {
   return line.endsWith("\r") ? line.slice(0, -1) : line;
 }

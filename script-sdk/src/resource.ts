@@ -4,6 +4,7 @@
  * @module
  */
 
+import type { AnyResource } from "./checked_resource.ts";
 import type {
   CallContext,
   CreateContext,
@@ -16,6 +17,7 @@ import type { Fixes } from "./fixes.ts";
 import { RpcError } from "./json_rpc.ts";
 import type { DescribingSchema } from "./json_schema.ts";
 import {
+  callUpdate,
   describeLifecycle,
   getLifecycleWarnings,
   unwrapMethods,
@@ -35,7 +37,6 @@ import {
   omitUndefined,
   splitSensitive,
   takeDiagnostics,
-  takeValue,
   toDoneResponse,
   toStateFields,
   withDiagnostics,
@@ -289,13 +290,14 @@ export class ResourceProvider<TProps, TState = void, TID = string>
     methods: ResourceMethods<TProps, TState, TID>,
     options?: ResourceOptions,
   ) {
-    const schemas = completeSchemas(methods as AnyResource, options?.schema);
-    const capabilities = describeLifecycle(methods, options?.alwaysPlan);
-    const ownMethods = unwrapMethods(methods);
-    const warnings = getLifecycleWarnings(ownMethods, options?.alwaysPlan);
-
     // Only schemas, if there are any, check the script's types at run time.
-    const resourceMethods = createResourceMethods(methods as AnyResource);
+    const script = methods as AnyResource;
+    const schemas = completeSchemas(script, options?.schema);
+
+    const capabilities = describeLifecycle(script, options);
+    const warnings = getLifecycleWarnings(unwrapMethods(script), options);
+
+    const resourceMethods = createResourceMethods(script);
     const schemaMethods = createSchemaMethods("resource", schemas, options, {
       ...capabilities,
       warnings,
@@ -305,9 +307,6 @@ export class ResourceProvider<TProps, TState = void, TID = string>
     this[lifecycle] = capabilities;
   }
 }
-
-// deno-lint-ignore no-explicit-any
-type AnyResource = ResourceMethods<any, any, any>;
 
 /**
  * Adjusts the schema of the search criteria to the script: a script without
@@ -386,15 +385,9 @@ async function handleUpdate(
     params.currentState,
     params.currentSensitiveState,
   );
-  const returned = await script.update(
-    id,
-    nextProps,
-    currentProps,
-    currentState,
-    context,
-  );
 
-  const { value, diagnostics } = takeValue(returned, "state");
+  const update = { id, nextProps, currentProps, currentState };
+  const { value, diagnostics } = await callUpdate(script, update, context);
   return withDiagnostics(toStateFields(value), diagnostics);
 }
 
@@ -469,9 +462,9 @@ async function handleList(
   };
 
   const returned = await script.list(props ?? {}, query, context);
-  const read = query.includeObject
-    ? createObjectReader(script, context)
-    : undefined;
+  if (!query.includeObject) return await toListResponse(returned);
+
+  const read = createObjectReader(script, context);
   return await toListResponse(returned, read);
 }
 

@@ -100,7 +100,9 @@ export class SchemaCursor {
  * of all other children.
  */
 function getSubschema(schema: JsonObject, key: string | number): unknown {
-  const declared = getChild(schema.properties ?? schema.prefixItems, key);
-  const fallback = schema.items ?? schema.additionalProperties;
-  return declared ?? fallback;
+  const declaredSchemas = schema.properties ?? schema.prefixItems;
+  const declared = getChild(declaredSchemas, key);
+  if (declared !== undefined && declared !== null) return declared;
+
+  return schema.items ?? schema.additionalProperties;
 }

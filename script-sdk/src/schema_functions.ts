@@ -231,9 +231,7 @@ function hasFunctionDefault(schema: unknown): boolean {
     const json = toCanonicalJson(first.value);
     if (json === "[]" || json === "{}") return false;
 
-    // Some versions of Zod copy nothing, so test a known constant as a control.
-    const constantSchema = (schema as { default?: Callback }).default?.(0);
-    return !first.copied && readDefault(constantSchema).copied;
+    return !first.copied && copiesConstantDefaults(schema);
   } catch {
     // For example, the function needs a permission.
     return true;
@@ -241,26 +239,48 @@ function hasFunctionDefault(schema: unknown): boolean {
 }
 
 /**
- * Reads the default of a Zod schema, and reports whether Zod copied it. Zod
- * starts a copy by passing the value to `Array.isArray`, so this function spies
- * on `Array.isArray` during the read.
+ * Whether the version of Zod that created `schema` copies constant defaults.
+ * Some versions copy nothing, so this tests a known constant.
  */
-function readDefault(schema: unknown): { value: unknown; copied: boolean } {
-  const { isArray } = Array;
-  const testedValues: unknown[] = [];
+function copiesConstantDefaults(schema: unknown): boolean {
+  const zodSchema = schema as { default?: Callback };
+  const constantSchema = zodSchema.default?.(0);
 
-  Array.isArray = (item): item is unknown[] => {
-    testedValues.push(item);
-    return isArray(item);
+  return readDefault(constantSchema).copied;
+}
+
+/** Reads the default of a Zod schema, and reports whether Zod copied it. */
+function readDefault(schema: unknown): { value: unknown; copied: boolean } {
+  const readValue = (): unknown => getDefinition(schema)?.defaultValue;
+  const { result: value, checkedValues } = recordArrayChecks(readValue);
+
+  // Zod starts a copy by checking whether the original is an array.
+  const [original] = checkedValues;
+  const copied = checkedValues.length > 0 && isSameJson(original, value);
+  return { value, copied };
+}
+
+/**
+ * Calls `callback`, and records the values that it passes to `Array.isArray`.
+ *
+ * Zod keeps the argument of `default()` in a closure, so its copy of a constant
+ * can only be observed this way. `callback` must be synchronous, so that no
+ * other task runs while `Array.isArray` is replaced.
+ */
+function recordArrayChecks<T>(
+  callback: () => T,
+): { result: T; checkedValues: unknown[] } {
+  const originalIsArray = Array.isArray;
+  const checkedValues: unknown[] = [];
+
+  Array.isArray = (value): value is unknown[] => {
+    checkedValues.push(value);
+    return originalIsArray(value);
   };
 
-  let value: unknown;
   try {
-    value = getDefinition(schema)?.defaultValue;
+    return { result: callback(), checkedValues };
   } finally {
-    Array.isArray = isArray;
+    Array.isArray = originalIsArray;
   }
-
-  const copied = testedValues.length > 0 && isSameJson(testedValues[0], value);
-  return { value, copied };
 }

@@ -43,8 +43,8 @@ export async function reportIdOnError<T>(
 export function withStorableOutputs(response: PlainObject): PlainObject {
   if (findSerializationError(response) === undefined) return response;
 
-  const ownDiagnostics = response.diagnostics as Diagnostic[] | undefined;
-  const diagnostics = [...ownDiagnostics ?? []];
+  const ownDiagnostics = response.diagnostics ?? [];
+  const diagnostics = [...ownDiagnostics as Diagnostic[]];
   const storable: PlainObject = { id: response.id, diagnostics };
 
   for (const [field, path] of Object.entries(OUTPUT_FIELDS)) {
@@ -98,6 +98,7 @@ function findSerializationError(value: unknown): string | undefined {
   }
 }
 
+/** Creates the error for the output at `path`, which JSON cannot hold. */
 function createUnstorableDiagnostic(path: string, reason: string): Diagnostic {
   return {
     severity: "error",

@@ -137,10 +137,12 @@ function extractMessages(field: unknown): string[] {
   return messages;
 }
 
+/** Whether a value is a string other than `""`. */
 function isNonEmptyString(value: unknown): value is string {
   return typeof value === "string" && value !== "";
 }
 
+/** Whether a value can have properties: an object, an array or a function. */
 function isObject(value: unknown): value is Record<string, unknown> {
   if (typeof value === "function") return true;
   return typeof value === "object" && value !== null;

@@ -22,6 +22,8 @@ export function toCanonicalJson(value: unknown): string | undefined {
  */
 function sortKeys(key: string, value: unknown): unknown {
   const json = jsonReplacer(key, value);
+
+  // Skip a `bigint`, which the replacer has turned into a raw JSON object.
   if (!isRecord(value) || !isRecord(json)) return json;
 
   const entries = Object.entries(json);

@@ -97,12 +97,14 @@ export class ZodResourceProvider<
     const optionsArg = hasState ? lastOptions : methodsOrOptions;
     const options = optionsArg as ZodResourceOptions | undefined;
 
+    const methods = methodsArg as AnyResource;
     const checkedMethods = createCheckedResource(
       propsSchema,
       stateSchema,
-      methodsArg as AnyResource,
+      methods,
       () => options?.fixes,
     );
+
     const schema = {
       ...options?.schema,
       props: propsSchema,
@@ -225,6 +227,7 @@ function isSchema(value: unknown): value is Schema {
   return "safeParse" in value || "~standard" in value;
 }
 
+/** Parses the result of a data source or an ephemeral resource, or throws. */
 async function parseResult(schema: Schema, value: unknown): Promise<unknown> {
   const check: Check = { schema, value, root: "result", reserved: "sensitive" };
   return await parseOrThrow(check);

@@ -39,6 +39,7 @@ interface Internals {
   parent?: Schema;
 }
 
+/** Returns the `_zod` field of a value, if it is a Zod schema. */
 function getInternals(schema: unknown): Internals | undefined {
   return (schema as { _zod?: Internals } | null | undefined)?._zod;
 }
@@ -61,9 +62,12 @@ export function getDefinition(schema: unknown): Definition | undefined {
 
 /** Removes wrappers such as `optional`, `default` and `lazy`. */
 export function unwrap(schema: Schema): Schema {
+  const internals = getInternals(schema);
+  if (!internals) return schema;
+
   // Only `lazy` keeps its inner schema outside its definition.
-  const inner = getDefinition(schema)?.innerType ??
-    getInternals(schema)?.innerType;
+  const wrapped = getDefinition(schema)?.innerType;
+  const inner = wrapped ?? internals.innerType;
   return inner ? unwrap(inner) : schema;
 }
 
@@ -77,14 +81,32 @@ export function getChildSchema(
 ): Schema | undefined {
   if (def.shape && Object.hasOwn(def.shape, key)) return def.shape[key];
 
-  // A definition has only the fields for its own kind of container.
-  const tupleItem = def.items?.[Number(key)] ?? def.rest;
-  const otherField = def.valueType ?? def.catchall;
-  const child = tupleItem ?? def.element ?? otherField;
+  const child = getUnnamedChildSchema(def, key);
 
   // A strict object has `never` as the schema of its undeclared fields.
-  if (getDefinition(child)?.type === "never") return undefined;
-  return child;
+  const isForbidden = getDefinition(child)?.type === "never";
+  return isForbidden ? undefined : child;
+}
+
+/**
+ * Returns the schema of an element, or of a field that `def.shape` lacks. A
+ * definition has only the fields for its own kind of container.
+ */
+function getUnnamedChildSchema(
+  def: Definition,
+  key: string,
+): Schema | undefined {
+  // A tuple has a schema for each position, and may have one for the rest.
+  const tupleItem = def.items?.[Number(key)];
+  if (tupleItem) return tupleItem;
+  if (def.rest) return def.rest;
+
+  // An array or a record has one schema for all of its children.
+  if (def.element) return def.element;
+  if (def.valueType) return def.valueType;
+
+  // A loose or strict object has one schema for its undeclared fields.
+  return def.catchall;
 }
 
 /** Whether the definition describes a container of the same kind as `value`. */

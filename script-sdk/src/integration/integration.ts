@@ -98,6 +98,7 @@ export class Integration {
     }
   }
 
+  /** Runs the script's `shutdown`, if it has one. */
   async #handleShutdown(params: unknown): Promise<null> {
     const reason = toRecord(params).reason ?? "complete";
     await this.#options.shutdown?.(reason as ShutdownReason);
@@ -152,6 +153,7 @@ export class Integration {
     return response;
   }
 
+  /** Creates the part of a hook's context that all requests share. */
   #createContext(
     initialize: Initialize,
     log: Log,
@@ -248,6 +250,7 @@ export function fail(
   return { status: "fail", ...toMessageFields(message), ...extraFields };
 }
 
+/** Puts one message in `message`, or a list of them in `messages`. */
 function toMessageFields(message: string | string[]): Partial<Result> {
   return typeof message === "string" ? { message } : { messages: message };
 }

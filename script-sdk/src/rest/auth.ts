@@ -165,8 +165,10 @@ export class Credentials {
     }
     this.secrets.push(value);
 
-    const lifetimeMs = 1000 * Number(response.expires_in ?? Infinity);
-    return { value, renewAt: Date.now() + RENEWAL_POINT * lifetimeMs };
+    const lifetimeSeconds = Number(response.expires_in ?? Infinity);
+    const lifetimeMs = lifetimeSeconds * 1000;
+    const renewAt = Date.now() + RENEWAL_POINT * lifetimeMs;
+    return { value, renewAt };
   }
 }
 
@@ -182,6 +184,7 @@ function ensureComplete(auth: Auth): void {
   }
 }
 
+/** Throws if the credential `name` is missing or blank. */
 function ensureSet(name: string, value: string | undefined): void {
   if (value?.trim()) return;
 
@@ -190,6 +193,7 @@ function ensureSet(name: string, value: string | undefined): void {
   );
 }
 
+/** Returns the token, client secret and password that are set. */
 function getSecretValues(
   auth: Partial<TokenAuth & BasicAuth & OAuth2Auth>,
 ): string[] {
@@ -207,7 +211,8 @@ function applyToken(auth: TokenAuth, url: URL, headers: Headers): void {
 
   const defaultScheme = auth.header ? "" : "Bearer";
   const scheme = auth.scheme ?? defaultScheme;
-  headers.set(auth.header ?? "authorization", `${scheme} ${token}`);
+  const header = auth.header ?? "authorization";
+  headers.set(header, `${scheme} ${token}`);
 }
 
 /** Builds the body of a token request, and its basic authentication if any. */

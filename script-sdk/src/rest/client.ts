@@ -133,15 +133,12 @@ export function createListing(
   path: string,
   options: ListingOptions,
 ): Listing {
-  const {
-    method = "GET",
-    paging = client.options.paging ?? { style: "link" },
-    query,
-    ...requestOptions
-  } = options;
-
+  const defaultPaging: Paging = client.options.paging ?? { style: "link" };
+  const { method = "GET", paging = defaultPaging, query, ...requestOptions } =
+    options;
   const pageOptions = createPageOptions(method, requestOptions);
 
+  /** Requests a page that an earlier page has linked to. */
   function requestUrl(url: URL): Promise<RestResponse> {
     const session = sessionsByOptions.get(client.options);
     const collectionOrigin = session?.resolveUrl(path).origin;
@@ -152,6 +149,7 @@ export function createListing(
     return client.request(method, url, pageOptions);
   }
 
+  /** Requests a page by its URL, or by its paging parameters. */
   function request(page: URL | Query): Promise<RestResponse> {
     if (page instanceof URL) return requestUrl(page);
 
@@ -159,10 +157,9 @@ export function createListing(
       const body = { ...pageOptions.body, ...page };
       return client.request(method, path, { ...pageOptions, query, body });
     }
-    return client.request(method, path, {
-      ...pageOptions,
-      query: { ...query, ...page },
-    });
+
+    const pageQuery = { ...query, ...page };
+    return client.request(method, path, { ...pageOptions, query: pageQuery });
   }
 
   return { method, paging, request, unwrap: client.options.unwrap };
@@ -187,10 +184,12 @@ function sendsPagingInBody(method: string, paging: Paging): boolean {
   return isPost(method);
 }
 
+/** Whether `method` is POST, in any case. */
 function isPost(method: string): boolean {
   return method.toUpperCase() === "POST";
 }
 
+/** The default of `isNotFound`: status 404 (Not Found) or 410 (Gone). */
 function hasNotFoundStatus({ status }: RestError): boolean {
   return status === 404 || status === 410;
 }
@@ -370,6 +369,7 @@ export class RestClient {
     }
   }
 
+  /** Names the source of `poll` for its timeout error. */
   #describeSource(source: string | URL | (() => unknown)): string {
     if (typeof source === "function") return "the object";
     return describeRequest("GET", this.#session.resolveUrl(source));

@@ -64,13 +64,15 @@ export function readPageInfo(
 ): PageInfo {
   const fields = collectFields(body, []);
 
-  // Only guess a count if its option is absent. `false` disables the count.
   const totalHeader = headers.get("x-total-count") ?? headers.get("x-total");
+  const pageCountHeader = headers.get("x-total-pages");
+
+  // Only guess a count if its option is absent. `false` disables the count.
   const total = paging.total === undefined
     ? guessCount(fields, TOTAL, totalHeader)
     : readDeclaredCount(body, paging, "total");
   const pageCount = paging.pageCount === undefined
-    ? guessCount(fields, PAGE_COUNT, headers.get("x-total-pages"))
+    ? guessCount(fields, PAGE_COUNT, pageCountHeader)
     : readDeclaredCount(body, paging, "pageCount");
 
   const markers = fields.filter(isMarker);

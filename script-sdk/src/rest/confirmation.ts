@@ -29,6 +29,14 @@ const UNOBSERVED_JOB_TIMEOUT = 120_000;
 /** The start of an ISO 8601 timestamp. */
 const TIMESTAMP = /^\d{4}-\d\d-\d\dT/;
 
+/** The job of a write that has returned. */
+export interface JobStatus {
+  /** Whether the write has started a job. */
+  hasJob: boolean;
+  /** Whether that job may still be running. */
+  isPending: boolean;
+}
+
 /**
  * Reads the object until `isDone` accepts it or the timeout expires, and
  * returns the last result either way. The timeout is the `lag` option, or the
@@ -39,9 +47,10 @@ export function pollBriefly(
   isDone: (object: PlainObject | null) => boolean,
   { isPending = false } = {},
 ): Promise<PlainObject | null> {
+  const { job } = remote.layout.definition;
+  const jobTimeout = job?.timeout ?? UNOBSERVED_JOB_TIMEOUT;
   const lag = remote.lag ?? DEFAULT_LAG;
-  const jobTimeout = remote.layout.definition.job?.timeout ??
-    UNOBSERVED_JOB_TIMEOUT;
+
   const timeout = isPending ? jobTimeout : lag;
   const deadline = Date.now() + timeout;
 
@@ -68,7 +77,7 @@ export function pollUntilVisible(
 export function needsFinalRead(
   remote: Remote,
   returnedObject: unknown,
-  hasJob: boolean,
+  { hasJob }: JobStatus,
 ): boolean {
   if (hasJob || remote.layout.definition.ready) return true;
   return lacksOutputs(remote, returnedObject);
@@ -81,17 +90,17 @@ export function needsFinalRead(
  */
 export async function waitUntilReady(
   remote: Remote,
-  isPending: boolean,
+  { isPending }: JobStatus,
 ): Promise<PlainObject> {
   const { ready, job } = remote.layout.definition;
   const visibilityTimeout = remote.lag ?? VISIBILITY_TIMEOUT;
   const visibleBy = Date.now() + visibilityTimeout;
 
   const shouldStop = (object: PlainObject | null): boolean => {
-    if (object) return ready ? ready(object) : true;
-
     // While a job is pending, only its own timeout ends the wait.
-    return !isPending && Date.now() >= visibleBy;
+    if (!object) return !isPending && Date.now() >= visibleBy;
+
+    return ready ? ready(object) : true;
   };
 
   const object = await remote.api.poll(() => remote.find(), shouldStop, job);
@@ -155,7 +164,9 @@ function isIgnored(
     return isAlike(stored, observed);
   }
 
-  const keys = new Set([...Object.keys(planned), ...Object.keys(stored ?? {})]);
+  // Include the stored keys, because the change may have removed a field.
+  const storedKeys = Object.keys(stored ?? {});
+  const keys = new Set([...Object.keys(planned), ...storedKeys]);
   return [...keys].some((key) =>
     isIgnored(
       schema.child(key),

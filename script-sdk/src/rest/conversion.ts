@@ -36,7 +36,8 @@ export function extractProps(remote: Remote, object: PlainObject): PlainObject {
 function readProp(remote: Remote, object: PlainObject, name: string): unknown {
   const { layout, fields, parameters } = remote;
   const schema = layout.props.child(name);
-  const stored = remote.props?.[name] ?? null;
+  const storedProps = remote.props ?? {};
+  const stored = storedProps[name] ?? null;
 
   const isInId = layout.id.names.includes(name);
   const idPart = isInId ? coerceScalar(parameters[name], schema) : undefined;
@@ -84,7 +85,8 @@ function getClearableProps(
 
   // A plain PUT already removes the fields that it omits.
   const { method, merge } = layout.getStep(step);
-  return method === "PUT" && !merge ? {} : storedProps;
+  const replacesObject = method === "PUT" && !merge;
+  return replacesObject ? {} : storedProps;
 }
 
 /** Adds the props that the schema declares and the step sends to `body`. */
@@ -117,8 +119,9 @@ function addWriteOnlyProps(
   { layout, fields, props }: Remote,
 ): void {
   const group = layout.props.child("writeOnly");
+  const writeOnlyProps = props?.writeOnly ?? {};
 
-  for (const [name, value] of Object.entries(props?.writeOnly ?? {})) {
+  for (const [name, value] of Object.entries(writeOnlyProps)) {
     fields.write(body, name, group.child(name), { value });
   }
 }

@@ -40,6 +40,7 @@ class Matcher {
   readonly #apiNames: Map<string, string>;
   readonly #unmatchedElements: Set<number>;
 
+  /** `apiNames` maps each declared field to the API's name for it. */
   constructor(
     items: unknown[],
     elements: unknown[],

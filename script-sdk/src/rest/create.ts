@@ -8,6 +8,7 @@ import type { CreateContext } from "../context.ts";
 import { isRecord } from "../diagnostics.ts";
 import { getMessage } from "../thrown.ts";
 import {
+  type JobStatus,
   needsFinalRead,
   pollUntilVisible,
   waitUntilReady,
@@ -23,6 +24,12 @@ import { awaitJob, hasUnobservedJob, isDeferred, startsJob } from "./jobs.ts";
 import type { RestResponse } from "./options.ts";
 import type { Remote, StepResult } from "./remote.ts";
 import { sendUpdate } from "./update.ts";
+
+/** The consequence of a create whose ID is unknown, for error messages. */
+const UNTRACKED_NOTE = "If an object was created, it is not in the state.";
+
+/** The statuses besides 404 with which some APIs report a missing object. */
+const AMBIGUOUS_STATUSES = [400, 403];
 
 /**
  * Creates the object that `planned` describes, and returns its ID and outputs.
@@ -41,7 +48,7 @@ export async function createObject(
 
   const created = await sendCreate(planned);
   const hasJob = startsJob(planned, created.response);
-  const { id, job } = await awaitCreate(planned, created, hasJob, context);
+  const { id, job } = await awaitCreate(planned, created, context, { hasJob });
 
   const remote = planned.withId(id);
   warnAboutLargeId(remote);
@@ -62,18 +69,18 @@ export async function createObject(
 async function finishCreate(
   remote: Remote,
   createdObject: unknown,
-  { hasJob, isPending }: { hasJob: boolean; isPending: boolean },
+  jobStatus: JobStatus,
 ): Promise<unknown> {
   let responses = [createdObject];
   if (needsUpdate(remote)) {
-    await waitUntilReady(remote, isPending);
+    await waitUntilReady(remote, jobStatus);
     const updatedObject = await updateNewObject(remote);
     responses = [updatedObject, createdObject];
   }
 
   const [latestResponse] = responses;
-  if (needsFinalRead(remote, latestResponse, hasJob)) {
-    const readyObject = await waitUntilReady(remote, isPending);
+  if (needsFinalRead(remote, latestResponse, jobStatus)) {
+    const readyObject = await waitUntilReady(remote, jobStatus);
     return extractOutputs(remote, [readyObject, ...responses], responses);
   }
 
@@ -91,8 +98,8 @@ async function finishCreate(
 async function awaitCreate(
   remote: Remote,
   created: StepResult,
-  hasJob: boolean,
   context: CreateContext,
+  { hasJob }: Pick<JobStatus, "hasJob">,
 ): Promise<{ id: string; job: RestResponse | undefined }> {
   // Report the ID first, so that the state tracks the object if the job fails.
   let id = await resolveCreatedId(remote, created);
@@ -103,7 +110,9 @@ async function awaitCreate(
   if (id !== undefined) return { id, job };
 
   if (job) id = extractJobResultId(remote, job);
-  if (id === undefined) throw createMissingIdError(remote, hasJob);
+  if (id === undefined) {
+    throw hasJob ? createMissingJobIdError() : createMissingIdError(remote);
+  }
 
   await context.reportId(id);
   return { id, job };
@@ -154,10 +163,9 @@ async function ensureIdIsFree(remote: Remote): Promise<void> {
   try {
     existing = await remote.find();
   } catch (error) {
-    // Some APIs use these statuses for a missing object. Continuing is only safe
-    // if the create cannot overwrite an existing one.
+    // Only continue if the create cannot overwrite an existing object.
     const mayBeMissing = error instanceof RestError &&
-      [400, 403].includes(error.status);
+      AMBIGUOUS_STATUSES.includes(error.status);
     if (!addsToCollection(remote) || !mayBeMissing) throw error;
 
     context.warn(
@@ -260,6 +268,7 @@ async function warnUnlessListed(remote: Remote): Promise<void> {
     const object = await pollUntilVisible(remote);
     if (object) return;
   } catch (error) {
+    // Unlike `getMessage`, `message` omits the name of the error's class.
     const reason = error instanceof Error ? error.message : getMessage(error);
     context.warn(summary, reason);
     return;
@@ -271,6 +280,7 @@ async function warnUnlessListed(remote: Remote): Promise<void> {
   );
 }
 
+/** Creates the error for an existing object, which suggests an import. */
 function createExistsError(id: string | undefined, cause?: Error): Error {
   const hint = id === undefined ? "import it" : `import it with the ID "${id}"`;
   const options = cause ? { cause } : undefined;
@@ -278,22 +288,19 @@ function createExistsError(id: string | undefined, cause?: Error): Error {
   return new Error(`The object already exists\nhint: ${hint}`, options);
 }
 
-/**
- * Creates the error for a create that did not reveal the object's ID. The hint
- * names the options for a job, or else the missing field.
- */
-function createMissingIdError(remote: Remote, hasJob: boolean): Error {
-  const consequence = "If an object was created, it is not in the state.";
-  if (hasJob) {
-    return new Error(
-      `The server accepted the create, but did not identify the object. ${consequence}\nhint: set \`job.url\`, \`job.isDone\` or \`job.result\``,
-    );
-  }
+/** Creates the error for a job that did not reveal the new object's ID. */
+function createMissingJobIdError(): Error {
+  return new Error(
+    `The server accepted the create, but did not identify the object. ${UNTRACKED_NOTE}\nhint: set \`job.url\`, \`job.isDone\` or \`job.result\``,
+  );
+}
 
-  const { layout, fields, parameters } = remote;
+/** Creates the error for a response that lacks a part of the ID. */
+function createMissingIdError({ layout, fields, parameters }: Remote): Error {
   const name = layout.id.names.find((part) => !(part in parameters))!;
   const apiName = fields.getMapping(name).read;
+
   return new Error(
-    `The response has no field "${apiName}" for the ID. ${consequence}\nhint: set \`unwrap\` or \`fields.${name}\``,
+    `The response has no field "${apiName}" for the ID. ${UNTRACKED_NOTE}\nhint: set \`unwrap\` or \`fields.${name}\``,
   );
 }

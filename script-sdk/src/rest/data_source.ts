@@ -100,6 +100,7 @@ export class RestDataSource<TProps extends Schema, TResult extends Schema>
       fixes: { options: fixes?.options },
     } as AnyDefinition);
 
+    /** Finds the object that the props identify, and returns its outputs. */
     async function readResult(
       input: Infer<TProps>,
       context: CallContext,

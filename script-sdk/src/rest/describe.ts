@@ -54,6 +54,10 @@ function getRestFacts(layout: Layout): PlainObject {
   const update = hasUpdateRequest(definition)
     ? layout.getStep("update")
     : undefined;
+  const updateMethod = update?.method;
+
+  // A PUT replaces the whole object, unless it first merges with a read.
+  const updateDropsFields = update?.method === "PUT" && !update.merge;
 
   return {
     idParts: layout.id.names,
@@ -61,8 +65,8 @@ function getRestFacts(layout: Layout): PlainObject {
     isSingleton: layout.isSingleton,
     overwrites: definition.overwrite === true,
     createOnly: layout.createOnly,
-    updateMethod: update?.method,
-    updateDropsFields: update?.method === "PUT" && !update.merge,
+    updateMethod,
+    updateDropsFields,
   };
 }
 

@@ -42,6 +42,7 @@ export class Fields {
   readonly #mappings: Record<string, string | FieldMapping>;
   readonly #rename: (name: string) => string;
 
+  /** Takes a resource's `fields` option and its API's `naming` option. */
   constructor(
     mappings: Record<string, string | FieldMapping> = {},
     naming?: RestOptions["naming"],
@@ -96,18 +97,25 @@ export class Fields {
   ): void {
     const { write: apiName, encode } = this.getMapping(name);
 
-    let value: unknown;
-    if (encode && change.value != null) {
-      value = encode(change.value);
-    } else {
-      const serverValue = apiName
-        ? getField(change.serverValue, apiName)
-        : undefined;
-      value = this.#encode(schema, { ...change, serverValue });
-    }
-
+    const value = encode && change.value != null
+      ? encode(change.value)
+      : this.#encodeField(apiName, schema, change);
     if (apiName === false || value === undefined) return;
+
     setField(body, apiName, value);
+  }
+
+  /** Converts a top-level prop that has no `encode` function for a request. */
+  #encodeField(
+    apiName: string | false,
+    schema: SchemaCursor,
+    change: Change,
+  ): unknown {
+    // `change` holds the server's whole object, so narrow it to the field.
+    const serverValue = apiName
+      ? getField(change.serverValue, apiName)
+      : undefined;
+    return this.#encode(schema, { ...change, serverValue });
   }
 
   /** Returns the API's name for a declared field of a nested object. */
@@ -362,16 +370,19 @@ export function omitsServerValue(
 ): boolean {
   if (value === undefined) return isChosenByServer(schema);
 
-  let keys: (string | number)[] = [];
-  if (Array.isArray(value)) {
-    keys = [...value.keys()];
-  } else if (isRecord(value)) {
-    keys = [...schema.fields, ...Object.keys(value)];
-  }
-
-  return keys.some((key) =>
+  return getChildKeys(schema, value).some((key) =>
     omitsServerValue(schema.child(key), getChild(value, key))
   );
+}
+
+/** Returns the indexes of an array, or an object's declared and own keys. */
+function getChildKeys(
+  schema: SchemaCursor,
+  value: unknown,
+): (string | number)[] {
+  if (Array.isArray(value)) return [...value.keys()];
+  if (isRecord(value)) return [...schema.fields, ...Object.keys(value)];
+  return [];
 }
 
 /**

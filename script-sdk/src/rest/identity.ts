@@ -36,7 +36,10 @@ export async function resolveCreatedId(
 
   const bodyId = remote.extractId(object);
   if (!remote.hasId) {
-    return bodyId ?? locationId ?? await resolveAliasId(remote, location);
+    const returnedId = bodyId ?? locationId;
+    if (returnedId !== undefined) return returnedId;
+
+    return await resolveAliasId(remote, location);
   }
   if (bodyId === remote.id) return bodyId;
 
@@ -63,12 +66,25 @@ async function resolveAliasId(
   const id = completeId(remote, decodeURIComponent(segment));
   if (!id) return undefined;
 
+  // A failed read proves nothing, so it only leaves the ID unconfirmed.
   const aliasBody = await remote.api.get(location).catch(() => undefined);
-  const directResult = await remote.withId(id).read().catch(() => undefined);
+  const directBody = await tryReadBody(remote.withId(id));
   if (aliasBody === undefined) return undefined;
 
-  const directBody = directResult?.response?.body ?? directResult?.object;
   return isSameJson(aliasBody, directBody) ? id : undefined;
+}
+
+/** Returns the whole body of a read, or `undefined` if the read fails. */
+async function tryReadBody(remote: Remote): Promise<unknown> {
+  try {
+    const { object, response } = await remote.read();
+
+    // A function or a search of the collection has no response.
+    const body = response?.body;
+    return body ?? object;
+  } catch {
+    return undefined;
+  }
 }
 
 /**
@@ -92,9 +108,14 @@ export function extractJobResultId(
   const linkedIds = collectLinkedIds(remote, job);
   if (linkedIds.length === 1) return linkedIds[0];
 
-  const embedded = getChild(job.body, "result") ??
-    getChild(job.body, "response");
+  return extractEmbeddedId(remote, job.body);
+}
+
+/** Returns the ID of the object inside a job, if it matches the props. */
+function extractEmbeddedId(remote: Remote, job: unknown): string | undefined {
+  const embedded = getChild(job, "result") ?? getChild(job, "response");
   if (compareWithProps(remote, embedded) !== "equal") return undefined;
+
   return remote.extractId(embedded);
 }
 
@@ -161,8 +182,10 @@ function containsId(
   url: string | URL,
   { layout, parameters }: Remote,
 ): boolean {
-  const lastPart = parameters[layout.id.names.at(-1)!];
-  return String(url).split(URL_SEPARATOR).includes(lastPart);
+  const lastName = layout.id.names.at(-1)!;
+  const urlValues = String(url).split(URL_SEPARATOR);
+
+  return urlValues.includes(parameters[lastName]);
 }
 
 /**

@@ -139,17 +139,17 @@ function hasChanged(
     return !isEmpty(before) || !isEmpty(after);
   }
 
-  const areContainers = isContainer(before) && isContainer(after);
   // Compare two objects or two arrays by key, and anything else as a whole.
-  if (!areContainers || isRecord(before) !== isRecord(after)) {
-    return !isSameJson(before, after);
-  }
+  const areContainers = isContainer(before) && isContainer(after);
+  const areSameKind = isRecord(before) === isRecord(after);
+  if (!areContainers || !areSameKind) return !isSameJson(before, after);
 
   return collectKeys(before, after).some((key) =>
     hasChanged(schema.child(key), getChild(before, key), getChild(after, key))
   );
 }
 
+/** Creates the error for a change to the `createOnly` prop `name`. */
 function createImmutablePropError(name: string): DiagnosticsError {
   return DiagnosticsError.at(
     ["props", name],

@@ -136,7 +136,8 @@ export class Layout {
 
     // A merge sends the whole object back.
     const defaultMethod = options.merge ? "PUT" : DEFAULT_METHODS[name];
-    const method = options.method?.toUpperCase() ?? defaultMethod;
+    const declaredMethod = options.method?.toUpperCase();
+    const method = declaredMethod ?? defaultMethod;
 
     // A create goes to the collection, except that a PUT names the object itself.
     const addsToCollection = name === "create" && method !== "PUT";
@@ -228,13 +229,7 @@ function withStoredOptions(definition: AnyDefinition): AnyDefinition {
   const merged = { ...storedOptions, ...definition };
 
   if (storedOptions.createOnly) {
-    // The author may have removed a prop since the fix was stored.
-    const propNames = createCursor(definition.props, "input").fields;
-    const added = storedOptions.createOnly.filter((name) =>
-      propNames.includes(name)
-    );
-    const declared = definition.createOnly ?? [];
-    merged.createOnly = [...declared, ...added];
+    merged.createOnly = mergeCreateOnly(definition, storedOptions.createOnly);
   }
 
   const { update: storedUpdate } = storedOptions;
@@ -243,6 +238,19 @@ function withStoredOptions(definition: AnyDefinition): AnyDefinition {
     merged.update = { ...storedUpdate, ...ownUpdate };
   }
   return merged;
+}
+
+/** Appends the stored `createOnly` props to those that the script declares. */
+function mergeCreateOnly(
+  definition: AnyDefinition,
+  storedNames: string[],
+): string[] {
+  // The author may have removed a prop since the fix was stored.
+  const propNames = createCursor(definition.props, "input").fields;
+  const addedNames = storedNames.filter((name) => propNames.includes(name));
+
+  const declaredNames = definition.createOnly ?? [];
+  return [...declaredNames, ...addedNames];
 }
 
 /**

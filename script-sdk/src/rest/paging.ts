@@ -127,9 +127,10 @@ function hasReachedDeclaredEnd(
   const pageInfo = readPageInfo(response, paging);
   const { total = Infinity, pageCount = Infinity } = pageInfo;
 
-  if (paging.total && progress.itemsRead >= total) return true;
-  if (paging.pageCount && progress.pagesRead >= pageCount) return true;
-  return false;
+  const hasAllItems = Boolean(paging.total) && progress.itemsRead >= total;
+  const hasAllPages = Boolean(paging.pageCount) &&
+    progress.pagesRead >= pageCount;
+  return hasAllItems || hasAllPages;
 }
 
 /**
@@ -171,6 +172,7 @@ async function* iterateLinkedPages(listing: Listing): AsyncGenerator<Json> {
 
     const next = findNextPage(response, paging);
     if (next === undefined) break;
+
     if (visited.has(String(next))) {
       throw new Error(`${progress.requestLabel} links back to an earlier page`);
     }

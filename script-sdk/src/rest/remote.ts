@@ -53,7 +53,7 @@ interface StepInput {
 export class Remote {
   readonly fields: Fields;
   /** The values of the placeholders that are known. */
-  readonly parameters: Parameters = {};
+  readonly parameters: Parameters;
 
   /** `props` are the new props of a change, and otherwise the stored ones. */
   constructor(
@@ -66,13 +66,7 @@ export class Remote {
     this.fields = new Fields(layout.definition.fields, api.options.naming);
     addSecrets(api, collectSecrets(props, layout.props));
 
-    // Any prop that is a string, a number or a boolean can fill a placeholder.
-    for (const [name, value] of Object.entries(props ?? {})) {
-      const text = typeof value === "boolean"
-        ? String(value)
-        : normalizeId(value);
-      if (text !== undefined) this.parameters[name] = text;
-    }
+    this.parameters = toParameters(props ?? {});
 
     // The parts of the ID override the props.
     if (id !== undefined) Object.assign(this.parameters, layout.id.parse(id));
@@ -225,8 +219,9 @@ export class Remote {
     const { layout, parameters } = this;
     const { list } = layout.definition;
 
-    const hasBody = typeof list === "object" && list.body;
-    if (typeof list !== "function" && !hasBody) {
+    const isFunction = typeof list === "function";
+    const hasBody = typeof list === "object" && Boolean(list.body);
+    if (!isFunction && !hasBody) {
       return expand(layout.listStep.path, parameters);
     }
 
@@ -331,6 +326,7 @@ export class Remote {
    * its body, such as `{ ok: false, error: "Name taken" }`.
    */
   findFailure({ object, response }: StepResult): string | undefined {
+    // An error usually lacks the wrapper, so fall back to the whole body.
     const body = object ?? response?.body;
     if (!isRecord(body) || !reportsError(body)) return undefined;
 
@@ -433,6 +429,20 @@ export class Remote {
     });
     return null;
   }
+}
+
+/** Returns the props that can fill a placeholder, as strings. */
+function toParameters(props: PlainObject): Parameters {
+  const parameters: Parameters = {};
+
+  for (const [name, value] of Object.entries(props)) {
+    const text = typeof value === "boolean"
+      ? String(value)
+      : normalizeId(value);
+    if (text !== undefined) parameters[name] = text;
+  }
+
+  return parameters;
 }
 
 /**

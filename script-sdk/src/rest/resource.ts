@@ -63,6 +63,7 @@ export class RestResource<TProps extends Schema, TState = void>
 
   /** Starts handling requests once the script has finished loading. */
   constructor(api: Api, definition: RestDefinition<TProps, TState>) {
+    // The schemas check the values at run time, so the types can be erased.
     const anyDefinition = definition as unknown as AnyDefinition;
     const layout = new Layout(anyDefinition);
     const shared = { api, definition: anyDefinition, layout };
@@ -136,6 +137,7 @@ function createRestMethods(shared: SharedState): AnyResource {
   const { definition } = shared;
   const listings = new SharedListings();
 
+  /** Creates the `Remote` for one call, with the current layout. */
   function createRemote(
     context: CallContext,
     props: PlainObject | null,

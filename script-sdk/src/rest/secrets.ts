@@ -24,7 +24,8 @@ export function isCredentialName(name: string): boolean {
 /** Collects the non-empty strings in a value, at any depth. */
 export function collectStrings(value: unknown): string[] {
   if (isContainer(value)) return Object.values(value).flatMap(collectStrings);
-  return typeof value === "string" && value !== "" ? [value] : [];
+  if (typeof value === "string" && value !== "") return [value];
+  return [];
 }
 
 /**

@@ -14,6 +14,7 @@ import type {
   RequestOptions,
   RestOptions,
   RestResponse,
+  RetryOptions,
 } from "./options.ts";
 import { isWebPage } from "./reason.ts";
 import { collectSecrets, redact } from "./secrets.ts";
@@ -61,11 +62,14 @@ const PATH_START = /^\/?(?=[^?])/;
 /** The start of `//users`. */
 const REPEATED_LEADING_SLASHES = /^\/{2,}/;
 
+const DEFAULT_ATTEMPTS = 5;
 const MAX_REDIRECTS = 5;
 const DEFAULT_MAX_BYTES = 64 * 2 ** 20;
 
 // Times are in milliseconds.
+const DEFAULT_DELAY = 500;
 const MAX_DELAY = 30_000;
+const DEFAULT_MAX_RETRY_AFTER = 300_000;
 const DEFAULT_TIMEOUT = 300_000;
 const TOKEN_TIMEOUT = 120_000;
 
@@ -225,8 +229,8 @@ export class Session {
     options: RequestOptions,
     signal?: AbortSignal,
   ): Promise<RestResponse> {
-    const { attempts = 5, delay = 500, maxRetryAfter = 300_000 } =
-      this.#options.retry ?? {};
+    const retry = this.#options.retry ?? {};
+    const { attempts = DEFAULT_ATTEMPTS } = retry;
     const isIdempotent = options.idempotent ?? isIdempotentByDefault(message);
 
     // Cancellation always prevents the next attempt. With `message.signal`, it
@@ -240,17 +244,12 @@ export class Session {
         return await this.#sendWithRedirects(message, signal);
       } catch (error) {
         if (attempt >= attempts) throw error;
-        if (!this.#mayRetry(error, isIdempotent)) throw error;
+        if (!this.#mayRetry(error, { isIdempotent })) throw error;
 
-        // The server's `Retry-After` takes precedence over the backoff.
-        const serverDelay = error instanceof RestError
-          ? parseRetryAfter(error.headers)
-          : undefined;
-        const isTooLong = (serverDelay ?? 0) > maxRetryAfter;
-        if (isTooLong) throw error;
+        const delay = getRetryDelay(error, attempt, retry);
+        if (delay === undefined) throw error;
 
-        const pause = serverDelay ?? getBackoffDelay(delay, attempt, MAX_DELAY);
-        await sleep(pause, signal);
+        await sleep(delay, signal);
       }
     }
   }
@@ -259,9 +258,13 @@ export class Session {
    * Whether to retry after an error. A request that is not idempotent is
    * repeated only if it cannot have had an effect.
    */
-  #mayRetry(error: unknown, isIdempotent: boolean): boolean {
+  #mayRetry(
+    error: unknown,
+    { isIdempotent }: { isIdempotent: boolean },
+  ): boolean {
     if (error instanceof RestError) {
-      const statuses = this.#options.retry?.statuses ?? RETRIED_STATUSES;
+      const { retry } = this.#options;
+      const statuses = retry?.statuses ?? RETRIED_STATUSES;
       if (!statuses.includes(error.status)) return false;
 
       // A 4xx status is a refusal, but a 5xx status may follow a change.
@@ -399,6 +402,28 @@ export class Session {
 }
 
 /**
+ * Returns the delay after a failed attempt, or `undefined` if the server
+ * requests a longer one than `maxRetryAfter`.
+ */
+function getRetryDelay(
+  error: unknown,
+  attempt: number,
+  options: RetryOptions,
+): number | undefined {
+  const { delay = DEFAULT_DELAY, maxRetryAfter = DEFAULT_MAX_RETRY_AFTER } =
+    options;
+
+  const serverDelay = error instanceof RestError
+    ? parseRetryAfter(error.headers)
+    : undefined;
+  const isTooLong = (serverDelay ?? 0) > maxRetryAfter;
+  if (isTooLong) return undefined;
+
+  // The server's `Retry-After` takes precedence over the backoff.
+  return serverDelay ?? getBackoffDelay(delay, attempt, MAX_DELAY);
+}
+
+/**
  * Awaits the GET that follows a write with status 303. Throws if it fails or
  * returns a web page. `write` describes the write, such as `POST https://…`.
  */
@@ -449,6 +474,7 @@ function applyQuery(url: URL, query: Query | null): URL {
   return url;
 }
 
+/** Copies the headers of `source` to `target`, replacing existing values. */
 function setHeaders(target: Headers, source: Headers): void {
   for (const [name, value] of source) target.set(name, value);
 }
@@ -463,6 +489,7 @@ function findContentType(
   return undefined;
 }
 
+/** Whether the method or an `Idempotency-Key` makes a repetition harmless. */
 function isIdempotentByDefault({ method, headers }: Message): boolean {
   return IDEMPOTENT_METHODS.includes(method) || headers.has("idempotency-key");
 }
@@ -501,7 +528,9 @@ function createRedirectMessage(
   // A write must stay the same request to the same origin. Only 307 and 308
   // preserve its method and body.
   const keepsMethod = reply.status === 307 || reply.status === 308;
-  return isSameOrigin && keepsMethod ? { ...message, url } : undefined;
+  if (!isSameOrigin || !keepsMethod) return undefined;
+
+  return { ...message, url };
 }
 
 /** Returns the last non-empty segment of a path, in lower case. */

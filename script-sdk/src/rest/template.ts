@@ -68,7 +68,8 @@ export function expand(
     const segments = keepsSlashes && value ? value.split("/") : [value];
 
     const subject = `\`${name}\``;
-    return segments.map((segment) => encodeSegment(segment, subject)).join("/");
+    const encoded = segments.map((segment) => encodeSegment(segment, subject));
+    return encoded.join("/");
   });
 }
 
@@ -109,6 +110,7 @@ function createPathPattern(template: string): RegExp {
   return new RegExp(`${patterns.join("")}/?$`);
 }
 
+/** Escapes `text` so that a regular expression matches it literally. */
 function escapeRegExp(text: string): string {
   return text.replace(NON_WORD_CHARACTER, "\\$&");
 }

@@ -9,6 +9,7 @@ import { getMessage } from "../thrown.ts";
 import { addSecrets } from "./client.ts";
 import {
   findIgnoredProps,
+  type JobStatus,
   needsFinalRead,
   pollBriefly,
   waitUntilReady,
@@ -48,56 +49,79 @@ export async function updateObject(
   await remote.lock();
   const updated = await sendUpdate(remote, currentProps);
   const job = await awaitJob(remote, updated.response);
-  const hasJob = job !== undefined || isDeferred(updated.response);
-  const isPending = hasUnobservedJob(updated.response, job);
+  const jobStatus: JobStatus = {
+    hasJob: job !== undefined || isDeferred(updated.response),
+    isPending: hasUnobservedJob(updated.response, job),
+  };
 
   // The ID in the response of a job may be that of the job.
-  if (!hasJob) await undoChangedId(remote, updated.object, currentProps);
+  if (!jobStatus.hasJob) {
+    await undoChangedId(remote, updated.object, currentProps);
+  }
 
-  if (definition.ready) await waitUntilReady(remote, isPending);
+  if (definition.ready) await waitUntilReady(remote, jobStatus);
   const confirmedObject = await confirmUpdate(
     remote,
     currentProps,
     updated,
-    isPending,
+    jobStatus,
   );
 
-  // A read takes precedence over the response, so it comes first.
   const responses = [updated.object];
-  const sources = [...responses];
-  if (needsFinalRead(remote, updated.object, hasJob)) {
-    const isReusable = confirmedObject !== null &&
-      isReady(remote, confirmedObject);
-    const readyObject = isReusable
-      ? confirmedObject
-      : await waitUntilReady(remote, isPending);
-    sources.unshift(readyObject);
+  if (!needsFinalRead(remote, updated.object, jobStatus)) {
+    return extractOutputs(remote, responses, responses, currentState);
   }
 
+  // A read takes precedence over the response, so it comes first.
+  const readyObject = await ensureReady(remote, confirmedObject, jobStatus);
+  const sources = [readyObject, ...responses];
   return extractOutputs(remote, sources, responses, currentState);
 }
 
+/** Returns `lastRead` if it is ready, and otherwise waits for the object. */
+async function ensureReady(
+  remote: Remote,
+  lastRead: PlainObject | null,
+  jobStatus: JobStatus,
+): Promise<PlainObject> {
+  if (lastRead !== null && isReady(remote, lastRead)) return lastRead;
+  return await waitUntilReady(remote, jobStatus);
+}
+
+/** Whether the `ready` option, if there is one, accepts the object. */
 function isReady({ layout }: Remote, object: PlainObject): boolean {
-  return layout.definition.ready?.(object) ?? true;
+  const verdict = layout.definition.ready?.(object);
+  return verdict ?? true;
 }
 
 /**
  * Sends the update. If the body must include values from the server, reads the
- * object first, and starts over if it changes between the read and the write.
+ * object first.
  */
 export async function sendUpdate(
+  remote: Remote,
+  currentProps: PlainObject | null,
+): Promise<StepResult> {
+  const { merge } = remote.layout.getStep("update");
+  if (merge || wouldResetServerValues(remote)) {
+    return await sendUpdateAfterRead(remote, currentProps);
+  }
+
+  const body = createRequestBody(remote, "update", currentProps);
+  return await remote.run("update", { body, currentProps });
+}
+
+/**
+ * Reads the object, and sends an update that repeats the server's values.
+ * Starts over if the object changes between the read and the write.
+ */
+async function sendUpdateAfterRead(
   remote: Remote,
   currentProps: PlainObject | null,
   attempt = 1,
 ): Promise<StepResult> {
   const { layout } = remote;
   const { merge } = layout.getStep("update");
-
-  const needsServerValues = merge || wouldResetServerValues(remote);
-  if (!needsServerValues) {
-    const body = createRequestBody(remote, "update", currentProps);
-    return await remote.run("update", { body, currentProps });
-  }
 
   const { object, response } = await remote.read();
   if (!object) {
@@ -116,7 +140,7 @@ export async function sendUpdate(
     if (!headers || !isStale) throw error;
 
     if (attempt < MERGE_ATTEMPTS) {
-      return await sendUpdate(remote, currentProps, attempt + 1);
+      return await sendUpdateAfterRead(remote, currentProps, attempt + 1);
     }
 
     throw new Error(
@@ -183,8 +207,11 @@ function createMergedBody(
   if (step.method !== "PATCH") return body;
 
   // Merging has dropped the null fields, but a PATCH needs them to clear values.
-  const cleared = Object.entries(changes).filter(([, value]) => value === null);
-  return { ...body as PlainObject, ...Object.fromEntries(cleared) };
+  const nullEntries = Object.entries(changes).filter(([, value]) =>
+    value === null
+  );
+  const clearedFields = Object.fromEntries(nullEntries);
+  return { ...body as PlainObject, ...clearedFields };
 }
 
 /**
@@ -217,11 +244,11 @@ async function confirmUpdate(
   remote: Remote,
   currentProps: PlainObject,
   updated: StepResult,
-  isPending: boolean,
+  jobStatus: JobStatus,
 ): Promise<PlainObject | null> {
   const { context } = remote;
   const failure = remote.findFailure(updated);
-  const object = await readUpdated(remote, currentProps, isPending);
+  const object = await readUpdated(remote, currentProps, jobStatus);
   const ignoredNames = object
     ? findIgnoredProps(remote, currentProps, object)
     : [];
@@ -251,7 +278,7 @@ async function confirmUpdate(
 async function readUpdated(
   remote: Remote,
   currentProps: PlainObject,
-  isPending: boolean,
+  jobStatus: JobStatus,
 ): Promise<PlainObject | null> {
   const summary = "Could not confirm the update";
   const isApplied = (object: PlainObject | null): boolean =>
@@ -259,7 +286,7 @@ async function readUpdated(
     findIgnoredProps(remote, currentProps, object).length === 0;
 
   try {
-    const object = await pollBriefly(remote, isApplied, { isPending });
+    const object = await pollBriefly(remote, isApplied, jobStatus);
     if (!object) {
       remote.context.warn(summary, "The server no longer returns the object.");
     }

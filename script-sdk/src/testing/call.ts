@@ -85,7 +85,8 @@ export async function call(
     finished.resolve();
   }
 
-  const response = roundTrip(stringifyBigIntIds(returned)) as PlainObject;
+  const serializable = stringifyBigIntIds(returned);
+  const response = roundTrip(serializable) as PlainObject;
   if (isDiagnostics(response) && hasError(response.diagnostics)) {
     throw new OperationFailed(method, response);
   }
@@ -175,6 +176,7 @@ export function isSameOnWire(left: unknown, right: unknown): boolean {
   return toNormalizedJson(left) === toNormalizedJson(right);
 }
 
+/** Serializes a value with sorted keys and without null fields. */
 function toNormalizedJson(value: unknown): string {
   return JSON.stringify(roundTrip(value), normalizeFields);
 }

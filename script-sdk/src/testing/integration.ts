@@ -75,6 +75,7 @@ export class IntegrationUnderTest implements AsyncDisposable {
     await this.#call("shutdown", { reason });
   }
 
+  /** Calls a protocol method, and records the messages that it logs. */
   async #call(
     method: string,
     params: unknown,

@@ -133,14 +133,7 @@ export class ResourceUnderTest<
     }
 
     const planType = getPlanType(stored, nextProps);
-    const response = await callOptional(this.#provider, "modifyPlan", {
-      id: stored?.id ?? null,
-      planType,
-      nextProps,
-      ...this.#getCurrentFields(),
-      unknownPaths: unknownPaths?.map((path) => ["nextProps", ...path]),
-    });
-    const changes = response ?? {};
+    const changes = await this.#modifyPlan(planType, nextProps, unknownPaths);
 
     const plannedProps = changes.modifiedProps
       ? withDefaults(props, changes.modifiedProps) as TProps
@@ -154,6 +147,25 @@ export class ResourceUnderTest<
     const { plannedState } = changes;
     const warnings = getWarnings(changes);
     return { plan: { action, plannedState, warnings }, plannedProps };
+  }
+
+  /** Calls `modifyPlan`. Returns no changes if the script lacks the method. */
+  async #modifyPlan(
+    planType: PlanType,
+    nextProps: unknown,
+    unknownPaths?: (string | number)[][],
+  ): Promise<PlainObject> {
+    const storedId = this.#stored?.id;
+    const requestPaths = unknownPaths?.map((path) => ["nextProps", ...path]);
+
+    const response = await callOptional(this.#provider, "modifyPlan", {
+      id: storedId ?? null,
+      planType,
+      nextProps,
+      ...this.#getCurrentFields(),
+      unknownPaths: requestPaths,
+    });
+    return response ?? {};
   }
 
   /**
@@ -180,9 +192,11 @@ export class ResourceUnderTest<
     const isEdited = !keepsProps && rules.hasChanged(plannedJson, storedJson);
     if (!isEdited && !this.#requestsChange(changes)) return "none";
 
-    const mustReplace = requiresReplacement === true ||
-      !this.#implements("update") ||
-      (isEdited && rules.requiresReplacement(plannedJson, storedJson));
+    if (requiresReplacement === true) return "replace";
+    if (!this.#implements("update")) return "replace";
+    if (!isEdited) return "update";
+
+    const mustReplace = rules.requiresReplacement(plannedJson, storedJson);
     return mustReplace ? "replace" : "update";
   }
 
@@ -201,6 +215,7 @@ export class ResourceUnderTest<
     );
   }
 
+  /** Whether the script has `read`, `update` or `delete`. */
   #implements(method: string): boolean {
     const { missingMethods = [] } = this.#provider[lifecycle];
     return !missingMethods.includes(method);
@@ -296,7 +311,8 @@ export class ResourceUnderTest<
       const response = await this.#call("create", params, { reportId });
       this.#storeCreated(props, response);
 
-      const id = response.id ?? this.#stored?.id;
+      const reportedId = this.#stored?.id;
+      const id = response.id ?? reportedId;
       if (normalizeId(id) === undefined) {
         throw new Error(
           `"create" must return an id that is a non-empty string or a number, not ${response.id}`,
@@ -318,7 +334,8 @@ export class ResourceUnderTest<
    * Stores a new object, if its ID is in `response` or was reported earlier.
    */
   #storeCreated(props: unknown, response: PlainObject): void {
-    const id = normalizeId(response.id) ?? this.#stored?.id;
+    const reportedId = this.#stored?.id;
+    const id = normalizeId(response.id) ?? reportedId;
     if (!id) return;
 
     const { state = null, sensitiveState = null } = response;
@@ -430,10 +447,13 @@ export class ResourceUnderTest<
 
   /** Returns the request fields that describe the stored object. */
   #getCurrentFields(): PlainObject {
+    const stored: Partial<StoredObject> = this.#stored ?? {};
+    const { props = null, state = null, sensitiveState = null } = stored;
+
     return {
-      currentProps: this.#stored?.props ?? null,
-      currentState: this.#stored?.state ?? null,
-      currentSensitiveState: this.#stored?.sensitiveState ?? null,
+      currentProps: props,
+      currentState: state,
+      currentSensitiveState: sensitiveState,
     };
   }
 
@@ -448,10 +468,12 @@ export class ResourceUnderTest<
   }
 }
 
+/** Returns the `writeOnly` group of the props, if they have one. */
 function getWriteOnly(props: unknown): unknown {
   return (props as { writeOnly?: unknown } | null)?.writeOnly;
 }
 
+/** Returns the props that a host stores, which exclude the write-only ones. */
 function withoutWriteOnly(props: unknown): unknown {
   if (getWriteOnly(props) === undefined) return props;
 
@@ -459,6 +481,7 @@ function withoutWriteOnly(props: unknown): unknown {
   return rest;
 }
 
+/** Returns the `planType` that a host would pass to `modifyPlan`. */
 function getPlanType(
   stored: StoredObject | undefined,
   nextProps: unknown,
@@ -477,6 +500,7 @@ function assertPlannedState(plannedState: unknown, state: unknown): void {
   throw new Error(`The state differs from plannedState: ${mismatch}`);
 }
 
+/** Formats two values for an error, such as `got 1 instead of 2`. */
 function formatMismatch(actual: unknown, expected: unknown): string {
   return `got ${JSON.stringify(actual)} instead of ${JSON.stringify(expected)}`;
 }

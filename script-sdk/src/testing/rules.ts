@@ -34,7 +34,11 @@ export class Rules {
   readonly #isRequired: boolean;
 
   /** Creates the rules at `cursor`. */
-  constructor(cursor: SchemaCursor, parent?: Rules, isRequired = false) {
+  constructor(
+    cursor: SchemaCursor,
+    parent?: Rules,
+    { isRequired = false } = {},
+  ) {
     this.#cursor = cursor;
     this.#parent = parent;
     this.#isRequired = isRequired;
@@ -233,7 +237,7 @@ export class Rules {
     const parentExists = actual != null || this.#isRoot;
 
     return collectKeys(expected, actual).flatMap((key) => {
-      const rules = this.#child(key, parentExists);
+      const rules = this.#child(key, { parentExists });
       return rules.#findDifferences(
         getChild(expected, key),
         getChild(actual, key),
@@ -272,18 +276,7 @@ export class Rules {
   #alignElements(expected: unknown[], actual: unknown[]): unknown[] {
     if (!this.#cursor.getAll("x-equality").includes("unordered")) return actual;
 
-    const unmatched = [...actual];
-    const matches = new Map<number, unknown>();
-    for (const [index, item] of expected.entries()) {
-      const rules = this.#child(index);
-      const matchIndex = unmatched.findIndex((other) =>
-        !rules.hasChanged(item, other)
-      );
-      if (matchIndex === -1) continue;
-
-      matches.set(index, unmatched[matchIndex]);
-      unmatched.splice(matchIndex, 1);
-    }
+    const { matches, unmatched } = this.#matchElements(expected, actual);
 
     // The other elements fill the gaps in their original order.
     const sorted: unknown[] = [];
@@ -298,6 +291,31 @@ export class Rules {
     return [...sorted, ...unmatched];
   }
 
+  /**
+   * Pairs each index of `expected` with an equal element of `actual`, if there
+   * is one. `unmatched` holds the elements of `actual` that remain.
+   */
+  #matchElements(
+    expected: unknown[],
+    actual: unknown[],
+  ): { matches: Map<number, unknown>; unmatched: unknown[] } {
+    const unmatched = [...actual];
+    const matches = new Map<number, unknown>();
+
+    for (const [index, item] of expected.entries()) {
+      const rules = this.#child(index);
+      const matchIndex = unmatched.findIndex((other) =>
+        !rules.hasChanged(item, other)
+      );
+      if (matchIndex === -1) continue;
+
+      matches.set(index, unmatched[matchIndex]);
+      unmatched.splice(matchIndex, 1);
+    }
+
+    return { matches, unmatched };
+  }
+
   /** Whether a keyword is `true` here or on any parent. */
   #isMarked(keyword: string): boolean {
     return this.#collectInherited(keyword).includes(true);
@@ -305,17 +323,19 @@ export class Rules {
 
   /** Returns the values of a keyword here and on all parents. */
   #collectInherited(keyword: string): unknown[] {
-    const outer = this.#parent ? this.#parent.#collectInherited(keyword) : [];
-    return [...outer, ...this.#cursor.getAll(keyword)];
+    const ownValues = this.#cursor.getAll(keyword);
+    if (!this.#parent) return ownValues;
+
+    return [...this.#parent.#collectInherited(keyword), ...ownValues];
   }
 
   /**
    * Returns the rules of a field or element. It can only be required if its
    * parent exists.
    */
-  #child(key: string | number, parentExists = true): Rules {
+  #child(key: string | number, { parentExists = true } = {}): Rules {
     const isRequired = parentExists && this.#cursor.requires(String(key));
-    return new Rules(this.#cursor.child(key), this, isRequired);
+    return new Rules(this.#cursor.child(key), this, { isRequired });
   }
 }
 

@@ -135,7 +135,9 @@ pub fn is_provider(urn: &str) -> bool {
     urn_token(urn).starts_with(PROVIDER_TOKEN_PREFIX)
 }
 
-/// Returns the package if `urn` names a default provider. Pulumi reserves the name prefix `default` for those.
+/// Returns the package if a preview omits `urn` as a default provider.
+///
+/// Unlike [`crate::pulumi_state::is_default_provider`], this also matches an explicit provider such as `defaultRegion`.
 pub fn default_provider_package(urn: &str) -> Option<&str> {
     let (token, name) = parse_urn(urn)?;
     if name.starts_with("default") { token.strip_prefix(PROVIDER_TOKEN_PREFIX) } else { None }

@@ -66,6 +66,12 @@ impl ProjectFile {
         PLUGIN_FILE_NAMES.iter().any(|name| self.path.ends_with(name))
     }
 
+    /// The folder that contains the file.
+    #[must_use]
+    pub fn dir(&self) -> &Path {
+        self.path.parent().unwrap_or(&self.path)
+    }
+
     /// The name of the project.
     #[must_use]
     pub fn name(&self) -> Option<&str> {
@@ -93,10 +99,16 @@ impl ProjectFile {
             }
 
             let path = provider["path"].as_str()?;
-            return Some(self.path.parent()?.join(path));
+            return Some(self.dir().join(path));
         }
 
         None
+    }
+
+    /// Whether `packages` has an entry with this key, for any plugin.
+    #[must_use]
+    pub fn has_package(&self, name: &str) -> bool {
+        self.document["packages"].get(name).is_some()
     }
 
     /// Returns the name and source of each entry in `packages`, without any `@VERSION` suffix.

@@ -5,16 +5,12 @@ use std::path::Path;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use denobridge_core::Call;
-use denobridge_core::well_known::{GO_PLUGIN_NAMES, PLUGIN_NAME};
 use denobridge_pulumi::conversion::Converter;
 use denobridge_pulumi::{Parameter, ServedPackage};
 use denobridge_sdk_gen::matches_filter;
 use serde_json::Value as Json;
 
 use crate::{Error, Host, Result};
-
-/// The plugins whose state denobridge can read: its own, and the Go bridge under both of its names.
-pub(crate) const SUPPORTED_PLUGINS: [&str; 3] = [PLUGIN_NAME, GO_PLUGIN_NAMES[0], GO_PLUGIN_NAMES[1]];
 
 /// Loads a package as the plugin would in `dir`. If `dir` does not exist yet, uses its closest existing ancestor.
 pub(crate) async fn load(host: &dyn Host, parameter: Parameter, dir: &Path) -> Result<Converter> {

@@ -23,6 +23,7 @@ use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
 
+use denobridge_hosts::plugins::pulumi;
 use semver::Version;
 use tempfile::TempDir;
 
@@ -80,11 +81,8 @@ impl Cache {
         let root = if let Some(dir) = environment.path_variable(CACHE_VARIABLE) {
             dir
         } else {
-            let pulumi_home = match environment.path_variable("PULUMI_HOME") {
-                Some(dir) => dir,
-                None => environment.home().ok_or(InstallError::NoFolder)?.join(".pulumi"),
-            };
-            pulumi_home.join("dynamic_tf_plugins")
+            let pulumi_home = pulumi::home_dir(|name| environment.path_variable(name), environment.home());
+            pulumi_home.ok_or(InstallError::NoFolder)?.join("dynamic_tf_plugins")
         };
 
         Ok(Self { root, platform, fallback: FallbackStore::default() })

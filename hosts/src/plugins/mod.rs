@@ -2,6 +2,7 @@
 
 mod binary;
 pub mod pulumi;
+pub mod pulumi_requirements;
 mod resolution;
 mod system_env;
 pub mod terraform;
@@ -10,7 +11,7 @@ use std::fmt::Display;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use denobridge_core::hinted::Hinted;
+use denobridge_core::hinted::Hint;
 use thiserror::Error;
 
 pub use binary::BinaryKind;
@@ -19,46 +20,33 @@ pub use system_env::SystemEnv;
 
 /// A failure to read or change a tool's files.
 #[derive(Debug, Error)]
-#[error("{}", self.to_hinted())]
 pub enum HostError {
     /// The home folder is unknown. Holds the environment variable that would locate the plugin folder.
+    #[error("failed to determine the plugin folder: the home folder is unknown")]
     NoHome(&'static str),
+    #[error("failed to locate the denobridge executable")]
     NoProgram,
-    Read {
-        path: PathBuf,
-        reason: String,
-    },
-    Write {
-        path: PathBuf,
-        reason: io::Error,
-    },
+    #[error("failed to read {path}: {reason}")]
+    Read { path: PathBuf, reason: String },
+    #[error("failed to write {path}: {reason}")]
+    Write { path: PathBuf, reason: io::Error },
     /// A package named `denobridge` hides the other denobridge packages in this Pulumi project file.
+    #[error("`pulumi install` skips the other denobridge packages in {0}, because one package is named `denobridge`")]
     HiddenPackages(PathBuf),
     /// Terraform's CLI configuration is invalid.
     #[error(transparent)]
     Configuration(Box<dyn std::error::Error + Send + Sync>),
 }
 
-impl HostError {
-    /// The message and its hint.
-    pub fn to_hinted(&self) -> Hinted {
+impl Hint for HostError {
+    fn hint(&self) -> Option<String> {
         match self {
-            Self::NoHome(variable) => Hinted::new("failed to determine the plugin folder: the home folder is unknown")
-                .or_hint(format!("set {variable}")),
-            Self::NoProgram => Hinted::new("failed to locate the denobridge executable"),
-            Self::Read { path, reason } => Hinted::new(format!("failed to read {}: {reason}", path.display())),
-            Self::Write { path, reason } => Hinted::new(format!("failed to write {}: {reason}", path.display())),
-            Self::HiddenPackages(file) => {
-                let message = format!(
-                    "`pulumi install` skips the other denobridge packages in {}, because one package is named \
-                     `denobridge`",
-                    file.display()
-                );
-                Hinted::new(message).or_hint(
-                    "under `packages`, rename the key `denobridge` to `denobridge-generic`; programs are not affected",
-                )
-            }
-            Self::Configuration(error) => Hinted::new(error.to_string()),
+            Self::NoHome(variable) => Some(format!("set {variable}")),
+            Self::HiddenPackages(_) => Some(
+                "under `packages`, rename the key `denobridge` to `denobridge-generic`; programs are not affected"
+                    .into(),
+            ),
+            Self::NoProgram | Self::Read { .. } | Self::Write { .. } | Self::Configuration(_) => None,
         }
     }
 }

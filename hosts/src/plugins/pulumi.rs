@@ -11,15 +11,19 @@ use semver::Version;
 use super::{HostError, PluginStatus, ResolvedPlugin, SystemEnv, file_name, remove_path, sorted_entries};
 use crate::pulumi_project::ProjectFile;
 
+const HOME_VARIABLE: &str = "PULUMI_HOME";
+
+/// Returns `PULUMI_HOME`, or else `.pulumi` in `user_home`. An empty variable counts as unset.
+pub fn home_dir(variable: impl Fn(&'static str) -> Option<PathBuf>, user_home: Option<PathBuf>) -> Option<PathBuf> {
+    let explicit = variable(HOME_VARIABLE).filter(|dir| !dir.as_os_str().is_empty());
+    explicit.or_else(|| Some(user_home?.join(".pulumi")))
+}
+
 /// Returns Pulumi's plugin folder. Like Pulumi, this prefers the home folder in the user database to `HOME`.
 pub fn plugins_dir(system: &SystemEnv) -> Result<PathBuf, HostError> {
-    if let Some(pulumi_home) = system.var_path("PULUMI_HOME") {
-        return Ok(pulumi_home.join("plugins"));
-    }
-
-    let home =
-        system.account_home.clone().or_else(|| system.var_path("HOME")).ok_or(HostError::NoHome("PULUMI_HOME"))?;
-    Ok(home.join(".pulumi").join("plugins"))
+    let user_home = system.account_home.clone().or_else(|| system.var_path("HOME"));
+    let home = home_dir(|name| system.var_path(name), user_home).ok_or(HostError::NoHome(HOME_VARIABLE))?;
+    Ok(home.join("plugins"))
 }
 
 /// The versions of a plugin that have a folder in `plugins`.

@@ -25,7 +25,7 @@ use crate::pulumi::parse_deployment;
 use crate::terraform::Workspace;
 use crate::terraform::configuration::Configuration;
 use crate::terraform::sensitivity::mark_without_schema;
-use crate::terraform::state::{ResourceExt as _, State, StateExt as _};
+use crate::terraform::state::{State, instance_provider, managed_instances, parse_state};
 use crate::terraform::syntax::{argument_names, argument_source, literal_string, strip_interpolation};
 use crate::{Error, Overrides, Result};
 
@@ -152,7 +152,7 @@ impl ManagedObjects {
                 .hint("pass the output of `terraform state pull` or `pulumi stack export`, or the project's folder"));
         }
 
-        let state = State::parse(&text).map_err(Error::io("read", path))?;
+        let state = parse_state(&text).map_err(Error::io("read", path))?;
         self.add_state(&state, None, location, converter)
     }
 
@@ -201,7 +201,7 @@ impl ManagedObjects {
         location: &str,
         converter: &Converter,
     ) -> Result<()> {
-        for (address, resource, instance) in state.instances()? {
+        for (address, resource, instance) in managed_instances(state)? {
             let value = mark_without_schema(instance);
             let fingerprint =
                 Fingerprint::from_state(converter, &address.type_name, &value, instance.identity.as_ref());
@@ -212,7 +212,7 @@ impl ManagedObjects {
                 arguments: configuration.and_then(|configuration| block_arguments(configuration, &address)),
             };
 
-            let block = resource.instance_provider(instance);
+            let block = instance_provider(resource, instance);
             let is_selected = block.is_none_or(|block| block.module.is_root() && block.alias == self.alias);
             self.insert(fingerprint, object, is_selected);
         }
@@ -291,7 +291,7 @@ async fn pending_imports(
     state: &State,
     converter: &Converter,
 ) -> Result<Vec<(Address, ImportKey)>> {
-    let applied: HashSet<_> = state.instances()?.into_iter().map(|(address, ..)| address).collect();
+    let applied: HashSet<_> = managed_instances(state)?.into_iter().map(|(address, ..)| address).collect();
     let types: HashSet<_> = converter.resource_types().map(|name| &**name).collect();
 
     let mut pending = Vec::new();

@@ -15,7 +15,7 @@ use crate::pulumi::project::Project as PulumiProject;
 use crate::pulumi::{ResolvedStack, Stack};
 use crate::terraform::Workspace;
 use crate::terraform::configuration::{Configuration, configuration_files};
-use crate::terraform::state::{ProviderAddress, State, StateExt as _};
+use crate::terraform::state::{ProviderAddress, State, managed_instances, parse_state};
 use crate::{Error, Host, Options, Overrides, Result};
 
 /// The Terraform workspace and the Pulumi stack of a folder. Either can be empty.
@@ -36,7 +36,7 @@ impl<'a> ProjectStates<'a> {
         let has_state = !configuration_files(workspace.dir, workspace.flavor).is_empty()
             || workspace.dir.join("terraform.tfstate").exists();
         let text = if has_state { workspace.pull_state().await? } else { String::new() };
-        let state = State::parse(&text)?;
+        let state = parse_state(&text)?;
 
         let ResolvedStack { project: pulumi, stack, deployment } = ResolvedStack::read(options).await?;
         let configuration = Configuration::read(workspace.dir, workspace.flavor)?;
@@ -129,8 +129,7 @@ impl<'a> Project<'a> {
     pub(super) fn used_addresses(&self, converter: &Converter) -> Result<HashSet<Address>> {
         let ProjectStates { configuration, state, deployment, .. } = &self.states;
         if let Target::Terraform(_) = self.target {
-            return Ok(state
-                .instances()?
+            return Ok(managed_instances(state)?
                 .into_iter()
                 .filter(|(address, ..)| address.module.is_root())
                 .map(|(address, ..)| root_address(&address.type_name, &address.resource.name))

@@ -18,7 +18,7 @@ use crate::console::Console;
 use crate::pulumi::default_provider_settings;
 use crate::report::MigrationReport;
 use crate::terraform::origins::Tracer;
-use crate::terraform::state::StateExt as _;
+use crate::terraform::state::managed_instances;
 use crate::terraform::variables::VariableSources;
 use crate::to_pulumi::settings::{SettingsEvaluator, mark_credentials};
 use crate::{Error, Result};
@@ -114,7 +114,7 @@ impl Project<'_> {
         // Resources can use the default provider instance without a `provider` block. An alias always needs a block.
         let types: HashSet<_> = converter.resource_types().map(|name| &**name).collect();
         let mut addresses =
-            state.instances()?.into_iter().map(|(address, ..)| address).chain(configuration.root_resources());
+            managed_instances(state)?.into_iter().map(|(address, ..)| address).chain(configuration.root_resources());
         let has_resources =
             self.provider.alias.is_none() && addresses.any(|address| types.contains(address.type_name.as_str()));
 

@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use denobridge_hosts::plugins::pulumi_requirements::SUPPORTED_PLUGINS;
 use denobridge_hosts::pulumi_project::{self, ProjectFile, package_plugin};
 use denobridge_hosts::pulumi_state::Deployment;
 use denobridge_process::user_file;
 use serde::{Deserialize, Serialize};
 use serde_yaml_ng::Value as Yaml;
 
-use crate::package::SUPPORTED_PLUGINS;
 use crate::{Error, Result};
 
 /// The files in which programs declare their dependencies.
@@ -31,7 +31,6 @@ const PACKAGE_MANAGER_FILES: [&str; 9] = [
 
 pub(crate) struct Project {
     pub name: String,
-    dir: PathBuf,
     file: ProjectFile,
     /// The packages that another plugin serves in the stack's state.
     native_packages: BTreeSet<String>,
@@ -52,7 +51,7 @@ impl Project {
         let file = ProjectFile::load(&file).map_err(Error::io("read", &file))?;
         let name = file.name().ok_or_else(|| Error::io("read", &file.path)("it has no `name`"))?;
 
-        Ok(Some(Self { name: name.to_owned(), dir: dir.to_owned(), file, native_packages: BTreeSet::new() }))
+        Ok(Some(Self { name: name.to_owned(), file, native_packages: BTreeSet::new() }))
     }
 
     /// Returns `true` if the project file declares the resources of a YAML program.
@@ -80,7 +79,7 @@ impl Project {
     }
 
     pub(crate) fn has_package(&self, package: &str) -> bool {
-        self.file.document["packages"].get(package).is_some()
+        self.file.has_package(package)
     }
 
     pub(crate) fn package(&self, name: &str) -> Option<PackageEntry> {
@@ -129,7 +128,7 @@ impl Project {
 
     fn depends_on_published_sdk(&self, package: &str) -> bool {
         // If the SDK was generated locally, the manifests refer to that copy rather than a published one.
-        if self.dir.join("sdks").join(package).is_dir() {
+        if self.file.dir().join("sdks").join(package).is_dir() {
             return false;
         }
 
@@ -141,10 +140,10 @@ impl Project {
 
     /// Returns the manifests and lock files, which need not exist.
     fn dependency_files(&self) -> Vec<PathBuf> {
-        let program_dir = self.dir.join(self.file.document["main"].as_str().unwrap_or_default());
+        let program_dir = self.file.dir().join(self.file.document["main"].as_str().unwrap_or_default());
 
         let mut paths = Vec::new();
-        for dir in BTreeSet::from([&self.dir, &program_dir]) {
+        for dir in BTreeSet::from([self.file.dir(), program_dir.as_path()]) {
             let Ok(entries) = std::fs::read_dir(dir) else { continue };
             for entry in entries.flatten() {
                 let path = entry.path();
@@ -160,7 +159,7 @@ impl Project {
 
     /// Returns the paths that `pulumi package add` changes.
     pub(crate) fn package_paths(&self, package: &str) -> Vec<PathBuf> {
-        let sdks = self.dir.join("sdks");
+        let sdks = self.file.dir().join("sdks");
 
         let mut paths = self.dependency_files();
         paths.push(self.file.path.clone());
@@ -174,7 +173,7 @@ impl Project {
         let config_dir = document["stackConfigDir"].as_str().or(document["config"].as_str());
         let extension = self.file.path.extension().unwrap_or_default().to_string_lossy();
 
-        self.dir.join(config_dir.unwrap_or_default()).join(format!("Pulumi.{short_name}.{extension}"))
+        self.file.dir().join(config_dir.unwrap_or_default()).join(format!("Pulumi.{short_name}.{extension}"))
     }
 
     /// Returns the content of [`Self::stack_file`], or null.

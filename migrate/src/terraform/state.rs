@@ -18,152 +18,121 @@ pub(crate) type State = terraform_state::State<Json>;
 pub(crate) type Resource = terraform_state::Resource<Json>;
 pub(crate) type Instance = terraform_state::Instance<Json>;
 
-/// Reads a state in terms of the migration's addresses and errors.
-pub(crate) trait StateExt: Sized {
-    /// Parses the output of `terraform state pull`. Without a state, this starts a new lineage.
-    fn parse(text: &str) -> Result<Self>;
+/// Parses the output of `terraform state pull`. Without a state, this starts a new lineage.
+pub(crate) fn parse_state(text: &str) -> Result<State> {
+    let mut state = State::from_slice(text.as_bytes()).map_err(|error| match error {
+        StateError::Invalid(error) => Error::invalid_json("the Terraform state", &error),
+        StateError::UnsupportedVersion(_) => Error::new(error),
+    })?;
 
-    /// Returns the lineage and serial, which identify a revision of the state. The text itself cannot be compared,
-    /// since it has no stable order.
-    fn revision(text: &str) -> Result<Option<(String, u64)>>;
-
-    /// Serializes this state without the `removed` instances.
-    fn to_json_without(&self, removed: &HashSet<Address>) -> Result<String>;
-
-    /// Returns every instance of a managed resource, including deposed objects.
-    fn instances(&self) -> Result<Vec<(Address, &Resource, &Instance)>>;
+    if state.lineage.is_empty() {
+        state.lineage = crate::pulumi::random_uuid();
+    }
+    Ok(state)
 }
 
-impl StateExt for State {
-    fn parse(text: &str) -> Result<Self> {
-        let mut state = Self::from_slice(text.as_bytes()).map_err(|error| match error {
-            StateError::Invalid(error) => Error::invalid_json("the Terraform state", &error),
-            StateError::UnsupportedVersion(_) => Error::new(error),
-        })?;
+/// Returns the lineage and serial, which identify a revision of the state. The text itself cannot be compared,
+/// since it has no stable order.
+pub(crate) fn state_revision(text: &str) -> Result<Option<(String, u64)>> {
+    let state = parse_state(text)?;
 
-        if state.lineage.is_empty() {
-            state.lineage = crate::pulumi::random_uuid();
-        }
-        Ok(state)
+    // A state that was never written has no revision, even if Terraform reports a newly generated lineage for it.
+    if state.serial == 0 && state.resources.is_empty() {
+        return Ok(None);
     }
-
-    fn revision(text: &str) -> Result<Option<(String, u64)>> {
-        let state = Self::parse(text)?;
-
-        // A state that was never written has no revision, even if Terraform reports a newly generated lineage for it.
-        if state.serial == 0 && state.resources.is_empty() {
-            return Ok(None);
-        }
-        Ok(Some((state.lineage, state.serial)))
-    }
-
-    fn to_json_without(&self, removed: &HashSet<Address>) -> Result<String> {
-        // Copy the state by serializing and parsing it.
-        let text = serde_json::to_string(self).map_err(Error::new)?;
-        let mut state = Self::parse(&text)?;
-
-        for resource in state.resources.iter_mut().filter(|resource| resource.is_managed()) {
-            let mut address = resource.address()?;
-            resource.instances.retain(|instance| {
-                address.resource.key.clone_from(&instance.index_key);
-                !removed.contains(&address)
-            });
-        }
-
-        serde_json::to_string(&state).map_err(Error::new)
-    }
-
-    fn instances(&self) -> Result<Vec<(Address, &Resource, &Instance)>> {
-        let mut instances = Vec::new();
-        for resource in self.resources.iter().filter(|resource| resource.is_managed()) {
-            let mut address = resource.address()?;
-            for instance in &resource.instances {
-                address.resource.key.clone_from(&instance.index_key);
-                instances.push((address.clone(), resource, instance));
-            }
-        }
-        Ok(instances)
-    }
+    Ok(Some((state.lineage, state.serial)))
 }
 
-/// Converts between a resource's stored addresses and their parsed forms.
-pub(crate) trait ResourceExt: Sized {
-    /// Creates a managed resource without instances.
-    fn new(address: &Address) -> Self;
-    fn add_instance(&mut self, instance: Instance, provider: &ProviderAddress);
-    fn instance_provider(&self, instance: &Instance) -> Option<ProviderAddress>;
-    fn address(&self) -> Result<Address>;
+/// Serializes a state without the `removed` instances.
+pub(crate) fn serialize_without(state: &State, removed: &HashSet<Address>) -> Result<String> {
+    // Copy the state by serializing and parsing it.
+    let text = serde_json::to_string(state).map_err(Error::new)?;
+    let mut state = parse_state(&text)?;
+
+    for resource in state.resources.iter_mut().filter(|resource| resource.is_managed()) {
+        let mut address = parse_address(resource)?;
+        resource.instances.retain(|instance| {
+            address.resource.key.clone_from(&instance.index_key);
+            !removed.contains(&address)
+        });
+    }
+
+    serde_json::to_string(&state).map_err(Error::new)
 }
 
-impl ResourceExt for Resource {
-    fn new(address: &Address) -> Self {
-        Self {
-            module: address.module.to_state_string(),
-            mode: "managed".to_owned(),
-            type_name: address.type_name.clone(),
-            name: address.resource.name.clone(),
-            ..Self::default()
+/// Returns every instance of a managed resource, including deposed objects.
+pub(crate) fn managed_instances(state: &State) -> Result<Vec<(Address, &Resource, &Instance)>> {
+    let mut instances = Vec::new();
+    for resource in state.resources.iter().filter(|resource| resource.is_managed()) {
+        let mut address = parse_address(resource)?;
+        for instance in &resource.instances {
+            address.resource.key.clone_from(&instance.index_key);
+            instances.push((address.clone(), resource, instance));
         }
     }
+    Ok(instances)
+}
 
-    fn add_instance(&mut self, mut instance: Instance, provider: &ProviderAddress) {
-        // A provider with `for_each` is recorded on each instance. Any other provider is recorded once, on the
-        // resource.
-        if provider.key.is_some() || self.instances.iter().any(|other| other.provider.is_some()) {
-            instance.provider = Some(provider.to_string());
-        } else {
-            self.provider.get_or_insert_with(|| provider.to_string());
-        }
-        self.instances.push(instance);
-    }
-
-    fn instance_provider(&self, instance: &Instance) -> Option<ProviderAddress> {
-        ProviderAddress::parse(instance.provider.as_ref().or(self.provider.as_ref())?)
-    }
-
-    fn address(&self) -> Result<Address> {
-        let module = match &self.module {
-            Some(path) => {
-                let (module, _) = ModulePath::parse_prefix(path)
-                    .ok_or_else(|| Error::new(format!("invalid module address {path}")))?;
-                module
-            }
-            None => ModulePath::default(),
-        };
-        Ok(Address { module, type_name: self.type_name.clone(), resource: AddressStep::without_key(&self.name) })
+/// Creates a managed resource without instances.
+pub(crate) fn new_resource(address: &Address) -> Resource {
+    Resource {
+        module: address.module.to_state_string(),
+        mode: "managed".to_owned(),
+        type_name: address.type_name.clone(),
+        name: address.resource.name.clone(),
+        ..Resource::default()
     }
 }
 
-/// Converts between an instance and the metadata that a Pulumi stack stores for it.
-pub(crate) trait InstanceExt: Sized {
-    /// Returns the schema version, private data and identity.
-    fn metadata(&self) -> Result<StateMetadata>;
-    fn new(attributes: Json, metadata: StateMetadata) -> Self;
+pub(crate) fn add_instance(resource: &mut Resource, mut instance: Instance, provider: &ProviderAddress) {
+    // A provider with `for_each` is recorded on each instance. Any other provider is recorded once, on the
+    // resource.
+    if provider.key.is_some() || resource.instances.iter().any(|other| other.provider.is_some()) {
+        instance.provider = Some(provider.to_string());
+    } else {
+        resource.provider.get_or_insert_with(|| provider.to_string());
+    }
+    resource.instances.push(instance);
 }
 
-impl InstanceExt for Instance {
-    fn metadata(&self) -> Result<StateMetadata> {
-        let private = STANDARD.decode(&self.private).map_err(|_| Error::new("its private data is not base64"))?;
-        let identity =
-            self.identity.clone().map(|raw| StoredIdentity { schema_version: self.identity_schema_version, raw });
+pub(crate) fn instance_provider(resource: &Resource, instance: &Instance) -> Option<ProviderAddress> {
+    ProviderAddress::parse(instance.provider.as_ref().or(resource.provider.as_ref())?)
+}
 
-        Ok(StateMetadata {
-            schema_version: self.schema_version,
-            private: private.into(),
-            private_is_secret: false,
-            identity,
-        })
-    }
-
-    fn new(attributes: Json, metadata: StateMetadata) -> Self {
-        Self {
-            schema_version: metadata.schema_version,
-            attributes: Some(attributes),
-            identity_schema_version: metadata.identity.as_ref().map_or(0, |identity| identity.schema_version),
-            identity: metadata.identity.map(|identity| identity.raw),
-            private: STANDARD.encode(metadata.private),
-            ..Self::default()
+pub(crate) fn parse_address(resource: &Resource) -> Result<Address> {
+    let module = match &resource.module {
+        Some(path) => {
+            let (module, _) =
+                ModulePath::parse_prefix(path).ok_or_else(|| Error::new(format!("invalid module address {path}")))?;
+            module
         }
+        None => ModulePath::default(),
+    };
+    Ok(Address { module, type_name: resource.type_name.clone(), resource: AddressStep::without_key(&resource.name) })
+}
+
+/// Returns the schema version, private data and identity.
+pub(crate) fn instance_metadata(instance: &Instance) -> Result<StateMetadata> {
+    let private = STANDARD.decode(&instance.private).map_err(|_| Error::new("its private data is not base64"))?;
+    let identity =
+        instance.identity.clone().map(|raw| StoredIdentity { schema_version: instance.identity_schema_version, raw });
+
+    Ok(StateMetadata {
+        schema_version: instance.schema_version,
+        private: private.into(),
+        private_is_secret: false,
+        identity,
+    })
+}
+
+pub(crate) fn new_instance(attributes: Json, metadata: StateMetadata) -> Instance {
+    Instance {
+        schema_version: metadata.schema_version,
+        attributes: Some(attributes),
+        identity_schema_version: metadata.identity.as_ref().map_or(0, |identity| identity.schema_version),
+        identity: metadata.identity.map(|identity| identity.raw),
+        private: STANDARD.encode(metadata.private),
+        ..Instance::default()
     }
 }
 
@@ -246,7 +215,7 @@ mod tests {
             (r#"{"version": 5}"#, "has version 5"),
             ("{}", "has version 0"),
         ] {
-            let error = State::parse(text).err().unwrap().to_string();
+            let error = parse_state(text).err().unwrap().to_string();
             assert!(error.contains(expected) && !error.contains("hunter2"), "{error}");
         }
     }
@@ -255,7 +224,7 @@ mod tests {
     fn preserves_unknown_fields_and_exact_numbers() {
         let text = r#"{"version": 4, "later": [1.10], "resources": [{"mode": "managed", "type": "t", "name": "n",
             "instances": [{"attributes": {"n": 12345678901234567890123}, "skip_destroy": true}]}]}"#;
-        let written = serde_json::to_string(&State::parse(text).unwrap()).unwrap();
+        let written = serde_json::to_string(&parse_state(text).unwrap()).unwrap();
         for part in [r#""later":[1.10]"#, "12345678901234567890123", r#""skip_destroy":true"#] {
             assert!(written.contains(part), "{written}");
         }

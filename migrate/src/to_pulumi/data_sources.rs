@@ -19,7 +19,7 @@ use crate::console::Console;
 use crate::report::MigrationReport;
 use crate::terraform::evaluation::{Form, SourceKind, Term};
 use crate::terraform::sensitivity::mark_paths;
-use crate::terraform::state::ResourceExt as _;
+use crate::terraform::state::instance_provider;
 use crate::{Error, Result};
 
 pub(super) struct DataSource {
@@ -84,7 +84,7 @@ impl MigrationPlan {
         }
 
         // Find the Pulumi function that corresponds to the data source.
-        let block = resource.instance_provider(instance).ok_or_else(unreadable)?;
+        let block = instance_provider(resource, instance).ok_or_else(unreadable)?;
         let provider = self.provider_index(source, block, report, console).await?;
         let package = self.packages.all[self.providers[provider].package].names();
         let names = package

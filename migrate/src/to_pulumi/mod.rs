@@ -46,7 +46,7 @@ use crate::rehearsal::{PlannedChange, print_changes, rehearsal_error};
 use crate::report::MigrationReport;
 use crate::rollback::Rollback;
 use crate::terraform::Workspace;
-use crate::terraform::state::{State, StateExt as _};
+use crate::terraform::state::parse_state;
 use crate::work_dir::{WorkDir, concurrent_change_error};
 use crate::{Error, Host, Options, Overrides, Result};
 
@@ -87,7 +87,7 @@ async fn migrate(
         return Err(Error::new(format!("the folder {} does not exist", workspace.dir.display())));
     }
 
-    let state = State::parse(&workspace.pull_state().await?)?;
+    let state = parse_state(&workspace.pull_state().await?)?;
     workspace.print(console).await?;
 
     let ResolvedStack { project, ref stack, deployment: existing } =

@@ -20,7 +20,7 @@ use crate::rehearsal::PlannedChange;
 use crate::report::MigrationReport;
 use crate::terraform::origins::{Selector, ValueOrigins};
 use crate::terraform::scratch::ScratchBackend;
-use crate::terraform::state::{Instance, StateExt as _};
+use crate::terraform::state::{Instance, serialize_without};
 
 /// An argument that has a stored value, but may be null.
 struct NullCandidate {
@@ -127,7 +127,7 @@ pub(super) async fn plan_creation(
     instances: &HashSet<Address>,
     blocks: &BTreeSet<String>,
 ) -> Result<Vec<PlannedChange>> {
-    let state = source.state.to_json_without(instances)?;
+    let state = serialize_without(source.state, instances)?;
     let scratch = ScratchBackend::new(&source.workspace, &state, source.configuration.has_encryption()).await?;
 
     let mut flags: Vec<_> = blocks.iter().map(|block| format!("-target={block}")).collect();

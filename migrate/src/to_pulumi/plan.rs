@@ -29,7 +29,7 @@ use crate::terraform::evaluation::Term;
 use crate::terraform::lifecycle::Lifecycle;
 use crate::terraform::origins::Tracer;
 use crate::terraform::sensitivity;
-use crate::terraform::state::{self, Instance, InstanceExt as _, ProviderAddress, ResourceExt as _, TAINTED};
+use crate::terraform::state::{self, Instance, ProviderAddress, TAINTED, instance_metadata, instance_provider};
 use crate::{Error, Result};
 
 const PROVISIONER_WARNING: &str = "Pulumi does not run provisioners, so a deployment that needs their result, such as a \
@@ -380,7 +380,7 @@ impl MigrationPlan {
         };
 
         let block =
-            resource.instance_provider(instance).ok_or_else(|| Error::new("its provider has an invalid address"))?;
+            instance_provider(resource, instance).ok_or_else(|| Error::new("its provider has an invalid address"))?;
         let provider = self.provider_index(source, block, report, console).await?;
         let package = &self.packages.all[self.providers[provider].package];
 
@@ -402,7 +402,7 @@ impl MigrationPlan {
 
         let terraform = TerraformObject {
             value,
-            kept: StateMetadata { schema_version, ..instance.metadata()? },
+            kept: StateMetadata { schema_version, ..instance_metadata(instance)? },
             tainted: instance.status.as_deref() == Some(TAINTED),
         };
 

@@ -11,7 +11,7 @@ use crate::terraform::configuration::Configuration;
 use crate::terraform::evaluation::{Assignment, Evaluation, StoredObject, read_assignments};
 use crate::terraform::lifecycle::Lifecycle;
 use crate::terraform::origins::Tracer;
-use crate::terraform::state::{Instance, Resource, ResourceExt as _, State, StateExt as _};
+use crate::terraform::state::{Instance, Resource, State, instance_provider, managed_instances, parse_address};
 use crate::terraform::variables::VariableSources;
 use crate::{Error, Host, Options, Result};
 
@@ -47,7 +47,7 @@ impl<'a> SourceWorkspace<'a> {
         project: Option<&'a Project>,
         exclusions: &'a Exclusions,
     ) -> Result<Self> {
-        let mut instances = state.instances()?;
+        let mut instances = managed_instances(state)?;
         let configuration = Configuration::read(workspace.dir, options.flavor)?;
 
         // A deposed object shares its address with the current object, so record those addresses before deduplicating.
@@ -143,7 +143,7 @@ impl<'a> SourceWorkspace<'a> {
 
         let mut types = BTreeSet::new();
         for (address, resource, instance) in managed.chain(data) {
-            if resource.instance_provider(instance).is_some_and(|block| block.source == provider) {
+            if instance_provider(resource, instance).is_some_and(|block| block.source == provider) {
                 types.insert(address.type_name.as_str());
             }
         }
@@ -155,7 +155,7 @@ fn data_instances(state: &State) -> Result<Vec<StoredInstance<'_>>> {
     let mut instances = Vec::new();
     for resource in state.resources.iter().filter(|resource| !resource.is_managed()) {
         for instance in &resource.instances {
-            let mut address = resource.address()?;
+            let mut address = parse_address(resource)?;
             address.resource.key.clone_from(&instance.index_key);
             instances.push((address, resource, instance));
         }

@@ -11,7 +11,7 @@ use crate::address::{Address, AddressStep, ModulePath};
 use crate::hcl_writer::is_identifier;
 use crate::names::{IdentifierAllocator, NameMap, snake_case};
 use crate::terraform::configuration::Configuration;
-use crate::terraform::state::{Instance, State, StateExt as _};
+use crate::terraform::state::{Instance, State, managed_instances};
 use crate::{Error, Result};
 
 /// The instances that the workspace has, or will have.
@@ -33,7 +33,7 @@ impl<'a> Destination<'a> {
         names: NameMap,
     ) -> Result<Self> {
         let existing: HashMap<_, _> =
-            state.instances()?.into_iter().map(|(address, _, instance)| (address, instance)).collect();
+            managed_instances(state)?.into_iter().map(|(address, _, instance)| (address, instance)).collect();
 
         let mut by_attributes = HashMap::new();
         for (address, instance) in &existing {

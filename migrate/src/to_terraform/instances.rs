@@ -8,7 +8,7 @@ use crate::names::snake_case;
 use crate::terraform::configuration::Configuration;
 use crate::terraform::lifecycle::Lifecycle;
 use crate::terraform::sensitivity;
-use crate::terraform::state::{Instance, InstanceExt as _, Resource, ResourceExt as _, State, TAINTED};
+use crate::terraform::state::{Instance, State, TAINTED, add_instance, new_instance, new_resource, parse_address};
 
 /// Adds the new resources of `plan` to `state` and increments its serial. Existing instances are unchanged.
 pub(super) fn add_to_state(mut state: State, plan: &MigrationPlan<'_>, configuration: &Configuration) -> Result<State> {
@@ -26,13 +26,13 @@ pub(super) fn add_to_state(mut state: State, plan: &MigrationPlan<'_>, configura
 
     let mut positions = HashMap::new();
     for (position, resource) in state.resources.iter().enumerate().filter(|(_, resource)| resource.is_managed()) {
-        positions.insert(resource.address()?.resource_address(), position);
+        positions.insert(parse_address(resource)?.resource_address(), position);
     }
 
     for (resource, dependencies) in plan.resources.iter().zip(dependencies).filter(|(resource, _)| !resource.is_moved) {
         let address = &resource.address;
         let position = *positions.entry(address.resource_address()).or_insert_with(|| {
-            state.resources.push(Resource::new(address));
+            state.resources.push(new_resource(address));
             state.resources.len() - 1
         });
 
@@ -53,9 +53,9 @@ pub(super) fn add_to_state(mut state: State, plan: &MigrationPlan<'_>, configura
             sensitive_attributes,
             dependencies: dependencies.into_iter().collect(),
             create_before_destroy: created_first.contains(&address.block_address()),
-            ..Instance::new(resource.attributes.clone(), resource.object.kept.clone())
+            ..new_instance(resource.attributes.clone(), resource.object.kept.clone())
         };
-        state.resources[position].add_instance(instance, &plan.providers.all[resource.provider].block);
+        add_instance(&mut state.resources[position], instance, &plan.providers.all[resource.provider].block);
     }
 
     state.serial += 1;

@@ -19,7 +19,7 @@ use crate::rollback::Rollback;
 use crate::terraform::Workspace;
 use crate::terraform::configuration::{Configuration, configuration_files};
 use crate::terraform::scratch::ScratchBackend;
-use crate::terraform::state::{State, StateExt as _};
+use crate::terraform::state::{parse_state, state_revision};
 use crate::terraform::variables::VariableSources;
 use crate::work_dir::{WorkDir, concurrent_change_error, private_temp_dir};
 use crate::{Error, Host, Options, Overrides, Result};
@@ -68,7 +68,7 @@ async fn migrate(
     let workspace = Workspace::new(options, overrides)?;
     let configuration = Configuration::read(workspace.dir, options.flavor)?;
     let pulled = workspace.pull_state().await?;
-    let state = State::parse(&pulled)?;
+    let state = parse_state(&pulled)?;
     workspace.print(console).await?;
 
     let mut report = MigrationReport::default();
@@ -173,8 +173,8 @@ async fn write_state(
 ) -> Result<()> {
     console.print_step("Writing the state");
     let current = workspace.pull_state().await?;
-    let revision = State::revision(&current)?;
-    if revision != State::revision(old)? {
+    let revision = state_revision(&current)?;
+    if revision != state_revision(old)? {
         return Err(concurrent_change_error());
     }
 
@@ -198,7 +198,7 @@ async fn write_state(
     // unchanged.
     let is_new_project = std::mem::replace(&mut rollback.keep_changes, true);
     if let Err(error) = workspace.push_state(new).await {
-        if workspace.pull_state().await.and_then(|state| State::revision(&state)) == Ok(revision) {
+        if workspace.pull_state().await.and_then(|state| state_revision(&state)) == Ok(revision) {
             rollback.keep_changes = is_new_project;
         }
         return Err(error);

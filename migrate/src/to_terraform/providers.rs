@@ -5,6 +5,7 @@ use std::path::PathBuf;
 
 use denobridge_core::cty::Value;
 use denobridge_core::well_known::{DEFAULT_VERSION, LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST, PLUGIN_NAME};
+use denobridge_hosts::plugins::pulumi_requirements::SUPPORTED_PLUGINS;
 use denobridge_hosts::pulumi_state::{ResourceEntry, is_default_provider};
 use denobridge_process::files::without_dots;
 use denobridge_pulumi::Parameter;
@@ -15,10 +16,10 @@ use crate::address::ModulePath;
 use crate::console::Console;
 use crate::hcl_generator::Requirement;
 use crate::names::{IdentifierAllocator, snake_case};
-use crate::package::{self, SUPPORTED_PLUGINS, StoredParameter};
+use crate::package::{self, StoredParameter};
 use crate::terraform::Flavor;
 use crate::terraform::configuration::Configuration;
-use crate::terraform::state::{ProviderAddress, ResourceExt as _, State, provider_type};
+use crate::terraform::state::{ProviderAddress, State, instance_provider, provider_type};
 use crate::{Error, Host, Options, Result};
 
 /// The alias for a default provider whose settings the destination's default provider lacks.
@@ -62,7 +63,7 @@ impl ProviderConverter {
         let in_use = destination
             .resources
             .iter()
-            .filter_map(|resource| resource.instance_provider(resource.instances.first()?))
+            .filter_map(|resource| instance_provider(resource, resource.instances.first()?))
             .collect();
         Self { in_use, ..Self::default() }
     }

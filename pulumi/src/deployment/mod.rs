@@ -25,6 +25,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use denobridge_hosts::plugins::pulumi;
 use denobridge_sdk_gen::PropertyPath;
 use parking_lot::{Mutex, MutexGuard};
 
@@ -55,15 +56,10 @@ pub(crate) struct EngineEnvironment {
 impl EngineEnvironment {
     /// Reads the environment of this process. If the engine `attached` to the plugin, the parent is not the engine.
     pub(crate) fn from_process(attached: bool) -> Self {
-        let home = match std::env::var_os("PULUMI_HOME") {
-            Some(home) if !home.is_empty() => Some(PathBuf::from(home)),
-            _ => std::env::home_dir().map(|home| home.join(".pulumi")),
-        };
-
         Self {
             command: if attached { EngineCommand::default() } else { EngineCommand::from_parent_process() },
             sdk: if attached { SdkContext::default() } else { SdkContext::from_process() },
-            home,
+            home: pulumi::home_dir(|name| std::env::var_os(name).map(PathBuf::from), std::env::home_dir()),
             replacement_order: std::env::var_os(REPLACEMENT_ORDER_ENV_VAR).map(|order| order.display().to_string()),
             plain_results: std::env::var_os(PLAIN_RESULTS_ENV_VAR).map(|value| value.display().to_string()),
         }

@@ -27,7 +27,7 @@ use denobridge_core::provider::ClientCapabilities;
 use denobridge_core::schema::Schema;
 use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
 use denobridge_core::{Call, Diagnostics, DynamicValue, Severity};
-use denobridge_hosts::pulumi_state::parse_urn;
+use denobridge_hosts::pulumi_state::{is_default_provider, parse_urn};
 use denobridge_sdk_gen::{ComponentKind, ComponentNames, ObjectNames};
 use tokio_util::sync::CancellationToken;
 
@@ -86,7 +86,7 @@ impl Subject {
 
     /// Returns `true` if the target is the default provider, which uses the stack configuration.
     pub(crate) fn is_default_provider(&self) -> bool {
-        self.name == "default" || self.name.starts_with("default_")
+        is_default_provider(&self.name)
     }
 
     /// Returns the token's package, such as `acme` for `acme:index:Server` or `pulumi:providers:acme`.

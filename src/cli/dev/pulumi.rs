@@ -29,7 +29,7 @@ pub(super) async fn set_up(
     options: &PackageOptions,
     name: &str,
 ) -> Result<Vec<ScriptPackage>, Hinted> {
-    let project = Project::find(system).map_err(|error| error.to_hinted())?.ok_or_else(|| {
+    let project = Project::find(system)?.ok_or_else(|| {
         Hinted::new("this folder is not in a Pulumi project").or_hint("run `pulumi new`, or write a Pulumi.yaml")
     })?;
     let pulumi = system.find_on_path(Tool::Pulumi.executable_name()).ok_or_else(|| {
@@ -39,8 +39,8 @@ pub(super) async fn set_up(
     let entries = pulumi_entry::select(system, &project, options, name)?;
 
     let current = parse_version(VERSION).map_err(Hinted::new)?;
-    let plugins = plugins_dir(system).map_err(|error| error.to_hinted())?;
-    let installed = install_versions(system, &plugins, &current, current.clone()).map_err(|error| error.to_hinted())?;
+    let plugins = plugins_dir(system)?;
+    let installed = install_versions(system, &plugins, &current, current.clone())?;
     if installed.is_changed {
         print_report(&format!("Installed the Pulumi plugin in {}.\n", plugins.display()));
     }
@@ -85,13 +85,13 @@ fn add_package(pulumi: &Path, project: &Project, entry: &Entry, version: &Versio
     let command_line = Shell::current().format_command(["pulumi"].into_iter().chain(arguments.iter().copied()));
     print_report(&format!("Running `{command_line}`\n"));
 
-    let original = fs::read(&project.file.path).map_err(|error| read_error(&project.file.path)(error).to_hinted())?;
+    let original = fs::read(&project.file.path).map_err(read_error(&project.file.path))?;
 
     // The plugin is installed locally, so Pulumi needs neither its registry nor a login.
     let output = Command::new(pulumi)
         .arg("--non-interactive")
         .args(arguments)
-        .current_dir(&project.dir)
+        .current_dir(project.file.dir())
         .env("PULUMI_DISABLE_REGISTRY_RESOLVE", "true")
         .output()
         .map_err(|error| Hinted::new(format!("failed to start {}: {error}", pulumi.display())))?;
@@ -99,7 +99,7 @@ fn add_package(pulumi: &Path, project: &Project, entry: &Entry, version: &Versio
 
     // Pulumi rewrites even an unchanged entry, and reformats the file.
     if entry.is_recorded && fs::read(&project.file.path).is_ok_and(|content| content != original) {
-        fs::write(&project.file.path, original).map_err(|error| write_error(&project.file.path)(error).to_hinted())?;
+        fs::write(&project.file.path, original).map_err(write_error(&project.file.path))?;
     }
 
     let log = String::from_utf8_lossy(&output.stderr).into_owned();

@@ -40,19 +40,19 @@ pub(super) fn select(
     name: &str,
 ) -> Result<Vec<Entry>, Hinted> {
     let path = without_dots(&system.working_dir.join(&package.path));
-    let location = location_in_project(&path, package.path.is_relative(), &project.dir)
+    let location = location_in_project(&path, package.path.is_relative(), project.file.dir())
         .ok_or_else(|| Hinted::new(format!("the path {} is not valid Unicode", path.display())))?;
 
     // Recorded paths are relative to the project.
-    let environment = terraform_env(&SystemEnv { working_dir: project.dir.clone(), ..system.clone() });
+    let environment = terraform_env(&SystemEnv { working_dir: project.file.dir().to_owned(), ..system.clone() });
 
     // The project file takes precedence, as in `pulumi install`. An SDK can also exist without an entry.
     let mut declared = project.listed_packages();
     let mut sdks = project.declared_packages();
     sdks.retain(|sdk| sdk.name == name);
 
-    let is_taken = project.lists_package(name) || !sdks.is_empty();
-    if !project.lists_package(name) && sdks.len() == 1 {
+    let is_taken = project.file.has_package(name) || !sdks.is_empty();
+    if !project.file.has_package(name) && sdks.len() == 1 {
         declared.extend(sdks);
     }
 

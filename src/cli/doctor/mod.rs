@@ -9,7 +9,7 @@ use std::fmt;
 use std::process::ExitCode;
 
 use clap::Args;
-use denobridge_core::hinted::Hinted;
+use denobridge_core::hinted::Hint;
 
 use super::hosts::{HostError, SystemEnv};
 
@@ -47,8 +47,7 @@ impl CheckResult {
 
     /// Creates a failed result from the message and hint of an error.
     fn from_error(subject: &'static str, error: &HostError) -> Self {
-        let Hinted { message, hint, .. } = error.to_hinted();
-        Self { hint, ..Self::new(CheckStatus::Failed, subject, message) }
+        Self { hint: error.hint(), ..Self::new(CheckStatus::Failed, subject, error.to_string()) }
     }
 
     fn with_hint(mut self, hint: impl Into<String>) -> Self {

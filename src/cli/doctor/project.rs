@@ -4,7 +4,8 @@ use denobridge_scripts::generic::PROVIDER_NAME;
 
 use super::{CheckResult, CheckStatus};
 use crate::cli::hosts::{
-    BinaryKind, HostError, PluginStatus, ResolvedPlugin, SystemEnv, Tool, pulumi, pulumi_project, terraform,
+    BinaryKind, HostError, PluginStatus, ResolvedPlugin, SystemEnv, Tool, pulumi, pulumi_project, required_plugins,
+    terraform,
 };
 
 const LABEL: &str = "  project";
@@ -35,7 +36,7 @@ fn check_terraform(system: &SystemEnv, tool: Tool) -> Result<Vec<CheckResult>, H
 
 fn check_pulumi(system: &SystemEnv) -> Result<Vec<CheckResult>, HostError> {
     let Some(project) = pulumi_project::Project::find(system)? else { return Ok(Vec::new()) };
-    let requirements = project.requirements(system);
+    let requirements = required_plugins(&project.file, system);
     let needs_advice = !requirements.is_empty() && project.needs_plain_results_advice(system);
 
     let mut findings = Vec::new();

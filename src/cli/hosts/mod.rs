@@ -5,6 +5,7 @@ pub(super) mod pulumi_project;
 pub(super) mod terraform;
 
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
+pub(super) use denobridge_hosts::plugins::pulumi_requirements::required_plugins;
 pub(super) use denobridge_hosts::plugins::{
     BinaryKind, HostError, PluginStatus, ResolvedPlugin, SystemEnv, file_name, pulumi, read_error, remove_path,
     sorted_entries, write_error,

@@ -1,23 +1,15 @@
-//! Finds the plugin versions that a Pulumi project requires, without running its program or contacting a backend.
-
-use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+//! Interprets a Pulumi project's packages with the parameters and options of denobridge's plugin.
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use denobridge_hosts::pulumi_project::{self, ProjectFile, parse_version};
-use denobridge_hosts::pulumi_state::{ResourceEntry, checkpoint_resources};
-use denobridge_process::user_file;
+use denobridge_hosts::plugins::pulumi_requirements::{package_requirement, sdk_declarations, sdk_requirement};
+use denobridge_hosts::pulumi_project::{self, ProjectFile};
 use denobridge_pulumi::{LifecycleOptions, PLAIN_RESULTS_ENV_VAR, Parameter};
 use denobridge_scripts::generic::PROVIDER_NAME;
 use semver::Version;
 use serde_json::Value as Json;
 use serde_yaml_ng::Value as Yaml;
 
-use super::{HostError, SystemEnv, file_name, read_error, sorted_entries};
-use crate::plugins::GO_PLUGIN_NAMES;
-
-/// The search depth for SDKs. It reaches packages in a Python virtual environment and in pnpm's store.
-const MAX_SDK_DEPTH: usize = 6;
+use super::{HostError, SystemEnv, read_error};
 
 /// Advice for Go programs that switch from the Go bridge, whose plain function calls reject secret results.
 pub(in crate::cli) const PLAIN_RESULTS_ADVICE: &str = "\
@@ -25,9 +17,6 @@ pub(in crate::cli) const PLAIN_RESULTS_ADVICE: &str = "\
     Use the Output form, such as LookupXOutput, or set DENOBRIDGE_PLAIN_RESULTS=true to get plain values as with the\n\
     Go bridge. The package option --plain-results does the same for one package. Pulumi stores a plain value\n\
     unencrypted if the program exports it or passes it to a resource.";
-
-/// A plugin that denobridge can serve, and its version if one is specified.
-pub(in crate::cli) type Requirement = (&'static str, Option<Version>);
 
 /// A package of a project, and the plugin that serves it.
 #[derive(Clone, PartialEq)]
@@ -42,15 +31,14 @@ pub(in crate::cli) struct DeclaredPackage {
 /// A Pulumi project.
 pub(in crate::cli) struct Project {
     pub file: ProjectFile,
-    pub dir: PathBuf,
 }
 
 impl Project {
     /// Finds the project that contains the working folder.
     pub(crate) fn find(system: &SystemEnv) -> Result<Option<Self>, HostError> {
-        let Some((dir, file)) = pulumi_project::find_nearest(&system.working_dir) else { return Ok(None) };
+        let Some((_, file)) = pulumi_project::find_nearest(&system.working_dir) else { return Ok(None) };
         let file = ProjectFile::load(&file).map_err(read_error(&file))?;
-        Ok(Some(Self { file, dir: dir.to_owned() }))
+        Ok(Some(Self { file }))
     }
 
     /// Whether the program is written in Go and receives secrets from its functions.
@@ -65,42 +53,19 @@ impl Project {
     /// Detects a `packages` entry named `denobridge` next to packages that denobridge serves. `pulumi install` substitutes
     /// that entry for every `source: denobridge`, and so generates none of their SDKs.
     pub(crate) fn check_package_names(&self) -> Result<(), HostError> {
-        let packages = &self.file.document["packages"];
-        let mut entries = packages.as_mapping().into_iter().flatten();
+        let mut entries = self.file.document["packages"].as_mapping().into_iter().flatten();
         let is_hidden = entries.any(|(name, package)| name != PROVIDER_NAME && package["source"] == PROVIDER_NAME);
 
-        if is_hidden && packages.get(PROVIDER_NAME).is_some() {
+        if is_hidden && self.file.has_package(PROVIDER_NAME) {
             return Err(HostError::HiddenPackages(self.file.path.clone()));
         }
         Ok(())
     }
 
-    /// The plugins that the project file, the SDKs and the stacks in a local backend require.
-    pub(crate) fn requirements(&self, system: &SystemEnv) -> BTreeSet<Requirement> {
-        let mut requirements = BTreeSet::new();
-        if let Some(packages) = self.file.document["packages"].as_mapping() {
-            requirements.extend(packages.values().filter_map(package_requirement));
-        }
-
-        let sdk_files = find_sdk_files(&self.dir, MAX_SDK_DEPTH);
-        requirements.extend(sdk_files.iter().filter_map(|file| sdk_requirement(file)));
-
-        for file in self.stack_files(system) {
-            requirements.extend(stack_requirements(&file));
-        }
-
-        // A YAML program can use the generic package without an SDK.
-        if let Some(resources) = self.file.document["resources"].as_mapping() {
-            requirements.extend(resources.values().filter_map(resource_requirement));
-        }
-
-        requirements
-    }
-
     /// The parameterized packages whose plugin can be denobridge. An SDK takes precedence over its entry in `packages`.
     pub(crate) fn declared_packages(&self) -> Vec<DeclaredPackage> {
         let mut packages = Vec::new();
-        for package in find_sdk_files(&self.dir, MAX_SDK_DEPTH).iter().filter_map(|file| sdk_package(file)) {
+        for package in sdk_declarations(&self.file).iter().filter_map(sdk_package) {
             if !packages.contains(&package) {
                 packages.push(package);
             }
@@ -119,93 +84,10 @@ impl Project {
         let entries = self.file.document["packages"].as_mapping().into_iter().flatten();
         entries.filter_map(|(name, entry)| listed_package(name, entry)).collect()
     }
-
-    /// Whether `packages` has an entry with this key, for any plugin.
-    pub(crate) fn lists_package(&self, name: &str) -> bool {
-        self.file.document["packages"].get(name).is_some()
-    }
-
-    fn stack_files(&self, system: &SystemEnv) -> Vec<PathBuf> {
-        let variable = system.var("PULUMI_BACKEND_URL").and_then(|url| url.to_str());
-        let url = variable.or(self.file.document["backend"]["url"].as_str());
-        let Some(path) = url.and_then(|url| url.strip_prefix("file://")?.split('?').next()) else { return Vec::new() };
-
-        let backend = if let Some(rest) = path.strip_prefix('~')
-            && let Some(home) = &system.account_home
-        {
-            home.join(rest.trim_start_matches('/'))
-        } else {
-            self.dir.join(path)
-        };
-
-        let project_name = self.file.name().unwrap_or_default();
-        let stacks = backend.join(".pulumi/stacks").join(project_name);
-        sorted_entries(&stacks).into_iter().filter(|file| file_name(file).ends_with(".json")).collect()
-    }
 }
 
-fn plugin_names() -> impl Iterator<Item = &'static str> {
-    [PROVIDER_NAME].into_iter().chain(GO_PLUGIN_NAMES)
-}
-
-fn parse_requirement(name: &str, version: Option<&str>) -> Option<Requirement> {
-    let plugin = plugin_names().find(|plugin| *plugin == name)?;
-    Some((plugin, version.and_then(parse_version)))
-}
-
-fn resource_requirement(resource: &Yaml) -> Option<Requirement> {
-    let package = resource["type"].as_str()?.split(':').next()?;
-    parse_requirement(package, resource["options"]["version"].as_str())
-}
-
-fn package_requirement(package: &Yaml) -> Option<Requirement> {
-    let (plugin, version) = pulumi_project::package_plugin(package)?;
-    parse_requirement(plugin, version)
-}
-
-/// The files that can declare the plugin of an SDK. Links and nested projects are skipped.
-fn find_sdk_files(dir: &Path, depth: usize) -> Vec<PathBuf> {
-    let mut files = Vec::new();
-    for path in sorted_entries(dir) {
-        let name = file_name(&path);
-        if matches!(name, "package.json" | "pulumi-plugin.json") || name.ends_with(".yaml") {
-            files.push(path);
-        } else if depth > 0
-            && name != ".git"
-            && path.is_dir()
-            && !path.is_symlink()
-            && pulumi_project::find_in_dir(&path).is_none()
-        {
-            files.extend(find_sdk_files(&path, depth - 1));
-        }
-    }
-    files
-}
-
-/// The plugin declaration of an SDK, which has the same fields in every language.
-fn sdk_plugin(file: &Path) -> Option<Json> {
-    let text = user_file::read_text(file).ok()?;
-    if !plugin_names().any(|name| text.contains(name)) {
-        return None;
-    }
-
-    if file_name(file).ends_with(".yaml") {
-        let sdk: Json = serde_yaml_ng::from_str(&text).ok()?;
-        return sdk["packageDeclarationVersion"].is_number().then_some(sdk);
-    }
-
-    let json: Json = serde_json::from_str(&user_file::standard_json(&text)).ok()?;
-    if file_name(file) == "package.json" { json.get("pulumi").cloned() } else { Some(json) }
-}
-
-fn sdk_requirement(file: &Path) -> Option<Requirement> {
-    let plugin = sdk_plugin(file)?;
-    parse_requirement(plugin["name"].as_str()?, plugin["version"].as_str())
-}
-
-fn sdk_package(file: &Path) -> Option<DeclaredPackage> {
-    let sdk = sdk_plugin(file)?;
-    let (plugin, version) = parse_requirement(sdk["name"].as_str()?, sdk["version"].as_str())?;
+fn sdk_package(sdk: &Json) -> Option<DeclaredPackage> {
+    let (plugin, version) = sdk_requirement(sdk)?;
 
     let field = |name: &str| sdk["parameterization"][name].as_str().map(str::to_owned);
     let value = BASE64_STANDARD.decode(field("value")?).ok()?.into();
@@ -221,19 +103,10 @@ fn listed_package(name: &Yaml, entry: &Yaml) -> Option<DeclaredPackage> {
     Some(DeclaredPackage { name: name.as_str()?.to_owned(), plugin: plugin.to_owned(), version, parameter })
 }
 
-/// The plugins of a stack's providers, which Pulumi starts to refresh or delete existing resources.
-fn stack_requirements(file: &Path) -> Vec<Requirement> {
-    let Ok(bytes) = std::fs::read(file) else { return Vec::new() };
-    let resources = checkpoint_resources(&bytes);
-
-    let plugins = resources.iter().filter_map(ResourceEntry::plugin);
-    plugins.filter_map(|(plugin, version)| parse_requirement(plugin, version)).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::hosts::system_with_home;
+    use crate::cli::hosts::{required_plugins, system_with_home};
 
     #[test]
     fn collects_project_sdk_and_stack_requirements() {
@@ -261,7 +134,7 @@ mod tests {
             denobridge_process::files::write_if_changed(&dir.path().join(file), text.as_bytes()).unwrap();
         }
         let system = SystemEnv { working_dir: dir.path().join("sdks"), ..system_with_home(dir.path()) };
-        let found = Project::find(&system).unwrap().unwrap().requirements(&system);
+        let found = required_plugins(&Project::find(&system).unwrap().unwrap().file, &system);
         let found: Vec<_> =
             found.iter().map(|(name, version)| (*name, version.as_ref().map(|one| one.patch))).collect();
         let expected = [

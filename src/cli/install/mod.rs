@@ -7,11 +7,11 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Args;
+use denobridge_core::hinted::Hinted;
 use denobridge_process::shell::Shell;
 use semver::Version;
-use thiserror::Error;
 
-use super::hosts::{HostError, SystemEnv, Tool, tool_parser};
+use super::hosts::{SystemEnv, Tool, tool_parser};
 use super::plugin_files::copy_packaged_deno;
 use super::print_result;
 use crate::identity::VERSION;
@@ -33,23 +33,14 @@ pub(super) struct InstallArgs {
     dir: Option<PathBuf>,
 }
 
-/// An error from `denobridge install`.
-#[derive(Debug, Error)]
-enum InstallError {
-    #[error("invalid version \"{given}\": {reason}")]
-    Version { given: String, reason: &'static str },
-    #[error(transparent)]
-    Host(#[from] HostError),
-}
-
 /// Installs the plugin and prints the next steps. Exits with 1 on failure.
 pub(super) fn run(arguments: &InstallArgs) -> ExitCode {
     let result = install(arguments, &SystemEnv::current());
-    print_result(result.map(|report| copy_packaged_deno() + &report).map_err(|error| error.to_string()))
+    print_result(result.map(|report| copy_packaged_deno() + &report))
 }
 
-fn install(arguments: &InstallArgs, system: &SystemEnv) -> Result<String, InstallError> {
-    let parse = |text: &str| parse_version(text).map_err(|reason| InstallError::Version { given: text.into(), reason });
+fn install(arguments: &InstallArgs, system: &SystemEnv) -> Result<String, Hinted> {
+    let parse = |text: &str| parse_version(text).map_err(|reason| format!("invalid version \"{text}\": {reason}"));
     let requested = parse(&arguments.as_version)?;
 
     let report = match arguments.tool {

@@ -13,7 +13,7 @@ use super::{InstallArgs, copy_report, uninstall_hint};
 use crate::cli::format_warning;
 use crate::cli::hosts::pulumi::{Plugin, installed_versions, plugins_dir, resolve_plugin};
 use crate::cli::hosts::pulumi_project::Project;
-use crate::cli::hosts::{BinaryKind, HostError, PluginStatus, SystemEnv, write_error};
+use crate::cli::hosts::{BinaryKind, HostError, PluginStatus, SystemEnv, required_plugins, write_error};
 use crate::cli::plugin_files::SharedCopies;
 use crate::identity::RELEASES;
 
@@ -59,12 +59,12 @@ pub(in crate::cli) fn install_versions(
 
     // Installation does not depend on the project, so an invalid project file is not an error.
     let project = Project::find(system).unwrap_or_else(|error| {
-        warnings += &format!("warning: {error}\n");
+        warnings += &format_warning(&error.into());
         None
     });
     let required: Vec<_> = project
         .iter()
-        .flat_map(|project| project.requirements(system))
+        .flat_map(|project| required_plugins(&project.file, system))
         .filter(|(name, _)| *name == PROVIDER_NAME)
         .filter_map(|(_, version)| version)
         .collect();
@@ -105,7 +105,7 @@ pub(in crate::cli) fn install_versions(
     if let Some(project) = &project
         && let Err(error) = project.check_package_names()
     {
-        warnings += &format!("warning: {error}\n");
+        warnings += &format_warning(&error.into());
     }
 
     // Warn if a setting such as `PATH` makes Pulumi run a different executable.

@@ -75,8 +75,7 @@ async fn load(package: DeclaredPackage, project: &Project, system: &SystemEnv) -
     // A plugin with another name can still be a denobridge executable, such as a packaged release.
     let mut release = None;
     if plugin != PLUGIN_NAME {
-        let resolved = resolve_plugin(system, Some(&project.file), &plugin, version.as_ref())
-            .map_err(|error| error.to_string())?;
+        let resolved = resolve_plugin(system, Some(&project.file), &plugin, version.as_ref()).map_err(Hinted::from)?;
         match resolved.outcome {
             PluginStatus::Runs(BinaryKind::ThirdParty, _) => return Ok(None),
             PluginStatus::Runs(_, file) => {

@@ -86,7 +86,7 @@ impl Host for MigrationHost {
 
     /// Fails unless denobridge is in Pulumi's plugin folder. Pulumi does not search `PATH` when it adds a package.
     fn require_plugin(&self) -> Result<()> {
-        let plugins = pulumi::plugins_dir(&SystemEnv::current()).map_err(Error::new)?;
+        let plugins = pulumi::plugins_dir(&SystemEnv::current()).map_err(Hinted::from).map_err(Error::new)?;
         if pulumi::installed_versions(&plugins, PROVIDER_NAME).is_empty() {
             return Err(Error::new(
                 Hinted::new("the denobridge plugin for Pulumi is not installed")

@@ -59,7 +59,7 @@ enum SwitchError {
 impl Hint for SwitchError {
     fn hint(&self) -> Option<String> {
         match self {
-            Self::Host(_) => None,
+            Self::Host(error) => error.hint(),
             Self::VersionFromLockFile => Some("omit the option; the lock file determines the version".to_owned()),
             Self::NotLocked(tool) => Some(format!(
                 "run this command in the folder of an initialized project. For a new project, run `denobridge \

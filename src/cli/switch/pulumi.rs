@@ -9,7 +9,7 @@ use super::slot::{PluginSlot, remove_empty_parents};
 use super::{SwitchError, ensure_switched, lock_dir, reject_override};
 use crate::cli::hosts::pulumi::{Plugin, installed_versions, plugins_dir, resolve_plugin};
 use crate::cli::hosts::pulumi_project::{PLAIN_RESULTS_ADVICE, Project};
-use crate::cli::hosts::{BinaryKind, HostError, SystemEnv, file_name, write_error};
+use crate::cli::hosts::{BinaryKind, HostError, SystemEnv, file_name, required_plugins, write_error};
 use crate::cli::plugin_files::SharedCopies;
 use crate::plugins::GO_PLUGIN_NAMES;
 
@@ -19,7 +19,7 @@ pub(super) fn switch(system: &SystemEnv, extra_versions: &[Version]) -> Result<S
     let project = Project::find(system)?;
 
     let mut versions = known_versions(&plugins);
-    for (name, version) in project.iter().flat_map(|project| project.requirements(system)) {
+    for (name, version) in project.iter().flat_map(|project| required_plugins(&project.file, system)) {
         if let Some(version) = version
             && GO_PLUGIN_NAMES.contains(&name)
         {

@@ -31,6 +31,7 @@ use std::process::ExitCode;
 
 use clap::{CommandFactory as _, Parser, Subcommand};
 use denobridge_core::hinted::Hinted;
+use denobridge_core::url::redact_urls;
 
 /// Write infrastructure providers in TypeScript and use them from Terraform and Pulumi.
 #[derive(Debug, Parser)]
@@ -110,8 +111,7 @@ fn run_command(arguments: Vec<OsString>) -> ExitCode {
     let command_line = match Cli::try_parse_from(arguments) {
         Ok(command_line) => command_line,
         Err(error) => {
-            // clap also returns help and version as errors, each with its own stream and exit code.
-            let _ = error.print();
+            print_usage_error(&error);
 
             // `run` forwards its command's exit code, and clap's code 2 would look like a plan with changes.
             if is_run && error.use_stderr() {
@@ -160,9 +160,26 @@ fn print_result(outcome: Result<String, impl Into<Hinted>>) -> ExitCode {
             ExitCode::SUCCESS
         }
         Err(error) => {
-            eprintln!("error: {}", error.into());
+            print_error(error);
             ExitCode::FAILURE
         }
+    }
+}
+
+/// Prints an error and its hint. Errors repeat the user's arguments, so URLs lose their credentials here.
+fn print_error(error: impl Into<Hinted>) {
+    eprintln!("error: {}", error.into().redact(redact_urls));
+}
+
+/// Prints an error of clap, which also returns help and version as errors.
+fn print_usage_error(error: &clap::Error) {
+    let text = error.to_string();
+    let redacted = redact_urls(&text);
+
+    if error.use_stderr() && redacted != text {
+        eprint!("{redacted}");
+    } else {
+        let _ = error.print();
     }
 }
 

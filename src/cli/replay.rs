@@ -22,7 +22,7 @@ pub(super) async fn run(arguments: &ReplayArgs) -> ExitCode {
         Ok(true) => ExitCode::SUCCESS,
         Ok(false) => ExitCode::FAILURE,
         Err(error) => {
-            eprintln!("error: {}: {error}", arguments.file.display());
+            super::print_error(format!("{}: {error}", arguments.file.display()));
             ExitCode::FAILURE
         }
     }

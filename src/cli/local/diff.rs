@@ -21,12 +21,12 @@ pub(super) struct AttributeChange {
 }
 
 impl AttributeChange {
-    /// The added or removed value, or `before -> after`.
-    pub(super) fn render(&self) -> String {
+    /// The added or removed value, or `before -> after`. Each value passes through `shorten`.
+    pub(super) fn render(&self, shorten: impl Fn(&str) -> String) -> String {
         match self.sign {
-            '+' => self.after.clone(),
-            '-' => self.before.clone(),
-            _ => format!("{} -> {}", self.before, self.after),
+            '+' => shorten(&self.after),
+            '-' => shorten(&self.before),
+            _ => format!("{} -> {}", shorten(&self.before), shorten(&self.after)),
         }
     }
 }
@@ -69,8 +69,8 @@ fn collect_changes(before: &Value, after: &Value, path: &mut Path, changes: &mut
     changes.push(AttributeChange {
         sign,
         path: path.clone(),
-        before: display::format_value(before),
-        after: display::format_value(after),
+        before: display::format_untruncated(before),
+        after: display::format_untruncated(after),
     });
 }
 
@@ -127,7 +127,7 @@ mod tests {
     fn diff_lines(before: &Value, after: &Value) -> Vec<String> {
         attribute_changes(before, after)
             .iter()
-            .map(|part| format!("{} {} = {}", part.sign, part.path, part.render()))
+            .map(|part| format!("{} {} = {}", part.sign, part.path, part.render(display::truncate)))
             .collect()
     }
 

@@ -6,6 +6,7 @@ use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_core::cty::Value;
 use denobridge_core::diagnostics::{Diagnostic, Diagnostics, Severity};
 use denobridge_core::planning::Action;
+use denobridge_core::url::redact_urls;
 use denobridge_framework::host::{Exchange, Observer, Plan, ResourceHost};
 use denobridge_scripts::generic::traffic;
 use parking_lot::{Mutex, MutexGuard};
@@ -52,8 +53,12 @@ impl Printer {
 
     /// Formats a value, also redacting secrets that were copied into its unmarked parts.
     pub(crate) fn format_value(&self, value: &Value) -> String {
-        let text = display::format_untruncated(value);
-        display::truncate(&self.redact(&text))
+        self.shorten(&display::format_untruncated(value))
+    }
+
+    /// Redacts text before truncating it, because a truncated secret is no longer recognized.
+    fn shorten(&self, text: &str) -> String {
+        display::truncate(&self.redact(text))
     }
 
     /// Also writes requests and responses to `record`, in the format of `TF_LOG=JSON`.
@@ -109,7 +114,7 @@ impl Printer {
     }
 
     pub(crate) fn failure(&self, text: &str) {
-        self.write_line(&self.style.red(&format!("✗ {text}")));
+        self.write_line(&self.style.red(&format!("✗ {}", redact_urls(text))));
     }
 
     pub(crate) fn blank_line(&self) {
@@ -136,7 +141,8 @@ impl Printer {
         for change in diff::attribute_changes(before, after) {
             let forces_replacement = replacing.iter().any(|path| change.path.steps().starts_with(path.steps()));
             let comment = if forces_replacement { "  # forces replacement" } else { "" };
-            let text = format!("  {} {} = {}{comment}", change.sign, change.path, change.render());
+            let values = change.render(|value| self.shorten(value));
+            let text = format!("  {} {} = {values}{comment}", change.sign, change.path);
 
             let styled = match change.sign {
                 '+' => self.style.green(&text),
@@ -151,7 +157,7 @@ impl Printer {
     pub(crate) fn print_computed(&self, planned: &Value, actual: &Value) {
         for change in diff::attribute_changes(planned, actual) {
             if change.sign != '-' {
-                self.write_line(&format!("    {} = {}", change.path, change.after));
+                self.write_line(&format!("    {} = {}", change.path, self.shorten(&change.after)));
             }
         }
     }

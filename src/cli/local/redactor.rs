@@ -2,6 +2,7 @@
 
 use denobridge_core::cty::Value;
 use denobridge_core::mask::Secrets;
+use denobridge_core::url::redact_urls;
 use serde_json::Value as Json;
 
 /// Redacts known secrets from output.
@@ -11,6 +12,8 @@ use serde_json::Value as Json;
 pub(crate) struct Redactor {
     is_active: bool,
     secrets: Secrets,
+    /// The script's location, which may be a URL with credentials.
+    script: Option<String>,
 }
 
 impl Redactor {
@@ -18,6 +21,11 @@ impl Redactor {
     pub(crate) fn enable(&mut self, sensitive_config: &Value) {
         self.is_active = true;
         self.secrets.add_all(sensitive_config);
+    }
+
+    /// Shows the script's location without its credentials, even while the redactor is inactive.
+    pub(crate) fn hide_credentials(&mut self, script: &str) {
+        self.script = Some(script.to_owned());
     }
 
     /// Records the marked parts of a value.
@@ -37,6 +45,11 @@ impl Redactor {
 
     /// Redacts text without reformatting it.
     pub(crate) fn redact_text(&self, text: &str) -> String {
-        self.secrets.mask(text).into_owned()
+        let masked = self.secrets.mask(text);
+
+        match &self.script {
+            Some(script) => masked.replace(script, &redact_urls(script)),
+            None => masked.into_owned(),
+        }
     }
 }

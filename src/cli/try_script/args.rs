@@ -140,6 +140,11 @@ pub(super) struct ScriptInputs {
 impl TryArgs {
     /// Parses the JSON arguments and reads the files that they name.
     pub(super) fn read_inputs(&self) -> Result<ScriptInputs, Hinted> {
+        if self.script.starts_with("git::") {
+            let error = Hinted::new(format!("cannot run {} from a Git repository", self.script));
+            return Err(error.or_hint("clone the repository, and specify the script's path"));
+        }
+
         let initial_props = input::read_props(self.props.as_deref(), self.props_file.as_deref())?;
         let mut props = vec![initial_props.unwrap_or_default()];
         for text in &self.then {

@@ -71,6 +71,7 @@ pub(super) async fn run(arguments: &TryArgs) -> ExitCode {
             }
         }
     }
+    printer.redactor().hide_credentials(&arguments.script);
     let printer = Arc::new(printer);
 
     let runtime = Runtime::with_dev_tools(arguments.dev_tools());

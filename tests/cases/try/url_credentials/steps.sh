@@ -27,6 +27,17 @@ for file in missing.ts throws.ts; do
 done
 fails_cleanly "try schema" denobridge try "$private/missing.ts?token=canary" schema
 
+# The long query makes the plan truncate the script's location.
+url="$private/throws.ts?token=canary$(printf 'x%.0s' {1..200})"
+fails_cleanly "try without a schema" denobridge try "$url" --no-schema
+fails_cleanly "try from Git" denobridge try "git::$url"
+for command in dev build check replay install; do
+  fails_cleanly "$command" denobridge "$command" "$url"
+done
+fails_cleanly "wrap" denobridge wrap "$url" --as a/b --version 1.0.0
+fails_cleanly "integrations check" denobridge integrations check "$url"
+fails_cleanly "migrate" denobridge migrate to-pulumi --package "$private/throws.ts"
+
 for path in /denobridge.json /throws.ts x/invalid-port.ts; do
   fails_cleanly "package $path" \
     pulumi package get-schema "$PROGRAMS/pulumi-resource-denobridge" -- "$private$path?token=canary"

@@ -14,6 +14,7 @@ mod hosts;
 mod install;
 mod integrations;
 mod local;
+mod local_paths;
 mod migrate;
 mod new;
 mod plugin_files;
@@ -29,7 +30,7 @@ mod wrap;
 use std::ffi::OsString;
 use std::process::ExitCode;
 
-use clap::{CommandFactory as _, Parser, Subcommand};
+use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use denobridge_core::hinted::Hinted;
 use denobridge_core::url::redact_urls;
 
@@ -108,7 +109,7 @@ fn run_command(arguments: Vec<OsString>) -> ExitCode {
 
     let is_run = arguments.get(1).is_some_and(|command| command == "run");
     let is_own_command_line = std::env::args_os().eq(arguments.iter().cloned());
-    let command_line = match Cli::try_parse_from(arguments) {
+    let command_line = match parse_command_line(arguments) {
         Ok(command_line) => command_line,
         Err(error) => {
             print_usage_error(&error);
@@ -150,6 +151,15 @@ fn run_command(arguments: Vec<OsString>) -> ExitCode {
         Command::Completions(arguments) => completions::run(&arguments, Cli::command()),
         Command::Wrap(arguments) => block_on(wrap::run(&arguments)),
     }
+}
+
+fn parse_command_line(arguments: Vec<OsString>) -> Result<Cli, clap::Error> {
+    let mut command = Cli::command();
+    let matches = command.try_get_matches_from_mut(arguments)?;
+
+    local_paths::ensure_no_urls(&matches)
+        .map_err(|message| command.error(clap::error::ErrorKind::ValueValidation, message))?;
+    Cli::from_arg_matches(&matches).map_err(|error| error.format(&mut command))
 }
 
 /// Prints a command's report, or its error with the hint.

@@ -112,7 +112,7 @@ pub(crate) struct TryArgs {
     #[arg(num_args = 0..=1, default_missing_value = "9229")]
     inspect: Option<NonZeroU16>,
     /// The Deno configuration file, or /dev/null to use none
-    #[arg(long, value_name = "FILE")]
+    #[arg(long, value_name = "FILE", value_parser = crate::cli::local_paths::parse)]
     pub(super) config_file: Option<String>,
     /// The Deno executable [default: `deno` on PATH]
     #[arg(long, value_name = "PATH")]

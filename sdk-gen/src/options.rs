@@ -84,6 +84,8 @@ pub enum Edition {
     V1,
     /// Each integer has a type that holds its range, and an output that can be null is optional.
     V2,
+    /// An enum that the provider can choose accepts new values, and the name of an enum member depends only on its value.
+    V3,
 }
 
 /// The names of the generated SDK packages. Pulumi chooses those that are not set.

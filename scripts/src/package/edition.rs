@@ -1,4 +1,4 @@
-//! The edition of a package, which selects the rules for the types in its Pulumi SDKs.
+//! The edition of a package, which opts in to changes of types and plans.
 //!
 //! The edition in `denobridge.json` is copied into the package's schemas as a keyword. It therefore travels with them
 //! into releases and recordings, where earlier versions of denobridge ignore it.
@@ -16,13 +16,21 @@ const KEYWORD: &str = "x-edition";
 pub(super) const HINT: &str = "add `\"edition\": 2` to the package's denobridge.json, and regenerate the SDK; \
                                a single script must move into a package folder first";
 
+/// Each edition with its number in the manifest and in schemas.
+const EDITIONS: [(u64, Edition); 3] = [(1, Edition::V1), (2, Edition::V2), (3, Edition::V3)];
+
+fn from_number(number: u64) -> Option<Edition> {
+    EDITIONS.into_iter().find(|(known, _)| *known == number).map(|(_, edition)| edition)
+}
+
+fn to_number(edition: Edition) -> Option<u64> {
+    EDITIONS.into_iter().find(|(_, known)| *known == edition).map(|(number, _)| number)
+}
+
 /// Reads the manifest's `edition`.
 pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Edition, D::Error> {
-    match u32::deserialize(deserializer)? {
-        1 => Ok(Edition::V1),
-        2 => Ok(Edition::V2),
-        other => Err(D::Error::custom(format!("unknown edition {other}, expected 1 or 2"))),
-    }
+    let number = u32::deserialize(deserializer)?;
+    from_number(number.into()).ok_or_else(|| D::Error::custom(format!("unknown edition {number}, expected 1, 2 or 3")))
 }
 
 /// Stores the edition in every schema of the package.
@@ -40,21 +48,20 @@ pub(super) fn store(package: &mut ScriptPackage, edition: Edition) {
 
     for schema in schemas {
         if let Some(Json::Object(keywords)) = schema {
-            keywords.insert(KEYWORD.to_owned(), 2.into());
+            keywords.insert(KEYWORD.to_owned(), to_number(edition).into());
         }
     }
 }
 
 /// Returns the edition that [`store`] recorded.
 pub(super) fn of_package(package: &ScriptPackage) -> Edition {
-    let is_v2 = package
+    package
         .scripts
         .iter()
         .map(|script| &script.description)
         .flat_map(|description| [&description.props, &description.state, &description.sensitive_state])
         .chain([&package.config])
         .flatten()
-        .any(|schema| schema[KEYWORD] == 2);
-
-    if is_v2 { Edition::V2 } else { Edition::V1 }
+        .find_map(|schema| from_number(schema[KEYWORD].as_u64()?))
+        .unwrap_or_default()
 }

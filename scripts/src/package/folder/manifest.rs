@@ -279,7 +279,7 @@ mod tests {
             ("// Ours.\n{\n  name }", "line 3 column 3"),
             ("{} {}", "trailing characters"),
             ("{\n  \"nmae\": \"infra\"\n}", "infra/denobridge.json, `nmae`: unknown field `nmae`"),
-            (r#"{"edition": 3}"#, "`edition`: unknown edition 3, expected 1 or 2"),
+            (r#"{"edition": 4}"#, "`edition`: unknown edition 4, expected 1, 2 or 3"),
             (r#"{"edition": "2"}"#, "`edition`: invalid type"),
             (r#"{"version": 1}"#, "`version`: invalid type"),
             (r#"{"name": "Infra"}"#, "`name`: invalid package name \"Infra\""),

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use denobridge_core::guarantees::ProviderGuarantees;
 
 use crate::languages::SdkLanguage;
+use crate::names::DeclaredObjects;
 use crate::native::ComponentKind;
 use crate::package::{Collection, ElementStyle};
 
@@ -73,6 +74,12 @@ pub struct Refinements {
     /// The SDK's language. Components and properties whose names are invalid in this language are renamed.
     #[doc(hidden)]
     pub language: Option<SdkLanguage>,
+    /// The object types in the provider configuration that Terraform cannot express.
+    #[doc(hidden)]
+    pub provider_objects: DeclaredObjects,
+    /// The object types of each component that Terraform cannot express, by kind and Terraform type name.
+    #[doc(hidden)]
+    pub component_objects: BTreeMap<(ComponentKind, String), DeclaredObjects>,
 }
 
 /// A version of the rules for the types in generated SDKs. Programs may need changes when a package changes its edition.
@@ -84,7 +91,8 @@ pub enum Edition {
     V1,
     /// Each integer has a type that holds its range, and an output that can be null is optional.
     V2,
-    /// An enum that the provider can choose accepts new values, and the name of an enum member depends only on its value.
+    /// Outputs accept values that their enum does not list. An enum's name ends in `Enum`, and the name of a member
+    /// depends only on its value.
     V3,
 }
 

@@ -257,6 +257,7 @@ mod tests {
             kept_empty: false,
             is_id: false,
             annotations: None,
+            declared: None,
         }
     }
 

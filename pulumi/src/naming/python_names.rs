@@ -7,7 +7,7 @@ use denobridge_sdk_gen::{Field, ObjectNames, Shape};
 
 use crate::property_value::{PropertyMap, PropertyValue};
 
-/// Renames object fields at any depth. Map keys and the contents of dynamic values are unchanged.
+/// Renames object fields at any depth. Map keys and the contents of untyped values are unchanged.
 pub(crate) fn translate(value: &mut PropertyValue, shape: &Shape) {
     match (value, shape) {
         (PropertyValue::Secret(inner), _) => translate(inner, shape),
@@ -38,7 +38,7 @@ pub(crate) fn translate_object(entries: &mut PropertyMap, names: &ObjectNames) {
     for key in entries.keys().cloned().collect::<Vec<_>>() {
         let Some(field) = names.by_pulumi(&key).or_else(|| find_by_python_name(names, &key)) else { continue };
         let Some(mut value) = entries.remove(&key) else { continue };
-        translate(&mut value, &field.shape);
+        translate(&mut value, field.sdk_shape());
 
         // If both spellings are set, both stay, and validation rejects the Python one.
         let key = if entries.contains_key(&*field.pulumi) { key } else { field.pulumi.to_string() };

@@ -6,6 +6,7 @@ use denobridge_core::cty::{Marks, Number, Type, Value, convert, unify};
 use denobridge_core::schema::Nesting;
 use denobridge_sdk_gen::{Field, FieldSource, ObjectNames, Shape};
 
+use super::declared::{self, Spelling};
 use super::{TranslateError, TranslateErrorKind};
 use crate::property_value::{Asset, AssetContent, Output, PropertyMap, PropertyValue, ResourceReferenceId};
 
@@ -124,6 +125,12 @@ pub fn field_value(field: &Field, property: Option<&PropertyValue>, origin: Orig
         let element_type = field.ty.element().cloned().unwrap_or(Type::Dynamic);
         let value = convert_value(property, element, &element_type, origin)?;
         return build_collection(&field.shape, &field.ty, vec![value]);
+    }
+
+    if field.declared.is_some() {
+        let mut property = property.clone();
+        declared::rename(&mut property, field.sdk_shape(), Spelling::Script);
+        return convert_value(&property, &field.shape, &field.ty, origin);
     }
 
     convert_value(property, &field.shape, &field.ty, origin)

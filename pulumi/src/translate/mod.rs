@@ -4,7 +4,7 @@
 //!
 //! | Pulumi | Terraform |
 //! |---|---|
-//! | property names | attribute and block names; keys in maps and dynamic values are unchanged |
+//! | property names | attribute and block names; keys in maps and untyped dynamic values are unchanged |
 //! | null or absent | null; an empty collection or object for nested blocks |
 //! | unknown | unknown |
 //! | secret | the mark [`Marks::SECRET`](denobridge_core::cty::Marks::SECRET), at any depth |
@@ -15,6 +15,7 @@
 //! | resource reference | its ID |
 
 pub mod align;
+mod declared;
 pub mod inputs;
 pub mod outputs;
 

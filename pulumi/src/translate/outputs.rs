@@ -3,6 +3,7 @@
 use denobridge_core::cty::{Number, Value, ValueKind};
 use denobridge_sdk_gen::{Field, FieldSource, ObjectNames, Shape};
 
+use super::declared::{self, Spelling};
 use crate::property_value::{PropertyMap, PropertyValue};
 
 /// Converts a root block. Omits write-only attributes, and omits nulls and empty blocks so that the engine does not
@@ -42,13 +43,17 @@ pub fn field_property(field: &Field, object: &Value) -> Option<PropertyValue> {
     }
 
     // Pulumi represents a flattened collection as its single element.
-    let property = if field.flattened && value.is_known() {
+    let mut property = if field.flattened && value.is_known() {
         let shape = field.shape.element().unwrap_or(&Shape::Dynamic);
         let element = value.as_elements()?.first()?;
         convert_value(element, shape).into_secret_if(!value.marks().is_empty())
     } else {
         convert_value(value, &field.shape)
     };
+
+    if field.declared.is_some() {
+        declared::rename(&mut property, field.sdk_shape(), Spelling::Pulumi);
+    }
     Some(property.into_secret_if(field.sensitive))
 }
 

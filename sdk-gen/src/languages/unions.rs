@@ -1,4 +1,4 @@
-//! Widens unions to `any` where the Python SDK cannot handle them.
+//! Widens the unions and enums that the Python SDK cannot handle.
 //!
 //! Other languages follow the schema, except that Go always uses `any`. Pulumi's Python runtime (`pulumi` 3.272)
 //! reduces each annotation to one type and converts values according to that type:
@@ -13,6 +13,9 @@
 //! An input union is therefore widened if it contains a list, and an output union if it contains a list or an object.
 //! Values are still validated before any operation runs.
 //!
+//! Python raises `ValueError` for an output that its enum does not list. A refresh or an import can put the server's
+//! value into any output, so from edition 3, an enum output is widened to its primitive type.
+//!
 //! Inputs and outputs share object types, so a type is split when only its output needs widening. Top-level function
 //! arguments are not converted and need no widening.
 //!
@@ -21,6 +24,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::options::Edition;
 use crate::package::spec::{ComplexTypeSpec, ObjectTypeSpec, PackageSpec, PropertySpec, ReturnSpec, TypeSpec};
 
 /// The suffix of a type's output variant. No generated helper class uses it.
@@ -33,10 +37,10 @@ enum Direction {
     Output,
 }
 
-/// Widens the unions that Python cannot handle.
-pub(crate) fn widen(spec: &mut PackageSpec) {
+/// Widens the types that Python cannot handle.
+pub(crate) fn widen(spec: &mut PackageSpec, edition: Edition) {
     let types = std::mem::take(&mut spec.types);
-    let mut widener = UnionWidener { types: &types, variants: BTreeMap::new() };
+    let mut widener = UnionWidener { types: &types, variants: BTreeMap::new(), opens_enums: edition >= Edition::V3 };
 
     // Outputs support fewer unions than inputs, so a type that both use may need a separate output variant.
     let inputs = widener.reachable_tokens(root_types(spec, Direction::Input));
@@ -113,6 +117,8 @@ struct UnionWidener<'t> {
     types: &'t BTreeMap<String, ComplexTypeSpec>,
     /// Maps input types to their output variants.
     variants: BTreeMap<String, String>,
+    /// Whether enum outputs become their primitive types.
+    opens_enums: bool,
 }
 
 impl UnionWidener<'_> {
@@ -147,13 +153,15 @@ impl UnionWidener<'_> {
 
         let mut variants = BTreeMap::new();
         for token in shared_tokens {
-            // An unsupported union at any depth requires a variant, which must reference the nested type's variant.
+            // An unsupported type at any depth requires a variant, which must reference the nested type's variant.
             let reachable = self.reachable_tokens(vec![&TypeSpec::named(token)]);
             let needs_variant = reachable
                 .iter()
                 .filter_map(|token| self.resolve_object(&TypeSpec::named(token)))
                 .flat_map(|object| object.properties.values())
-                .any(|property| self.is_unsupported(&property.ty, Direction::Output));
+                .any(|property| {
+                    self.is_unsupported(&property.ty, Direction::Output) || self.opened_enum(&property.ty).is_some()
+                });
             if !needs_variant {
                 continue;
             }
@@ -180,6 +188,23 @@ impl UnionWidener<'_> {
         ty.children().any(|child| self.is_unsupported(child, direction))
     }
 
+    /// Returns the output type for an enum or a collection of enums, or `None` if the type needs no change.
+    fn opened_enum(&self, ty: &TypeSpec) -> Option<TypeSpec> {
+        if !self.opens_enums {
+            return None;
+        }
+
+        if ty.is_array() || ty.is_map() {
+            let element = self.opened_enum(ty.children().next()?)?;
+            return Some(if ty.is_array() { TypeSpec::array(element) } else { TypeSpec::map(element) });
+        }
+
+        match self.types.get(ty.token()?)? {
+            ComplexTypeSpec::Enum(definition) => Some(definition.ty.clone()),
+            ComplexTypeSpec::Object(_) => None,
+        }
+    }
+
     fn widen_type(&self, ty: &mut TypeSpec, direction: Direction) {
         if direction == Direction::Output
             && let Some(variant) = ty.token().and_then(|token| self.variants.get(token))
@@ -198,6 +223,12 @@ impl UnionWidener<'_> {
 
     fn widen_properties<'p>(&self, properties: impl Iterator<Item = &'p mut PropertySpec>, direction: Direction) {
         for property in properties {
+            if direction == Direction::Output
+                && let Some(primitive) = self.opened_enum(&property.ty)
+            {
+                property.ty = primitive;
+            }
+
             self.widen_type(&mut property.ty, direction);
         }
     }

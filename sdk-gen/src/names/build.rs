@@ -9,16 +9,23 @@ use denobridge_core::schema::{
     Annotations, Attribute, AttributeType, Block, FunctionSignature, NestedBlock, Nesting, ProviderSchema, Schema,
 };
 
-use super::{ComponentNames, Field, FieldSource, ObjectNames, ResourceId, ReturnKind, Shape};
+use super::{
+    ComponentNames, DeclaredObject, DeclaredObjects, DeclaredType, Field, FieldSource, ObjectNames, ResourceId,
+    ReturnKind, Shape,
+};
 use crate::case::camel_case;
 use crate::error::SchemaError;
 use crate::languages::{SdkLanguage, property_names};
 use crate::native::{self, ComponentKind, PropertyScope};
+use crate::options::Refinements;
+
+static NO_OBJECTS: DeclaredObjects = DeclaredObjects::new();
 
 /// Builds the name table of the provider's configuration.
-pub(crate) fn build_provider(schema: &Schema, language: Option<SdkLanguage>) -> Result<Arc<ObjectNames>, SchemaError> {
-    let location = SchemaLocation::new("provider configuration".to_owned(), PropertyScope::Provider, language);
-    block_table(&schema.block, &location)
+pub(crate) fn build_provider(schema: &Schema, refinements: &Refinements) -> Result<Arc<ObjectNames>, SchemaError> {
+    let location =
+        SchemaLocation::new("provider configuration".to_owned(), PropertyScope::Provider, refinements.language);
+    block_table(&schema.block, &refinements.provider_objects, &location)
 }
 
 /// Builds the name tables of a component that has a schema.
@@ -28,14 +35,19 @@ pub(crate) fn build_component(
     token: Arc<str>,
     schema: &Schema,
     provider_schema: &ProviderSchema,
-    language: Option<SdkLanguage>,
+    refinements: &Refinements,
 ) -> Result<Arc<ComponentNames>, SchemaError> {
-    let location = SchemaLocation::root(kind, type_name, language);
-    let fields = block_table(&schema.block, &location)?;
+    let objects_of = |kind| refinements.component_objects.get(&(kind, type_name.to_string())).unwrap_or(&NO_OBJECTS);
+
+    let location = SchemaLocation::root(kind, type_name, refinements.language);
+    let fields = block_table(&schema.block, objects_of(kind), &location)?;
 
     let id = if kind == ComponentKind::Resource { resource_id(&fields) } else { ResourceId::Absent };
     let returns = match kind {
-        ComponentKind::ListResource => ReturnKind::Object(list_result_table(type_name, provider_schema, &location)?),
+        ComponentKind::ListResource => {
+            let objects = objects_of(ComponentKind::Resource);
+            ReturnKind::Object(list_result_table(type_name, provider_schema, objects, &location)?)
+        }
         _ => ReturnKind::Fields,
     };
 
@@ -118,6 +130,7 @@ pub(crate) fn pulumi_only_inputs(kind: ComponentKind) -> Arc<ObjectNames> {
 fn list_result_table(
     type_name: &str,
     provider_schema: &ProviderSchema,
+    objects: &DeclaredObjects,
     location: &SchemaLocation,
 ) -> Result<Arc<ObjectNames>, SchemaError> {
     let location = SchemaLocation { level: PropertyScope::Nested, ..location.child("results")? };
@@ -134,7 +147,7 @@ fn list_result_table(
 
     if let Some(resource) = provider_schema.resources.get(type_name) {
         let location = SchemaLocation { is_copy: true, ..location.child("resource")? };
-        let object = Shape::Object(block_table(&resource.block, &location)?);
+        let object = Shape::Object(block_table(&resource.block, objects, &location)?);
         // The full object is optional, because it is only returned if the caller sets `includeResource`.
         fields.push(Field { computed: false, optional: true, ..computed_field("resource", "resource", object) });
     }
@@ -187,27 +200,49 @@ impl SchemaLocation {
     }
 }
 
-fn block_table(block: &Block, location: &SchemaLocation) -> Result<Arc<ObjectNames>, SchemaError> {
-    let mut fields = attribute_fields(&block.attributes, location)?;
+fn block_table(
+    block: &Block,
+    objects: &DeclaredObjects,
+    location: &SchemaLocation,
+) -> Result<Arc<ObjectNames>, SchemaError> {
+    let mut fields = attribute_fields(&block.attributes, objects, location)?;
     for nested in &block.blocks {
         fields.push(nested_block_field(nested, location)?);
     }
     build_table(fields, location)
 }
 
-fn attribute_fields(attributes: &[Attribute], location: &SchemaLocation) -> Result<Vec<Field>, SchemaError> {
-    attributes.iter().map(|item| attribute_field(item, location)).collect()
+fn attribute_fields(
+    attributes: &[Attribute],
+    objects: &DeclaredObjects,
+    location: &SchemaLocation,
+) -> Result<Vec<Field>, SchemaError> {
+    attributes.iter().map(|item| attribute_field(item, objects, location)).collect()
 }
 
-fn attribute_field(attribute: &Attribute, location: &SchemaLocation) -> Result<Field, SchemaError> {
+fn attribute_field(
+    attribute: &Attribute,
+    objects: &DeclaredObjects,
+    location: &SchemaLocation,
+) -> Result<Field, SchemaError> {
+    let script_name = attribute.annotations.as_ref().and_then(|annotations| annotations.script_name.as_ref());
+    let declared_object = script_name.and_then(|name| objects.get(name));
+
     let child_location = location.child(&attribute.name)?;
     let (shape, source) = match &attribute.ty {
         AttributeType::Plain(ty) => (build_shape(ty, &child_location)?, FieldSource::Attribute),
         AttributeType::Nested(nested) => {
-            let fields = attribute_fields(&nested.attributes, &child_location)?;
+            let objects = declared_object.map_or(&NO_OBJECTS, |object| &object.nested);
+            let fields = attribute_fields(&nested.attributes, objects, &child_location)?;
             let object = Shape::Object(build_table(fields, &child_location)?);
             (apply_nesting(nested.nesting, object), FieldSource::NestedAttribute(nested.nesting))
         }
+    };
+
+    // A dynamic value stays untyped if Pulumi cannot name its fields, as when two of them differ only in case.
+    let declared = match declared_object {
+        Some(object) if shape == Shape::Dynamic => declared_type(object, &child_location).ok(),
+        _ => None,
     };
 
     // A resource's `id` is its Pulumi ID if it is a string that only the provider sets. Pulumi IDs cannot be secret.
@@ -232,12 +267,24 @@ fn attribute_field(attribute: &Attribute, location: &SchemaLocation) -> Result<F
         write_only: attribute.write_only,
         is_id,
         annotations: attribute.annotations.clone(),
+        declared,
         ..names
     })
 }
 
+fn declared_type(object: &DeclaredObject, location: &SchemaLocation) -> Result<Arc<DeclaredType>, SchemaError> {
+    let fields = attribute_fields(&object.attributes, &object.nested, location)?;
+
+    let mut shape = Shape::Object(build_table(fields, location)?);
+    for nesting in object.collections.iter().rev() {
+        shape = apply_nesting(*nesting, shape);
+    }
+
+    Ok(Arc::new(DeclaredType { shape, attributes: object.attributes.clone() }))
+}
+
 fn nested_block_field(nested: &NestedBlock, location: &SchemaLocation) -> Result<Field, SchemaError> {
-    let content = block_table(&nested.block, &location.child(&nested.name)?)?;
+    let content = block_table(&nested.block, &NO_OBJECTS, &location.child(&nested.name)?)?;
     Ok(Field {
         ty: nested.implied_type(),
         shape: apply_nesting(nested.nesting, Shape::Object(content)),

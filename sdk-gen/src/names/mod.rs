@@ -1,9 +1,10 @@
 //! Run-time tables that translate between Terraform, Pulumi and script names.
 //!
 //! Each object in the schema has a table: the root block, nested blocks, nested attributes and object types. Map keys
-//! and the contents of dynamic values are never renamed.
+//! are never renamed. Nor are the contents of a dynamic value, unless SDKs declare a type for it.
 
 mod build;
+mod declared;
 mod package;
 
 use std::collections::BTreeMap;
@@ -13,6 +14,8 @@ use denobridge_core::cty::Type;
 use denobridge_core::schema::{Annotations, Nesting};
 
 pub(crate) use build::{apply_nesting, build_component, build_function, build_provider, pulumi_only_inputs};
+#[doc(hidden)]
+pub use declared::{DeclaredObject, DeclaredObjects, DeclaredType};
 pub(crate) use package::NameSource;
 pub use package::PackageNames;
 
@@ -114,6 +117,9 @@ pub struct Field {
     pub is_id: bool,
     /// Additional schema metadata.
     pub annotations: Option<Arc<Annotations>>,
+    /// The type that SDKs declare, if the field is only dynamic because Terraform cannot express that type.
+    #[doc(hidden)]
+    pub declared: Option<Arc<DeclaredType>>,
 }
 
 /// Which part of a schema a field comes from.
@@ -247,6 +253,17 @@ impl Field {
             kept_empty: false,
             is_id: false,
             annotations: None,
+            declared: None,
+        }
+    }
+
+    /// Returns the structure of the value as SDKs declare it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn sdk_shape(&self) -> &Shape {
+        match &self.declared {
+            Some(declared) => &declared.shape,
+            None => &self.shape,
         }
     }
 

@@ -1,18 +1,19 @@
 //! Enum and union types for the elements of arrays and maps, which a Terraform schema cannot express.
 //!
-//! This pass runs after all other types have their names, so it never renames an existing type.
+//! Before edition 3, this pass runs after all other types have their names, so it never renames an existing type.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use denobridge_core::cty::{Type, Value, json};
 
 use super::spec::{ComplexTypeSpec, EnumTypeSpec, EnumValueSpec, PackageSpec, Properties, ReturnSpec, TypeSpec};
+use super::type_names;
 use super::types::verbatim_type;
 use crate::case::pascal_case;
 use crate::languages::last_segment;
 use crate::names::{ObjectNames, PackageNames, Shape};
 use crate::native;
-use crate::options::Refinements;
+use crate::options::{Edition, Refinements};
 
 /// Prefixes that the name of an enum member must avoid. They would collide with the enum's helper types in Go, or with
 /// its methods in .NET.
@@ -68,16 +69,16 @@ enum Direction {
 }
 
 /// Replaces the plain element types in `spec`.
-pub(super) fn refine_element_types(spec: &mut PackageSpec, names: &PackageNames, elements: &Refinements) {
+pub(super) fn refine_element_types(spec: &mut PackageSpec, names: &PackageNames, refinements: &Refinements) {
     let provider = native::token(&spec.name, "Provider");
-    for collection in &elements.provider {
-        refine_collection(spec, &provider, &names.provider, collection, elements.style);
+    for collection in &refinements.provider {
+        refine_collection(spec, &provider, &names.provider, collection, refinements);
     }
 
     for component in names.components() {
-        let collections = elements.components.get(&(component.kind, component.type_name.to_string()));
+        let collections = refinements.components.get(&(component.kind, component.type_name.to_string()));
         for collection in collections.into_iter().flatten() {
-            refine_collection(spec, &component.token, &component.fields, collection, elements.style);
+            refine_collection(spec, &component.token, &component.fields, collection, refinements);
         }
     }
 }
@@ -87,14 +88,15 @@ fn refine_collection(
     owner: &str,
     fields: &ObjectNames,
     collection: &Collection,
-    style: ElementStyle,
+    refinements: &Refinements,
 ) {
+    let style = refinements.style;
     if style == ElementStyle::Plain && !collection.exact {
         return;
     }
 
     let Some(path) = pulumi_path(fields, &collection.path) else { return };
-    let token = enum_token(spec, owner, &path);
+    let token = enum_token(spec, owner, &path, refinements.edition);
 
     // Move the types out of `spec`, so that they can be borrowed mutably alongside the root properties.
     let mut types = std::mem::take(&mut spec.types);
@@ -148,7 +150,12 @@ fn pulumi_path<'n>(fields: &'n ObjectNames, script_path: &[String]) -> Option<Ve
     for name in script_path {
         let field = fields?.by_script(name)?;
         path.push(&*field.pulumi);
-        fields = match field.shape.element().unwrap_or(&field.shape) {
+
+        let mut shape = field.sdk_shape();
+        while let Some(element) = shape.element() {
+            shape = element;
+        }
+        fields = match shape {
             Shape::Object(nested) => Some(nested),
             _ => None,
         };
@@ -197,10 +204,15 @@ fn innermost_type(ty: &mut TypeSpec) -> Option<&mut TypeSpec> {
 /// Chooses a token for an element enum, such as `infra:index:UserRolesItem`.
 ///
 /// The token must not be a prefix of another token, because Go prefixes the members with the enum's name.
-fn enum_token(spec: &PackageSpec, owner: &str, path: &[&str]) -> String {
+fn enum_token(spec: &PackageSpec, owner: &str, path: &[&str], edition: Edition) -> String {
     let mut name = pascal_case(last_segment(owner));
     for property in path {
-        name = native::type_name(&name, property);
+        name = type_names::of_property(&name, property, edition);
+    }
+
+    // The path is unique, and `type_names::assign` derives the name from it.
+    if edition >= Edition::V3 {
+        return native::token(&spec.name, &name);
     }
 
     let taken = spec.types.keys().chain(spec.resources.keys()).chain(spec.functions.keys());

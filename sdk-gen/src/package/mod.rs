@@ -8,6 +8,7 @@ mod functions;
 mod precision;
 mod schema_json;
 pub(crate) mod spec;
+mod type_names;
 mod types;
 
 use std::collections::BTreeMap;
@@ -62,12 +63,12 @@ pub fn generate_refined(
 ) -> Result<Package, SchemaError> {
     check_options(options)?;
 
-    let mut types = TypeWriter::new(&options.name);
+    let mut types = TypeWriter::new(&options.name, refinements.edition);
     let mut spec = package_spec(options);
     refinements.sdk_names.apply_to(&mut spec.language);
 
     // The provider's settings are both the inputs of the provider resource and the stack configuration.
-    let provider = build_provider(&schema.provider, refinements.language)?;
+    let provider = build_provider(&schema.provider, refinements)?;
     spec.provider = provider_spec(&provider, &schema.provider, Precision::of_config(refinements), &mut types)?;
     spec.config = ConfigSpec {
         variables: spec.provider.input_properties.clone(),
@@ -77,11 +78,6 @@ pub fn generate_refined(
     let components = add_components(schema, options, refinements, &mut spec, &mut types)?;
     ensure_unique_tokens(&components)?;
     ensure_unique_classes(&components)?;
-
-    // With all types known, fix the unions that Python cannot handle and the member names that collide in .NET.
-    spec.types = types.finish();
-    languages::unions::widen(&mut spec);
-    languages::dotnet::rename_members(&mut spec);
 
     let mut names = PackageNames::new(options.name.as_str().into(), provider, components);
     names.create_first.clone_from(&refinements.create_first);
@@ -94,12 +90,30 @@ pub fn generate_refined(
         }
     }
 
-    // Element types come after all other types have their names, so that they never rename an existing type.
-    elements::refine_element_types(&mut spec, &names, refinements);
+    spec.types = types.finish();
+    finish_types(&mut spec, &names, refinements)?;
     add_list_inputs(&mut spec, &names);
 
     let schema = PackageSchema::from_spec(&options.name, &spec)?;
     Ok(Package { schema, names: Arc::new(names) })
+}
+
+/// Runs the passes that need to know every type of the package.
+fn finish_types(spec: &mut PackageSpec, names: &PackageNames, refinements: &Refinements) -> Result<(), SchemaError> {
+    let edition = refinements.edition;
+    if edition >= Edition::V3 {
+        elements::refine_element_types(spec, names, refinements);
+        type_names::assign(spec)?;
+    }
+
+    languages::unions::widen(spec, edition);
+    languages::dotnet::rename_members(spec);
+
+    // In earlier editions, element types come last, so that they never rename an existing type.
+    if edition < Edition::V3 {
+        elements::refine_element_types(spec, names, refinements);
+    }
+    Ok(())
 }
 
 fn add_list_inputs(spec: &mut PackageSpec, names: &PackageNames) {
@@ -146,8 +160,7 @@ fn add_components(
             let usual_name = component_name(kind, type_name, options)?;
             let name = usable_name(usual_name.clone(), usage, refinements, spec);
             let token = native::token(&options.name, &name);
-            let names =
-                build_component(kind, type_name, token.as_str().into(), component, schema, refinements.language)?;
+            let names = build_component(kind, type_name, token.as_str().into(), component, schema, refinements)?;
 
             let precision = Precision::of_component(refinements, &names);
             if kind.is_resource() {

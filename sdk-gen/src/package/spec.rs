@@ -371,6 +371,44 @@ impl TypeSpec {
             child.replace_tokens(replacement);
         }
     }
+
+    /// Replaces each reference to a token in `replacements` with another type.
+    pub(crate) fn replace_named(&mut self, replacements: &BTreeMap<String, Self>) {
+        if let Some(replacement) = self.token().and_then(|token| replacements.get(token)) {
+            *self = replacement.clone();
+            return;
+        }
+
+        for child in self.children_mut() {
+            child.replace_named(replacements);
+        }
+
+        // Two alternatives can now be equal.
+        if !self.one_of.is_empty() {
+            *self = Self::one_of(std::mem::take(&mut self.one_of));
+        }
+    }
+}
+
+impl PackageSpec {
+    /// Visits the types of all properties and results.
+    pub(crate) fn for_each_type(&mut self, visit: &mut impl FnMut(&mut TypeSpec)) {
+        for setting in self.config.variables.values_mut() {
+            visit(&mut setting.ty);
+        }
+        for resource in self.resources.values_mut().chain([&mut self.provider]) {
+            resource.for_each_type(visit);
+        }
+        for function in self.functions.values_mut() {
+            function.for_each_type(visit);
+        }
+
+        for ty in self.types.values_mut() {
+            if let ComplexTypeSpec::Object(object) = ty {
+                object.for_each_type(visit);
+            }
+        }
+    }
 }
 
 impl ObjectTypeSpec {

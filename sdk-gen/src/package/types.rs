@@ -8,14 +8,17 @@ use serde_json::json;
 use super::docs::{self, DocSource};
 use super::precision::Precision;
 use super::spec::{ComplexTypeSpec, EnumTypeSpec, EnumValueSpec, ObjectTypeSpec, Properties, PropertySpec, TypeSpec};
+use super::type_names;
 use crate::case::pascal_case;
 use crate::error::SchemaError;
 use crate::names::{Field, ObjectNames, Shape};
 use crate::native;
+use crate::options::Edition;
 
 /// Collects the named types of a package.
 pub(super) struct TypeWriter<'p> {
     package: &'p str,
+    edition: Edition,
     types: BTreeMap<String, ComplexTypeSpec>,
     /// The owner of each type, by lowercase token.
     owners: BTreeMap<String, String>,
@@ -41,8 +44,8 @@ struct TypeLocation<'s> {
 }
 
 impl<'p> TypeWriter<'p> {
-    pub(super) fn new(package: &'p str) -> Self {
-        Self { package, types: BTreeMap::new(), owners: BTreeMap::new() }
+    pub(super) fn new(package: &'p str, edition: Edition) -> Self {
+        Self { package, edition, types: BTreeMap::new(), owners: BTreeMap::new() }
     }
 
     pub(super) fn finish(self) -> BTreeMap<String, ComplexTypeSpec> {
@@ -72,10 +75,15 @@ impl<'p> TypeWriter<'p> {
 
     fn property_spec(&mut self, field: &Field, parent: &TypeLocation<'_>) -> Result<PropertySpec, SchemaError> {
         let entry = parent.docs.find(&field.terraform);
+        let nested_docs = match &field.declared {
+            Some(declared) => DocSource::Attributes(&declared.attributes),
+            None => entry.inside,
+        };
+
         let location = TypeLocation {
-            type_name: native::type_name(&parent.type_name, &field.pulumi),
+            type_name: type_names::of_property(&parent.type_name, &field.pulumi, self.edition),
             path: format!("{}{}", parent.path, field.terraform),
-            docs: entry.inside,
+            docs: nested_docs,
             // Everything nested in an output-only field is output-only too.
             side: if field.is_input() { parent.side } else { Direction::OutputOnly },
             precision: parent.precision.field(field),
@@ -101,6 +109,10 @@ impl<'p> TypeWriter<'p> {
     }
 
     fn field_type(&mut self, field: &Field, location: &TypeLocation<'_>) -> Result<TypeSpec, SchemaError> {
+        if let Some(declared) = &field.declared {
+            return self.shape_type(&declared.shape, location);
+        }
+
         if let Some(annotations) = &field.annotations {
             if !annotations.union_of.is_empty() {
                 return Ok(TypeSpec::one_of(annotations.union_of.iter().map(verbatim_type)));

@@ -4,6 +4,7 @@
 mod adaptation;
 mod collisions;
 mod component_kinds;
+mod enums;
 mod languages;
 mod names;
 mod package;

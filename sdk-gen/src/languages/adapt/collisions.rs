@@ -126,7 +126,10 @@ fn declare_go_components(inventory: &Inventory) -> Declarations {
     let (resources, functions): (Vec<_>, Vec<_>) =
         inventory.components.iter().partition(|component| component.is_resource);
 
+    let mut resource_names = FxHashSet::default();
     for Component { module, name, .. } in resources {
+        resource_names.insert(qualify(module, name));
+
         let suffixes = ["", "Input", "Output", "Args", "State"].map(|suffix| format!("{name}{suffix}"));
         let prefixes = ["New", "Get"].map(|prefix| format!("{prefix}{name}"));
         declarations.names.extend(suffixes.iter().chain(&prefixes).map(|name| qualify(module, name)));
@@ -138,7 +141,12 @@ fn declare_go_components(inventory: &Inventory) -> Declarations {
         let name = qualify(&ty.module, &ty.name);
         let main_names = |suffix: &str| ["", "Input", "Output"].map(|end| format!("{name}{suffix}{end}"));
 
-        let suffixes: &[&str] = if ty.is_enum { &["", "Enum"] } else { &["", "Type", "Typ"] };
+        let suffixes: &[&str] = match ty.is_enum {
+            // The generator would add the suffix to the resource too, so the collision remains.
+            true if resource_names.contains(&name) => &[""],
+            true => &["", "Enum"],
+            false => &["", "Type", "Typ"],
+        };
         let suffix = suffixes
             .iter()
             .copied()

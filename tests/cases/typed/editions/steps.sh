@@ -58,5 +58,5 @@ outputs nodejs
 deploy java
 
 step "an unknown edition"
-echo '{ "edition": 3 }' > disks/denobridge.json
+echo '{ "edition": 4 }' > disks/denobridge.json
 refused pulumi package get-schema "$PROGRAMS/pulumi-resource-denobridge" ./disks | sed '1d; s/.* desc = //'

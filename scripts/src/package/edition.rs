@@ -8,7 +8,7 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value as Json;
 
-use super::ScriptPackage;
+use super::{PackageScript, ScriptPackage};
 
 const KEYWORD: &str = "x-edition";
 
@@ -39,12 +39,18 @@ pub(super) fn store(package: &mut ScriptPackage, edition: Edition) {
         return;
     }
 
-    let schemas = package
-        .scripts
-        .iter_mut()
-        .map(|script| &mut script.description)
-        .flat_map(|description| [&mut description.props, &mut description.state, &mut description.sensitive_state])
-        .chain([&mut package.config]);
+    let mut schemas = vec![package.config.as_mut()];
+    for PackageScript { description, .. } in &mut package.scripts {
+        schemas.extend(
+            [&mut description.props, &mut description.state, &mut description.sensitive_state].map(Option::as_mut),
+        );
+
+        // Edition 2 does not affect these schemas, and released packages must keep their digest.
+        if edition >= Edition::V3 {
+            schemas.push(description.write_only_props.as_mut());
+            schemas.extend(description.functions.values_mut().map(|function| Some(&mut function.returns)));
+        }
+    }
 
     for schema in schemas {
         if let Some(Json::Object(keywords)) = schema {
@@ -55,13 +61,13 @@ pub(super) fn store(package: &mut ScriptPackage, edition: Edition) {
 
 /// Returns the edition that [`store`] recorded.
 pub(super) fn of_package(package: &ScriptPackage) -> Edition {
-    package
-        .scripts
-        .iter()
-        .map(|script| &script.description)
-        .flat_map(|description| [&description.props, &description.state, &description.sensitive_state])
-        .chain([&package.config])
-        .flatten()
-        .find_map(|schema| from_number(schema[KEYWORD].as_u64()?))
-        .unwrap_or_default()
+    let script_schemas = package.scripts.iter().flat_map(|PackageScript { description, .. }| {
+        let objects =
+            [&description.props, &description.state, &description.sensitive_state, &description.write_only_props];
+        let results = description.functions.values().map(|function| &function.returns);
+        objects.into_iter().flatten().chain(results)
+    });
+
+    let mut schemas = script_schemas.chain(&package.config);
+    schemas.find_map(|schema| from_number(schema[KEYWORD].as_u64()?)).unwrap_or_default()
 }

@@ -56,21 +56,26 @@ interface OptionalState {
   state?: unknown;
 }
 
-/**
- * Wraps `methods` so that they receive and return parsed values. The fixes are
- * read lazily, because `denobridge check` passes its candidates in `configure`.
- */
+/** The options of {@linkcode createCheckedResource}. */
+export interface CheckOptions {
+  /** Called lazily, because `denobridge check` passes fixes in `configure`. */
+  getFixes: () => Fixes | undefined;
+  /** Whether an output may have a value that its enum does not list. */
+  acceptsNewEnumValues?: boolean;
+}
+
+/** Wraps `methods` so that they receive and return parsed values. */
 export function createCheckedResource(
   propsSchema: Schema,
   stateSchema: Schema | undefined,
   methods: AnyResource,
-  getFixes: () => Fixes | undefined,
+  options: CheckOptions,
 ): AnyResource {
   const resource = new CheckedResource(
     propsSchema,
     stateSchema,
     methods,
-    getFixes,
+    options,
   );
   const checked: AnyResource = {
     create: resource.create.bind(resource),
@@ -97,19 +102,19 @@ class CheckedResource {
   readonly #propsSchema: Schema;
   readonly #stateSchema: Schema | undefined;
   readonly #methods: AnyResource;
-  readonly #getFixes: () => Fixes | undefined;
+  readonly #options: CheckOptions;
   #cachedOutputSchema: SchemaCursor | undefined;
 
   constructor(
     propsSchema: Schema,
     stateSchema: Schema | undefined,
     methods: AnyResource,
-    getFixes: () => Fixes | undefined,
+    options: CheckOptions,
   ) {
     this.#propsSchema = propsSchema;
     this.#stateSchema = stateSchema;
     this.#methods = methods;
-    this.#getFixes = getFixes;
+    this.#options = options;
   }
 
   /** Validates the props, creates the object and parses its state. */
@@ -127,7 +132,7 @@ class CheckedResource {
     const { value: state, issues } = await reportIdOnError(
       rest,
       context,
-      () => parseState(this.#stateSchema, rest.state),
+      () => this.#parseNewState(rest.state),
     );
 
     // A failed `create` may return a partial state, so its issues are noise.
@@ -267,7 +272,7 @@ class CheckedResource {
   /** The JSON Schema of the state, with its fixes. Computed on first use. */
   get #outputSchema(): SchemaCursor {
     if (this.#cachedOutputSchema === undefined) {
-      const fixes = this.#getFixes();
+      const fixes = this.#options.getFixes();
       const exported = exportWithFixes(this.#stateSchema, "output", fixes);
       this.#cachedOutputSchema = SchemaCursor.of(exported);
     }
@@ -299,12 +304,28 @@ class CheckedResource {
     return joinProps(props, droppedProps);
   }
 
+  /** Parses a state that a method returned, and drops the accepted issues. */
+  async #parseNewState(state: unknown): Promise<Parsed> {
+    const parsed = await parseState(this.#stateSchema, state);
+    if (!this.#options.acceptsNewEnumValues) return parsed;
+
+    const issues = parsed.issues.filter((issue) => {
+      const path = getRelativePath(issue);
+      const schema = path.reduce(
+        (parent, key) => parent.child(key),
+        this.#outputSchema,
+      );
+      return !hasUnlistedValue(schema, getAtPath(state, path));
+    });
+    return { ...parsed, issues };
+  }
+
   /** Parses the state of an existing object, and reports issues as warnings. */
   async #parseReturnedState(
     state: unknown,
     context: CallContext,
   ): Promise<unknown> {
-    const { value, issues } = await parseState(this.#stateSchema, state);
+    const { value, issues } = await this.#parseNewState(state);
 
     for (const issue of issues) {
       // An output that the server never returns is expected to be missing.
@@ -405,6 +426,22 @@ function createParseDiagnostic(error: unknown): Diagnostic {
     summary: "Failed to parse the state",
     detail: `${error}`,
   };
+}
+
+/**
+ * Whether `value` holds, at any depth, a value that has the type of its enum but
+ * is not listed in it.
+ */
+function hasUnlistedValue(schema: SchemaCursor, value: unknown): boolean {
+  if (isContainer(value)) {
+    return Object.entries(value).some(([key, child]) =>
+      hasUnlistedValue(schema.child(key), child)
+    );
+  }
+
+  const { choices = [] } = schema;
+  const hasType = choices.some((choice) => typeof choice === typeof value);
+  return hasType && !choices.includes(value);
 }
 
 /**

@@ -11,12 +11,15 @@ import {
   toJsonSchema,
 } from "./json_schema.ts";
 import type { Schema } from "./schema.ts";
+import type { SchemaFunctions } from "./schema_functions.ts";
 import { ensureArray, getChild } from "./values.ts";
 
 /** The content of a `NAME.fixes.json` file. */
 export interface Fixes {
   /** Whether the resource has passed `denobridge check --probe`. */
   verified?: boolean;
+  /** The paths of the props that a passed probe did not exercise. */
+  untested?: string[];
   /** Schema keywords by the path of a prop or output, such as `rules.port`. */
   keywords?: Record<string, Record<string, unknown>>;
   /** Options of a `RestResource`. */
@@ -40,16 +43,18 @@ export function addKeywords(schema: unknown, fixes: Fixes | undefined): void {
 /**
  * Converts a schema to JSON Schema and adds `fixes.keywords`, whose paths may
  * also name fields under `sensitive`. Returns `undefined` if there is no schema
- * or its library cannot convert it.
+ * or its library cannot convert it. The schema's functions are registered in
+ * `functions`.
  */
 export function exportWithFixes(
   schema: Schema | undefined,
   direction: Direction,
   fixes: Fixes | undefined,
+  functions?: SchemaFunctions,
 ): JsonObject | undefined {
   if (!schema) return undefined;
 
-  const exported = toJsonSchema(schema, direction);
+  const exported = toJsonSchema(schema, direction, functions);
   const sensitive = getChild(exported?.properties, "sensitive");
 
   addKeywords(exported, fixes);

@@ -105,7 +105,9 @@ export interface JsonSchemaKeywords {
   "x-create-first"?: boolean;
   /** Differences that are neither drift nor a change. */
   "x-equality"?: Equality | readonly Equality[];
-  /** In a `RestResource`, the API's name for a nested field. */
+  /** An update refuses a changed value. `RestResource` sets it for `createOnly`. */
+  "x-create-only"?: boolean;
+  /** In a `RestResource`, the API's literal name for a nested field. */
   "x-api-name"?: string;
   /** In Pulumi, an omitted value is auto-generated from the resource name. */
   "x-autonamed"?: boolean;

@@ -6,20 +6,30 @@
 
 import { isRecord } from "./diagnostics.ts";
 import type { JsonObject } from "./json_schema.ts";
-import { ensureArray, getAtPath, getChild } from "./values.ts";
+import { getAtPath, getChild, toArray } from "./values.ts";
+
+/** Decides whether a branch of a union applies to a value. */
+type BranchFilter = (branch: SchemaCursor) => boolean;
 
 /** The schemas that may apply to one value, across unions and references. */
 export class SchemaCursor {
   /** Each schema, with the document that its references point into. */
   readonly #schemas = new Map<JsonObject, unknown>();
+  /** The entries from which `#schemas` were collected. */
+  readonly #starts: [schema: unknown, root: unknown][];
+
+  /** Collects the schemas at `starts`, and the branches that `accepts` keeps. */
+  private constructor(
+    starts: [schema: unknown, root: unknown][],
+    accepts?: BranchFilter,
+  ) {
+    this.#starts = starts;
+    for (const [schema, root] of starts) this.#add(schema, root, accepts);
+  }
 
   /** Starts at the root of several documents that describe one value. */
   static of(...documents: unknown[]): SchemaCursor {
-    const cursor = new SchemaCursor();
-    for (const document of documents) {
-      cursor.#add(document, document);
-    }
-    return cursor;
+    return new SchemaCursor(documents.map((document) => [document, document]));
   }
 
   /** Collects the values of a keyword from all schemas, flattening arrays. */
@@ -39,6 +49,23 @@ export class SchemaCursor {
       if ("default" in schema) return schema.default;
     }
     return undefined;
+  }
+
+  /** The values of an enum or a constant, if the schema allows no others. */
+  get choices(): unknown[] | undefined {
+    const choices: unknown[] = [];
+
+    for (const schema of this.#schemas.keys()) {
+      if ("const" in schema) {
+        choices.push(schema.const);
+      } else if (Array.isArray(schema.enum)) {
+        choices.push(...schema.enum);
+      } else if (schema.type !== undefined && schema.type !== "null") {
+        return undefined;
+      }
+    }
+
+    return choices.length > 0 ? choices : undefined;
   }
 
   /** The names of the declared fields. */
@@ -66,31 +93,43 @@ export class SchemaCursor {
 
   /** Returns the cursor for a field or an element. */
   child(key: string | number): SchemaCursor {
-    const child = new SchemaCursor();
-    for (const [schema, root] of this.#schemas) {
-      child.#add(getSubschema(schema, key), root);
-    }
-    return child;
+    const entries = [...this.#schemas];
+    return new SchemaCursor(
+      entries.map(([schema, root]) => [getSubschema(schema, key), root]),
+    );
+  }
+
+  /**
+   * Returns a cursor without the branches that `accepts` rejects. A union keeps
+   * all of its branches if none is accepted.
+   */
+  narrow(accepts: BranchFilter): SchemaCursor {
+    return new SchemaCursor(this.#starts, accepts);
   }
 
   /**
    * Adds a schema, and all schemas that it combines or refers to. `root` is the
    * document in which references are resolved.
    */
-  #add(schema: unknown, root: unknown): void {
+  #add(schema: unknown, root: unknown, accepts?: BranchFilter): void {
     if (!isRecord(schema) || this.#schemas.has(schema)) return;
     this.#schemas.set(schema, root);
 
     const { $ref, allOf, anyOf, oneOf } = schema;
-    const parts = [allOf, anyOf, oneOf].flatMap(ensureArray);
-    for (const part of parts) {
-      this.#add(part, root);
+    const branches = [anyOf, oneOf].flatMap(toArray);
+    const accepted = branches.filter((branch) =>
+      accepts?.(new SchemaCursor([[branch, root]]))
+    );
+
+    const keptBranches = accepted.length > 0 ? accepted : branches;
+    for (const part of [...toArray(allOf), ...keptBranches]) {
+      this.#add(part, root, accepts);
     }
 
     if (typeof $ref === "string") {
       // For example, `#/$defs/Node` becomes `["$defs", "Node"]`.
       const path = $ref.split("/").slice(1);
-      this.#add(getAtPath(root, path), root);
+      this.#add(getAtPath(root, path), root, accepts);
     }
   }
 }

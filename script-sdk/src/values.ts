@@ -82,14 +82,36 @@ export function getAtPath(
 
 /**
  * Returns the field named `path`, or else the nested field at a dotted path
- * such as `meta.next`. Without a path, returns `value`.
+ * such as `meta.next`. An array lists the path's segments. Without a path,
+ * returns `value`.
  */
 // deno-lint-ignore no-explicit-any
-export function getField(value: unknown, path: string | undefined): any {
+export function getField(value: unknown, path?: string | string[]): any {
   if (!path) return value;
+  if (Array.isArray(path)) return getAtPath(value, path);
 
   // The name of a field can itself contain dots, as in `@odata.nextLink`.
   return getChild(value, path) ?? getAtPath(value, path.split("."));
+}
+
+/**
+ * Sets the field at a path such as `spec.size` or `["spec", "size"]`, and
+ * creates its parents.
+ */
+export function setField(
+  object: Record<string, unknown>,
+  path: string | string[],
+  value: unknown,
+): void {
+  const steps = Array.isArray(path) ? [...path] : path.split(".");
+  const name = steps.pop()!;
+
+  let parent = object;
+  for (const step of steps) {
+    parent[step] ??= {};
+    parent = parent[step] as Record<string, unknown>;
+  }
+  parent[name] = value;
 }
 
 /** Returns an object with the same keys as `object`, and mapped values. */

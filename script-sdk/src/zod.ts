@@ -102,7 +102,7 @@ export class ZodResourceProvider<
       propsSchema,
       stateSchema,
       methods,
-      () => options?.fixes,
+      { getFixes: () => options?.fixes },
     );
 
     const schema = {

@@ -8,48 +8,9 @@ import {
   rejects,
 } from "node:assert/strict";
 import { z } from "@zod/zod";
-import { defineApi, type Json, RestResource } from "../rest.ts";
-import { call } from "../testing.ts";
-import { type FakeApi, fakeApi } from "./fake_api.ts";
-
-function thing(server: FakeApi, definition: Json = {}, options: Json = {}) {
-  const api = defineApi(() => ({
-    baseUrl: server.url,
-    lag: 0,
-    retry: { delay: 1 },
-    ...options,
-  }));
-  const provider = new RestResource(api, {
-    path: "/things/{id}",
-    props: z.object({ name: z.string() }),
-    ...definition,
-  });
-  const send = (method: string, params: Json): Promise<Json> =>
-    call(provider, method, params);
-  return {
-    send,
-    create: (props: Json = { name: "a" }) => send("create", { props }),
-    read: (id: string, revision?: string) => send("read", { id, revision }),
-    update: (currentProps: Json, nextProps: Json) =>
-      send("update", { id: "1", currentProps, nextProps }),
-    delete: () => send("delete", { id: "1", props: { name: "a" } }),
-  };
-}
-
-/** Sends the responses in order, and repeats the last one. */
-function sequence(...responses: unknown[]): FakeApi {
-  return fakeApi((_, index) =>
-    responses[Math.min(index, responses.length - 1)]
-  );
-}
-
-function reply(status: number, body: unknown, headers = {}): Response {
-  return Response.json(body, { status, headers });
-}
-
-function summaries({ diagnostics = [] }: Json): string[] {
-  return diagnostics.map((it: Json) => it.summary);
-}
+import type { Json } from "../rest.ts";
+import { fakeApi } from "./fake_api.ts";
+import { reply, sequence, summaries, thing } from "./rest_support.ts";
 
 Deno.test("no kind of create takes over an existing object", async () => {
   await using server = fakeApi(({ path }) =>
@@ -387,19 +348,12 @@ Deno.test("the schema reports unknown options", async () => {
 Deno.test("createOnly refuses a change, and updateOnly adds an update", async () => {
   await using server = sequence({ id: 1 });
   const props = z.object({ name: z.string(), wiki: z.boolean().optional() });
-  const { create, send, update } = thing(server, {
+  const { create, update } = thing(server, {
     props,
     createOnly: ["name"],
     updateOnly: ["wiki"],
   });
 
-  const change = {
-    planType: "update",
-    id: "1",
-    currentProps: { name: "a" },
-    nextProps: { name: "b" },
-  };
-  await rejects(send("modifyPlan", change), /cannot be changed/);
   await rejects(update({ name: "a" }, { name: "b" }), /cannot be changed/);
 
   await create({ name: "a", wiki: true });

@@ -18,6 +18,8 @@ export interface TokenAuth {
   header?: string;
   /** A query parameter to use instead of a header. */
   query?: string;
+  /** A cookie to use instead of a header. */
+  cookie?: string;
 }
 
 /** HTTP basic authentication. */
@@ -67,7 +69,7 @@ interface AccessToken {
 export class Credentials {
   /** The values to redact from errors. */
   readonly secrets: string[] = [];
-  readonly #auth: Auth | undefined;
+  readonly #auths: Auth[];
   readonly #request: TokenRequest;
   #token: Promise<AccessToken> | undefined;
 
@@ -75,13 +77,15 @@ export class Credentials {
    * Throws if a credential is missing. Many APIs hide objects from anonymous
    * users, so the objects would look deleted.
    */
-  constructor(auth: Auth | undefined, request: TokenRequest) {
-    this.#auth = auth;
+  constructor(auth: Auth | Auth[] | undefined, request: TokenRequest) {
+    this.#auths = auth ? [auth].flat() : [];
     this.#request = request;
-    if (!auth) return;
 
-    ensureComplete(auth);
-    this.addSecrets(getSecretValues(auth));
+    for (const credential of this.#auths) {
+      ensureComplete(credential);
+      this.addSecrets(getSecretValues(credential));
+    }
+    ensureDistinctTargets(this.#auths);
   }
 
   /** Adds values to redact from errors. */
@@ -94,16 +98,19 @@ export class Credentials {
    * discards it, so that the next request gets a new one.
    */
   async apply(url: URL, headers: Headers): Promise<(() => void) | undefined> {
-    const auth = this.#auth;
-    if (!auth) return undefined;
-    if ("tokenUrl" in auth) return await this.#applyOAuth2(auth, headers);
+    let discardToken: (() => void) | undefined;
 
-    if ("username" in auth) {
-      this.#applyBasic(auth, headers);
-    } else {
-      applyToken(auth, url, headers);
+    for (const auth of this.#auths) {
+      if ("tokenUrl" in auth) {
+        discardToken = await this.#applyOAuth2(auth, headers);
+      } else if ("username" in auth) {
+        this.#applyBasic(auth, headers);
+      } else {
+        applyToken(auth, url, headers);
+      }
     }
-    return undefined;
+
+    return discardToken;
   }
 
   /**
@@ -193,6 +200,30 @@ function ensureSet(name: string, value: string | undefined): void {
   );
 }
 
+/** Throws if one credential would overwrite another in a request. */
+function ensureDistinctTargets(auths: Auth[]): void {
+  const targets = auths.map(describeTarget);
+  const shared = targets.find((target, index) =>
+    targets.indexOf(target) !== index
+  );
+  if (shared === undefined) return;
+
+  throw new Error(
+    `Several credentials in \`auth\` use the ${shared}\nhint: keep one of them, or set another \`header\``,
+  );
+}
+
+/** Names the part of a request that holds a credential. */
+function describeTarget(auth: Auth): string {
+  const { query, cookie, header = "authorization" } = auth as Partial<
+    TokenAuth
+  >;
+  if (query) return `query parameter "${query}"`;
+  if (cookie) return `cookie "${cookie}"`;
+
+  return `header "${header.toLowerCase()}"`;
+}
+
 /** Returns the token, client secret and password that are set. */
 function getSecretValues(
   auth: Partial<TokenAuth & BasicAuth & OAuth2Auth>,
@@ -201,11 +232,18 @@ function getSecretValues(
   return values.filter((value): value is string => Boolean(value));
 }
 
-/** Adds a token to the query if `auth.query` is set, or else to a header. */
+/** Adds a token to the query, the cookies or a header. */
 function applyToken(auth: TokenAuth, url: URL, headers: Headers): void {
   const token = auth.token!.trim();
   if (auth.query) {
     url.searchParams.set(auth.query, token);
+    return;
+  }
+
+  if (auth.cookie) {
+    const cookie = `${auth.cookie}=${token}`;
+    const others = headers.get("cookie");
+    headers.set("cookie", others ? `${others}; ${cookie}` : cookie);
     return;
   }
 

@@ -7,7 +7,7 @@
 import type { ProviderConfig } from "../config.ts";
 import type { CallContext } from "../context.ts";
 import { getChild } from "../values.ts";
-import { describeRequest, RestError } from "./error.ts";
+import { acceptInvalidText, describeRequest, RestError } from "./error.ts";
 import type {
   Json,
   ListingOptions,
@@ -194,20 +194,54 @@ function hasNotFoundStatus({ status }: RestError): boolean {
   return status === 404 || status === 410;
 }
 
-/**
- * Requests `verifyPath`, if it is set. Throws if the request fails, is
- * redirected or returns a web page.
- */
+/** Requests the API's `verifyPath`, if it is set. Throws unless it succeeds. */
 export async function verifyCredentials(api: RestClient): Promise<void> {
   const { verifyPath } = api.options;
-  if (verifyPath === undefined) return;
+  if (verifyPath !== undefined) await ensureReachable(api, verifyPath);
+}
 
-  const { body, redirected, url } = await api.request("GET", verifyPath);
+/**
+ * Requests a path. Throws if the request fails, is redirected or returns a web
+ * page.
+ */
+export async function ensureReachable(
+  api: RestClient,
+  path: string,
+): Promise<void> {
+  const response = await api.request("GET", path).catch(acceptInvalidText);
+  ensureFromApi(response);
+}
+
+/** Throws if the response to a GET is a web page, or about another path. */
+export function ensureFromApi({ body, redirected, url }: RestResponse): void {
   const request = describeRequest("GET", url);
 
   // A server may send an anonymous user to a sign-in page with status 200.
   if (isWebPage(body)) throw new Error(`${request} returned a web page`);
   if (redirected) throw new Error(`${request} is the target of a redirect`);
+}
+
+/**
+ * Returns a client for the same call that does not request the API's
+ * `verifyPath`. Both share their connections and tokens.
+ */
+export function withoutVerifyPath(
+  client: RestClient,
+  signal: AbortSignal,
+): RestClient {
+  if (client.options.verifyPath === undefined) return client;
+
+  const options = { ...client.options, verifyPath: undefined };
+  sessionsByOptions.set(options, getSession(client));
+
+  const copy = new RestClient(options, signal);
+  secretsByClient.set(copy, getSecrets(client));
+  return copy;
+}
+
+/** Returns the state that a client shares with the other calls to its API. */
+export function getSession(client: RestClient): Session {
+  return sessionsByOptions.get(client.options)!;
 }
 
 /**
@@ -295,7 +329,8 @@ export class RestClient {
 
   /** Sends DELETE. A missing object counts as deleted. */
   async delete(path: string, options?: RequestOptions): Promise<void> {
-    await this.unlessMissing(this.request("DELETE", path, options));
+    const request = this.request("DELETE", path, options);
+    await this.unlessMissing(request.catch(acceptInvalidText));
   }
 
   /** Like `get`, but returns `null` if the object is missing. */

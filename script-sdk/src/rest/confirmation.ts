@@ -62,12 +62,16 @@ export function pollBriefly(
   );
 }
 
-/** Waits briefly for the object to appear. Returns `null` if it does not. */
-export function pollUntilVisible(
+/**
+ * Waits briefly for the object to appear. Returns `null` if it does not, or if
+ * the resource has no read.
+ */
+export async function pollUntilVisible(
   remote: Remote,
   options?: { isPending: boolean },
 ): Promise<PlainObject | null> {
-  return pollBriefly(remote, (object) => object !== null, options);
+  if (!remote.layout.canRead) return null;
+  return await pollBriefly(remote, (object) => object !== null, options);
 }
 
 /**
@@ -79,7 +83,10 @@ export function needsFinalRead(
   returnedObject: unknown,
   { hasJob }: JobStatus,
 ): boolean {
-  if (hasJob || remote.layout.definition.ready) return true;
+  const { canRead, definition } = remote.layout;
+  if (!canRead) return false;
+
+  if (hasJob || definition.ready) return true;
   return lacksOutputs(remote, returnedObject);
 }
 
@@ -121,12 +128,11 @@ export function findIgnoredProps(
   storedProps: PlainObject,
   object: PlainObject,
 ): string[] {
-  const { layout, fields, props } = remote;
+  const { layout, props } = remote;
   const observedProps = extractProps(remote, object);
 
   return layout.propNames.filter((name) => {
-    const isSent = fields.getMapping(name).write !== false;
-    if (!isSent) return false;
+    if (!layout.isWritten(name)) return false;
 
     const schema = layout.props.child(name);
     return isIgnored(

@@ -4,9 +4,10 @@
  * @module
  */
 
+import { isRecord } from "../diagnostics.ts";
 import type { PlainObject } from "../provider.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
-import { getChild, isEmpty } from "../values.ts";
+import { getChild, isContainer, isEmpty } from "../values.ts";
 import { omitUndefined } from "../wire.ts";
 import {
   coerceScalar,
@@ -15,6 +16,7 @@ import {
   isUnset,
 } from "./fields.ts";
 import type { Layout } from "./layout.ts";
+import type { Encoding } from "./options.ts";
 import type { Remote } from "./remote.ts";
 import { getPlaceholders } from "./template.ts";
 
@@ -65,11 +67,47 @@ export function createRequestBody(
 ): PlainObject {
   const clearableProps = getClearableProps(remote.layout, step, storedProps);
 
+  const { encoding } = remote.layout.getStep(step);
+  const props = encoding
+    ? omitBlankFields(remote.props ?? {}, storedProps, encoding)
+    : remote.props;
+
   const body: PlainObject = {};
-  addDeclaredProps(body, remote, step, clearableProps, serverObject);
+  addDeclaredProps(body, remote, step, { props, clearableProps, serverObject });
   addWriteOnlyProps(body, remote);
   addUndeclaredProps(body, remote, clearableProps);
   return body;
+}
+
+/**
+ * Removes each `null` and empty collection that has no stored value to clear. A
+ * form could only send an empty string for it, which is another value.
+ */
+function omitBlankFields(
+  object: PlainObject,
+  stored: unknown,
+  encoding: Encoding,
+): PlainObject {
+  const isBlank = (value: unknown): boolean => value !== "" && isEmpty(value);
+  const fields: [string, unknown][] = [];
+
+  for (const [name, value] of Object.entries(object)) {
+    const storedValue = getChild(stored, name);
+    const isObject = isRecord(value) && isContainer(value);
+
+    // The other encodings send an object as JSON, which holds any value.
+    if (isObject && encoding !== "form-brackets") {
+      fields.push([name, value]);
+      continue;
+    }
+
+    const kept = isObject
+      ? omitBlankFields(value, storedValue, encoding)
+      : value;
+    if (!isBlank(kept) || !isBlank(storedValue)) fields.push([name, kept]);
+  }
+
+  return Object.fromEntries(fields);
 }
 
 /**
@@ -89,15 +127,25 @@ function getClearableProps(
   return replacesObject ? {} : storedProps;
 }
 
+/** The values from which the body of a request is built. */
+interface BodySources {
+  props: PlainObject | null;
+  /** The stored props that the request clears if `props` lacks them. */
+  clearableProps: PlainObject;
+  /** The server's object, for a request that repeats parts of it. */
+  serverObject: PlainObject | undefined;
+}
+
 /** Adds the props that the schema declares and the step sends to `body`. */
 function addDeclaredProps(
   body: PlainObject,
-  { layout, fields, props }: Remote,
+  { layout, fields }: Remote,
   step: "create" | "update",
-  clearableProps: PlainObject,
-  serverObject: PlainObject | undefined,
+  { props, clearableProps, serverObject }: BodySources,
 ): void {
-  const { merge, mergePatch } = layout.getStep(step);
+  // Each nested field of such a form stands alone, like that of a merge patch.
+  const { merge, encoding, mergePatch = encoding === "form-brackets" } = layout
+    .getStep(step);
 
   for (const name of layout.propNames) {
     if (!isSent(layout, step, name)) continue;
@@ -187,6 +235,13 @@ export function lacksOutputs(
   return names.some((name) => fields.read(object, name) === undefined);
 }
 
+/** Returns the outputs that only the response to a write can supply. */
+export function getUnreadableOutputs({ state }: Layout): string[] {
+  return [state, state.child("sensitive")].flatMap((schema) =>
+    schema.fields.filter((name) => schema.child(name).is("x-unreadable"))
+  );
+}
+
 /** Returns the outputs in `schema` that a read can return. */
 function getReadableNames(schema: SchemaCursor): string[] {
   // `sensitive` is a group of outputs, not an output.
@@ -200,14 +255,17 @@ function getReadableNames(schema: SchemaCursor): string[] {
  * outputs come from the `responses` to a write, or else from `stored`.
  */
 export function extractOutputs(
-  { layout, fields }: Remote,
+  remote: Remote,
   objects: unknown[],
   responses: unknown[],
   stored?: unknown,
 ): unknown {
+  const { layout, fields } = remote;
   if (!layout.definition.state) return undefined;
 
-  const sources = { fields, objects, responses };
+  // Without a read, the ID supplies the parts of it that a response lacks.
+  const fallbacks = layout.canRead ? [] : [remote.idFields];
+  const sources = { fields, objects: [...objects, ...fallbacks], responses };
   const outputs: PlainObject = {};
   for (const name of layout.state.fields) {
     const schema = layout.state.child(name);

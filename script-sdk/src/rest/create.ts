@@ -6,7 +6,6 @@
 
 import type { CreateContext } from "../context.ts";
 import { isRecord } from "../diagnostics.ts";
-import { getMessage } from "../thrown.ts";
 import {
   type JobStatus,
   needsFinalRead,
@@ -16,49 +15,51 @@ import {
 import { createRequestBody, extractOutputs } from "./conversion.ts";
 import { RestError } from "./error.ts";
 import {
+  type Created,
   extractJobResultId,
   resolveAcceptedId,
   resolveCreatedId,
 } from "./identity.ts";
 import { awaitJob, hasUnobservedJob, isDeferred, startsJob } from "./jobs.ts";
+import {
+  createUntrackedError,
+  detectBrokenJson,
+  ensureNoOutputLost,
+  getReason,
+  recoverCreate,
+} from "./lost_create.ts";
 import type { RestResponse } from "./options.ts";
 import type { Remote, StepResult } from "./remote.ts";
 import { sendUpdate } from "./update.ts";
-
-/** The consequence of a create whose ID is unknown, for error messages. */
-const UNTRACKED_NOTE = "If an object was created, it is not in the state.";
 
 /** The statuses besides 404 with which some APIs report a missing object. */
 const AMBIGUOUS_STATUSES = [400, 403];
 
 /**
  * Creates the object that `planned` describes, and returns its ID and outputs.
+ * `object` is the latest that the server has returned.
  */
 export async function createObject(
   planned: Remote,
   context: CreateContext,
-): Promise<{ id: string; state: unknown }> {
+): Promise<{ id: string; object: unknown; state: unknown }> {
   await planned.lock();
 
   // Many APIs would silently take over an existing object.
+  let wasAbsent = false;
   if (!planned.layout.definition.overwrite) {
-    await ensureIdIsFree(planned);
+    wasAbsent = await ensureIdIsFree(planned);
     await ensureUnique(planned);
   }
 
-  const created = await sendCreate(planned);
-  const hasJob = startsJob(planned, created.response);
-  const { id, job } = await awaitCreate(planned, created, context, { hasJob });
+  const created = await sendCreate(planned, { wasAbsent });
+  const { id, jobStatus } = await awaitCreate(planned, created, context);
 
   const remote = planned.withId(id);
   warnAboutLargeId(remote);
+  if (created.loss) ensureNoOutputLost(remote, created.loss);
 
-  const isPending = hasUnobservedJob(created.response, job);
-  const state = await finishCreate(remote, created.object, {
-    hasJob,
-    isPending,
-  });
-  return { id, state };
+  return { id, ...await finishCreate(remote, created, jobStatus) };
 }
 
 /**
@@ -68,54 +69,69 @@ export async function createObject(
  */
 async function finishCreate(
   remote: Remote,
-  createdObject: unknown,
+  created: Created,
   jobStatus: JobStatus,
-): Promise<unknown> {
-  let responses = [createdObject];
+): Promise<{ object: unknown; state: unknown }> {
+  const { canRead, definition } = remote.layout;
+
+  let responses = [created.object];
   if (needsUpdate(remote)) {
-    await waitUntilReady(remote, jobStatus);
+    if (canRead) await waitUntilReady(remote, jobStatus);
     const updatedObject = await updateNewObject(remote);
-    responses = [updatedObject, createdObject];
+    responses = [updatedObject, created.object];
   }
 
+  // A lost body may have reported a failure.
   const [latestResponse] = responses;
-  if (needsFinalRead(remote, latestResponse, jobStatus)) {
-    const readyObject = await waitUntilReady(remote, jobStatus);
-    return extractOutputs(remote, [readyObject, ...responses], responses);
+  const isUnconfirmed = canRead && created.loss !== undefined;
+
+  let objects = responses;
+  if (isUnconfirmed || needsFinalRead(remote, latestResponse, jobStatus)) {
+    objects = [await waitUntilReady(remote, jobStatus), ...responses];
+  } else if (definition.read === "collection") {
+    // A refresh will search the collection, so check that it lists the object.
+    await warnUnlessListed(remote);
   }
 
-  // A refresh will search the collection, so check that it lists the object.
-  const readsCollection = remote.layout.definition.read === "collection";
-  if (readsCollection) await warnUnlessListed(remote);
-
-  return extractOutputs(remote, responses, responses);
+  const state = extractOutputs(remote, objects, responses);
+  return { object: objects[0], state };
 }
 
 /**
  * Waits for the job of a create, if any, and reports the ID as soon as it is
- * known. Throws if neither the response nor the job identifies the object.
+ * known. Until then, every error states that the object may exist.
  */
 async function awaitCreate(
   remote: Remote,
-  created: StepResult,
+  created: Created,
   context: CreateContext,
-  { hasJob }: Pick<JobStatus, "hasJob">,
-): Promise<{ id: string; job: RestResponse | undefined }> {
-  // Report the ID first, so that the state tracks the object if the job fails.
-  let id = await resolveCreatedId(remote, created);
-  if (hasJob) id ??= await resolveAcceptedId(remote, created);
-  if (id !== undefined) await context.reportId(id);
+): Promise<{ id: string; jobStatus: JobStatus }> {
+  const { response } = created;
+  let id: string | undefined;
 
-  const job = await awaitJob(remote, created.response);
-  if (id !== undefined) return { id, job };
+  try {
+    const hasJob = startsJob(remote, response);
 
-  if (job) id = extractJobResultId(remote, job);
-  if (id === undefined) {
-    throw hasJob ? createMissingJobIdError() : createMissingIdError(remote);
+    // Report the ID first, so that the state tracks the object if the job fails.
+    id = await resolveCreatedId(remote, created);
+    if (hasJob) id ??= await resolveAcceptedId(remote, created);
+    if (id !== undefined) await context.reportId(id);
+
+    const job = await awaitJob(remote, response);
+    const jobStatus = { hasJob, isPending: hasUnobservedJob(response, job) };
+    if (id !== undefined) return { id, jobStatus };
+
+    if (job) id = extractJobResultId(remote, job);
+    if (id === undefined) {
+      throw createMissingIdError(remote, created, jobStatus);
+    }
+
+    await context.reportId(id);
+    return { id, jobStatus };
+  } catch (error) {
+    if (id !== undefined) throw error;
+    throw createUntrackedError(remote, created.loss ?? getReason(error));
   }
-
-  await context.reportId(id);
-  return { id, job };
 }
 
 /**
@@ -153,11 +169,16 @@ function needsUpdate({ layout, props }: Remote): boolean {
   return updateOnly.some((name) => props?.[name] != null);
 }
 
-/** Throws if the props determine the ID, and an object already has it. */
-async function ensureIdIsFree(remote: Remote): Promise<void> {
+/**
+ * Throws if the props determine the ID, and an object already has it. Returns
+ * whether the server has confirmed that none does.
+ */
+async function ensureIdIsFree(remote: Remote): Promise<boolean> {
   const { layout, context } = remote;
+  if (!remote.hasId || !layout.canRead) return false;
+
   // A path without placeholders names a singleton, which always exists.
-  if (!remote.hasId || layout.id.names.length === 0) return;
+  if (layout.id.names.length === 0) return false;
 
   let existing: unknown;
   try {
@@ -172,9 +193,11 @@ async function ensureIdIsFree(remote: Remote): Promise<void> {
       "Could not check whether the object already exists",
       error.message,
     );
+    return false;
   }
 
   if (existing) throw createExistsError(remote.id);
+  return true;
 }
 
 /**
@@ -210,8 +233,11 @@ async function ensureUnique(remote: Remote): Promise<void> {
 /**
  * Sends the create, and throws if the server reports a conflict or a failure.
  */
-async function sendCreate(remote: Remote): Promise<StepResult> {
-  const created = await runCreateStep(remote);
+async function sendCreate(
+  remote: Remote,
+  options: { wasAbsent: boolean },
+): Promise<Created> {
+  const created = await runCreateStep(remote, options);
 
   // Some APIs report an existing object with a successful status.
   const isConflict = created.response &&
@@ -234,17 +260,20 @@ async function sendCreate(remote: Remote): Promise<StepResult> {
  * Runs the `create` step. An error response that matches the `exists` option
  * becomes an error that suggests an import.
  */
-async function runCreateStep(remote: Remote): Promise<StepResult> {
+async function runCreateStep(
+  remote: Remote,
+  options: { wasAbsent: boolean },
+): Promise<Created> {
   const body = createRequestBody(remote, "create");
 
   try {
-    return await remote.run("create", { body });
+    return detectBrokenJson(await remote.run("create", { body }));
   } catch (error) {
     if (error instanceof RestError && indicatesConflict(remote, error)) {
       const existingId = remote.hasId ? remote.id : undefined;
       throw createExistsError(existingId, error);
     }
-    throw error;
+    return await recoverCreate(remote, error, options);
   }
 }
 
@@ -268,9 +297,7 @@ async function warnUnlessListed(remote: Remote): Promise<void> {
     const object = await pollUntilVisible(remote);
     if (object) return;
   } catch (error) {
-    // Unlike `getMessage`, `message` omits the name of the error's class.
-    const reason = error instanceof Error ? error.message : getMessage(error);
-    context.warn(summary, reason);
+    context.warn(summary, getReason(error));
     return;
   }
 
@@ -288,19 +315,25 @@ function createExistsError(id: string | undefined, cause?: Error): Error {
   return new Error(`The object already exists\nhint: ${hint}`, options);
 }
 
-/** Creates the error for a job that did not reveal the new object's ID. */
-function createMissingJobIdError(): Error {
-  return new Error(
-    `The server accepted the create, but did not identify the object. ${UNTRACKED_NOTE}\nhint: set \`job.url\`, \`job.isDone\` or \`job.result\``,
-  );
-}
+/** Creates the error for a response or a job that does not reveal the ID. */
+function createMissingIdError(
+  { layout, fields, parameters }: Remote,
+  { response }: StepResult,
+  { hasJob }: JobStatus,
+): Error {
+  if (hasJob) {
+    return new Error(
+      "The server accepted the create, but did not identify the object\nhint: set `job.url`, `job.isDone` or `job.result`",
+    );
+  }
+  if (typeof response?.body === "string") {
+    return new Error("The response to the create is not a JSON object");
+  }
 
-/** Creates the error for a response that lacks a part of the ID. */
-function createMissingIdError({ layout, fields, parameters }: Remote): Error {
   const name = layout.id.names.find((part) => !(part in parameters))!;
-  const apiName = fields.getMapping(name).read;
-
   return new Error(
-    `The response has no field "${apiName}" for the ID. ${UNTRACKED_NOTE}\nhint: set \`unwrap\` or \`fields.${name}\``,
+    `The response has no field "${
+      fields.describe(name)
+    }" for the ID\nhint: set \`unwrap\` or \`fields.${name}\``,
   );
 }

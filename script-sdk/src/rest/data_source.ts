@@ -15,7 +15,9 @@ import type { Api } from "./client.ts";
 import { extractOutputs } from "./conversion.ts";
 import type { RestDefinition } from "./definition.ts";
 import { type AnyDefinition, Layout } from "./layout.ts";
-import { Remote } from "./remote.ts";
+import { findById, findByIdOrProp, validateLookup } from "./lookup.ts";
+import { createClient, Remote } from "./remote.ts";
+import { validateVerifyPath } from "./validation.ts";
 
 /**
  * Describes how to read one object. The props supply the placeholders of the
@@ -37,9 +39,16 @@ export interface RestDataSourceDefinition<
     | "paging"
     | "path"
     | "props"
-    | "read"
     | "unwrap"
+    | "verifyPath"
   > {
+  /** Like the `read` of a resource, but it cannot be `false`. */
+  read?: Exclude<RestDefinition<TProps, void>["read"], false>;
+  /**
+   * A prop to search the collection by, such as `"name"`. Users set either this
+   * prop or the last placeholder's, so both must be optional.
+   */
+  lookup?: string;
   /** The outputs, which are taken from the response. */
   result: TResult;
 }
@@ -71,12 +80,14 @@ export class RestDataSource<TProps extends Schema, TResult extends Schema>
       fixes,
       isDeleted,
       list,
+      lookup,
       paging,
       path,
       props,
       read,
       result,
       unwrap,
+      verifyPath,
       ...options
     } = definition;
     const requestOptions = omitUndefined({
@@ -89,6 +100,7 @@ export class RestDataSource<TProps extends Schema, TResult extends Schema>
       path,
       read,
       unwrap,
+      verifyPath,
     });
 
     // `fixes` come from the resource for the same object. Their schema keywords
@@ -100,16 +112,21 @@ export class RestDataSource<TProps extends Schema, TResult extends Schema>
       fixes: { options: fixes?.options },
     } as AnyDefinition);
 
+    validateVerifyPath(layout);
+    if (lookup !== undefined) validateLookup(layout, lookup);
+
     /** Finds the object that the props identify, and returns its outputs. */
     async function readResult(
       input: Infer<TProps>,
       context: CallContext,
     ): Promise<Infer<TResult>> {
       const parsed = await parseProps(props, input) as PlainObject;
-      const remote = new Remote(layout, api(context), context, parsed);
+      const client = createClient(api, layout, context);
+      const remote = new Remote(layout, client, context, parsed);
 
-      const object = await remote.find();
-      if (!object) throw new Error(`The object "${remote.id}" does not exist`);
+      const object = lookup === undefined
+        ? await findById(remote)
+        : await findByIdOrProp(remote, lookup);
 
       const outputs = extractOutputs(remote, [object], []);
       return await parseLeniently(result, outputs) as Infer<TResult>;

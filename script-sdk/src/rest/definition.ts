@@ -9,7 +9,13 @@ import type { ResourceProviderMethods } from "../resource.ts";
 import type { Infer, Schema } from "../schema.ts";
 import type { StateOf, ZodResourceOptions } from "../zod.ts";
 import type { RestClient } from "./client.ts";
-import type { Json, Paging, PollOptions, RestResponse } from "./options.ts";
+import type {
+  Encoding,
+  Json,
+  Paging,
+  PollOptions,
+  RestResponse,
+} from "./options.ts";
 
 /** Describes how an API stores one kind of object. */
 export interface RestDefinition<TProps extends Schema, TState>
@@ -36,22 +42,33 @@ export interface RestDefinition<TProps extends Schema, TState>
   /** The outputs, which are taken from responses. */
   state?: TState;
   /** The API's name or format for top-level props, outputs and placeholders. */
-  fields?: Record<string, string | FieldMapping>;
+  fields?: Record<string, FieldName | FieldMapping>;
   /** Overrides the API's `unwrap`. */
   unwrap?: string;
   /** Overrides the API's `paging`. */
   paging?: Paging;
+  /**
+   * A path without placeholders that succeeds if the base URL is right. It is
+   * requested before an object counts as missing, instead of the API's.
+   */
+  verifyPath?: string;
   /** Defaults to POST to the collection. PUT defaults to the object's path. */
   create?: Step<Infer<TProps>>;
   /**
-   * Defaults to GET. `"collection"` searches the collection. A function returns
-   * `null` for a missing object.
+   * Defaults to GET. `"collection"` searches the collection, `"exists"` uses only
+   * the status of a GET, and `false` never reads. A function returns `null` for
+   * a missing object.
    */
-  read?: Step<Infer<TProps> | null>;
+  read?: Step<Infer<TProps> | null> | false;
   /** Defaults to PATCH. With `false`, every change replaces the object. */
   update?: Step<Infer<TProps>> | false;
-  /** Defaults to DELETE. */
-  delete?: Step<Infer<TProps>>;
+  /**
+   * With `update: false`, only a changed configuration replaces the object. A
+   * different value on the server causes a warning.
+   */
+  replaceOnChange?: boolean;
+  /** Defaults to DELETE. With `false`, a destroy leaves the object in place. */
+  delete?: Step<Infer<TProps>> | false;
   /**
    * The request that lists the objects, if it is not a GET of the collection,
    * or a function that returns the items.
@@ -69,8 +86,8 @@ export interface RestDefinition<TProps extends Schema, TState>
    */
   updateOnly?: string[];
   /**
-   * Props that an update does not accept. Changing one is an error, unless it
-   * has `x-replaces`.
+   * Props that an update does not accept. Changing one warns in the plan and
+   * fails the update, unless it has `x-replaces`.
    */
   createOnly?: string[];
   /** Whether a create may take over an existing object. */
@@ -112,16 +129,22 @@ export interface RestDefinition<TProps extends Schema, TState>
   isDeleted?: (object: Json) => boolean;
 }
 
-/** How the API represents a field. Dots in a name select a nested field. */
+/**
+ * The API's name for a field. Dots select a nested field. An array lists the
+ * path's segments literally, so `["a.b"]` is a name with a dot.
+ */
+export type FieldName = string | string[];
+
+/** How the API represents a field. */
 export interface FieldMapping {
   /** The name in requests and responses. */
-  name?: string;
+  name?: FieldName;
   /** The name in responses, if it differs. */
-  read?: string;
+  read?: FieldName;
   /**
    * The name in requests, if it differs. With `false`, the prop is not sent.
    */
-  write?: string | false;
+  write?: FieldName | false;
   /** Converts a value for a request. */
   encode?: (value: Json) => unknown;
   /** Converts a value from a response. */
@@ -143,8 +166,15 @@ export interface StepOptions<TProps> {
   method?: string;
   /** A path template, which may have a query. */
   path?: string;
-  /** Returns the body to send. `request.body` is the usual one. */
-  body?: (request: StepRequest<TProps>) => unknown;
+  /**
+   * Returns the body to send. `request.body` is the usual one. With `false`, the
+   * request has no body.
+   */
+  body?: ((request: StepRequest<TProps>) => unknown) | false;
+  /** Sends the body as a form instead of JSON. */
+  encoding?: Encoding;
+  /** Overrides the resource's `unwrap`. With `false`, there is no wrapper. */
+  unwrap?: string | false;
   /** Headers to add or override. */
   headers?: Record<string, string>;
   /**
@@ -156,14 +186,17 @@ export interface StepOptions<TProps> {
   merge?: boolean;
   /**
    * For an update: sends a JSON Merge Patch, which sets removed map keys to
-   * null.
+   * null. With `form-brackets`, it defaults to `true` and sends them empty.
    */
   mergePatch?: boolean;
 }
 
 /** The request that lists a collection. */
-export interface ListOptions
-  extends Pick<StepOptions<never>, "method" | "path" | "headers"> {
+export interface ListOptions extends
+  Pick<
+    StepOptions<never>,
+    "method" | "path" | "headers" | "encoding" | "unwrap"
+  > {
   /** Returns the body to send, without the paging parameters. */
   body?: (request: ListRequest) => unknown;
 }

@@ -10,18 +10,28 @@ import { pollBriefly } from "./confirmation.ts";
 import { RestError } from "./error.ts";
 import { awaitJob, hasUnobservedJob } from "./jobs.ts";
 import type { Remote } from "./remote.ts";
+import { verifyAbsence } from "./verification.ts";
 
 /**
  * Deletes the object. A missing one counts as deleted. If the object remains,
  * throws if the server reported a failure, and warns otherwise.
  */
 export async function deleteObject(remote: Remote): Promise<void> {
-  const { definition, isSingleton } = remote.layout;
+  const { canRead, definition, isSingleton } = remote.layout;
 
   await remote.lock();
   const deleted = await remote.runUnlessMissing("delete");
+
+  // Only a successful response shows that the request has reached the API.
+  if (!deleted.response) await verifyAbsence(remote);
+
   const job = await awaitJob(remote, deleted.response);
   const failure = remote.findFailure(deleted);
+
+  if (!canRead) {
+    if (failure) throw createFailureError(failure);
+    return;
+  }
 
   // With `ready` or a job that may still be running, the delete is
   // asynchronous. It has only finished once the object is gone.
@@ -41,12 +51,17 @@ export async function deleteObject(remote: Remote): Promise<void> {
   // A reported failure does not matter if the object is gone.
   if (!await stillExists(remote)) return;
 
-  if (failure) throw new Error(`The delete failed: ${failure}`);
+  if (failure) throw createFailureError(failure);
   remote.context.warn(
     "The object still exists",
     `The delete succeeded, but the server still returns "${remote.id}". The object is no longer in the state.\n\n` +
       "hint: check the object on the server. If the API deletes slowly or keeps deleted objects, set `lag` or `isDeleted` in the script",
   );
+}
+
+/** Creates the error for a failure that a successful response reports. */
+function createFailureError(failure: string): Error {
+  return new Error(`The delete failed: ${failure}`);
 }
 
 /**

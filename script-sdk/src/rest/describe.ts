@@ -6,19 +6,20 @@
 
 import { addFacts } from "../describe.ts";
 import type { PlainObject } from "../provider.ts";
-import { getChild, toRecord } from "../values.ts";
 import { type Api, tryGetDefaultOptions } from "./client.ts";
-import { hasUpdateRequest, type Layout } from "./layout.ts";
+import { hasUpdateRequest, type Layout, markProperties } from "./layout.ts";
+import type { RestOptions } from "./options.ts";
 import {
   getApiWarnings,
   getDefinitionWarnings,
   validateDefinition,
 } from "./validation.ts";
+import { getVerifyCandidates } from "./verification.ts";
 
 /**
  * Validates the definition, and completes the response to `schema` in place.
- * Marks the props that force a replacement and the outputs in the ID, and adds
- * metadata such as warnings and the import ID format.
+ * Adds the keywords that the definition implies, and metadata
+ * such as warnings and the import ID format.
  */
 export function describeResource(
   api: Api,
@@ -28,12 +29,7 @@ export function describeResource(
   const { definition, id } = layout;
   validateDefinition(layout);
 
-  markProperties(
-    response.props,
-    "x-replaces",
-    (name) => layout.requiresReplacement(name),
-  );
-  markProperties(response.state, "x-stable", (name) => id.names.includes(name));
+  addImpliedKeywords(layout, response);
 
   const options = tryGetDefaultOptions(api);
   const warnings = getDefinitionWarnings(layout);
@@ -43,13 +39,34 @@ export function describeResource(
     warnings,
     importId: id.template,
     sharesReads: definition.read === "collection",
-    rest: getRestFacts(layout),
+    rest: getRestFacts(layout, options),
   });
   return response;
 }
 
+/** Marks the props and outputs that the definition restricts. */
+function addImpliedKeywords(layout: Layout, response: PlainObject): void {
+  const { props, state, sensitiveState } = response;
+  const { createOnly, id } = layout;
+
+  markProperties(
+    props,
+    "x-replaces",
+    (name) => layout.requiresReplacement(name),
+  );
+  markProperties(props, "x-create-only", (name) => createOnly.includes(name));
+  markProperties(state, "x-stable", (name) => id.names.includes(name));
+
+  layout.markUnreadableProps(props);
+  layout.markUnreadableOutputs(state);
+  layout.markUnreadableOutputs(sensitiveState);
+}
+
 /** Returns the metadata that `denobridge check` needs about a REST resource. */
-function getRestFacts(layout: Layout): PlainObject {
+function getRestFacts(
+  layout: Layout,
+  options: RestOptions | undefined,
+): PlainObject {
   const { definition } = layout;
   const update = hasUpdateRequest(definition)
     ? layout.getStep("update")
@@ -67,19 +84,23 @@ function getRestFacts(layout: Layout): PlainObject {
     createOnly: layout.createOnly,
     updateMethod,
     updateDropsFields,
+    replaceOnChange: layout.replacesOnChange,
+    readsExistenceOnly: definition.read === "exists",
+    hasVerifyPath: hasVerifyPath(layout, options),
+    verifyCandidates: getVerifyCandidates(layout),
   };
 }
 
-/** Sets a keyword on the properties of `schema` that `predicate` accepts. */
-function markProperties(
-  schema: unknown,
-  keyword: string,
-  predicate: (name: string) => boolean,
-): void {
-  const properties = toRecord(getChild(schema, "properties"));
+/**
+ * Whether the resource or its API has a `verifyPath`. Returns `undefined` if
+ * that depends on API options that are unknown without settings.
+ */
+function hasVerifyPath(
+  { definition }: Layout,
+  options: RestOptions | undefined,
+): boolean | undefined {
+  if (definition.verifyPath !== undefined) return true;
+  if (options === undefined) return undefined;
 
-  for (const [name, property] of Object.entries(properties)) {
-    if (!predicate(name)) continue;
-    properties[name] = { ...toRecord(property), [keyword]: true };
-  }
+  return options.verifyPath !== undefined;
 }

@@ -48,6 +48,36 @@ export class RestError extends Error {
   }
 }
 
+/** A successful response whose body has bytes that are not valid text. */
+export class CharsetError extends Error {
+  readonly #response: RestResponse;
+
+  /** `response` has U+FFFD in place of the bytes that `charset` rejects. */
+  constructor(method: string, response: RestResponse, charset: string) {
+    const request = describeRequest(method, response.url);
+    super(
+      `${request} returned a body that is not valid ${charset}\n` +
+        "hint: make the server declare the body's charset in its `Content-Type` header",
+    );
+
+    this.#response = response;
+  }
+
+  /** The damaged response. It is not printed with the error. */
+  get response(): RestResponse {
+    return this.#response;
+  }
+}
+
+/**
+ * Returns the response of a {@linkcode CharsetError}, and rethrows any other
+ * error. Only for callers that store no value from the body.
+ */
+export function acceptInvalidText(error: unknown): RestResponse {
+  if (error instanceof CharsetError) return error.response;
+  throw error;
+}
+
 /** Identifies a request. The query may hold credentials. */
 export function describeRequest(method: string, url: URL): string {
   return `${method} ${url.origin}${url.pathname}`;

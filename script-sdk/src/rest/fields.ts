@@ -5,7 +5,6 @@
  */
 
 import { isRecord } from "../diagnostics.ts";
-import { jsonReplacer } from "../json_rpc.ts";
 import type { PlainObject } from "../provider.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
 import {
@@ -13,11 +12,13 @@ import {
   getField,
   isContainer,
   isEmpty,
+  setField,
   toRecord,
 } from "../values.ts";
 import { omitUndefined } from "../wire.ts";
+import { narrowToProps, narrowToResponse } from "./branches.ts";
 import { findCounterparts } from "./counterparts.ts";
-import type { FieldMapping } from "./definition.ts";
+import type { FieldMapping, FieldName } from "./definition.ts";
 import type { RestOptions } from "./options.ts";
 
 const NAMINGS = {
@@ -29,9 +30,6 @@ const NAMINGS = {
 /** The position between two words, as in `user|Id` or `HTTP|Server`. */
 const WORD_BOUNDARY = /(?<=[a-z\d])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])/g;
 
-/** A placeholder for a secret, such as `****` or `[redacted]`. */
-const MASK = /^([*•]{3,}|\W*(redacted|masked|hidden)\W+|REDACTED)$/;
-
 /** Converts camelCase to lower-case words, such as `apiURL` to `api_url`. */
 function separateWords(name: string, separator: string): string {
   return name.replace(WORD_BOUNDARY, separator).toLowerCase();
@@ -39,12 +37,12 @@ function separateWords(name: string, separator: string): string {
 
 /** The names and formats of one resource's fields. */
 export class Fields {
-  readonly #mappings: Record<string, string | FieldMapping>;
+  readonly #mappings: Record<string, FieldName | FieldMapping>;
   readonly #rename: (name: string) => string;
 
   /** Takes a resource's `fields` option and its API's `naming` option. */
   constructor(
-    mappings: Record<string, string | FieldMapping> = {},
+    mappings: Record<string, FieldName | FieldMapping> = {},
     naming?: RestOptions["naming"],
   ) {
     this.#mappings = mappings;
@@ -57,14 +55,19 @@ export class Fields {
    */
   getMapping(
     name: string,
-  ): FieldMapping & { read: string; write: string | false } {
+  ): FieldMapping & { read: FieldName; write: FieldName | false } {
     const declared = getChild(this.#mappings, name) ?? {};
-    const mapping: FieldMapping = typeof declared === "string"
-      ? { name: declared }
-      : declared;
+    const mapping: FieldMapping = isRecord(declared)
+      ? declared
+      : { name: declared as FieldName };
 
     const apiName = mapping.name ?? this.#rename(name);
     return { read: apiName, write: apiName, ...mapping };
+  }
+
+  /** Returns the name of a top-level field in responses, for messages. */
+  describe(name: string): string {
+    return [this.getMapping(name).read].flat().join(".");
   }
 
   /**
@@ -96,10 +99,11 @@ export class Fields {
     change: Change,
   ): void {
     const { write: apiName, encode } = this.getMapping(name);
+    const resolved = withDefault(schema, change);
 
-    const value = encode && change.value != null
-      ? encode(change.value)
-      : this.#encodeField(apiName, schema, change);
+    const value = encode && resolved.value != null
+      ? encode(resolved.value)
+      : this.#encodeField(apiName, schema, resolved);
     if (apiName === false || value === undefined) return;
 
     setField(body, apiName, value);
@@ -107,7 +111,7 @@ export class Fields {
 
   /** Converts a top-level prop that has no `encode` function for a request. */
   #encodeField(
-    apiName: string | false,
+    apiName: FieldName | false,
     schema: SchemaCursor,
     change: Change,
   ): unknown {
@@ -118,10 +122,21 @@ export class Fields {
     return this.#encode(schema, { ...change, serverValue });
   }
 
-  /** Returns the API's name for a declared field of a nested object. */
-  #getNestedName(parent: SchemaCursor, name: string): string {
-    const [apiName] = parent.child(name).getAll("x-api-name");
-    return String(apiName ?? this.#rename(name));
+  /**
+   * Returns the API's name for a declared field of a nested object. If the
+   * branches of a union disagree, prefers a name that `apiObject` has.
+   */
+  #getNestedName(
+    parent: SchemaCursor,
+    name: string,
+    apiObject?: unknown,
+  ): string {
+    const apiNames = parent.child(name).getAll("x-api-name").map(String);
+    const returnedName = apiNames.find((apiName) =>
+      getChild(apiObject, apiName) !== undefined
+    );
+
+    return returnedName ?? apiNames[0] ?? this.#rename(name);
   }
 
   /**
@@ -149,9 +164,15 @@ export class Fields {
     schema: SchemaCursor,
     stored: unknown,
   ): PlainObject {
+    const branch = narrowToResponse(
+      schema,
+      object,
+      (parent, name) => this.#getNestedName(parent, name),
+    );
+
     const entries = [
-      ...this.#decodeDeclaredFields(object, schema, stored),
-      ...this.#decodeUndeclaredFields(object, schema, stored),
+      ...this.#decodeDeclaredFields(object, branch, stored),
+      ...this.#decodeUndeclaredFields(object, branch, stored),
     ];
     return omitUndefined(Object.fromEntries(entries));
   }
@@ -164,9 +185,16 @@ export class Fields {
   ): [string, unknown][] {
     const entries: [string, unknown][] = [];
 
-    for (const [name, apiName] of this.#getNestedNames(schema)) {
-      const storedField = getStoredChild(stored, name);
+    for (const [name, apiName] of this.#getNestedNames(schema, object)) {
       const field = getChild(object, apiName);
+
+      // A configured `null` is neither unset nor the default.
+      if (field === null && getChild(stored, name) === null) {
+        entries.push([name, null]);
+        continue;
+      }
+
+      const storedField = getStoredChild(stored, name);
       const decoded = this.#decode(field, schema.child(name), storedField);
 
       const isOmitted = isUnset(decoded, schema, name, storedField);
@@ -182,7 +210,8 @@ export class Fields {
     schema: SchemaCursor,
     stored: unknown,
   ): [string, unknown][] {
-    const declaredApiNames = new Set(this.#getNestedNames(schema).values());
+    const apiNames = this.#getNestedNames(schema, object);
+    const declaredApiNames = new Set(apiNames.values());
 
     // A loose prop only keeps its stored keys, so that a field which the server
     // adds does not show as drift.
@@ -205,10 +234,13 @@ export class Fields {
   }
 
   /** Returns the API's name for each declared field of a nested object. */
-  #getNestedNames(schema: SchemaCursor): Map<string, string> {
+  #getNestedNames(
+    schema: SchemaCursor,
+    apiObject?: unknown,
+  ): Map<string, string> {
     const names = new Map<string, string>();
     for (const name of schema.fields) {
-      names.set(name, this.#getNestedName(schema, name));
+      names.set(name, this.#getNestedName(schema, name, apiObject));
     }
     return names;
   }
@@ -270,15 +302,22 @@ export class Fields {
     object: object,
     { previous, isMerge, serverValue }: Change,
   ): PlainObject {
-    const apiNames = this.#getNestedNames(schema);
+    // A field of a union's other branch is managed too, so it can be cleared.
+    const managedNames = this.#getNestedNames(schema);
+    const branch = narrowToProps(schema, object);
+    const apiNames = this.#getNestedNames(branch);
 
     // A merge must repeat the fields that the configuration does not manage.
-    const entries = isMerge ? getUnmanagedFields(serverValue, apiNames) : [];
+    const unmanaged = isMerge
+      ? getUnmanagedFields(serverValue, managedNames)
+      : [];
+    const fields = new Map(unmanaged);
 
     // Removed fields are always cleared, but removed map keys only in a merge.
-    const previousKeys = Object.keys(previous ?? {});
+    const previousNames = this.#getNestedNames(narrowToProps(schema, previous));
+    const previousKeys = Object.keys(toRecord(previous));
     const clearableKeys = previousKeys.filter((key) =>
-      isMerge || apiNames.has(key)
+      isMerge || previousNames.has(key)
     );
     const keys = new Set([
       ...Object.keys(object),
@@ -286,32 +325,45 @@ export class Fields {
       ...apiNames.keys(),
     ]);
 
+    const sentNames = new Set<string>();
     for (const key of keys) {
-      const apiName = apiNames.get(key) ?? key;
-      const encoded = this.#encode(schema.child(key), {
-        value: getChild(object, key),
+      const value = getChild(object, key);
+      const isRemoved = value === undefined && previousKeys.includes(key);
+      const apiName = (isRemoved ? previousNames : apiNames).get(key) ?? key;
+
+      // An omitted field may share its API name with a configured one.
+      if (sentNames.has(apiName)) continue;
+
+      const change = {
+        value,
         previous: getChild(previous, key),
         isMerge,
         serverValue: getChild(serverValue, apiName),
-      });
-      entries.push([apiName, encoded]);
+      };
+
+      // A map key or another branch's field is removed instead of reset.
+      const field = (isRemoved ? schema : branch).child(key);
+      const resolved = apiNames.has(key) ? withDefault(field, change) : change;
+      const encoded = this.#encode(field, resolved);
+      if (encoded === undefined) continue;
+
+      sentNames.add(apiName);
+      fields.set(apiName, encoded);
     }
 
-    return omitUndefined(Object.fromEntries(entries));
+    return Object.fromEntries(fields);
   }
 }
 
-/** Sets the field at a path such as `spec.size`, and creates its parents. */
-function setField(body: PlainObject, path: string, value: unknown): void {
-  const steps = path.split(".");
-  const name = steps.pop()!;
+/**
+ * Replaces a removed value with its default. A schema library applies its own
+ * defaults, but not those of a fixes file.
+ */
+function withDefault(schema: SchemaCursor, change: Change): Change {
+  const isRemoved = change.value === undefined && change.previous != null;
+  if (!isRemoved || isChosenByServer(schema)) return change;
 
-  let parent = body;
-  for (const step of steps) {
-    parent[step] ??= {};
-    parent = parent[step] as PlainObject;
-  }
-  parent[name] = value;
+  return { ...change, value: schema.default ?? undefined };
 }
 
 /**
@@ -386,30 +438,6 @@ function getChildKeys(
 }
 
 /**
- * Returns the path of the first mask in `body`, such as `****`, that `props` do
- * not contain.
- */
-export function findMask(
-  body: unknown,
-  props: unknown,
-  path: string[] = [],
-): string | undefined {
-  if (typeof body === "string") {
-    if (!MASK.test(body)) return undefined;
-
-    const isConfigured = JSON.stringify(props, jsonReplacer).includes(body);
-    return isConfigured ? undefined : path.join(".");
-  }
-  if (!isContainer(body)) return undefined;
-
-  for (const [key, field] of Object.entries(body)) {
-    const maskPath = findMask(field, props, [...path, key]);
-    if (maskPath !== undefined) return maskPath;
-  }
-  return undefined;
-}
-
-/**
  * Whether an empty `value` from the API, such as `""` or `[]`, stands for an
  * optional prop that is not set. `stored` is `null` for such a prop.
  */
@@ -480,21 +508,4 @@ export function coerceScalar(value: unknown, schema: SchemaCursor): unknown {
 function isExactNumber(text: string): boolean {
   const number = Number(text);
   return !Number.isNaN(number) && String(number) === text;
-}
-
-/** Applies a JSON Merge Patch (RFC 7396), without modifying `target`. */
-export function applyMergePatch(target: unknown, patch: unknown): unknown {
-  const isPlainObject = isRecord(patch) && isContainer(patch);
-  if (!isPlainObject) return patch;
-
-  const fields = new Map(Object.entries(toRecord(target)));
-  for (const [key, value] of Object.entries(patch)) {
-    if (value === null) {
-      fields.delete(key);
-    } else if (value !== undefined) {
-      fields.set(key, applyMergePatch(fields.get(key), value));
-    }
-  }
-
-  return Object.fromEntries(fields);
 }

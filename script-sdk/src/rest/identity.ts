@@ -19,13 +19,19 @@ const LINK_START = /^(https?:\/)?\//;
 /** The characters between the values in a URL such as `/jobs/1?of=2&x=3`. */
 const URL_SEPARATOR = /[/?=&]/;
 
+/** The result of a create. */
+export interface Created extends StepResult {
+  /** The error that explains why the response or its body is missing. */
+  loss?: string;
+}
+
 /**
  * Returns the ID of a new object, if the props or the response determine it.
  * The body takes precedence over the `Location` header.
  */
 export async function resolveCreatedId(
   remote: Remote,
-  { object, response }: StepResult,
+  { object, response, loss }: Created,
 ): Promise<string | undefined> {
   const hasJob = startsJob(remote, response);
   const location = getHeaderUrl(response);
@@ -41,12 +47,24 @@ export async function resolveCreatedId(
 
     return await resolveAliasId(remote, location);
   }
-  if (bodyId === remote.id) return bodyId;
 
-  // The body and the props disagree: the server has normalized the name, or the
-  // body describes something else. Prefer the object at the configured ID.
+  // Without the body, only `Location` can reveal a normalized name.
+  const linkedId = loss ? parseOwnId(remote, location) : undefined;
+  const returnedId = linkedId ?? bodyId;
+  if (returnedId === remote.id) return returnedId;
+
+  // The response and the props disagree: the server has normalized the name, or
+  // the response describes something else. Prefer the object at the configured ID.
   const serverObject = await remote.find().catch(() => null);
-  return serverObject ? remote.extractId(serverObject) : bodyId;
+  return serverObject ? remote.extractId(serverObject) : returnedId;
+}
+
+/** Returns the ID in a URL, with only the parents taken from the props. */
+function parseOwnId(remote: Remote, url: URL | undefined): string | undefined {
+  const { layout, parameters } = remote;
+  const parents = layout.parents.map((name) => [name, parameters[name]]);
+
+  return parseIdFromUrl(remote, url, Object.fromEntries(parents));
 }
 
 /**
@@ -192,7 +210,7 @@ function containsId(
  * Compares the API's object with the scalar props that both it and the
  * configuration set. Returns `"unknown"` if there are none.
  */
-function compareWithProps(
+export function compareWithProps(
   remote: Remote,
   object: unknown,
 ): "equal" | "different" | "unknown" {

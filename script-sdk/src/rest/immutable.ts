@@ -20,20 +20,27 @@ import { extractProps } from "./conversion.ts";
 import { isChosenByServer } from "./fields.ts";
 import type { Layout } from "./layout.ts";
 import type { Remote } from "./remote.ts";
+import {
+  ensureNoReplacement,
+  hasUnknownValue,
+  REPLACE_ADVICE,
+  warnAboutStoredOnly,
+} from "./replacement.ts";
+
+const RESTORE_HINT = `hint: restore the previous value, or ${REPLACE_ADVICE}`;
 
 /**
- * Fails the plan for a changed `createOnly` prop, unless the object is replaced
- * anyway.
+ * Warns about each changed `createOnly` prop, unless the object is replaced
+ * anyway. An error would also block an explicit replacement and a destroy,
+ * because both plan an update first.
  */
-export function ensurePlannable(
+export function warnAboutCreateOnlyProps(
   layout: Layout,
   plannedProps: PlainObject,
   storedProps: PlainObject,
-  { unknownPaths }: PlanContext,
+  context: PlanContext,
 ): void {
-  // An empty path means that all props are unknown.
-  const isUnknown = (name: string): boolean =>
-    unknownPaths.some((path) => path.length === 0 || path[0] === name);
+  const isUnknown = (name: string): boolean => hasUnknownValue(context, name);
   const isChanged = (name: string): boolean =>
     hasChanged(layout.props.child(name), storedProps[name], plannedProps[name]);
 
@@ -42,10 +49,15 @@ export function ensurePlannable(
   );
   if (mayBeReplaced) return;
 
-  const changedName = layout.createOnly.find((name) =>
-    !isUnknown(name) && isChanged(name)
-  );
-  if (changedName) throw createImmutablePropError(changedName);
+  for (const name of layout.createOnly) {
+    if (isUnknown(name) || !isChanged(name)) continue;
+
+    context.warn(
+      "The value cannot be changed",
+      `The API sets \`${name}\` only when it creates the object, so an update in place would fail.\n\n${RESTORE_HINT}`,
+      ["props", name],
+    );
+  }
 }
 
 /**
@@ -71,6 +83,8 @@ export async function ensureUpdatable(
     const isAdded = storedProps[name] == null && plannedProps[name] != null;
     if (isAdded) await checkAddedProp(remote, name, plannedProps[name]);
   }
+
+  await ensureNoReplacement(remote, storedProps);
 }
 
 /** Throws if a prop that only a replacement can change has a new value. */
@@ -87,7 +101,7 @@ function ensureFixedPropsUnchanged(
 
     if (!layout.isSameValue(name, storedProps[name], plannedProps[name])) {
       throw new Error(
-        `\`${name}\` cannot be updated in place\nhint: replace the resource`,
+        `\`${name}\` cannot be updated in place\nhint: ${REPLACE_ADVICE}`,
       );
     }
   }
@@ -96,6 +110,7 @@ function ensureFixedPropsUnchanged(
 /** Whether a readable prop can only change through a replacement. */
 function isFixed(layout: Layout, name: string): boolean {
   if (layout.props.child(name).is("x-unreadable")) return false;
+  if (layout.replaceOnChangeProps.includes(name)) return false;
   if (layout.id.names.includes(name)) return true;
 
   return layout.definition.update === false && layout.requiresReplacement(name);
@@ -112,13 +127,12 @@ async function checkAddedProp(
   value: unknown,
 ): Promise<void> {
   if (remote.layout.props.child(name).is("x-unreadable")) {
-    remote.context.warn(
-      "The value was only stored",
-      `\`${name}\` takes effect only when the object is created.`,
-      ["props", name],
-    );
+    warnAboutStoredOnly(remote, name);
     return;
   }
+
+  // Without a read there is no import, so the prop was really unset.
+  if (!remote.layout.canRead) throw createImmutablePropError(name);
 
   const object = await remote.find();
   if (!object) return;
@@ -154,8 +168,6 @@ function createImmutablePropError(name: string): DiagnosticsError {
   return DiagnosticsError.at(
     ["props", name],
     "The value cannot be changed",
-    `The API sets \`${name}\` only when it creates the object.\n\n` +
-      "hint: restore the previous value. To delete the object and create a new one whenever the value changes, " +
-      'mark the prop with "x-replaces" in the script',
+    `The API sets \`${name}\` only when it creates the object, so nothing was updated.\n\n${RESTORE_HINT}`,
   );
 }

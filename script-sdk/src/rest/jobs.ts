@@ -9,7 +9,7 @@ import { describeRequest, RestError } from "./error.ts";
 import type { Json, RestResponse } from "./options.ts";
 import { isWebPage } from "./reason.ts";
 import type { Remote } from "./remote.ts";
-import { matchPath, trimPath } from "./template.ts";
+import { matchPath, type Parameters, trimPath } from "./template.ts";
 
 /** The headers that can hold a job's URL, in order of precedence. */
 const JOB_HEADERS = ["operation-location", "azure-asyncoperation", "location"];
@@ -60,11 +60,12 @@ export function getHeaderUrl(
 
 /**
  * Returns the ID in a URL that matches the object's path, or else the path of
- * an item in its collection. Known parts of the ID take precedence.
+ * an item in its collection. `knownParts` take precedence over the URL's.
  */
 export function parseIdFromUrl(
   remote: Remote,
   url: URL | undefined,
+  knownParts: Parameters = remote.parameters,
 ): string | undefined {
   if (!url) return undefined;
 
@@ -74,7 +75,11 @@ export function parseIdFromUrl(
     matchPath(itemPath, url);
   if (!urlParameters) return undefined;
 
-  return id.formatIfComplete({ ...urlParameters, ...remote.parameters });
+  return id.formatIfComplete({
+    ...remote.parameters,
+    ...urlParameters,
+    ...knownParts,
+  });
 }
 
 /**

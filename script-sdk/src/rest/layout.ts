@@ -5,10 +5,11 @@
  */
 
 import { exportWithFixes, type Fixes } from "../fixes.ts";
-import type { Direction } from "../json_schema.ts";
+import type { Direction, JsonObject } from "../json_schema.ts";
 import type { SafeParseSchema, Schema } from "../schema.ts";
 import { SchemaCursor } from "../schema_cursor.ts";
-import { getChild, isSameJson } from "../values.ts";
+import { SchemaFunctions } from "../schema_functions.ts";
+import { getChild, isSameJson, toRecord } from "../values.ts";
 import { omitUndefined } from "../wire.ts";
 import type { ListOptions, RestDefinition, StepOptions } from "./definition.ts";
 import type { Json } from "./options.ts";
@@ -35,6 +36,9 @@ const DEFAULT_METHODS = {
   delete: "DELETE",
 };
 
+/** The values of `read` that are not a method or a path. */
+const READ_KEYWORDS = ["collection", "exists"];
+
 /**
  * The last segment of a path, such as `/{id}` in `/users/{id}/?v=2`. Captures
  * the trailing slash and the query.
@@ -52,6 +56,8 @@ export class Layout {
   /** The placeholders of the collection. They identify the object's parents. */
   readonly parents: string[];
   readonly id: IdTemplate;
+  /** The functions that the keywords of `props` refer to. */
+  readonly functions: SchemaFunctions = new SchemaFunctions();
   #props: SchemaCursor | undefined;
   #state: SchemaCursor | undefined;
 
@@ -77,16 +83,56 @@ export class Layout {
 
   /** The schema of the props, which is exported on first use. */
   get props(): SchemaCursor {
+    if (this.#props) return this.#props;
+
     const { props, fixes } = this.definition;
-    this.#props ??= createCursor(props, "input", fixes);
+    const schema = exportSchema(props, "input", fixes, this.functions);
+    this.markUnreadableProps(schema);
+
+    this.#props = SchemaCursor.of(schema);
     return this.#props;
   }
 
   /** The schema of the outputs, which is exported on first use. */
   get state(): SchemaCursor {
+    if (this.#state) return this.#state;
+
     const { state, fixes } = this.definition;
-    this.#state ??= createCursor(state, "output", fixes);
+    const schema = exportSchema(state, "output", fixes);
+    this.markUnreadableOutputs(schema);
+    this.markUnreadableOutputs(getChild(schema?.properties, "sensitive"));
+
+    this.#state = SchemaCursor.of(schema);
     return this.#state;
+  }
+
+  /** Whether a read can tell if the object exists. */
+  get canRead(): boolean {
+    return this.definition.read !== false;
+  }
+
+  /** Whether a read returns the object's fields. */
+  get readsFields(): boolean {
+    return this.canRead && this.definition.read !== "exists";
+  }
+
+  /** Marks the props that a read of only the status cannot return. */
+  markUnreadableProps(schema: unknown): void {
+    // Without any read there is no import, so the state has every prop.
+    if (this.definition.read !== "exists") return;
+
+    const isUnreadable = (name: string): boolean =>
+      name !== "writeOnly" && !this.id.names.includes(name);
+    markProperties(schema, "x-unreadable", isUnreadable);
+  }
+
+  /** Marks the outputs that only the response to a write can supply. */
+  markUnreadableOutputs(schema: unknown): void {
+    if (this.readsFields) return;
+
+    const isUnreadable = (name: string): boolean =>
+      name !== "sensitive" && !this.id.names.includes(name);
+    markProperties(schema, "x-unreadable", isUnreadable);
   }
 
   /** The stored props, without the group of write-only ones. */
@@ -114,6 +160,24 @@ export class Layout {
   get createOnly(): string[] {
     const names = this.definition.createOnly ?? [];
     return names.filter((name) => !this.requiresReplacement(name));
+  }
+
+  /** Whether only a changed configuration replaces the object, and no drift. */
+  get replacesOnChange(): boolean {
+    const { update, replaceOnChange } = this.definition;
+    return update === false && replaceOnChange === true;
+  }
+
+  /** The props that the `replaceOnChange` option applies to. */
+  get replaceOnChangeProps(): string[] {
+    if (!this.replacesOnChange) return [];
+
+    const { createOnly } = this;
+    return this.propNames.filter((name) => {
+      if (this.requiresReplacement(name)) return false;
+      if (createOnly.includes(name)) return false;
+      return this.isWritten(name) || this.id.names.includes(name);
+    });
   }
 
   /** The request that lists the collection. */
@@ -148,18 +212,25 @@ export class Layout {
     return { ...options, method, path: options.path ?? defaultPath };
   }
 
-  /** Whether changing a prop needs a new object. */
+  /** Whether any difference in a prop, including drift, needs a new object. */
   requiresReplacement(name: string): boolean {
-    const { update, fields, createOnly } = this.definition;
+    const { update, createOnly } = this.definition;
     if (this.props.child(name).is("x-replaces")) return true;
 
     // A change to a `createOnly` prop is refused instead.
     if (createOnly?.includes(name)) return false;
+
+    // A parent is taken from the ID, so it cannot drift.
+    if (this.replacesOnChange) return this.parents.includes(name);
     if (this.id.names.includes(name)) return true;
 
     // Without an update, only a prop that is never sent can change in place.
-    const isSent = getChild(fields?.[name], "write") !== false;
-    return update === false && isSent;
+    return update === false && this.isWritten(name);
+  }
+
+  /** Whether `fields` lets a prop appear in the body of a request. */
+  isWritten(name: string): boolean {
+    return getChild(this.definition.fields?.[name], "write") !== false;
   }
 
   /**
@@ -195,6 +266,20 @@ export class Layout {
       return value.toLowerCase();
     }
     return value;
+  }
+}
+
+/** Sets a keyword on the properties of `schema` that `predicate` accepts. */
+export function markProperties(
+  schema: unknown,
+  keyword: string,
+  predicate: (name: string) => boolean,
+): void {
+  const properties = toRecord(getChild(schema, "properties"));
+
+  for (const [name, property] of Object.entries(properties)) {
+    if (!predicate(name)) continue;
+    properties[name] = { ...toRecord(property), [keyword]: true };
   }
 }
 
@@ -246,7 +331,8 @@ function mergeCreateOnly(
   storedNames: string[],
 ): string[] {
   // The author may have removed a prop since the fix was stored.
-  const propNames = createCursor(definition.props, "input").fields;
+  const schema = exportSchema(definition.props, "input");
+  const propNames = SchemaCursor.of(schema).fields;
   const addedNames = storedNames.filter((name) => propNames.includes(name));
 
   const declaredNames = definition.createOnly ?? [];
@@ -265,8 +351,7 @@ function parseStepOptions(
   if (typeof step === "object") return step;
   if (typeof step !== "string") return {};
 
-  // This keyword selects a search of the collection, not a method or a path.
-  if (name === "read" && step === "collection") return {};
+  if (name === "read" && READ_KEYWORDS.includes(step)) return {};
 
   const endpoint = parseEndpoint(step);
   if (!endpoint) {
@@ -287,20 +372,21 @@ function parseEndpoint(text: string): Partial<Endpoint> | undefined {
 }
 
 /**
- * Converts a schema to JSON Schema, applies `fixes`, and returns a cursor at
- * its root. Throws if the schema's library cannot export JSON Schema.
+ * Converts a schema to JSON Schema, and applies `fixes`. Throws if the schema's
+ * library cannot export JSON Schema.
  */
-function createCursor(
+function exportSchema(
   schema: Schema | undefined,
   direction: Direction,
   fixes?: Fixes,
-): SchemaCursor {
-  const exported = exportWithFixes(schema, direction, fixes);
+  functions?: SchemaFunctions,
+): JsonObject | undefined {
+  const exported = exportWithFixes(schema, direction, fixes, functions);
   if (schema && !exported) {
     throw new Error(
       "A REST resource needs a schema library that exports JSON Schema",
     );
   }
 
-  return SchemaCursor.of(exported);
+  return exported;
 }

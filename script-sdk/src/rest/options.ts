@@ -23,8 +23,8 @@ export interface RestOptions {
    * The URL that paths are appended to. Only its origin receives credentials.
    */
   baseUrl: string;
-  /** The credentials. An empty one is an error. */
-  auth?: Auth;
+  /** The credentials, which are all sent. An empty one is an error. */
+  auth?: Auth | Auth[];
   /** Headers for every request to the API's origin. */
   headers?: Record<string, string>;
   /** A private authority's or a self-signed certificate, in PEM format. */
@@ -107,6 +107,12 @@ export interface Paging {
   query?: Query;
 }
 
+/**
+ * The format of a form. With `form` and `multipart`, an array repeats its name
+ * and an object is JSON. `form-brackets` nests names, as in `a[b][0]=1`.
+ */
+export type Encoding = "form" | "form-brackets" | "multipart";
+
 /** Options for one request. */
 export interface RequestOptions {
   /** Parameters to add to the URL. */
@@ -115,6 +121,8 @@ export interface RequestOptions {
   headers?: Record<string, string>;
   /** Sent as JSON, unless it is `URLSearchParams` or a `Uint8Array`. */
   body?: unknown;
+  /** Sends an object as a form instead of JSON. */
+  encoding?: Encoding;
   /**
    * Whether repeating the request is harmless. Defaults to `false` for POST and
    * PATCH.

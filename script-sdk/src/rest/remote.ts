@@ -8,17 +8,20 @@ import type { CallContext } from "../context.ts";
 import { isRecord } from "../diagnostics.ts";
 import { normalizeId } from "../object_id.ts";
 import type { PlainObject } from "../provider.ts";
-import { getField, isEmpty, toRecord } from "../values.ts";
+import { getField, isEmpty, setField, toRecord } from "../values.ts";
 import {
   addSecrets,
+  type Api,
   createListing,
+  ensureFromApi,
   getSecrets,
   type RestClient,
   verifyCredentials,
+  withoutVerifyPath,
 } from "./client.ts";
 import { IncompleteListing } from "./completeness.ts";
-import type { StepRequest } from "./definition.ts";
-import { RestError } from "./error.ts";
+import type { StepOptions, StepRequest } from "./definition.ts";
+import { acceptInvalidText, RestError } from "./error.ts";
 import { Fields } from "./fields.ts";
 import type { Layout, StepName } from "./layout.ts";
 import type { Index, SharedListings } from "./listings.ts";
@@ -32,7 +35,7 @@ import { expand, type Parameters } from "./template.ts";
  * How often a search lists the collection if the listing is incomplete. A
  * concurrent change can move an item to a page that has already been read.
  */
-const LISTING_ATTEMPTS = 3;
+export const LISTING_ATTEMPTS = 3;
 
 /** The result of a step, which is a create, a read, an update or a delete. */
 export interface StepResult {
@@ -87,6 +90,13 @@ export class Remote {
     return this.layout.definition.unwrap ?? this.api.options.unwrap;
   }
 
+  /** Returns the field in which the responses to a step wrap the object. */
+  #getWrapper(
+    { unwrap }: Pick<StepOptions<Json>, "unwrap">,
+  ): string | undefined {
+    return unwrap === false ? undefined : unwrap ?? this.wrapper;
+  }
+
   /**
    * How long reads may lag behind a write, if the resource or the API sets it.
    */
@@ -133,17 +143,15 @@ export class Remote {
   async #send(name: StepName, input: StepInput): Promise<StepResult> {
     const step = this.layout.getStep(name);
     const headers = new Headers({ ...input.headers, ...step.headers });
-    if (step.mergePatch && !headers.has("content-type")) {
+    const isJsonPatch = step.mergePatch && step.encoding === undefined;
+    if (isJsonPatch && !headers.has("content-type")) {
       headers.set("content-type", "application/merge-patch+json");
     }
 
     const path = expand(step.path, this.parameters);
-    const body = step.body
-      ? await step.body(this.#createStepRequest(input))
-      : input.body;
-
-    const response = await this.api.request(step.method, path, {
-      body,
+    const request = this.api.request(step.method, path, {
+      body: await this.#createBody(step, input),
+      encoding: step.encoding,
       headers: Object.fromEntries(headers),
       // The response is the only record of a new object's ID.
       abortable: name !== "create",
@@ -151,9 +159,25 @@ export class Remote {
       followSeeOther: name === "read",
     });
 
+    // No value from the response to a delete is stored.
+    const response = name === "delete"
+      ? await request.catch(acceptInvalidText)
+      : await request;
+
     // Only a missing object is `null`, so a `null` body must not look like one.
-    const object = getField(response.body, this.wrapper) ?? undefined;
+    const object = getField(response.body, this.#getWrapper(step)) ?? undefined;
     return { object, response };
+  }
+
+  /** Returns the body of a step's request, if it has one. */
+  async #createBody(
+    step: StepOptions<Json>,
+    input: StepInput,
+  ): Promise<unknown> {
+    if (step.body === false) return undefined;
+    if (!step.body) return input.body;
+
+    return await step.body(this.#createStepRequest(input));
   }
 
   /** Like `run`, but the object is `null` if it is missing. */
@@ -176,7 +200,11 @@ export class Remote {
 
   /** Like `find`, but also returns the response. */
   async read(): Promise<StepResult & { object: PlainObject | null }> {
-    if (this.layout.definition.read === "collection") {
+    const { read } = this.layout.definition;
+    if (read === false) throw new Error("The resource has no `read`");
+    if (read === "exists") return { object: await this.#readStatus() };
+
+    if (read === "collection") {
       const object = await this.api.unlessMissing(this.#search());
       return { object };
     }
@@ -193,7 +221,35 @@ export class Remote {
       );
     }
 
-    return { object: this.#isDeleted(object) ? null : object, response };
+    return { object: this.isDeleted(object) ? null : object, response };
+  }
+
+  /**
+   * Requests the object's path for its status. Returns an object with only the
+   * parts of the ID, or `null` if it is missing.
+   */
+  async #readStatus(): Promise<PlainObject | null> {
+    const path = expand(this.layout.definition.path, this.parameters);
+    const request = this.api.request("GET", path).catch(acceptInvalidText);
+
+    const response = await this.api.unlessMissing(request);
+    if (!response) return null;
+
+    ensureFromApi(response);
+    return this.idFields;
+  }
+
+  /** An object in the API's format that holds only the parts of the ID. */
+  get idFields(): PlainObject {
+    const object: PlainObject = {};
+    for (const name of this.layout.id.names) {
+      setField(
+        object,
+        this.fields.getMapping(name).read,
+        this.parameters[name],
+      );
+    }
+    return object;
   }
 
   /**
@@ -260,7 +316,8 @@ export class Remote {
   async #createListing(): Promise<Listing> {
     const { paging: pagingOptions = this.api.options.paging } =
       this.layout.definition;
-    const { method, path, headers, body: createBody } = this.layout.listStep;
+    const { listStep } = this.layout;
+    const { method, path, headers, encoding, body: createBody } = listStep;
 
     const collectionPath = expand(path, this.parameters);
     const body = await createBody?.(this.#createStepRequest({}));
@@ -268,10 +325,11 @@ export class Remote {
       method,
       headers,
       body,
+      encoding,
       paging: { style: "link", ...pagingOptions },
     });
 
-    return { ...listing, unwrap: this.wrapper };
+    return { ...listing, unwrap: this.#getWrapper(listStep) };
   }
 
   /** Returns the ID of an item of the collection. */
@@ -292,7 +350,7 @@ export class Remote {
       if (name === lastName) value ??= normalizeId(item);
 
       if (value === undefined) {
-        const apiName = this.fields.getMapping(name).read;
+        const apiName = this.fields.describe(name);
         throw new Error(
           `An item of the collection has no field "${apiName}" for the ID\nhint: set \`fields.${name}\``,
         );
@@ -371,7 +429,7 @@ export class Remote {
    * Whether an object that the API still returns is marked as deleted. Uses the
    * definition's `isDeleted`, or else looks for `deleted: true`.
    */
-  #isDeleted(object: PlainObject): boolean {
+  isDeleted(object: PlainObject): boolean {
     const { definition, propNames, state } = this.layout;
     const isDeleted = definition.isDeleted?.(object);
     if (isDeleted != null) return isDeleted;
@@ -390,7 +448,7 @@ export class Remote {
   ): AsyncGenerator<[string, PlainObject]> {
     for await (const item of this.items({ provesAbsence })) {
       const object = toRecord(item);
-      if (this.#isDeleted(object)) continue;
+      if (this.isDeleted(object)) continue;
 
       const parameters = this.#getItemParameters(item);
       yield [this.layout.toComparableId(parameters), object];
@@ -429,6 +487,18 @@ export class Remote {
     });
     return null;
   }
+}
+
+/** Returns the client for one call. A definition's `verifyPath` hides the API's. */
+export function createClient(
+  api: Api,
+  { definition }: Layout,
+  context: CallContext,
+): RestClient {
+  const client = api(context);
+  if (definition.verifyPath === undefined) return client;
+
+  return withoutVerifyPath(client, context.signal);
 }
 
 /** Returns the props that can fill a placeholder, as strings. */

@@ -22,11 +22,18 @@ import { createObject } from "./create.ts";
 import type { RestDefinition } from "./definition.ts";
 import { deleteObject } from "./delete.ts";
 import { describeResource } from "./describe.ts";
-import { ensurePlannable } from "./immutable.ts";
+import { CharsetError } from "./error.ts";
+import { warnAboutCreateOnlyProps } from "./immutable.ts";
 import { type AnyDefinition, Layout } from "./layout.ts";
 import { SharedListings } from "./listings.ts";
-import { Remote } from "./remote.ts";
+import { createClient, Remote } from "./remote.ts";
+import {
+  plansReplacement,
+  refreshProps,
+  warnAboutDrift,
+} from "./replacement.ts";
 import { updateObject } from "./update.ts";
+import { verifyAbsence } from "./verification.ts";
 
 /** The setting in which `denobridge check` passes the fixes that it tries. */
 const TRIAL_SETTING = "denobridgeTrialFixes";
@@ -38,6 +45,7 @@ interface SharedState {
   definition: AnyDefinition;
   /** Replaced when `denobridge check` passes fixes to try. */
   layout: Layout;
+  listings: SharedListings;
   /** Whether `denobridge check` is running the script. */
   isTrial?: boolean;
 }
@@ -66,7 +74,8 @@ export class RestResource<TProps extends Schema, TState = void>
     // The schemas check the values at run time, so the types can be erased.
     const anyDefinition = definition as unknown as AnyDefinition;
     const layout = new Layout(anyDefinition);
-    const shared = { api, definition: anyDefinition, layout };
+    const listings = new SharedListings();
+    const shared = { api, definition: anyDefinition, layout, listings };
 
     const { props, state } = anyDefinition;
     const list = createListSchema(layout.parents);
@@ -77,7 +86,7 @@ export class RestResource<TProps extends Schema, TState = void>
       props,
       state,
       createRestMethods(shared),
-      getFixes,
+      { getFixes, acceptsNewEnumValues: true },
     );
 
     super(methods, { ...definition, schema: { props, state, list } });
@@ -132,36 +141,53 @@ function createListSchema(parents: string[]): JsonSchema {
   return { type: "object", properties, required: parents };
 }
 
+/** Creates the `Remote` for one call, with the current layout. */
+function createRemote(
+  { api, layout }: SharedState,
+  context: CallContext,
+  props: PlainObject | null,
+  id?: string,
+): Remote {
+  const client = createClient(api, layout, context);
+  return new Remote(layout, client, context, props, id);
+}
+
 /** Creates the resource methods that send the requests of a definition. */
 function createRestMethods(shared: SharedState): AnyResource {
   const { definition } = shared;
-  const listings = new SharedListings();
-
-  /** Creates the `Remote` for one call, with the current layout. */
-  function createRemote(
-    context: CallContext,
-    props: PlainObject | null,
-    id?: string,
-  ): Remote {
-    return new Remote(shared.layout, shared.api(context), context, props, id);
-  }
 
   const methods: AnyResource = {
-    create: (props, context) =>
-      createObject(createRemote(context, props), context),
-    read: (id, props, context) =>
-      readObject(createRemote(context, props, id), listings, context),
+    async create(props, context) {
+      const planned = createRemote(shared, context, props);
+      const { id, object, state } = await createObject(planned, context);
+
+      // Pulumi does not refresh by default, so report a difference now.
+      if (!shared.isTrial && isRecord(object)) {
+        await warnAboutDrift(planned.withId(id), object);
+      }
+      return { id, state };
+    },
     update: (id, nextProps, currentProps, state, context) =>
-      updateObject(createRemote(context, nextProps, id), currentProps, state),
-    delete: (id, props, _state, context) =>
-      deleteObject(createRemote(context, props, id)),
+      updateObject(
+        createRemote(shared, context, nextProps, id),
+        currentProps,
+        state,
+      ),
     migrateState: definition.migrateState?.bind(definition),
     modifyPlan: createModifyPlan(shared),
   };
 
+  if (definition.read !== false) {
+    methods.read = (id, props, context) =>
+      readObject(shared, createRemote(shared, context, props, id), context);
+  }
+  if (definition.delete !== false) {
+    methods.delete = (id, props, _state, context) =>
+      deleteObject(createRemote(shared, context, props, id));
+  }
   if (isListable(definition)) {
     methods.list = (parents, { limit }, context) =>
-      listObjects(createRemote(context, parents), limit);
+      listObjects(createRemote(shared, context, parents), limit);
   }
 
   return methods;
@@ -169,7 +195,7 @@ function createRestMethods(shared: SharedState): AnyResource {
 
 /**
  * Creates a `modifyPlan` method that calls the definition's own, and then
- * checks that a planned update can be applied in place.
+ * checks whether a planned update can be applied in place.
  */
 function createModifyPlan(shared: SharedState): AnyResource["modifyPlan"] {
   return async (id, planType, nextProps, currentProps, state, context) => {
@@ -185,42 +211,76 @@ function createModifyPlan(shared: SharedState): AnyResource["modifyPlan"] {
     const isUpdate = planType === "update" && !changes?.requiresReplacement;
     if (!isUpdate || !nextProps || !currentProps) return changes;
 
-    // `denobridge check` needs to see the plans that would be refused.
-    if (shared.isTrial) return changes;
-
+    const { isTrial, layout } = shared;
     const plannedProps = changes?.modifiedProps ?? nextProps;
-    ensurePlannable(shared.layout, plannedProps, currentProps, context);
+    const change = { plannedProps, storedProps: currentProps };
+
+    // `denobridge check` reports these differences itself.
+    const planContext = isTrial ? { ...context, warn() {} } : context;
+
+    const connect = (): Remote =>
+      createRemote(shared, planContext, plannedProps, id!);
+    if (await plansReplacement(layout, change, planContext, connect)) {
+      return { ...changes, requiresReplacement: true };
+    }
+
+    warnAboutCreateOnlyProps(layout, plannedProps, currentProps, planContext);
     return changes;
   };
 }
 
-/** By default, only a path with a placeholder belongs to a collection. */
-function isListable({ list, path }: AnyDefinition): boolean {
-  if (list === undefined) return path.includes("{");
+/**
+ * By default, only a path with a placeholder belongs to a collection, and only
+ * objects that can be imported are listed.
+ */
+function isListable({ list, path, read }: AnyDefinition): boolean {
+  if (list === undefined) return path.includes("{") && read !== false;
   return list !== false;
 }
 
-/** Reads the object's props and outputs, from a shared listing if possible. */
+/** Reads the object's props and outputs. */
 async function readObject(
+  { isTrial, listings }: SharedState,
+  remote: Remote,
+  context: ReadContext<unknown>,
+): Promise<ReadResult<PlainObject, unknown>> {
+  const { revision, state } = context;
+
+  let object: PlainObject | null;
+  try {
+    object = await findObject(remote, listings, revision);
+  } catch (error) {
+    // One invalid byte must not make the object impossible to destroy.
+    if (!(error instanceof CharsetError) || !remote.props) throw error;
+
+    context.warn("The object was not refreshed", error.message);
+    return { props: remote.props, state };
+  }
+
+  if (!object) {
+    await verifyAbsence(remote);
+    return { exists: false };
+  }
+
+  // `denobridge check` needs the server's values to find their normalization.
+  const props = isTrial
+    ? extractProps(remote, object)
+    : await refreshProps(remote, object);
+  return { props, state: extractOutputs(remote, [object], [], state) };
+}
+
+/** Finds the object, in a shared listing if possible. */
+function findObject(
   remote: Remote,
   listings: SharedListings,
-  { revision, state }: ReadContext<unknown>,
-): Promise<ReadResult<PlainObject, unknown>> {
-  const readsCollection = remote.layout.definition.read === "collection";
-
+  revision: string | undefined,
+): Promise<PlainObject | null> {
   // The revision changes with every write. Without one, a listing may be stale.
-  const sharesListing = readsCollection && revision !== undefined;
-  if (sharesListing) listings.setRevision(revision);
+  const readsCollection = remote.layout.definition.read === "collection";
+  if (!readsCollection || revision === undefined) return remote.find();
 
-  const object = sharesListing
-    ? await remote.findListed(listings)
-    : await remote.find();
-  if (!object) return { exists: false };
-
-  return {
-    props: extractProps(remote, object),
-    state: extractOutputs(remote, [object], [], state),
-  };
+  listings.setRevision(revision);
+  return remote.findListed(listings);
 }
 
 /**
@@ -240,6 +300,10 @@ async function listObjects(
     });
     if (objects.length === limit) break;
   }
+
+  // A wrong base URL returns the status of an empty collection too.
+  const { emptyListStatus } = remote.layout.definition;
+  if (objects.length === 0 && emptyListStatus) await verifyAbsence(remote);
 
   return objects;
 }

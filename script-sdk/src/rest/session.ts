@@ -4,10 +4,11 @@
  * @module
  */
 
-import { jsonReplacer, reviveExactInteger } from "../json_rpc.ts";
+import { reviveExactInteger } from "../json_rpc.ts";
 import { ensureArray } from "../values.ts";
 import { type BasicAuth, Credentials } from "./auth.ts";
-import { describeRequest, RestError } from "./error.ts";
+import { encodeBody } from "./encoding.ts";
+import { CharsetError, describeRequest, RestError } from "./error.ts";
 import type {
   Json,
   Query,
@@ -16,10 +17,17 @@ import type {
   RestResponse,
   RetryOptions,
 } from "./options.ts";
+import {
+  getUncertainWrite,
+  markUncertain,
+  mayFollowChange,
+  type UncertainWrite,
+} from "./outcome.ts";
 import { isWebPage } from "./reason.ts";
 import { collectSecrets, redact } from "./secrets.ts";
 import {
   getNetworkReason,
+  type Head,
   LimitError,
   type Message,
   type Reply,
@@ -76,6 +84,23 @@ const TOKEN_TIMEOUT = 120_000;
 /** A request that received no complete response. */
 class NetworkError extends Error {
   override name = "NetworkError";
+  readonly #reason: string;
+
+  /** `request` describes the request, such as `GET https://…`. */
+  constructor(request: string, reason: string) {
+    super(`${request} failed: ${reason}`);
+    this.#reason = reason;
+  }
+
+  /** Whether the server's certificate was rejected. */
+  get isCertificateError(): boolean {
+    return CERTIFICATE_ERROR.test(this.#reason);
+  }
+
+  /** Whether the request failed before the server could receive it. */
+  get neverConnected(): boolean {
+    return CONNECT_ERROR.test(this.#reason) || this.isCertificateError;
+  }
 }
 
 /** A request with its credentials. */
@@ -237,20 +262,28 @@ export class Session {
     // also interrupts the one in progress.
     if (options.abortable !== false) message.signal = signal;
 
-    for (let attempt = 1;; attempt++) {
-      signal?.throwIfAborted();
+    let uncertainWrite: UncertainWrite | undefined;
+    try {
+      for (let attempt = 1;; attempt++) {
+        signal?.throwIfAborted();
 
-      try {
-        return await this.#sendWithRedirects(message, signal);
-      } catch (error) {
-        if (attempt >= attempts) throw error;
-        if (!this.#mayRetry(error, { isIdempotent })) throw error;
+        try {
+          return await this.#sendWithRedirects(message, signal);
+        } catch (error) {
+          uncertainWrite ??= getUncertainWrite(error);
+          if (attempt >= attempts) throw error;
+          if (!this.#mayRetry(error, { isIdempotent })) throw error;
 
-        const delay = getRetryDelay(error, attempt, retry);
-        if (delay === undefined) throw error;
+          const delay = getRetryDelay(error, attempt, retry);
+          if (delay === undefined) throw error;
 
-        await sleep(delay, signal);
+          await sleep(delay, signal);
+        }
       }
+    } catch (error) {
+      // An earlier attempt may have succeeded, however the last one ended.
+      if (uncertainWrite) markUncertain(error, uncertainWrite);
+      throw error;
     }
   }
 
@@ -275,10 +308,9 @@ export class Session {
     if (!(error instanceof NetworkError)) return false;
 
     // The server would present the same certificate again.
-    if (CERTIFICATE_ERROR.test(error.message)) return false;
+    if (error.isCertificateError) return false;
 
-    const neverConnected = CONNECT_ERROR.test(error.message);
-    return isIdempotent || neverConnected;
+    return isIdempotent || error.neverConnected;
   }
 
   /** Sends a request and follows its redirects. Throws for an error status. */
@@ -301,14 +333,19 @@ export class Session {
         url: message.url,
         redirected,
       };
-      if (isSuccessful(message, reply)) return response;
+      if (isSuccessful(message, reply)) {
+        ensureValidText(message, reply, response);
+        return response;
+      }
 
       const next = redirects < MAX_REDIRECTS
         ? createRedirectMessage(message, reply)
         : undefined;
       if (!next) {
         const secrets = [...this.secrets, ...message.secrets];
-        throw new RestError(message.method, response, secrets);
+        const error = new RestError(message.method, response, secrets);
+        recordLoss(error, message, reply);
+        throw error;
       }
       message = next;
     }
@@ -338,18 +375,19 @@ export class Session {
     message: Message,
     signal?: AbortSignal,
   ): Promise<{ reply: Reply; discardToken?: () => void }> {
+    let authenticated: AuthenticatedMessage;
     try {
-      const authenticated = await this.#authenticate(message, signal);
-      const reply = await this.#send(authenticated.message, signal);
-      return { reply, discardToken: authenticated.discardToken };
+      authenticated = await this.#authenticate(message, signal);
     } catch (error) {
-      // A `TypeError` can include a secret, so it is replaced. `Headers` quotes
-      // an invalid value, and `#send` does not redact after a cancellation.
-      if (error instanceof TypeError) {
-        throw new TypeError("A header or credential has invalid characters");
-      }
-      throw error;
+      if (signal?.aborted) throw signal.reason;
+      if (!(error instanceof TypeError)) throw error;
+
+      // `Headers` quotes an invalid value, which may be a secret.
+      throw new TypeError("A header or credential has invalid characters");
     }
+
+    const reply = await this.#send(authenticated.message);
+    return { reply, discardToken: authenticated.discardToken };
   }
 
   /**
@@ -379,25 +417,72 @@ export class Session {
     return { message: { ...message, url, headers }, discardToken };
   }
 
-  /** Sends a request once, and adds its method and URL to a transport error. */
-  async #send(message: Message, signal?: AbortSignal): Promise<Reply> {
+  /** Sends a request once. Records a failure that may follow a change. */
+  async #send(message: Message): Promise<Reply> {
+    let head: Head | undefined;
+
     try {
-      return await this.#transport.send(message);
-    } catch (error) {
-      // A cancellation or a missing Deno permission is not a network error.
-      if (signal?.aborted) throw error;
-      if (PERMISSION_ERRORS.includes((error as Error).name)) throw error;
+      return await this.#transport.send(message, (received) => head = received);
+    } catch (cause) {
+      // A missing Deno permission is not a network error.
+      if (PERMISSION_ERRORS.includes((cause as Error).name)) throw cause;
 
-      const request = describeRequest(message.method, message.url);
-      if (error instanceof LimitError) {
-        throw new LimitError(`${request} ${error.message}`);
-      }
-
-      const reason = getNetworkReason(error).replace(FETCH_ERROR_PREFIX, "");
-      throw new NetworkError(
-        `${request} failed: ${redact(reason, this.secrets)}`,
-      );
+      const error = this.#explainFailure(message, cause);
+      const wasSent = !(error instanceof NetworkError && error.neverConnected);
+      if (wasSent) recordLoss(error, message, head);
+      throw error;
     }
+  }
+
+  /** Adds a request's method and URL to an error of the transport. */
+  #explainFailure(message: Message, error: unknown): unknown {
+    // The transport's own error may repeat the URL, which can hold a token.
+    if (message.signal?.aborted) return message.signal.reason;
+
+    const request = describeRequest(message.method, message.url);
+    if (error instanceof LimitError) {
+      return new LimitError(`${request} ${error.message}`);
+    }
+
+    const reason = getNetworkReason(error).replace(FETCH_ERROR_PREFIX, "");
+    return new NetworkError(request, redact(reason, this.secrets));
+  }
+}
+
+/** Throws if the body of a successful response has invalid bytes. */
+function ensureValidText(
+  message: Message,
+  reply: Reply,
+  response: RestResponse,
+): void {
+  const { violatedCharset } = reply;
+  if (violatedCharset === undefined) return;
+
+  const error = new CharsetError(message.method, response, violatedCharset);
+  recordLoss(error, message, reply);
+  throw error;
+}
+
+/**
+ * Records that a write may have taken effect although it failed with `error`,
+ * unless the `head` of its response shows that the server refused it.
+ */
+function recordLoss(error: unknown, message: Message, head?: Head): void {
+  if (READ_METHODS.includes(message.method)) return;
+
+  if (head && isSuccessful(message, head)) {
+    const { status, headers } = head;
+    const { url } = message;
+    const response = {
+      status,
+      headers,
+      body: undefined,
+      url,
+      redirected: false,
+    };
+    markUncertain(error, { response });
+  } else if (!head || mayFollowChange(head.status)) {
+    markUncertain(error, {});
   }
 }
 
@@ -500,7 +585,7 @@ function isIdempotentByDefault({ method, headers }: Message): boolean {
  */
 function isSuccessful(
   { method }: Message,
-  { status, headers }: Reply,
+  { status, headers }: Head,
 ): boolean {
   if (status >= 200 && status < 300) return true;
 
@@ -537,33 +622,6 @@ function createRedirectMessage(
 function getLastSegment({ pathname }: URL): string | undefined {
   const segments = pathname.toLowerCase().split("/");
   return segments.findLast((segment) => segment !== "");
-}
-
-/**
- * Serializes the body of a request as bytes, a form or JSON. Returns it with
- * the request's headers, to which it adds any missing `Content-Type`.
- */
-function encodeBody(
-  options: RequestOptions,
-  jsonContentType = "application/json",
-): Pick<Message, "headers" | "body"> {
-  const headers = new Headers(options.headers);
-  if (options.body === undefined) return { headers };
-
-  let contentType = jsonContentType;
-  let body: Message["body"];
-  if (options.body instanceof Uint8Array) {
-    contentType = "application/octet-stream";
-    body = new Uint8Array(options.body);
-  } else if (options.body instanceof URLSearchParams) {
-    contentType = "application/x-www-form-urlencoded";
-    body = options.body.toString();
-  } else {
-    body = JSON.stringify(options.body, jsonReplacer);
-  }
-
-  if (!headers.has("content-type")) headers.set("content-type", contentType);
-  return { headers, body };
 }
 
 /**

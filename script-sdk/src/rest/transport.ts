@@ -4,6 +4,8 @@
  * @module
  */
 
+import { type DecodedText, decodeText } from "./charset.ts";
+
 /** A longer delay would make a timer fire at once. */
 const MAX_TIMER_DELAY = 2 ** 31 - 1;
 
@@ -20,12 +22,17 @@ export interface Message {
   secrets: string[];
 }
 
-/** A complete response. */
-export interface Reply {
+/** The part of a response that precedes its body. */
+export interface Head {
   status: number;
   headers: Headers;
-  text: string;
 }
+
+/** A complete response. */
+export interface Reply extends Head, DecodedText {}
+
+/** Receives the head of a response, whose body may still fail to arrive. */
+type HeadListener = (head: Head) => void;
 
 /** A request that exceeded a limit. Repeating it would not help. */
 export class LimitError extends Error {}
@@ -60,7 +67,7 @@ export class Transport {
    * Sends a request without following redirects. Throws a `LimitError` if it
    * times out or its response is too large.
    */
-  async send(message: Message): Promise<Reply> {
+  async send(message: Message, onHead: HeadListener): Promise<Reply> {
     const { signal, timeout } = message;
     const timeoutController = new AbortController();
     const delay = Math.min(timeout, MAX_TIMER_DELAY);
@@ -70,7 +77,8 @@ export class Transport {
       const combinedSignal = signal
         ? AbortSignal.any([signal, timeoutController.signal])
         : timeoutController.signal;
-      return await this.#sendWithFetch({ ...message, signal: combinedSignal });
+      const limited = { ...message, signal: combinedSignal };
+      return await this.#sendWithFetch(limited, onHead);
     } catch (error) {
       if (!timeoutController.signal.aborted) throw error;
 
@@ -83,10 +91,12 @@ export class Transport {
     }
   }
 
-  /** Decodes a body. Throws a {@linkcode LimitError} if it is too large. */
-  async #readText(chunks: AsyncIterable<Uint8Array> | null): Promise<string> {
-    const decoder = new TextDecoder();
-    let text = "";
+  /** Reads a body. Throws a {@linkcode LimitError} if it is too large. */
+  async #readBody(
+    head: Head,
+    chunks: AsyncIterable<Uint8Array> | null,
+  ): Promise<Reply> {
+    const received: Uint8Array[] = [];
     let size = 0;
 
     for await (const chunk of chunks ?? []) {
@@ -96,19 +106,21 @@ export class Transport {
           `returned more than ${this.#maxBytes} bytes\nhint: raise the API's \`maxResponseBytes\``,
         );
       }
-      text += decoder.decode(chunk, { stream: true });
+      received.push(chunk);
     }
-    return text + decoder.decode();
+
+    const bytes = concatenate(received, size);
+    return { ...head, ...decodeText(bytes, head.headers) };
   }
 
   /**
    * Sends a request with `fetch`. If `fetch` rejects a self-signed certificate,
    * uses Node for this request and all later ones to the same origin.
    */
-  async #sendWithFetch(message: Message): Promise<Reply> {
+  async #sendWithFetch(message: Message, onHead: HeadListener): Promise<Reply> {
     const { url, ...init } = message;
     if (this.#selfSignedOrigins.has(url.origin)) {
-      return await this.#sendWithNode(message);
+      return await this.#sendWithNode(message, onHead);
     }
 
     try {
@@ -117,14 +129,15 @@ export class Transport {
         redirect: "manual",
         client: this.#client,
       });
-      const text = await this.#readText(response.body);
-      return { status: response.status, headers: response.headers, text };
+      const head = { status: response.status, headers: response.headers };
+      onHead(head);
+      return await this.#readBody(head, response.body);
     } catch (error) {
       // Node can only accept the server's certificate if it is configured.
       if (!this.#certificate || !isSelfSignedError(error)) throw error;
 
       this.#selfSignedOrigins.add(url.origin);
-      return await this.#sendWithNode(message);
+      return await this.#sendWithNode(message, onHead);
     }
   }
 
@@ -134,6 +147,7 @@ export class Transport {
    */
   async #sendWithNode(
     { method, url, headers, body, signal }: Message,
+    onHead: HeadListener,
   ): Promise<Reply> {
     const { request } = await import("node:https");
 
@@ -149,11 +163,9 @@ export class Transport {
     const { promise, resolve, reject } = Promise.withResolvers<Reply>();
     const outgoing = request(url, options, (response) => {
       const status = response.statusCode!;
-      const responseHeaders = toHeaders(response.headers);
-      this.#readText(response).then(
-        (text) => resolve({ status, headers: responseHeaders, text }),
-        reject,
-      );
+      const head = { status, headers: toHeaders(response.headers) };
+      onHead(head);
+      this.#readBody(head, response).then(resolve, reject);
     });
     outgoing.on("error", reject);
     outgoing.end(body);
@@ -168,6 +180,19 @@ export class Transport {
  */
 function isSelfSignedError(error: unknown): boolean {
   return getNetworkReason(error).includes("CaUsedAsEndEntity");
+}
+
+/** Joins chunks that have `size` bytes in total. */
+function concatenate(chunks: Uint8Array[], size: number): Uint8Array {
+  const bytes = new Uint8Array(size);
+
+  let offset = 0;
+  for (const chunk of chunks) {
+    bytes.set(chunk, offset);
+    offset += chunk.length;
+  }
+
+  return bytes;
 }
 
 /** Converts Node's response headers. Repeated values are joined by commas. */

@@ -4,8 +4,11 @@
  * @module
  */
 
+import { isRecord } from "../diagnostics.ts";
 import type { PlainObject } from "../provider.ts";
+import type { SchemaCursor } from "../schema_cursor.ts";
 import { getMessage } from "../thrown.ts";
+import { collectKeys, getChild, isEmpty, toRecord } from "../values.ts";
 import { addSecrets } from "./client.ts";
 import {
   findIgnoredProps,
@@ -16,10 +19,11 @@ import {
 } from "./confirmation.ts";
 import { createRequestBody, extractOutputs } from "./conversion.ts";
 import { RestError } from "./error.ts";
-import { applyMergePatch, findMask, omitsServerValue } from "./fields.ts";
+import { omitsServerValue } from "./fields.ts";
 import { ensureUpdatable } from "./immutable.ts";
 import { awaitJob, hasUnobservedJob, isDeferred } from "./jobs.ts";
 import type { Layout } from "./layout.ts";
+import { createMergedBody } from "./merge.ts";
 import type { RestResponse } from "./options.ts";
 import type { Remote, StepResult } from "./remote.ts";
 import { collectSecrets } from "./secrets.ts";
@@ -43,9 +47,11 @@ export async function updateObject(
   addSecrets(remote.api, collectSecrets(currentProps, propsSchema));
   await ensureUpdatable(remote, currentProps);
 
-  // Without a request, the outputs stay. A `null` state means there are none.
-  if (definition.update === false) return currentState ?? undefined;
+  if (definition.update === false) {
+    return await keepOutputs(remote, currentState);
+  }
 
+  warnAboutPatchedNulls(remote, currentProps);
   await remote.lock();
   const updated = await sendUpdate(remote, currentProps);
   const job = await awaitJob(remote, updated.response);
@@ -56,7 +62,7 @@ export async function updateObject(
 
   // The ID in the response of a job may be that of the job.
   if (!jobStatus.hasJob) {
-    await undoChangedId(remote, updated.object, currentProps);
+    await ensureIdUnchanged(remote, updated.object, currentProps);
   }
 
   if (definition.ready) await waitUntilReady(remote, jobStatus);
@@ -76,6 +82,62 @@ export async function updateObject(
   const readyObject = await ensureReady(remote, confirmedObject, jobStatus);
   const sources = [readyObject, ...responses];
   return extractOutputs(remote, sources, responses, currentState);
+}
+
+/**
+ * Returns the outputs for an update without a request. Reads them if a failed
+ * create has stored none, because Pulumi retries such a create as an update.
+ */
+async function keepOutputs(remote: Remote, state: unknown): Promise<unknown> {
+  const { canRead, definition } = remote.layout;
+  const hasOutputs = Object.values(toRecord(state)).some((value) =>
+    !isEmpty(value)
+  );
+
+  // A `null` state means that there are no outputs.
+  if (hasOutputs || !definition.state || !canRead) return state ?? undefined;
+
+  const object = await waitUntilReady(remote, {
+    hasJob: false,
+    isPending: false,
+  });
+  return extractOutputs(remote, [object], [], state);
+}
+
+/** Warns about new nulls in maps, which a merge patch removes instead of storing. */
+function warnAboutPatchedNulls(
+  { context, layout, props }: Remote,
+  currentProps: PlainObject,
+): void {
+  if (!layout.getStep("update").mergePatch) return;
+
+  for (const name of layout.propNames) {
+    const schema = layout.props.child(name);
+    if (!addsNullEntry(schema, currentProps[name], props?.[name])) continue;
+
+    context.warn(
+      "The update cannot store a null",
+      `The API takes a null inside \`${name}\` as the removal of its key.\n\nhint: remove that key from the configuration`,
+      ["props", name],
+    );
+  }
+}
+
+/** Whether an undeclared key, at any depth outside of arrays, becomes `null`. */
+function addsNullEntry(
+  schema: SchemaCursor,
+  before: unknown,
+  after: unknown,
+): boolean {
+  if (!isRecord(after)) return false;
+
+  return collectKeys(after).some((key) => {
+    const previous = getChild(before, key);
+    if (after[key] !== null) {
+      return addsNullEntry(schema.child(key), previous, after[key]);
+    }
+    return previous !== null && !schema.fields.includes(key);
+  });
 }
 
 /** Returns `lastRead` if it is ready, and otherwise waits for the object. */
@@ -155,6 +217,7 @@ async function sendUpdateAfterRead(
  */
 function wouldResetServerValues({ layout, props }: Remote): boolean {
   if (typeof layout.definition.update === "function") return false;
+  if (!layout.readsFields) return false;
 
   const { method } = layout.getStep("update");
   return method === "PUT" && omitsServerValue(layout.props, props);
@@ -183,60 +246,6 @@ function createPreconditionHeaders(
 }
 
 /**
- * Applies `changes` to the API's object, to send it back as a whole. Throws if
- * the result would overwrite a secret with a mask such as `****`.
- */
-function createMergedBody(
-  remote: Remote,
-  object: PlainObject,
-  changes: PlainObject,
-): unknown {
-  const step = remote.layout.getStep("update");
-  const removals = createRemovalPatch(remote);
-  const readableFields = applyMergePatch(object, removals);
-  const body = applyMergePatch(readableFields, changes);
-
-  // A custom body decides for itself which fields to send.
-  const maskPath = step.body ? undefined : findMask(body, remote.props);
-  if (maskPath !== undefined) {
-    throw new Error(
-      `The API returned the field "${maskPath}" as a mask, which the update would write back\n` +
-        "hint: declare it as a prop with `x-unreadable`, or set `update.body`",
-    );
-  }
-  if (step.method !== "PATCH") return body;
-
-  // Merging has dropped the null fields, but a PATCH needs them to clear values.
-  const nullEntries = Object.entries(changes).filter(([, value]) =>
-    value === null
-  );
-  const clearedFields = Object.fromEntries(nullEntries);
-  return { ...body as PlainObject, ...clearedFields };
-}
-
-/**
- * Returns a merge patch that removes the write-only and unreadable props. The
- * API may return a mask or a hash for them, which must not be written back.
- */
-function createRemovalPatch({ layout, fields }: Remote): PlainObject {
-  const removals: PlainObject = {};
-
-  const writeOnlySchema = layout.props.child("writeOnly");
-  for (const name of writeOnlySchema.fields) {
-    fields.write(removals, name, writeOnlySchema.child(name), { value: null });
-  }
-
-  for (const name of layout.propNames) {
-    const schema = layout.props.child(name);
-    if (schema.is("x-unreadable")) {
-      fields.write(removals, name, schema, { value: null });
-    }
-  }
-
-  return removals;
-}
-
-/**
  * Warns if the server has ignored a change or reported an error, and throws if
  * it did both. Returns the object if it could be read.
  */
@@ -246,8 +255,13 @@ async function confirmUpdate(
   updated: StepResult,
   jobStatus: JobStatus,
 ): Promise<PlainObject | null> {
-  const { context } = remote;
+  const { context, layout } = remote;
   const failure = remote.findFailure(updated);
+  if (!layout.readsFields) {
+    if (failure) throw new Error(`The update failed: ${failure}`);
+    return null;
+  }
+
   const object = await readUpdated(remote, currentProps, jobStatus);
   const ignoredNames = object
     ? findIgnoredProps(remote, currentProps, object)
@@ -298,34 +312,21 @@ async function readUpdated(
 }
 
 /**
- * Reverts an update that has changed the object's ID, and throws. An ID cannot
- * change in the state, so the object would be lost.
+ * Throws if an update has changed the object's ID, after trying to undo the
+ * update. An ID cannot change in the state, so the object would be lost.
  */
-async function undoChangedId(
+async function ensureIdUnchanged(
   remote: Remote,
   updatedObject: unknown,
   currentProps: PlainObject,
 ): Promise<void> {
-  const { id, propNames } = remote.layout;
-  const returnedId = remote.extractId(updatedObject) ?? remote.id;
+  const newId = await findChangedId(remote, updatedObject);
+  if (newId === undefined) return;
 
-  // Updating `renamed` restores the previous props at the new ID.
-  const renamed = remote.withId(returnedId, currentProps);
-
-  // Only compare the parts that the server assigns, not those from the props.
-  const serverParts = id.names.filter((name) => !propNames.includes(name));
-  const isIdChanged = serverParts.some((name) =>
-    renamed.parameters[name] !== remote.parameters[name]
-  );
-  if (!isIdChanged) return;
-
-  // If the old ID still works, the response has described a job instead.
-  const original = await remote.find();
-  if (original) return;
-
+  // Restore the previous props at the new ID.
   let outcome = "so it was undone";
   try {
-    await sendUpdate(renamed, remote.props);
+    await sendUpdate(remote.withId(newId, currentProps), remote.props);
   } catch (error) {
     const { message } = error as Error;
     outcome =
@@ -333,7 +334,27 @@ async function undoChangedId(
   }
 
   throw new Error(
-    `The update changed the ID to "${renamed.id}", ${outcome}\n` +
+    `The update changed the ID to "${newId}", ${outcome}\n` +
       "hint: use an ID that never changes, or mark the prop with `x-replaces`",
   );
+}
+
+/** Returns the ID that an update has moved the object to, if any. */
+async function findChangedId(
+  remote: Remote,
+  updatedObject: unknown,
+): Promise<string | undefined> {
+  const { canRead, id, propNames } = remote.layout;
+  const returned = remote.withId(remote.extractId(updatedObject) ?? remote.id);
+
+  // Only compare the parts that the server assigns, not those from the props.
+  const serverParts = id.names.filter((name) => !propNames.includes(name));
+  const isIdChanged = serverParts.some((name) =>
+    returned.parameters[name] !== remote.parameters[name]
+  );
+  if (!isIdChanged || !canRead) return undefined;
+
+  // If the old ID still works, the response has described a job instead.
+  const original = await remote.find();
+  return original ? undefined : returned.id;
 }

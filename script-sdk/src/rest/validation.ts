@@ -10,8 +10,11 @@ import {
   formatUnknownOption,
 } from "../known_options.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
+import { ensureArray } from "../values.ts";
+import { validateEncoding } from "./encoding.ts";
 import type { AnyDefinition, Layout } from "./layout.ts";
 import type { Paging, RestOptions } from "./options.ts";
+import { getPlaceholders } from "./template.ts";
 
 const API_OPTIONS: (keyof RestOptions)[] = [
   "auth",
@@ -32,6 +35,7 @@ const API_OPTIONS: (keyof RestOptions)[] = [
 const AUTH_OPTIONS = [
   "clientId",
   "clientSecret",
+  "cookie",
   "credentialsInBody",
   "header",
   "parameters",
@@ -79,6 +83,7 @@ const RESOURCE_OPTIONS: (keyof AnyDefinition)[] = [
   "props",
   "read",
   "ready",
+  "replaceOnChange",
   "state",
   "stateVersion",
   "unique",
@@ -86,8 +91,16 @@ const RESOURCE_OPTIONS: (keyof AnyDefinition)[] = [
   "update",
   "updateAfterCreate",
   "updateOnly",
+  "verifyPath",
 ];
-const STEP_OPTIONS = ["body", "headers", "method", "path"];
+const STEP_OPTIONS = [
+  "body",
+  "encoding",
+  "headers",
+  "method",
+  "path",
+  "unwrap",
+];
 const UPDATE_OPTIONS = [...STEP_OPTIONS, "ifMatch", "merge", "mergePatch"];
 const FIELD_OPTIONS = ["decode", "encode", "name", "read", "write"];
 const JOB_OPTIONS = ["interval", "isDone", "result", "timeout", "url"];
@@ -99,7 +112,9 @@ const MAX_DEPTH = 4;
 export function getApiWarnings(options: RestOptions): string[] {
   const optionPaths = [
     ...findUnknownOptions(options, API_OPTIONS),
-    ...findUnknownOptions(options.auth, AUTH_OPTIONS, "auth."),
+    ...ensureArray(options.auth).flatMap((auth) =>
+      findUnknownOptions(auth, AUTH_OPTIONS, "auth.")
+    ),
     ...findUnknownOptions(options.retry, RETRY_OPTIONS, "retry."),
     ...findUnknownOptions(options.paging, PAGING_OPTIONS, "paging."),
   ];
@@ -110,13 +125,27 @@ export function getApiWarnings(options: RestOptions): string[] {
 }
 
 /** Returns warnings about the parts of a definition that have no effect. */
-export function getDefinitionWarnings({ definition, props }: Layout): string[] {
+export function getDefinitionWarnings(layout: Layout): string[] {
+  const { definition, props } = layout;
   const optionPaths = findUnknownDefinitionOptions(definition);
   const warnings = optionPaths.map(formatUnknownOption);
 
   const hasCreateFunction = typeof definition.create === "function";
   if (definition.exists !== undefined && hasCreateFunction) {
     warnings.push("`exists` applies only to the errors of a `create` function");
+  }
+
+  if (definition.replaceOnChange && !layout.replacesOnChange) {
+    warnings.push("`replaceOnChange` has no effect without `update: false`");
+  }
+
+  for (const step of ["create", "update"] as const) {
+    for (const name of findUnsentProps(layout, step)) {
+      warnings.push(
+        `the ${step} never sends \`${name}\`, because it has \`body: false\`\n` +
+          `hint: add {${name}} to its path, or set \`fields.${name}.write\` to false`,
+      );
+    }
   }
 
   for (const path of findLooseObjects(props, ["props"])) {
@@ -127,6 +156,29 @@ export function getDefinitionWarnings({ definition, props }: Layout): string[] {
   }
 
   return warnings;
+}
+
+/** Returns the props that a step should send, but cannot without a body. */
+function findUnsentProps(layout: Layout, step: "create" | "update"): string[] {
+  const { definition, propNames, props } = layout;
+  const { body, path } = layout.getStep(step);
+  if (body !== false) return [];
+
+  const isLeftToOtherStep = (name: string): boolean => {
+    if (step === "create") {
+      return Boolean(
+        definition.updateAfterCreate || definition.updateOnly?.includes(name),
+      );
+    }
+    return layout.requiresReplacement(name) || layout.createOnly.includes(name);
+  };
+
+  const pathNames = getPlaceholders(path);
+  const names = [...propNames, ...props.child("writeOnly").fields];
+  return names.filter((name) =>
+    layout.isWritten(name) && !pathNames.includes(name) &&
+    !isLeftToOtherStep(name)
+  );
 }
 
 /** Returns the paths of the unknown options in a definition, at any depth. */
@@ -183,8 +235,11 @@ export function validateDefinition(layout: Layout): void {
 
   // Resolving a step throws if its method or path is invalid.
   for (const name of ["create", "read", "update", "delete"] as const) {
-    layout.getStep(name);
+    validateEncoding(layout.getStep(name).encoding);
   }
+  validateEncoding(layout.listStep.encoding);
+  validateVerifyPath(layout);
+  validateReadOptions(layout);
 
   const undeclaredParent = layout.parents.find((name) =>
     !propNames.includes(name)
@@ -201,6 +256,35 @@ export function validateDefinition(layout: Layout): void {
   if (definition.update === false && props.fields.includes("writeOnly")) {
     throw new Error(
       'A write-only prop needs an update\nhint: mark it "x-sensitive" and "x-unreadable" instead',
+    );
+  }
+}
+
+/** Throws if `verifyPath` has a placeholder, and so depends on an object. */
+export function validateVerifyPath({ definition }: Layout): void {
+  const { verifyPath = "" } = definition;
+  if (getPlaceholders(verifyPath).length === 0) return;
+
+  throw new Error(
+    "`verifyPath` cannot have a placeholder\nhint: use a top-level collection",
+  );
+}
+
+/** Throws if an option needs the object's fields, but no read returns them. */
+function validateReadOptions(layout: Layout): void {
+  if (layout.readsFields) return;
+
+  const { read, ready, isDeleted } = layout.definition;
+  const { merge } = layout.getStep("update");
+
+  const options = { "update.merge": merge, ready, isDeleted };
+  for (const [name, value] of Object.entries(options)) {
+    if (!value) continue;
+
+    throw new Error(
+      `\`${name}\` needs the object's fields, which \`read: ${
+        JSON.stringify(read)
+      }\` does not return`,
     );
   }
 }

@@ -7,17 +7,11 @@
  */
 
 import { isRecord } from "../diagnostics.ts";
+import { areEqualByRule } from "../equality.ts";
 import type { PlainObject } from "../provider.ts";
 import { SchemaCursor } from "../schema_cursor.ts";
-import { collectKeys, getChild, isEmpty, toCanonicalJson } from "../values.ts";
+import { collectKeys, getChild, isEmpty } from "../values.ts";
 import { isSameOnWire } from "./call.ts";
-
-/** Converts the strings that an `x-equality` rule equates to one value. */
-const NORMAL_FORMS: Record<string, (text: string) => unknown> = {
-  "case-insensitive": (text) => text.toLowerCase(),
-  json: (text) => toCanonicalJson(JSON.parse(text)),
-  timestamp: (text) => new Date(text).toISOString(),
-};
 
 /** A value that differs from the expected one. */
 interface Difference {
@@ -350,19 +344,6 @@ function createComputedPropsOverlay(schemas: PlainObject): PlainObject {
 
   const properties = sharedNames.map((name) => [name, { "x-computed": true }]);
   return { properties: Object.fromEntries(properties) };
-}
-
-/** Whether two strings have the same normal form under an `x-equality` rule. */
-function areEqualByRule(rule: string, left: string, right: string): boolean {
-  const normalize = NORMAL_FORMS[rule];
-  if (normalize === undefined) return false;
-
-  try {
-    return normalize(left) === normalize(right);
-  } catch {
-    // One of the strings is not valid JSON, or not a timestamp.
-    return false;
-  }
 }
 
 /**

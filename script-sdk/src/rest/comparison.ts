@@ -1,0 +1,156 @@
+/**
+ * Compares the values of a prop under the defaults and `x-equality` rules of
+ * its schema.
+ *
+ * @module
+ */
+
+import { isRecord } from "../diagnostics.ts";
+import { areEqualByRule } from "../equality.ts";
+import type { SchemaCursor } from "../schema_cursor.ts";
+import type { SchemaFunctions } from "../schema_functions.ts";
+import {
+  collectKeys,
+  getChild,
+  isContainer,
+  isEmpty,
+  isSameJson,
+} from "../values.ts";
+
+/** Two values at the same position. */
+export interface Pair {
+  schema: SchemaCursor;
+  expected: unknown;
+  actual: unknown;
+  /** Whether the values belong to a key that the schema does not declare. */
+  isMapEntry?: boolean;
+  /** The `x-equality` rules of the enclosing values. */
+  inheritedRules?: unknown[];
+}
+
+/** A comparison that skips some positions. */
+export class Comparison {
+  readonly #functions: SchemaFunctions;
+  readonly #isSkipped: (pair: Pair) => boolean;
+
+  /** `functions` holds the schema's equality functions. */
+  constructor(functions: SchemaFunctions, isSkipped: (pair: Pair) => boolean) {
+    this.#functions = functions;
+    this.#isSkipped = isSkipped;
+  }
+
+  /** Whether two values are equal at every position that is not skipped. */
+  async matches(pair: Pair): Promise<boolean> {
+    if (this.#isSkipped(pair)) return true;
+
+    const { schema, inheritedRules = [] } = pair;
+    const expected = pair.expected ?? schema.default ?? null;
+    const actual = pair.actual ?? schema.default ?? null;
+    if (isSameJson(expected, actual)) return true;
+
+    const ownRules = schema.getAll("x-equality");
+    if (isEmpty(expected) && isEmpty(actual)) {
+      if (ownRules.includes("empty-is-absent")) return true;
+    }
+
+    const rules = [...inheritedRules, ...ownRules];
+    const resolved = { schema, expected, actual, inheritedRules: rules };
+    if (await this.#matchesParts(resolved)) return true;
+
+    return await this.#matchesByFunction(resolved);
+  }
+
+  /** Compares two strings, two arrays or two objects. */
+  async #matchesParts(pair: Pair): Promise<boolean> {
+    const { schema, expected, actual, inheritedRules = [] } = pair;
+
+    if (typeof expected === "string" && typeof actual === "string") {
+      return inheritedRules.some((rule) =>
+        areEqualByRule(String(rule), expected, actual)
+      );
+    }
+
+    if (Array.isArray(expected) && Array.isArray(actual)) {
+      if (expected.length !== actual.length) return false;
+
+      const isUnordered = schema.getAll("x-equality").includes("unordered");
+      if (isUnordered) {
+        return await this.#matchesUnordered(pair, expected, actual);
+      }
+      return await this.#matchesChildren(pair);
+    }
+
+    const areObjects = isPlainObject(expected) && isPlainObject(actual);
+    return areObjects && await this.#matchesChildren(pair);
+  }
+
+  /** Compares fields by name, or elements by position. */
+  async #matchesChildren(pair: Pair): Promise<boolean> {
+    const { schema, expected, actual, inheritedRules } = pair;
+    const declaredNames = schema.fields;
+
+    for (const key of collectKeys(expected, actual)) {
+      const isEqual = await this.matches({
+        schema: schema.child(key),
+        expected: getChild(expected, key),
+        actual: getChild(actual, key),
+        isMapEntry: !declaredNames.includes(key),
+        inheritedRules,
+      });
+      if (!isEqual) return false;
+    }
+
+    return true;
+  }
+
+  /** Whether each expected element has a partner of its own, in any order. */
+  async #matchesUnordered(
+    { schema, inheritedRules }: Pair,
+    expectedItems: unknown[],
+    actualItems: unknown[],
+  ): Promise<boolean> {
+    const element = { schema: schema.child(0), inheritedRules };
+    const unmatched = new Set(actualItems.keys());
+
+    const takePartner = async (expected: unknown): Promise<boolean> => {
+      for (const index of unmatched) {
+        const actual = actualItems[index];
+        if (await this.matches({ ...element, expected, actual })) {
+          return unmatched.delete(index);
+        }
+      }
+      return false;
+    };
+
+    // An element that sets more fields has fewer partners, so it chooses first.
+    const bySize = expectedItems.toSorted((left, right) =>
+      collectKeys(right).length - collectKeys(left).length
+    );
+    for (const expected of bySize) {
+      if (!await takePartner(expected)) return false;
+    }
+    return true;
+  }
+
+  /** Whether one of the script's equality functions accepts two values. */
+  async #matchesByFunction(
+    { schema, expected, actual }: Pair,
+  ): Promise<boolean> {
+    if (expected === null || actual === null) return false;
+
+    // In a schema, an equality function is an object: `{ function: "0" }`.
+    const references = schema.getAll("x-equality").filter(isRecord);
+    const calls = references.map((reference) => ({
+      function: String(reference.function),
+      arguments: [expected, actual],
+    }));
+
+    const results = await this.#functions.evaluate(calls);
+    return results.includes(true);
+  }
+}
+
+/** Whether a value is an object whose fields are its whole content. */
+function isPlainObject(value: unknown): boolean {
+  return isRecord(value) && isContainer(value);
+}

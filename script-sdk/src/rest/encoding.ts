@@ -1,0 +1,141 @@
+/**
+ * Serializes the body of a request as JSON or as a form.
+ *
+ * @module
+ */
+
+import { isRecord } from "../diagnostics.ts";
+import { jsonReplacer } from "../json_rpc.ts";
+import { ensureArray, isContainer, isEmpty } from "../values.ts";
+import type { Encoding, RequestOptions } from "./options.ts";
+import type { Message } from "./transport.ts";
+
+/** The values of the `encoding` option. */
+const ENCODINGS: Encoding[] = ["form", "form-brackets", "multipart"];
+
+const FORM_TYPE = "application/x-www-form-urlencoded";
+
+/** The characters that would end the name of a part. */
+const NAME_DELIMITERS = /["\r\n]/g;
+
+/** The name and the value of a form's field. */
+type FormField = [name: string, value: unknown];
+
+/**
+ * Serializes the body of a request. Returns it with the request's headers, to
+ * which it adds any missing `Content-Type`.
+ */
+export function encodeBody(
+  { body, encoding, headers: ownHeaders }: RequestOptions,
+  jsonContentType = "application/json",
+): Pick<Message, "headers" | "body"> {
+  const headers = new Headers(ownHeaders);
+  if (body === undefined) return { headers };
+
+  const withType = (type: string, content: Message["body"]) => {
+    if (!headers.has("content-type")) headers.set("content-type", type);
+    return { headers, body: content };
+  };
+
+  if (body instanceof Uint8Array) {
+    return withType("application/octet-stream", new Uint8Array(body));
+  }
+  if (body instanceof URLSearchParams) {
+    return withType(FORM_TYPE, body.toString());
+  }
+  if (encoding === undefined) {
+    return withType(jsonContentType, JSON.stringify(body, jsonReplacer));
+  }
+
+  const fields = toFormFields(body, encoding);
+  if (encoding !== "multipart") {
+    return withType(FORM_TYPE, toUrlEncoded(fields));
+  }
+
+  // The type names the boundary, so a configured one cannot be used.
+  const boundary = crypto.randomUUID();
+  headers.set("content-type", `multipart/form-data; boundary=${boundary}`);
+  return { headers, body: toMultipart(fields, boundary) };
+}
+
+/** Throws unless `encoding` is absent or valid. */
+export function validateEncoding(encoding: Encoding | undefined): void {
+  if (encoding === undefined || ENCODINGS.includes(encoding)) return;
+
+  throw new Error(
+    `Invalid \`encoding\` "${encoding}": expected one of ${
+      ENCODINGS.join(", ")
+    }`,
+  );
+}
+
+/** Converts an object to the fields of a form. */
+function toFormFields(body: unknown, encoding: Encoding): FormField[] {
+  validateEncoding(encoding);
+  if (!isRecord(body)) throw new Error("The body of a form must be an object");
+
+  const flatten = encoding === "form-brackets" ? nestInBrackets : repeatName;
+  return Object.entries(body).flatMap(([name, value]) => flatten(name, value));
+}
+
+/** Returns one field for each element of an array, as in `a=1&a=2`. */
+function repeatName(name: string, value: unknown): FormField[] {
+  if (value === undefined) return [];
+
+  // An empty array still needs a field, or the server would keep its elements.
+  const items = ensureArray(toJsonValue(value));
+  if (items.length === 0) return [[name, null]];
+
+  return items.map((item) => [name, toJsonValue(item)]);
+}
+
+/** Returns one field for each nested scalar, as in `a[b][0]=1`. */
+function nestInBrackets(name: string, value: unknown): FormField[] {
+  if (value === undefined) return [];
+
+  const json = toJsonValue(value);
+  if (isEmpty(json)) return [[name, null]];
+  if (!isContainer(json)) return [[name, json]];
+
+  return Object.entries(json).flatMap(([key, child]) =>
+    nestInBrackets(`${name}[${key}]`, child)
+  );
+}
+
+/** Converts a `Date`, a `Set` or a `Map` to its equivalent in JSON. */
+function toJsonValue(value: unknown): unknown {
+  if (value instanceof Date) return value.toJSON();
+  return typeof value === "bigint" ? value : jsonReplacer("", value);
+}
+
+/** Formats the value of a field. A form represents `null` as no text. */
+function toText(value: unknown): string {
+  if (isContainer(value)) return JSON.stringify(value, jsonReplacer);
+  return String(value ?? "");
+}
+
+/** Serializes fields as `application/x-www-form-urlencoded`. */
+function toUrlEncoded(fields: FormField[]): string {
+  const entries = fields.map(([name, value]) => [name, toText(value)]);
+  return new URLSearchParams(entries).toString();
+}
+
+/**
+ * Serializes fields as `multipart/form-data`. `FormData` is not used, because
+ * it rewrites the line breaks in values.
+ */
+function toMultipart(fields: FormField[], boundary: string): string {
+  const lines: string[] = [];
+
+  for (const [name, value] of fields) {
+    const escapedName = name.replace(NAME_DELIMITERS, encodeURIComponent);
+    lines.push(`--${boundary}`);
+    lines.push(`Content-Disposition: form-data; name="${escapedName}"`);
+
+    if (isContainer(value)) lines.push("Content-Type: application/json");
+    lines.push("", toText(value));
+  }
+
+  lines.push(`--${boundary}--`, "");
+  return lines.join("\r\n");
+}

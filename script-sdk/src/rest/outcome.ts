@@ -1,0 +1,32 @@
+/**
+ * Records the errors of writes that the server may have carried out anyway.
+ *
+ * @module
+ */
+
+import { isRecord } from "../diagnostics.ts";
+import type { RestResponse } from "./options.ts";
+
+/** A write that failed, but may have taken effect. */
+export interface UncertainWrite {
+  /** A successful response, if only its body was lost. */
+  response?: RestResponse;
+}
+
+const writesByError = new WeakMap<object, UncertainWrite>();
+
+/** Whether the server may have carried out a write that got this status. */
+export function mayFollowChange(status: number): boolean {
+  // Status 501 means that the server does not implement the request.
+  return status >= 500 && status !== 501;
+}
+
+/** Records that the write which failed with `error` may have taken effect. */
+export function markUncertain(error: unknown, write: UncertainWrite): void {
+  if (isRecord(error)) writesByError.set(error, write);
+}
+
+/** Returns the write that failed with `error`, if it may have taken effect. */
+export function getUncertainWrite(error: unknown): UncertainWrite | undefined {
+  return isRecord(error) ? writesByError.get(error) : undefined;
+}

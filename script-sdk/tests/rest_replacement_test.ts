@@ -1,0 +1,174 @@
+// Props that an update cannot change: `createOnly` and `replaceOnChange`.
+import {
+  deepEqual,
+  doesNotMatch,
+  equal,
+  match,
+  rejects,
+} from "node:assert/strict";
+import { z } from "@zod/zod";
+import type { Json } from "../rest.ts";
+import { sequence, summaries, thing } from "./rest_support.ts";
+
+const DRIFT = "The server has a different value";
+const replaceOnChange = { update: false, replaceOnChange: true };
+
+const grantProps = z.object({
+  name: z.string(),
+  note: z.string().optional(),
+  admin: z.boolean().optional(),
+  tier: z.string().optional().meta({ "x-computed": true }),
+  pin: z.string().optional().meta({ "x-unreadable": true }),
+});
+const grant = { ...replaceOnChange, props: grantProps };
+
+Deno.test("a changed createOnly prop warns in the plan", async () => {
+  await using server = sequence(500);
+  const { plan, send, update } = thing(server, { createOnly: ["name"] });
+
+  const planned = await plan({ name: "a" }, { name: "b" });
+  deepEqual(summaries(planned), ["The value cannot be changed"]);
+  match(planned.diagnostics[0].detail, /-replace=ADDRESS.*pulumi up --replace/);
+
+  await rejects(update({ name: "a" }, { name: "b" }), /restore the previous/);
+  deepEqual(server.take(), []);
+
+  const { props } = await send("schema", {});
+  equal(props.properties.name["x-create-only"], true);
+});
+
+Deno.test("a refresh keeps the configured value and warns", async () => {
+  await using server = sequence({
+    id: 1,
+    name: "a",
+    admin: false,
+    tier: "gold",
+  });
+  const { create, read, refresh } = thing(server, grant);
+
+  // The response lacks `note`, which proves nothing about it.
+  const refreshed = await refresh({ name: "A", note: "n" });
+  deepEqual(refreshed.props, { name: "A", note: "n", tier: "gold" });
+  deepEqual(summaries(refreshed), [DRIFT]);
+  match(refreshed.diagnostics[0].detail, /has "a" for `name`/);
+
+  deepEqual(summaries(await create({ name: "A" })), [DRIFT]);
+  deepEqual(summaries(await refresh({ name: "a" })), []);
+  equal((await read("1")).props.name, "a");
+});
+
+Deno.test("equality rules prevent the drift warning", async () => {
+  await using server = sequence({ scopes: ["B", "a"], size: "01", key: "new" });
+  const props = z.object({
+    scopes: z.array(z.string()).meta({
+      "x-equality": ["unordered", "case-insensitive"],
+    }),
+    size: z.string().meta({
+      "x-equality": (a: string, b: string) => Number(a) === Number(b),
+    }),
+    key: z.string().meta({ "x-sensitive": true }),
+  });
+  const { refresh } = thing(server, { ...replaceOnChange, props });
+
+  const { diagnostics } = await refresh({
+    scopes: ["a", "b"],
+    size: "1",
+    key: "old",
+  });
+  deepEqual(diagnostics.map((it: Json) => it.propPath), [["props", "key"]]);
+  doesNotMatch(diagnostics[0].detail, /new/);
+});
+
+Deno.test("a refresh adds the nested values that the server chose", async () => {
+  await using server = sequence({ rules: [{ port: 1, id: "x", log: false }] });
+  const rule = z.object({
+    port: z.number(),
+    id: z.string().optional().meta({ "x-computed": true }),
+    log: z.boolean().optional(),
+  });
+  const props = z.object({ rules: z.array(rule) });
+  const { refresh } = thing(server, { ...replaceOnChange, props });
+
+  deepEqual(await refresh({ rules: [{ port: 1 }] }), {
+    props: { rules: [{ port: 1, id: "x" }] },
+  });
+});
+
+Deno.test("only a changed configuration replaces the object", async () => {
+  const cases: [
+    name: string,
+    stored: Json,
+    planned: Json,
+    onServer: Json,
+    replaces: boolean,
+  ][] = [
+    ["edit", {}, { name: "b" }, {}, true],
+    ["added", {}, { admin: true }, { admin: false }, true],
+    ["removed", { note: "n" }, {}, { note: "n" }, true],
+    ["removed, never returned", { note: "n" }, {}, {}, true],
+    ["removed on both sides", { note: "n" }, {}, { note: null }, false],
+    ["left to the server", { tier: "gold" }, {}, { tier: "gold" }, false],
+    ["drift", {}, {}, { name: "b" }, false],
+    ["corrected", {}, { name: "b" }, { name: "b" }, false],
+    ["corrected and edited", {}, { name: "b", note: "n" }, { name: "b" }, true],
+    ["unreadable, edited", { pin: "1" }, { pin: "2" }, { pin: "2" }, true],
+    ["unreadable, imported", {}, { pin: "2" }, {}, false],
+  ];
+
+  for (const [name, stored, planned, onServer, replaces] of cases) {
+    await using server = sequence({ name: "a", ...onServer });
+    const { plan, update } = thing(server, grant);
+    const change = [{ name: "a", ...stored }, {
+      name: "a",
+      ...planned,
+    }] as const;
+
+    const { requiresReplacement = false } = await plan(...change);
+    equal(requiresReplacement, replaces, name);
+
+    if (replaces) await rejects(update(...change), /needs a new object/);
+    else await update(...change);
+    deepEqual(server.take().filter((it) => !it.startsWith("GET")), []);
+  }
+});
+
+Deno.test("an unknown or a similar value replaces the object", async () => {
+  await using server = sequence({ name: "a" });
+  const { plan } = thing(server, grant);
+
+  const unknown = await plan({ name: "a" }, { name: null }, [[
+    "nextProps",
+    "name",
+  ]]);
+  equal(unknown.requiresReplacement, true);
+
+  const similar = await plan({ name: "a" }, { name: "A" });
+  equal(similar.requiresReplacement, true);
+  deepEqual(summaries(similar), ["A similar value replaces the object"]);
+});
+
+Deno.test("a normalized ID can be corrected in place", async () => {
+  await using server = sequence({ name: "web" });
+  const { send } = thing(server, {
+    ...replaceOnChange,
+    path: "/things/{name}",
+  });
+  const change = {
+    id: "web",
+    currentProps: { name: "Web" },
+    nextProps: { name: "web" },
+  };
+
+  deepEqual(await send("modifyPlan", { planType: "update", ...change }), {
+    noChanges: true,
+  });
+  deepEqual(summaries(await send("update", change)), []);
+});
+
+Deno.test("a trial sees the server's values", async () => {
+  await using server = sequence({ name: "a" });
+  const { refresh, send } = thing(server, grant);
+
+  await send("configure", { config: { denobridgeTrialFixes: "{}" } });
+  deepEqual(await refresh({ name: "A" }), { props: { name: "a" } });
+});

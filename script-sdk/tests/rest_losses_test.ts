@@ -195,10 +195,15 @@ Deno.test("the description offers paths to verify with", async () => {
       "schema",
       {},
     );
-    const { hasVerifyPath, verifyCandidates } =
-      schema.props["x-component"].rest;
-    deepEqual([hasVerifyPath, verifyCandidates], [false, expected]);
+    const { verifyPath, verifyCandidates } = schema.props["x-component"].rest;
+    deepEqual([verifyPath, verifyCandidates], [undefined, expected]);
   }
+
+  const schema = await thing(server, {}, { verifyPath: "/me" }).send(
+    "schema",
+    {},
+  );
+  equal(schema.props["x-component"].rest.verifyPath, "/me");
 });
 
 Deno.test("a response is decoded in its declared charset", async () => {

@@ -84,23 +84,10 @@ function getRestFacts(
     createOnly: layout.createOnly,
     updateMethod,
     updateDropsFields,
-    replaceOnChange: layout.replacesOnChange,
-    readsExistenceOnly: definition.read === "exists",
-    hasVerifyPath: hasVerifyPath(layout, options),
-    verifyCandidates: getVerifyCandidates(layout),
+    replacesOnChange: layout.replacesOnChange,
+    readsStatusOnly: definition.read === "exists",
+    verifyPath: definition.verifyPath ?? options?.verifyPath,
+    // Unknown options may have a `verifyPath`, which a stored one would hide.
+    verifyCandidates: options ? getVerifyCandidates(layout) : undefined,
   };
-}
-
-/**
- * Whether the resource or its API has a `verifyPath`. Returns `undefined` if
- * that depends on API options that are unknown without settings.
- */
-function hasVerifyPath(
-  { definition }: Layout,
-  options: RestOptions | undefined,
-): boolean | undefined {
-  if (definition.verifyPath !== undefined) return true;
-  if (options === undefined) return undefined;
-
-  return options.verifyPath !== undefined;
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use denobridge_core::Provider;
 use denobridge_core::schema::{Block, Schema};
 use denobridge_framework::ProviderBuilder;
-use denobridge_sdk_gen::{ComponentKind, native};
+use denobridge_sdk_gen::{ComponentKind, Edition, native};
 
 use super::bundled_deno::BundledDeno;
 use super::component::{
@@ -20,7 +20,7 @@ use super::names::snake_case;
 use super::permissions::PermissionGrant;
 use super::provider_config::ProviderConfig;
 use super::schema::{SchemaLocation, markdown_description, without_computed};
-use super::{Kind, ProviderError, ScriptPackage, deprecation_message};
+use super::{Kind, ProviderError, ScriptPackage, deprecation_message, edition};
 use crate::generic::sensitive_fields::SensitiveFields;
 use crate::generic::{GenericOptions, ScriptFunction};
 
@@ -47,8 +47,9 @@ pub fn provider(package: &ScriptPackage, options: GenericOptions) -> Result<Arc<
             async move { configuration.configure(&runtime, &context) }
         });
 
+    let edition = edition::of_package(package);
     let mut typed =
-        TypedProviderBuilder { package, prefix: &prefix, functions, names: NameRegistry::default(), builder };
+        TypedProviderBuilder { package, prefix: &prefix, edition, functions, names: NameRegistry::default(), builder };
     for script in &package.scripts {
         typed = typed.with_script(script)?;
     }
@@ -127,6 +128,7 @@ impl<'p> NameRegistry<'p> {
 struct TypedProviderBuilder<'p> {
     package: &'p ScriptPackage,
     prefix: &'p str,
+    edition: Edition,
     functions: SharedScriptFunction,
     names: NameRegistry<'p>,
     builder: ProviderBuilder,
@@ -168,8 +170,14 @@ impl<'p> TypedProviderBuilder<'p> {
     fn with_functions(mut self, script: &'p PackageScript) -> Result<Self, ProviderError> {
         for (name, declaration) in &script.description.functions {
             let scripts = Arc::clone(&self.functions);
-            let (name, function) =
-                TypedFunction::from_description(&script.file, &script.location, name, declaration, scripts)?;
+            let (name, function) = TypedFunction::from_description(
+                &script.file,
+                &script.location,
+                name,
+                declaration,
+                scripts,
+                self.edition,
+            )?;
 
             self.names.register(ComponentKind::Function, &name, &script.file)?;
             self.builder = self.builder.function(name, Box::new(function));
@@ -195,6 +203,7 @@ impl<'p> TypedProviderBuilder<'p> {
 
         let schemas = ComponentSchemas {
             file: &script.file,
+            edition: self.edition,
             name,
             props: ("props", description.props.as_ref()),
             write_only: if is_resource { description.write_only_props.as_ref() } else { None },
@@ -233,6 +242,7 @@ impl<'p> TypedProviderBuilder<'p> {
         let props = ("list", Some(list));
         let schemas = ComponentSchemas {
             file: &script.file,
+            edition: self.edition,
             name: &name,
             props,
             write_only: None,
@@ -270,9 +280,10 @@ fn resource_description(script: &PackageScript) -> Option<String> {
     if !notes.is_empty() {
         paragraphs.push(notes.join(" "));
     }
-    if facts.is_unverified() {
-        paragraphs.push("**Unverified:** this resource has not passed `denobridge check --probe`.".to_owned());
+    if facts.rest.as_ref().is_some_and(|rest| rest.replaces_on_change) {
+        paragraphs.push("A changed configuration replaces the object.".to_owned());
     }
+    paragraphs.extend(facts.verification().note());
     if let Some(format) = facts.import_id {
         paragraphs.push(format!("Import ID: `{format}`"));
     }

@@ -20,12 +20,13 @@ use super::folder::PackageRoot;
 use super::hints::{PackageHints, rewrite_setting_names};
 use super::names::camel_case;
 use super::permissions::{PermissionGrant, covers_entry, effective_permissions};
+use super::rules::with_declared_names;
 use super::schema::{
     AttributeRole, Property, SchemaLocation, Shape, build_attribute, markdown_description, object_with_defaults,
     read_object, to_script_object, without_computed,
 };
-use super::validation::{self, ObjectValidator};
-use super::{ProviderError, ScriptPackage, net_placeholders};
+use super::validation::ObjectValidator;
+use super::{ProviderError, ScriptPackage, edition, net_placeholders};
 use crate::generic::{Runtime, Settings, permissions_schema, provider_schema};
 use denobridge_deno::Permissions;
 
@@ -102,7 +103,13 @@ impl ProviderConfig {
     /// Validates the known parts of a configuration.
     pub(super) fn validate(&self, config: &Value) -> Diagnostics {
         let with_unknowns = env_fallback::mark_unknown(&self.properties, config);
-        let (_, mut diagnostics) = self.parse_settings(&self.apply_defaults(&with_unknowns));
+        let with_defaults = self.apply_defaults(&with_unknowns);
+        let (_, mut diagnostics) = self.parse_settings(&with_defaults);
+
+        if let Some(checker) = &self.checker {
+            let input = self.script_settings(&with_defaults, &|_| true);
+            diagnostics.extend(checker.check_field_names(&input, config, edition::of_package(&self.package)));
+        }
 
         if let Err(error) = self.validate_permissions(config.attribute(PERMISSIONS_ATTRIBUTE)) {
             diagnostics.push(error);
@@ -133,11 +140,20 @@ impl ProviderConfig {
         object_with_defaults(&self.properties, config)
     }
 
+    /// Returns the settings that `include` accepts, with the names that scripts use.
+    fn script_settings(&self, config: &Value, include: &dyn Fn(&Property) -> bool) -> Value {
+        let settings = to_script_object(&self.properties, config, include);
+        match &self.package.config {
+            Some(schema) => with_declared_names(schema, &settings),
+            None => settings,
+        }
+    }
+
     /// Parses and validates a configuration. Defaults must already be applied.
     fn parse_settings(&self, config: &Value) -> (Option<Settings>, Diagnostics) {
-        let input = to_script_object(&self.properties, config, &|_| true);
-        let violations = self.checker.as_ref().map(|checker| checker.check(&input)).unwrap_or_default();
-        let mut diagnostics = validation::to_diagnostics(&violations);
+        let input = self.script_settings(config, &|_| true);
+        let mut diagnostics =
+            self.checker.as_ref().map(|checker| checker.check_values(&input, config)).unwrap_or_default();
 
         match Settings::from_config(&self.to_generic(config)) {
             Ok(settings) => (Some(settings), diagnostics),
@@ -268,8 +284,8 @@ impl ProviderConfig {
 
         // Split the package's own settings into `config` and `sensitive_config`.
         let marked = mark_sensitive(&self.schema.block, config);
-        let plain = to_script_object(&self.properties, &marked, &|property| !property.metadata.sensitive);
-        let mut secret = to_script_object(&self.properties, &marked, &|property| property.metadata.sensitive);
+        let plain = self.script_settings(&marked, &|property| !property.metadata.sensitive);
+        let mut secret = self.script_settings(&marked, &|property| property.metadata.sensitive);
         if secret.as_entries().is_some_and(BTreeMap::is_empty) {
             secret = Value::null(Type::Dynamic);
         }

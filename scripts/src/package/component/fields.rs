@@ -18,7 +18,7 @@ use crate::package::schema::{OnMissing, Shape, from_script, to_script};
 
 impl AttributeLayout {
     pub(crate) fn to_fields(&self, object: &Value) -> Value {
-        to_script(self.rules.shape(), object)
+        self.with_declared_names(to_script(self.rules.shape(), object))
     }
 
     /// Returns a copy of `object` with its attributes set from `fields`. A value of the wrong type becomes null.
@@ -26,16 +26,17 @@ impl AttributeLayout {
         self.planned_object(object, object, fields)
     }
 
-    /// Returns a copy of `prior` with its attributes set from `fields`, using the types that `config` requires.
+    /// Returns a copy of `prior` with its attributes set from `fields`, in the types and spelling that the host requires.
     pub(crate) fn planned_object(&self, prior: &Value, config: &Value, fields: &Value) -> Value {
-        let converted = from_script(self.rules.shape(), fields, OnMissing::UseNull, &mut Vec::new());
+        let fields = self.rules.with_spelling_of(fields, prior, config);
+        let converted = from_script(self.rules.shape(), &fields, OnMissing::UseNull, &mut Vec::new());
         let converted = with_exact_types(&self.rules.root(), converted, prior, config);
 
         let mut object = prior.clone();
         for (name, value) in converted.as_entries().into_iter().flatten() {
             object = object.with_attribute(Arc::clone(name), value.clone());
         }
-        object
+        self.with_changed_output_names(object, prior)
     }
 }
 

@@ -7,19 +7,23 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use denobridge_core::call::LogLevel;
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::provider::FunctionError;
 use denobridge_core::schema::{FunctionParameter, FunctionSignature};
 use denobridge_framework::Context;
 use denobridge_framework::erased::{ErasedFunction, argument_error};
+use denobridge_sdk_gen::Edition;
+use serde_json::Value as Json;
 
 use crate::generic::ScriptFunction;
 use crate::package::error::SchemaErrorKind;
 use crate::package::names::{camel_case, snake_case};
+use crate::package::rules::{find_dropped_fields, with_declared_names};
 use crate::package::schema::{
     OnMissing, SchemaLocation, SchemaMetadata, Shape, from_script, markdown_description, read_value, to_script,
 };
-use crate::package::validation::ValueValidator;
+use crate::package::validation::{ValueValidator, format_steps};
 use crate::package::{FunctionDescription, ParameterDescription, ProviderError, deprecation_message};
 
 /// The generic function that all of a package's functions share.
@@ -37,10 +41,12 @@ pub(in crate::package) struct TypedFunction {
     parameters: Vec<Parameter>,
     variadic: Option<Parameter>,
     returns: Shape,
+    edition: Edition,
 }
 
 struct Parameter {
     shape: Shape,
+    schema: Json,
     checker: ValueValidator,
 }
 
@@ -55,6 +61,7 @@ impl TypedFunction {
         name: &str,
         declaration: &FunctionDescription,
         scripts: SharedScriptFunction,
+        edition: Edition,
     ) -> Result<(String, Self), ProviderError> {
         let schema_location = SchemaLocation::new(file, "functions").property(name);
         let terraform_name = snake_case(name).ok_or_else(|| schema_location.error(SchemaErrorKind::Unnameable))?;
@@ -87,12 +94,13 @@ impl TypedFunction {
             parameters,
             variadic,
             returns,
+            edition,
         };
         Ok((terraform_name, function))
     }
 
     /// Validates the arguments and converts them for the script.
-    fn convert_arguments(&self, arguments: Vec<Value>) -> Result<Vec<Value>, FunctionError> {
+    fn convert_arguments(&self, context: &Context, arguments: Vec<Value>) -> Result<Vec<Value>, FunctionError> {
         let mut converted = Vec::with_capacity(arguments.len());
         for (index, value) in arguments.into_iter().enumerate() {
             let Some(parameter) = self.parameters.get(index).or(self.variadic.as_ref()) else {
@@ -100,13 +108,31 @@ impl TypedFunction {
                 continue;
             };
 
-            let value = to_script(&parameter.shape, &value);
+            let value = with_declared_names(&parameter.schema, &to_script(&parameter.shape, &value));
+            self.check_field_names(context, parameter, &value).map_err(|message| argument_error(index, message))?;
+
             if let Some(violation) = parameter.checker.check(&value).first() {
                 return Err(argument_error(index, format!("the value {violation}")));
             }
             converted.push(value);
         }
         Ok(converted)
+    }
+
+    /// Reports the fields of an argument that would not reach the script.
+    fn check_field_names(&self, context: &Context, parameter: &Parameter, value: &Value) -> Result<(), String> {
+        for field in find_dropped_fields(&parameter.schema, value) {
+            let path = format_steps(&field.parent);
+            let subject = if path.is_empty() { "the value".to_owned() } else { format!("`{path}`") };
+            let message = field.describe(&subject, false).to_string();
+            if field.is_error(self.edition) {
+                return Err(message);
+            }
+
+            // The protocol has no warnings for functions.
+            context.call().log(LogLevel::Warn, &self.file, &format!("function {}: {message}", self.name));
+        }
+        Ok(())
     }
 }
 
@@ -125,7 +151,7 @@ fn build_parameter(
     let shape = to_plain_shape(shape);
 
     // A parameter without a schema accepts any value, which JSON Schema writes as `true`.
-    let unconstrained = serde_json::Value::Bool(true);
+    let unconstrained = Json::Bool(true);
     let schema = if declaration.schema.is_null() { &unconstrained } else { &declaration.schema };
     let checker = ValueValidator::new(schema, &location)?;
 
@@ -136,7 +162,7 @@ fn build_parameter(
         allow_unknown: false,
         description: markdown_description(declaration.description.as_deref().or(description.as_deref())),
     };
-    Ok((parameter, Parameter { shape, checker }))
+    Ok((parameter, Parameter { shape, schema: schema.clone(), checker }))
 }
 
 /// Converts a shape to one that a function signature can express.
@@ -158,7 +184,7 @@ fn to_plain_shape(shape: Shape) -> Shape {
         }
     }
 
-    if is_plain(&shape, false) { shape } else { Shape::Dynamic { union_of: vec![shape.verbatim_type()] } }
+    if is_plain(&shape, false) { shape } else { shape.into_dynamic() }
 }
 
 #[async_trait]
@@ -169,7 +195,7 @@ impl ErasedFunction for TypedFunction {
 
     async fn call(&self, context: &Context, arguments: Vec<Value>) -> Result<Value, FunctionError> {
         let mut generic_arguments = vec![Value::string(&self.location), Value::string(&self.name)];
-        generic_arguments.extend(self.convert_arguments(arguments)?);
+        generic_arguments.extend(self.convert_arguments(context, arguments)?);
 
         let result = self.scripts.call(context, generic_arguments).await.map_err(|error| {
             // Renumber the argument, since the user did not pass the path and the function name.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::schema::{Annotations, Attribute, AttributeType};
 use denobridge_framework::schema::{SchemaKind, is_reserved};
-use denobridge_sdk_gen::{ComponentKind, native};
+use denobridge_sdk_gen::{ComponentKind, Edition, native};
 use serde_json::Value as Json;
 
 use super::ComponentName;
@@ -25,6 +25,7 @@ pub(in crate::package) const WRITE_ONLY_VERSION: &str = "write_only_props_versio
 pub(in crate::package) struct ComponentSchemas<'s> {
     /// The script's path in the package.
     pub file: &'s str,
+    pub edition: Edition,
     pub name: &'s ComponentName,
     /// The name of the description's field that declares the inputs (for error messages), and the input schema itself.
     pub props: (&'static str, Option<&'s Json>),
@@ -42,6 +43,8 @@ pub(in crate::package) struct AttributeLayout {
     pub sensitive: Vec<Property>,
     /// The lifecycle keywords of the props and outputs.
     pub rules: LifecycleRules,
+    /// The edition of the package.
+    pub edition: Edition,
     write_only_rules: LifecycleRules,
     kind: ComponentKind,
 }
@@ -64,6 +67,7 @@ impl AttributeLayout {
             sensitive: read_properties("sensitiveState", schemas.sensitive_state)?,
             rules: LifecycleRules::new(None, &[], Vec::new()),
             write_only_rules: LifecycleRules::new(None, &[], Vec::new()),
+            edition: schemas.edition,
             kind: schemas.name.kind,
         };
 
@@ -309,6 +313,8 @@ impl AttributeLayout {
     /// Returns the props that the script gets for an object.
     pub(crate) fn script_props(&self, object: &Value, omitted: &OmittedProps) -> Value {
         let props = to_script_object(&self.props, object, &|property| !omitted.contains(&*property.terraform));
+        let props = self.rules.with_declared_names(props);
+
         let root = self.rules.root();
         with_valid_nulls(&root, &with_nested_defaults(&root, &props))
     }
@@ -319,17 +325,19 @@ impl AttributeLayout {
         if props.as_entries().is_some_and(|fields| fields.values().all(Value::is_null)) {
             return Value::null(Type::Dynamic);
         }
+
+        let props = self.write_only_rules.with_declared_names(props);
         with_valid_nulls(&self.write_only_rules.root(), &props)
     }
 
     /// Returns the object's state in the script's format.
     pub(crate) fn script_state(&self, object: &Value) -> Value {
-        extract_outputs(&self.state, object)
+        self.with_declared_names(extract_outputs(&self.state, object))
     }
 
     /// Returns the object's sensitive state in the script's format.
     pub(crate) fn script_sensitive_state(&self, object: &Value) -> Value {
-        extract_outputs(&self.sensitive, object)
+        self.with_declared_names(extract_outputs(&self.sensitive, object))
     }
 
     /// Fills unconfigured attributes from `responses`, the returned state and sensitive state.

@@ -16,6 +16,7 @@ mod layout;
 mod list;
 mod name;
 mod resource;
+mod result_names;
 mod results;
 mod script;
 

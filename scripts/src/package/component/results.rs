@@ -8,7 +8,6 @@ use denobridge_framework::Context;
 
 use super::{Component, diagnostics};
 use crate::package::schema::{OnMissing, object_with_defaults};
-use crate::package::validation;
 
 impl Component {
     /// Validates the known props. `config` has the component's attributes.
@@ -20,15 +19,18 @@ impl Component {
     fn check_with_defaults(&self, config: &Value) -> Diagnostics {
         let omitted = self.layout.omitted_props(config);
 
-        let mut problems = Vec::new();
-        if let Some(validator) = &self.props {
-            problems.extend(validator.check(&self.layout.script_props(config, &omitted)));
-        }
-        if let Some(validator) = &self.write_only {
-            problems.extend(validator.check(&self.layout.write_only_props(config)));
-        }
+        let inputs = [
+            (&self.props, self.layout.script_props(config, &omitted)),
+            (&self.write_only, self.layout.write_only_props(config)),
+        ];
 
-        validation::to_diagnostics(&problems)
+        let mut diagnostics = Diagnostics::new();
+        for (validator, input) in inputs {
+            let Some(validator) = validator else { continue };
+            diagnostics.extend(validator.check_field_names(&input, config, self.layout.edition));
+            diagnostics.extend(validator.check_values(&input, config));
+        }
+        diagnostics
     }
 
     fn apply_defaults(&self, config: &Value) -> Value {
@@ -63,7 +65,7 @@ impl Component {
 
         let mismatches: Vec<_> = mismatches.into_iter().map(rename_state_to_result).collect();
         let error = diagnostics::mismatch_error(&mismatches, &self.script.file, method, "");
-        (object, error)
+        (self.layout.with_output_names(object), error)
     }
 }
 

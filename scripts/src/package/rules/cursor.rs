@@ -1,12 +1,16 @@
 //! A position in JSON Schema documents. References are followed on demand, so recursive schemas need no special case.
 
 use denobridge_core::cty::{Value, ValueKind};
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 
 use super::tree::ChildKey;
 use crate::generic::values;
+use crate::package::validation::compile;
 
 const UNION_KEYWORDS: [&str; 2] = ["anyOf", "oneOf"];
+
+/// The most alternatives that one schema is split into. Each union in an `allOf` multiplies their number.
+const MAX_ALTERNATIVES: usize = 1024;
 
 /// A subschema and the document that its references point into.
 #[derive(Clone, Copy)]
@@ -38,6 +42,14 @@ impl<'s> Subschema<'s> {
 /// The subschemas that apply to one value, outermost first.
 #[derive(Clone, Default)]
 pub(super) struct SchemaCursor<'s>(Vec<Subschema<'s>>);
+
+impl PartialEq for SchemaCursor<'_> {
+    /// Compares positions, not content.
+    fn eq(&self, other: &Self) -> bool {
+        let positions = |cursor: &Self| cursor.0.iter().map(|part| std::ptr::from_ref(part.schema)).collect::<Vec<_>>();
+        positions(self) == positions(other)
+    }
+}
 
 impl<'s> SchemaCursor<'s> {
     pub(super) fn from_documents(documents: impl IntoIterator<Item = &'s Json>) -> Self {
@@ -96,6 +108,46 @@ impl<'s> SchemaCursor<'s> {
 
             if matching.is_empty() { branches } else { matching }
         })
+    }
+
+    /// Returns one cursor for each way to choose a branch of every union, in the order of the branches.
+    pub(super) fn alternatives(&self) -> Vec<Self> {
+        self.clone().split_unions(0, MAX_ALTERNATIVES)
+    }
+
+    /// Splits the unions of the subschemas from `start` on into at most `limit` alternatives.
+    fn split_unions(self, start: usize, limit: usize) -> Vec<Self> {
+        let Some(part) = self.0.get(start) else { return vec![self] };
+
+        let branches: Vec<_> = UNION_KEYWORDS.iter().flat_map(|keyword| part.subschemas(keyword)).collect();
+        if branches.is_empty() {
+            return self.split_unions(start + 1, limit);
+        }
+        if branches.len() > limit {
+            return vec![self.select_branches(&[])];
+        }
+
+        let mut alternatives = Vec::new();
+        for branch in &branches {
+            let mut alternative = self.clone();
+            alternative.add(*branch);
+            alternatives.extend(alternative.split_unions(start + 1, limit / branches.len()));
+        }
+        alternatives
+    }
+
+    /// Returns `true` if `value` meets every constraint of every subschema. This compiles a validator, so it is slow.
+    pub(super) fn validates(&self, value: &Value) -> bool {
+        let Some(root) = self.0.first().map(|part| part.root).filter(|root| root.is_object()) else { return true };
+
+        // Place the subschemas in a copy of their document, so that their references still resolve.
+        let parts: Vec<_> = self.0.iter().map(|part| part.schema).collect();
+        let mut document = root.clone();
+        document["$id"] = json!("urn:denobridge:document");
+        document["x-subject"] = json!({ "allOf": parts });
+        let schema = json!({ "$ref": "urn:denobridge:document#/x-subject", "$defs": { "document": document } });
+
+        compile(&schema).is_ok_and(|validator| validator.is_valid(&values::to_json(value)))
     }
 
     /// Returns all subschemas at any depth.
@@ -196,7 +248,7 @@ impl<'s> SchemaCursor<'s> {
     }
 
     /// Scores how well `value` matches this schema; higher is better. A stored value may not match any branch exactly.
-    fn match_score(&self, value: &Value) -> [bool; 4] {
+    pub(super) fn match_score(&self, value: &Value) -> [bool; 4] {
         let fields = || value.as_entries().into_iter().flatten().filter(|(_, field)| !field.is_null());
 
         // A tag is a `const` field, such as the `kind` that discriminates a union.

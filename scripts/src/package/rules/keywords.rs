@@ -19,12 +19,13 @@ pub(super) const REPLACES: &str = "x-replaces";
 pub(super) const STABLE: &str = "x-stable";
 pub(in crate::package) const UNREADABLE: &str = "x-unreadable";
 pub(in crate::package) const CREATE_FIRST: &str = "x-create-first";
+pub(in crate::package) const CREATE_ONLY: &str = "x-create-only";
 pub(in crate::package) const ENVIRONMENT: &str = "x-env";
 const SENSITIVE: &str = "x-sensitive";
 const AUTONAMED: &str = "x-autonamed";
 
-const BOOLEAN_KEYWORDS: [&str; 8] =
-    [AUTONAMED, COMPUTED, CREATE_FIRST, EXACT_TYPES, REPLACES, SENSITIVE, STABLE, UNREADABLE];
+const BOOLEAN_KEYWORDS: [&str; 9] =
+    [AUTONAMED, COMPUTED, CREATE_FIRST, CREATE_ONLY, EXACT_TYPES, REPLACES, SENSITIVE, STABLE, UNREADABLE];
 
 /// Common valid keywords, which skip the spelling check.
 const COMMON_KEYWORDS: [&str; 11] = [
@@ -42,10 +43,11 @@ const COMMON_KEYWORDS: [&str; 11] = [
 ];
 
 /// Maps each keyword to its likely misspellings and synonyms, in lowercase and without separators.
-const MISSPELLINGS: [(&str, &[&str]); 12] = [
+const MISSPELLINGS: [(&str, &[&str]); 13] = [
     (AUTONAMED, &["autonamed"]),
     (COMPUTED, &["computed", "serverdefault"]),
     (CREATE_FIRST, &["createfirst", "createbeforedestroy", "createbeforedelete"]),
+    (CREATE_ONLY, &["createonly"]),
     (DEFAULT_FUNCTION, &["defaultfunction"]),
     ("x-deprecated", &["deprecated"]),
     (ENVIRONMENT, &["environment", "envvar", "fromenv"]),

@@ -6,9 +6,11 @@
 //!
 //! This module does no I/O. Calls to the schema's functions are collected in [`FunctionCache`].
 
+mod candidates;
 mod compare;
 mod cursor;
 mod defaults;
+mod dropped_fields;
 mod elements;
 mod equality;
 mod features;
@@ -18,6 +20,7 @@ mod matching;
 mod node;
 mod plan;
 mod refresh;
+mod spelling;
 #[cfg(test)]
 mod tests;
 mod tree;
@@ -26,10 +29,12 @@ pub(super) use compare::Comparator;
 pub(super) use defaults::{
     with_generated_defaults, with_nested_defaults, with_preserved_values, with_static_defaults, with_valid_nulls,
 };
+pub(super) use dropped_fields::{DropCause, DroppedField, find_dropped_fields};
 pub use equality::is_equal_by_rule;
 pub(super) use functions::FunctionCache;
 pub use keywords::schema_warnings;
-pub(super) use keywords::{CREATE_FIRST, ENVIRONMENT, UNREADABLE};
+pub(super) use keywords::{CREATE_FIRST, CREATE_ONLY, ENVIRONMENT, UNREADABLE};
 pub(super) use node::{LifecycleRules, SchemaNode};
 pub(super) use plan::{Planner, merge_outputs, strip_pending_fields};
 pub(super) use refresh::{find_reset_props, merge_remote, restore_unreadable_values, visible_part, with_fallback};
+pub(super) use spelling::{Spelling, respell_by_shape, with_declared_names};

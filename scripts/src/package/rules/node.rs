@@ -8,9 +8,10 @@ use serde_json::Value as Json;
 use super::cursor::SchemaCursor;
 use super::equality::EqualityRule;
 use super::keywords::{COMPUTED, DEFAULT_FUNCTION, EQUALITY, REPLACES, STABLE, UNREADABLE};
+use super::spelling;
 use super::tree::{self, ChildKey};
 use crate::generic::values;
-use crate::package::schema::{Property, Shape};
+use crate::package::schema::{Property, Shape, to_script};
 
 /// The schemas of a component's props and outputs.
 #[derive(Clone, Debug, PartialEq)]
@@ -29,6 +30,29 @@ impl LifecycleRules {
 
     pub(crate) fn shape(&self) -> &Shape {
         &self.shape
+    }
+
+    /// Gives the fields inside dynamic props their declared names.
+    pub(crate) fn with_declared_names(&self, fields: Value) -> Value {
+        match self.dynamic_props() {
+            Some(schema) => spelling::with_declared_names(schema, &fields),
+            None => fields,
+        }
+    }
+
+    /// Spells the fields inside dynamic props as the attributes of `prior` or `config` do.
+    pub(crate) fn with_spelling_of(&self, fields: &Value, prior: &Value, config: &Value) -> Value {
+        let Some(schema) = self.dynamic_props() else { return fields.clone() };
+
+        // The prior value comes first, so that a change of spelling alone is no change.
+        let prior = to_script(&self.shape, prior);
+        let config = to_script(&self.shape, config);
+        spelling::with_spelling_of(schema, &self.shape, fields, &[&prior, &config])
+    }
+
+    /// Returns the props schema, unless the component has no dynamic value.
+    fn dynamic_props(&self) -> Option<&Json> {
+        self.props.as_ref().filter(|_| self.shape.contains_dynamic())
     }
 
     pub(crate) fn root(&self) -> SchemaNode<'_> {

@@ -61,6 +61,10 @@ pub(in crate::package) fn build_attribute(property: &Property, role: AttributeRo
     attribute.sensitive |= metadata.sensitive;
 
     attribute.description = markdown_description(metadata.description.as_deref());
+    if metadata.create_only && !matches!(role, AttributeRole::Computed { .. }) {
+        append_sentence(&mut attribute.description.text, "Cannot be changed after creation.");
+    }
+
     attribute.deprecation.clone_from(&metadata.deprecation);
     attribute.annotations = Some(Arc::new(build_annotations(property, role, has_default)));
     attribute
@@ -84,6 +88,17 @@ pub(in crate::package) fn markdown_description(text: Option<&str>) -> Descriptio
     Description { text: text.unwrap_or_default().to_owned(), kind: DescriptionKind::Markdown }
 }
 
+fn append_sentence(text: &mut String, sentence: &str) {
+    text.truncate(text.trim_end().len());
+    if text.ends_with(char::is_alphanumeric) {
+        text.push('.');
+    }
+    if !text.is_empty() {
+        text.push(' ');
+    }
+    text.push_str(sentence);
+}
+
 fn build_annotations(property: &Property, role: AttributeRole, has_default: bool) -> Annotations {
     let metadata = &property.metadata;
     let is_stored_input = matches!(role, AttributeRole::Input | AttributeRole::OptionalComputed { .. });
@@ -94,7 +109,7 @@ fn build_annotations(property: &Property, role: AttributeRole, has_default: bool
         // Outputs are not validated against the enum, so that a new server value cannot drop an object from the state.
         enum_values: if matches!(role, AttributeRole::Computed { .. }) { Vec::new() } else { metadata.allowed.clone() },
         union_of: match &property.shape {
-            Shape::Dynamic { union_of } => union_of.clone(),
+            Shape::Dynamic { union_of, .. } => union_of.clone(),
             _ => Vec::new(),
         },
         replaces: metadata.replaces && is_stored_input,

@@ -15,7 +15,7 @@ use crate::generic::values;
 use crate::package::ProviderError;
 use crate::package::error::SchemaErrorKind;
 use crate::package::names::{camel_case, snake_case};
-use crate::package::rules::{ENVIRONMENT, UNREADABLE};
+use crate::package::rules::{CREATE_ONLY, ENVIRONMENT, UNREADABLE};
 use crate::package::sdk::EXACT_TYPES;
 
 /// Reads the properties of an object schema.
@@ -63,7 +63,7 @@ impl ParsedSchema {
         collection.exact_types |= self.metadata.exact_types;
         collection.element = match &self.shape {
             // Pulumi's unions cannot include null.
-            Shape::Dynamic { union_of } if !self.nullable => Some(ElementType::Union(union_of.clone())),
+            Shape::Dynamic { union_of, .. } if !self.nullable => Some(ElementType::Union(union_of.clone())),
             _ if !self.metadata.allowed.is_empty() => Some(ElementType::Enum(self.metadata.allowed.clone())),
             _ => self.metadata.element.clone(),
         };
@@ -258,7 +258,7 @@ impl SchemaReader<'_> {
 
         // An object without declared properties is a map, which is free-form unless its values have a schema.
         let Some(schema @ Json::Object(_)) = flat.keywords.get("additionalProperties") else {
-            return Ok(Shape::Dynamic { union_of: vec![Type::map(Type::Dynamic)] });
+            return Ok(Shape::free_form(Type::map(Type::Dynamic)));
         };
 
         let element = self.read_schema(schema, &flat.followed, &location.elements())?;
@@ -283,15 +283,22 @@ impl SchemaReader<'_> {
         }
 
         // A tuple or an untyped array becomes a dynamic value, which is sensitive if any of its elements is.
+        let mut declared = Vec::new();
         for schema in array(&flat.keywords, "prefixItems") {
             let element = self.read_schema(schema, &flat.followed, &location.elements())?;
             metadata.sensitive |= element.metadata.sensitive;
+            declared.push(element.shape);
         }
-        Ok(Shape::Dynamic { union_of: vec![Type::list(Type::Dynamic)] })
+
+        if declared.is_empty() {
+            return Ok(Shape::free_form(Type::list(Type::Dynamic)));
+        }
+        let element = Shape::Dynamic { union_of: Vec::new(), declared };
+        Ok(Shape::List(Box::new(element)).into_dynamic())
     }
 }
 
-/// Replaces a collection that Terraform cannot represent with a dynamic shape, which keeps the script's field names.
+/// Replaces a collection that Terraform cannot represent with a dynamic shape.
 ///
 /// Terraform supports neither dynamic values in collections nor nested attributes in collections of collections.
 fn normalize_shape(shape: Shape, metadata: &mut SchemaMetadata) -> Shape {
@@ -303,7 +310,7 @@ fn normalize_shape(shape: Shape, metadata: &mut SchemaMetadata) -> Shape {
     }
 
     metadata.sensitive |= shape.contains_sensitive();
-    Shape::Dynamic { union_of: vec![shape.verbatim_type()] }
+    shape.into_dynamic()
 }
 
 /// Combines alternative shapes. Returns a primitive shape if they all share that type, and a union otherwise.
@@ -324,8 +331,10 @@ fn union_shape(shapes: Vec<Shape>) -> Shape {
     for shape in &shapes {
         let types = match shape {
             // One unconstrained alternative makes the union unconstrained.
-            Shape::Dynamic { union_of } if union_of.is_empty() => return Shape::dynamic(),
-            Shape::Dynamic { union_of } => union_of.clone(),
+            Shape::Dynamic { union_of, .. } if union_of.is_empty() => {
+                return Shape::Dynamic { union_of: Vec::new(), declared: shapes };
+            }
+            Shape::Dynamic { union_of, .. } => union_of.clone(),
             other => vec![other.verbatim_type()],
         };
 
@@ -335,7 +344,7 @@ fn union_shape(shapes: Vec<Shape>) -> Shape {
             }
         }
     }
-    Shape::Dynamic { union_of }
+    Shape::Dynamic { union_of, declared: shapes }
 }
 
 /// Returns the shape of a bare type name.
@@ -345,8 +354,8 @@ fn shape_from_name(name: &str) -> Option<Shape> {
         "boolean" => Shape::Bool,
         "number" => Shape::Number { integer: false },
         "integer" => Shape::Number { integer: true },
-        "object" => Shape::Dynamic { union_of: vec![Type::map(Type::Dynamic)] },
-        "array" => Shape::Dynamic { union_of: vec![Type::list(Type::Dynamic)] },
+        "object" => Shape::free_form(Type::map(Type::Dynamic)),
+        "array" => Shape::free_form(Type::list(Type::Dynamic)),
         _ => return None,
     })
 }
@@ -356,8 +365,8 @@ fn infer_shape(value: &Json) -> Shape {
         Json::String(_) => Shape::String,
         Json::Bool(_) => Shape::Bool,
         Json::Number(number) => Shape::Number { integer: number.is_i64() || number.is_u64() },
-        Json::Array(_) => Shape::Dynamic { union_of: vec![Type::list(Type::Dynamic)] },
-        Json::Object(_) => Shape::Dynamic { union_of: vec![Type::map(Type::Dynamic)] },
+        Json::Array(_) => Shape::free_form(Type::list(Type::Dynamic)),
+        Json::Object(_) => Shape::free_form(Type::map(Type::Dynamic)),
         Json::Null => Shape::dynamic(),
     }
 }
@@ -378,6 +387,7 @@ fn read_metadata(keywords: &Map<String, Json>) -> SchemaMetadata {
         deprecation,
         sensitive: flag("x-sensitive"),
         replaces: flag("x-replaces"),
+        create_only: flag(CREATE_ONLY),
         unreadable: flag(UNREADABLE),
         variable: text(ENVIRONMENT).map(str::to_owned),
         autonamed: flag("x-autonamed"),

@@ -25,10 +25,12 @@ pub(in crate::package) enum Shape {
     Map(Box<Shape>),
     /// An object with declared properties.
     Object(Arc<[Property]>),
-    /// A dynamic value, for types that Terraform cannot express. Its fields are not renamed.
+    /// A dynamic value, for types that Terraform cannot express.
     Dynamic {
         /// The allowed types. If empty, any type is allowed.
         union_of: Vec<Type>,
+        /// The shapes that the schema allows here. Empty for a free-form or recursive value.
+        declared: Vec<Shape>,
     },
 }
 
@@ -58,6 +60,8 @@ pub(in crate::package) struct SchemaMetadata {
     pub sensitive: bool,
     /// Whether a change replaces the object.
     pub replaces: bool,
+    /// Whether the value cannot change after the object is created.
+    pub create_only: bool,
     /// Whether `read` cannot return the value.
     pub unreadable: bool,
     /// The environment variable that supplies an omitted provider setting.
@@ -113,7 +117,46 @@ impl Property {
 impl Shape {
     /// Returns an unconstrained dynamic value.
     pub(crate) fn dynamic() -> Self {
-        Self::Dynamic { union_of: Vec::new() }
+        Self::Dynamic { union_of: Vec::new(), declared: Vec::new() }
+    }
+
+    /// Returns a dynamic value of type `ty`, whose content the schema does not describe.
+    pub(crate) fn free_form(ty: Type) -> Self {
+        Self::Dynamic { union_of: vec![ty], declared: Vec::new() }
+    }
+
+    /// Returns a dynamic value that holds this shape.
+    pub(crate) fn into_dynamic(self) -> Self {
+        Self::Dynamic { union_of: vec![self.verbatim_type()], declared: vec![self] }
+    }
+
+    /// Returns the collection that a dynamic value stands for, or else this shape.
+    pub(crate) fn declared(&self) -> &Self {
+        let Self::Dynamic { declared, .. } = self else { return self };
+        match declared.as_slice() {
+            [collection @ (Self::List(_) | Self::Map(_))] => collection,
+            _ => self,
+        }
+    }
+
+    /// Returns the shapes that a value can have: those that a dynamic value declares, or else this one.
+    pub(crate) fn alternatives(&self) -> Vec<&Self> {
+        match self {
+            Self::Dynamic { declared, .. } if !declared.is_empty() => {
+                declared.iter().flat_map(Self::alternatives).collect()
+            }
+            _ => vec![self],
+        }
+    }
+
+    /// Returns the properties of each outermost object, looking through collections and dynamic values.
+    pub(crate) fn declared_objects(&self) -> Vec<&[Property]> {
+        match self {
+            Self::Object(properties) => vec![properties],
+            Self::List(element) | Self::Map(element) => element.declared_objects(),
+            Self::Dynamic { declared, .. } => declared.iter().flat_map(Self::declared_objects).collect(),
+            _ => Vec::new(),
+        }
     }
 
     /// Returns the Terraform type for values of this shape.

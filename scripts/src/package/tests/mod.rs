@@ -3,6 +3,7 @@
 mod component_kinds;
 mod configuration;
 mod defaults;
+mod field_names;
 mod incomplete_reads;
 mod keywords;
 mod lifecycle;
@@ -33,7 +34,7 @@ struct PackageFixture {
     host: Host,
 }
 
-fn package(scripts: Vec<PackageScript>) -> ScriptPackage {
+pub(super) fn package(scripts: Vec<PackageScript>) -> ScriptPackage {
     ScriptPackage {
         name: "infra".to_owned(),
         version: "1.0.0".to_owned(),
@@ -44,7 +45,7 @@ fn package(scripts: Vec<PackageScript>) -> ScriptPackage {
     }
 }
 
-fn script(file: &str, location: &str, requested: &[String], description: Json) -> PackageScript {
+pub(super) fn script(file: &str, location: &str, requested: &[String], description: Json) -> PackageScript {
     PackageScript {
         file: file.to_owned(),
         location: location.to_owned(),
@@ -53,7 +54,7 @@ fn script(file: &str, location: &str, requested: &[String], description: Json) -
     }
 }
 
-fn build_provider(package: &ScriptPackage) -> Result<Arc<dyn Provider>, ProviderError> {
+pub(super) fn build_provider(package: &ScriptPackage) -> Result<Arc<dyn Provider>, ProviderError> {
     let runtime = Runtime::with_watcher(Watcher::new(WatcherProgram::None));
     provider(package, GenericOptions { runtime, deno: Some(deno()) })
 }

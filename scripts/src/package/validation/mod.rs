@@ -1,6 +1,7 @@
 //! Validates constraints that Terraform's types cannot express, such as patterns, ranges and unions. This happens
 //! before any script runs. Errors point to the attribute and never include its value.
 
+mod field_names;
 mod messages;
 #[cfg(test)]
 mod tests;
@@ -11,12 +12,14 @@ use std::collections::HashSet;
 use denobridge_core::cty::{Path, Value};
 use denobridge_core::matching::PathSet;
 use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_sdk_gen::Edition;
 use jsonschema::error::ValidationErrorKind;
 use jsonschema::{ValidationError, Validator};
 use serde_json::{Value as Json, json};
 
 use super::ProviderError;
 use super::error::SchemaErrorKind;
+use super::rules::find_dropped_fields;
 use super::schema::{Property, ResolvedPath, SchemaLocation, Shape, resolve_path};
 use crate::generic::values;
 
@@ -39,8 +42,7 @@ impl Violation {
     ///
     /// The full path goes in the message, because Terraform can only point to an attribute or its direct elements.
     pub(super) fn to_diagnostic(&self) -> Diagnostic {
-        let subject = if self.path.is_root() { "The configuration".to_owned() } else { format!("`{}`", self.path) };
-        let detail = format!("{subject} {}.", self.rule);
+        let detail = format!("{} {}.", describe_subject(&self.path), self.rule);
         Diagnostic::error("Invalid attribute value", detail).at(crate::generic::truncate_path(&self.path))
     }
 }
@@ -52,14 +54,34 @@ impl ObjectValidator {
         properties: &[Property],
         location: &SchemaLocation<'_>,
     ) -> Result<Self, ProviderError> {
-        let validator = jsonschema::options()
-            .with_draft(jsonschema::Draft::Draft202012)
-            .should_validate_formats(true)
-            .should_ignore_unknown_formats(true)
-            .build(schema)
+        let validator = compile(schema)
             .map_err(|error| location.error(SchemaErrorKind::Invalid(messages::describe_schema_error(&error))))?;
 
         Ok(Self { validator, schema: schema.clone(), properties: properties.to_vec() })
+    }
+
+    /// Reports the values of a script's input that violate the schema. `input` was converted from `config`.
+    pub(super) fn check_values(&self, input: &Value, config: &Value) -> Diagnostics {
+        let to_diagnostic = |violation: Violation| {
+            let path = field_names::spell_as_configured(&violation.path, config);
+            Violation { path, ..violation }.to_diagnostic()
+        };
+        self.check(input).into_iter().map(to_diagnostic).collect()
+    }
+
+    /// Reports the fields inside dynamic values that would not reach the script. `input` was converted from `config`.
+    pub(super) fn check_field_names(&self, input: &Value, config: &Value, edition: Edition) -> Diagnostics {
+        let mut diagnostics = Diagnostics::new();
+        if !self.properties.iter().any(|property| property.shape.contains_dynamic()) {
+            return diagnostics;
+        }
+
+        for field in find_dropped_fields(&self.schema, input) {
+            let parent = resolve_path(&self.properties, &field.parent);
+            let path = field_names::spell_as_configured(&parent.path, config);
+            diagnostics.push(field.to_diagnostic(&path, parent.sensitive, edition));
+        }
+        diagnostics
     }
 
     /// Validates a script's input, skipping constraints that depend on unknown values.
@@ -135,16 +157,11 @@ impl ValueValidator {
     pub(super) fn check(&self, value: &Value) -> Vec<String> {
         let wrapper = Value::object([(WRAPPER_PROPERTY, value.clone())]);
         let (instance, _) = values::to_json_with_unknowns(&wrapper, "");
-        let format_step = |step: &String| match step.parse::<usize>() {
-            Ok(index) => format!("[{index}]"),
-            Err(_) => format!(".{step}"),
-        };
 
         let mut violations = Vec::new();
         for error in self.0.validator.iter_errors(&instance) {
             // Skip the first step, which is the wrapper property.
-            let path: String = error_path(&error).iter().skip(1).map(format_step).collect();
-            let path = path.trim_start_matches('.');
+            let path = format_steps(error_path(&error).get(1..).unwrap_or_default());
             let rule = messages::describe_violation(&error, &self.0.schema, false);
             violations.push(if path.is_empty() { rule } else { format!("`{path}` {rule}") });
         }
@@ -155,9 +172,29 @@ impl ValueValidator {
 /// The name of the wrapping property.
 const WRAPPER_PROPERTY: &str = "value";
 
-/// Converts schema violations to diagnostics.
-pub(super) fn to_diagnostics(violations: &[Violation]) -> Diagnostics {
-    violations.iter().map(Violation::to_diagnostic).collect()
+/// Compiles a validator for a script's schema.
+pub(super) fn compile(schema: &Json) -> Result<Validator, ValidationError<'static>> {
+    jsonschema::options()
+        .with_draft(jsonschema::Draft::Draft202012)
+        .should_validate_formats(true)
+        .should_ignore_unknown_formats(true)
+        .build(schema)
+}
+
+/// Returns the subject of a message about the value at `path`.
+fn describe_subject(path: &Path) -> String {
+    if path.is_root() { "The configuration".to_owned() } else { format!("`{path}`") }
+}
+
+/// Formats field names and indexes as a path, such as `rules[0].port`.
+pub(super) fn format_steps(steps: &[String]) -> String {
+    let format_step = |step: &String| match step.parse::<usize>() {
+        Ok(index) => format!("[{index}]"),
+        Err(_) => format!(".{step}"),
+    };
+
+    let path: String = steps.iter().map(format_step).collect();
+    path.trim_start_matches('.').to_owned()
 }
 
 /// Returns the path of the invalid value.

@@ -105,7 +105,7 @@ fn errors_have_paths_and_omit_values() {
         json!({}),
     );
     let given = json!({ "mainZone": { "hostNames": ["long enough", "canary-1"] }, "apiToken": "canary-2" });
-    let found = to_diagnostics(&checker.check(&value(&given)));
+    let found = checker.check_values(&value(&given), &Value::null(Type::Dynamic));
     let messages: Vec<String> = found.iter().map(|found| format!("[{}] {}", found.attribute, found.detail)).collect();
     assert_eq!(
         messages,

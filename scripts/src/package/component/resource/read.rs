@@ -82,6 +82,10 @@ impl TypedResource {
         private_data::store_hidden_values(private, &visible, &full)?;
 
         let object = self.with_builtin_attributes(layout.with_fields(&state, &visible), &result);
+
+        // An output that an earlier edition stored still has the declared names.
+        let object = if is_imported { layout.with_imported_names(object) } else { layout.with_output_names(object) };
+
         // Drop the marks that were only added for redaction.
         Ok(Outcome { state: Some(carry_marks(&state, object.without_marks_deep())), diagnostics })
     }
@@ -150,7 +154,7 @@ impl TypedResource {
     /// Returns the attributes of a listed object, and its values that do not match the schema.
     pub(crate) fn convert_list_item(&self, generic: &Value) -> (Value, Vec<TypeMismatch>) {
         let omitted = self.component.layout.missing_props(attribute(generic, "props"));
-        let object = self.convert_generic_object(generic);
+        let object = self.component.layout.with_imported_names(self.convert_generic_object(generic));
 
         let mut mismatches = self.prop_mismatches(generic);
         mismatches.extend(self.state_mismatches(generic, &omitted));

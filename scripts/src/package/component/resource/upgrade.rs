@@ -20,7 +20,6 @@ use crate::package::schema::{OnMissing, Shape, from_script};
 impl TypedResource {
     pub(super) async fn upgrade_state(&self, context: &Context, request: Upgrade) -> Result<Outcome, Diagnostics> {
         let layout = &self.component.layout;
-        let attributes = with_script_names(Some(layout.rules.shape()), &request.state, true);
         let mut object = self.convertible_values(&request.state);
 
         // Find the stored values that were lost because their attribute was removed or changed type.
@@ -36,6 +35,7 @@ impl TypedResource {
             let generic =
                 self.to_generic(context, &object, &OmittedProps::new()).with_attribute("write_only_props", secrets);
 
+            let attributes = self.migration_input(&request.state);
             let context = self.component.script.script_context(context);
             let response = generic::migrate_state(&context, &generic, &attributes, request.version).await;
             let (migrated, diagnostics) = response.unwrap_or_else(|error| (None, error.into()));
@@ -69,6 +69,16 @@ impl TypedResource {
         }
 
         Ok(Outcome { state: Some(object), diagnostics })
+    }
+
+    /// Returns the stored attributes with the names that the current schema declares.
+    fn migration_input(&self, stored: &Json) -> Json {
+        let layout = &self.component.layout;
+        let attributes = with_script_names(Some(layout.rules.shape()), stored, true);
+
+        let fields = value_or_null(&attributes);
+        let renamed = layout.with_declared_names(fields.clone());
+        if renamed == fields { attributes } else { values::to_json(&renamed) }
     }
 
     /// Returns the stored values that still have an attribute and can be converted to its type.

@@ -1,0 +1,139 @@
+//! The schemas that a value may be meant for, when its field names can have either spelling.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use denobridge_core::cty::Value;
+use serde_json::Value as Json;
+
+use super::cursor::SchemaCursor;
+use super::tree::ChildKey;
+use crate::package::names::snake_case;
+
+/// Keywords that allow fields which `properties` does not list, unless their value is `false`.
+const EXTRA_FIELD_KEYWORDS: [&str; 6] =
+    ["additionalProperties", "unevaluatedProperties", "patternProperties", "dependentSchemas", "then", "else"];
+
+/// Alternative schemas for one value, in the order in which a parser tries them.
+#[derive(Clone, Default)]
+pub(super) struct Candidates<'s>(Vec<SchemaCursor<'s>>);
+
+impl<'s> Candidates<'s> {
+    pub(super) fn root(schema: &'s Json) -> Self {
+        Self(vec![SchemaCursor::from_documents([schema])])
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Splits each union into its branches, and keeps those that match `value` best.
+    pub(super) fn for_value(&self, value: &Value) -> Self {
+        let alternatives: Vec<_> = self.0.iter().flat_map(SchemaCursor::alternatives).collect();
+        if alternatives.len() < 2 {
+            return Self(alternatives);
+        }
+
+        let scores: Vec<_> = alternatives.iter().map(|schema| match_score(schema, value)).collect();
+        let best = scores.iter().max();
+        let tied = alternatives.into_iter().zip(&scores).filter(|(_, score)| Some(*score) == best);
+        Self(tied.map(|(schema, _)| schema).collect())
+    }
+
+    /// Returns the schema that parses `value`, or `None` if the value is invalid or too incomplete to tell.
+    pub(super) fn parser_choice(&self, value: &Value) -> Option<Self> {
+        let mut best = self.for_value(value).0;
+        if best.len() == 1 {
+            return Some(Self(best));
+        }
+        if !value.is_wholly_known() {
+            return None;
+        }
+
+        let index = best.iter().position(|schema| schema.validates(value))?;
+        Some(Self(vec![best.swap_remove(index)]))
+    }
+
+    /// Returns the schemas of a child. `key` must have its declared spelling.
+    pub(super) fn child(&self, key: &ChildKey) -> Self {
+        let mut children = Vec::new();
+        for schema in &self.0 {
+            if let ChildKey::Field(name) = key
+                && !keeps_field(schema, name)
+            {
+                continue;
+            }
+
+            // Without this check, the candidates of a recursive union would multiply at each level.
+            let child = schema.child(key);
+            if !children.contains(&child) {
+                children.push(child);
+            }
+        }
+        Self(children)
+    }
+
+    /// Returns the names of the declared fields.
+    pub(super) fn field_names(&self) -> impl Iterator<Item = &'s str> {
+        self.0.iter().flat_map(SchemaCursor::field_names)
+    }
+
+    /// Maps the snake-case spelling of each declared field to its name.
+    ///
+    /// A key that is valid as written is no alias: it names another field, or it may be the key of a map.
+    pub(super) fn aliases(&self) -> BTreeMap<String, &'s str> {
+        let mut aliases = BTreeMap::new();
+        if self.0.iter().any(is_map) {
+            return aliases;
+        }
+
+        for name in self.field_names() {
+            if let Some(alias) = snake_case(name)
+                && !self.0.iter().any(|schema| schema.has_property(&alias))
+            {
+                aliases.entry(alias).or_insert(name);
+            }
+        }
+        aliases
+    }
+
+    /// Returns `true` if parsing would silently remove the field. A strict object rejects the field instead.
+    pub(super) fn strips_field(&self, name: &str) -> bool {
+        let is_strict = |schema: &SchemaCursor<'_>| {
+            let limits = ["additionalProperties", "unevaluatedProperties"];
+            limits.into_iter().flat_map(|keyword| schema.keyword_values(keyword)).any(|limit| limit == false)
+        };
+        self.0.iter().all(|schema| !keeps_field(schema, name) && !is_strict(schema))
+    }
+}
+
+fn allows_extra_fields(schema: &SchemaCursor<'_>) -> bool {
+    let mut values = EXTRA_FIELD_KEYWORDS.into_iter().flat_map(|keyword| schema.keyword_values(keyword));
+    !schema.has_keyword("properties") || values.any(|value| value != false)
+}
+
+fn is_map(schema: &SchemaCursor<'_>) -> bool {
+    schema.field_names().next().is_none() && allows_extra_fields(schema)
+}
+
+fn keeps_field(schema: &SchemaCursor<'_>, name: &str) -> bool {
+    schema.has_property(name) || allows_extra_fields(schema)
+}
+
+/// Scores how well `value` matches `schema` once its own fields have their declared names. Higher is better.
+fn match_score(schema: &SchemaCursor<'_>, value: &Value) -> [bool; 4] {
+    let Some(fields) = value.as_entries() else { return schema.match_score(value) };
+
+    let aliases = Candidates(vec![schema.clone()]).aliases();
+    let renamed = Value::object(fields.iter().map(|(key, field)| match aliases.get(&**key) {
+        Some(name) => (Arc::from(*name), field.clone()),
+        None => (Arc::clone(key), field.clone()),
+    }));
+
+    // A required field may be nullable, so an explicit null counts as present.
+    let mut required = schema.keyword_items("required").filter_map(Json::as_str);
+    let has_required_fields = required.all(|name| renamed.attribute(name).is_some());
+
+    let [is_allowed, tags_match, _, types_match] = schema.match_score(&renamed);
+    [is_allowed, tags_match, has_required_fields, types_match]
+}

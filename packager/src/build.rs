@@ -1,12 +1,12 @@
 //! The steps of a build.
 
 use std::path::PathBuf;
-use std::sync::Arc;
 
 use denobridge_core::Call;
-use denobridge_framework::documentation::{self, Documentation};
+use denobridge_framework::documentation;
 use denobridge_process::files::without_dots;
 use denobridge_release::{Content, Entry, Packager, Target, require_empty};
+use denobridge_scripts::package::pages;
 use denobridge_serve::script_package::staging::{self, StagingDir};
 use denobridge_serve::script_package::{self, Collector, CollectorOptions, Release, ScriptPackage, folder};
 
@@ -123,7 +123,7 @@ async fn write_release(call: &Call, options: &BuildOptions, warn: WarningHandler
         packager.terraform_with(&options.out.join("terraform"), options.sign.as_deref(), &platform_files)?;
     let mut created = terraform_files.clone();
 
-    let pages = Documentation::new(script_package::type_prefix(&opened.package)?, Arc::clone(&schema)).generate().pages;
+    let pages = pages::generate(&opened.package, &schema)?;
     documentation::write(&options.out, &pages)?;
 
     if options.pulumi {

@@ -311,9 +311,20 @@ fn render_item(child: BlockItem<'_>, is_root: bool, section: Section, is_resourc
     text
 }
 
+/// Returns `true` if the attribute's type is dynamic. The nested attributes of a union only document its fields.
+fn is_dynamic(attribute: &Attribute) -> bool {
+    match &attribute.ty {
+        AttributeType::Plain(ty) => *ty == Type::Dynamic,
+        AttributeType::Nested(_) => {
+            attribute.annotations.as_ref().is_some_and(|annotations| !annotations.union_of.is_empty())
+        }
+    }
+}
+
 fn attribute_labels(attribute: &Attribute) -> Vec<String> {
     let ty = match &attribute.ty {
         AttributeType::Plain(ty) => types::attribute_type_name(ty),
+        AttributeType::Nested(_) if is_dynamic(attribute) => types::attribute_type_name(&Type::Dynamic),
         AttributeType::Nested(nested) => format!("Attributes{}", nesting_suffix(nested.nesting)),
     };
 
@@ -397,8 +408,9 @@ fn describe_annotations(annotations: &Annotations, attribute: &Attribute, is_res
 
     // Terraform has no union types, so list the alternatives that the dynamic type stands for.
     let union: Vec<String> = annotations.union_of.iter().map(types::attribute_type_name).collect();
-    if !union.is_empty() && ty == Type::Dynamic {
-        sentences.push(format!("One of the types {}.", union.join(", ")));
+    if !union.is_empty() && is_dynamic(attribute) {
+        let introduction = if union.len() == 1 { "Type:" } else { "One of the types" };
+        sentences.push(format!("{introduction} {}.", union.join(", ")));
     }
 
     if !attribute.sensitive

@@ -28,6 +28,8 @@ pub mod location;
 mod names;
 #[doc(hidden)]
 pub mod net_placeholders;
+#[doc(hidden)]
+pub mod pages;
 mod permissions;
 mod provider;
 mod provider_config;

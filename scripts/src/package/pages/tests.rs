@@ -1,0 +1,83 @@
+use denobridge_framework::host::{Host, HostOptions};
+use serde_json::{Value as Json, json};
+
+use crate::package::tests::{build_provider, package, script};
+
+async fn resource_page(description: Json) -> String {
+    let package = package(vec![script("cluster.ts", "/p/cluster.ts", &[], description)]);
+    let host = Host::start(build_provider(&package).unwrap(), HostOptions::default()).await.unwrap();
+
+    let pages = super::generate(&package, host.schema()).unwrap();
+    pages.into_iter().find(|page| page.path == "docs/resources/cluster.md").unwrap().text
+}
+
+/// Returns the part of `page` from `heading` to the next heading of the same level.
+fn section<'p>(page: &'p str, heading: &str) -> Option<&'p str> {
+    page.split("\n## ").find(|section| section.starts_with(heading))
+}
+
+fn node_pools() -> Json {
+    let pool = json!({
+        "properties": { "maxNodes": { "type": "integer", "description": "The limit." }, "labels": { "type": "object" } },
+        "required": ["maxNodes"],
+    });
+    json!({ "type": "array", "items": pool })
+}
+
+#[tokio::test]
+async fn lists_fields_of_dynamic_values() {
+    let disk = json!({ "properties": { "kind": { "const": "disk" }, "sizeGb": { "type": "number" } }, "required": ["kind", "sizeGb"] });
+    let share = json!({ "properties": { "kind": { "const": "share" } }, "required": ["kind"] });
+    let props = json!({ "properties": {
+        "nodePools": node_pools(),
+        "storage": { "anyOf": [{ "type": "string" }, disk, share] },
+        "zone": { "type": "string", "description": "The zone", "x-create-only": true },
+    } });
+    let state = json!({ "properties": { "activePools": node_pools() } });
+
+    let page = resource_page(json!({ "kind": "resource", "props": props, "state": state })).await;
+    insta::assert_snapshot!(section(&page, "Schema").unwrap());
+}
+
+#[tokio::test]
+async fn example_uses_variables_for_secrets_and_placeholders() {
+    let login =
+        json!({ "properties": { "userName": { "type": "string" }, "pin": { "type": "string", "x-sensitive": true } } });
+    let example = json!({
+        "projectId": { "$parent": "project.id" },
+        "imageId": { "$ask": "An image that exists." },
+        "name": "a \"${b}\"",
+        "nodePools": [{ "maxNodes": 2, "labels": { "costCenter": "x", "a.b": [1, null], "for": true } }],
+        "login": { "userName": "u", "pin": "secret-1" },
+        "writeOnly": { "password": "secret-2" },
+    });
+    let props = json!({
+        "properties": {
+            "projectId": { "type": "integer" },
+            "imageId": { "type": "string" },
+            "name": { "type": "string" },
+            "nodePools": node_pools(),
+            "login": login,
+            "count": { "type": "integer" },
+            "tier": { "enum": ["free", "paid"] },
+            "note": { "type": "string" },
+        },
+        "required": ["count", "tier"],
+        "examples": [example],
+    });
+    let write_only = json!({ "properties": { "password": { "type": "string" } } });
+
+    let page = resource_page(json!({ "kind": "resource", "props": props, "writeOnlyProps": write_only })).await;
+    insta::assert_snapshot!(section(&page, "Example Usage").unwrap());
+}
+
+#[tokio::test]
+async fn import_section_needs_read() {
+    let description = |facts: Json| json!({ "kind": "resource", "props": { "x-component": facts } });
+
+    let page = resource_page(description(json!({ "importId": "{project}/{id}" }))).await;
+    insta::assert_snapshot!(section(&page, "Import").unwrap());
+
+    let page = resource_page(description(json!({ "missingMethods": ["read"] }))).await;
+    assert_eq!(section(&page, "Import"), None);
+}

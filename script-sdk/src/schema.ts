@@ -143,17 +143,21 @@ async function preserveReservedField(
   result: Result,
 ): Promise<Result> {
   const { [name]: reservedValue, ...otherFields } = value;
+  const isInsideField = (issue: Issue): boolean =>
+    getIssuePath(issue)[0] === name;
 
   if ("issues" in result) {
     // An issue inside the field shows that the schema declares it.
-    const isDeclared = result.issues.some((issue) =>
-      getIssuePath(issue)[0] === name
-    );
-    if (isDeclared) return result;
+    if (result.issues.some(isInsideField)) return result;
 
     // A strict schema may have rejected only the field itself.
-    result = await validate(schema, otherFields);
-    if ("issues" in result) return result;
+    const retried = await validate(schema, otherFields);
+    if ("issues" in retried) {
+      // A schema that requires the field now reports it as missing.
+      const isRequired = retried.issues.some(isInsideField);
+      return isRequired ? result : retried;
+    }
+    result = retried;
   }
 
   const parsed = result.value;

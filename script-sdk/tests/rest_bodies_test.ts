@@ -112,7 +112,7 @@ Deno.test("a value can change its type in a merge patch", async () => {
     props: z.object({ data: z.unknown() }),
     update: { mergePatch: true },
   };
-  deepEqual(await updateJson(definition, { data: "ab" }, { data: { a: 1 } }), {
+  deepEqual(await updateJson(definition, { data: ["a"] }, { data: { a: 1 } }), {
     data: { a: 1 },
   });
 });
@@ -215,6 +215,22 @@ Deno.test("a form clears a list and a prop with empty fields", async () => {
     await updateBody(definition, { tags: ["a"], note: "n" }, { tags: [] }),
     "tags=&note=",
   );
+});
+
+Deno.test("props can go in the query and in the body of a delete", async () => {
+  await using server = sequence({ id: 1 });
+  const resource = thing(server, {
+    read: false,
+    create: { path: "/things?v=2", encoding: "query" },
+    delete: { encoding: "form", body: ({ body }: Json) => body },
+  });
+
+  await resource.create({ name: "a b" });
+  await resource.delete();
+  deepEqual(server.take(), [
+    "POST /things?v=2&name=a+b",
+    "DELETE /things/1 name=a",
+  ]);
 });
 
 Deno.test("the schema reports a prop that no request sends", async () => {

@@ -165,6 +165,28 @@ Deno.test("a normalized ID can be corrected in place", async () => {
   deepEqual(summaries(await send("update", change)), []);
 });
 
+Deno.test("a correction keeps the outputs known", async () => {
+  await using server = sequence({ name: "a" });
+  const state = z.object({
+    url: z.string(),
+    sensitive: z.object({ token: z.string() }),
+  });
+  const { send } = thing(server, { ...replaceOnChange, state });
+
+  const planned = await send("modifyPlan", {
+    planType: "update",
+    id: "1",
+    currentProps: { name: "A" },
+    nextProps: { name: "a" },
+    currentState: { url: "u" },
+    currentSensitiveState: { token: "t" },
+  });
+  deepEqual(planned, { plannedState: { url: "u" } });
+
+  const { sensitiveState } = await send("schema", {});
+  equal(sensitiveState.properties.token["x-stable"], true);
+});
+
 Deno.test("a trial sees the server's values", async () => {
   await using server = sequence({ name: "a" });
   const { refresh, send } = thing(server, grant);

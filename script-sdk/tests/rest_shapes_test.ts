@@ -79,6 +79,18 @@ Deno.test("a resource without a read sends only writes", async () => {
   ]);
 });
 
+Deno.test("the ID supplies an output that responses lack", async () => {
+  await using server = sequence(reply(201, {}, { location: "/things/7" }), {
+    name: "a",
+  });
+  const { create, read } = thing(server, {
+    state: z.object({ id: z.number() }),
+  });
+
+  deepEqual(await create(), { id: "7", state: { id: 7 } });
+  deepEqual((await read("7")).state, { id: 7 });
+});
+
 Deno.test("omitted steps are missing methods", async () => {
   await using server = sequence(500);
   const { props } = await thing(server, { read: false, delete: false }).send(
@@ -111,15 +123,20 @@ Deno.test("an output can have a value that its enum lacks", async () => {
   const state = z.object({
     status: z.enum(["on", "off"]),
     steps: z.array(step),
+    sensitive: z.object({ key: z.string() }),
   });
   const outputs = { status: "paused", steps: [{ phase: "b" }] };
 
-  await using server = sequence({ id: 1, name: "a", ...outputs });
+  await using server = sequence({ id: 1, name: "a", key: "k", ...outputs });
   const { create, read } = thing(server, { state });
-  deepEqual(await create(), { id: "1", state: outputs });
+  deepEqual(await create(), {
+    id: "1",
+    state: outputs,
+    sensitiveState: { key: "k" },
+  });
   deepEqual(summaries(await read("1")), []);
 
-  await using invalid = sequence({ id: 1, status: true, steps: [] });
+  await using invalid = sequence({ id: 1, status: true, steps: [], key: "k" });
   await rejects(thing(invalid, { state }).create(), /state.status/);
 });
 

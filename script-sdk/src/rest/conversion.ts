@@ -7,7 +7,7 @@
 import { isRecord } from "../diagnostics.ts";
 import type { PlainObject } from "../provider.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
-import { getChild, isContainer, isEmpty } from "../values.ts";
+import { getChild, isContainer, isEmpty, toRecord } from "../values.ts";
 import { omitUndefined } from "../wire.ts";
 import {
   coerceScalar,
@@ -18,7 +18,7 @@ import {
 import type { Layout } from "./layout.ts";
 import type { Encoding } from "./options.ts";
 import type { Remote } from "./remote.ts";
-import { getPlaceholders } from "./template.ts";
+import { getPlaceholders, type Parameters } from "./template.ts";
 
 /** Extracts the props from the API's object. */
 export function extractProps(remote: Remote, object: PlainObject): PlainObject {
@@ -235,6 +235,11 @@ export function lacksOutputs(
   return names.some((name) => fields.read(object, name) === undefined);
 }
 
+/** Whether a stored state has any output. After a failed create, it has none. */
+export function hasOutputs(state: unknown): boolean {
+  return Object.values(toRecord(state)).some((value) => !isEmpty(value));
+}
+
 /** Returns the outputs that only the response to a write can supply. */
 export function getUnreadableOutputs({ state }: Layout): string[] {
   return [state, state.child("sensitive")].flatMap((schema) =>
@@ -263,9 +268,7 @@ export function extractOutputs(
   const { layout, fields } = remote;
   if (!layout.definition.state) return undefined;
 
-  // Without a read, the ID supplies the parts of it that a response lacks.
-  const fallbacks = layout.canRead ? [] : [remote.idFields];
-  const sources = { fields, objects: [...objects, ...fallbacks], responses };
+  const sources = { fields, objects, responses, idParts: remote.idParts };
   const outputs: PlainObject = {};
   for (const name of layout.state.fields) {
     const schema = layout.state.child(name);
@@ -288,6 +291,8 @@ interface OutputSources {
   objects: unknown[];
   /** The objects that writes returned. Only they hold unreadable outputs. */
   responses: unknown[];
+  /** The parts of the ID, which supply the outputs that no object has. */
+  idParts: Parameters;
 }
 
 /** Reads the outputs in a group, such as `sensitive`. */
@@ -311,7 +316,7 @@ function readOutputGroup(
  * comes from the first response that has it, or else keeps its stored value.
  */
 function readOutput(
-  { fields, objects, responses }: OutputSources,
+  { fields, objects, responses, idParts }: OutputSources,
   name: string,
   schema: SchemaCursor,
   stored: unknown,
@@ -319,7 +324,10 @@ function readOutput(
   const read = (object: unknown): unknown => fields.read(object, name, schema);
 
   if (!schema.is("x-unreadable")) {
-    return objects.map(read).find((value) => value !== undefined);
+    const value = objects.map(read).find((value) => value !== undefined);
+    if (value !== undefined) return value;
+
+    return coerceScalar(getChild(idParts, name), schema);
   }
 
   const returnedValue = responses.map(read).find((value) => !isEmpty(value));

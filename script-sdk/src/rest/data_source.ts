@@ -15,7 +15,7 @@ import type { Api } from "./client.ts";
 import { extractOutputs } from "./conversion.ts";
 import type { RestDefinition } from "./definition.ts";
 import { type AnyDefinition, Layout } from "./layout.ts";
-import { findById, findByIdOrProp, validateLookup } from "./lookup.ts";
+import { findById, resolveLookup, validateLookup } from "./lookup.ts";
 import { createClient, Remote } from "./remote.ts";
 import { validateVerifyPath } from "./validation.ts";
 
@@ -122,11 +122,12 @@ export class RestDataSource<TProps extends Schema, TResult extends Schema>
     ): Promise<Infer<TResult>> {
       const parsed = await parseProps(props, input) as PlainObject;
       const client = createClient(api, layout, context);
-      const remote = new Remote(layout, client, context, parsed);
+      const query = new Remote(layout, client, context, parsed);
 
-      const object = lookup === undefined
-        ? await findById(remote)
-        : await findByIdOrProp(remote, lookup);
+      const remote = lookup === undefined
+        ? query
+        : await resolveLookup(query, lookup);
+      const object = await findById(remote);
 
       const outputs = extractOutputs(remote, [object], []);
       return await parseLeniently(result, outputs) as Infer<TResult>;

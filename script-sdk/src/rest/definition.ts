@@ -234,6 +234,9 @@ export interface StepRequest<TProps> extends ListRequest {
   props: TProps;
   /** For an update, the stored props. */
   currentProps?: TProps;
-  /** For a create or an update, the props in the API's format. */
+  /**
+   * The props in the API's format, for a create, an update and the `body` function
+   * of a delete.
+   */
   body: Json;
 }

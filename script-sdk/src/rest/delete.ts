@@ -4,9 +4,11 @@
  * @module
  */
 
+import type { PlainObject } from "../provider.ts";
 import { getMessage } from "../thrown.ts";
 import { IncompleteListing } from "./completeness.ts";
 import { pollBriefly } from "./confirmation.ts";
+import { createRequestBody } from "./conversion.ts";
 import { RestError } from "./error.ts";
 import { awaitJob, hasUnobservedJob } from "./jobs.ts";
 import type { Remote } from "./remote.ts";
@@ -20,7 +22,8 @@ export async function deleteObject(remote: Remote): Promise<void> {
   const { canRead, definition, isSingleton } = remote.layout;
 
   await remote.lock();
-  const deleted = await remote.runUnlessMissing("delete");
+  const body = createDeleteBody(remote);
+  const deleted = await remote.runUnlessMissing("delete", { body });
 
   // Only a successful response shows that the request has reached the API.
   if (!deleted.response) await verifyAbsence(remote);
@@ -57,6 +60,15 @@ export async function deleteObject(remote: Remote): Promise<void> {
     `The delete succeeded, but the server still returns "${remote.id}". The object is no longer in the state.\n\n` +
       "hint: check the object on the server. If the API deletes slowly or keeps deleted objects, set `lag` or `isDeleted` in the script",
   );
+}
+
+/**
+ * Returns the stored props as the create sent them, for a step whose `body`
+ * function may identify the object by them.
+ */
+function createDeleteBody(remote: Remote): PlainObject | undefined {
+  const { body } = remote.layout.getStep("delete");
+  return body ? createRequestBody(remote, "create") : undefined;
 }
 
 /** Creates the error for a failure that a successful response reports. */

@@ -57,6 +57,9 @@ function addImpliedKeywords(layout: Layout, response: PlainObject): void {
   markProperties(props, "x-create-only", (name) => createOnly.includes(name));
   markProperties(state, "x-stable", (name) => id.names.includes(name));
 
+  // `plannedState` cannot keep a secret known in the plan of an update.
+  markProperties(sensitiveState, "x-stable", () => layout.replacesOnChange);
+
   layout.markUnreadableProps(props);
   layout.markUnreadableOutputs(state);
   layout.markUnreadableOutputs(sensitiveState);

@@ -11,7 +11,7 @@ import type { Encoding, RequestOptions } from "./options.ts";
 import type { Message } from "./transport.ts";
 
 /** The values of the `encoding` option. */
-const ENCODINGS: Encoding[] = ["form", "form-brackets", "multipart"];
+const ENCODINGS: Encoding[] = ["form", "form-brackets", "multipart", "query"];
 
 const FORM_TYPE = "application/x-www-form-urlencoded";
 
@@ -30,7 +30,7 @@ export function encodeBody(
   jsonContentType = "application/json",
 ): Pick<Message, "headers" | "body"> {
   const headers = new Headers(ownHeaders);
-  if (body === undefined) return { headers };
+  if (body === undefined || encoding === "query") return { headers };
 
   const withType = (type: string, content: Message["body"]) => {
     if (!headers.has("content-type")) headers.set("content-type", type);
@@ -56,6 +56,17 @@ export function encodeBody(
   const boundary = crypto.randomUUID();
   headers.set("content-type", `multipart/form-data; boundary=${boundary}`);
   return { headers, body: toMultipart(fields, boundary) };
+}
+
+/** Returns a request's URL. With `encoding: "query"`, it holds the body's fields. */
+export function encodeUrl(url: URL, { body, encoding }: RequestOptions): URL {
+  if (body === undefined || encoding !== "query") return url;
+
+  const encoded = new URL(url);
+  for (const [name, value] of toFormFields(body, encoding)) {
+    encoded.searchParams.append(name, toText(value));
+  }
+  return encoded;
 }
 
 /** Throws unless `encoding` is absent or valid. */

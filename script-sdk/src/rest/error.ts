@@ -7,6 +7,16 @@
 import type { Json, RestResponse } from "./options.ts";
 import { extractReason } from "./reason.ts";
 
+/** How a package's user replaces a resource, for hints. */
+export const REPLACE_ADVICE =
+  "replace the resource with `terraform apply -replace=ADDRESS` or `pulumi up --replace URN`";
+
+/** Part of a network error such as `invalid peer certificate: Expired`. */
+const CERTIFICATE_ERROR = /certificate/i;
+
+/** How `fetch` and Node report that they could not open a connection. */
+const CONNECT_ERROR = /\(Connect\)|ECONNREFUSED/;
+
 /** A response with a status other than 2xx. */
 export class RestError extends Error {
   /** The HTTP status. */
@@ -45,6 +55,28 @@ export class RestError extends Error {
   /** The origin that sent the response. */
   get origin(): string {
     return this.#response.url.origin;
+  }
+}
+
+/** A request that received no complete response. */
+export class NetworkError extends Error {
+  override name = "NetworkError";
+  readonly #reason: string;
+
+  /** `request` describes the request, such as `GET https://…`. */
+  constructor(request: string, reason: string) {
+    super(`${request} failed: ${reason}`);
+    this.#reason = reason;
+  }
+
+  /** Whether the server's certificate was rejected. */
+  get isCertificateError(): boolean {
+    return CERTIFICATE_ERROR.test(this.#reason);
+  }
+
+  /** Whether the request failed before the server could receive it. */
+  get neverConnected(): boolean {
+    return CONNECT_ERROR.test(this.#reason) || this.isCertificateError;
   }
 }
 

@@ -17,13 +17,13 @@ import {
 } from "../values.ts";
 import { isAlike } from "./confirmation.ts";
 import { extractProps } from "./conversion.ts";
+import { REPLACE_ADVICE } from "./error.ts";
 import { isChosenByServer } from "./fields.ts";
 import type { Layout } from "./layout.ts";
 import type { Remote } from "./remote.ts";
 import {
   ensureNoReplacement,
   hasUnknownValue,
-  REPLACE_ADVICE,
   warnAboutStoredOnly,
 } from "./replacement.ts";
 

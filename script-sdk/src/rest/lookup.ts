@@ -6,7 +6,6 @@
 
 import { DiagnosticsError, isRecord } from "../diagnostics.ts";
 import type { PlainObject } from "../provider.ts";
-import { setField } from "../values.ts";
 import { IncompleteListing } from "./completeness.ts";
 import type { Layout } from "./layout.ts";
 import { LISTING_ATTEMPTS, type Remote } from "./remote.ts";
@@ -37,14 +36,14 @@ export async function findById(remote: Remote): Promise<PlainObject> {
 }
 
 /**
- * Reads the object by the last part of its ID or by the prop `name`, of which
- * exactly one must be set. The result includes that part of the ID.
+ * Returns a `Remote` for the object that either the last part of its ID or the
+ * prop `name` identifies. Exactly one of them must be set.
  */
-export async function findByIdOrProp(
+export async function resolveLookup(
   remote: Remote,
   name: string,
-): Promise<PlainObject> {
-  const { fields, layout, props } = remote;
+): Promise<Remote> {
+  const { layout, props } = remote;
   const key = layout.ownIdParts.at(-1)!;
 
   const hasKey = props?.[key] != null;
@@ -56,14 +55,7 @@ export async function findByIdOrProp(
     );
   }
 
-  const target = hasKey ? remote : remote.withId(await searchId(remote, name));
-  const object = await findById(target);
-
-  // Some APIs have the ID only in the path and in the collection.
-  if (fields.read(object, key) == null) {
-    setField(object, fields.getMapping(key).read, target.parameters[key]);
-  }
-  return object;
+  return hasKey ? remote : remote.withId(await searchId(remote, name));
 }
 
 /** Returns the ID of the only object that has the configured value of `name`. */

@@ -7,11 +7,10 @@
 import { getMessage } from "../thrown.ts";
 import { pollUntilVisible } from "./confirmation.ts";
 import { getUnreadableOutputs } from "./conversion.ts";
-import { RestError } from "./error.ts";
+import { REPLACE_ADVICE, RestError } from "./error.ts";
 import { compareWithProps, type Created } from "./identity.ts";
 import { getUncertainWrite } from "./outcome.ts";
 import type { Remote, StepResult } from "./remote.ts";
-import { REPLACE_ADVICE } from "./replacement.ts";
 
 /** The start of a JSON object or array. */
 const JSON_START = /^\s*[{[]/;

@@ -110,8 +110,9 @@ export interface Paging {
 /**
  * The format of a form. With `form` and `multipart`, an array repeats its name
  * and an object is JSON. `form-brackets` nests names, as in `a[b][0]=1`.
+ * `query` puts the fields of `form` in the URL, and sends no body.
  */
-export type Encoding = "form" | "form-brackets" | "multipart";
+export type Encoding = "form" | "form-brackets" | "multipart" | "query";
 
 /** Options for one request. */
 export interface RequestOptions {

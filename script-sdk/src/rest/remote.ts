@@ -8,7 +8,7 @@ import type { CallContext } from "../context.ts";
 import { isRecord } from "../diagnostics.ts";
 import { normalizeId } from "../object_id.ts";
 import type { PlainObject } from "../provider.ts";
-import { getField, isEmpty, setField, toRecord } from "../values.ts";
+import { getField, isEmpty, toRecord } from "../values.ts";
 import {
   addSecrets,
   type Api,
@@ -83,6 +83,14 @@ export class Remote {
   /** The object's ID. All of its parts must be known. */
   get id(): string {
     return this.layout.id.format(this.parameters);
+  }
+
+  /** The parts of the ID, by placeholder. */
+  get idParts(): Parameters {
+    const parts = this.layout.id.names.map((
+      name,
+    ) => [name, this.parameters[name]]);
+    return Object.fromEntries(parts);
   }
 
   /** The field in which responses wrap the object. */
@@ -181,14 +189,17 @@ export class Remote {
   }
 
   /** Like `run`, but the object is `null` if it is missing. */
-  async runUnlessMissing(name: StepName): Promise<StepResult> {
+  async runUnlessMissing(
+    name: StepName,
+    input?: StepInput,
+  ): Promise<StepResult> {
     // A function may request other objects too, so a 404 from it does not prove
     // that this object is missing.
     if (typeof this.layout.definition[name] === "function") {
-      return await this.run(name);
+      return await this.run(name, input);
     }
 
-    const result = await this.api.unlessMissing(this.run(name));
+    const result = await this.api.unlessMissing(this.run(name, input));
     return result ?? { object: null };
   }
 
@@ -225,8 +236,8 @@ export class Remote {
   }
 
   /**
-   * Requests the object's path for its status. Returns an object with only the
-   * parts of the ID, or `null` if it is missing.
+   * Requests the object's path for its status. Returns an empty object, or `null`
+   * if it is missing.
    */
   async #readStatus(): Promise<PlainObject | null> {
     const path = expand(this.layout.definition.path, this.parameters);
@@ -236,20 +247,7 @@ export class Remote {
     if (!response) return null;
 
     ensureFromApi(response);
-    return this.idFields;
-  }
-
-  /** An object in the API's format that holds only the parts of the ID. */
-  get idFields(): PlainObject {
-    const object: PlainObject = {};
-    for (const name of this.layout.id.names) {
-      setField(
-        object,
-        this.fields.getMapping(name).read,
-        this.parameters[name],
-      );
-    }
-    return object;
+    return {};
   }
 
   /**

@@ -1,38 +1,25 @@
 /**
- * Implements `replaceOnChange`. A refresh keeps the configured values in the
- * state and only warns about the server's, so that a difference in a plan is
- * always an edit of the configuration.
+ * Plans an object that has `replaceOnChange`. Its state holds the configured
+ * values, so a difference in a plan is an edit of the configuration.
  *
  * @module
  */
 
 import type { PlanContext } from "../context.ts";
-import { DiagnosticsError, isRecord } from "../diagnostics.ts";
+import { DiagnosticsError } from "../diagnostics.ts";
 import type { PlainObject } from "../provider.ts";
-import {
-  collectKeys,
-  getChild,
-  isContainer,
-  isEmpty,
-  mapChildren,
-  toCanonicalJson,
-} from "../values.ts";
-import { omitUndefined } from "../wire.ts";
-import { getSecrets } from "./client.ts";
-import { Comparison, type Pair } from "./comparison.ts";
 import { isAlike } from "./confirmation.ts";
-import { extractProps } from "./conversion.ts";
-import { isChosenByServer } from "./fields.ts";
+import {
+  extractServerProps,
+  isLeftToServer,
+  isNoDrift,
+  isUnsetOnBothSides,
+  propMatches,
+  quoteValue,
+} from "./drift.ts";
+import { REPLACE_ADVICE } from "./error.ts";
 import type { Layout } from "./layout.ts";
 import type { Remote } from "./remote.ts";
-import { collectSecrets, redact } from "./secrets.ts";
-
-/** How a package's user replaces a resource, for hints. */
-export const REPLACE_ADVICE =
-  "replace the resource with `terraform apply -replace=ADDRESS` or `pulumi up --replace URN`";
-
-/** The longest value that a warning quotes, in characters. */
-const MAX_QUOTED_LENGTH = 200;
 
 /** Whether a planned prop is wholly or partly unknown. */
 export function hasUnknownValue(
@@ -41,60 +28,6 @@ export function hasUnknownValue(
 ): boolean {
   // An empty path means that all props are unknown.
   return unknownPaths.some((path) => path.length === 0 || path[0] === name);
-}
-
-/**
- * Returns the props to store after a read. Those that `replaceOnChange` applies
- * to keep their stored values, with a warning if the server has others.
- */
-export async function refreshProps(
-  remote: Remote,
-  object: PlainObject,
-): Promise<PlainObject> {
-  const { layout, props: storedProps } = remote;
-  const props = extractProps(remote, object);
-
-  // An imported object has no configured values yet.
-  if (!storedProps || !layout.replacesOnChange) return props;
-
-  await warnAboutDrift(remote, object);
-  for (const name of layout.replaceOnChangeProps) {
-    const schema = layout.props.child(name);
-    const pair = { schema, expected: storedProps[name], actual: props[name] };
-
-    const isAlsoOutput = layout.state.fields.includes(name);
-    if (isAlsoOutput && pair.expected == null) continue;
-
-    props[name] = await addServerChoices(layout, pair);
-  }
-
-  return omitUndefined(props);
-}
-
-/** Warns about each `replaceOnChange` prop for which `object` has another value. */
-export async function warnAboutDrift(
-  remote: Remote,
-  object: PlainObject,
-): Promise<void> {
-  const { context, layout, props } = remote;
-  if (!layout.replacesOnChange || !layout.readsFields) return;
-
-  const serverProps = extractServerProps(remote, object);
-
-  for (const name of layout.replaceOnChangeProps) {
-    const actual = serverProps[name];
-    if (await matches(layout, name, props?.[name], actual, isNoDrift)) continue;
-
-    context.warn(
-      "The server has a different value",
-      `The server has ${
-        quote(remote, name, actual)
-      } for \`${name}\`. It normalized or chose the value, or someone changed it. ` +
-        "The API cannot update the object, so the state keeps the configured value.\n\n" +
-        `hint: configure the server's value, which keeps the object, or ${REPLACE_ADVICE}`,
-      ["props", name],
-    );
-  }
 }
 
 /**
@@ -159,7 +92,7 @@ async function findEditedProps(
 
   for (const name of layout.replaceOnChangeProps) {
     const planned = plannedProps[name];
-    const isKept = await matches(
+    const isKept = await propMatches(
       layout,
       name,
       planned,
@@ -228,10 +161,16 @@ async function adoptsServerValue(
 ): Promise<boolean> {
   // The server may still hold a removed value that it never returns.
   const showsOtherValue = stored == null ||
-    !await matches(layout, name, stored, actual, isNoDrift);
+    !await propMatches(layout, name, stored, actual, isNoDrift);
   if (!showsOtherValue) return false;
 
-  return await matches(layout, name, props?.[name], actual, isUnsetOnBothSides);
+  return await propMatches(
+    layout,
+    name,
+    props?.[name],
+    actual,
+    isUnsetOnBothSides,
+  );
 }
 
 /**
@@ -249,7 +188,7 @@ function warnIfAlike(
   remote.context.warn(
     "A similar value replaces the object",
     `The server has ${
-      quote(remote, name, actual)
+      quoteValue(remote, name, actual)
     } for \`${name}\`, which differs from the configuration only in its format.\n\n` +
       "hint: to keep the object, configure the server's value",
     ["props", name],
@@ -263,105 +202,4 @@ export function warnAboutStoredOnly({ context }: Remote, name: string): void {
     `\`${name}\` takes effect only when the object is created.\n\nhint: if the object has another value, ${REPLACE_ADVICE}`,
     ["props", name],
   );
-}
-
-/**
- * Extracts the server's props. A prop is `null` if the server reports it as
- * unset, and absent if the response reveals nothing about it.
- */
-function extractServerProps(remote: Remote, object: PlainObject): PlainObject {
-  const { fields, layout } = remote;
-  const props = extractProps(remote, object);
-
-  for (const name of layout.replaceOnChangeProps) {
-    if (layout.props.child(name).is("x-unreadable")) {
-      delete props[name];
-    } else if (fields.read(object, name) === null) {
-      props[name] ??= null;
-    }
-  }
-
-  return props;
-}
-
-/** Completes the stored value with the parts that it leaves to the server. */
-async function addServerChoices(layout: Layout, pair: Pair): Promise<unknown> {
-  const { schema, expected: stored, actual } = pair;
-  if (stored == null) return isChosenByServer(schema) ? actual : stored;
-
-  const getPair = (key: string | number): Pair => ({
-    schema: schema.child(key),
-    expected: getChild(stored, key),
-    actual: getChild(actual, key),
-  });
-
-  if (Array.isArray(stored)) {
-    // The server may have put another element at the same position.
-    const comparison = new Comparison(layout.functions, isNoDrift);
-    return await Promise.all(stored.map(async (item, index) => {
-      const isSame = await comparison.matches(getPair(index));
-      return isSame ? await addServerChoices(layout, getPair(index)) : item;
-    }));
-  }
-
-  if (!isRecord(stored) || !isContainer(stored)) return stored;
-  return await mapChildren(
-    stored,
-    (_, key) => addServerChoices(layout, getPair(key)),
-    collectKeys(actual),
-  );
-}
-
-/** Compares two values of a prop, except at the positions that are skipped. */
-async function matches(
-  layout: Layout,
-  name: string,
-  expected: unknown,
-  actual: unknown,
-  isSkipped: (pair: Pair) => boolean,
-): Promise<boolean> {
-  // The server supplies an omitted prop that is also an output.
-  if (expected == null && layout.state.fields.includes(name)) return true;
-
-  const schema = layout.props.child(name);
-  const comparison = new Comparison(layout.functions, isSkipped);
-  return await comparison.matches({ schema, expected, actual });
-}
-
-/** Whether the configuration omits a value that the server chooses. */
-function isLeftToServer({ schema, expected }: Pair): boolean {
-  return expected == null && isChosenByServer(schema);
-}
-
-/** Whether neither the configuration nor the server really sets a value. */
-function isUnsetOnBothSides(pair: Pair): boolean {
-  const { schema, expected, actual } = pair;
-  if (isLeftToServer(pair)) return true;
-  if (schema.default != null) return false;
-
-  // Many servers return `false` or `0` for a field that was never set.
-  const isZero = actual === false || actual === 0;
-  if (expected == null && isZero) return true;
-
-  return isEmpty(expected) && isEmpty(actual);
-}
-
-/** Whether a response cannot show that a stored value has changed. */
-function isNoDrift(pair: Pair): boolean {
-  const { schema, actual, isMapEntry } = pair;
-  const isHidden = actual === undefined && !isMapEntry;
-
-  return isHidden || schema.is("x-unreadable") || isUnsetOnBothSides(pair);
-}
-
-/** Formats the server's value for a warning, unless it is secret or long. */
-function quote({ api, layout }: Remote, name: string, value: unknown): string {
-  if (value == null) return "no value";
-
-  const json = toCanonicalJson(value)!;
-  const isSecret = layout.props.child(name).is("x-sensitive") ||
-    collectSecrets({ [name]: value }, layout.props).length > 0;
-  if (isSecret || json.length > MAX_QUOTED_LENGTH) return "another value";
-
-  return redact(json, getSecrets(api));
 }

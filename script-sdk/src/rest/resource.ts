@@ -17,21 +17,18 @@ import { type ReadResult, ResourceProvider } from "../resource.ts";
 import type { Infer, Schema } from "../schema.ts";
 import type { StateOf } from "../zod.ts";
 import type { Api } from "./client.ts";
-import { extractOutputs, extractProps } from "./conversion.ts";
+import { extractOutputs, extractProps, hasOutputs } from "./conversion.ts";
 import { createObject } from "./create.ts";
 import type { RestDefinition } from "./definition.ts";
 import { deleteObject } from "./delete.ts";
 import { describeResource } from "./describe.ts";
+import { refreshProps, warnAboutDrift } from "./drift.ts";
 import { CharsetError } from "./error.ts";
 import { warnAboutCreateOnlyProps } from "./immutable.ts";
 import { type AnyDefinition, Layout } from "./layout.ts";
 import { SharedListings } from "./listings.ts";
 import { createClient, Remote } from "./remote.ts";
-import {
-  plansReplacement,
-  refreshProps,
-  warnAboutDrift,
-} from "./replacement.ts";
+import { plansReplacement } from "./replacement.ts";
 import { updateObject } from "./update.ts";
 import { verifyAbsence } from "./verification.ts";
 
@@ -225,7 +222,10 @@ function createModifyPlan(shared: SharedState): AnyResource["modifyPlan"] {
     }
 
     warnAboutCreateOnlyProps(layout, plannedProps, currentProps, planContext);
-    return changes;
+
+    // Such an update sends nothing. Unknown outputs would replace their users.
+    const keepsOutputs = layout.replacesOnChange && hasOutputs(state);
+    return keepsOutputs ? { plannedState: state, ...changes } : changes;
   };
 }
 

@@ -7,8 +7,13 @@
 import { reviveExactInteger } from "../json_rpc.ts";
 import { ensureArray } from "../values.ts";
 import { type BasicAuth, Credentials } from "./auth.ts";
-import { encodeBody } from "./encoding.ts";
-import { CharsetError, describeRequest, RestError } from "./error.ts";
+import { encodeBody, encodeUrl } from "./encoding.ts";
+import {
+  CharsetError,
+  describeRequest,
+  NetworkError,
+  RestError,
+} from "./error.ts";
 import type {
   Json,
   Query,
@@ -52,12 +57,6 @@ const HTTP_URL = /^https?:\/\//i;
 /** The start of a message from `fetch`, which repeats the URL. */
 const FETCH_ERROR_PREFIX = /^error sending request.*?\): /;
 
-/** Part of a network error such as `invalid peer certificate: Expired`. */
-const CERTIFICATE_ERROR = /certificate/i;
-
-/** How `fetch` and Node report that they could not open a connection. */
-const CONNECT_ERROR = /\(Connect\)|ECONNREFUSED/;
-
 /** The end of `/api/` or `/api//`. */
 const TRAILING_SLASHES = /\/+$/;
 
@@ -80,28 +79,6 @@ const MAX_DELAY = 30_000;
 const DEFAULT_MAX_RETRY_AFTER = 300_000;
 const DEFAULT_TIMEOUT = 300_000;
 const TOKEN_TIMEOUT = 120_000;
-
-/** A request that received no complete response. */
-class NetworkError extends Error {
-  override name = "NetworkError";
-  readonly #reason: string;
-
-  /** `request` describes the request, such as `GET https://…`. */
-  constructor(request: string, reason: string) {
-    super(`${request} failed: ${reason}`);
-    this.#reason = reason;
-  }
-
-  /** Whether the server's certificate was rejected. */
-  get isCertificateError(): boolean {
-    return CERTIFICATE_ERROR.test(this.#reason);
-  }
-
-  /** Whether the request failed before the server could receive it. */
-  get neverConnected(): boolean {
-    return CONNECT_ERROR.test(this.#reason) || this.isCertificateError;
-  }
-}
 
 /** A request with its credentials. */
 interface AuthenticatedMessage {
@@ -211,7 +188,13 @@ export class Session {
       ...collectSecrets(options.body),
       ...collectSecrets(options.headers),
     ];
-    return { ...content, method, url, timeout, secrets };
+    return {
+      ...content,
+      method,
+      url: encodeUrl(url, options),
+      timeout,
+      secrets,
+    };
   }
 
   /**

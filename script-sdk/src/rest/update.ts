@@ -8,7 +8,7 @@ import { isRecord } from "../diagnostics.ts";
 import type { PlainObject } from "../provider.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
 import { getMessage } from "../thrown.ts";
-import { collectKeys, getChild, isEmpty, toRecord } from "../values.ts";
+import { collectKeys, getChild } from "../values.ts";
 import { addSecrets } from "./client.ts";
 import {
   findIgnoredProps,
@@ -17,7 +17,7 @@ import {
   pollBriefly,
   waitUntilReady,
 } from "./confirmation.ts";
-import { createRequestBody, extractOutputs } from "./conversion.ts";
+import { createRequestBody, extractOutputs, hasOutputs } from "./conversion.ts";
 import { RestError } from "./error.ts";
 import { omitsServerValue } from "./fields.ts";
 import { ensureUpdatable } from "./immutable.ts";
@@ -90,12 +90,11 @@ export async function updateObject(
  */
 async function keepOutputs(remote: Remote, state: unknown): Promise<unknown> {
   const { canRead, definition } = remote.layout;
-  const hasOutputs = Object.values(toRecord(state)).some((value) =>
-    !isEmpty(value)
-  );
 
   // A `null` state means that there are no outputs.
-  if (hasOutputs || !definition.state || !canRead) return state ?? undefined;
+  if (hasOutputs(state) || !definition.state || !canRead) {
+    return state ?? undefined;
+  }
 
   const object = await waitUntilReady(remote, {
     hasJob: false,

@@ -1,0 +1,193 @@
+/**
+ * Refreshes an object that has `replaceOnChange`. The state keeps the configured
+ * values, and a different value on the server only causes a warning.
+ *
+ * @module
+ */
+
+import { isRecord } from "../diagnostics.ts";
+import type { PlainObject } from "../provider.ts";
+import {
+  collectKeys,
+  getChild,
+  isContainer,
+  isEmpty,
+  mapChildren,
+  toCanonicalJson,
+} from "../values.ts";
+import { omitUndefined } from "../wire.ts";
+import { getSecrets } from "./client.ts";
+import { Comparison, type Pair } from "./comparison.ts";
+import { extractProps } from "./conversion.ts";
+import { REPLACE_ADVICE } from "./error.ts";
+import { isChosenByServer } from "./fields.ts";
+import type { Layout } from "./layout.ts";
+import type { Remote } from "./remote.ts";
+import { collectSecrets, redact } from "./secrets.ts";
+
+/** The longest value that a warning quotes, in characters. */
+const MAX_QUOTED_LENGTH = 200;
+
+/**
+ * Returns the props to store after a read. Those that `replaceOnChange` applies
+ * to keep their stored values, with a warning if the server has others.
+ */
+export async function refreshProps(
+  remote: Remote,
+  object: PlainObject,
+): Promise<PlainObject> {
+  const { layout, props: storedProps } = remote;
+  const props = extractProps(remote, object);
+
+  // An imported object has no configured values yet.
+  if (!storedProps || !layout.replacesOnChange) return props;
+
+  await warnAboutDrift(remote, object);
+  for (const name of layout.replaceOnChangeProps) {
+    const schema = layout.props.child(name);
+    const pair = { schema, expected: storedProps[name], actual: props[name] };
+
+    const isAlsoOutput = layout.state.fields.includes(name);
+    if (isAlsoOutput && pair.expected == null) continue;
+
+    props[name] = await addServerChoices(layout, pair);
+  }
+
+  return omitUndefined(props);
+}
+
+/** Warns about each `replaceOnChange` prop for which `object` has another value. */
+export async function warnAboutDrift(
+  remote: Remote,
+  object: PlainObject,
+): Promise<void> {
+  const { context, layout, props } = remote;
+  if (!layout.replacesOnChange || !layout.readsFields) return;
+
+  const serverProps = extractServerProps(remote, object);
+
+  for (const name of layout.replaceOnChangeProps) {
+    const actual = serverProps[name];
+    if (await propMatches(layout, name, props?.[name], actual, isNoDrift)) {
+      continue;
+    }
+
+    context.warn(
+      "The server has a different value",
+      `The server has ${
+        quoteValue(remote, name, actual)
+      } for \`${name}\`. It normalized or chose the value, or someone changed it. ` +
+        "The API cannot update the object, so the state keeps the configured value.\n\n" +
+        `hint: configure the server's value, which keeps the object, or ${REPLACE_ADVICE}`,
+      ["props", name],
+    );
+  }
+}
+
+/**
+ * Extracts the server's props. A prop is `null` if the server reports it as
+ * unset, and absent if the response reveals nothing about it.
+ */
+export function extractServerProps(
+  remote: Remote,
+  object: PlainObject,
+): PlainObject {
+  const { fields, layout } = remote;
+  const props = extractProps(remote, object);
+
+  for (const name of layout.replaceOnChangeProps) {
+    if (layout.props.child(name).is("x-unreadable")) {
+      delete props[name];
+    } else if (fields.read(object, name) === null) {
+      props[name] ??= null;
+    }
+  }
+
+  return props;
+}
+
+/** Completes the stored value with the parts that it leaves to the server. */
+async function addServerChoices(layout: Layout, pair: Pair): Promise<unknown> {
+  const { schema, expected: stored, actual } = pair;
+  if (stored == null) return isChosenByServer(schema) ? actual : stored;
+
+  const getPair = (key: string | number): Pair => ({
+    schema: schema.child(key),
+    expected: getChild(stored, key),
+    actual: getChild(actual, key),
+  });
+
+  if (Array.isArray(stored)) {
+    // The server may have put another element at the same position.
+    const comparison = new Comparison(layout.functions, isNoDrift);
+    return await Promise.all(stored.map(async (item, index) => {
+      const isSame = await comparison.matches(getPair(index));
+      return isSame ? await addServerChoices(layout, getPair(index)) : item;
+    }));
+  }
+
+  if (!isRecord(stored) || !isContainer(stored)) return stored;
+  return await mapChildren(
+    stored,
+    (_, key) => addServerChoices(layout, getPair(key)),
+    collectKeys(actual),
+  );
+}
+
+/** Compares two values of a prop, except at the positions that are skipped. */
+export async function propMatches(
+  layout: Layout,
+  name: string,
+  expected: unknown,
+  actual: unknown,
+  isSkipped: (pair: Pair) => boolean,
+): Promise<boolean> {
+  // The server supplies an omitted prop that is also an output.
+  if (expected == null && layout.state.fields.includes(name)) return true;
+
+  const schema = layout.props.child(name);
+  const comparison = new Comparison(layout.functions, isSkipped);
+  return await comparison.matches({ schema, expected, actual });
+}
+
+/** Whether the configuration omits a value that the server chooses. */
+export function isLeftToServer({ schema, expected }: Pair): boolean {
+  return expected == null && isChosenByServer(schema);
+}
+
+/** Whether neither the configuration nor the server really sets a value. */
+export function isUnsetOnBothSides(pair: Pair): boolean {
+  const { schema, expected, actual } = pair;
+  if (isLeftToServer(pair)) return true;
+  if (schema.default != null) return false;
+
+  // Many servers return `false` or `0` for a field that was never set.
+  const isZero = actual === false || actual === 0;
+  if (expected == null && isZero) return true;
+
+  return isEmpty(expected) && isEmpty(actual);
+}
+
+/** Whether a response cannot show that a stored value has changed. */
+export function isNoDrift(pair: Pair): boolean {
+  const { schema, actual, isMapEntry } = pair;
+  const isHidden = actual === undefined && !isMapEntry;
+
+  return isHidden || schema.is("x-unreadable") || isUnsetOnBothSides(pair);
+}
+
+/** Formats the server's value for a warning, unless it is secret or long. */
+export function quoteValue(
+  { api, layout }: Remote,
+  name: string,
+  value: unknown,
+): string {
+  if (value == null) return "no value";
+
+  const json = toCanonicalJson(value)!;
+  const isSecret = layout.props.child(name).is("x-sensitive") ||
+    collectSecrets({ [name]: value }, layout.props).length > 0;
+  if (isSecret || json.length > MAX_QUOTED_LENGTH) return "another value";
+
+  return redact(json, getSecrets(api));
+}

@@ -3,6 +3,8 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use denobridge_core::hinted::Hint;
+
 use crate::SETTINGS_FILE;
 
 /// An error that stops the generation.
@@ -11,26 +13,41 @@ use crate::SETTINGS_FILE;
 pub enum Error {
     #[error("failed to read {location}: {reason}")]
     Read { location: String, reason: String },
-    #[error("{location} is not a Swagger 2.0, OpenAPI 3.0 or OpenAPI 3.1 document: {reason}")]
+    #[error("{location} is not a Swagger 2.0 or OpenAPI 3.0, 3.1 or 3.2 document: {reason}")]
     Format { location: String, reason: String },
     #[error("invalid pattern: {0}")]
     Pattern(#[from] globset::Error),
-    #[error("no resource matches {pattern:?}\nhint: the document has these resources: {available}")]
+    #[error("no resource matches {pattern:?}")]
     NoMatch { pattern: String, available: String },
-    #[error(
-        "found no resource in the document\n\n{skipped}\n\
-         hint: a resource needs operations that create, read and delete one object. \
-         To name them yourself, write {SETTINGS_FILE} in the package's folder"
-    )]
+    #[error("found no resource in the document\n\n{skipped}")]
     NoResources { skipped: String },
-    #[error("{} already exists, and was not generated\nhint: move it, or choose another name", .0.display())]
+    #[error("{} already exists, and was not generated", .0.display())]
     Exists(PathBuf),
-    #[error("{} has unresolved conflicts\nhint: copy the changes that you want into the original file, then delete this one", .0.display())]
+    #[error("{} has unresolved conflicts", .0.display())]
     Unresolved(PathBuf),
     #[error("failed to format the scripts with Deno: {0}")]
     Formatter(String),
     #[error("failed to update {}: {source}", path.display())]
     Io { path: PathBuf, source: io::Error },
+}
+
+impl Hint for Error {
+    fn hint(&self) -> Option<String> {
+        Some(match self {
+            Self::NoMatch { available, .. } => format!("the document has these resources: {available}"),
+            Self::NoResources { .. } => format!(
+                "a resource needs operations that create and delete one object. \
+                 To name them yourself, write {SETTINGS_FILE} in the package's folder"
+            ),
+            Self::Exists(_) => "move it, or choose another name".to_owned(),
+            Self::Unresolved(_) => {
+                "copy the changes that you want into the original file, then delete this one".to_owned()
+            }
+            Self::Read { .. } | Self::Format { .. } | Self::Pattern(_) | Self::Formatter(_) | Self::Io { .. } => {
+                return None;
+            }
+        })
+    }
 }
 
 impl Error {

@@ -2,16 +2,19 @@
 //!
 //! ```text
 //! document ─► operations ─► discovery ─► resource ─► render ─► update
-//!             of all three   which ones   props and   scripts   merged with the
+//!             of all         which ones   props and   scripts   merged with the
 //!             versions       belong       outputs               author's edits
 //!                            together
 //! ```
 
+mod connection;
 mod discovery;
 mod document;
+mod edition;
 mod error;
 mod generate;
 mod names;
+mod note;
 mod operation;
 mod render;
 mod resource;
@@ -24,6 +27,7 @@ mod update;
 #[doc(hidden)]
 pub use self::{
     document::Document,
+    edition::Edition,
     error::Error,
     generate::{Generated, SKIPPED_FILE, generate},
     settings::{SETTINGS_FILE, Settings},

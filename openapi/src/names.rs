@@ -1,6 +1,6 @@
 //! Derives identifiers and file names. They contain only ASCII letters, digits and underscores.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 use heck::{ToLowerCamelCase, ToSnakeCase};
 
@@ -59,6 +59,11 @@ pub(crate) fn words(name: &str) -> Vec<String> {
     ascii.to_snake_case().split_terminator('_').map(str::to_owned).collect()
 }
 
+/// The last word of a name, in lowercase.
+pub(crate) fn last_word(name: &str) -> String {
+    words(name).pop().unwrap_or_default()
+}
+
 /// A name without case and separators, for comparisons.
 pub(crate) fn fold(name: &str) -> String {
     name.chars().filter(char::is_ascii_alphanumeric).map(|letter| letter.to_ascii_lowercase()).collect()
@@ -76,6 +81,14 @@ pub(crate) fn is_credential(name: &str) -> bool {
         }
         [] => false,
     }
+}
+
+/// Whether a description shows that a value with an ambiguous name, such as `key`, is a credential.
+pub(crate) fn describes_secret(name: &str, description: &str) -> bool {
+    const PHRASES: [&str; 5] = ["secret key", "secret api", "api key", "bearer", "to authenticate"];
+
+    let description = description.to_lowercase();
+    matches!(fold(name).as_str(), "key" | "value") && PHRASES.iter().any(|phrase| description.contains(phrase))
 }
 
 pub(crate) fn singular(word: &str) -> String {
@@ -131,40 +144,57 @@ pub(crate) fn is_valid_resource_name(name: &str) -> bool {
         && !(is_reserved || name.starts_with("get_") || name.ends_with("_test"))
 }
 
-/// Returns the name of a field, with a checksum appended if a sibling differs only in case or separators.
-///
-/// Both fields get a checksum, so that a field added in a later document cannot take over an existing prop.
-pub(crate) fn unambiguous<'n>(name: &str, mut siblings: impl Iterator<Item = &'n str>) -> String {
-    const MULTIPLIER: u32 = 31;
-    const MODULUS: u32 = 997;
+/// The names of an object's fields, grouped to find those that differ only in case or separators.
+pub(crate) struct Siblings<'n>(HashMap<String, HashSet<&'n str>>);
 
-    let letters = |name: &'n str| name.bytes().filter(u8::is_ascii_alphanumeric).map(|byte| byte.to_ascii_lowercase());
-    let folded = fold(name);
-    if !siblings.any(|sibling| sibling != name && letters(sibling).eq(folded.bytes())) {
-        return name.to_owned();
+impl<'n> Siblings<'n> {
+    pub(crate) fn new(names: impl Iterator<Item = &'n str>) -> Self {
+        let mut groups: HashMap<_, HashSet<_>> = HashMap::new();
+        for name in names {
+            groups.entry(fold(name)).or_default().insert(name);
+        }
+        Self(groups)
     }
 
-    let checksum = name.bytes().fold(0, |sum, byte| (sum * MULTIPLIER + u32::from(byte)) % MODULUS);
-    format!("{name}{checksum}")
+    /// Returns the name of a field, with a checksum appended if a sibling differs only in case or separators.
+    ///
+    /// Both fields get a checksum, so that a field added in a later document cannot take over an existing prop.
+    pub(crate) fn unambiguous(&self, name: &str) -> String {
+        const MULTIPLIER: u32 = 31;
+        const MODULUS: u32 = 997;
+
+        if self.0.get(&fold(name)).is_none_or(|group| group.len() == 1) {
+            return name.to_owned();
+        }
+
+        let checksum = name.bytes().fold(0, |sum, byte| (sum * MULTIPLIER + u32::from(byte)) % MODULUS);
+        format!("{name}{checksum}")
+    }
 }
 
 /// Assigns names that are unique even when case and separators are ignored.
 #[derive(Default)]
-pub(crate) struct Scope(HashSet<String>);
+pub(crate) struct Scope {
+    /// Each name that is taken, with the last number that was appended to it.
+    numbers: HashMap<String, usize>,
+}
 
 impl Scope {
     pub(crate) fn contains(&self, name: &str) -> bool {
-        self.0.contains(&fold(name))
+        self.numbers.contains_key(&fold(name))
     }
 
     /// Returns `name`, with a number if it is taken.
     pub(crate) fn claim(&mut self, name: &str) -> String {
         let mut candidate = name.to_owned();
-        let mut number = 1;
-        while !self.0.insert(fold(&candidate)) {
+        let mut number = self.numbers.get(&fold(name)).copied().unwrap_or(1);
+        while self.contains(&candidate) {
             number += 1;
             candidate = format!("{name}{number}");
         }
+
+        self.numbers.insert(fold(&candidate), 1);
+        self.numbers.insert(fold(name), number);
         candidate
     }
 

@@ -33,19 +33,28 @@ pub(crate) struct ResourceSettings {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub create: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub read: Option<String>,
+    pub read: Option<Step>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub update: Option<String>,
+    pub update: Option<Step>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub delete: Option<String>,
+    pub delete: Option<Step>,
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub list: Option<String>,
+    pub list: Option<Step>,
     /// The field that holds the value for the path's last parameter.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub id: Option<String>,
     /// The top-level fields to leave out.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub exclude: Vec<String>,
+}
+
+/// The author's choice for a step that a resource can do without.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(untagged, expecting = "expected an operation such as \"GET /pets/{id}\", or false")]
+pub(crate) enum Step {
+    Operation(String),
+    /// With `false`, the resource has no such step. With `true`, the operation is inferred.
+    IsEnabled(bool),
 }
 
 impl Settings {

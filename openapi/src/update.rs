@@ -10,6 +10,7 @@ use denobridge_process::files::write_if_changed;
 use denobridge_process::user_file;
 use serde_json::{Value as Json, json};
 
+use crate::edition::{MANIFEST_FILE, keep_edition_line};
 use crate::{Error, Generated, SETTINGS_FILE, SKIPPED_FILE, Settings};
 
 const BASE_DIR: &str = ".generated";
@@ -88,14 +89,20 @@ struct Update<'p> {
 impl Update<'_> {
     fn merge_file(&mut self, name: &str, generated: &str) -> Result<(), Error> {
         let path = self.dir.join(name);
-        let base_path = self.dir.join(BASE_DIR).join(format!("{name}{BASE_SUFFIX}"));
+        let base_path = base_path(self.dir, name);
         let conflict_path = self.dir.join(format!("{name}.conflict"));
         if conflict_path.exists() {
             return Err(Error::Unresolved(conflict_path));
         }
 
+        let base = read(&base_path)?;
+        let generated = match &base {
+            Some(base) if name == MANIFEST_FILE => &keep_edition_line(generated, base),
+            _ => generated,
+        };
+
         // Compare the previously generated content with the file as it is now.
-        let change = match (read(&base_path)?, read(&path)?) {
+        let change = match (base, read(&path)?) {
             // The author deleted the file, so do not recreate it.
             (Some(_), None) => Some(Change::Deleted),
             (Some(base), _) if base == generated => return Ok(()),
@@ -140,6 +147,8 @@ impl Update<'_> {
             (None, _) => serde_json::Map::new(),
         };
 
+        // `untested` records a check that passed, which was of the previous script.
+        fixes.shift_remove("untested");
         fixes.insert("verified".to_owned(), json!(false));
         self.writes.push((path, format!("{:#}\n", Json::Object(fixes))));
         Ok(())
@@ -162,6 +171,11 @@ impl Update<'_> {
         names.sort();
         self.changes.extend(names.into_iter().map(|name| (name, Change::Orphaned)));
     }
+}
+
+/// The path of a file's base copy.
+pub(crate) fn base_path(dir: &Path, name: &str) -> PathBuf {
+    dir.join(BASE_DIR).join(format!("{name}{BASE_SUFFIX}"))
 }
 
 /// Reads a file if it exists, normalizing the line endings that a checkout on Windows may have changed.

@@ -3,6 +3,7 @@
 //! Text from the document appears only in string literals, through [`literal`].
 
 mod examples;
+mod options;
 mod package;
 mod scripts;
 mod zod;
@@ -10,8 +11,10 @@ mod zod;
 use serde_json::Value as Json;
 
 pub(crate) use self::examples::Examples;
-pub(crate) use self::package::package_files;
+pub(crate) use self::options::request_options;
+pub(crate) use self::package::Package;
 pub(crate) use self::scripts::{data_source_script, resource_script};
+pub(crate) use self::zod::{Zod, is_open};
 
 const MAX_DESCRIPTION_LENGTH: usize = 400;
 

@@ -3,7 +3,8 @@
 use serde_json::{Map, Value as Json, json};
 
 use super::{block, entry, literal, summary};
-use crate::names::{Scope, fold, is_implied, unambiguous};
+use crate::Edition;
+use crate::names::{Scope, Siblings, fold, is_implied};
 use crate::resource::{Attribute, Writes};
 use crate::schema::{Field, Kind, Schema, Variants};
 
@@ -21,15 +22,24 @@ const STABLE_OUTPUTS: [&str; 2] = ["id", "uuid"];
 
 type Keywords = Map<String, Json>;
 
+/// What happens if a value is omitted.
 #[derive(Clone, Copy)]
-pub(super) struct Zod {
+enum Presence<'d> {
+    Required,
+    Optional,
+    Default(&'d Json),
+}
+
+#[derive(Clone, Copy)]
+pub(crate) struct Zod {
+    pub edition: Edition,
     pub is_snake_case: bool,
 }
 
 impl Zod {
-    /// The entry for a top-level prop.
-    pub(super) fn prop(self, prop: &Attribute<'_>) -> String {
-        let mut keywords = input_keywords(&prop.field, prop.returned.is_some(), prop.description);
+    /// The entry for a top-level prop. `examples` are values for `denobridge check` to try.
+    pub(crate) fn prop(self, prop: &Attribute<'_>, examples: &[Json]) -> String {
+        let mut keywords = self.input_keywords(&prop.field, prop.returned.as_ref(), prop.description);
         if prop.is_secret {
             keywords.insert("x-sensitive".to_owned(), json!(true));
         }
@@ -37,13 +47,42 @@ impl Zod {
             // Mark a computed create-only prop as stable, so that updates do not plan its value as unknown.
             keywords.insert("x-stable".to_owned(), json!(true));
         }
+        if !examples.is_empty() {
+            keywords.insert("examples".to_owned(), json!(examples));
+        }
 
-        let ty = self.input_type(&prop.field.schema, &prop.returned.clone().unwrap_or_default());
-        declaration(&prop.name, ty, prop.field.is_required, keywords)
+        // An import cannot read such a prop, and no update could then apply its default.
+        let is_out_of_reach = prop.writes == Writes::CreateOnly && prop.returned.is_none();
+        let presence = match self.presence(&prop.field) {
+            Presence::Default(_) if is_out_of_reach || prop.is_secret => Presence::Optional,
+            presence => presence,
+        };
+
+        // An omitted prop and a null one are the same, so only a required prop has to allow null.
+        let mut ty = self.prop_type(prop);
+        if prop.field.is_required && !prop.is_id_part {
+            ty = nullable(ty, &prop.field.schema);
+        }
+        declaration(&prop.name, ty, presence, keywords)
+    }
+
+    /// The type of a top-level prop, without its own keywords.
+    fn prop_type(self, prop: &Attribute<'_>) -> String {
+        self.input_type(&prop.field.schema, prop.returned.as_ref().unwrap_or(&Schema::default()))
+    }
+
+    /// The entry for a prop of a data source that another prop can stand in for.
+    pub(super) fn alternative(self, attribute: &Attribute<'_>) -> String {
+        let mut keywords = common_keywords(&attribute.field, attribute.description);
+        if attribute.is_secret {
+            keywords.insert("x-sensitive".to_owned(), json!(true));
+        }
+
+        declaration(&attribute.name, self.prop_type(attribute), Presence::Optional, keywords)
     }
 
     /// The entry for a top-level output, unless its type is unknown.
-    pub(super) fn output(self, output: &Attribute<'_>, is_resource: bool) -> Option<String> {
+    pub(crate) fn output(self, output: &Attribute<'_>, is_resource: bool) -> Option<String> {
         let mut keywords = common_keywords(&output.field, output.description);
         if output.is_secret {
             keywords.insert("x-sensitive".to_owned(), json!(true));
@@ -55,14 +94,63 @@ impl Zod {
         }
 
         let ty = self.output_type(&output.field.schema, MAX_OUTPUT_DEPTH)?;
-        Some(declaration(&output.name, ty, /* is_required */ false, keywords))
+
+        // An object cannot exist without its ID.
+        let is_required = output.is_id_part && self.edition == Edition::V3;
+        let presence = if is_required { Presence::Required } else { Presence::Optional };
+        Some(declaration(&output.name, ty, presence, keywords))
+    }
+
+    fn presence<'d>(self, input: &Field<'d>) -> Presence<'d> {
+        if input.is_required {
+            return Presence::Required;
+        }
+
+        // A default would also be sent with the variants that lack the field.
+        let may_have_default = self.edition == Edition::V3 && input.variants == Variants::All && !input.is_sensitive();
+        match input.schema.valid_default() {
+            Some(value) if may_have_default => Presence::Default(value),
+            _ => Presence::Optional,
+        }
+    }
+
+    /// The keywords of an input. `returned` is its schema in a read's response.
+    fn input_keywords(self, field: &Field<'_>, returned: Option<&Schema<'_>>, description: &str) -> Keywords {
+        let mut keywords = common_keywords(field, description);
+        match returned {
+            None => _ = keywords.insert("x-unreadable".to_owned(), json!(true)),
+            // A computed field keeps its value when it is unset. Only mark fields that all union variants have, so that
+            // switching variants clears the fields of the previous variant.
+            Some(_) if self.edition == Edition::V2 && !field.is_required && field.variants == Variants::All => {
+                keywords.insert("x-computed".to_owned(), json!(true));
+            }
+            Some(_) => {}
+        }
+
+        if returned.is_some() && field.schema.text("format") == "date-time" {
+            keywords.insert("x-equality".to_owned(), json!("timestamp"));
+        }
+        if self.is_set(&field.schema)
+            || returned.is_some_and(|returned| self.is_set(returned) && is_array(&field.schema))
+        {
+            keywords.insert("x-equality".to_owned(), json!("unordered"));
+        }
+        keywords
+    }
+
+    /// Whether the order of a list has no meaning.
+    fn is_set(self, schema: &Schema<'_>) -> bool {
+        self.edition == Edition::V3 && is_array(schema) && schema.is("uniqueItems")
     }
 
     fn input_type<'d>(self, schema: &Schema<'d>, returned: &Schema<'d>) -> String {
-        let element = |inner| self.input_type(inner, returned.element().unwrap_or(&Schema::default()));
+        let element = |inner| {
+            let ty = nullable(self.input_type(inner, returned.element().unwrap_or(&Schema::default())), inner);
+            if self.is_set(inner) { ty + r#".meta({ "x-equality": "unordered" })"# } else { ty }
+        };
 
         match &schema.kind {
-            Kind::Enum(members) => format!("z.enum({})", literal(members.clone())),
+            Kind::Enum(members) => format!("z.enum({})", literal(json!(members))),
             Kind::Array(inner) => format!("z.array({})", element(inner)),
             Kind::Map(inner) => format!("z.record(z.string(), {})", element(inner)),
             // Terraform would silently drop undeclared fields from a typed object, so use a record.
@@ -76,9 +164,11 @@ impl Zod {
 
                     // The matching field of the response determines whether the input can be read back or computed.
                     let counterpart = field.counterpart_in(returned);
-                    let keywords = input_keywords(field, counterpart.is_some(), field.schema.text("description"));
+                    let keywords = self.input_keywords(field, counterpart.as_ref(), field.schema.text("description"));
                     let ty = self.input_type(&field.schema, &counterpart.unwrap_or_default());
-                    entries.push(declaration(&name, ty, field.is_required, self.with_api_name(keywords, &name, field)));
+
+                    let keywords = self.with_api_name(keywords, &name, field);
+                    entries.push(declaration(&name, nullable(ty, &field.schema), self.presence(field), keywords));
                 }
 
                 format!("z.object({})", block(entries))
@@ -94,8 +184,8 @@ impl Zod {
         Some(match &schema.kind {
             // `None` omits the output: its schema is unavailable, nested too deeply or has no usable fields.
             Kind::Truncated => return None,
-            Kind::Array(inner) => format!("z.array({})", self.output_type(inner, depth)?),
-            Kind::Map(inner) => format!("z.record(z.string(), {})", self.output_type(inner, depth)?),
+            Kind::Array(inner) => format!("z.array({})", nullable(self.output_type(inner, depth)?, inner)),
+            Kind::Map(inner) => format!("z.record(z.string(), {})", nullable(self.output_type(inner, depth)?, inner)),
             Kind::Object(fields) => {
                 let depth = depth.checked_sub(1)?;
 
@@ -111,7 +201,7 @@ impl Zod {
 
                     let keywords = common_keywords(field, field.schema.text("description"));
                     let keywords = self.with_api_name(keywords, &name, field);
-                    entries.push(declaration(&name, ty, /* is_required */ false, keywords));
+                    entries.push(declaration(&name, ty, Presence::Optional, keywords));
                 }
 
                 if entries.is_empty() {
@@ -132,16 +222,17 @@ impl Zod {
 }
 
 /// Whether an object accepts undeclared fields. Terraform would silently drop those from a typed attribute.
-pub(super) fn is_open(schema: &Schema<'_>) -> bool {
+pub(crate) fn is_open(schema: &Schema<'_>) -> bool {
     schema.is("additionalProperties") || schema.keyword("additionalProperties").is_object()
 }
 
 /// The fields of a nested object, with their names in the script.
 pub(super) fn named_fields<'f, 'd>(fields: &'f [Field<'d>]) -> impl Iterator<Item = (String, &'f Field<'d>)> {
     let mut scope = Scope::default();
+    let siblings = Siblings::new(fields.iter().map(|field| field.name));
+
     fields.iter().map(move |field| {
-        let siblings = fields.iter().map(|sibling| sibling.name);
-        let name = scope.claim_field(&unambiguous(field.name, siblings));
+        let name = scope.claim_field(&siblings.unambiguous(field.name));
         (name, field)
     })
 }
@@ -171,25 +262,21 @@ fn common_keywords(field: &Field<'_>, description: &str) -> Keywords {
     keywords
 }
 
-fn input_keywords(field: &Field<'_>, is_returned: bool, description: &str) -> Keywords {
-    let mut keywords = common_keywords(field, description);
-    if !is_returned {
-        keywords.insert("x-unreadable".to_owned(), json!(true));
-    } else if !field.is_required && field.variants == Variants::All {
-        // A computed field keeps its value when it is unset. Only mark fields that all union variants have, so that
-        // switching variants clears the fields of the previous variant.
-        keywords.insert("x-computed".to_owned(), json!(true));
-    }
-
-    if is_returned && field.schema.text("format") == "date-time" {
-        keywords.insert("x-equality".to_owned(), json!("timestamp"));
-    }
-    keywords
+fn is_array(schema: &Schema<'_>) -> bool {
+    matches!(schema.kind, Kind::Array(_))
 }
 
-fn declaration(name: &str, mut ty: String, is_required: bool, keywords: Keywords) -> String {
-    if !is_required {
-        ty += ".optional()";
+/// Lets a type accept `null` if its schema does.
+fn nullable(ty: String, schema: &Schema<'_>) -> String {
+    let is_untyped = matches!(schema.kind, Kind::Any | Kind::Truncated);
+    if schema.is_nullable && !is_untyped { ty + ".nullable()" } else { ty }
+}
+
+fn declaration(name: &str, mut ty: String, presence: Presence<'_>, keywords: Keywords) -> String {
+    match presence {
+        Presence::Required => {}
+        Presence::Optional => ty += ".optional()",
+        Presence::Default(value) => ty += &format!(".default({})", literal(value.clone())),
     }
 
     match keywords.get("description") {

@@ -1,8 +1,12 @@
 //! Sorts the fields of a resource's requests and responses into props and outputs.
 
+use std::collections::HashSet;
+
 use super::bodies::Bodies;
 use super::identity::{IdPart, Identity};
-use crate::names::{is_credential, unambiguous, words};
+use crate::edition::Spec;
+use crate::names::{Siblings, describes_secret, is_credential, last_word};
+use crate::note::{Note, Topic};
 use crate::schema::{Field, Kind, Schema, Variants};
 
 /// Name endings that mark a field as metadata about a credential, rather than the credential itself.
@@ -55,7 +59,7 @@ impl<'d> Attribute<'d> {
             name,
             field: field.clone(),
             description: field.schema.text("description"),
-            returned: field.counterpart_in(&bodies.object),
+            returned: bodies.returned(field),
             reference_field: None,
             writes: Writes::Both,
             is_id_part: false,
@@ -63,8 +67,12 @@ impl<'d> Attribute<'d> {
         }
     }
 
+    pub(crate) fn is_sensitive(&self) -> bool {
+        self.is_secret || self.field.is_sensitive()
+    }
+
     /// Creates the attribute for a part of the ID. `input` is the matching field in the create request, if any.
-    fn from_id_part(part: &IdPart<'d>, input: Option<&Field<'d>>) -> Self {
+    fn from_id_part(spec: Spec<'d>, part: &IdPart<'d>, input: Option<&Field<'d>>) -> Self {
         let kind = if part.is_integer { Kind::Integer } else { Kind::String };
         let schema = match input {
             Some(input) => input.schema.clone(),
@@ -79,7 +87,7 @@ impl<'d> Attribute<'d> {
             reference_field: None,
             writes: Writes::Both,
             is_id_part: true,
-            is_secret: false,
+            is_secret: spec.is_v3() && part.may_be_secret(),
         }
     }
 }
@@ -102,11 +110,12 @@ impl<'d> Field<'d> {
 }
 
 pub(super) fn props<'d>(
+    spec: Spec<'d>,
     identity: &mut Identity<'d>,
     bodies: &Bodies<'d>,
     excluded: &[String],
-    notes: &mut Vec<String>,
-) -> Vec<Attribute<'d>> {
+    notes: &mut Vec<Note>,
+) -> Result<Vec<Attribute<'d>>, String> {
     // The parts of the ID that the user chooses come first.
     let mut props = Vec::new();
     for part in identity.parts.iter().filter(|part| !part.is_chosen_by_server) {
@@ -115,22 +124,26 @@ pub(super) fn props<'d>(
             Some(name) if !is_parent => bodies.create.field(name),
             _ => None,
         };
-        props.push(Attribute::from_id_part(part, input));
+        props.push(Attribute::from_id_part(spec, part, input));
     }
 
     // Add the remaining writable fields of the create and update requests.
+    let siblings = Siblings::new(bodies.create.fields().iter().chain(bodies.update.fields()).map(|field| field.name));
     let update_only_fields = bodies.update.fields().iter().filter(|field| bodies.create.field(field.name).is_none());
     for field in bodies.create.fields().iter().chain(update_only_fields) {
         if field.schema.is("readOnly") || identity.part_in(field.name).is_some() {
             continue;
         }
-        if let Some(reason) = omission_reason(field, bodies, excluded) {
-            notes.push(format!("has no prop for the field `{}`, because {reason}", field.name));
+        if let Some(reason) = omission_reason(spec, field, bodies, excluded) {
+            let text = format!("has no prop for the field `{}`, because {reason}", field.name);
+            notes.push(Note::new(Topic::OmittedField, field.name, text));
             continue;
         }
+        if spec.is_v3() && field.schema.is_file() {
+            return Err(format!("the required field `{}` is a file", field.name));
+        }
 
-        let siblings = bodies.create.fields().iter().chain(bodies.update.fields()).map(|sibling| sibling.name);
-        let mut prop = Attribute::new(identity.claim(&unambiguous(field.name, siblings)), field, bodies);
+        let mut prop = Attribute::new(identity.claim(&siblings.unambiguous(field.name)), field, bodies);
         if bodies.create.field(field.name).is_none() {
             prop.writes = Writes::UpdateOnly;
         } else if bodies.update.field(field.name).is_none_or(|field| field.schema.is("readOnly")) {
@@ -139,28 +152,37 @@ pub(super) fn props<'d>(
 
         // An API may accept an ID or name but return an object. Find the field that holds the sent value.
         prop.reference_field = prop.returned.as_ref().and_then(|returned| reference_field(&field.schema, returned));
-        if prop.returned.is_none() && !field.is_sensitive() {
-            notes.push(format!(
+        if bodies.is_readable && prop.returned.is_none() && !field.is_sensitive() {
+            let text = format!(
                 "cannot detect drift of `{}`, because the document shows no such field in responses",
                 prop.name
-            ));
+            );
+            notes.push(Note::new(Topic::NoDriftDetection, &prop.name, text));
         }
         props.push(prop);
     }
-    props
+    Ok(props)
 }
 
-fn omission_reason(field: &Field<'_>, bodies: &Bodies<'_>, excluded: &[String]) -> Option<&'static str> {
-    let is_command = bodies.create.field(field.name).is_none()
-        && field.counterpart_in(&bodies.object).is_none()
-        && !field.is_sensitive();
+fn omission_reason<'d>(
+    spec: Spec<'d>,
+    field: &Field<'d>,
+    bodies: &Bodies<'d>,
+    excluded: &[String],
+) -> Option<&'static str> {
+    let is_command =
+        bodies.create.field(field.name).is_none() && bodies.returned(field).is_none() && !field.is_sensitive();
 
     if excluded.iter().any(|name| name == field.name) {
         Some("it is excluded")
-    } else if field.name.is_empty() || field.name.contains('.') || field.name == "__proto__" {
+    } else if field.name.is_empty() || field.name == "__proto__" {
         Some("`fields` cannot express its name")
+    } else if field.name.contains('.') && !spec.is_v3() {
+        Some("a name with a dot needs edition 3")
     } else if field.is_required {
         None
+    } else if field.schema.is_file() && spec.is_v3() {
+        Some("it is a file")
     } else if field.schema.is("deprecated") {
         Some("it is deprecated")
     } else if is_command {
@@ -188,23 +210,31 @@ fn reference_field<'d>(sent: &Schema<'d>, returned: &Schema<'d>) -> Option<&'d s
 }
 
 pub(super) fn outputs<'d>(
+    spec: Spec<'d>,
     identity: &mut Identity<'d>,
     bodies: &Bodies<'d>,
     props: &[Attribute<'d>],
     excluded: &[String],
+    notes: &mut Vec<Note>,
 ) -> Vec<Attribute<'d>> {
     let mut outputs: Vec<_> = identity
         .parts
         .iter()
         .filter(|part| part.is_chosen_by_server)
-        .map(|part| Attribute::from_id_part(part, None))
+        .map(|part| Attribute::from_id_part(spec, part, None))
         .collect();
 
+    let prop_fields: HashSet<_> = props.iter().map(|prop| prop.field.name).collect();
     let create_only_fields = bodies.created.fields().iter().filter(|field| bodies.object.field(field.name).is_none());
     for field in bodies.object.fields().iter().chain(create_only_fields) {
-        let is_taken = identity.part_in(field.name).is_some() || props.iter().any(|prop| prop.field.name == field.name);
+        let is_taken = identity.part_in(field.name).is_some() || prop_fields.contains(field.name);
         let is_excluded = excluded.iter().any(|name| name == field.name) || field.name.is_empty();
-        if is_taken || is_excluded || field.schema.is("writeOnly") || field.schema.is("deprecated") {
+        if is_taken || is_excluded || field.schema.is("writeOnly") {
+            continue;
+        }
+        if field.schema.is("deprecated") {
+            let text = format!("has no output for the field `{}`, because it is deprecated", field.name);
+            notes.push(Note::new(Topic::OmittedField, field.name, text));
             continue;
         }
 
@@ -215,20 +245,35 @@ pub(super) fn outputs<'d>(
 
 /// Marks free-form strings as secret if only the create response returns them, or if the resource is itself a
 /// credential, such as `api_key`.
-pub(super) fn mark_secrets<'d>(resource: &str, props: &mut [Attribute<'d>], outputs: &mut [Attribute<'d>]) {
+pub(super) fn mark_secrets<'d>(
+    spec: Spec<'d>,
+    resource: &str,
+    bodies: &Bodies<'d>,
+    props: &mut [Attribute<'d>],
+    outputs: &mut [Attribute<'d>],
+) {
     let is_free_string = |attribute: &Attribute<'d>| {
-        let last_word = words(attribute.field.name).pop().unwrap_or_default();
         matches!(attribute.field.schema.kind, Kind::String)
             && !attribute.is_id_part
             && !attribute.field.schema.text("format").starts_with("date")
-            && !DESCRIPTIVE_WORDS.contains(&last_word.as_str())
+            && !DESCRIPTIVE_WORDS.contains(&last_word(attribute.field.name).as_str())
+    };
+
+    let is_described_as_secret = |attribute: &Attribute<'d>| {
+        spec.is_v3() && is_free_string(attribute) && describes_secret(attribute.field.name, attribute.description)
     };
 
     let holds_credential = is_credential(resource);
     for prop in props {
-        prop.is_secret = holds_credential && is_free_string(prop);
+        prop.is_secret |= (holds_credential && is_free_string(prop)) || is_described_as_secret(prop);
     }
+
     for output in outputs {
-        output.is_secret = (holds_credential || output.returned.is_none()) && is_free_string(output);
+        // A server generates the `key` of a resource named `key`. Without a read, no output is returned twice.
+        let is_generated_key = spec.is_v3() && resource == "key" && output.field.name == "key";
+        let is_returned_once = bodies.is_readable && output.returned.is_none();
+
+        let is_suspicious = holds_credential || is_generated_key || is_returned_once;
+        output.is_secret |= (is_suspicious && is_free_string(output)) || is_described_as_secret(output);
     }
 }

@@ -1,17 +1,13 @@
 //! Matches the parameters of a resource's paths to its props and outputs.
 
 use super::bodies::Bodies;
+use super::id_field::{GENERIC_NAMES, IdParameter, definitions, is_marked_secret, scalar_field};
 use crate::SETTINGS_FILE;
 use crate::discovery::Operations;
-use crate::names::{Scope, fold, resource_name, words};
-use crate::operation::{Operation, path_key, placeholders};
+use crate::edition::Spec;
+use crate::names::{Scope, describes_secret, fold, is_credential, last_word, resource_name};
+use crate::operation::{Operation, placeholders};
 use crate::schema::{Kind, Schema};
-
-/// Names of parameters and fields that can identify any kind of object, unlike a specific name such as `team_id`.
-const GENERIC_NAMES: [&str; 9] = ["id", "index", "key", "name", "number", "sid", "slug", "uid", "uuid"];
-
-/// Fields that can stand for a parameter which is named after the object, as in `/teams/{team}`.
-const NAME_FIELDS: [&str; 5] = ["slug", "key", "name", "username", "login"];
 
 pub(crate) struct Identity<'d> {
     /// The parts of the object's ID: one for each parent, followed by the object's own ID unless it is a singleton.
@@ -36,10 +32,17 @@ pub(crate) struct IdPart<'d> {
     pub parameter: &'d str,
     pub is_integer: bool,
     pub is_chosen_by_server: bool,
+    /// Whether the document marks the field or the parameter as secret.
+    pub is_marked_secret: bool,
+    /// Whether a name or a description suggests a secret.
+    is_suspicious: bool,
+    /// Whether `field` is a path to a nested field, as opposed to a name with dots.
+    pub is_nested: bool,
 }
 
 impl<'d> Identity<'d> {
     pub(super) fn new(
+        spec: Spec<'d>,
         operations: &Operations<'d>,
         bodies: &Bodies<'d>,
         id_field: Option<&'d str>,
@@ -54,9 +57,10 @@ impl<'d> Identity<'d> {
 
         // The last path parameter is the object's own ID, unless the object is a singleton. The rest identify parents.
         let mut parent_parameters = placeholders(operations.path);
-        let has_own_part = path_key(operations.path).ends_with('}') || !operations.is_created_in_place();
-        let own_part = if has_own_part && let Some(parameter) = parent_parameters.pop() {
-            Some(identity.own_part(parameter, operations, bodies, id_field)?)
+        let own_part = if operations.has_own_id()
+            && let Some(parameter) = parent_parameters.pop()
+        {
+            Some(identity.find_own_part(spec, parameter, operations, bodies, id_field)?)
         } else {
             None
         };
@@ -74,7 +78,7 @@ impl<'d> Identity<'d> {
         let parent_count =
             if operations.is_created_in_place() { parent_parameters.len() } else { create_parameters.len() };
         for parameter in &create_parameters[..parent_count] {
-            identity.add_parent(parameter, operations.create, bodies);
+            identity.add_parent(spec, parameter, operations.create, bodies);
         }
 
         identity.path_names = identity.parents[..parent_parameters.len()].to_vec();
@@ -83,7 +87,23 @@ impl<'d> Identity<'d> {
             identity.parts.push(part);
         }
 
+        // Every plan shows the ID, so a secret must not be a part of it.
+        if spec.is_v3()
+            && let Some(secret) = identity.parts.iter().find(|part| part.is_marked_secret)
+        {
+            return Err(format!(
+                "its ID would contain `{}`, which the document marks as secret; \
+                 if the path also accepts another field, set `id` in {SETTINGS_FILE}",
+                secret.field.unwrap_or(secret.parameter)
+            ));
+        }
+
         Ok(identity)
+    }
+
+    /// The last part of the ID, unless the object is a singleton.
+    pub(crate) fn own_part(&self) -> Option<&IdPart<'d>> {
+        self.parts.get(self.parents.len())
     }
 
     /// Returns the part of the ID that is stored in the API field named `field`, if any.
@@ -101,7 +121,7 @@ impl<'d> Identity<'d> {
         }
     }
 
-    fn add_parent(&mut self, parameter: &'d str, create: &Operation<'d>, bodies: &Bodies<'d>) {
+    fn add_parent(&mut self, spec: Spec<'d>, parameter: &'d str, create: &Operation<'d>, bodies: &Bodies<'d>) {
         // Qualify a generic or duplicate name with the preceding path segment: `/orgs/{id}` yields `org_id`.
         let mut name = parameter.to_owned();
         if GENERIC_NAMES.contains(&fold(parameter).as_str()) || self.scope.contains(parameter) {
@@ -110,35 +130,37 @@ impl<'d> Identity<'d> {
         }
 
         let field = scalar_field(&bodies.create, &name).or(scalar_field(&bodies.object, &name));
+        let field = field.or(scalar_field(&bodies.created, &name).filter(|_| spec.is_v3()));
         let name = self.scope.claim_field(&name);
 
-        let declared = create.parameter("path", parameter);
-        let description = declared.map_or("", |declared| declared.description);
-        let is_integer = declared.is_some_and(|declared| declared.schema["type"] == "integer");
-
         self.parents.push(name.clone());
-        self.parts.push(IdPart { name, field, description, parameter, is_integer, is_chosen_by_server: false });
+        self.parts.push(IdPart { name, ..IdPart::of_parameter(spec, create, parameter) }.stored_in(field, bodies));
     }
 
-    fn own_part(
+    fn find_own_part(
         &mut self,
+        spec: Spec<'d>,
         parameter: &'d str,
         operations: &Operations<'d>,
         bodies: &Bodies<'d>,
         id_field: Option<&'d str>,
     ) -> Result<IdPart<'d>, String> {
-        let declared = operations.read.unwrap_or(operations.delete).parameter("path", parameter);
-        let description = declared.map_or("", |declared| declared.description);
-        let is_integer = declared.is_some_and(|declared| declared.schema["type"] == "integer");
+        let declaring = operations.read.or(operations.delete).unwrap_or(operations.create);
+        let mut part = IdPart::of_parameter(spec, declaring, parameter);
         let is_in_place = operations.is_created_in_place();
 
-        let field = id_field
-            .or_else(|| find_id_field(parameter, is_integer, bodies))
-            .or_else(|| find_name_field(parameter, &self.noun, is_integer, bodies));
+        let field = id_field.or_else(|| self.find_field(spec, &part, operations, bodies));
+
+        // A parameter that is named after a secret can accept another field too, which is then no secret.
+        if id_field.is_some() || (field.is_some() && field == self.parameter(&part).find_alternative(bodies)) {
+            part.is_marked_secret = false;
+            part.is_suspicious = false;
+        }
 
         // An ID field is needed to learn the ID of a new object, or to find the object in a documented list.
         let is_read_from_list = operations.read.is_none() && !bodies.object.fields().is_empty();
-        if field.is_none() && (!is_in_place || is_read_from_list) {
+        let has_location = spec.is_v3() && operations.create.returns_location(spec.document);
+        if field.is_none() && (!(is_in_place || has_location) || is_read_from_list) {
             return Err(format!(
                 "no field matches the parameter `{parameter}` of {}; set `id` in {SETTINGS_FILE}",
                 operations.path
@@ -152,62 +174,91 @@ impl<'d> Identity<'d> {
 
         // Prefer the field's type in the response to the type of the path parameter.
         let response_field = field.and_then(|name| bodies.object.field(name));
-        let is_integer = response_field.map_or(is_integer, |field| matches!(field.schema.kind, Kind::Integer));
+        part.is_integer = response_field.map_or(part.is_integer, |field| matches!(field.schema.kind, Kind::Integer));
 
-        let name = self.claim(field.unwrap_or(parameter));
-        Ok(IdPart { name, field, description, parameter, is_integer, is_chosen_by_server: !is_in_place && !is_input })
-    }
-}
+        part.name = self.claim(field.unwrap_or(parameter));
+        part.is_chosen_by_server = !is_in_place && !is_input;
 
-/// Finds the field that holds the value of a path parameter, such as `pet_id` or `id` for the parameter `pet_id`.
-fn find_id_field<'d>(parameter: &'d str, is_integer: bool, bodies: &Bodies<'d>) -> Option<&'d str> {
-    let folded = fold(parameter);
-    let words = words(parameter);
-
-    // Try the full name first, then any generic word in the name, then any generic suffix.
-    let mut names = vec![folded.as_str()];
-    names.extend(words.iter().rev().map(String::as_str).filter(|word| GENERIC_NAMES.contains(word)));
-    names.extend(GENERIC_NAMES.into_iter().rev().filter(|ending| folded.ends_with(ending)));
-    if folded == "index" && is_integer {
-        names.push("number");
+        // The generated `key` of a resource such as `api_key` is the credential itself.
+        let holds_key = matches!(self.noun.as_str(), "key" | "apikey" | "token");
+        part.is_suspicious |= holds_key && part.is_chosen_by_server && field.is_some_and(|name| fold(name) == "key");
+        Ok(part.stored_in(field, bodies))
     }
 
-    let schemas = [&bodies.object, &bodies.created, &bodies.create];
-    for name in names {
-        if let Some(field) = schemas.into_iter().find_map(|schema| scalar_field(schema, name)) {
-            return Some(field);
+    fn parameter<'p>(&'p self, part: &IdPart<'p>) -> IdParameter<'p> {
+        IdParameter {
+            name: part.parameter,
+            description: part.description,
+            is_integer: part.is_integer,
+            noun: &self.noun,
         }
     }
 
-    // If the responses are undocumented, assume that they have an `id` field.
-    let is_undocumented = bodies.object.fields().is_empty() && bodies.created.fields().is_empty();
-    if is_undocumented && folded.ends_with("id") {
-        return Some("id");
+    fn find_field(
+        &self,
+        spec: Spec<'d>,
+        part: &IdPart<'d>,
+        operations: &Operations<'d>,
+        bodies: &Bodies<'d>,
+    ) -> Option<&'d str> {
+        let parameter = self.parameter(part);
+        if !spec.is_v3() {
+            return parameter.find_similar(bodies);
+        }
+
+        // The path already identifies a member. A field with a similar name could replace that ID with another one.
+        if operations.is_membership() || (operations.is_created_in_place() && !bodies.is_readable) {
+            return parameter.find_exact(bodies);
+        }
+
+        let field = match parameter.find_similar(bodies) {
+            None if !operations.is_created_in_place() => parameter.find_related(bodies),
+            field => field,
+        };
+        match field {
+            Some(name) if is_marked_secret(bodies, name) => parameter.find_alternative(bodies).or(field),
+            _ => field,
+        }
     }
-    None
 }
 
-/// The field for a parameter that is named after the object.
-fn find_name_field<'d>(parameter: &str, noun: &str, is_integer: bool, bodies: &Bodies<'d>) -> Option<&'d str> {
-    if !noun.starts_with(&fold(parameter)) {
-        return None;
-    }
-    if is_integer {
-        return scalar_field(&bodies.object, "number").or(scalar_field(&bodies.object, "id"));
+impl<'d> IdPart<'d> {
+    /// Creates an unnamed part with the properties that an operation declares for the parameter.
+    fn of_parameter(spec: Spec<'d>, operation: &Operation<'d>, parameter: &'d str) -> Self {
+        let declared = operation.parameter("path", parameter);
+        let description = declared.map_or("", |declared| declared.description);
+
+        Self {
+            name: String::new(),
+            field: None,
+            description,
+            parameter,
+            is_integer: declared.is_some_and(|declared| declared.schema["type"] == "integer"),
+            is_chosen_by_server: false,
+            is_marked_secret: declared.is_some_and(|declared| Schema::read(spec, declared.schema).is_marked_secret()),
+            is_suspicious: is_credential(parameter) || describes_secret(parameter, description),
+            is_nested: false,
+        }
     }
 
-    // Prefer `slug`, then a field that the create request sets.
-    NAME_FIELDS
-        .iter()
-        .filter_map(|name| scalar_field(&bodies.object, name))
-        .min_by_key(|name| *name != "slug" && bodies.create.field(name).is_none())
-}
+    /// Whether the part may be a credential, although the document does not mark it.
+    pub(crate) fn may_be_secret(&self) -> bool {
+        self.is_suspicious && !self.is_integer
+    }
 
-fn scalar_field<'d>(schema: &Schema<'d>, name: &str) -> Option<&'d str> {
-    let name = fold(name);
-    schema.fields().iter().find(|field| field.schema.is_scalar() && fold(field.name) == name).map(|field| field.name)
+    /// Records the field that has the part's value.
+    fn stored_in(mut self, field: Option<&'d str>, bodies: &Bodies<'d>) -> Self {
+        let Some(name) = field else { return self };
+
+        self.field = field;
+        self.is_nested = definitions(bodies, name).next().is_none();
+        self.is_marked_secret |= is_marked_secret(bodies, name);
+        self.is_suspicious |= definitions(bodies, name)
+            .any(|field| field.is_sensitive() || describes_secret(name, field.schema.text("description")));
+        self
+    }
 }
 
 fn last_noun(path: &str) -> String {
-    words(&resource_name(path)).pop().unwrap_or_default()
+    last_word(&resource_name(path))
 }

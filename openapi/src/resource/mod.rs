@@ -2,22 +2,36 @@
 
 mod attributes;
 mod bodies;
+mod id_field;
 mod identity;
 mod listing;
+mod request;
 
-use serde_json::{Map, Value as Json};
+use std::collections::HashSet;
+
+use serde_json::Value as Json;
 
 pub(crate) use self::attributes::{Attribute, Writes};
 use self::bodies::Bodies;
 pub(crate) use self::identity::Identity;
-use crate::Document;
+use self::listing::Listing;
+pub(crate) use self::request::Request;
 use crate::discovery::Operations;
-use crate::operation::{JSON, Operation, placeholders, with_placeholders};
-use crate::schema::Schema;
+use crate::edition::Spec;
+use crate::names::fold;
+use crate::note::{Note, Topic};
+use crate::operation::{placeholders, with_placeholders};
+use crate::schema::Kind;
+use crate::{Edition, SETTINGS_FILE};
+
+/// The fields by which a data source can look an object up, the best first.
+const LOOKUP_FIELDS: [&str; 4] = ["name", "slug", "username", "login"];
 
 pub(crate) struct Resource<'d> {
     /// The file name, without its extension.
     pub name: String,
+    /// The edition whose rules derived the resource.
+    pub edition: Edition,
     pub description: &'d str,
     pub operations: Operations<'d>,
     pub identity: Identity<'d>,
@@ -25,60 +39,62 @@ pub(crate) struct Resource<'d> {
     pub outputs: Vec<Attribute<'d>>,
     /// The field in which responses wrap the object.
     pub wrapper: Option<&'d str>,
+    pub reading: Reading,
     pub create: Request<'d>,
     pub read: Option<Request<'d>>,
     pub update: Option<Request<'d>>,
-    pub delete: Request<'d>,
+    pub delete: Option<Request<'d>>,
     pub list: Option<Request<'d>>,
     /// The option `paging`.
     pub paging: Option<Json>,
+    /// The prop by which the data source can find an object whose ID is unknown.
+    pub lookup: Option<String>,
     /// Whether the update accepts fields that are not props.
     pub has_unmanaged_fields: bool,
     /// Notes for the author about anything that the generator omitted or guessed.
-    pub notes: Vec<String>,
+    pub notes: Vec<Note>,
+    /// Warnings about the resource's entry in the settings.
+    pub warnings: Vec<String>,
 }
 
-/// An operation as a script sends it.
-pub(crate) struct Request<'d> {
-    pub method: &'static str,
-    /// The path with the script's placeholders and the required query.
-    pub path: String,
-    pub headers: Map<String, Json>,
-    /// The field in which the body wraps the object.
-    pub wrapper: Option<&'d str>,
-    /// The parts of the ID that the body must repeat.
-    pub repeated: Vec<RepeatedPart<'d>>,
-}
-
-pub(crate) struct RepeatedPart<'d> {
-    pub field: crate::schema::Field<'d>,
-    pub placeholder: String,
+/// How a script reads an object.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Reading {
+    /// A request returns the object.
+    Object,
+    /// The script searches the collection.
+    Collection,
+    /// The status of a request shows only whether the object exists.
+    Existence,
+    /// The API cannot show the object.
+    Never,
 }
 
 impl<'d> Resource<'d> {
     /// Derives a resource from its operations. Fails with the reason if no working script can be generated.
     pub(crate) fn new(
-        document: &'d Document,
+        spec: Spec<'d>,
         name: &str,
         mut operations: Operations<'d>,
         id_field: Option<&'d str>,
         excluded: &[String],
     ) -> Result<Self, String> {
         // Fail early if a script cannot send the create request.
+        let document = spec.document;
         operations.create.fixed_query(document)?;
 
         let mut notes = Vec::new();
-        let listing = operations.list.and_then(|list| listing::analyze(document, list));
+        let listing = choose_listing(spec, &operations, id_field, &mut notes);
         if listing.is_none() {
             operations.list = None;
-            notes.push("has no `list`, because no operation returns its collection".to_owned());
         }
 
-        let bodies = Bodies::read(document, &operations, listing.as_ref())?;
-        let mut identity = Identity::new(&operations, &bodies, id_field)?;
-        let mut props = attributes::props(&mut identity, &bodies, excluded, &mut notes);
-        let mut outputs = attributes::outputs(&mut identity, &bodies, &props, excluded);
-        attributes::mark_secrets(name, &mut props, &mut outputs);
+        let reading = choose_reading(spec, &operations, &mut notes)?;
+        let bodies = Bodies::read(spec, &operations, reading, listing.as_ref())?;
+        let mut identity = Identity::new(spec, &operations, &bodies, id_field)?;
+        let mut props = attributes::props(spec, &mut identity, &bodies, excluded, &mut notes)?;
+        let mut outputs = attributes::outputs(spec, &mut identity, &bodies, &props, excluded, &mut notes);
+        attributes::mark_secrets(spec, name, &bodies, &mut props, &mut outputs);
 
         // A request to the object's path takes all path parameters. A request to the collection takes only the parents.
         let mut request = |operation, names: &[String]| Request::new(document, operation, names, &mut notes);
@@ -86,27 +102,43 @@ impl<'d> Resource<'d> {
         let create = request(operations.create, create_names)?;
         let read = operations.read.map(|read| request(read, &identity.path_names)).transpose()?;
         let update = operations.update.map(|update| request(update, &identity.path_names)).transpose()?;
-        let delete = request(operations.delete, &identity.path_names)?;
+        let mut delete = operations.delete.map(|delete| request(delete, &identity.path_names)).transpose()?;
         let list = operations.list.map(|list| request(list, &identity.parents)).transpose()?;
 
+        let create = create.with_body(operations.create, &bodies.create, bodies.create_wrappers, &identity);
+        let update = update
+            .zip(operations.update)
+            .map(|(update, operation)| update.with_body(operation, &bodies.update, bodies.update_wrappers, &identity));
+        if operations.is_named_by_body
+            && let Some(operation) = operations.delete
+        {
+            delete =
+                delete.map(|delete| delete.with_body(operation, &bodies.create, bodies.create_wrappers, &identity));
+        }
+
         // A PUT has to preserve the writable fields that are neither props nor part of the ID.
-        let is_managed =
-            |name: &str| props.iter().any(|prop| prop.field.name == name) || identity.part_in(name).is_some();
+        let prop_fields: HashSet<_> = props.iter().map(|prop| prop.field.name).collect();
+        let is_managed = |name: &str| prop_fields.contains(name) || identity.part_in(name).is_some();
         let has_unmanaged_fields =
             bodies.update.fields().iter().any(|field| !field.schema.is("readOnly") && !is_managed(field.name));
 
+        let searchable = listing.as_ref().filter(|_| spec.is_v3() && bodies.is_readable);
         Ok(Self {
             name: name.to_owned(),
+            edition: spec.edition,
             description: bodies.object.text("description"),
-            create: create.with_body(&bodies.create, bodies.create_wrapper, &identity),
-            update: update.map(|update| update.with_body(&bodies.update, bodies.update_wrapper, &identity)),
             wrapper: bodies.response_wrapper,
+            lookup: searchable.and_then(|listing| find_lookup(listing, &identity, &props)),
             paging: listing.and_then(|listing| listing.paging),
+            warnings: check_settings(name, &bodies, &identity, id_field, excluded),
             operations,
             identity,
             props,
             outputs,
+            reading,
+            create,
             read,
+            update,
             delete,
             list,
             has_unmanaged_fields,
@@ -118,62 +150,133 @@ impl<'d> Resource<'d> {
     pub(crate) fn path(&self) -> String {
         with_placeholders(self.operations.path, &self.identity.path_names)
     }
+
+    /// The props, followed by the outputs.
+    pub(crate) fn attributes(&self) -> impl Iterator<Item = &Attribute<'d>> {
+        self.props.iter().chain(&self.outputs)
+    }
+
+    /// Whether the object is a singleton that exists as long as its parent does, so that a create has to take it over.
+    pub(crate) fn always_exists(&self) -> bool {
+        let Operations { create, read, delete, .. } = self.operations;
+        if self.operations.has_own_id() || self.reading != Reading::Object {
+            return false;
+        }
+
+        // The DELETE of such an object only resets it, so the document knows neither its creation nor its absence.
+        let is_only_reset =
+            create.method == "PUT" && !create.returns_created() && read.is_some_and(|read| !read.has_response("404"));
+        delete.is_none() || (self.edition == Edition::V3 && is_only_reset)
+    }
+
+    /// Whether a data source can return the object.
+    pub(crate) fn has_data_source(&self) -> bool {
+        matches!(self.reading, Reading::Object | Reading::Collection)
+    }
 }
 
-impl<'d> Request<'d> {
-    /// Builds the request for an operation. `names` are the script's names for the path parameters.
-    fn new(
-        document: &Document,
-        operation: &Operation<'d>,
-        names: &[String],
-        notes: &mut Vec<String>,
-    ) -> Result<Self, String> {
-        if let Some(extra) = placeholders(operation.path).get(names.len()) {
-            return Err(format!("the parameter `{extra}` of {operation} is not part of the object's ID"));
+/// Analyzes the list operation, and rejects it if its items cannot be matched with objects.
+fn choose_listing<'d>(
+    spec: Spec<'d>,
+    operations: &Operations<'d>,
+    id_field: Option<&str>,
+    notes: &mut Vec<Note>,
+) -> Option<Listing<'d>> {
+    let mut omit =
+        |reason: &str| notes.push(Note::new(Topic::OmittedStep, "list", format!("has no `list`, because {reason}")));
+
+    let Some(listing) = operations.list.and_then(|list| listing::analyze(spec, list)) else {
+        if operations.has_own_id() {
+            omit("no operation returns its collection");
         }
-        let path = with_placeholders(operation.path, names) + &operation.fixed_query(document)?;
+        return None;
+    };
 
-        let mut headers = Map::new();
-        // JSON is the default content type, and a wildcard is not a type that a request can send.
-        if !operation.body.is_null() && !operation.media_type.starts_with(JSON) && !operation.media_type.contains('*') {
-            headers.insert("content-type".to_owned(), operation.media_type.into());
-        }
-
-        // Send required headers that have a fixed value. Leave credentials and other headers to the author.
-        for header in &operation.parameters {
-            if !header.is_required || header.location != "header" {
-                continue;
-            }
-
-            if let Some(value) = header.fixed_value(document)
-                && !crate::names::is_credential(header.name)
-            {
-                headers.insert(header.name.to_lowercase(), value.into());
-                continue;
-            }
-
-            let note = format!("needs the header `{}`; add it to `headers` in _api.ts", header.name);
-            if !notes.contains(&note) {
-                notes.push(note);
-            }
-        }
-
-        Ok(Self { method: operation.method, path, headers, wrapper: None, repeated: Vec::new() })
+    // The `id` of an item can identify either the member or the membership, so a similar name is not enough.
+    let needs_certain_field =
+        operations.is_membership() || (operations.is_created_in_place() && operations.read.is_none());
+    let parameter = placeholders(operations.path).pop().unwrap_or_default();
+    let is_certain =
+        id_field.is_some() || listing.item.is_scalar() || id_field::scalar_field(&listing.item, parameter).is_some();
+    if spec.is_v3() && needs_certain_field && !is_certain {
+        omit(&format!("no field of an item is named `{parameter}`; set `id` in {SETTINGS_FILE}"));
+        return None;
     }
 
-    /// Records the body's wrapper and the ID parts that the body must repeat.
-    ///
-    /// The library omits path parameters from the body, but an API can require them in both places.
-    fn with_body(mut self, body: &Schema<'d>, wrapper: Option<&'d str>, identity: &Identity<'d>) -> Self {
-        self.wrapper = wrapper;
+    Some(listing)
+}
 
-        for field in body.fields().iter().filter(|field| field.is_required && !field.schema.is("readOnly")) {
-            if let Some(part) = identity.part_in(field.name)
-                && placeholders(&self.path).contains(&part.name.as_str())
-            {
-                self.repeated.push(RepeatedPart { field: field.clone(), placeholder: part.name.clone() });
-            }
-        }
-        self
+fn choose_reading(spec: Spec<'_>, operations: &Operations<'_>, notes: &mut Vec<Note>) -> Result<Reading, String> {
+    let reading = match operations.read {
+        Some(read) if spec.is_v3() && read.returns_nothing() => Reading::Existence,
+        Some(read) if spec.is_v3() && read.response.is_null() && operations.is_membership() => Reading::Existence,
+        Some(_) => Reading::Object,
+        None if operations.list.is_some() => Reading::Collection,
+        None if spec.is_v3() => Reading::Never,
+        None => return Err(format!("found no operation that returns or lists {}", operations.path)),
+    };
+
+    if reading == Reading::Never {
+        let text = "has no `read`, so it detects no drift, has no import, and cannot tell if its object exists";
+        notes.push(Note::new(Topic::OmittedStep, "read", text));
     }
+    Ok(reading)
+}
+
+/// Finds a name that the user chooses and the listing shows, for an object that its path identifies in another way.
+fn find_lookup(listing: &Listing<'_>, identity: &Identity<'_>, props: &[Attribute<'_>]) -> Option<String> {
+    // The data source only has props for the parameters of the object's path, and needs the ID of the item.
+    let own_part = identity.own_part().filter(|part| part.is_chosen_by_server)?;
+    let has_parents = identity.parents.iter().all(|parent| identity.path_names.contains(parent));
+    if !has_parents || listing.item.field(own_part.field?).is_none() {
+        return None;
+    }
+
+    let is_candidate = |prop: &&Attribute<'_>| {
+        let is_listed = prop.returned.is_some() && listing.item.field(prop.field.name).is_some();
+        is_listed && !prop.is_id_part && !prop.is_sensitive() && matches!(prop.field.schema.kind, Kind::String)
+    };
+    let prop = LOOKUP_FIELDS
+        .iter()
+        .find_map(|name| props.iter().filter(is_candidate).find(|prop| fold(prop.field.name) == *name))?;
+    Some(prop.name.clone())
+}
+
+/// Returns a warning for each field in the resource's settings that has no effect.
+fn check_settings(
+    name: &str,
+    bodies: &Bodies<'_>,
+    identity: &Identity<'_>,
+    id_field: Option<&str>,
+    excluded: &[String],
+) -> Vec<String> {
+    let schemas = [&bodies.create, &bodies.update, &bodies.object, &bodies.created];
+    let exists = |field: &str| schemas.iter().any(|schema| schema.field(field).is_some());
+    let unmatched = |key: &str, entry: &str| {
+        let similar = schemas.iter().flat_map(|schema| schema.fields()).find(|field| fold(field.name) == fold(entry));
+        let advice = similar
+            .map_or("use the API's name of a top-level field".to_owned(), |field| format!("write {:?}", field.name));
+        format!("{entry:?} in `{key}` of `{name}` in {SETTINGS_FILE} matches no field; {advice}")
+    };
+
+    let mut warnings = Vec::new();
+    for entry in excluded {
+        if identity.part_in(entry).is_some() {
+            warnings
+                .push(format!("{entry:?} in `exclude` of `{name}` in {SETTINGS_FILE} is part of the ID, so it stays"));
+        } else if !exists(entry) {
+            warnings.push(unmatched("exclude", entry));
+        }
+    }
+
+    // Dots in `id` can select a nested field. If the responses are undocumented, any name may be right.
+    let is_documented = !bodies.object.fields().is_empty() || !bodies.created.fields().is_empty();
+    if let Some(id) = id_field
+        && is_documented
+        && !exists(id)
+        && !id.split_once('.').is_some_and(|(outer, _)| exists(outer))
+    {
+        warnings.push(unmatched("id", id));
+    }
+    warnings
 }

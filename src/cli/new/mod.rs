@@ -103,7 +103,8 @@ impl Hint for NewError {
             Self::ImportMap { .. } => "correct the file, then run `denobridge new sdk`",
             Self::Conflicts => "copy the changes that you want from each .conflict file, then delete it",
             Self::Deno(error) => return error.hint(),
-            Self::Write { .. } | Self::OpenApi(_) | Self::Manifest(_) | Self::Config(_) => return None,
+            Self::OpenApi(error) => return error.hint(),
+            Self::Write { .. } | Self::Manifest(_) | Self::Config(_) => return None,
         };
         Some(hint.to_owned())
     }

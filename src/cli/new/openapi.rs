@@ -6,7 +6,7 @@ use clap::Args;
 use denobridge_deno::Deno;
 use denobridge_deno::program::DenoSearch;
 use denobridge_openapi::{
-    Change, Document, Generated, SKIPPED_FILE, Settings, format_scripts, generate, update_package,
+    Change, Document, Edition, Generated, SKIPPED_FILE, Settings, format_scripts, generate, update_package,
 };
 use denobridge_process::shell;
 
@@ -37,7 +37,8 @@ pub(super) async fn create(
     let dir = parent.join(name);
 
     let document = Document::load(location, arguments.allow_remote_refs).await?;
-    let mut generated = generate(name, &document, Settings::read(&dir)?, &arguments.include)?;
+    let edition = Edition::of_package(&dir)?;
+    let mut generated = generate(name, &document, edition, Settings::read(&dir)?, &arguments.include)?;
     drop(document);
 
     let deno = Deno::from(DenoSearch::from_environment()).locate().await.map_err(Box::new)?;
@@ -73,14 +74,27 @@ fn print_changes(dir: &Path, changes: &[(String, Change)]) {
 }
 
 fn next_steps(dir: &Path, generated: &Generated) -> String {
-    format!(
-        "\nResources: {}\nSkipped operations: {} (see {})\n\n\
-         Set these environment variables for a test server:\n\n    {}\n\n\
-         Review the examples in each script, then verify the resources:\n\n    \
-         denobridge check {} --probe --fix --allow-requested\n",
+    let mut text = format!(
+        "\nResources: {}\nSkipped operations: {} (see {})\n",
         generated.resources.join(", "),
         generated.skipped_count,
         dir.join(SKIPPED_FILE).display(),
+    );
+    for line in &generated.summary {
+        text += &format!("{line}\n");
+    }
+
+    if !generated.upgrade.is_empty() {
+        text += &format!(
+            "\nThe package keeps its edition. With `\"edition\": 3` in denobridge.json, this command would change:\n\n    {}\n",
+            generated.upgrade.join("\n    "),
+        );
+    }
+
+    text + &format!(
+        "\nSet these environment variables for a test server:\n\n    {}\n\n\
+         Review the examples in each script, then verify the resources:\n\n    \
+         denobridge check {} --probe --fix --allow-requested\n",
         generated.variables.join("\n    "),
         shell::quote_path(dir),
     )

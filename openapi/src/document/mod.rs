@@ -3,6 +3,9 @@
 //! The content stays untyped JSON. Typed OpenAPI models cover one version each, and reject a whole document for one
 //! nonstandard value.
 
+mod subtypes;
+mod yaml;
+
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
@@ -14,6 +17,7 @@ use percent_encoding::percent_decode_str;
 use reqwest::Url;
 use serde_json::{Map, Value as Json};
 
+use self::yaml::YamlParser;
 use crate::Error;
 
 /// The limit for all files of a document together.
@@ -40,6 +44,7 @@ impl Document {
             urls: vec![url.clone()],
             follows_remote,
             remaining_bytes: MAX_BYTES,
+            yaml: YamlParser::new(),
             references: BTreeSet::new(),
             warnings: BTreeSet::new(),
         };
@@ -63,11 +68,20 @@ impl Document {
                 warnings.insert(format!("the reference {}#{pointer} has no target", file_name(&loader.urls[index])));
             }
         }
-        Ok(Self { files, warnings })
+
+        let mut document = Self { files, warnings };
+        document.add_implicit_subtypes();
+        Ok(document)
     }
 
     pub(crate) fn root(&self) -> &Json {
         &self.files[0]
+    }
+
+    /// The security schemes by name.
+    pub(crate) fn security_schemes(&self) -> &Json {
+        let root = self.root();
+        root.get("securityDefinitions").unwrap_or(&root["components"]["securitySchemes"])
     }
 
     /// The target of a reference, or null.
@@ -97,6 +111,7 @@ struct Loader {
     urls: Vec<Url>,
     follows_remote: bool,
     remaining_bytes: u64,
+    yaml: YamlParser,
     references: BTreeSet<(usize, String)>,
     warnings: BTreeSet<String>,
 }
@@ -110,7 +125,7 @@ impl Loader {
         self.remaining_bytes = self.remaining_bytes.saturating_sub(bytes.len() as u64);
 
         let text = user_file::decode(bytes).map_err(|error| error.to_string())?;
-        let mut content = parse(&text)?;
+        let mut content = parse(&text, &mut self.yaml)?;
         self.link(&mut content, url);
         Ok(content)
     }
@@ -125,6 +140,7 @@ impl Loader {
             }
             Json::Object(fields) => {
                 apply_yaml_merge(fields);
+                self.link_mapping(fields, base);
                 for (name, field) in fields {
                     match field {
                         Json::String(reference) if name == "$ref" => *reference = self.register(reference, base),
@@ -133,6 +149,20 @@ impl Loader {
                 }
             }
             _ => {}
+        }
+    }
+
+    /// Rewrites the references in the `mapping` of a discriminator. Its other values are the names of schemas.
+    fn link_mapping(&mut self, fields: &mut Map<String, Json>, base: &Url) {
+        let mapping = fields.get_mut("discriminator").and_then(|discriminator| discriminator.get_mut("mapping"));
+        let Some(Json::Object(mapping)) = mapping else { return };
+
+        for target in mapping.values_mut() {
+            if let Json::String(reference) = target
+                && (reference.contains(['#', '/']) || has_document_extension(reference))
+            {
+                *reference = self.register(reference, base);
+            }
         }
     }
 
@@ -162,7 +192,7 @@ impl Loader {
             return Err("the document has too many files");
         }
 
-        let is_document = [".json", ".yaml", ".yml"].iter().any(|extension| url.path().ends_with(extension));
+        let is_document = has_document_extension(url.path());
         match url.scheme() {
             "http" | "https" if self.follows_remote => {}
             "http" | "https" => return Err("pass --allow-remote-refs to download it"),
@@ -173,6 +203,10 @@ impl Loader {
         self.urls.push(url);
         Ok(self.urls.len() - 1)
     }
+}
+
+fn has_document_extension(path: &str) -> bool {
+    [".json", ".yaml", ".yml"].iter().any(|extension| path.ends_with(extension))
 }
 
 /// Inlines the mappings under YAML's merge key, `<<`.
@@ -235,16 +269,16 @@ async fn download(url: &Url, max_bytes: u64) -> Result<Vec<u8>, String> {
     Ok(response.body)
 }
 
-fn parse(text: &str) -> Result<Json, String> {
+fn parse(text: &str, yaml: &mut YamlParser) -> Result<Json, String> {
     match text.trim_start().chars().next() {
         None => Err("it is empty".to_owned()),
         Some('<') => Err("it is a web page or XML, not JSON or YAML".to_owned()),
-        Some('{' | '/') => parse_json_or_flow_yaml(text),
-        Some(_) => parse_yaml(text),
+        Some('{' | '/') => parse_json_or_flow_yaml(text, yaml),
+        Some(_) => yaml.parse(text),
     }
 }
 
-fn parse_json_or_flow_yaml(text: &str) -> Result<Json, String> {
+fn parse_json_or_flow_yaml(text: &str, yaml: &mut YamlParser) -> Result<Json, String> {
     if let Ok(json) = serde_json::from_str(text) {
         return Ok(json);
     }
@@ -253,13 +287,9 @@ fn parse_json_or_flow_yaml(text: &str) -> Result<Json, String> {
     let has_unquoted_key = text.trim_start_matches(['{', ' ', '\r', '\n']).starts_with(char::is_alphabetic);
     match serde_json::from_str(&user_file::standard_json(text)) {
         Ok(json) => Ok(json),
-        Err(_) if has_unquoted_key => parse_yaml(text),
+        Err(_) if has_unquoted_key => yaml.parse(text),
         Err(error) => Err(format!("invalid JSON: {error}")),
     }
-}
-
-fn parse_yaml(text: &str) -> Result<Json, String> {
-    serde_yaml_ng::from_str(text).map_err(|error| format!("invalid YAML: {error}"))
 }
 
 fn validate(root: &Json) -> Result<(), String> {
@@ -270,7 +300,7 @@ fn validate(root: &Json) -> Result<(), String> {
         Json::String(text) => text.clone(),
         other => other.to_string(),
     };
-    if !["2.0", "3.0", "3.1"].iter().any(|supported| text.starts_with(supported)) {
+    if !["2.0", "3.0", "3.1", "3.2"].iter().any(|supported| text.starts_with(supported)) {
         return Err(format!("its version is {version}"));
     }
 

@@ -1,3 +1,7 @@
+mod attributes;
+mod editions;
+mod requests;
+
 use std::fs;
 
 use serde_json::{Value as Json, json};
@@ -12,6 +16,17 @@ impl Project {
         Self(tempfile::tempdir().unwrap())
     }
 
+    /// Generates a new package.
+    async fn from(document: impl ToString) -> Self {
+        let project = Self::new();
+        project.generate(document).await.unwrap();
+        project
+    }
+
+    fn has(&self, name: &str) -> bool {
+        self.0.path().join(name).exists()
+    }
+
     fn read(&self, name: &str) -> String {
         fs::read_to_string(self.0.path().join(name)).unwrap()
     }
@@ -20,10 +35,25 @@ impl Project {
         fs::write(self.0.path().join(name), text.to_string()).unwrap();
     }
 
-    async fn generate(&self, document: impl ToString) -> Result<Vec<(String, Change)>, Error> {
+    /// Generates the package without writing it.
+    async fn prepare(&self, document: impl ToString) -> Result<Generated, Error> {
+        let dir = self.0.path();
         self.write("document.yaml", document);
-        let document = Document::load(self.0.path().join("document.yaml").to_str().unwrap(), false).await?;
-        update_package(self.0.path(), &generate("demo", &document, Settings::read(self.0.path())?, &[])?)
+
+        let document = Document::load(dir.join("document.yaml").to_str().unwrap(), false).await?;
+        generate("demo", &document, Edition::of_package(dir)?, Settings::read(dir)?, &[])
+    }
+
+    async fn generate(&self, document: impl ToString) -> Result<Vec<(String, Change)>, Error> {
+        update_package(self.0.path(), &self.prepare(document).await?)
+    }
+
+    #[track_caller]
+    fn assert_lacks(&self, name: &str, parts: &[&str]) {
+        let text = self.read(name);
+        for part in parts {
+            assert!(!text.contains(part), "{part} is in:\n{text}");
+        }
     }
 
     #[track_caller]
@@ -32,6 +62,13 @@ impl Project {
         for part in parts {
             assert!(text.contains(part), "{part} is missing from:\n{text}");
         }
+    }
+}
+
+#[track_caller]
+fn assert_has_lines(lines: &[String], parts: &[&str]) {
+    for part in parts {
+        assert!(lines.iter().any(|line| line.contains(part)), "{part} is missing from {lines:#?}");
     }
 }
 
@@ -71,7 +108,8 @@ paths:
     delete: {}
 ";
     project.generate(document).await.unwrap();
-    project.assert_contains("pet.ts", &["name: z.string()", "update: false", r#"createOnly: ["name"]"#]);
+    project.assert_contains("pet.ts", &["name: z.string()", "update: false", "replaceOnChange: true"]);
+    project.assert_lacks("pet.ts", &["createOnly"]);
 }
 
 #[tokio::test]
@@ -84,7 +122,6 @@ async fn reduces_composed_and_unsupported_schemas() {
         "home": { "allOf": [{ "properties": { "city": { "type": "string" } } }, { "required": ["city"] }] },
         "food": { "oneOf": [{ "properties": { "kind": { "const": "dry" } } }, { "properties": { "kind": { "const": "wet" } } }] },
         "apiKey": { "type": ["string", "null"], "writeOnly": true },
-        "a.b": {},
     }));
     project.generate(document).await.unwrap();
 
@@ -97,10 +134,10 @@ async fn reduces_composed_and_unsupported_schemas() {
             "petId: z.int()",
             "city: z.string(),",
             r#"kind: z.enum(["dry", "wet"])"#,
-            r#"apiKey: z.string().optional().meta({ "x-sensitive": true, "x-unreadable": true })"#,
+            r#"apiKey: z.string().optional().meta({ "x-sensitive": true, "x-unreadable": true"#,
         ],
     );
-    project.assert_contains(SKIPPED_FILE, &["--allow-remote-refs", "no prop for the field `a.b`"]);
+    project.assert_contains(SKIPPED_FILE, &["--allow-remote-refs", "accepts any value for `mother`"]);
 }
 
 #[tokio::test]
@@ -154,7 +191,7 @@ async fn handles_undocumented_ids() {
     document["paths"]["/pets/{petId}"]["put"] = json!({ "responses": { "201": {} } });
     let detected = Project::new();
     detected.generate(&document).await.unwrap();
-    detected.assert_contains("pet.ts", &[r#"create: "PUT""#]);
+    detected.assert_contains("pet.ts", &[r#"create: { method: "PUT""#]);
 }
 
 #[tokio::test]
@@ -221,17 +258,34 @@ async fn errors_name_the_location() {
 }
 
 #[tokio::test]
+async fn bounds_yaml_expansion_and_nesting() {
+    let aliases = format!("a: &a {}\nb: [{}]", "a".repeat(100_000), "*a,".repeat(5000));
+    let nested = |opening: &str| format!("a: {}", opening.repeat(100_000));
+
+    for (document, expected) in [
+        (aliases, "aliases make the document too large"),
+        (nested("["), "nested too deeply at line 1"),
+        (nested("{a: "), "nested too deeply"),
+        (nested("[\"]\", ']',\n "), "nested too deeply"),
+    ] {
+        let message = Project::new().generate(document).await.unwrap_err().to_string();
+        assert!(message.contains(expected), "{message}");
+    }
+}
+
+#[tokio::test]
 async fn regeneration_keeps_edits_and_fixes() {
     let project = Project::new();
     let document = pets(json!({ "name": { "type": "string" } }));
     project.generate(&document).await.unwrap();
     project.write("pet.ts", project.read("pet.ts").replace("checkpet1", "mine").replace('\n', "\r\n"));
-    project.write("pet.fixes.json", json!({ "verified": true, "options": { "lock": "pets" } }));
+    project.write("pet.fixes.json", json!({ "verified": false, "untested": ["name"], "options": { "lock": "pets" } }));
     assert_eq!(project.generate(&document).await.unwrap(), []);
 
     project.generate(pets(json!({ "name": { "type": "string" }, "age": { "type": "integer" } }))).await.unwrap();
     project.assert_contains("pet.ts", &["mine", "age: z.int()"]);
     project.assert_contains("pet.fixes.json", &[r#""verified": false"#, "lock"]);
+    project.assert_lacks("pet.fixes.json", &["untested"]);
 }
 
 #[tokio::test]

@@ -1,0 +1,115 @@
+//! Selects the resources of a document, and renders their files.
+
+mod report;
+mod selection;
+mod upgrade;
+mod warnings;
+
+use std::collections::BTreeMap;
+
+use self::report::Report;
+use self::selection::Selection;
+use crate::connection::Connections;
+use crate::edition::Spec;
+use crate::operation::read_operations;
+use crate::render::{Examples, Package, Zod, data_source_script, escape_invisible, resource_script};
+use crate::resource::Resource;
+use crate::{Document, Edition, Error, Settings};
+
+/// The file that lists the skipped operations and fields.
+pub const SKIPPED_FILE: &str = "skipped.txt";
+
+/// A package that has not been written yet.
+pub struct Generated {
+    /// The names of the resources.
+    pub resources: Vec<String>,
+    /// How many operations no resource uses.
+    pub skipped_count: usize,
+    /// A line for each kind of omission or guess. [`SKIPPED_FILE`] has the details.
+    pub summary: Vec<String>,
+    /// For a package of an earlier edition, a line for each resource that edition 3 would change.
+    pub upgrade: Vec<String>,
+    /// Warnings for the package's author, one line each.
+    pub warnings: Vec<String>,
+    /// The environment variables for the provider's settings, each with its description.
+    pub variables: Vec<String>,
+    /// The files that the author may edit, by name.
+    pub(crate) files: BTreeMap<String, String>,
+    pub(crate) settings: Settings,
+    /// The content of [`SKIPPED_FILE`].
+    pub(crate) skipped: String,
+}
+
+/// Generates the resources in `settings`, and the new ones that match its patterns or `include`.
+pub fn generate(
+    name: &str,
+    document: &Document,
+    edition: Edition,
+    mut settings: Settings,
+    include: &[String],
+) -> Result<Generated, Error> {
+    let spec = Spec { document, edition };
+    let operations = read_operations(spec);
+    let configured = settings.resources.clone();
+    let selection = Selection::new(spec, &operations, &configured, &mut settings, include)?;
+    let resources = &selection.resources;
+
+    // Store the naming style in the settings, so that it stays the same when the package is generated again.
+    let is_snake_case = *settings.snake_case.get_or_insert_with(|| prefers_snake_case(resources));
+    let zod = Zod { edition, is_snake_case };
+
+    let report = Report::new(spec, &operations, &selection, zod);
+    if resources.is_empty() {
+        // Warnings about the resources in the settings are more useful than the list of skipped operations.
+        let warnings: String = selection.warnings.iter().map(|warning| escape_invisible(warning) + "\n").collect();
+        return Err(Error::NoResources { skipped: if configured.is_empty() { report.details } else { warnings } });
+    }
+
+    let connections = Connections::new(spec, resources);
+    let package = Package::new(name, spec, &operations, &connections, is_snake_case);
+    let examples = Examples::new(resources, edition);
+
+    let mut files = BTreeMap::from_iter(package.files.iter().cloned());
+    for (resource, index) in resources.iter().zip(&connections.indexes) {
+        let api = &package.exports[*index].name;
+        files.insert(format!("{}.ts", resource.name), resource_script(resource, &examples, zod, api));
+        if resource.has_data_source() {
+            files.insert(format!("get_{}.ts", resource.name), data_source_script(resource, zod, api));
+        }
+    }
+
+    let mut warnings = selection.warnings.clone();
+    warnings.extend(resources.iter().flat_map(warnings::secrets_in_id));
+    warnings.extend(warnings::unsupported_security(&connections));
+    warnings.extend(warnings::missing_verify_paths(resources, &operations, &connections, &package));
+    warnings.extend(warnings::missing_examples(resources, &examples));
+    if let Some(first) = document.warnings.first() {
+        warnings.push(format!("{first}; {SKIPPED_FILE} lists all unresolved references"));
+    }
+
+    let upgrade = match edition {
+        Edition::V2 => upgrade::describe(name, document, settings.clone(), resources, &package)?,
+        Edition::V3 => Vec::new(),
+    };
+
+    let printable = |lines: &[String]| lines.iter().map(|line| escape_invisible(line)).collect();
+    Ok(Generated {
+        resources: resources.iter().map(|resource| resource.name.clone()).collect(),
+        skipped_count: report.skipped_count,
+        summary: printable(&report.summary),
+        upgrade: printable(&upgrade),
+        warnings: printable(&warnings),
+        variables: package.variables,
+        files,
+        settings,
+        skipped: report.details,
+    })
+}
+
+fn prefers_snake_case(resources: &[Resource<'_>]) -> bool {
+    let names: Vec<_> = resources.iter().flat_map(Resource::attributes).map(|attribute| attribute.field.name).collect();
+
+    let with_underscore = names.iter().filter(|name| name.contains('_')).count();
+    let with_capital = names.iter().filter(|name| name.contains(char::is_uppercase)).count();
+    with_underscore > with_capital
+}

@@ -1,0 +1,155 @@
+//! Reports what a package leaves out of its document, and what the generator has guessed.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+
+use super::Selection;
+use crate::edition::Spec;
+use crate::note::{Note, Topic, abbreviate};
+use crate::operation::{Operation, path_key};
+use crate::render::{Zod, escape_invisible, is_open};
+use crate::resource::Resource;
+use crate::schema::{Field, Kind, Schema};
+
+pub(super) struct Report {
+    /// How many operations no resource uses.
+    pub skipped_count: usize,
+    /// One line for each topic.
+    pub summary: Vec<String>,
+    /// One line for each unused operation and each note.
+    pub details: String,
+}
+
+impl Report {
+    pub(super) fn new(spec: Spec<'_>, operations: &[Operation<'_>], selection: &Selection<'_>, zod: Zod) -> Self {
+        let unused = unused_operations(spec, operations, selection);
+        let mut lines: Vec<_> = unused.iter().map(|(operation, reason)| format!("{operation}: {reason}")).collect();
+        if operations.is_empty() {
+            lines.push("the document has no operations".to_owned());
+        }
+
+        let mut subjects: BTreeMap<Topic, BTreeSet<String>> = BTreeMap::new();
+        for resource in &selection.resources {
+            for note in resource.notes.iter().chain(&field_notes(resource, zod)) {
+                lines.push(format!("`{}` {}", resource.name, note.text));
+                subjects.entry(note.topic).or_default().insert(format!("{}.{}", resource.name, note.subject));
+            }
+        }
+        lines.extend(selection.warnings.iter().chain(&spec.document.warnings).cloned());
+
+        let missed_paths: Vec<_> = unused
+            .iter()
+            .filter(|(operation, _)| operation.method == "DELETE")
+            .map(|(operation, _)| operation.path)
+            .filter(|path| !selection.not_included.contains(&path_key(path)))
+            .collect();
+
+        let mut summary = Vec::new();
+        if !missed_paths.is_empty() {
+            summary.push(format!("Deletable paths without a resource: {}", abbreviate(&missed_paths)));
+        }
+        summary.extend(
+            subjects
+                .iter()
+                .map(|(topic, names)| format!("{}: {}", topic.heading(), abbreviate(&Vec::from_iter(names)))),
+        );
+
+        let details = lines.iter().map(|line| escape_invisible(line) + "\n").collect();
+        Self { skipped_count: unused.len(), summary, details }
+    }
+}
+
+/// Returns each operation that no resource uses, with the reason.
+fn unused_operations<'o, 'd>(
+    spec: Spec<'_>,
+    operations: &'o [Operation<'d>],
+    selection: &Selection<'_>,
+) -> Vec<(&'o Operation<'d>, String)> {
+    let mut used = HashSet::new();
+    let mut owners = HashMap::new();
+    for resource in &selection.resources {
+        for operation in resource.operations.all() {
+            used.insert(operation.to_string());
+            owners.insert(path_key(operation.path), &resource.name);
+        }
+    }
+
+    let mut unused = Vec::new();
+    for operation in operations.iter().filter(|operation| !used.contains(&operation.to_string())) {
+        let key = path_key(operation.path);
+        let reason = match (owners.get(&key), selection.reasons.get(&key)) {
+            // A resource uses other operations on this path. If a script cannot send this one, report why.
+            (Some(owner), _) => {
+                operation.fixed_query(spec.document).err().unwrap_or_else(|| format!("`{owner}` does not use it"))
+            }
+            (None, Some(reason)) => reason.clone(),
+            (None, None) => "no DELETE operation has this path, or this path followed by an ID".to_owned(),
+        };
+        unused.push((operation, reason));
+    }
+    unused
+}
+
+/// Returns the notes about the types and the secrecy of a resource's fields.
+fn field_notes(resource: &Resource<'_>, zod: Zod) -> Vec<Note> {
+    let mut notes = Vec::new();
+
+    for prop in &resource.props {
+        visit(prop.field.name, &prop.field, &mut |path, field| {
+            if is_truncated(&field.schema) {
+                let text =
+                    format!("accepts any value for `{path}`, whose schema is recursive, too large or unresolved");
+                notes.push(Note::new(Topic::UntypedField, path, text));
+            }
+        });
+    }
+
+    let mut attributes = Vec::from_iter(&resource.props);
+    for output in &resource.outputs {
+        let name = output.field.name;
+        if zod.output(output, /* is_resource */ true).is_some() {
+            attributes.push(output);
+        } else {
+            let text =
+                format!("has no output for the field `{name}`, whose schema is recursive, too deep or unresolved");
+            notes.push(Note::new(Topic::OmittedField, name, text));
+        }
+    }
+
+    let mut add_guess = |path: &str| {
+        let text = format!("marks `{path}` as sensitive because of its name or context; review that");
+        notes.push(Note::new(Topic::GuessedSecret, path, text));
+    };
+    for attribute in attributes {
+        if attribute.is_secret && !attribute.field.is_sensitive() {
+            add_guess(attribute.field.name);
+        }
+        visit(attribute.field.name, &attribute.field, &mut |path, field| {
+            if field.is_sensitive() && !field.schema.is_marked_secret() {
+                add_guess(path);
+            }
+        });
+    }
+    notes
+}
+
+/// Calls `visitor` with a field and each field nested in it, and with their dotted paths.
+fn visit(path: &str, field: &Field<'_>, visitor: &mut impl FnMut(&str, &Field<'_>)) {
+    visitor(path, field);
+
+    let inner = innermost(&field.schema);
+    for nested in inner.fields() {
+        // An open object has no attributes of its own, but is sensitive if one of its fields is.
+        if !is_open(inner) || nested.is_sensitive() {
+            visit(&format!("{path}.{}", nested.name), nested, visitor);
+        }
+    }
+}
+
+/// The schema of the values inside any lists and maps.
+fn innermost<'s, 'd>(schema: &'s Schema<'d>) -> &'s Schema<'d> {
+    schema.element().map_or(schema, innermost)
+}
+
+fn is_truncated(schema: &Schema<'_>) -> bool {
+    matches!(innermost(schema).kind, Kind::Truncated)
+}

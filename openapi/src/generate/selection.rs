@@ -1,0 +1,223 @@
+//! Selects the resources of a package.
+
+use std::collections::{BTreeMap, HashMap, HashSet};
+
+use globset::{Glob, GlobMatcher};
+
+use crate::discovery::Catalog;
+use crate::edition::Spec;
+use crate::names::{Scope, resource_name};
+use crate::operation::{Operation, parent_key, path_key};
+use crate::resource::{Reading, Resource};
+use crate::settings::ResourceSettings;
+use crate::{Error, SETTINGS_FILE, Settings};
+
+pub(super) struct Selection<'d> {
+    spec: Spec<'d>,
+    catalog: Catalog<'d>,
+    pub resources: Vec<Resource<'d>>,
+    /// Why the operations at a path are skipped, by the path's key.
+    pub reasons: HashMap<String, String>,
+    /// The keys of the paths whose resources no pattern includes.
+    pub not_included: HashSet<String>,
+    pub warnings: Vec<String>,
+}
+
+impl<'d> Selection<'d> {
+    /// Selects the `configured` resources, and the new ones that match a pattern. Adds those to `settings`.
+    pub(super) fn new(
+        spec: Spec<'d>,
+        operations: &'d [Operation<'d>],
+        configured: &'d BTreeMap<String, ResourceSettings>,
+        settings: &mut Settings,
+        patterns: &[String],
+    ) -> Result<Self, Error> {
+        let mut selection = Self {
+            spec,
+            catalog: Catalog::new(spec, operations),
+            resources: Vec::new(),
+            reasons: HashMap::new(),
+            not_included: HashSet::new(),
+            warnings: Vec::new(),
+        };
+
+        selection.add_named(configured);
+        let discovered = selection.discover(operations, settings);
+        selection.include(discovered, settings, patterns)?;
+        Ok(selection)
+    }
+
+    fn build(&self, path: &str, create: Option<String>) -> Result<Resource<'d>, String> {
+        let settings = ResourceSettings { path: path.to_owned(), create, ..ResourceSettings::default() };
+        let operations = self.catalog.operations(&settings)?;
+        Resource::new(self.spec, &resource_name(path), operations, None, &[])
+    }
+
+    /// Infers the singleton or membership that `delete` removes.
+    fn detect_singleton(&self, delete: &Operation<'d>) -> Result<Resource<'d>, String> {
+        if !self.spec.is_v3() {
+            return Err(format!("the path does not end with an ID; if it is a singleton, name it in {SETTINGS_FILE}"));
+        }
+
+        let create = self.catalog.find_singleton_create(delete)?;
+        self.build(delete.path, Some(create.to_string()))
+    }
+
+    /// Infers the resource whose objects are at `path`.
+    fn detect(&self, path: &str) -> Result<Resource<'d>, String> {
+        let result = self.build(path, None);
+
+        // If inference fails, try the object's own path. Accept an operation only if it can respond with `201 Created`.
+        let methods = if self.spec.is_v3() { &["PUT", "POST"][..] } else { &["PUT"] };
+        for method in methods.iter().filter(|_| result.is_err()) {
+            if let Ok(resource) = self.build(path, Some(format!("{method} {path}")))
+                && resource.operations.create.returns_created()
+            {
+                return Ok(resource);
+            }
+        }
+
+        // Without a read, nothing would stop a mere update from overwriting someone's object.
+        let resource = result?;
+        let create = resource.operations.create;
+        let may_be_update = resource.operations.is_created_in_place() && create.has_inputs() && !create.may_create();
+        if resource.reading == Reading::Never && may_be_update {
+            return Err(format!("found no operation that returns or lists {path}, and {create} may only update it"));
+        }
+
+        Ok(resource)
+    }
+
+    fn add_named(&mut self, resources: &'d BTreeMap<String, ResourceSettings>) {
+        for (name, settings) in resources {
+            let result = self.catalog.operations(settings).and_then(|operations| {
+                Resource::new(self.spec, name, operations, settings.id.as_deref(), &settings.exclude)
+            });
+
+            match result {
+                Ok(mut resource) => {
+                    self.warnings.append(&mut resource.warnings);
+                    self.resources.push(resource);
+                }
+                Err(reason) => {
+                    self.warnings.push(format!("`{name}` in {SETTINGS_FILE} was not generated: {reason}"));
+                    self.reasons.insert(path_key(&settings.path), reason);
+                }
+            }
+        }
+    }
+
+    /// Discovers resources at the paths that have a DELETE operation and are not already in `settings`.
+    fn discover(&mut self, operations: &[Operation<'d>], settings: &Settings) -> Vec<Resource<'d>> {
+        let mut seen: HashSet<_> = settings.resources.values().map(|named| path_key(&named.path)).collect();
+        let mut names = Scope::default();
+        for name in settings.resources.keys() {
+            names.claim(name);
+        }
+
+        let mut discovered = Vec::new();
+        for delete in operations.iter().filter(|operation| operation.method == "DELETE") {
+            let key = path_key(delete.path);
+            if !seen.insert(key.clone()) {
+                continue;
+            }
+            if !key.ends_with('}') {
+                match self.detect_singleton(delete) {
+                    Ok(resource) => discovered.push(resource),
+                    Err(reason) => _ = self.reasons.entry(key).or_insert(reason),
+                }
+                continue;
+            }
+
+            match self.detect(delete.path) {
+                Ok(resource) => discovered.push(resource),
+                Err(reason) => {
+                    // Report the reason for the operations on the collection as well as those on the object.
+                    self.reasons.insert(parent_key(delete.path), reason.clone());
+                    self.reasons.insert(key, reason);
+                }
+            }
+        }
+
+        // If two paths map to the same name, prefer one with an ID, then a non-deprecated one, then the shorter one.
+        discovered.sort_by_key(|Resource { operations, .. }| {
+            let is_deprecated = operations.delete.is_some_and(Operation::is_deprecated);
+            (!operations.has_own_id(), is_deprecated, operations.path.matches('/').count())
+        });
+
+        // Keep only the first resource for each create operation.
+        let mut seen_creates: HashSet<_> =
+            self.resources.iter().map(|resource| resource.operations.create.to_string()).collect();
+        for duplicate in
+            discovered.extract_if(.., |resource| !seen_creates.insert(resource.operations.create.to_string()))
+        {
+            let reason = format!("another resource manages the objects of {}", duplicate.operations.create);
+            self.reasons.insert(path_key(duplicate.operations.path), reason);
+        }
+
+        for resource in &mut discovered {
+            resource.name = names.claim(&resource.name);
+        }
+        discovered.sort_by(|left, right| left.name.cmp(&right.name));
+        discovered
+    }
+
+    /// Adds the discovered resources that match a pattern, and records them in the settings.
+    fn include(
+        &mut self,
+        discovered: Vec<Resource<'d>>,
+        settings: &mut Settings,
+        patterns: &[String],
+    ) -> Result<(), Error> {
+        let available: Vec<_> =
+            self.resources.iter().chain(&discovered).map(|resource| resource.name.as_str()).collect();
+        for pattern in &settings.include {
+            let matcher = compile(pattern)?;
+            if !available.iter().any(|name| matcher.is_match(name)) {
+                self.warnings.push(format!("{pattern:?} in `include` of {SETTINGS_FILE} matches no resource"));
+            }
+        }
+
+        // Store the new patterns, rejecting any pattern that matches no resource.
+        for pattern in patterns {
+            if settings.include.contains(pattern) {
+                continue;
+            }
+
+            let matcher = compile(pattern)?;
+            if !available.is_empty() && !available.iter().any(|name| matcher.is_match(name)) {
+                return Err(Error::NoMatch { pattern: pattern.clone(), available: available.join(", ") });
+            }
+            settings.include.push(pattern.clone());
+        }
+
+        let matchers = settings.include.iter().map(|pattern| compile(pattern)).collect::<Result<Vec<_>, _>>()?;
+        for resource in discovered {
+            // Without any patterns, every resource is included.
+            if !matchers.is_empty() && !matchers.iter().any(|matcher| matcher.is_match(&resource.name)) {
+                let reason = format!("the resource `{}` is not included", resource.name);
+                for operation in resource.operations.all() {
+                    self.reasons.insert(path_key(operation.path), reason.clone());
+                }
+                self.not_included.insert(path_key(resource.operations.path));
+                continue;
+            }
+
+            // Record the name and the create operation, so that the next generation makes the same choices.
+            let resource_settings = ResourceSettings {
+                path: resource.operations.path.to_owned(),
+                create: Some(resource.operations.create.to_string()),
+                ..ResourceSettings::default()
+            };
+            settings.resources.insert(resource.name.clone(), resource_settings);
+            self.resources.push(resource);
+        }
+
+        self.resources.sort_by(|left, right| left.name.cmp(&right.name));
+        Ok(())
+    }
+}
+
+fn compile(pattern: &str) -> Result<GlobMatcher, Error> {
+    Ok(Glob::new(pattern.trim())?.compile_matcher())
+}

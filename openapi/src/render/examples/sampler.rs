@@ -1,0 +1,251 @@
+//! Invents example values that cannot name an existing object.
+//!
+//! A document does not say which fields refer to objects, and its own examples can name real ones. So a value is only
+//! realistic if the field's name shows what it means. Any other value is one that no object has.
+
+use serde_json::{Map, Value as Json, json};
+
+use super::{Examples, ask, ask_for_object, asks, invented_text, placeholder_email, placeholder_url};
+use crate::document::elements;
+use crate::names::{last_word, singular, words};
+use crate::render::zod::{is_open, named_fields};
+use crate::schema::{Kind, Schema, Variants};
+
+/// A number that is too large to be the ID of an object, and still fits a 32-bit column.
+const IMPOSSIBLE_ID: i64 = i32::MAX as i64;
+
+/// The minimum length of an invented string. A shorter one could be someone's name.
+const MIN_INVENTED_LENGTH: usize = 6;
+/// The maximum length that an invented string is padded to.
+const MAX_INVENTED_LENGTH: usize = 256;
+
+/// The last words of fields that refer to other objects.
+const REFERENCE_WORDS: &str = "arn guid id ids owner parent pk ref uid uuid";
+
+/// The last words of numbers that measure something.
+const QUANTITY_WORDS: &str = "\
+    age amount attempts bytes capacity concurrency cost count days delay depth duration gb height hours interval kb \
+    latitude length limit longitude max maximum mb millis milliseconds min minimum minutes months ms mtu percent \
+    percentage port precision price priority quantity quota rate ratio replicas retention retries score secs seconds \
+    size threshold timeout ttl weeks weight width years";
+
+/// The last words of strings that have a fixed format and name no object.
+const FORMAT_WORDS: &str = "\
+    color colour country cron currency date duration encoding interval language locale method time timeout timezone";
+
+/// Invents the values for one example.
+pub(super) struct Sampler<'e, 'r, 'd> {
+    pub examples: &'e Examples<'r, 'd>,
+    /// The last word of the resource's name.
+    pub noun: String,
+    /// 1 or 2. The two variants have different values where possible.
+    pub variant: u8,
+    /// Whether objects also get their optional fields.
+    pub is_complete: bool,
+}
+
+impl Sampler<'_, '_, '_> {
+    /// A value for the part of an ID that the user chooses.
+    pub(super) fn own_id(&self, name: &str, schema: &Schema<'_>) -> Json {
+        let value = match schema.kind {
+            Kind::Integer | Kind::Number => self.impossible_number(schema),
+            Kind::String | Kind::Any => self.formatted_text(name, schema).or_else(|| self.text(schema)),
+            // Each member of an enum may name an existing object.
+            _ => None,
+        };
+        value.unwrap_or_else(|| ask(&format!("a `{name}` that no object has")))
+    }
+
+    /// A value for a required field. Asks the author if no safe one exists.
+    pub(super) fn required(&self, name: &str, schema: &Schema<'_>, is_secret: bool) -> Json {
+        if let Some(value) = self.sample(name, schema, is_secret) {
+            return value;
+        }
+
+        match schema.kind {
+            Kind::Array(_) if schema.accepts(&json!([])) => json!([]),
+            Kind::Map(_) | Kind::Truncated => json!({}),
+            _ if self.is_reference(name) => ask_for_object(name),
+            _ => ask(&format!("a value for `{name}` that names no existing object")),
+        }
+    }
+
+    /// A value for an optional field, if a safe one exists.
+    pub(super) fn optional(&self, name: &str, schema: &Schema<'_>, is_secret: bool) -> Option<Json> {
+        self.sample(name, schema, is_secret).filter(|value| !asks(value))
+    }
+
+    fn sample(&self, name: &str, schema: &Schema<'_>, is_secret: bool) -> Option<Json> {
+        if let Some(selector) = schema.selector.map(Json::from).filter(|selector| schema.accepts(selector)) {
+            return Some(selector);
+        }
+
+        match &schema.kind {
+            Kind::Boolean => Some(schema.valid_default().cloned().unwrap_or(json!(false))),
+            Kind::Enum(members) => Some(json!(members[0])),
+            _ if self.is_reference(name) && schema.fields().is_empty() => None,
+            Kind::Integer | Kind::Number => self.number(name, schema),
+            Kind::String => self.string(name, schema, is_secret),
+            Kind::Any => {
+                elements(schema.keyword("enum")).first().cloned().or_else(|| self.string(name, schema, is_secret))
+            }
+            Kind::Array(item) => self.list(name, schema, item, is_secret),
+            Kind::Map(item) => Some(json!({ "check": self.optional("value", item, is_secret)? })),
+            Kind::Object(_) => self.object(name, schema),
+            Kind::Truncated => None,
+        }
+    }
+
+    fn is_reference(&self, name: &str) -> bool {
+        // An external ID is a label that the user chooses.
+        let is_external = words(name).iter().any(|word| word == "external");
+        let has_reference_word = is_listed(REFERENCE_WORDS, &singular(&last_word(name))) && !is_external;
+
+        has_reference_word || (self.examples.names_resource(name) && singular(name) != self.noun)
+    }
+
+    fn number(&self, name: &str, schema: &Schema<'_>) -> Option<Json> {
+        let members = elements(schema.keyword("enum"));
+        if !members.is_empty() {
+            return self.pick(members.iter().cloned(), schema);
+        }
+        if !is_quantity(name) {
+            return self.impossible_number(schema);
+        }
+
+        // Values near the default or the minimum are the most likely to be accepted.
+        let start = ["default", "example", "minimum"].into_iter().find_map(|keyword| schema.keyword(keyword).as_i64());
+        let start = start.unwrap_or(1).max(1);
+        let candidates = [0, 1, 2, -1, -2].into_iter().map(|offset| json!(start.saturating_add(offset)));
+        self.pick(candidates, schema)
+    }
+
+    fn impossible_number(&self, schema: &Schema<'_>) -> Option<Json> {
+        self.pick([IMPOSSIBLE_ID, IMPOSSIBLE_ID - 1].into_iter().map(Json::from), schema)
+    }
+
+    /// Returns the first or the second valid candidate, depending on the variant.
+    fn pick(&self, candidates: impl Iterator<Item = Json>, schema: &Schema<'_>) -> Option<Json> {
+        candidates.filter(|candidate| schema.accepts(candidate)).take(self.variant.into()).last()
+    }
+
+    fn string(&self, name: &str, schema: &Schema<'_>, is_secret: bool) -> Option<Json> {
+        // These are the members of an enum that is too ambiguous for a type.
+        if let Some(member) = elements(schema.keyword("enum")).first() {
+            return Some(member.as_str().map_or_else(|| json!(member.to_string()), Json::from));
+        }
+        if schema.text("format") == "uuid" {
+            return None;
+        }
+        if let Some(text) = self.formatted_text(name, schema) {
+            return Some(text);
+        }
+
+        // Output is redacted wherever it contains a secret, so this must differ from the names.
+        if is_secret {
+            return Some(json!(format!("Example-Secret-{}", self.variant)));
+        }
+
+        let documented = [schema.keyword("example"), &schema.keyword("examples")[0], schema.keyword("default")];
+        match documented.into_iter().find_map(Json::as_str) {
+            // The server might contact an address from the document.
+            Some(example) if example.contains("://") => Some(placeholder_url(&self.invented())),
+            Some(example) if example.contains('@') => Some(placeholder_email(&self.invented())),
+            Some(example) if is_listed(FORMAT_WORDS, &last_word(name)) => Some(json!(example)),
+            _ => self.text(schema),
+        }
+    }
+
+    /// A string in a standard format. Addresses come from the ranges that are reserved for examples.
+    fn formatted_text(&self, name: &str, schema: &Schema<'_>) -> Option<Json> {
+        let text = self.invented();
+        let variant = self.variant;
+
+        Some(match (schema.text("format"), last_word(name).as_str()) {
+            ("email", _) | (_, "email") => placeholder_email(&text),
+            ("uri" | "url", _) | (_, "uri" | "url" | "website") => placeholder_url(&text),
+            ("hostname", _) => json!(format!("{text}.example.invalid")),
+            ("ipv4", _) => json!(format!("192.0.2.{variant}")),
+            ("ipv6", _) => json!(format!("2001:db8::{variant}")),
+            ("date-time", _) => json!(format!("2099-01-0{variant}T12:00:00Z")),
+            ("date", _) => json!(format!("2099-01-0{variant}")),
+            ("uuid", _) => json!(format!("c4ec0000-0000-4000-8000-00000000000{variant}")),
+            ("byte", _) => json!(if variant == 1 { "Y2hlY2sx" } else { "Y2hlY2sy" }),
+            _ => return None,
+        })
+    }
+
+    fn invented(&self) -> String {
+        invented_text(&self.noun, self.variant)
+    }
+
+    /// An invented string within the schema's limits for its length.
+    fn text(&self, schema: &Schema<'_>) -> Option<Json> {
+        let limit = |keyword: &str| schema.keyword(keyword).as_u64().and_then(|limit| usize::try_from(limit).ok());
+        let minimum = limit("minLength").unwrap_or(0);
+        let maximum = limit("maxLength").unwrap_or(usize::MAX);
+        if maximum < MIN_INVENTED_LENGTH || minimum > MAX_INVENTED_LENGTH {
+            return None;
+        }
+
+        // Shorten or pad the noun, so that the string still ends with the variant.
+        let fixed_length = invented_text("", self.variant).len();
+        let length = self.noun.len().max(minimum.saturating_sub(fixed_length)).min(maximum - fixed_length);
+        let noun: String = self.noun.chars().chain(std::iter::repeat('x')).take(length).collect();
+        Some(json!(invented_text(&noun, self.variant)))
+    }
+
+    fn list(&self, name: &str, schema: &Schema<'_>, item: &Schema<'_>, is_secret: bool) -> Option<Json> {
+        // A list of numbers usually holds IDs, and the server would reject impossible ones.
+        let item_name = singular(name);
+        let is_number = matches!(item.kind, Kind::Integer | Kind::Number);
+        if is_number && !is_quantity(name) && !is_quantity(&item_name) && item.keyword("enum").is_null() {
+            return None;
+        }
+
+        let item_name = if is_quantity(name) { name } else { &item_name };
+        let mut items = vec![self.optional(item_name, item, is_secret)?];
+
+        // Two items in descending order show whether the server sorts the list.
+        let first_variant = Sampler { noun: self.noun.clone(), variant: 1, ..*self };
+        if item.is_scalar() && *schema.keyword("maxItems") != 1 {
+            items.extend(first_variant.optional(item_name, item, is_secret));
+            items.dedup();
+        }
+        Some(Json::Array(items))
+    }
+
+    fn object(&self, name: &str, schema: &Schema<'_>) -> Option<Json> {
+        let mut object = Map::new();
+        for (script_name, field) in named_fields(schema.fields()) {
+            let value = if field.schema.is("readOnly") {
+                None
+            } else if field.is_in_example() {
+                Some(self.required(field.name, &field.schema, field.is_sensitive()))
+            } else if self.is_complete && field.variants == Variants::All {
+                self.optional(field.name, &field.schema, field.is_sensitive())
+            } else {
+                None
+            };
+
+            let key = if is_open(schema) { field.name.to_owned() } else { script_name };
+            object.extend(value.map(|value| (key, value)));
+        }
+
+        // An object with an `id` input, as in `owner: { id }`, stands for another object.
+        let is_reference = self.is_reference(name) && schema.field("id").is_some();
+        (!is_reference).then_some(Json::Object(object))
+    }
+}
+
+fn is_listed(list: &str, word: &str) -> bool {
+    list.split_whitespace().any(|listed| listed == word)
+}
+
+/// Whether a name is that of a measurement, such as `disk_size` or `max_users`.
+fn is_quantity(name: &str) -> bool {
+    let words = words(name);
+    let is_limit = words.first().is_some_and(|first| matches!(first.as_str(), "max" | "min" | "num"));
+
+    is_limit || words.last().is_some_and(|last| is_listed(QUANTITY_WORDS, last))
+}

@@ -1,0 +1,142 @@
+//! Reduces the schemas of all versions to the types that an attribute can have.
+
+mod default;
+mod fields;
+mod reader;
+mod secrets;
+
+use std::borrow::Cow;
+use std::collections::HashSet;
+
+use serde_json::Value as Json;
+
+pub(crate) use self::fields::{Field, Fields, Variants};
+
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Schema<'d> {
+    pub kind: Kind<'d>,
+    /// Whether the value can be `null`. Never set in edition 2.
+    pub is_nullable: bool,
+    /// For a discriminator's field, the value that selects the first variant. Never set in edition 2.
+    pub selector: Option<&'d str>,
+    /// Whether the document marks the value as secret. Never set in edition 2, which knows fewer keywords.
+    is_secret: bool,
+    /// Whether `sources` has the schemas of several variants.
+    is_union: bool,
+    /// The schema objects that describe the value, the most specific first.
+    sources: Vec<&'d Json>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub(crate) enum Kind<'d> {
+    #[default]
+    Any,
+    /// A value that is recursive, nested too deeply or defined in an unavailable file.
+    Truncated,
+    String,
+    Integer,
+    Number,
+    Boolean,
+    Enum(Vec<Cow<'d, str>>),
+    Array(Box<Schema<'d>>),
+    Map(Box<Schema<'d>>),
+    Object(Fields<'d>),
+}
+
+impl<'d> Schema<'d> {
+    pub(crate) fn of(kind: Kind<'d>) -> Self {
+        Self { kind, ..Self::default() }
+    }
+
+    /// The value of a keyword, or null.
+    pub(crate) fn keyword(&self, name: &str) -> &'d Json {
+        self.sources.iter().find_map(|source| source.get(name)).unwrap_or(&Json::Null)
+    }
+
+    pub(crate) fn is(&self, keyword: &str) -> bool {
+        *self.keyword(keyword) == true
+    }
+
+    pub(crate) fn text(&self, keyword: &str) -> &'d str {
+        self.keyword(keyword).as_str().unwrap_or_default()
+    }
+
+    pub(crate) fn fields(&self) -> &[Field<'d>] {
+        match &self.kind {
+            Kind::Object(fields) => fields,
+            _ => &[],
+        }
+    }
+
+    pub(crate) fn field(&self, name: &str) -> Option<&Field<'d>> {
+        match &self.kind {
+            Kind::Object(fields) => fields.named(name),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn element(&self) -> Option<&Self> {
+        match &self.kind {
+            Kind::Array(element) | Kind::Map(element) => Some(element),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn is_scalar(&self) -> bool {
+        matches!(self.kind, Kind::String | Kind::Integer | Kind::Number | Kind::Boolean | Kind::Enum(_))
+    }
+
+    /// Whether the value is a file, which no attribute can hold.
+    pub(crate) fn is_file(&self) -> bool {
+        let is_file = self.text("type") == "file" || self.text("format") == "binary";
+        is_file || self.element().is_some_and(Self::is_file)
+    }
+
+    /// Combines two schemas into a schema for the values that match both, as in `allOf`.
+    fn intersect(mut self, other: Self) -> Self {
+        let other_kind = self.absorb(other);
+        self.kind = match (self.kind, other_kind) {
+            (Kind::Object(left), Kind::Object(right)) => Kind::Object(left.merge(right, Self::intersect)),
+            (Kind::Array(left), Kind::Array(right)) => Kind::Array(Box::new(left.intersect(*right))),
+            (kind, Kind::Any) | (Kind::Any | Kind::Truncated, kind) => kind,
+            (Kind::Map(_), kind @ (Kind::Object(_) | Kind::Truncated)) | (Kind::String, kind @ Kind::Enum(_)) => kind,
+            (kind, _) => kind,
+        };
+        self
+    }
+
+    /// Combines two schemas into a schema that accepts the values of either. Two objects merge their fields.
+    fn unite(mut self, other: Self) -> Self {
+        self.is_union = true;
+
+        let other_kind = self.absorb(other);
+        self.kind = match (self.kind, other_kind) {
+            (Kind::Object(left), Kind::Object(right)) => Kind::Object(left.unite(right)),
+            (Kind::Enum(left), Kind::Enum(right)) => Kind::Enum(distinct(left.into_iter().chain(right))),
+            (Kind::Array(left), Kind::Array(right)) => Kind::Array(Box::new(left.unite(*right))),
+            (Kind::Map(left), Kind::Map(right)) => Kind::Map(Box::new(left.unite(*right))),
+            (Kind::String | Kind::Enum(_), Kind::String | Kind::Enum(_)) => Kind::String,
+            (Kind::Integer, Kind::Integer) => Kind::Integer,
+            (Kind::Integer | Kind::Number, Kind::Integer | Kind::Number) => Kind::Number,
+            (Kind::Boolean, Kind::Boolean) => Kind::Boolean,
+            (Kind::Truncated, _) | (_, Kind::Truncated) => Kind::Truncated,
+            _ => Kind::Any,
+        };
+        self
+    }
+
+    /// Takes over the keywords and flags of another schema, and returns its type.
+    fn absorb(&mut self, other: Self) -> Kind<'d> {
+        self.is_nullable |= other.is_nullable;
+        self.is_secret |= other.is_secret;
+        self.is_union |= other.is_union;
+        self.selector = self.selector.or(other.selector);
+        self.sources.extend(other.sources);
+        other.kind
+    }
+}
+
+fn distinct<'d>(members: impl IntoIterator<Item = Cow<'d, str>>) -> Vec<Cow<'d, str>> {
+    let mut seen = HashSet::new();
+    members.into_iter().filter(|member| seen.insert(member.clone())).collect()
+}

@@ -1,0 +1,204 @@
+//! The props and outputs that edition 3 derives from a schema.
+
+use std::time::{Duration, Instant};
+
+use super::*;
+
+#[tokio::test]
+async fn optional_props_have_valid_defaults_only() {
+    let project = Project::from(pets(json!({
+        "admin": { "type": "boolean", "default": false },
+        "env": { "additionalProperties": { "type": "string" }, "default": {} },
+        "home": { "properties": { "floor": { "type": "integer", "default": 3 } } },
+        "mistyped": { "type": "boolean", "default": "false" },
+        "unlisted": { "enum": ["a"], "default": "b" },
+        "small": { "type": "integer", "minimum": 1, "default": 0 },
+        "born": { "type": "string", "format": "date-time", "default": "now" },
+        "food": { "oneOf": [
+            { "properties": { "dry": { "type": "boolean", "default": true } } },
+            { "properties": { "wet": { "type": "boolean", "default": true } } },
+        ] },
+    })))
+    .await;
+
+    project.assert_contains(
+        "pet.ts",
+        &["admin: z.boolean().default(false)", "z.string()).default({  })", "floor: z.int().default(3)"],
+    );
+    assert_eq!(project.read("pet.ts").matches(".default(").count(), 3);
+    project.assert_lacks("pet.ts", &["x-computed"]);
+}
+
+#[tokio::test]
+async fn reads_nulls_sets_dots_and_mixed_enums() {
+    let nullable = json!({ "type": "string", "nullable": true });
+    let mut document = pets(json!({
+        "chip": { "type": ["string", "null"] },
+        "notes": { "readOnly": true, "additionalProperties": { "items": nullable } },
+        "tags": { "uniqueItems": true, "items": { "type": "string" } },
+        "a.b": { "type": "boolean" },
+        "level": { "type": "string", "enum": [1, true, "auto"] },
+        "tls": { "type": "string", "enum": [1.2, "auto"] },
+        "limit": { "enum": ["auto", 1] },
+    }));
+    document["components"]["schemas"]["Pet"]["required"] = json!(["chip"]);
+
+    Project::from(document).await.assert_contains(
+        "pet.ts",
+        &[
+            "chip: z.string().nullable(),",
+            "notes: z.record(z.string(), z.array(z.string().nullable()))",
+            r#"tags: z.array(z.string()).optional().meta({ "x-equality": "unordered""#,
+            r#"aB: { name: ["a.b"] }"#,
+            r#"level: z.enum(["1", "true", "auto"])"#,
+            "tls: z.string()",
+            "limit: z.unknown()",
+            "petId: z.int(),",
+        ],
+    );
+}
+
+#[tokio::test]
+async fn discriminator_adds_the_fields_of_subtypes() {
+    let reference = |name: &str| json!({ "$ref": format!("#/components/schemas/{name}") });
+    let subtype = |field: &str| {
+        let own = json!({ "properties": { field: { "type": "string" } }, "required": [field] });
+        json!({ "allOf": [reference("Food"), own] })
+    };
+
+    let mut document = pets(json!({ "food": reference("Food"), "treat": reference("Meat") }));
+    let schemas = &mut document["components"]["schemas"];
+    schemas["Pet"]["required"] = json!(["food", "treat"]);
+    schemas["Food"] = json!({
+        "properties": { "kind": { "type": "string" } },
+        "required": ["kind"],
+        "discriminator": { "propertyName": "kind", "mapping": { "seeds": "#/components/schemas/Seeds" } },
+    });
+    schemas["Seeds"] = subtype("grain");
+    schemas["Meat"] = subtype("cut");
+
+    Project::from(document).await.assert_contains(
+        "pet.ts",
+        &[
+            "food: z.object({\nkind: z.string(),\ngrain: z.string().optional(),\ncut: z.string().optional(),\n})",
+            "treat: z.object({\nkind: z.string(),\ncut: z.string(),\n})",
+            r#"{ food: { kind: "seeds", grain: "checkpet1" }, treat: { kind: "Meat", cut: "checkpet1" } }"#,
+        ],
+    );
+}
+
+#[tokio::test]
+async fn examples_name_no_existing_object() {
+    let integer = json!({ "type": "integer", "example": 7, "default": 7 });
+    let required = json!({
+        "hosts": { "items": integer },
+        "guards": { "items": integer, "minItems": 1 },
+        "site": integer,
+        "rack": { "type": "integer", "maximum": 100 },
+        "vet_id": integer,
+        "team": { "type": "string", "example": "admins" },
+        "home": { "properties": { "room": integer }, "required": ["room"] },
+        "port": { "type": "integer", "minimum": 1024 },
+    });
+    let mut document = pets(required.clone());
+    document["components"]["schemas"]["Pet"]["required"] = required.as_object().unwrap().keys().cloned().collect();
+
+    let project = Project::from(&document).await;
+    project.assert_contains(
+        "pet.ts",
+        &[
+            r#"hosts: [], guards: { "$ask""#,
+            r#"site: 2147483647, rack: { "$ask""#,
+            r#"vetId: { "$ask""#,
+            r#"team: "checkpet1", home: { room: 2147483647 }, port: 1024"#,
+            "port: 1025",
+        ],
+    );
+    assert_has_lines(
+        &project.prepare(document).await.unwrap().warnings,
+        &["examples: pet.guards, pet.rack, pet.vetId"],
+    );
+}
+
+#[tokio::test]
+async fn optional_props_have_safe_examples() {
+    let project = Project::from(pets(json!({
+        "labels": { "items": { "type": "string" } },
+        "home": { "properties": { "city": { "type": "string", "maxLength": 7 }, "owner_id": { "type": "integer" } } },
+        "vet_ids": { "items": { "type": "string" } },
+        "owner": { "type": "string", "example": "root" },
+    })))
+    .await;
+
+    project.assert_contains(
+        "pet.ts",
+        &[
+            r#"examples: [["checkpet2", "checkpet1"]]"#,
+            r#"examples: [{ city: "checkp2" }]"#,
+            "vetIds: z.array(z.string()).optional(),",
+            "owner: z.string().optional(),",
+        ],
+    );
+}
+
+/// A document whose objects are at `/keys/{key}`.
+fn keys(key: Json) -> String {
+    let document = pets(json!({ "key": key, "webhook_token": { "type": "string" } }));
+    document.to_string().replace("/pets", "/keys").replace("petId", "key")
+}
+
+#[tokio::test]
+async fn marked_secret_is_never_the_id() {
+    let document = keys(json!({ "type": "string", "format": "password", "readOnly": true }));
+    let project = Project::new();
+    let message = project.generate(&document).await.unwrap_err().to_string();
+    assert!(message.contains("`key`, which the document marks as secret"), "{message}");
+
+    project.write(SETTINGS_FILE, json!({ "resources": { "key": { "path": "/keys/{key}", "id": "id" } } }));
+    project.generate(&document).await.unwrap();
+    project.assert_contains("key.ts", &["/keys/{keyId}", r#"key: z.string().optional().meta({ "x-sensitive""#]);
+}
+
+#[tokio::test]
+async fn suspicious_id_stays_with_a_warning() {
+    let document = keys(json!({ "type": "string", "readOnly": true }));
+    let project = Project::from(&document).await;
+    project.assert_contains("key.ts", &["/keys/{key}", r#"key: z.string().meta({ "x-sensitive""#]);
+
+    let generated = project.prepare(document).await.unwrap();
+    assert_has_lines(&generated.warnings, &["the ID of `key` contains `key`, which may be a secret"]);
+    assert_has_lines(&generated.summary, &["marked sensitive by a guess: key.key, key.webhook_token"]);
+}
+
+#[tokio::test]
+async fn reports_settings_that_match_nothing() {
+    let project = Project::new();
+    let pet = json!({ "path": "/pets/{id}", "id": "uuid", "exclude": ["isAdmin", "age"] });
+    project.write(SETTINGS_FILE, json!({ "include": ["toy*"], "resources": { "pet": pet } }));
+
+    let generated = project.prepare(pets(json!({ "is_admin": {}, "age": {} }))).await.unwrap();
+    assert_has_lines(
+        &generated.warnings,
+        &[
+            r#""isAdmin" in `exclude` of `pet` in generator.json matches no field; write "is_admin""#,
+            r#""uuid" in `id`"#,
+            r#""toy*" in `include`"#,
+        ],
+    );
+    assert_has_lines(&generated.summary, &["Omitted fields: pet.age"]);
+}
+
+#[tokio::test]
+async fn wide_schema_takes_linear_time() {
+    const FIELDS: usize = 8000;
+
+    let names: Vec<_> = (0..FIELDS).map(|index| format!("field_{index}")).collect();
+    let mut document = pets(names.iter().map(|name| (name.as_str(), json!({ "type": "string" }))).collect());
+    document["components"]["schemas"]["Pet"]["required"] = json!(names);
+
+    // One quadratic step would take a minute.
+    let start = Instant::now();
+    let project = Project::from(document).await;
+    assert!(start.elapsed() < Duration::from_secs(30));
+    project.assert_contains("pet.ts", &["field7999: z.string()"]);
+}

@@ -1,0 +1,193 @@
+//! The resources and requests that edition 3 derives from operations.
+
+use super::*;
+
+fn content(media_type: &str, schema: Json) -> Json {
+    json!({ "content": { media_type: { "schema": schema } } })
+}
+
+fn returning(schema: Json) -> Json {
+    json!({ "responses": { "200": content("application/json", schema) } })
+}
+
+fn pet() -> Json {
+    json!({ "$ref": "#/components/schemas/Pet" })
+}
+
+fn named_pets() -> Json {
+    pets(json!({ "name": { "type": "string" } }))
+}
+
+#[tokio::test]
+async fn sends_forms_and_queries() {
+    let field = |location: &str, name: &str, ty: &str| {
+        let is_required = ty == "string";
+        json!({ "in": location, "name": name, "type": ty, "required": is_required })
+    };
+
+    let mut document = named_pets();
+    let paths = &mut document["paths"];
+    paths["/pets"]["post"]["requestBody"] = content("application/x-www-form-urlencoded", pet());
+    paths["/pets/{petId}"]["patch"]["requestBody"] = content("multipart/form-data", pet());
+    paths["/toys"]["post"]["parameters"] = json!([
+        field("formData", "name", "string"),
+        field("formData", "tags", "array"),
+        field("formData", "photo", "file")
+    ]);
+    paths["/vets"]["post"]["parameters"] = json!([field("query", "name", "string")]);
+    for path in ["/toys/{id}", "/vets/{id}"] {
+        paths[path] = json!({ "get": returning(pet()), "delete": {} });
+    }
+
+    let project = Project::from(document).await;
+    project.assert_contains("pet.ts", &[r#"create: { encoding: "form" }"#, r#"update: { encoding: "multipart" }"#]);
+    project.assert_contains("toy.ts", &[r#"create: { encoding: "form" }"#, r#"items.join(",")"#]);
+    project.assert_contains("vet.ts", &[r#"create: { encoding: "query" }"#, "name: z.string(),"]);
+    project.assert_contains(SKIPPED_FILE, &["`photo`, because it is a file"]);
+}
+
+#[tokio::test]
+async fn finds_wrappers_of_any_name() {
+    let wrapped = |name: &str| json!({ "properties": { name: pet(), "request_id": { "type": "string" } } });
+
+    let mut document = named_pets();
+    let paths = &mut document["paths"];
+    paths["/pets"]["post"]["requestBody"] = content("application/json", json!({ "properties": { "input": pet() } }));
+    paths["/pets/{petId}"]["get"] = returning(wrapped("animal"));
+    paths["/pets/{petId}"]["patch"]["responses"] = returning(wrapped("changed"))["responses"].take();
+
+    Project::from(document).await.assert_contains(
+        "pet.ts",
+        &[
+            r#"unwrap: "animal""#,
+            "create: { unwrap: false, body: ({ body }) => ({ input: body }) }",
+            r#"update: { unwrap: "changed" }"#,
+        ],
+    );
+}
+
+#[tokio::test]
+async fn reads_memberships_only_when_certain() {
+    let pair = json!({ "put": {}, "delete": {} });
+    let items = json!({ "get": returning(json!({ "items": pet() })) });
+
+    let mut document = named_pets();
+    let paths = &mut document["paths"];
+    paths["/pets/{id}/fans/{user}"] = json!({ "get": { "responses": { "204": {} } }, "put": {}, "delete": {} });
+    paths["/pets/{id}/friends"] = items.clone();
+    paths["/pets/{id}/friends/{name}"] = pair.clone();
+    paths["/pets/{id}/vets"] = items;
+    paths["/pets/{id}/vets/{vet_id}"] = pair;
+    paths["/pets/{id}/walkers"] = json!({ "post": operation(), "delete": operation() });
+
+    let project = Project::from(document).await;
+    project.assert_contains(
+        "pet_fan.ts",
+        &[r#"read: "exists""#, r#"{ method: "PUT", body: false }"#, r#"user: { "$ask""#],
+    );
+    project.assert_contains("pet_friend.ts", &[r#"read: "collection""#]);
+    project.assert_contains("pet_vet.ts", &["read: false", "list: false"]);
+    project.assert_contains("pet_walker.ts", &["read: false", "delete: { body: ({ body }) => body }"]);
+    assert!(!project.has("get_pet_fan.ts"));
+}
+
+#[tokio::test]
+async fn finds_singletons_but_not_collections() {
+    let mut document = named_pets();
+    let paths = &mut document["paths"];
+    paths["/pets/{id}/settings"] = json!({ "get": operation(), "put": operation(), "delete": {} });
+    paths["/pets/{id}/collar"] = json!({ "get": operation(), "post": operation(), "delete": {} });
+    paths["/config"] = json!({ "get": operation(), "patch": operation() });
+    paths["/pets"]["delete"] = json!({});
+    paths["/pets/{id}/toys"] = json!({ "get": {}, "put": {}, "delete": {} });
+    paths["/session"] = json!({ "post": operation(), "delete": {} });
+    paths["/staff/{id}"] = json!({ "put": operation(), "delete": {} });
+
+    let project = Project::new();
+    project.write(SETTINGS_FILE, json!({ "resources": { "config": { "path": "/config", "delete": false } } }));
+    project.generate(&document).await.unwrap();
+    project.assert_contains("pet_setting.ts", &["overwrite: true"]);
+    project.assert_lacks("pet_collar.ts", &["overwrite"]);
+    project.assert_contains("config.ts", &[r#"create: "PATCH /config""#, "delete: false"]);
+
+    let generated = project.prepare(document).await.unwrap();
+    assert_eq!(generated.resources, ["config", "pet", "pet_collar", "pet_setting"]);
+    assert_has_lines(&generated.summary, &["without a resource: /pets, /pets/{id}/toys, /session, /staff/{id}"]);
+}
+
+#[tokio::test]
+async fn creates_at_the_path_if_the_collection_takes_a_batch() {
+    let mut document = named_pets();
+    document["paths"]["/pets"]["post"] = returning(json!({ "items": pet() }));
+    document["paths"]["/pets/{petId}"]["post"] = json!({ "responses": { "201": {} } });
+
+    Project::from(document).await.assert_contains("pet.ts", &[r#"create: { path: "/pets/{petId}", body: false }"#]);
+}
+
+#[tokio::test]
+async fn follows_security_and_servers_of_operations() {
+    let mut document = named_pets();
+    document["openapi"] = json!("3.2.0");
+    document["security"] = json!([{ "app": [], "session": [] }]);
+    document["components"]["securitySchemes"] = json!({
+        "basic": { "type": "http", "scheme": "basic" },
+        "app": { "type": "apiKey", "in": "header", "name": "X-App" },
+        "session": { "type": "apiKey", "in": "cookie", "name": "sid" },
+        "oauth": { "type": "oauth2", "flows": { "clientCredentials": {} } },
+        "tls": { "type": "mutualTLS" },
+    });
+
+    let secured = |security: Json| {
+        let mut secured = operation();
+        secured["security"] = json!([security]);
+        secured
+    };
+    let servers = json!([{ "url": "https://uploads.example.test" }]);
+    let paths = &mut document["paths"];
+    paths["/files/{name}"] = json!({
+        "servers": servers,
+        "get": secured(json!({ "oauth": ["read"] })),
+        "put": secured(json!({ "oauth": ["write"] })),
+        "delete": { "security": [] },
+    });
+    paths["/pets"]["parameters"] = json!([{ "in": "header", "name": "X-App", "required": true }]);
+    paths["/locks/{name}"] = json!({ "get": operation(), "put": secured(json!({ "tls": [] })), "delete": {} });
+
+    let project = Project::from(&document).await;
+    project.assert_contains(
+        "_api.ts",
+        &[
+            r#"auth: [{ token: sensitive.token, header: "X-App" }, { token: sensitive.sessionToken, cookie: "sid" }]"#,
+            "baseUrl: uploadsUrl",
+            r#"parameters: { scope: "read write" }"#,
+        ],
+    );
+    project.assert_contains("file.ts", &["new RestResource(api2"]);
+    project.assert_contains("denobridge.json", &["net={uploadsUrl}"]);
+    project.assert_lacks("denobridge.json", &["password"]);
+    project.assert_lacks(SKIPPED_FILE, &["X-App"]);
+    assert_has_lines(
+        &project.prepare(document).await.unwrap().warnings,
+        &["credentials that are not generated: lock;"],
+    );
+}
+
+#[tokio::test]
+async fn listing_enables_lookup_and_verification() {
+    let mut document = named_pets();
+    let unlisted = Project::from(&document).await;
+    unlisted.assert_lacks("get_pet.ts", &["lookup"]);
+    assert_has_lines(&unlisted.prepare(&document).await.unwrap().warnings, &["would count as deleted: pet;"]);
+
+    document["paths"]["/pets"]["get"] = returning(json!({ "items": pet() }));
+    let listed = Project::from(&document).await;
+    listed.assert_contains(
+        "get_pet.ts",
+        &[
+            r#"lookup: "name""#,
+            "const props = z.object({\nname: z.string().optional(),\npetId: z.int().optional(),",
+            "const result = z.object({\nname: z.string().optional(),\npetId: z.int(),",
+        ],
+    );
+    assert!(listed.prepare(document).await.unwrap().warnings.is_empty());
+}

@@ -32,7 +32,7 @@ impl AttributeLayout {
         object
     }
 
-    /// Like [`Self::with_output_names`], but an unchanged output stays exactly as in `prior`, so that it causes no diff.
+    /// Like [`Self::with_output_names`], but an unchanged output stays as in `prior`, so that it causes no diff.
     pub(super) fn with_changed_output_names(&self, mut object: Value, prior: &Value) -> Value {
         for output in self.renamed_outputs() {
             let name = &output.terraform;

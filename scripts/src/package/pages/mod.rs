@@ -4,6 +4,7 @@
 
 mod example;
 mod fields;
+mod functions;
 #[cfg(test)]
 mod tests;
 
@@ -40,7 +41,10 @@ pub fn generate(package: &ScriptPackage, schema: &ProviderSchema) -> Result<Vec<
             Kind::Datasource => &mut schema.data_sources,
             Kind::Ephemeral => &mut schema.ephemeral_resources,
             Kind::Action => &mut schema.actions,
-            Kind::Function => continue,
+            Kind::Function => {
+                functions::list_parameter_fields(&mut schema.functions, script)?;
+                continue;
+            }
         };
 
         let type_name = ComponentName::new(&script.file, description, &prefix)?.terraform;

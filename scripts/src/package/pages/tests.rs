@@ -4,11 +4,15 @@ use serde_json::{Value as Json, json};
 use crate::package::tests::{build_provider, package, script};
 
 async fn resource_page(description: Json) -> String {
+    page(description, "docs/resources/cluster.md").await
+}
+
+async fn page(description: Json, path: &str) -> String {
     let package = package(vec![script("cluster.ts", "/p/cluster.ts", &[], description)]);
     let host = Host::start(build_provider(&package).unwrap(), HostOptions::default()).await.unwrap();
 
     let pages = super::generate(&package, host.schema()).unwrap();
-    pages.into_iter().find(|page| page.path == "docs/resources/cluster.md").unwrap().text
+    pages.into_iter().find(|page| page.path == path).unwrap().text
 }
 
 /// Returns the part of `page` from `heading` to the next heading of the same level.
@@ -18,7 +22,10 @@ fn section<'p>(page: &'p str, heading: &str) -> Option<&'p str> {
 
 fn node_pools() -> Json {
     let pool = json!({
-        "properties": { "maxNodes": { "type": "integer", "description": "The limit." }, "labels": { "type": "object" } },
+        "properties": {
+            "maxNodes": { "type": "integer", "description": "The limit." },
+            "labels": { "type": "object" },
+        },
         "required": ["maxNodes"],
     });
     json!({ "type": "array", "items": pool })
@@ -26,7 +33,10 @@ fn node_pools() -> Json {
 
 #[tokio::test]
 async fn lists_fields_of_dynamic_values() {
-    let disk = json!({ "properties": { "kind": { "const": "disk" }, "sizeGb": { "type": "number" } }, "required": ["kind", "sizeGb"] });
+    let disk = json!({
+        "properties": { "kind": { "const": "disk" }, "sizeGb": { "type": "number" } },
+        "required": ["kind", "sizeGb"],
+    });
     let share = json!({ "properties": { "kind": { "const": "share" } }, "required": ["kind"] });
     let props = json!({ "properties": {
         "nodePools": node_pools(),
@@ -37,6 +47,15 @@ async fn lists_fields_of_dynamic_values() {
 
     let page = resource_page(json!({ "kind": "resource", "props": props, "state": state })).await;
     insta::assert_snapshot!(section(&page, "Schema").unwrap());
+}
+
+#[tokio::test]
+async fn lists_fields_of_dynamic_parameters() {
+    let parameter = json!({ "name": "spec", "schema": { "properties": { "nodePools": node_pools() } } });
+    let description = json!({ "kind": "function", "functions": { "size": { "parameters": [parameter] } } });
+
+    let page = page(description, "docs/functions/size.md").await;
+    assert!(page.contains("Fields: `node_pools`, `node_pools.labels`, `node_pools.max_nodes`."), "{page}");
 }
 
 #[tokio::test]

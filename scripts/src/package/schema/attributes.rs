@@ -88,7 +88,8 @@ pub(in crate::package) fn markdown_description(text: Option<&str>) -> Descriptio
     Description { text: text.unwrap_or_default().to_owned(), kind: DescriptionKind::Markdown }
 }
 
-fn append_sentence(text: &mut String, sentence: &str) {
+/// Adds a sentence to a description, which may lack its final period.
+pub(in crate::package) fn append_sentence(text: &mut String, sentence: &str) {
     text.truncate(text.trim_end().len());
     if text.ends_with(char::is_alphanumeric) {
         text.push('.');

@@ -15,7 +15,7 @@ mod shape;
 #[cfg(test)]
 mod tests;
 
-pub(super) use attributes::{AttributeRole, build_attribute, markdown_description, without_computed};
+pub(super) use attributes::{AttributeRole, append_sentence, build_attribute, markdown_description, without_computed};
 pub(super) use convert::{
     OnMissing, TypeMismatch, convert_field, convert_nested, from_script, object_with_defaults, to_script,
     to_script_object, with_defaults,

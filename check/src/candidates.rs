@@ -4,6 +4,7 @@
 
 use serde_json::{Value as Json, json};
 
+use crate::origin::Choice;
 use crate::problem::Problem;
 use crate::{Cause, Fix, Fixes, Props, Target};
 
@@ -16,10 +17,15 @@ pub(crate) fn candidates(target: &Target, examples: &[Props], problem: &Problem)
 
     let mut fixes = match problem.cause {
         Cause::Normalized => vec![keyword(path, "x-equality", json!(problem.rule))],
+        Cause::ServerFilled | Cause::NotRemoved if target.has_edition_3 && target.is_singleton() => {
+            vec![chosen_by_server(path, &Choice::Singleton)]
+        }
+        Cause::ServerFilled if target.has_edition_3 => vec![unconfirmed_choice(path)],
         Cause::ServerFilled => server_filled(target, path, &problem.actual),
         Cause::NotReturned | Cause::Different => not_returned(target, example, problem, path),
-        // The server may have reset the removed prop to its zero value, which is then the prop's default.
-        Cause::NotRemoved if problem.actual == 0 || problem.actual == false => {
+        // The server may have reset the removed prop to its zero value, which is then the prop's default. In edition 3,
+        // a default needs evidence from new objects.
+        Cause::NotRemoved if !target.has_edition_3 && (problem.actual == 0 || problem.actual == false) => {
             vec![keyword(path, "default", problem.actual.clone())]
         }
         Cause::NotRemoved => [removals(target, path), merges(target), vec![keeps_removed_value(path)]].concat(),
@@ -58,6 +64,29 @@ pub(crate) fn immutable(target: &Target, prop: &str) -> Fix {
          You can mark it \"x-replaces\" instead, but {consequence}"
     );
     Fix { description, ..option("createOnly", json!([prop])) }
+}
+
+pub(crate) fn default(path: &str, value: &Json) -> Fix {
+    keyword(path, "default", value.clone())
+}
+
+pub(crate) fn chosen_by_server(path: &str, choice: &Choice) -> Fix {
+    let fix = keyword(path, "x-computed", json!(true));
+    let description =
+        format!("{}, because {choice}; removing it from a configuration keeps its value", fix.description);
+    Fix { description, ..fix }
+}
+
+/// Returns the proposal for a value that the server filled in, but that the probes could not compare between objects.
+fn unconfirmed_choice(path: &str) -> Fix {
+    keyword(path, "x-computed", json!(true)).with_risk(
+        "removing it from a configuration then keeps its value. If the value is a constant, declare it as the default \
+         instead; --probe finds that out from two examples with different names",
+    )
+}
+
+pub(crate) fn verify_path(path: &str) -> Fix {
+    option("verifyPath", json!(path))
 }
 
 pub(crate) fn empty_list_status() -> Fix {
@@ -114,7 +143,7 @@ fn option(name: &str, value: Json) -> Fix {
     Fix { description, is_safe: true, changes }
 }
 
-/// Returns the fixes for an omitted prop that the server filled in.
+/// Returns the fixes for an omitted prop that the server filled in, before edition 3.
 ///
 /// A default is preferred because it also lets users reset the prop. It is only offered for booleans, zero and enum
 /// members, since other values may differ for each object.

@@ -1,12 +1,15 @@
 //! Checks the resources of a package, and stores their fixes.
 
 use denobridge_framework::host::Host;
+use denobridge_scripts::package::facts::Verification;
+use serde_json::json;
 
+use crate::origin::{Source, SourceKind};
 use crate::parents::{self, Parents};
 use crate::problem::Problem;
 use crate::prover::Prover;
 use crate::run::Session;
-use crate::{Cause, Environment, Event, Finding, Fixes, ResourceReport, Severity, Status, Target};
+use crate::{Cause, Environment, Event, Finding, Fixes, ResourceReport, Severity, Status, Target, questions};
 
 /// The options of a check.
 #[derive(Clone, Copy)]
@@ -48,23 +51,36 @@ impl Checker<'_> {
     /// Validates the examples of a resource without creating any object. Returns the number of parents that it needs.
     pub async fn prepare(&self, index: usize) -> Result<usize, ResourceReport> {
         let target = &self.targets[index];
-        let fail = |problem: Problem| self.report(target, vec![problem.into_finding(None, self.environment)], &[]);
+        let fail_all = |problems: Vec<Problem>| {
+            let findings = problems.into_iter().map(|problem| problem.into_finding(None, self.environment));
+            self.report(target, findings.collect(), &[])
+        };
+        let fail = |problem: Problem| fail_all(vec![problem]);
 
         if target.examples.is_empty() {
             let message = format!("{} has no example props and was not checked", target.script.file);
             let hint = "add `.meta({ examples: [created, updated] })` to its props schema, or pass --props JSON";
-            let finding = Problem::error(Cause::Setup, message).into_finding(None, self.environment);
-            return Err(self.report(target, vec![Finding { hint: Some(hint.to_owned()), ..finding }], &[]));
+            return Err(fail(Problem::error(Cause::Setup, message).with_hint(hint)));
+        }
+
+        let parents =
+            parents::required(target, self.options, &self.targets, self.host).map_err(|problem| fail(*problem))?;
+
+        let mut unanswered = questions::unanswered(&target.script.file, &target.used_examples(self.options));
+        for parent in &parents {
+            unanswered.extend(questions::unanswered(&parent.script.file, &[("", &parent.examples[0])]));
+        }
+        if !unanswered.is_empty() {
+            return Err(fail_all(unanswered));
         }
 
         // Examples that refer to parents can only be validated once those parents exist.
-        let parents = parents::required(target, &self.targets, self.host).map_err(|problem| fail(*problem))?;
-        if parents.is_empty() {
+        if target.examples.iter().all(|example| parents::references(example).is_empty()) {
             target.validate(&target.examples, self.host).await.map_err(|problem| fail(*problem))?;
         }
 
         // The user has not confirmed the check yet.
-        for kept in parents.iter().chain([&target]).filter(|resource| !resource.lifecycle.deletes) {
+        for kept in parents.iter().chain([&target]).filter(|resource| resource.leaves_objects()) {
             let note = format!("{} has no `delete`, so the objects that the check creates will remain", kept.type_name);
             self.environment.report(Event::Note(&note));
         }
@@ -74,12 +90,13 @@ impl Checker<'_> {
     /// Checks a resource that [`Self::prepare`] has accepted, and deletes the objects that it created.
     pub async fn check(&mut self, index: usize) -> ResourceReport {
         let target = &self.targets[index];
-        let options = self.options.for_target(target);
         let mut parents = Parents::default();
         self.explain_lifecycle(target);
 
         // Delete the parents even if the setup fails, because some of them may already exist.
-        let (fixed, mut unfixed, mut leftovers, mut retained) = match self.probe(target, &mut parents).await {
+        let probed = self.probe(target, &mut parents).await;
+        let untested = probed.as_ref().map(|prover| self.untested_paths(prover)).unwrap_or_default();
+        let (fixed, mut unfixed, mut leftovers, mut retained) = match probed {
             Ok(prover) => (prover.fixed, prover.unfixed, prover.session.leftovers, prover.session.retained),
             Err(problem) => (Vec::new(), vec![*problem], Vec::new(), Vec::new()),
         };
@@ -89,6 +106,7 @@ impl Checker<'_> {
         let unfixed = unfixed.into_iter().map(|problem| problem.into_finding(None, self.environment));
         let mut report = self.report(target, fixed.chain(unfixed).collect(), &leftovers);
         report.retained = retained.iter().map(|object| self.environment.redact(object)).collect();
+        report.untested = untested;
 
         if self.options.stores_fixes && !self.environment.is_interrupted() {
             match self.store_fixes(target, &mut report) {
@@ -100,10 +118,39 @@ impl Checker<'_> {
                     report.status = Status::Failed;
                 }
             }
-        } else if options.is_probing && report.status == Status::Passed && target.facts.is_unverified() {
-            self.environment.report(Event::Note("pass --fix to record that the resource is verified"));
+        } else if self.has_outdated_label(target, &report) {
+            self.environment.report(Event::Note("pass --fix to record the result"));
+        }
+
+        if report.status != Status::Passed {
+            report.untested.clear();
         }
         report
+    }
+
+    /// Whether the check decides the resource's label. Before edition 3, a resource that cannot be probed gets none.
+    fn labels(&self, target: &Target) -> bool {
+        self.options.is_probing && (target.supports_probes() || target.has_edition_3)
+    }
+
+    /// Returns the paths of the props that keep the resource from being verified.
+    fn untested_paths(&self, prover: &Prover<'_>) -> Vec<String> {
+        let target = &prover.target;
+        if !self.labels(target) {
+            return Vec::new();
+        }
+
+        if target.supports_probes() { prover.untested_paths() } else { target.prop_names() }
+    }
+
+    fn has_outdated_label(&self, target: &Target, report: &ResourceReport) -> bool {
+        let is_outdated = match target.facts.verification() {
+            Verification::Unrecorded => false,
+            Verification::Unverified => true,
+            Verification::Partial(untested) => untested != report.untested,
+            Verification::Verified => !report.untested.is_empty(),
+        };
+        is_outdated && self.labels(target) && report.status == Status::Passed
     }
 
     /// Reports the methods that a resource lacks, and the consequences.
@@ -125,23 +172,37 @@ impl Checker<'_> {
     }
 
     async fn probe(&self, target: &Target, parents: &mut Parents) -> Result<Prover<'_>, Box<Problem>> {
-        for parent in parents::required(target, &self.targets, self.host)? {
-            parents.create(parent, self.environment, self.options.for_target(parent)).await?;
+        for parent in parents::required(target, self.options, &self.targets, self.host)? {
+            parents.create(parent, &parent.examples[0], self.environment, self.options.for_target(parent)).await?;
         }
 
+        let options = self.options.for_target(target);
+        let mut target = parents.resolve_fields(target);
         let hosts = target.start(self.environment).await?;
         let examples: Vec<_> = target.examples.iter().map(|example| parents.resolve(example)).collect();
         let examples = target.validate(&examples, &hosts.main).await?;
 
-        let session = Session::new(self.environment, self.options.for_target(target), examples);
-        let mut prover = Prover::new(session, target.clone(), hosts);
+        let mut session = Session::new(self.environment, options, examples);
+        session.verify_absence(&target, &hosts).await?;
 
-        prover.session.verify_absence(target, &prover.hosts).await?;
+        let mut context = Vec::new();
+        if options.is_probing {
+            parents.add_alternatives(&mut target, self.environment, self.options).await;
+            context = parents.sources().await;
+            for (name, value) in self.environment.settings(&target.package) {
+                context.extend(Source::all(SourceKind::Setting, &name, &json!(value)));
+            }
+        }
+
+        let mut prover = Prover::new(session, target, hosts, context);
         prover.run_suite().await;
+        if self.options.is_probing {
+            prover.find_verify_path(&self.targets).await;
+        }
         Ok(prover)
     }
 
-    /// Adds the safe fixes to the resource's fixes file, and records there whether the probes passed.
+    /// Adds the safe fixes to the resource's fixes file, and records there the result of the probes.
     ///
     /// Returns the added fixes, or an empty set if the script does not import the file.
     fn store_fixes(&self, target: &Target, report: &mut ResourceReport) -> std::io::Result<Fixes> {
@@ -180,8 +241,10 @@ impl Checker<'_> {
         report.status = self.status(&report.findings, &report.leftovers);
 
         // Only a check that ran the probes can verify the resource.
-        if self.options.for_target(target).is_probing && report.status != Status::Skipped {
-            stored.verified = Some(report.status == Status::Passed);
+        if self.labels(target) && report.status != Status::Skipped {
+            let has_passed = report.status == Status::Passed;
+            stored.verified = Some(has_passed && report.untested.is_empty() && target.supports_probes());
+            stored.untested = if has_passed { report.untested.clone() } else { Vec::new() };
             stored.write(&path)?;
         }
         Ok(added)
@@ -193,6 +256,7 @@ impl Checker<'_> {
             file: target.script.file.clone(),
             status: self.status(&findings, leftovers),
             findings,
+            untested: Vec::new(),
             leftovers: leftovers.iter().map(|object| self.environment.redact(object)).collect(),
             retained: Vec::new(),
         }

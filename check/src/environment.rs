@@ -28,6 +28,9 @@ pub trait Environment {
     /// Starts the provider of `package` with the user's settings, and optionally one more setting.
     async fn start(&self, package: &ScriptPackage, setting: Option<(&str, String)>) -> Result<Hosts, String>;
 
+    /// Returns the name and value of each string setting of `package`.
+    fn settings(&self, package: &ScriptPackage) -> Vec<(String, String)>;
+
     /// Whether the user has asked to stop.
     fn is_interrupted(&self) -> bool;
 

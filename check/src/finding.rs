@@ -15,6 +15,9 @@ pub struct ResourceReport {
     pub status: Status,
     /// The problems, in the order of their discovery.
     pub findings: Vec<Finding>,
+    /// The paths of the props that `--probe` did not exercise, if the resource passed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub untested: Vec<String>,
     /// The objects that may still exist.
     pub leftovers: Vec<String>,
     /// The objects that remain because their resource has no `delete`.

@@ -28,8 +28,12 @@ pub struct Fix {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Fixes {
+    /// Whether the resource passed the probes, and they exercised every prop.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) verified: Option<bool>,
+    /// The paths of the props that were not exercised, if the resource passed the probes otherwise.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) untested: Vec<String>,
     /// Schema keywords by the path of a prop or output.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) keywords: BTreeMap<String, Map<String, Json>>,

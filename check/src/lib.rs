@@ -5,17 +5,25 @@
 
 mod candidates;
 mod checker;
+mod coverage;
+mod defaults;
 mod diff;
 mod environment;
+mod field;
 mod finding;
 mod fixes;
+mod names;
+mod origin;
 mod parents;
 mod problem;
 mod prover;
+mod questions;
 mod run;
+mod schema;
 mod suite;
 mod target;
 mod variants;
+mod verify_path;
 
 #[doc(hidden)]
 pub use self::{

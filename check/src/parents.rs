@@ -4,10 +4,11 @@ use denobridge_framework::host::{Host, ResourceState};
 use denobridge_scripts::package::attribute_names::attribute_name;
 use serde_json::Value as Json;
 
+use crate::origin::{Source, SourceKind};
 use crate::problem::Problem;
 use crate::run::{Probe, Session, describe_object};
 use crate::target::to_json;
-use crate::{Cause, Environment, Event, Hosts, Options, Target};
+use crate::{Cause, Environment, Event, Hosts, Options, Target, questions};
 
 const PARENT_KEY: &str = "$parent";
 
@@ -25,10 +26,22 @@ pub(crate) fn references(example: &Json) -> Vec<(&str, &str)> {
     }
 }
 
+/// Whether a value is a reference, or a list of references.
+pub(crate) fn is_reference(value: &Json) -> bool {
+    value[PARENT_KEY].is_string() || value[0][PARENT_KEY].is_string()
+}
+
 /// Returns the resources that the examples of `target` refer to, in dependency order.
-pub(crate) fn required<'t>(target: &Target, all: &'t [Target], host: &Host) -> Result<Vec<&'t Target>, Box<Problem>> {
+pub(crate) fn required<'t>(
+    target: &Target,
+    options: Options,
+    all: &'t [Target],
+    host: &Host,
+) -> Result<Vec<&'t Target>, Box<Problem>> {
+    let examples: Vec<_> = target.used_examples(options).into_iter().map(|(_, example)| example.clone()).collect();
+
     let mut parents = Vec::new();
-    collect(&target.examples, all, host, &[&target.type_name], &mut parents)?;
+    collect(&examples, all, host, &[&target.type_name], &mut parents)?;
     Ok(parents)
 }
 
@@ -83,15 +96,16 @@ pub(crate) struct Parents {
 }
 
 impl Parents {
-    /// Creates a parent from its first example.
+    /// Creates a parent from one of its examples.
     pub(crate) async fn create(
         &mut self,
         parent: &Target,
+        example: &Json,
         environment: &dyn Environment,
         options: Options,
     ) -> Result<(), Box<Problem>> {
         let hosts = parent.start(environment).await?;
-        let example = self.resolve(&parent.examples[0]);
+        let example = self.resolve(example);
         let examples = parent.validate(&[example], &hosts.main).await?;
 
         let mut session = Session::new(environment, options, examples);
@@ -110,24 +124,101 @@ impl Parents {
             return Err(failure.into());
         };
 
-        environment.report(Event::Passed(&format!("create parent: {}", describe_object(parent, &state))));
+        // A second example may return the object of the first one, which must not count as another parent.
+        let object = describe_object(parent, &state);
+        if self.objects.iter().any(|(known, _, state)| describe_object(known, state) == object) {
+            return Ok(());
+        }
+
+        environment.report(Event::Passed(&format!("create parent: {object}")));
         self.objects.push((parent.clone(), hosts, state));
         Ok(())
+    }
+
+    /// Returns `target` with the references in its fields' own examples resolved.
+    pub(crate) fn resolve_fields(&self, target: &Target) -> Target {
+        let mut resolved = target.clone();
+        for example in resolved.fields.iter_mut().flat_map(|field| &mut field.examples) {
+            *example = self.resolve(example);
+        }
+        resolved
+    }
+
+    /// Gives each required, updatable reference a second parent to change to, from that parent's second example.
+    pub(crate) async fn add_alternatives(
+        &mut self,
+        target: &mut Target,
+        environment: &dyn Environment,
+        options: Options,
+    ) {
+        for field in target.varied_fields() {
+            let examples = target.examples.iter().filter_map(Json::as_object);
+            let Some(reference) = examples.flat_map(|example| field.values(example)).next() else { continue };
+            if !reference[PARENT_KEY].is_string() || !field.is_required || !target.can_change(&field) {
+                continue;
+            }
+
+            let alternative = self.alternative_value(reference, environment, options).await;
+            if let Some(field) = target.fields.iter_mut().find(|other| other.path == field.path) {
+                field.examples.extend(alternative);
+            }
+        }
+    }
+
+    /// Resolves a reference to a second object of its resource, which it creates unless there already is one.
+    async fn alternative_value(
+        &mut self,
+        reference: &Json,
+        environment: &dyn Environment,
+        options: Options,
+    ) -> Option<Json> {
+        if let Some(value) = self.referenced_value(reference, 1) {
+            return Some(value);
+        }
+
+        let (name, _) = references(reference).pop()?;
+        let parent = self.objects.iter().map(|(parent, ..)| parent).find(|parent| parent.matches_name(name))?.clone();
+        let example = parent.examples.get(1).filter(|example| **example != parent.examples[0])?;
+
+        let is_complete = questions::unanswered(&parent.script.file, &[("", example)]).is_empty();
+        if !is_complete || !parent.lifecycle.deletes || parent.is_singleton() {
+            return None;
+        }
+
+        // Without a second parent, the field only remains untested.
+        if let Err(problem) = self.create(&parent, example, environment, options.for_target(&parent)).await {
+            environment.report(Event::Note(&format!("there is no second {}", problem.message)));
+        }
+        self.referenced_value(reference, 1)
+    }
+
+    /// Returns the current attributes of the parents, which the server may pass on to their children.
+    pub(crate) async fn sources(&self) -> Vec<Source> {
+        let mut sources = Vec::new();
+        for (parent, hosts, state) in &self.objects {
+            let Ok(resource) = parent.resource(&hosts.main) else { continue };
+            let refreshed = resource.refresh(state).await.value;
+
+            let attributes = to_json(&refreshed.as_ref().unwrap_or(state).value);
+            sources.extend(Source::all(SourceKind::Parent, "", &attributes));
+        }
+        sources
     }
 
     /// Replaces the references in an example with the values of the parents.
     pub(crate) fn resolve(&self, example: &Json) -> Json {
         match example {
-            _ if example[PARENT_KEY].is_string() => self.referenced_value(example).unwrap_or_default(),
+            _ if example[PARENT_KEY].is_string() => self.referenced_value(example, 0).unwrap_or_default(),
             Json::Object(fields) => fields.iter().map(|(name, field)| (name.clone(), self.resolve(field))).collect(),
             Json::Array(items) => items.iter().map(|item| self.resolve(item)).collect(),
             other => other.clone(),
         }
     }
 
-    fn referenced_value(&self, reference: &Json) -> Option<Json> {
+    /// Returns the attribute of the resource's object at `index`, in the order of their creation.
+    fn referenced_value(&self, reference: &Json, index: usize) -> Option<Json> {
         let (name, attribute) = references(reference).pop()?;
-        let (parent, hosts, state) = self.objects.iter().find(|(parent, ..)| parent.matches_name(name))?;
+        let (parent, hosts, state) = self.objects.iter().filter(|(parent, ..)| parent.matches_name(name)).nth(index)?;
 
         let resource = parent.resource(&hosts.main).ok()?;
         let attribute = attribute_name(&resource.schema().block, attribute)?;

@@ -40,6 +40,7 @@ pub enum Cause {
     ParallelWrites,
     ValueRejected,
     NotExercised,
+    NoVerifyPath,
     Singleton,
     ScriptWarning,
     Setup,
@@ -74,7 +75,12 @@ impl Cause {
             Self::AlreadyExists => "use values in the examples that no object has",
             Self::TakesOver => "`create` must fail if the object exists; for a REST API, see `exists` and `unique`",
             Self::ValueRejected => "if the prop depends on other props, add an example that sets them together",
-            Self::NotExercised => "add an example that changes them in place",
+            Self::NotExercised => {
+                "add an example that changes them in place, or give each its own `examples` for --probe"
+            }
+            Self::NoVerifyPath => {
+                "set the API's `verifyPath` to a path that always exists, and succeeds only with valid credentials"
+            }
             Self::Singleton => "name it with --resource to check it",
             _ => return None,
         })
@@ -87,6 +93,8 @@ pub(crate) struct Problem {
     pub cause: Cause,
     pub message: String,
     pub details: Vec<String>,
+    /// Replaces the usual advice for the cause.
+    pub hint: Option<&'static str>,
     pub is_warning: bool,
     /// The number of the probe's step, starting at 1.
     pub step: usize,
@@ -110,6 +118,7 @@ impl Problem {
             cause,
             message: message.into(),
             details: Vec::new(),
+            hint: None,
             is_warning: false,
             step: 0,
             path: None,
@@ -127,6 +136,10 @@ impl Problem {
 
     pub(crate) fn at(self, path: impl Into<String>) -> Self {
         Self { path: Some(path.into()), ..self }
+    }
+
+    pub(crate) fn with_hint(self, hint: &'static str) -> Self {
+        Self { hint: Some(hint), ..self }
     }
 
     pub(crate) fn with_details<'d>(mut self, diagnostics: impl IntoIterator<Item = &'d Diagnostic>) -> Self {
@@ -156,7 +169,7 @@ impl Problem {
     }
 
     pub(crate) fn into_finding(self, fix: Option<Fix>, environment: &dyn Environment) -> Finding {
-        let hint = fix.as_ref().map(|fix| fix.description.as_str()).or(self.cause.advice());
+        let hint = fix.as_ref().map(|fix| fix.description.as_str()).or(self.hint).or(self.cause.advice());
         Finding {
             severity: if self.is_warning { Severity::Warning } else { Severity::Error },
             code: self.cause,

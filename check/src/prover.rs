@@ -1,10 +1,12 @@
 //! Finds a fix for each problem by repeating the probe with it.
 
 use crate::candidates::{candidates, combined_rules, immutable};
+use crate::coverage::Coverage;
+use crate::origin::Source;
 use crate::problem::Problem;
-use crate::run::{Outcome, Probe, Session};
+use crate::run::{Outcome, Probe, Sample, Session};
 use crate::variants::Variants;
-use crate::{Cause, Fix, Fixes, Hosts, Target};
+use crate::{Cause, Fix, Fixes, Hosts, Props, Target};
 
 /// Runs the probes for one resource and searches for fixes. Once a fix removes a problem, all later probes use it.
 pub(crate) struct Prover<'e> {
@@ -13,6 +15,14 @@ pub(crate) struct Prover<'e> {
     pub hosts: Hosts,
     pub fixed: Vec<(Problem, Fix)>,
     pub unfixed: Vec<Problem>,
+    /// The fields that the probes have exercised with the current fixes.
+    pub coverage: Coverage,
+    /// The values of the parents and the provider's settings, which the server may copy into an object.
+    pub context: Vec<Source>,
+    /// The objects that were created to observe the values of omitted fields.
+    pub samples: Vec<Sample>,
+    /// The configurations that were tried for a sample, including those that the server rejected.
+    pub surveyed: Vec<Props>,
     /// The candidate fixes with which a probe completed fewer steps than before. They are not tried again.
     harmful: Vec<Fixes>,
     /// Whether an update can change any prop, with the current fixes.
@@ -20,8 +30,31 @@ pub(crate) struct Prover<'e> {
 }
 
 impl<'e> Prover<'e> {
-    pub(crate) fn new(session: Session<'e>, target: Target, hosts: Hosts) -> Self {
-        Self { session, target, hosts, fixed: Vec::new(), unfixed: Vec::new(), harmful: Vec::new(), can_update: None }
+    pub(crate) fn new(session: Session<'e>, target: Target, hosts: Hosts, context: Vec<Source>) -> Self {
+        Self {
+            session,
+            target,
+            hosts,
+            fixed: Vec::new(),
+            unfixed: Vec::new(),
+            coverage: Coverage::default(),
+            context,
+            samples: Vec::new(),
+            surveyed: Vec::new(),
+            harmful: Vec::new(),
+            can_update: None,
+        }
+    }
+
+    /// Uses a fixed resource for all later probes.
+    pub(crate) fn adopt(&mut self, target: Target, hosts: Hosts) {
+        self.target = target;
+        self.hosts = hosts;
+
+        // The fix may have repaired updates, so a cached negative result is stale.
+        if self.can_update == Some(false) {
+            self.can_update = None;
+        }
     }
 
     pub(crate) async fn run(&mut self, probe: &Probe) -> Outcome {
@@ -41,8 +74,12 @@ impl<'e> Prover<'e> {
         let mut tried = self.unfixed.clone();
 
         while let Some(problem) = first_untried(&outcome, &tried) {
-            tried.push(problem.clone());
+            if problem.cause == Cause::ServerFilled && self.learn_omitted_fields(probe).await {
+                outcome = self.run(probe).await;
+                continue;
+            }
 
+            tried.push(problem.clone());
             if let Some((fix, improved)) = self.find_fix(probe, &outcome, &problem).await {
                 // A cleared value starts as a warning, since an update may clear it legitimately. A fix that prevents
                 // the clearing shows that it was an error.
@@ -51,6 +88,8 @@ impl<'e> Prover<'e> {
                 outcome = improved;
             }
         }
+
+        self.coverage.extend(&outcome.coverage);
 
         // Record the remaining problems. A script's warning is redundant if its prop already has another problem.
         for problem in &outcome.problems {
@@ -65,7 +104,7 @@ impl<'e> Prover<'e> {
 
     async fn find_fix(&mut self, probe: &Probe, before: &Outcome, problem: &Problem) -> Option<(Fix, Outcome)> {
         // Each candidate repeats the probe, which would leave more objects behind.
-        if !self.target.lifecycle.deletes {
+        if self.target.leaves_objects() {
             return None;
         }
 
@@ -117,13 +156,7 @@ impl<'e> Prover<'e> {
             if after.steps < before.steps {
                 self.harmful.push(fix.changes);
             } else if is_improvement(before, &after, problem, &fix) && self.edits_arrive(&target, &hosts, &fix).await {
-                self.target = target;
-                self.hosts = hosts;
-
-                // The fix may have repaired updates, so a cached negative result is stale.
-                if self.can_update == Some(false) {
-                    self.can_update = None;
-                }
+                self.adopt(target, hosts);
                 return Some((fix, after));
             }
         }
@@ -210,8 +243,10 @@ impl<'e> Prover<'e> {
         false
     }
 
-    pub(crate) fn variants(&self, prop: &str) -> Variants {
-        Variants::new(&self.target, &self.session.examples, prop, self.session.options.is_probing)
+    /// Returns the configurations that differ in the field at `path`. There are none for an output.
+    pub(crate) fn variants(&self, path: &str) -> Variants {
+        let Some(field) = self.target.field(path) else { return Variants::default() };
+        Variants::new(&self.target, &self.session.examples, field, self.session.options.is_probing)
     }
 }
 

@@ -1,9 +1,12 @@
 //! Chooses the probes for one resource.
 
+use crate::coverage::Coverage;
+use crate::field::Field;
 use crate::problem::{Problem, quote_all};
 use crate::prover::Prover;
 use crate::run::Probe;
 use crate::target::configuration;
+use crate::variants::Variants;
 use crate::{Cause, Event, Props};
 
 /// The maximum number of rounds. A fix can affect earlier probes, so the suite repeats until it finds no new fix.
@@ -11,9 +14,22 @@ const MAX_ROUNDS: usize = 5;
 
 impl Prover<'_> {
     pub(crate) async fn run_suite(&mut self) {
+        self.keep_singleton_values().await;
+        self.run_rounds().await;
+
+        // The trial of a fix may have met an existing object, and its problems are not recorded otherwise.
+        if let Some(problem) = self.session.halted_by.clone()
+            && !self.unfixed.iter().any(|known| known.is_same(&problem))
+        {
+            self.unfixed.push(problem);
+        }
+    }
+
+    async fn run_rounds(&mut self) {
         // A fix can change the results of earlier probes, so repeat the suite until the probes find no new fix.
         for round in 1..=MAX_ROUNDS {
             self.unfixed.clear();
+            self.coverage = Coverage::default();
 
             self.session.shows_steps = round == 1;
             let outcome = self.run(&Probe::Lifecycle).await;
@@ -39,6 +55,7 @@ impl Prover<'_> {
                 return;
             }
             if self.fixed.len() == known_fixes {
+                self.note_limits();
                 return self.name_unexercised_props();
             }
             self.session.environment.report(Event::Note("repeating the probes with the fixes"));
@@ -49,8 +66,8 @@ impl Prover<'_> {
 
     async fn run_probes(&mut self) {
         let mut accepted = vec![self.session.examples[0].clone()];
-        for prop in self.target.prop_names() {
-            self.probe_prop(&prop, &mut accepted).await;
+        for field in self.target.varied_fields() {
+            self.probe_field(&field, &mut accepted).await;
         }
         self.probe_survival(&accepted).await;
 
@@ -74,28 +91,23 @@ impl Prover<'_> {
         }
     }
 
-    /// Creates an object with each value of `prop`, then updates a single object from each value to the next.
+    /// Creates an object with each value of `field`, then updates a single object from each value to the next.
     ///
     /// Adds the configurations that the server accepts to `accepted`.
-    async fn probe_prop(&mut self, prop: &str, accepted: &mut Vec<Props>) {
-        // Skip props that identify the object, since a different value would refer to a different object.
-        let is_id_part = self.target.rest().is_some_and(|rest| rest.id_parts.iter().any(|part| part == prop));
-        if is_id_part || (self.target.replaces(prop) && self.target.is_required(prop)) {
-            return;
-        }
-
+    async fn probe_field(&mut self, field: &Field, accepted: &mut Vec<Props>) {
+        let prop = field.prop();
         let findings_before = self.fixed.len() + self.unfixed.len();
-        let variants = self.variants(prop);
+
         let mut sequence = Vec::new();
-        for props in variants.set.into_iter().chain(variants.omitted) {
-            if accepted.contains(&props) || self.probe_create(prop, &props).await {
+        for props in Variants::for_probe(&self.target, &self.session.examples, field).all() {
+            if accepted.contains(&props) || self.probe_create(field, &props).await {
                 accepted.push(props.clone());
                 sequence.push(props);
             }
         }
 
         let is_broken = self.unfixed.iter().any(|problem| !problem.is_warning && problem.prop() == Some(prop));
-        if is_broken || sequence.len() < 2 || !self.target.is_updatable(prop) {
+        if is_broken || sequence.len() < 2 || !self.target.can_change(field) {
             return;
         }
 
@@ -111,12 +123,12 @@ impl Prover<'_> {
 
         let has_findings = self.fixed.len() + self.unfixed.len() > findings_before;
         if outcome.has_updated && !has_findings && !outcome.faults().any(|fault| fault.involves(prop)) {
-            self.session.environment.report(Event::Passed(&format!("probe: `{prop}`")));
+            self.session.environment.report(Event::Passed(&format!("probe: `{}`", field.path)));
         }
     }
 
     /// Returns whether the schema and the server accept a configuration.
-    async fn probe_create(&mut self, prop: &str, props: &Props) -> bool {
+    async fn probe_create(&mut self, field: &Field, props: &Props) -> bool {
         let Ok(resource) = self.target.resource(&self.hosts.main) else { return false };
         if configuration(&resource, props).await.is_err() {
             return false;
@@ -128,14 +140,16 @@ impl Prover<'_> {
         // A generated combination of props may be invalid, so its rejection is at most a warning.
         if !self.session.examples.contains(props) && !self.session.environment.is_interrupted() {
             outcome.problems.retain(|problem| problem.cause != Cause::PlanFailed);
+
+            let path = &field.path;
             for problem in outcome.problems.iter_mut().filter(|problem| problem.cause == Cause::CreateFailed) {
-                let message = if props.contains_key(prop) {
-                    format!("a create with another value of `{prop}` failed")
+                let message = if field.values(props).is_empty() {
+                    format!("a create without the optional prop `{path}` failed")
                 } else {
-                    format!("a create without the optional prop `{prop}` failed")
+                    format!("a create with another value of `{path}` failed")
                 };
                 let details = std::mem::take(&mut problem.details);
-                *problem = Problem { details, ..Problem::warning(Cause::ValueRejected, message).at(prop) };
+                *problem = Problem { details, ..Problem::warning(Cause::ValueRejected, message).at(path) };
             }
         }
 
@@ -166,20 +180,41 @@ impl Prover<'_> {
         }
     }
 
-    fn name_unexercised_props(&mut self) {
-        // An updatable prop is exercised by an update that changes it, and any other prop by a create that sets it.
-        let mut names = self.target.prop_names();
-        names.retain(|prop| {
-            if self.target.is_updatable(prop) {
-                !self.session.changed_props.contains(prop)
-            } else {
-                !self.session.created_props.contains(prop)
+    /// Names the props for which the probes prove less than for the others.
+    fn note_limits(&self) {
+        if !self.session.options.is_probing {
+            return;
+        }
+
+        let target = &self.target;
+        let note = |text: &str, applies: &dyn Fn(&Field) -> bool| {
+            let fields = target.fields.iter().filter(|field| applies(field));
+            let paths: Vec<_> = fields.map(|field| field.path.clone()).collect();
+            if !paths.is_empty() {
+                self.session.environment.report(Event::Note(&format!("{text}: {}", quote_all(&paths))));
             }
+        };
+
+        note("removing these props keeps their values, which the server chooses", &|field| {
+            !field.is_required && target.is_chosen_by_server(field)
         });
+        note("these props cannot be read back, so the probes only show that the server accepts them", &|field| {
+            (field.is_write_only && !field.is_nested()) || target.has_keyword(&field.path, "x-unreadable", true)
+        });
+    }
+
+    /// Returns the paths of the fields that were not exercised.
+    pub(crate) fn untested_paths(&self) -> Vec<String> {
+        let mut fields = self.coverage.untested(&self.target, self.session.options.is_probing);
 
         // A prop that already has an error needs no further warning.
-        names.retain(|prop| !self.unfixed.iter().any(|problem| !problem.is_warning && problem.involves(prop)));
+        fields
+            .retain(|field| !self.unfixed.iter().any(|problem| !problem.is_warning && problem.involves(field.prop())));
+        fields.into_iter().map(|field| field.path.clone()).collect()
+    }
 
+    fn name_unexercised_props(&mut self) {
+        let names = self.untested_paths();
         if !names.is_empty() {
             let message = format!("these props were not exercised: {}", quote_all(&names));
             self.unfixed.push(Problem::warning(Cause::NotExercised, message));

@@ -7,19 +7,17 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_framework::host::{Host, ResourceHost};
 use denobridge_scripts::package::attribute_names::props_to_config;
-use denobridge_scripts::package::facts::{Facts, RestFacts};
+use denobridge_scripts::package::facts::{self, Facts, RestFacts};
 use denobridge_scripts::package::{Description, PackageScript, ProviderError, ScriptPackage, component_names};
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
+use crate::field::Field;
 use crate::problem::Problem;
-use crate::{Cause, Environment, Fixes, Hosts, Props};
+use crate::{Cause, Environment, Fixes, Hosts, Options, Props, names, schema};
 
 /// The name of the provider setting that passes candidate fixes to a `RestResource` script.
 const TRIAL_SETTING: &str = "denobridgeTrialFixes";
-
-/// How many references and unions to follow. Schemas can be recursive.
-const MAX_INDIRECTIONS: usize = 8;
 
 /// A resource that can be checked, or be the parent of another.
 #[derive(Clone)]
@@ -30,10 +28,15 @@ pub struct Target {
     pub type_name: String,
     /// The example props. The first example creates the object, and each later one updates it.
     pub examples: Vec<Json>,
+    /// The props, including write-only ones, and the fields nested in them.
+    pub(crate) fields: Vec<Field>,
     pub(crate) facts: Facts,
+    pub(crate) has_edition_3: bool,
     pub(crate) lifecycle: Lifecycle,
     /// The package's settings, without its scripts.
-    package: ScriptPackage,
+    pub(crate) package: ScriptPackage,
+    /// The nouns that the package's scripts are named after, such as `label` for `org_label.ts`.
+    nouns: Vec<String>,
     /// The fixes that the script did not have when it was loaded.
     pub(crate) fixes: Fixes,
 }
@@ -44,13 +47,22 @@ impl Target {
         let names = component_names(&package.with_scripts([script]))?;
         let examples = script.description.props.as_ref().and_then(|props| props["examples"].as_array());
 
+        let props = script.description.props.iter().flat_map(Field::all);
+        let write_only = script.description.write_only_props.iter().flat_map(Field::all);
+        let fields = props.chain(write_only.map(Field::into_write_only)).collect();
+
+        let stems = package.scripts.iter().filter_map(|script| Path::new(&script.file).file_stem()?.to_str());
+
         Ok(Self {
             script: script.clone(),
             type_name: names.into_keys().map(|(_, name)| name).next().unwrap_or_default(),
             examples: examples.cloned().unwrap_or_default(),
+            fields,
             facts: Facts::of(&script.description),
+            has_edition_3: facts::has_edition_3(package),
             lifecycle: Facts::lifecycle(&script.description).unwrap_or_default(),
             package: package.with_scripts([]),
+            nouns: stems.map(names::subject).collect(),
             fixes: Fixes::default(),
         })
     }
@@ -68,6 +80,18 @@ impl Target {
         fixed
     }
 
+    /// Returns each example that a check with `options` uses, with the path of its field. The path is empty for an
+    /// example of the whole props.
+    pub(crate) fn used_examples(&self, options: Options) -> Vec<(&str, &Json)> {
+        let mut examples: Vec<_> = self.examples.iter().map(|example| ("", example)).collect();
+        if options.for_target(self).is_probing {
+            for field in self.fields.iter().filter(|field| !self.identifies_object(field.prop())) {
+                examples.extend(field.examples.iter().map(|example| (field.path.as_str(), example)));
+            }
+        }
+        examples
+    }
+
     pub(crate) fn fixes_file(&self) -> PathBuf {
         Path::new(&self.script.location).with_extension("fixes.json")
     }
@@ -78,8 +102,10 @@ impl Target {
         let mut setting = None;
 
         // A REST resource reads its fixes at run time, so pass them in an extra provider setting. Other scripts do not
-        // read schema keywords, so the schema that `with_fixes` changed is enough for them.
-        if self.rest().is_some_and(|rest| !rest.create_only.is_empty() || self.fixes != Fixes::default()) {
+        // read schema keywords, so the schema that `with_fixes` changed is enough for them. The setting also reveals
+        // the differences that the resource would otherwise only warn about.
+        let hides_differences = |rest: &RestFacts| !rest.create_only.is_empty() || rest.replaces_on_change;
+        if self.rest().is_some_and(|rest| hides_differences(rest) || self.fixes != Fixes::default()) {
             let script_fixes = self.facts.fixes.as_ref().and_then(|fixes| Fixes::deserialize(fixes).ok());
             let combined_fixes = script_fixes.unwrap_or_default().with(&self.fixes);
             setting = Some((TRIAL_SETTING, json!(combined_fixes).to_string()));
@@ -110,16 +136,55 @@ impl Target {
                 );
             }
 
-            let props = normalize(&resource, example);
+            let props = self.normalize(&resource, example);
             configuration(&resource, &props).await.map_err(|errors| invalid.with_details(errors.errors()))?;
             valid.push(props);
         }
         Ok(valid)
     }
 
-    /// Whether the probes can observe the resource's objects, and delete the many that they create.
+    /// Converts an example to props. Examples may use attribute names, group write-only props, and omit a prop with
+    /// `null`.
+    fn normalize(&self, resource: &ResourceHost<'_>, example: &Json) -> Props {
+        let block = &resource.schema().block;
+        let Json::Object(attributes) = props_to_config(block, example) else { return Props::new() };
+
+        let mut props = Props::new();
+        for (name, value) in attributes {
+            if value.is_null() {
+                continue;
+            }
+
+            // Convert the attribute's name back to the name that the script uses.
+            let attribute = block.attributes.iter().find(|attribute| *attribute.name == name);
+            let script_name = attribute.and_then(|attribute| attribute.annotations.as_ref()?.script_name.as_deref());
+            let name = script_name.map_or(name, str::to_owned);
+
+            // Prefer the example's own value, in which nested fields have not been renamed.
+            let value = example.get(&name).cloned().unwrap_or_else(|| self.with_script_names(&name, &value));
+            props.insert(name, value);
+        }
+        props
+    }
+
+    /// Converts the value of the attribute at the dotted `path` to the script's field names.
+    pub(crate) fn with_script_names(&self, path: &str, value: &Json) -> Json {
+        let Some(root) = &self.script.description.props else { return value.clone() };
+        schema::with_script_names(root, &self.schemas_at_path(path), value)
+    }
+
+    /// Whether the probes can observe the resource's objects, and leave none of the many that they create.
     pub(crate) fn supports_probes(&self) -> bool {
-        self.lifecycle.reads && self.lifecycle.deletes
+        self.lifecycle.reads && !self.leaves_objects()
+    }
+
+    /// Whether each create adds an object that cannot be deleted. A singleton only ever has one.
+    pub(crate) fn leaves_objects(&self) -> bool {
+        !self.lifecycle.deletes && !self.is_singleton()
+    }
+
+    pub(crate) fn is_singleton(&self) -> bool {
+        self.rest().is_some_and(|rest| rest.is_singleton)
     }
 
     pub(crate) fn rest(&self) -> Option<&RestFacts> {
@@ -128,29 +193,42 @@ impl Target {
 
     /// Returns the names of the top-level props that are stored in state, which excludes write-only props.
     pub(crate) fn prop_names(&self) -> Vec<String> {
-        let mut names = Vec::new();
-        for (name, _) in self.schemas_at(&[]).iter().filter_map(|schema| schema["properties"].as_object()).flatten() {
-            if !names.contains(name) {
-                names.push(name.clone());
-            }
+        let props = self.fields.iter().filter(|field| !field.is_nested() && !field.is_write_only);
+        props.map(|field| field.path.clone()).collect()
+    }
+
+    pub(crate) fn field(&self, path: &str) -> Option<&Field> {
+        self.fields.iter().find(|field| field.path == path)
+    }
+
+    /// Returns the fields for which the probes try other values.
+    pub(crate) fn varied_fields(&self) -> Vec<Field> {
+        self.fields.iter().filter(|field| !self.identifies_object(field.prop())).cloned().collect()
+    }
+
+    /// Whether another value of the prop would refer to another object or collection.
+    pub(crate) fn identifies_object(&self, prop: &str) -> bool {
+        match self.rest() {
+            Some(rest) => rest.id_parts.iter().chain(&rest.parents).any(|name| name == prop),
+            None => self.replaces(prop) && self.is_required(prop),
         }
-        names
+    }
+
+    /// Whether the field's value may refer to a user or to an object, judging by its examples and its name.
+    pub(crate) fn may_name_object(&self, field: &Field) -> bool {
+        let is_named_after_resource = self.nouns.contains(&names::subject(field.name()));
+        field.is_reference || is_named_after_resource || names::is_reference(field.name())
     }
 
     /// Returns the values of a schema keyword for the prop at the dotted `path`. Arrays are flattened, so `enum`
     /// yields each of its members.
     pub(crate) fn keyword(&self, path: &str, keyword: &str) -> Vec<&Json> {
-        let steps: Vec<_> = path.split_terminator('.').collect();
+        schema::keyword_values(&self.schemas_at_path(path), keyword)
+    }
 
-        let mut values = Vec::new();
-        for schema in self.schemas_at(&steps) {
-            match schema.get(keyword) {
-                Some(Json::Array(items)) => values.extend(items),
-                Some(value) => values.push(value),
-                None => {}
-            }
-        }
-        values
+    /// Whether the prop at the dotted `path` has a keyword, with any value other than null.
+    pub(crate) fn declares(&self, path: &str, keyword: &str) -> bool {
+        self.schemas_at_path(path).iter().any(|schema| !schema[keyword].is_null())
     }
 
     pub(crate) fn has_keyword(&self, path: &str, keyword: &str, value: impl Into<Json>) -> bool {
@@ -176,6 +254,16 @@ impl Target {
         names
     }
 
+    /// The required numbers and enums, by which a server may identify an object that has no name.
+    pub(crate) fn required_scalars(&self, props: &Props) -> Vec<String> {
+        let is_scalar = |value: &Json| value.is_number() || value.is_string();
+        let is_parent = |name: &String| self.rest().is_some_and(|rest| rest.parents.contains(name));
+
+        let mut names = self.prop_names();
+        names.retain(|name| self.is_required(name) && props.get(name).is_some_and(is_scalar) && !is_parent(name));
+        names
+    }
+
     /// Returns `true` if two IDs are equal. Letter case is ignored if any prop in the ID is case-insensitive.
     pub(crate) fn is_same_id(&self, left: &str, right: &str) -> bool {
         if left == right {
@@ -188,7 +276,11 @@ impl Target {
     }
 
     pub(crate) fn replaces(&self, prop: &str) -> bool {
-        !self.lifecycle.updates || self.has_keyword(prop, "x-replaces", true)
+        self.replaces_on_any_change() || self.has_keyword(prop, "x-replaces", true)
+    }
+
+    pub(crate) fn replaces_on_any_change(&self) -> bool {
+        !self.lifecycle.updates || self.rest().is_some_and(|rest| rest.replaces_on_change)
     }
 
     pub(crate) fn is_create_only(&self, prop: &str) -> bool {
@@ -201,78 +293,51 @@ impl Target {
         !self.replaces(prop) && !self.is_create_only(prop)
     }
 
+    /// Whether the field has another possible value, and the resource claims that an update can change it.
+    pub(crate) fn can_change(&self, field: &Field) -> bool {
+        let member_count = self.keyword(&field.path, "enum").len() + self.keyword(&field.path, "const").len();
+        let is_constant = field.is_required && member_count == 1 && self.keyword(&field.path, "type").len() <= 1;
+
+        !field.is_write_only && !is_constant && self.is_updatable(field.prop()) && !self.inherits(field, "x-replaces")
+    }
+
+    /// Whether the field keeps the server's value if a configuration omits it.
+    pub(crate) fn is_chosen_by_server(&self, field: &Field) -> bool {
+        let is_output =
+            self.script.description.state.as_ref().is_some_and(|state| state["properties"][&field.path].is_object());
+        is_output || ["x-computed", "x-stable"].iter().any(|keyword| self.has_keyword(&field.path, keyword, true))
+    }
+
+    /// Whether a flag is set on the field, or on one that holds it.
+    pub(crate) fn inherits(&self, field: &Field, flag: &str) -> bool {
+        self.fields.iter().any(|outer| field.is_within(&outer.path) && self.has_keyword(&outer.path, flag, true))
+    }
+
     /// Whether a keyword appears anywhere in the schema of a top-level prop or output.
     pub(crate) fn mentions(&self, name: &str, keyword: &str) -> bool {
         let Description { state, sensitive_state, .. } = &self.script.description;
         let outputs = [state, sensitive_state].into_iter().flatten().map(|schema| &schema["properties"][name]);
-        self.schemas_at(&[name]).into_iter().chain(outputs).any(|schema| contains_key(schema, keyword))
+        self.schemas_at(&[name]).into_iter().chain(outputs).any(|schema| schema::contains_key(schema, keyword))
+    }
+
+    fn schemas_at_path(&self, path: &str) -> Vec<&Json> {
+        self.schemas_at(&path.split_terminator('.').collect::<Vec<_>>())
     }
 
     /// Returns every schema that may apply to the prop at `path`, following references and union branches.
     fn schemas_at(&self, path: &[&str]) -> Vec<&Json> {
         let Some(root) = &self.script.description.props else { return Vec::new() };
-        let expand = |schema| alternatives(root, schema, MAX_INDIRECTIONS);
+        let expand = |schema| schema::alternatives(root, schema);
 
         let mut schemas = expand(root);
         for name in path {
             // Paths omit indexes and keys, so look for the field in the elements of lists and maps too.
-            let elements = schemas.iter().flat_map(|schema| [&schema["items"], &schema["additionalProperties"]]);
-            let parents = schemas.iter().copied().chain(elements.flat_map(expand));
+            let elements = schema::elements(&schemas).into_iter().flat_map(expand);
+            let parents = schemas.iter().copied().chain(elements);
             schemas = parents.filter_map(|schema| schema["properties"].get(name)).flat_map(expand).collect();
         }
         schemas
     }
-}
-
-/// Returns `schema` and the schemas that it includes through local references and unions, up to `depth` levels.
-fn alternatives<'s>(root: &'s Json, schema: &'s Json, depth: usize) -> Vec<&'s Json> {
-    let Some(depth) = depth.checked_sub(1) else { return Vec::new() };
-
-    let mut schemas = vec![schema];
-    if let Some(reference) = schema["$ref"].as_str()
-        && let Some(pointer) = reference.strip_prefix('#')
-        && let Some(definition) = root.pointer(pointer)
-    {
-        schemas.extend(alternatives(root, definition, depth));
-    }
-
-    for keyword in ["allOf", "anyOf", "oneOf"] {
-        for branch in schema[keyword].as_array().into_iter().flatten() {
-            schemas.extend(alternatives(root, branch, depth));
-        }
-    }
-    schemas
-}
-
-fn contains_key(json: &Json, key: &str) -> bool {
-    match json {
-        Json::Object(fields) => fields.iter().any(|(name, value)| name == key || contains_key(value, key)),
-        Json::Array(items) => items.iter().any(|item| contains_key(item, key)),
-        _ => false,
-    }
-}
-
-/// Converts an example to props. Examples may use attribute names, group write-only props, and omit a prop with `null`.
-fn normalize(resource: &ResourceHost<'_>, example: &Json) -> Props {
-    let block = &resource.schema().block;
-    let Json::Object(attributes) = props_to_config(block, example) else { return Props::new() };
-
-    let mut props = Props::new();
-    for (name, value) in attributes {
-        if value.is_null() {
-            continue;
-        }
-
-        // Convert the attribute's name back to the name that the script uses.
-        let attribute = block.attributes.iter().find(|attribute| *attribute.name == name);
-        let script_name = attribute.and_then(|attribute| attribute.annotations.as_ref()?.script_name.as_deref());
-        let name = script_name.map_or(name, str::to_owned);
-
-        // Prefer the example's own value, in which nested fields have not been renamed.
-        let value = example.get(&name).cloned().unwrap_or(value);
-        props.insert(name, value);
-    }
-    props
 }
 
 /// Converts props to a valid configuration.

@@ -1,56 +1,88 @@
-//! Derives configurations that differ in one prop.
+//! Derives configurations that differ in one field.
 //!
-//! Values come only from the examples and the schema, such as booleans and enum members. Strings are never invented,
-//! because an invented name could belong to a real object on the server.
+//! Values come only from the examples and the schema, such as booleans and enum members. Strings and numbers are never
+//! invented, because they could name a real object on the server.
 
 use serde_json::{Value as Json, json};
 
-use crate::{Props, Target};
+use crate::field::Field;
+use crate::{Props, Target, names};
 
-/// How many values of one prop are tried.
+/// The number of values at which no more are derived for a field. Those of the examples are all tried.
 const MAX_VALUES: usize = 6;
 
-/// A set of configurations that differ only in the value of one prop.
+/// A set of configurations that differ only in the value of one field.
+#[derive(Default)]
 pub(crate) struct Variants {
     /// One configuration for each value.
     pub set: Vec<Props>,
-    /// The configuration without the prop, if it is optional.
+    /// The configuration without the field, if it is optional.
     pub omitted: Option<Props>,
 }
 
 impl Variants {
-    /// Derives the configurations for `prop`. Unless `is_probing` is set, only the values in the examples are used.
-    pub(crate) fn new(target: &Target, examples: &[Props], prop: &str, is_probing: bool) -> Self {
-        // Start from the largest example that sets the prop, since it also sets any props that this one depends on.
-        // Reversing makes the earliest example win a tie.
-        let base = examples
-            .iter()
-            .rev()
-            .max_by_key(|example| (example.contains_key(prop), example.len()))
-            .cloned()
-            .unwrap_or_default();
+    /// Derives the configurations for `field`. Unless `is_probing` is set, only the values in the examples are used.
+    pub(crate) fn new(target: &Target, examples: &[Props], field: &Field, is_probing: bool) -> Self {
+        // A nested field may only occur in the values that are tried for the field that holds it.
+        let mut sources = examples.to_vec();
+        if let Some(parent) = field.parent_path().and_then(|path| target.field(path)) {
+            sources.extend(Self::new(target, examples, parent, is_probing).set);
+        }
 
-        let mut values: Vec<Json> =
-            std::iter::once(&base).chain(examples).filter_map(|example| example.get(prop)).cloned().collect();
+        // Start from the largest configuration that sets the field, since it also sets any props that this one depends
+        // on. Reversing makes the earliest one win a tie.
+        let rank = |props: &&Props| (!field.values(props).is_empty(), !field.containers(props).is_empty(), props.len());
+        let Some(base) = sources.iter().rev().max_by_key(rank) else { return Self::default() };
+
+        let mut values = Vec::new();
+        for props in std::iter::once(base).chain(&sources) {
+            values.extend(field.values(props).into_iter().next().cloned());
+        }
+
+        let mut variants = Self::default();
+        if is_probing {
+            values.extend(field.examples.iter().cloned());
+        }
+        variants.extend(field, base, &values, usize::MAX);
+
         if is_probing {
             let reduced = values.first().map(reductions).unwrap_or_default();
-            values.extend(declared_values(target, prop));
-            values.extend(reduced);
+            variants.extend(field, base, &[declared_values(target, field), reduced].concat(), MAX_VALUES);
         }
 
-        let mut set = Vec::new();
-        for value in values {
-            let variant = with_prop(&base, prop, Some(&value));
-            if set.len() < MAX_VALUES && !set.contains(&variant) {
-                set.push(variant);
-            }
+        // Unlike `base`, a configuration that sets a nested field is sure to have the object that holds it.
+        if !field.is_required {
+            variants.omitted = field.with_value(variants.set.first().unwrap_or(base), None);
         }
-
-        let omitted = if target.is_required(prop) { None } else { Some(with_prop(&base, prop, None)) };
-        Self { set, omitted }
+        variants
     }
 
-    /// Returns every `[from, to]` update between two values. With only one value, the update starts without the prop.
+    /// Derives the configurations for a probe. An object without values of its own takes those of its fields.
+    pub(crate) fn for_probe(target: &Target, examples: &[Props], field: &Field) -> Self {
+        let mut variants = Self::new(target, examples, field, true);
+        if variants.set.is_empty() {
+            let nested = target.fields.iter().filter(|other| other.is_within(&field.path));
+            let configurations = nested.filter_map(|nested| Self::new(target, examples, nested, true).set.pop());
+            variants.set = configurations.take(MAX_VALUES).collect();
+        }
+        variants
+    }
+
+    /// Adds a configuration for each new value, until there are `limit`.
+    fn extend(&mut self, field: &Field, base: &Props, values: &[Json], limit: usize) {
+        for variant in values.iter().filter_map(|value| field.with_value(base, Some(value))) {
+            if self.set.len() < limit && !self.set.contains(&variant) {
+                self.set.push(variant);
+            }
+        }
+    }
+
+    /// Returns every configuration, with the one that omits the field last.
+    pub(crate) fn all(self) -> Vec<Props> {
+        self.set.into_iter().chain(self.omitted).collect()
+    }
+
+    /// Returns every `[from, to]` update between two values. With only one value, the update starts without the field.
     pub(crate) fn edits(&self) -> Vec<[Props; 2]> {
         let starts = if self.set.len() > 1 { &self.set } else { self.omitted.as_slice() };
 
@@ -66,23 +98,26 @@ impl Variants {
     }
 }
 
-fn declared_values(target: &Target, prop: &str) -> Vec<Json> {
-    let mut values: Vec<Json> = ["examples", "enum", "const"]
-        .into_iter()
-        .flat_map(|keyword| target.keyword(prop, keyword))
-        .filter(|value| !value.is_null())
-        .cloned()
-        .collect();
+/// Returns the values that the field's type offers, unless they could reach an object that the check does not own.
+fn declared_values(target: &Target, field: &Field) -> Vec<Json> {
+    let path = &field.path;
+    if target.has_keyword(path, "type", "boolean") && !names::affects_other_objects(field.name()) {
+        return vec![Json::Bool(true), Json::Bool(false)];
+    }
+
+    // Some documents list the existing users or objects as the members of an enum.
+    if target.may_name_object(field) {
+        return Vec::new();
+    }
+
+    let members = ["enum", "const"].into_iter().flat_map(|keyword| target.keyword(path, keyword));
+    let mut values: Vec<Json> = members.filter(|value| !value.is_null()).cloned().collect();
 
     // For a list of enum members, try two members in both orders, and a shorter list.
-    for members in target.keyword(prop, "items").iter().filter_map(|items| items["enum"].as_array()) {
+    for members in target.keyword(path, "items").iter().filter_map(|items| items["enum"].as_array()) {
         if let [first, second, ..] = &members[..] {
             values.extend([json!([first, second]), json!([second, first]), json!([first])]);
         }
-    }
-
-    if target.has_keyword(prop, "type", "boolean") {
-        values.extend([Json::Bool(true), Json::Bool(false)]);
     }
     values
 }

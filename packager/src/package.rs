@@ -8,7 +8,7 @@ use denobridge_core::hinted::Hinted;
 use denobridge_core::provider::schema_of;
 use denobridge_core::schema::ProviderSchema;
 use denobridge_scripts::generic::{GenericOptions, Runtime};
-use denobridge_scripts::package::facts::Facts;
+use denobridge_scripts::package::facts::{Facts, Verification};
 use denobridge_scripts::package::schema_warnings;
 use denobridge_serve::script_package::folder::{self, LoadOptions, LoadedPackage};
 use denobridge_serve::script_package::{self, Collector};
@@ -68,16 +68,26 @@ pub async fn load_schema(call: &Call, opened: &LoadedPackage) -> Result<Arc<Prov
 }
 
 fn warn_about_unverified(opened: &LoadedPackage, warn: WarningHandler) {
-    let files: Vec<_> = opened
-        .package
-        .scripts
-        .iter()
-        .filter(|script| Facts::of(&script.description).is_unverified())
-        .map(|script| script.file.as_str())
-        .collect();
+    let mut unverified = Vec::new();
+    let mut partial = Vec::new();
+    for script in &opened.package.scripts {
+        let file = script.file.as_str();
+        match Facts::of(&script.description).verification() {
+            Verification::Unverified => unverified.push(file),
+            Verification::Partial(untested) => {
+                partial
+                    .push(format!("{file} is partly verified; these props are untested: `{}`", untested.join("`, `")));
+            }
+            Verification::Unrecorded | Verification::Verified => {}
+        }
+    }
 
-    if !files.is_empty() {
-        let message = format!("these resources are unverified: {}", files.join(", "));
+    if !unverified.is_empty() {
+        let message = format!("these resources are unverified: {}", unverified.join(", "));
         warn(Hinted::new(message).or_hint("run `denobridge check --probe --fix` against a test server"));
+    }
+    if !partial.is_empty() {
+        let hint = "give those props `examples`, and run `denobridge check --probe --fix` again";
+        warn(Hinted::new(partial.join("\n")).or_hint(hint));
     }
 }

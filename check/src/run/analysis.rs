@@ -195,22 +195,21 @@ impl Run<'_, '_> {
         for path in &plan.requires_replace {
             let name = self.script_path(path);
             let prop = name.first_attribute().unwrap_or_default();
-            self.session.changed_props.insert(prop.to_owned());
+            self.outcome.coverage.replaced.extend(self.field_path(path));
 
             // The path is not always a prop: write-only props force replacement through a computed version attribute.
             let is_prop = path.first_attribute().is_some_and(|root| self.props_of(config).attribute(root).is_some());
             let is_edited = !is_unchanged(path, previous, config);
-            let lifecycle = self.target.lifecycle;
 
             // With `alwaysPlan`, the script may request a replacement at any time.
-            if lifecycle.always_plans && !is_edited {
+            if self.target.lifecycle.always_plans && !is_edited {
                 continue;
             }
 
             let problem = if is_prop && !is_edited {
                 let message = format!("`{name}` forces replacement even though its configured value did not change");
                 Problem::error(Cause::UnexpectedReplacement, message)
-            } else if is_prop && lifecycle.updates && !self.target.mentions(prop, "x-replaces") {
+            } else if is_prop && !self.target.replaces_on_any_change() && !self.target.mentions(prop, "x-replaces") {
                 // The schema does not declare this replacement, so the script must have requested it.
                 Problem::warning(
                     Cause::ScriptReplacement,
@@ -274,7 +273,7 @@ impl Run<'_, '_> {
             && path.first_attribute().is_some_and(|name| self.target.mentions(name, "x-unreadable"))
     }
 
-    fn props_of(&self, object: &Value) -> Value {
+    pub(super) fn props_of(&self, object: &Value) -> Value {
         let marked = self.resource.marked(object);
         declared_attributes(&self.resource.schema().block, &marked, |attribute| {
             attribute.required || attribute.optional
@@ -308,7 +307,7 @@ impl Run<'_, '_> {
 /// Converts a value to JSON, or returns null if it is sensitive. A mask such as `****` does not count as sensitive.
 fn public_json(value: &Value) -> Json {
     let is_mask = value.as_str().is_some_and(|text| text.chars().all(|letter| letter == '*'));
-    if value.marks().is_empty() || is_mask { to_json(value) } else { Json::Null }
+    if value.marks_deep().is_empty() || is_mask { to_json(value) } else { Json::Null }
 }
 
 fn is_empty(value: &Value) -> bool {

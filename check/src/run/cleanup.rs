@@ -69,11 +69,13 @@ impl Run<'_, '_> {
             return self.retain(state);
         }
         if !self.target.lifecycle.reads {
+            self.session.last_deleted = Some(state.clone());
             return;
         }
 
         let step = self.cleanup.refresh(state).await;
         if step.value.is_none() {
+            self.session.last_deleted = Some(state.clone());
             return;
         }
 
@@ -115,7 +117,9 @@ impl Run<'_, '_> {
     /// Records an object that remains by design.
     fn retain(&mut self, state: &ResourceState) {
         let object = describe_object(self.target, state);
-        if !self.session.retained.contains(&object) {
+
+        // The singleton of a parent disappears with that parent.
+        if !self.is_singleton_of_own_parent() && !self.session.retained.contains(&object) {
             self.session.retained.push(object);
         }
     }

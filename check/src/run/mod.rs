@@ -8,15 +8,16 @@ mod lifecycle;
 mod ownership;
 mod probes;
 mod steps;
-
-use std::collections::BTreeSet;
+mod survey;
 
 use denobridge_core::Severity;
 use denobridge_core::cty::Value;
 use denobridge_framework::host::{Report, ResourceHost, ResourceState};
 
 use self::ownership::Inventory;
+pub(crate) use self::survey::Sample;
 use crate::candidates::empty_list_status;
+use crate::coverage::Coverage;
 use crate::problem::Problem;
 use crate::{Cause, Environment, Event, Hosts, Options, Props, Target};
 
@@ -32,9 +33,24 @@ pub(crate) enum Probe {
     Sequence(Vec<Props>),
     /// Creates an object and imports it. Unlike a refresh, an import cannot fall back on stored values.
     Create(Props),
+    /// Creates objects that exist at the same time, and observes the values of their omitted fields.
+    Survey(Vec<Props>),
     Duplicate,
     Parallel,
     SecondDelete,
+    /// Verifies that the object which the check deleted last counts as missing.
+    Missing,
+}
+
+impl Probe {
+    /// Returns the configurations that the probe applies instead of the examples.
+    pub(crate) fn configurations(&self) -> &[Props] {
+        match self {
+            Self::Sequence(configurations) | Self::Survey(configurations) => configurations,
+            Self::Create(props) => std::slice::from_ref(props),
+            _ => &[],
+        }
+    }
 }
 
 /// The result of a probe.
@@ -48,6 +64,9 @@ pub(crate) struct Outcome {
     pub may_hide_differences: bool,
     /// The object that a [`Probe::Parent`] created, which the caller must delete.
     pub kept: Option<ResourceState>,
+    /// The objects that a [`Probe::Survey`] observed.
+    pub samples: Vec<Sample>,
+    pub coverage: Coverage,
 }
 
 impl Outcome {
@@ -68,15 +87,13 @@ pub(crate) struct Session<'e> {
     pub leftovers: Vec<String>,
     /// The objects that remain because the resource has no `delete`.
     pub retained: Vec<String>,
-    /// The props that a create has set.
-    pub created_props: BTreeSet<String>,
-    /// The props that an update has tried to change.
-    pub changed_props: BTreeSet<String>,
+    /// The latest object that the check has deleted.
+    pub last_deleted: Option<ResourceState>,
     /// A singleton that existed before, and its configuration. It is restored instead of deleted.
     pub borrowed: Option<(ResourceState, Value)>,
     inventory: Inventory,
-    /// Whether a probe has encountered an object that the check did not create.
-    is_halted: bool,
+    /// The problem with which a probe encountered an object that the check did not create.
+    pub halted_by: Option<Problem>,
 }
 
 impl<'e> Session<'e> {
@@ -88,18 +105,17 @@ impl<'e> Session<'e> {
             shows_steps: false,
             leftovers: Vec::new(),
             retained: Vec::new(),
-            created_props: BTreeSet::new(),
-            changed_props: BTreeSet::new(),
+            last_deleted: None,
             borrowed: None,
             inventory: Inventory::default(),
-            is_halted: false,
+            halted_by: None,
         }
     }
 
     /// Returns `true` if the check must not create more objects, because it was halted or interrupted, or left an
     /// object behind.
     pub(crate) fn must_stop(&self) -> bool {
-        self.is_halted || !self.leftovers.is_empty() || self.environment.is_interrupted()
+        self.halted_by.is_some() || !self.leftovers.is_empty() || self.environment.is_interrupted()
     }
 
     /// Fails if the examples may name an existing object.
@@ -150,9 +166,11 @@ impl<'e> Session<'e> {
             Probe::Lifecycle => run.lifecycle().await,
             Probe::Sequence(configurations) => run.sequence(configurations).await,
             Probe::Create(props) => run.apply_and_import(std::slice::from_ref(props)).await,
+            Probe::Survey(configurations) => run.survey(configurations).await,
             Probe::Duplicate => run.duplicate().await,
             Probe::Parallel => run.parallel().await,
             Probe::SecondDelete => run.second_delete().await,
+            Probe::Missing => run.missing().await,
         };
 
         run.clean_up().await;

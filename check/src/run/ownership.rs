@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 
 use super::{Run, describe_object, id_of};
 use crate::problem::{Problem, quote_all};
-use crate::target::to_value;
+use crate::target::{to_json, to_value};
 use crate::{Cause, Event, Props, parents};
 
 /// The maximum number of objects to list. Larger collections are treated as unlistable.
@@ -48,7 +48,7 @@ impl Run<'_, '_> {
         // Look for an existing singleton. A REST resource declares that it is one. Any other script reveals it by
         // returning an object for an ID that does not exist.
         let options = self.session.options;
-        let is_declared_singleton = self.target.rest().is_some_and(|rest| rest.is_singleton);
+        let is_declared_singleton = self.target.is_singleton();
         let singleton_id = match self.target.rest() {
             Some(_) if is_declared_singleton => self.possible_ids(&self.first_example()).pop(),
             None if options.is_probing => Some(UNUSED_ID.to_owned()),
@@ -206,7 +206,10 @@ impl Run<'_, '_> {
     ///
     /// An object matches if it is the only one with the same value for some key prop, or if all key props are equal.
     async fn find_lookalike(&mut self, props: &Props) -> Option<(String, Vec<String>)> {
-        let keys = self.target.key_props(props);
+        let mut keys = self.target.key_props(props);
+        if keys.is_empty() && self.session.options.is_probing {
+            keys = self.target.required_scalars(props);
+        }
         if keys.is_empty() {
             return None;
         }
@@ -222,12 +225,13 @@ impl Run<'_, '_> {
         }
 
         // Compare in lowercase, because the server may ignore case.
+        let lowercase = |value: &Json| value.as_str().map_or_else(|| value.to_string(), str::to_lowercase);
         let existing_value = |id: &str, key: &str| {
             let state = self.session.inventory.objects.get(id)?.as_ref()?;
             let attribute = attribute_name(&self.resource.schema().block, key)?;
-            state.value.attribute(attribute)?.as_str().map(str::to_lowercase)
+            Some(lowercase(&to_json(state.value.attribute(attribute)?)))
         };
-        let is_equal = |id: &str, key: &str| existing_value(id, key) == props[key].as_str().map(str::to_lowercase);
+        let is_equal = |id: &str, key: &str| existing_value(id, key) == Some(lowercase(&props[key]));
 
         // A value that several objects share cannot identify an object on its own.
         for key in &keys {
@@ -374,8 +378,9 @@ impl Run<'_, '_> {
     }
 
     fn halt(&mut self, cause: Cause, message: String) -> Option<()> {
-        self.session.is_halted = true;
-        self.record(Problem::error(cause, message));
+        let problem = Problem { is_warning: self.only_warns, ..Problem::error(cause, message) };
+        self.session.halted_by = Some(problem.clone());
+        self.record(problem);
         None
     }
 }

@@ -98,6 +98,24 @@ impl Run<'_, '_> {
         Some(())
     }
 
+    /// Reads a deleted object, and then deletes it again. Both calls must find it missing.
+    pub(super) async fn missing(&mut self) -> Option<()> {
+        let state = self.session.last_deleted.clone()?;
+
+        // The read also shows that no other object has taken the ID since.
+        if self.target.lifecycle.reads {
+            let step = self.resource.refresh(&state).await;
+            if step.report.failed() || step.value.is_some() {
+                return None;
+            }
+        }
+
+        let report = self.resource.destroy(&state).await.report;
+        self.expect_success(&report, Problem::error(Cause::SecondDeleteFailed, "deleting a missing object failed"))?;
+        self.outcome.steps += 1;
+        Some(())
+    }
+
     /// Creates and deletes several objects at once, after the same writes have worked one at a time.
     pub(super) async fn parallel(&mut self) -> Option<()> {
         let creates = self.coexisting_creates().await?;

@@ -30,25 +30,27 @@ impl Run<'_, '_> {
         let config = self.configuration(&props).await?;
         let before = self.current.clone();
 
-        let action = self.apply(&props, &config).await?;
+        let applied = self.apply(&props, &config).await?;
         let state = self.current.as_ref()?.state.clone();
         let plan = self.plan(&config, Some(&state)).await?;
         self.expect_empty_plan(&plan, Stage::Apply);
 
         if !self.target.lifecycle.reads {
+            self.record_coverage(&applied, before.as_ref(), &props);
             self.current = Some(Object { observed: state.value.clone(), state, props });
             self.outcome.steps += 1;
             return Some(());
         }
 
         let refreshed = self.refresh(&state).await?;
-        let updated = if action == Action::Update { before.as_ref() } else { None };
+        let updated = if applied.action == Action::Update { before.as_ref() } else { None };
         let plan = self.plan(&config, Some(&refreshed)).await?;
         self.expect_empty_plan(&plan, Stage::Refresh { updated });
         self.find_lost_outputs(&config, &state, &refreshed);
         if let Some(updated) = updated {
             self.find_cleared_props(&props, &updated.observed, &refreshed.value);
         }
+        self.record_coverage(&applied, before.as_ref(), &props);
 
         // If the refresh revealed a difference, continue from the applied state. The difference is already reported,
         // and would otherwise distort the next plan.
@@ -57,6 +59,26 @@ impl Run<'_, '_> {
         self.current = Some(Object { state, props, observed });
         self.outcome.steps += 1;
         Some(())
+    }
+
+    /// Records the fields that the `applied` plan has written without a problem.
+    fn record_coverage(&mut self, applied: &Plan, before: Option<&Object>, props: &Props) {
+        if applied.action == Action::NoOp {
+            return;
+        }
+
+        // An edit that the plan ignores, such as setting a prop to its default, tests no update.
+        let updated_props = if applied.action == Action::Update { self.planned_changes(applied) } else { Vec::new() };
+
+        for field in &self.target.fields {
+            if self.outcome.faults().any(|fault| fault.involves(field.prop())) {
+                continue;
+            }
+
+            let is_updated = updated_props.iter().any(|prop| prop == field.prop());
+            let previous = before.filter(|_| is_updated).map(|before| &before.props);
+            self.outcome.coverage.record(field, previous, props);
+        }
     }
 
     /// Returns `props` with any changes to create-only props reverted, unless another change replaces the object.
@@ -86,13 +108,13 @@ impl Run<'_, '_> {
         names
     }
 
-    /// Creates, updates or replaces the current object.
-    pub(super) async fn apply(&mut self, props: &Props, config: &Value) -> Option<Action> {
+    /// Creates, updates or replaces the current object. Returns the plan that it applied.
+    pub(super) async fn apply(&mut self, props: &Props, config: &Value) -> Option<Plan> {
         let prior = self.current.as_ref().map(|current| current.state.clone());
         let plan = self.plan(config, prior.as_ref()).await?;
 
         match plan.action {
-            Action::NoOp => return Some(plan.action),
+            Action::NoOp => return Some(plan),
             Action::Update => self.update(&plan, props, config).await?,
             _ => self.create(&plan, props, config).await?,
         }
@@ -101,13 +123,17 @@ impl Run<'_, '_> {
         self.show(Event::Passed(&format!("{}: {}", plan.action, describe_object(self.target, state))));
         self.note_stable_outputs(&plan, state);
         self.outcome.has_updated |= plan.action == Action::Update;
-        Some(plan.action)
+        Some(plan)
     }
 
     async fn update(&mut self, plan: &Plan, props: &Props, config: &Value) -> Option<()> {
         let names = self.changed_names(props);
-        let planned = self.planned_changes(plan);
-        self.session.changed_props.extend(planned);
+        let removed_fields = self.removed_nested_fields(props);
+
+        // A server may merge an object into another one that has its new name.
+        if self.session.options.is_probing && self.session.borrowed.is_none() {
+            self.ensure_absent(props).await?;
+        }
 
         self.unless_interrupted()?;
         let step = self.resource.apply(plan, config).await;
@@ -115,7 +141,9 @@ impl Run<'_, '_> {
             current.state = state;
         }
 
-        let (changed, removed): (Vec<_>, Vec<_>) = names.into_iter().partition(|name| props.contains_key(name));
+        let (changed, mut removed): (Vec<_>, Vec<_>) = names.into_iter().partition(|name| props.contains_key(name));
+        removed.extend(removed_fields);
+
         let message = match (changed.is_empty(), removed.is_empty()) {
             (true, true) => "update failed".to_owned(),
             (false, true) => format!("update failed to change {}", quote_all(&changed)),
@@ -127,7 +155,15 @@ impl Run<'_, '_> {
         self.expect_success(&step.report, Problem { changed, removed, ..Problem::error(Cause::UpdateFailed, message) })
     }
 
-    async fn create(&mut self, plan: &Plan, props: &Props, config: &Value) -> Option<()> {
+    /// Returns the paths of the nested fields that the current object sets, and `props` omit.
+    fn removed_nested_fields(&self, props: &Props) -> Vec<String> {
+        let Some(current) = &self.current else { return Vec::new() };
+
+        let nested = self.target.fields.iter().filter(|field| field.is_nested());
+        nested.filter(|field| field.is_removed(&current.props, props)).map(|field| field.path.clone()).collect()
+    }
+
+    pub(super) async fn create(&mut self, plan: &Plan, props: &Props, config: &Value) -> Option<()> {
         if self.session.borrowed.is_some() {
             self.record(Problem::error(
                 Cause::Setup,
@@ -148,7 +184,6 @@ impl Run<'_, '_> {
         if let Some(replaced) = self.current.take() {
             self.deleted.push(replaced.state);
         }
-        self.session.created_props.extend(props.keys().cloned());
 
         let mut failure = Problem::error(Cause::CreateFailed, format!("{} failed", plan.action));
         if let Some(state) = step.value {
@@ -185,7 +220,7 @@ impl Run<'_, '_> {
         step.value
     }
 
-    async fn refresh(&mut self, state: &ResourceState) -> Option<ResourceState> {
+    pub(super) async fn refresh(&mut self, state: &ResourceState) -> Option<ResourceState> {
         let step = self.resource.refresh(state).await;
         self.unless_interrupted()?;
         self.expect_success(&step.report, Problem::error(Cause::ReadFailed, "refresh failed"))?;

@@ -1,10 +1,11 @@
 //! Component-level metadata, which a script declares in the `x-component` keyword of its props schema.
 
 use denobridge_deno::lifecycle::Lifecycle;
+use denobridge_sdk_gen::Edition;
 use serde::Deserialize;
 use serde_json::Value as Json;
 
-use super::Description;
+use super::{Description, ScriptPackage, edition};
 
 /// The metadata that a script declares about its component.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -40,6 +41,41 @@ pub struct RestFacts {
     pub update_drops_fields: bool,
     /// The HTTP method for updates, or `None` if updates are disabled or implemented by a function.
     pub update_method: Option<String>,
+    /// Whether every change of the configuration replaces the object, although no prop is marked `x-replaces`.
+    pub replaces_on_change: bool,
+    /// The path that shows whether the API is reachable, from the options of the resource or the API.
+    pub verify_path: Option<String>,
+    /// The paths that may work as `verify_path`, best first, or `None` if the script cannot tell whether it has one.
+    pub verify_candidates: Option<Vec<String>>,
+}
+
+/// The result of the last `denobridge check --probe --fix`, as the fixes file records it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Verification {
+    /// No result is stored, as is usual for a hand-written script.
+    Unrecorded,
+    /// The resource has not passed the probes.
+    Unverified,
+    /// The resource passed the probes, which did not exercise these props.
+    Partial(Vec<String>),
+    /// The resource passed the probes, which exercised every prop.
+    Verified,
+}
+
+impl Verification {
+    /// Returns the label for the resource's documentation, if it needs one.
+    pub fn note(&self) -> Option<String> {
+        match self {
+            Self::Unrecorded | Self::Verified => None,
+            Self::Unverified => {
+                Some("**Unverified:** this resource has not passed `denobridge check --probe`.".to_owned())
+            }
+            Self::Partial(untested) => Some(format!(
+                "**Partly verified:** `denobridge check --probe` did not test `{}`.",
+                untested.join("`, `")
+            )),
+        }
+    }
 }
 
 impl Facts {
@@ -58,8 +94,45 @@ impl Facts {
         description.props.as_ref().map(|props| Lifecycle::from_json(&props["x-component"]))
     }
 
-    /// Returns `true` if the resource is labelled as not having passed `denobridge check --probe`.
-    pub fn is_unverified(&self) -> bool {
-        self.fixes.as_ref().is_some_and(|fixes| fixes["verified"] == false)
+    /// Returns the label that the resource's fixes give it.
+    pub fn verification(&self) -> Verification {
+        let Some(fixes) = &self.fixes else { return Verification::Unrecorded };
+        let untested = Vec::<String>::deserialize(&fixes["untested"]).unwrap_or_default();
+
+        match fixes["verified"].as_bool() {
+            _ if !untested.is_empty() => Verification::Partial(untested),
+            Some(true) => Verification::Verified,
+            Some(false) => Verification::Unverified,
+            None => Verification::Unrecorded,
+        }
+    }
+}
+
+/// Whether the package has opted in to edition 3 or a later one.
+pub fn has_edition_3(package: &ScriptPackage) -> bool {
+    edition::of_package(package) >= Edition::V3
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn verification(fixes: Json) -> Verification {
+        Facts { fixes: Some(fixes), ..Facts::default() }.verification()
+    }
+
+    #[test]
+    fn released_labels_keep_their_meaning() {
+        assert_eq!(verification(json!({})), Verification::Unrecorded);
+        assert_eq!(verification(json!({ "verified": true })), Verification::Verified);
+        assert_eq!(verification(json!({ "verified": false })), Verification::Unverified);
+    }
+
+    #[test]
+    fn label_names_untested_props() {
+        let note = verification(json!({ "verified": false, "untested": ["tags", "rules.port"] })).note();
+        assert_eq!(note.unwrap(), "**Partly verified:** `denobridge check --probe` did not test `tags`, `rules.port`.");
     }
 }

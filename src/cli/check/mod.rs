@@ -1,6 +1,7 @@
 //! `denobridge check`: takes the resources of a typed package through their lifecycle against the real service.
 
 mod args;
+mod permission_hint;
 mod target;
 mod terminal;
 mod used_permissions;

@@ -6,24 +6,17 @@ use async_trait::async_trait;
 use denobridge_check::{Environment, Event, Hosts, ResourceReport, Severity, Status};
 use denobridge_core::Diagnostic;
 use denobridge_core::cty::Value;
-use denobridge_core::hinted::HintLine;
-use denobridge_scripts::generic::Runtime;
+use denobridge_scripts::generic::{GenericOptions, Runtime};
 use serde_json::json;
 
+use super::permission_hint::PermissionHints;
 use crate::cli::local::interrupt::InterruptHandler;
-use crate::cli::local::package::{PermissionHint, ProviderSettings};
+use crate::cli::local::package::ProviderSettings;
 use crate::cli::local::permissions::PermissionFlags;
 use crate::cli::local::printer::{Printer, Verbosity};
 use crate::cli::local::style::Style;
-use crate::cli::local::{self, SetupError};
-use crate::script_package::ScriptPackage;
-
-const PERMISSION_HINT: PermissionHint = PermissionHint(|entry| {
-    let grant =
-        format!("add {entry:?} to `permissions` in denobridge.json, then grant it with --allow or --allow-requested");
-    let find = "find every permission with --allow-all --list-permissions";
-    format!("{}\n{}", HintLine(grant), HintLine(find))
-});
+use crate::cli::local::{self, SetupError, permission_list};
+use crate::script_package::{self, ScriptPackage};
 
 pub(super) struct Terminal<'a> {
     pub printer: &'a Arc<Printer>,
@@ -41,7 +34,15 @@ impl Terminal<'_> {
         settings: &ProviderSettings,
         output: &Printer,
     ) -> Result<Hosts, SetupError> {
-        let provider = settings.build_provider(package, self.runtime, PERMISSION_HINT)?;
+        let hints = PermissionHints {
+            scripts: package.scripts.clone(),
+            flags: self.permissions.clone(),
+            settings: self.settings(package),
+        };
+        let runtime = self.runtime.with_hints(Arc::new(hints));
+        let options = GenericOptions { runtime, deno: settings.deno.as_ref().map(Into::into) };
+        let provider = script_package::provider(package, options).map_err(|error| error.to_string())?;
+
         let main = local::start_host(provider, self.printer, &self.interrupts.stop).await?;
         settings.configure(&main, json!(self.permissions), output).await?;
 
@@ -104,6 +105,15 @@ impl Terminal<'_> {
             }
         }
 
+        let partial: Vec<_> = reports.iter().filter(|report| !report.untested.is_empty()).collect();
+        if !partial.is_empty() {
+            printer.blank_line();
+            printer.print_line("These resources are only partly verified, because some props are untested:");
+            for report in partial {
+                printer.note(&format!("{}: `{}`", report.resource, report.untested.join("`, `")));
+            }
+        }
+
         let warning_count = reports
             .iter()
             .flat_map(|report| &report.findings)
@@ -137,6 +147,10 @@ impl Environment for Terminal<'_> {
         // Discard warnings about the settings, because they were printed when the first provider was configured.
         let silent = Printer::new(Box::new(std::io::sink()), Style::PLAIN, Verbosity::Results);
         self.start_hosts(package, &settings, &silent).await.map_err(|error| error.to_string())
+    }
+
+    fn settings(&self, package: &ScriptPackage) -> Vec<(String, String)> {
+        permission_list::string_settings(package.config.as_ref(), &self.settings)
     }
 
     fn is_interrupted(&self) -> bool {

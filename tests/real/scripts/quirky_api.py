@@ -30,6 +30,11 @@ _REWRITES: dict[str, tuple[str, Callable[[Any], Any]]] = {
 }
 
 
+def _with_defaults(thing: Thing, defaults: Thing) -> Thing:
+    nested = {name: defaults[name] | thing[name] for name in thing if isinstance(defaults.get(name), dict)}
+    return defaults | thing | nested
+
+
 class QuirkyApi:
     def __init__(self) -> None:
         self.quirks: set[str] = set()
@@ -37,6 +42,8 @@ class QuirkyApi:
         self.writes: list[tuple[str, str]] = []
         self.key = "name"
         self.url = ""
+        # Returns the values that a create gives to omitted fields.
+        self.defaults: Callable[[Thing], Thing] = lambda _: {}
         self._ids = itertools.count(1)
         self._lock = threading.Lock()
 
@@ -55,6 +62,8 @@ class QuirkyApi:
             self._lock.release()
 
     def _route(self, method: str, key: str, body: Thing) -> Reply:
+        if key == "health":
+            return 200, {}
         if not key:
             return self._create(body) if method == "POST" else self._list()
         if method == "GET" and "no_item_read" in self.quirks:
@@ -88,8 +97,11 @@ class QuirkyApi:
         if existing and "allows_duplicates" not in self.quirks:
             return 422, {"message": "the name is taken"}
 
+        if "rejects_color" in self.quirks and "color" in body:
+            return 422, {"message": "unknown color"}
+
         key = str(next(self._ids))
-        thing = self.things[key] = body | {"id": key, "token": "first"}
+        thing = self.things[key] = _with_defaults(body, self.defaults(body)) | {"id": key, "token": "first"}
         if "create_ignores_flag" in self.quirks:
             thing.pop("wiki", None)
 

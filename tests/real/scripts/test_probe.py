@@ -16,7 +16,8 @@ import { defineApi, RestResource } from "./_sdk/rest.ts";
 import { z } from "zod";
 import fixes from "./thing.fixes.json" with { type: "json" };
 
-const api = defineApi(() => ({ baseUrl: "URL", lag: 0 }));
+const bareApi = defineApi(() => ({ baseUrl: "URL", lag: 0 }));
+const api = defineApi(() => ({ baseUrl: "URL", lag: 0, verifyPath: "/health" }));
 const props = z.object({
   name: z.string(),
   color: z.string().optional(),
@@ -123,7 +124,12 @@ def check(session, api):
         fixes = package / "thing.fixes.json"
         fixes.write_text("{}")
 
-        def run(*flags, script=DRAFT):
+        def run(*flags, script=DRAFT, edition=None, parent=None):
+            if parent:
+                (package / "box.ts").write_text(SCHEMA.replace("URL", api.url) + parent)
+            if edition:
+                manifest = {"name": "demo", "edition": edition, "permissions": {"*": ["net"]}}
+                (package / "denobridge.json").write_text(json.dumps(manifest))
             (package / "thing.ts").write_text(SCHEMA.replace("URL", api.url) + script)
             command = [denobridge_binary(), "check", package, "--yes", "--json", "--allow=net=127.0.0.1", *flags]
             result = subprocess.run(
@@ -257,3 +263,165 @@ def test_singleton_is_probed_only_when_named(api, check):
     assert check("--probe", "--resource=thing", script=SINGLETON)["status"] == "passed"
     assert set(api.writes) == {("PATCH", "/things/theirs")}
     assert {name: value for name, value in api.things["theirs"].items() if value is not None} == original
+
+
+def resource(fields, options="", api="api", examples='{ name: "one" }, { name: "two" }'):
+    """Returns a script whose props are a name and `fields`."""
+    props = f"z.object({{ name: z.string(), {fields} }}).meta({{ examples: [{examples}] }})"
+    return f'new RestResource({api}, {{ path: "/things/{{id}}", props: {props}, fixes, {options} }});'
+
+
+@pytest.mark.critical
+def test_stores_only_constants_as_defaults(api, check):
+    api.defaults = lambda thing: {
+        "admin": False,
+        "limits": {"maxSize": 5},
+        "slug": thing["name"].upper(),
+        "port": 443 if thing.get("secure") else 80,
+        "position": len(api.things) + 1,
+        "owner": "ann",
+        "pin": "abc",
+    }
+    fields = """
+      admin: z.boolean().optional(),
+      secure: z.boolean().optional(),
+      limits: z.object({
+        maxSize: z.number().optional().meta({ examples: [7] }),
+        note: z.string().optional().meta({ examples: ["a"] }),
+      }).optional(),
+      slug: z.string().optional(),
+      port: z.number().optional(),
+      position: z.number().optional(),
+      owner: z.string().optional(),
+      pin: z.string().optional().meta({ "x-sensitive": true }),
+    """
+    chosen = ["slug", "port", "position", "owner", "pin"]
+    defaults = {"admin": False, "limits": {"maxSize": 5}, "limits.maxSize": 5}
+
+    stored = check("--probe", "--fix", script=resource(fields), edition=3)["stored"]
+    assert stored["keywords"] == {path: {"default": value} for path, value in defaults.items()} | {
+        path: {"x-computed": True} for path in chosen
+    }
+    assert (stored["verified"], stored["untested"], api.things) == (False, chosen, {})
+
+
+@pytest.mark.slow
+def test_many_defaults_converge_in_one_run(api, check):
+    api.defaults = lambda _: {f"size{index}": 100 + index for index in range(30)}
+    script = resource("".join(f"size{index}: z.number().optional().meta({{ examples: [7] }})," for index in range(30)))
+
+    stored = check("--probe", "--fix", script=script, edition=3)["stored"]
+    assert (stored["verified"], len(stored["keywords"])) == (True, 30)
+    assert check("--probe", script=script, edition=3)["findings"] == []
+
+
+@pytest.mark.slow
+def test_ignored_removal_is_no_default(api, check):
+    api.quirks = {"ignores_null"}
+    report = check(
+        "--probe", "--fix", script=resource("note: z.number().optional().meta({ examples: [0] })"), edition=3
+    )
+    assert (codes(report), report["stored"]) == (["not-removed"], {"verified": False})
+
+
+def test_rejected_and_withheld_values_are_untested(api, check):
+    api.quirks = {"rejects_color"}
+    fields = """
+      color: z.string().optional().meta({ examples: ["red"] }),
+      isDefault: z.boolean().optional(),
+      rule: z.object({ on: z.boolean(), host: z.string().optional() }).optional(),
+    """
+    report = check("--probe", "--fix", script=resource(fields), edition=3)
+    assert report["status"] == "passed"
+    assert report["stored"] == {"verified": False, "untested": ["color", "isDefault", "rule.host"]}
+
+
+@pytest.mark.critical
+def test_unanswered_example_stops_before_any_write(api, check):
+    script = resource("hosts: z.array(z.number())", examples='{ name: "a", hosts: [{ $ask: "a spare host" }] }')
+    [finding] = check("--probe", script=script)["findings"]
+
+    assert (finding["code"], api.writes) == ("setup", [])
+    assert finding["message"] == "thing.ts needs an example value for `hosts`: a spare host"
+
+
+@pytest.mark.parametrize(
+    ("edition", "quirk", "options"),
+    [
+        (3, "", {"verifyPath": "/things"}),
+        pytest.param(2, "", None, marks=pytest.mark.slow),
+        pytest.param(3, "lists_by_post", None, marks=pytest.mark.slow),
+    ],
+)
+def test_stores_only_a_working_verify_path(api, check, edition, quirk, options):
+    api.quirks = {quirk}
+    script = resource("", "list: false" if quirk else "", api="bareApi")
+    report = check("--probe", "--fix", script=script, edition=edition)
+
+    assert report["stored"].get("options") == options
+    assert codes(report, "warning") == ([] if options else ["no-verify-path"])
+
+
+@pytest.mark.slow
+def test_fixes_normalized_prop_without_update(api, check):
+    api.quirks = {"uppercases_name", "sorts"}
+    fields = 'tags: z.array(z.string()).optional().meta({ examples: [["b", "a"]] })'
+    report = check("--probe", "--fix", script=resource(fields, "update: false, replaceOnChange: true"), edition=3)
+
+    keywords = FIXED["uppercases_name"]["keywords"] | FIXED["sorts"]["keywords"]
+    assert (report["stored"], codes(report, "warning")) == ({"verified": True, "keywords": keywords}, [])
+
+
+@pytest.mark.slow
+def test_singleton_without_delete_keeps_its_values(api, check):
+    original = {"id": "theirs", "name": "mine", "wiki": True}
+    api.things["theirs"] = dict(original)
+    script = resource("wiki: z.boolean().optional()", 'create: "PATCH", delete: false').replace("{id}", "theirs")
+
+    stored = check("--probe", "--fix", "--resource=thing", script=script, edition=3)["stored"]
+    assert stored == {"verified": True, "keywords": {"wiki": {"x-computed": True}}}
+    assert api.things == {"theirs": original}
+
+
+@pytest.mark.slow
+def test_resource_without_read_is_never_verified(check):
+    stored = check("--probe", "--fix", script=resource("", 'read: false, list: "/things"'), edition=3)["stored"]
+    assert stored == {"verified": False, "untested": ["name"]}
+
+
+@pytest.mark.slow
+def test_changes_references_and_stores_no_parent_value(api, check):
+    api.defaults = lambda thing: {"zone": "north"} if "holder" in thing else {}
+    parent = resource("area: z.string()", examples='{ name: "b1", area: "north" }, { name: "b2", area: "north" }')
+    fields = """
+      holder: z.string(),
+      spare: z.string().optional().meta({ examples: [{ $parent: "box.id" }] }),
+      zone: z.string().optional(),
+    """
+    examples = '{ name: "one", holder: { $parent: "box.id" } }, { name: "two", holder: { $parent: "box.id" } }'
+    script = resource(fields, examples=examples)
+
+    stored = check("--probe", "--fix", "--resource=thing", script=script, parent=parent, edition=3)["stored"]
+    assert stored == {"verified": False, "untested": ["zone"], "keywords": {"zone": {"x-computed": True}}}
+    assert api.things == {}
+
+
+@pytest.mark.slow
+def test_learns_defaults_without_update(api, check):
+    api.defaults = lambda _: {"wiki": True}
+    script = resource("wiki: z.boolean().optional()", "update: false, replaceOnChange: true")
+
+    stored = check("--probe", "--fix", script=script, edition=3)["stored"]
+    assert stored == {"verified": True, "keywords": {"wiki": {"default": True}}}
+
+
+@pytest.mark.slow
+def test_derived_value_spares_existing_object(api, check):
+    api.quirks = {"returns_existing"}
+    api.key = "access"
+    api.things["theirs"] = {"id": "theirs", "access": "write", "token": "t"}
+    props = 'props.pick({ access: true }).required().meta({ examples: [{ access: "read" }] })'
+
+    report = check("--probe", script=DRAFT.replace("props,", f"props: {props},"))
+    assert codes(report) == ["already-exists"]
+    assert api.things == {"theirs": {"id": "theirs", "access": "write", "token": "t"}}

@@ -1,22 +1,16 @@
-//! A compact summary of a Pulumi package's API. SDKs store it so that later script changes can be reported.
+//! A compact summary of a Pulumi package's API. It reports the changes that scripts made since an SDK was generated.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::io::{Read as _, Write as _};
 
-use base64::Engine as _;
-use base64::engine::general_purpose::STANDARD;
-use flate2::Compression;
-use flate2::read::ZlibDecoder;
-use flate2::write::ZlibEncoder;
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use serde_json::Value as Json;
+use sha2::{Digest as _, Sha256};
 
-/// The maximum decompressed size in bytes, enough for thousands of components.
-const MAX_BYTES: u64 = 32 << 20;
+use super::parameter::compressed::Compressed;
 
 /// The type of the `deno` setting.
 ///
-/// It is excluded from diffs, because it changes with denobridge rather than the scripts.
+/// It is excluded from diffs and digests, because it changes with denobridge rather than the scripts.
 const DENO_SETTINGS_TYPE: &str = "type ProviderDeno";
 
 /// The suffix that marks a required input.
@@ -88,6 +82,21 @@ impl ApiSummary {
         }
 
         Self(components)
+    }
+
+    /// Returns the resources and functions, without their properties and types.
+    pub(super) fn outline(&self) -> Self {
+        let components = self.0.keys().filter(|name| !name.starts_with("type "));
+        Self(components.map(|name| (name.clone(), ComponentSummary::default())).collect())
+    }
+
+    /// Returns a digest that changes with the summary. SDKs store the digest, so its definition must not change.
+    pub(super) fn digest(&self) -> String {
+        let components: BTreeMap<_, _> = self.0.iter().filter(|(name, _)| *name != DENO_SETTINGS_TYPE).collect();
+
+        // Serializing strings and string maps cannot fail.
+        let json = serde_json::to_vec(&components).unwrap_or_default();
+        hex::encode(Sha256::digest(json))
     }
 
     /// Returns the names of the resources that `now` no longer offers.
@@ -255,26 +264,16 @@ fn last_segment(token: &str) -> &str {
     token.rsplit([':', '/']).next().unwrap_or(token)
 }
 
-// The summary is compressed, because it is stored in every program's dependencies and in every provider's state.
 impl Serialize for ApiSummary {
     fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let json = serde_json::to_vec(&self.0).map_err(serde::ser::Error::custom)?;
-
-        let mut encoder = ZlibEncoder::new(Vec::new(), Compression::best());
-        encoder.write_all(&json).map_err(serde::ser::Error::custom)?;
-        let compressed = encoder.finish().map_err(serde::ser::Error::custom)?;
-
-        STANDARD.encode(compressed).serialize(serializer)
+        Compressed(&self.0).serialize(serializer)
     }
 }
 
 impl<'de> Deserialize<'de> for ApiSummary {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
-        let text = String::deserialize(deserializer)?;
-        let compressed = STANDARD.decode(text).map_err(serde::de::Error::custom)?;
-
-        let reader = ZlibDecoder::new(compressed.as_slice()).take(MAX_BYTES);
-        serde_json::from_reader(reader).map(Self).map_err(serde::de::Error::custom)
+        let Compressed(components) = Compressed::deserialize(deserializer)?;
+        Ok(Self(components))
     }
 }
 
@@ -353,7 +352,11 @@ mod tests {
         let summary = |settings| {
             ApiSummary::from_schema(&json!({"types": {"infra:index:ProviderDeno": {"properties": settings}}}))
         };
-        assert!(summary(json!({})).diff(&summary(json!({"added": {"type": "boolean"}}))).is_empty());
+        let before = summary(json!({}));
+        let after = summary(json!({"added": {"type": "boolean"}}));
+
+        assert!(before.diff(&after).is_empty());
+        assert_eq!(before.digest(), after.digest());
     }
 
     #[test]

@@ -10,13 +10,15 @@
 
 mod location;
 mod source;
+mod stale_sdk;
+mod summary_cache;
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
 use std::sync::Arc;
 
 use denobridge_core::call::LogLevel;
-use denobridge_core::hinted::{HintLine, Hinted};
+use denobridge_core::hinted::Hinted;
 use denobridge_core::provider::schema_of;
 use denobridge_core::url::redact_urls;
 use denobridge_core::{Call, Provider};
@@ -32,7 +34,8 @@ use denobridge_scripts::package::sdk::{self, SdkTarget, package_options};
 use denobridge_sdk_gen::{BasePlugin, SdkLanguage};
 
 use self::source::NewPackage;
-use super::api_summary::{ApiChanges, ApiSummary};
+use self::summary_cache::SummaryCache;
+use super::api_summary::ApiSummary;
 use super::embedded::{EmbeddedScripts, differs_from_folder};
 use super::folder::{self, LoadOptions, LoadedPackage, Manifest, ScriptIndex, SkippedFiles};
 use super::load_error::LoadError;
@@ -151,7 +154,8 @@ impl ScriptPackages {
         let served = self.record_and_serve(instance, parameter)?;
 
         let current_api = ApiSummary::from_schema(&served.package.schema.to_value());
-        for warning in stale_sdk_warnings(&metadata, &current_api, &skipped, &command) {
+        let summaries = SummaryCache::from_environment();
+        for warning in stale_sdk::warnings(&metadata, &current_api, &summaries, &skipped, &command) {
             call.log(LogLevel::Warn, LOG_MODULE, &warning);
         }
         Ok(served)
@@ -339,7 +343,10 @@ impl PackageInstance {
         if language.is_some() && package.names != self.generate(&self.options, metadata.target, None)?.names {
             metadata.language = language;
         }
-        metadata.offer = ApiSummary::from_schema(&package.schema.to_value());
+
+        let api = ApiSummary::from_schema(&package.schema.to_value());
+        SummaryCache::from_environment().store(&api);
+        metadata.set_api(&api);
         Ok(())
     }
 
@@ -421,55 +428,4 @@ fn restrict_permissions(call: &Call, package: &mut ScriptPackage, metadata: &Sto
             call.log(LogLevel::Warn, LOG_MODULE, &message.to_string());
         }
     }
-}
-
-/// Describes the differences between the SDK and the scripts that loaded.
-fn stale_sdk_warnings(
-    metadata: &StoredMetadata,
-    current_api: &ApiSummary,
-    skipped: &SkippedFiles,
-    command: &str,
-) -> Vec<String> {
-    let package = &metadata.name;
-
-    let mut warnings = Vec::new();
-    for (file, reason) in skipped {
-        warnings.push(format!("skipping {file} in the package {package}:\n{reason}"));
-    }
-
-    for resource in metadata.offer.missing_resources(current_api) {
-        // A skipped script is broken. Otherwise, the resource may have been removed on purpose.
-        let file = metadata.scripts.defining_file(resource).map_or("its script", String::as_str);
-        let hint = if skipped.contains_key(file) {
-            format!("fix {file}")
-        } else {
-            format!(
-                "restore {file} if any stack still has resources of this type. Otherwise, regenerate the SDK: {command}"
-            )
-        };
-        let message = format!("the resource {resource} of the package {package} is unavailable");
-        warnings.push(Hinted::new(message).or_hint(hint).to_string());
-    }
-
-    // Regenerating the SDK is the wrong advice while scripts are broken or missing.
-    let changes = metadata.offer.diff(current_api);
-    if warnings.is_empty() && !changes.is_empty() {
-        warnings.push(format_changes(package, &changes, command));
-    }
-
-    warnings
-}
-
-/// Formats the changes since SDK generation.
-fn format_changes(name: &str, changes: &ApiChanges, command: &str) -> String {
-    let heading = if changes.breaking.is_empty() {
-        format!("the package {name} has changed since its SDK was generated; the SDK is missing these additions:")
-    } else {
-        format!("the package {name} has breaking changes since its SDK was generated:")
-    };
-
-    let mut lines = vec![heading];
-    lines.extend(changes.breaking.iter().chain(&changes.new).map(|change| format!("  {change}")));
-    lines.push(HintLine(format_args!("regenerate the SDK: {command}")).to_string());
-    lines.join("\n")
 }

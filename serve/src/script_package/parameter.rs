@@ -1,8 +1,13 @@
 //! The JSON parameter stored in a typed package's SDK. It locates the package on any machine and detects changes.
 //!
 //! ```json
-//! {"script":"./infra","denobridge":{"form":1,"name":"infra","version":"1.2.0","asks":{"bucket.ts":["read=/srv"]},"offer":"H4sI…"}}
+//! {"script":"./infra","denobridge":{"form":3,"name":"infra","version":"1.2.0","offer":"eNqr…","digest":"9f2c…","files":"eNpt…"}}
 //! ```
+
+pub(super) mod compressed;
+mod files;
+#[cfg(test)]
+mod tests;
 
 use std::collections::BTreeMap;
 
@@ -11,6 +16,8 @@ use denobridge_scripts::package::sdk::SdkTarget;
 use denobridge_sdk_gen::SdkLanguage;
 use serde::{Deserialize, Serialize};
 
+use self::compressed::Compressed;
+use self::files::StoredFiles;
 use super::api_summary::ApiSummary;
 use super::embedded::EmbeddedScripts;
 use super::folder::ScriptIndex;
@@ -24,6 +31,12 @@ const FORMAT_VERSION: u32 = 1;
 /// Earlier plugins must reject such a parameter. They would ignore the embedded scripts and run any files that happen
 /// to be at the original location.
 const EMBEDDED_FORMAT_VERSION: u32 = 2;
+
+/// The format version of a parameter that has a digest in place of the API's properties, with or without embedded
+/// scripts.
+///
+/// Earlier plugins must reject such a parameter. They would find no permissions in it, and would ignore edition 3.
+const COMPACT_FORMAT_VERSION: u32 = 3;
 
 /// An SDK's reference to a script package.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -50,8 +63,14 @@ pub struct StoredMetadata {
     /// Additional permissions requested with `--request`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub allow: Vec<String>,
-    /// The API summary, used to report changes.
+    /// The API summary, used to report changes. If the parameter has a digest, the summary only names the components.
     pub offer: ApiSummary,
+    /// The digest of the complete API summary.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) digest: Option<String>,
+    /// Replaces `asks` and `scripts` in the compact format. Only set during serialization.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    files: Option<Compressed<StoredFiles>>,
     /// Pins the content of a remote package.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pin: Option<PackagePin>,
@@ -82,8 +101,15 @@ impl StoredMetadata {
     }
 
     pub(super) fn embed(&mut self, scripts: EmbeddedScripts) {
-        self.form = EMBEDDED_FORMAT_VERSION;
+        self.form = self.form.max(EMBEDDED_FORMAT_VERSION);
         self.embedded = Some(scripts);
+    }
+
+    /// Stores the package's API, in a size that does not depend on the number of properties.
+    pub(super) fn set_api(&mut self, api: &ApiSummary) {
+        self.form = COMPACT_FORMAT_VERSION;
+        self.offer = api.outline();
+        self.digest = Some(api.digest());
     }
 
     /// Creates metadata with only a name and version.
@@ -96,6 +122,8 @@ impl StoredMetadata {
             asks: BTreeMap::new(),
             allow: Vec::new(),
             offer: ApiSummary::default(),
+            digest: None,
+            files: None,
             pin: None,
             scripts: ScriptIndex::default(),
             target: SdkTarget::default(),
@@ -135,17 +163,31 @@ impl ScriptParameter {
         // Check the version first, so that a later format gets a clear error instead of a parse failure.
         let parse_error = |error: serde_json::Error| format!("failed to parse JSON: {error}");
         let Envelope { denobridge: FormatHeader { form } } = serde_json::from_slice(parameter).map_err(parse_error)?;
-        if ![FORMAT_VERSION, EMBEDDED_FORMAT_VERSION].contains(&form) {
+        if !(FORMAT_VERSION..=COMPACT_FORMAT_VERSION).contains(&form) {
             return Err(format!("unsupported format version {form}; a later version of the plugin is required"));
         }
 
-        serde_json::from_slice(parameter).map_err(parse_error)
+        let mut stored: Self = serde_json::from_slice(parameter).map_err(parse_error)?;
+
+        let metadata = &mut stored.denobridge;
+        if let Some(Compressed(files)) = metadata.files.take() {
+            (metadata.scripts, metadata.asks) = files.into_parts();
+        }
+        Ok(stored)
     }
 
     /// Serializes the parameter for an SDK.
     #[must_use]
     pub fn write(&self) -> Vec<u8> {
+        let mut stored = self.clone();
+
+        let metadata = &mut stored.denobridge;
+        if metadata.form >= COMPACT_FORMAT_VERSION {
+            let files = StoredFiles::new(std::mem::take(&mut metadata.scripts), std::mem::take(&mut metadata.asks));
+            metadata.files = Some(Compressed(files));
+        }
+
         // Serializing strings and string maps cannot fail.
-        serde_json::to_vec(self).unwrap_or_default()
+        serde_json::to_vec(&stored).unwrap_or_default()
     }
 }

@@ -3,7 +3,7 @@
 # shellcheck source=tests/support/greeter.sh
 . "$SUPPORT/greeter.sh"
 generate() { pulumi package gen-sdk "$PROGRAMS/pulumi-resource-denobridge" --language yaml --out sdks -- "$@"; }
-format() { parameter_of sdks | pick '"format %s" % it["denobridge"]["form"]'; }
+format() { parameter_of sdks | pick '"format %s" % it["denobridge"]["form"] + ", embedded" * ("embedded" in it["denobridge"])'; }
 use_sdk_of() {
   rm -rf sdks
   cp -R "../$1/sdks" .

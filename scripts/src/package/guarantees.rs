@@ -42,7 +42,8 @@ pub(super) fn of_package(package: &ScriptPackage, schema: &ProviderSchema, prefi
     ProviderGuarantees { config: of_object(&schema.provider.block.attributes, &settings, &[]), components }
 }
 
-fn read_properties(schemas: &[&Option<Json>]) -> Vec<Property> {
+/// Reads the properties of several object schemas, which are known to be valid.
+pub(super) fn read_properties(schemas: &[&Option<Json>]) -> Vec<Property> {
     let location = SchemaLocation::new("", "");
     schemas.iter().copied().flatten().flat_map(|schema| read_object(schema, &location).unwrap_or_default()).collect()
 }
@@ -58,7 +59,7 @@ fn of_object(attributes: &[Attribute], inputs: &[Property], outputs: &[Property]
 
         let mut guarantees = match &attribute.ty {
             AttributeType::Nested(nested) => of_object(&nested.attributes, children(input), children(output)),
-            AttributeType::Plain(_) => Guarantees::default(),
+            AttributeType::Plain(_) => input.or(output).map(of_dynamic_value).unwrap_or_default(),
         };
 
         guarantees.is_never_null = match (input, output) {
@@ -77,6 +78,18 @@ fn of_object(attributes: &[Attribute], inputs: &[Property], outputs: &[Property]
 
         (Arc::clone(&attribute.name), guarantees)
     }))
+}
+
+/// Derives the guarantees for the declared fields inside a dynamic value. Such a field has no default in outputs.
+fn of_dynamic_value(property: &Property) -> Guarantees {
+    let fields = property.shape.declared().properties().into_iter().flat_map(|fields| fields.iter());
+
+    Guarantees {
+        is_never_null: property.required && !property.nullable && property.metadata.default.is_none(),
+        fits_in_32_bits: property.metadata.fits_in_32_bits,
+        has_integer_elements: has_integer_elements(&property.shape),
+        fields: fields.map(|field| (Arc::clone(&field.terraform), of_dynamic_value(field))).collect(),
+    }
 }
 
 fn has_integer_elements(shape: &Shape) -> bool {

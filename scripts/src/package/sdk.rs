@@ -1,5 +1,7 @@
 //! Generates the Pulumi package of a script package, including the types that its Terraform schema cannot express.
 
+mod objects;
+
 use denobridge_core::schema::ProviderSchema;
 use denobridge_hosts::pulumi_project::{self, ProjectFile};
 use denobridge_registry::Environment;
@@ -11,8 +13,9 @@ use serde_json::Value as Json;
 
 use super::component::ComponentName;
 use super::folder::Manifest;
+use super::guarantees::read_properties;
 use super::rules::CREATE_FIRST;
-use super::schema::{Property, SchemaLocation, read_object};
+use super::schema::{AttributeRole, Property, SchemaLocation, read_object};
 use super::{ProviderError, ScriptPackage, component_names, edition, guarantees, type_prefix};
 
 /// The schema keyword that opts in to exact element types. Nested properties inherit it.
@@ -128,7 +131,28 @@ pub fn generate_for_language(
         }
     }
 
+    if refinements.edition >= Edition::V3 {
+        add_declared_objects(package, prefix, &mut refinements);
+    }
+
     generate_refined(schema, options, &refinements)
+}
+
+/// Adds the object types that Terraform cannot express.
+fn add_declared_objects(package: &ScriptPackage, prefix: &str, refinements: &mut Refinements) {
+    let input_objects = |schema| objects::of_properties(&read_properties(&[schema]), AttributeRole::Input);
+    refinements.provider_objects = input_objects(&package.config);
+
+    for script in &package.scripts {
+        let description = &script.description;
+        let Ok(name) = ComponentName::new(&script.file, description, prefix) else { continue };
+
+        let components = &mut refinements.component_objects;
+        components.insert((name.kind, name.terraform.clone()), objects::of_script(description));
+        if description.list.is_some() {
+            components.insert((name.to_list_name().kind, name.terraform), input_objects(&description.list));
+        }
+    }
 }
 
 fn schema_collections(schemas: &[&Option<Json>]) -> Vec<Collection> {
@@ -145,7 +169,7 @@ fn find_collections(properties: &[Property], parent: &[String], exact: bool, col
         let path = [parent, &[property.script.to_string()]].concat();
         let exact = exact || property.metadata.exact_types;
 
-        if let Some(nested) = property.shape.properties() {
+        if let Some(nested) = property.shape.declared().properties() {
             find_collections(nested, &path, exact, collections);
         } else if let Some(element) = property.metadata.element.clone() {
             collections.push(Collection { path, element, exact });

@@ -4,13 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use denobridge_core::Call;
 use denobridge_hosts::tool::Tool;
-use denobridge_sdk_gen::generate;
 use serde::{Deserialize, Serialize};
 
 use super::{Manifest, SkippedFiles};
 use crate::generic::{GenericOptions, Runtime};
 use crate::package::provider::names_of_scripts;
-use crate::package::sdk::package_options;
+use crate::package::sdk::{SdkTarget, generate, package_options};
 use crate::package::{PackageScript, ScriptPackage, provider};
 use denobridge_core::provider::schema_of;
 
@@ -152,7 +151,7 @@ impl ScriptValidator<'_> {
         if self.host == Tool::Pulumi {
             let schema = schema_of(self.call, &*provider).await?;
             let options = package_options(&package, &Manifest::default()).map_err(|error| error.to_string())?;
-            generate(&schema, &options).map_err(|error| error.to_string())?;
+            generate(&package, &schema, &options, SdkTarget::Legacy).map_err(|error| error.to_string())?;
         }
         Ok(())
     }

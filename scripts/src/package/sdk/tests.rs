@@ -157,3 +157,85 @@ async fn second_edition_keeps_outputs_optional() {
     assert_eq!(user["required"], json!(["name", "owner", "plan", "zone"]));
     assert_eq!(types[format!("{USER_TOKEN}Owner")]["required"], json!(["login"]));
 }
+
+/// The resource `User` of a package of edition 3, and the package's types.
+async fn third_edition_schema(properties: Json, state: Json, target: SdkTarget) -> (Json, Json) {
+    let props = json!({ "properties": properties, "x-edition": 3 });
+    let description = json!({ "kind": "resource", "props": props, "state": { "properties": state } });
+
+    let schema = script_schema(description, target).await;
+    (schema["resources"][USER_TOKEN].clone(), schema["types"].clone())
+}
+
+/// A list of objects that Terraform cannot express, because `labels` is free-form.
+fn pools() -> Json {
+    let size = json!({ "type": "string", "description": "The machine size." });
+    let properties = json!({ "size": size, "labels": {}, "values": { "type": "boolean" } });
+    array(&json!({ "properties": properties, "required": ["size"] }))
+}
+
+#[tokio::test]
+async fn third_edition_types_dynamic_collections() {
+    let (user, types) = third_edition_schema(json!({ "pools": pools() }), json!({}), SdkTarget::Portable).await;
+    assert_eq!(user["inputProperties"]["pools"], array(&type_ref("Pools")));
+    assert_eq!(user["properties"]["pools"], array(&type_ref("Pools")));
+
+    let properties = json!({
+        "labels": { "$ref": "pulumi.json#/Any" },
+        "size": { "type": "string", "description": "The machine size." },
+        "valuesValue": { "type": "boolean" },
+    });
+    let expected = json!({ "type": "object", "properties": properties, "required": ["size"] });
+    assert_eq!(types[format!("{USER_TOKEN}Pools")], expected);
+}
+
+#[tokio::test]
+async fn third_edition_types_nested_collections() {
+    let map = |values: &Json| json!({ "type": "object", "additionalProperties": values });
+    let zones = map(&array(&json!({ "properties": { "pools": pools() } })));
+    let state = json!({ "layout": { "properties": { "zones": zones } } });
+
+    let (_, types) = third_edition_schema(json!({}), state, SdkTarget::Portable).await;
+    let type_named = |name: &str| &types[format!("{USER_TOKEN}{name}")];
+    assert_eq!(type_named("Layout")["properties"]["zones"], map(&array(&type_ref("LayoutZones"))));
+    assert_eq!(type_named("LayoutZones")["properties"]["pools"], array(&type_ref("LayoutZonesPools")));
+    assert_eq!(type_named("LayoutZonesPools")["required"], json!(["size"]));
+}
+
+#[tokio::test]
+async fn ambiguous_objects_stay_untyped() {
+    let untyped = json!({ "type": "object", "additionalProperties": { "$ref": "pulumi.json#/Any" } });
+    let other_fields = array(&json!({ "properties": { "labels": {} } }));
+    let similar_names = array(&json!({ "properties": { "userName": {}, "username": {} } }));
+
+    for (prop, state) in [(pools(), json!({ "pools": other_fields })), (similar_names, json!({}))] {
+        let (user, _) = third_edition_schema(json!({ "pools": prop }), state, SdkTarget::Portable).await;
+        assert_eq!(user["inputProperties"]["pools"], array(&untyped), "{prop}");
+    }
+}
+
+#[tokio::test]
+async fn earlier_editions_keep_untyped_collections() {
+    let (user, _) = exact_schema(json!({ "properties": { "pools": pools() } }), json!({})).await;
+
+    assert_eq!(user["inputProperties"]["pools"]["items"]["type"], "object");
+}
+
+#[tokio::test]
+async fn third_edition_opens_element_enums() {
+    let string = json!({ "type": "string" });
+    let exact = type_ref("RolesEnum");
+    let open = json!({ "oneOf": [string, exact] });
+
+    for (values, is_exact, input, output) in [
+        (["read", "write"], true, &exact, &string),
+        (["read", "write"], false, &open, &open),
+        (["read", "READ"], false, &string, &string),
+    ] {
+        let roles = json!({ "type": "array", "items": { "enum": values }, EXACT_TYPES: is_exact });
+        let (user, _) = third_edition_schema(json!({ "roles": roles }), json!({}), SdkTarget::Nodejs).await;
+
+        let actual = (&user["inputProperties"]["roles"]["items"], &user["properties"]["roles"]["items"]);
+        assert_eq!(actual, (input, output), "{values:?} exact={is_exact}");
+    }
+}

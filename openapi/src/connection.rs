@@ -41,7 +41,7 @@ pub(crate) enum SchemeKind<'d> {
     },
 }
 
-/// The connections of a package. The first one is the most common.
+/// The connections of a package. The first one is the main one.
 pub(crate) struct Connections<'d> {
     pub all: Vec<Connection<'d>>,
     /// The index of each resource's connection, in the order of the resources.
@@ -53,7 +53,8 @@ pub(crate) struct Connections<'d> {
 }
 
 impl<'d> Connections<'d> {
-    pub(crate) fn new(spec: Spec<'d>, resources: &[Resource<'d>]) -> Self {
+    /// Chooses a connection for each resource. Uses the `preferred` schemes wherever they are accepted.
+    pub(crate) fn new(spec: Spec<'d>, resources: &[Resource<'d>], preferred: &[String]) -> Self {
         let fallback = Vec::from_iter(first_scheme(spec));
         let mut connections =
             Self { all: Vec::new(), indexes: Vec::new(), scopes: HashMap::new(), unsupported: Vec::new() };
@@ -66,7 +67,8 @@ impl<'d> Connections<'d> {
         }
 
         let operations = resources.iter().flat_map(|resource| resource.operations.all());
-        let ranking = most_common_first(operations.flat_map(|operation| alternatives(spec, operation)));
+        let mut ranking = most_common_first(operations.flat_map(|operation| alternatives(spec, operation)));
+        ranking.sort_by_key(|schemes| scheme_names(schemes) != preferred);
         let usual = ranking.first().unwrap_or(&fallback);
 
         let mut chosen = Vec::new();
@@ -84,14 +86,21 @@ impl<'d> Connections<'d> {
             chosen.push(connection);
         }
 
-        // The main server comes first, so that the setting `url` always means the same.
+        // The first connection gets the plain settings, whose meaning must not depend on the number of resources.
         connections.all = most_common_first(chosen.iter().cloned());
-        connections.all.sort_by_key(|connection| connection.server.is_some());
+        connections
+            .all
+            .sort_by_key(|connection| (connection.server.is_some(), scheme_names(&connection.schemes) != preferred));
 
         for connection in &chosen {
             connections.indexes.extend(connections.all.iter().position(|known| known == connection));
         }
         connections
+    }
+
+    /// The names of the main connection's schemes.
+    pub(crate) fn main_schemes(&self) -> Vec<String> {
+        self.all.first().map(|connection| scheme_names(&connection.schemes)).unwrap_or_default()
     }
 
     fn add_scopes(&mut self, document: &'d Document, resource: &Resource<'d>) {
@@ -159,6 +168,10 @@ impl<'d> Scheme<'d> {
     fn is_access_token(&self) -> bool {
         matches!(self.kind, SchemeKind::Bearer | SchemeKind::ClientCredentials { .. })
     }
+}
+
+fn scheme_names(schemes: &[Scheme<'_>]) -> Vec<String> {
+    schemes.iter().map(|scheme| scheme.name.to_owned()).collect()
 }
 
 /// Returns the first supported security scheme, preferring the schemes that the document requires.

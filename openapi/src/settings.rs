@@ -21,6 +21,9 @@ pub struct Settings {
     pub(crate) include: Vec<String>,
     /// Whether `_api.ts` sets `naming: "snake_case"`.
     pub(crate) snake_case: Option<bool>,
+    /// The security schemes that get the plain settings, such as `token`. Edition 2 does not use them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) security: Vec<String>,
     pub(crate) resources: BTreeMap<String, ResourceSettings>,
 }
 

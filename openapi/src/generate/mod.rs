@@ -65,7 +65,11 @@ pub fn generate(
         return Err(Error::NoResources { skipped: if configured.is_empty() { report.details } else { warnings } });
     }
 
-    let connections = Connections::new(spec, resources);
+    let connections = Connections::new(spec, resources, &settings.security);
+    if spec.is_v3() && settings.security.is_empty() {
+        settings.security = connections.main_schemes();
+    }
+
     let package = Package::new(name, spec, &operations, &connections, is_snake_case);
     let examples = Examples::new(resources, edition);
 
@@ -80,6 +84,7 @@ pub fn generate(
 
     let mut warnings = selection.warnings.clone();
     warnings.extend(resources.iter().flat_map(warnings::secrets_in_id));
+    warnings.extend(warnings::unused_security(&settings, &connections));
     warnings.extend(warnings::unsupported_security(&connections));
     warnings.extend(warnings::missing_verify_paths(resources, &operations, &connections, &package));
     warnings.extend(warnings::missing_examples(resources, &examples));

@@ -26,7 +26,7 @@ pub(super) fn describe(
     let selection = Selection::new(spec, &operations, &configured, &mut settings, &[])?;
 
     let is_snake_case = settings.snake_case.unwrap_or_default();
-    let connections = Connections::new(spec, &selection.resources);
+    let connections = Connections::new(spec, &selection.resources, &settings.security);
     let upgraded_package = Package::new(name, spec, &operations, &connections, is_snake_case);
 
     let mut upgraded: BTreeMap<_, _> =

@@ -2,12 +2,12 @@
 
 use std::collections::HashSet;
 
-use crate::SETTINGS_FILE;
 use crate::connection::Connections;
 use crate::note::abbreviate;
 use crate::operation::{Operation, path_key};
 use crate::render::{Examples, Package};
 use crate::resource::Resource;
+use crate::{SETTINGS_FILE, Settings};
 
 /// Warns about each part of the ID that may be a credential.
 pub(super) fn secrets_in_id(resource: &Resource<'_>) -> Vec<String> {
@@ -31,6 +31,16 @@ pub(super) fn secrets_in_id(resource: &Resource<'_>) -> Vec<String> {
         ));
     }
     warnings
+}
+
+pub(super) fn unused_security(settings: &Settings, connections: &Connections<'_>) -> Option<String> {
+    let used = connections.main_schemes();
+    (!settings.security.is_empty() && settings.security != used).then(|| {
+        format!(
+            "no resource accepts the `security` in {SETTINGS_FILE}, so the provider's credentials are for {used:?}; \
+             review the settings, and update that entry"
+        )
+    })
 }
 
 pub(super) fn unsupported_security(connections: &Connections<'_>) -> Option<String> {

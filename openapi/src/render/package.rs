@@ -173,6 +173,12 @@ impl<'d> ApiWriter<'_, 'd> {
             return credential.clone();
         }
 
+        let generic_description = if self.credentials.is_empty() {
+            "An API token.".to_owned()
+        } else {
+            format!("The API token for the security scheme `{}`.", scheme.name)
+        };
+
         let scopes = self.connections.scopes.get(scheme.name);
         let mut fields = Vec::new();
         let mut plain_settings = Vec::new();
@@ -190,7 +196,7 @@ impl<'d> ApiWriter<'_, 'd> {
             }
         };
 
-        let token_description = summary(scheme.description.unwrap_or("An API token."));
+        let token_description = summary(scheme.description.unwrap_or(&generic_description));
         match scheme.kind {
             SchemeKind::Basic => {
                 add("username", "The user name.", SettingKind::Plain);

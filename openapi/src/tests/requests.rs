@@ -173,6 +173,26 @@ async fn follows_security_and_servers_of_operations() {
 }
 
 #[tokio::test]
+async fn token_keeps_its_scheme_as_the_document_grows() {
+    let mut document = named_pets();
+    document["security"] = json!([{ "user": [] }]);
+    document["components"]["securitySchemes"] = json!({
+        "admin": { "type": "apiKey", "in": "header", "name": "X-Admin" },
+        "user": { "type": "apiKey", "in": "header", "name": "X-User" },
+    });
+    let project = Project::from(&document).await;
+
+    let mut admin = operation();
+    admin["security"] = json!([{ "admin": [] }]);
+    for path in ["/locks/{name}", "/rules/{name}"] {
+        document["paths"][path] = json!({ "get": admin, "put": admin, "delete": admin });
+    }
+    project.generate(document).await.unwrap();
+
+    project.assert_contains("_api.ts", &[r#"sensitive.token, header: "X-User""#, "sensitive?.adminToken"]);
+}
+
+#[tokio::test]
 async fn listing_enables_lookup_and_verification() {
     let mut document = named_pets();
     let unlisted = Project::from(&document).await;

@@ -1,6 +1,8 @@
 //! Renames the fields inside a dynamic value for which SDKs declare an object type.
 //!
-//! The provider uses the script's names there. Pulumi's names only differ where SDKs reserve a name, such as `values`.
+//! The provider uses the script's names in inputs, and Terraform's names in outputs. Pulumi's names are the script's,
+//! except where SDKs reserve a name, such as `values`.
+//!
 //! Nothing else changes: an unset field stays absent, and undeclared fields are left for the provider to validate.
 
 use denobridge_sdk_gen::{Field, ObjectNames, Shape};
@@ -12,6 +14,7 @@ use crate::property_value::{Output, PropertyMap, PropertyValue};
 pub(super) enum Spelling {
     Pulumi,
     Script,
+    Terraform,
 }
 
 /// Renames the declared fields of `value` at any depth.
@@ -44,6 +47,7 @@ fn rename_fields(entries: &mut PropertyMap, names: &ObjectNames, spelling: Spell
         let name = match spelling {
             Spelling::Pulumi => &field.pulumi,
             Spelling::Script => &field.script,
+            Spelling::Terraform => &field.terraform,
         };
 
         // If two spellings are set, keep both, so that neither value is lost.
@@ -52,7 +56,7 @@ fn rename_fields(entries: &mut PropertyMap, names: &ObjectNames, spelling: Spell
     }
 }
 
-/// Finds a field by any of its names. State that was migrated from Terraform can have Terraform's names.
+/// Finds a field by any of its names, because an input keeps the spelling of its configuration or import.
 fn find_field<'n>(names: &'n ObjectNames, key: &str) -> Option<&'n Field> {
     names.by_script(key).or_else(|| names.by_pulumi(key)).or_else(|| names.by_terraform(key))
 }
@@ -79,6 +83,10 @@ mod tests {
 
     /// The names of a resource whose dynamic attribute `pools` is declared as a list of objects.
     fn names() -> Arc<ObjectNames> {
+        names_with(scripted("pools", "pools", Type::Dynamic))
+    }
+
+    fn names_with(pools_attribute: Attribute) -> Arc<ObjectNames> {
         let attributes = vec![
             scripted("max_nodes", "maxNodes", Type::Number),
             scripted("values", "values", Type::Dynamic),
@@ -90,7 +98,7 @@ mod tests {
         let resource = (ComponentKind::Resource, "p_r".to_owned());
         refinements.component_objects.insert(resource, [("pools".into(), pools)].into());
 
-        let block = Block { attributes: vec![scripted("pools", "pools", Type::Dynamic)], ..Block::default() };
+        let block = Block { attributes: vec![pools_attribute], ..Block::default() };
         let resources = [("p_r".into(), Schema { version: 0, block })].into();
         let schema = ProviderSchema { resources, ..ProviderSchema::default() };
         let options = PackageOptions { name: "p".to_owned(), version: "1.0.0".to_owned(), ..PackageOptions::default() };
@@ -126,11 +134,15 @@ mod tests {
     }
 
     #[test]
-    fn terraform_names_become_pulumi_names() {
+    fn outputs_keep_terraform_names() {
+        let names =
+            names_with(Attribute { optional: false, computed: true, ..scripted("pools", "pools", Type::Dynamic) });
         let pool = Value::object([("max_nodes", Value::string("3"))]);
         let state = Value::object([("pools", Value::tuple([pool]))]);
 
-        assert_eq!(outputs::root(&state, &names()), with_pool(object([("maxNodes", "3".into())])));
+        let properties = outputs::root(&state, &names);
+        assert_eq!(properties, with_pool(object([("maxNodes", "3".into())])));
+        assert_eq!(inputs::root(&properties, &names, Origin::State).0, state);
     }
 
     #[test]

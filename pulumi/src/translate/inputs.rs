@@ -128,8 +128,10 @@ pub fn field_value(field: &Field, property: Option<&PropertyValue>, origin: Orig
     }
 
     if field.declared.is_some() {
+        let spelling = if field.is_input() { Spelling::Script } else { Spelling::Terraform };
+
         let mut property = property.clone();
-        declared::rename(&mut property, field.sdk_shape(), Spelling::Script);
+        declared::rename(&mut property, field.sdk_shape(), spelling);
         return convert_value(&property, &field.shape, &field.ty, origin);
     }
 

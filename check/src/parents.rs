@@ -6,7 +6,7 @@ use serde_json::Value as Json;
 
 use crate::origin::{Source, SourceKind};
 use crate::problem::Problem;
-use crate::run::{Probe, Session, describe_object};
+use crate::run::{Probe, Session, describe_object, id_of};
 use crate::target::to_json;
 use crate::{Cause, Environment, Event, Hosts, Options, Target, questions};
 
@@ -108,7 +108,10 @@ impl Parents {
         let example = self.resolve(example);
         let examples = parent.validate(&[example], &hosts.main).await?;
 
+        let siblings = self.objects.iter().filter(|(known, ..)| known.type_name == parent.type_name);
         let mut session = Session::new(environment, options, examples);
+        session.own_ids = siblings.map(|(.., state)| id_of(&state.value).to_owned()).collect();
+
         let outcome = session.run(parent, &hosts, &Probe::Parent).await;
         self.leftovers.append(&mut session.leftovers);
         self.retained.append(&mut session.retained);
@@ -125,12 +128,11 @@ impl Parents {
         };
 
         // A second example may return the object of the first one, which must not count as another parent.
-        let object = describe_object(parent, &state);
-        if self.objects.iter().any(|(known, _, state)| describe_object(known, state) == object) {
+        if session.own_ids.iter().any(|id| id == id_of(&state.value)) {
             return Ok(());
         }
 
-        environment.report(Event::Passed(&format!("create parent: {object}")));
+        environment.report(Event::Passed(&format!("create parent: {}", describe_object(parent, &state))));
         self.objects.push((parent.clone(), hosts, state));
         Ok(())
     }

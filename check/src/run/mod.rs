@@ -87,6 +87,8 @@ pub(crate) struct Session<'e> {
     pub leftovers: Vec<String>,
     /// The objects that remain because the resource has no `delete`.
     pub retained: Vec<String>,
+    /// The IDs of the objects that the check created before this session, which do not count as existing objects.
+    pub own_ids: Vec<String>,
     /// The latest object that the check has deleted.
     pub last_deleted: Option<ResourceState>,
     /// A singleton that existed before, and its configuration. It is restored instead of deleted.
@@ -105,6 +107,7 @@ impl<'e> Session<'e> {
             shows_steps: false,
             leftovers: Vec::new(),
             retained: Vec::new(),
+            own_ids: Vec::new(),
             last_deleted: None,
             borrowed: None,
             inventory: Inventory::default(),
@@ -246,7 +249,7 @@ impl Run<'_, '_> {
 }
 
 /// Returns the `id` attribute of a state or an identity, or an empty string if there is none.
-fn id_of(object: &Value) -> &str {
+pub(crate) fn id_of(object: &Value) -> &str {
     object.attribute("id").and_then(Value::as_str).unwrap_or_default()
 }
 

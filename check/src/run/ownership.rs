@@ -169,11 +169,15 @@ impl Run<'_, '_> {
         }
 
         // When probing, a failure is not cached, because the listing may be retried with a fix.
-        let (listing, result) = match self.list(props).await.transpose() {
+        let (mut listing, result) = match self.list(props).await.transpose() {
             Ok(listing) => (listing, Ok(())),
             Err(report) if self.session.options.is_probing => return Err(report),
             Err(report) => (None, Err(report)),
         };
+
+        if let Some(listing) = &mut listing {
+            listing.retain(|id, _| !self.session.own_ids.contains(id));
+        }
 
         self.session.inventory.listings.insert(collection, listing);
         result
@@ -333,7 +337,9 @@ impl Run<'_, '_> {
         let Some(Ok(mut listing)) = self.list(props).await else { return false };
         let Some(initial) = self.initial_listing(props) else { return false };
 
-        let is_own = |id: &str| self.others.iter().any(|state| id_of(&state.value) == id);
+        let is_own = |id: &String| {
+            self.session.own_ids.contains(id) || self.others.iter().any(|state| id_of(&state.value) == id)
+        };
         listing.retain(|id, _| !initial.contains_key(id) && !is_own(id));
 
         for id in listing.keys() {

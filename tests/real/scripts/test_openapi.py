@@ -54,6 +54,9 @@ def test_guide(session):
         assert '"ee0701"' in imported
 
         assert "updated" not in run(generate)
-        assert json.loads((root / "forge/org_label.fixes.json").read_text())["verified"]
+        fixes = json.loads((root / "forge/org.fixes.json").read_text())
+        assert fixes["verified"]
+        assert fixes["keywords"]["visibility"]["default"] == "public"
+        assert "color" in json.loads((root / "forge/org_label.fixes.json").read_text())["untested"]
         for name in ("web", "mobile"):
             gitea.call("DELETE", f"/api/v1/orgs/{name}")

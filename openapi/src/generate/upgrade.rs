@@ -9,7 +9,6 @@ use crate::note::abbreviate;
 use crate::operation::{path_key, read_operations};
 use crate::render::{Package, Zod, request_options};
 use crate::resource::Resource;
-use crate::schema::Variants;
 use crate::{Document, Edition, Error, Settings};
 
 /// Returns a line for each resource that would change, starting with the changes that affect existing objects.
@@ -114,9 +113,12 @@ fn changed_attributes<'r>(
         after.iter().filter(|(key, code)| before.get(key).is_some_and(|old| old != *code || is_unordered(code)));
 
     let own_ids = new.outputs.iter().filter(|output| output.is_id_part);
-    let computed = old.props.iter().filter(|prop| {
-        let is_optional = !prop.field.is_required && prop.field.variants == Variants::All;
-        is_optional && prop.returned.is_some() && after.contains_key(&(Role::Prop, prop.name.as_str()))
+
+    // A value at any depth is reset if it loses `x-computed` or gains a default.
+    let old_zod = Zod { edition: Edition::V2, is_snake_case };
+    let reset = old.props.iter().filter(|prop| {
+        let Some(code) = after.get(&(Role::Prop, prop.name.as_str())) else { return false };
+        old_zod.prop(prop, &[]).contains(r#""x-computed""#) || code.contains(".default(")
     });
 
     [
@@ -124,7 +126,7 @@ fn changed_attributes<'r>(
         ("adds", added.map(|(_, name)| *name).collect()),
         ("changes the schema of", retyped.map(|((_, name), _)| *name).collect()),
         ("always has", own_ids.map(|output| output.name.as_str()).collect()),
-        ("resets when unset:", computed.map(|prop| prop.name.as_str()).collect()),
+        ("resets when unset:", reset.map(|prop| prop.name.as_str()).collect()),
     ]
 }
 

@@ -131,7 +131,7 @@ impl<'d> Operation<'d> {
         self.has_response("201")
     }
 
-    pub(crate) fn has_response(&self, status: &str) -> bool {
+    fn has_response(&self, status: &str) -> bool {
         self.source["responses"].get(status).is_some()
     }
 

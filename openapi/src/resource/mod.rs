@@ -157,16 +157,11 @@ impl<'d> Resource<'d> {
     }
 
     /// Whether the object is a singleton that exists as long as its parent does, so that a create has to take it over.
+    ///
+    /// This is only certain without a DELETE. Taking over any other object would let a destroy delete it.
     pub(crate) fn always_exists(&self) -> bool {
-        let Operations { create, read, delete, .. } = self.operations;
-        if self.operations.has_own_id() || self.reading != Reading::Object {
-            return false;
-        }
-
-        // The DELETE of such an object only resets it, so the document knows neither its creation nor its absence.
-        let is_only_reset =
-            create.method == "PUT" && !create.returns_created() && read.is_some_and(|read| !read.has_response("404"));
-        delete.is_none() || (self.edition == Edition::V3 && is_only_reset)
+        let is_singleton = !self.operations.has_own_id() && self.reading == Reading::Object;
+        is_singleton && self.operations.delete.is_none()
     }
 
     /// Whether a data source can return the object.

@@ -97,6 +97,7 @@ async fn finds_singletons_but_not_collections() {
     let paths = &mut document["paths"];
     paths["/pets/{id}/settings"] = json!({ "get": operation(), "put": operation(), "delete": {} });
     paths["/pets/{id}/collar"] = json!({ "get": operation(), "post": operation(), "delete": {} });
+    paths["/pets/{id}/profile"] = json!({ "get": operation(), "put": operation() });
     paths["/config"] = json!({ "get": operation(), "patch": operation() });
     paths["/pets"]["delete"] = json!({});
     paths["/pets/{id}/toys"] = json!({ "get": {}, "put": {}, "delete": {} });
@@ -104,14 +105,19 @@ async fn finds_singletons_but_not_collections() {
     paths["/staff/{id}"] = json!({ "put": operation(), "delete": {} });
 
     let project = Project::new();
-    project.write(SETTINGS_FILE, json!({ "resources": { "config": { "path": "/config", "delete": false } } }));
+    let resources = json!({
+        "config": { "path": "/config", "delete": false },
+        "pet_profile": { "path": "/pets/{id}/profile", "delete": false },
+    });
+    project.write(SETTINGS_FILE, json!({ "resources": resources }));
     project.generate(&document).await.unwrap();
-    project.assert_contains("pet_setting.ts", &["overwrite: true"]);
+    project.assert_contains("pet_profile.ts", &["overwrite: true"]);
+    project.assert_lacks("pet_setting.ts", &["overwrite"]);
     project.assert_lacks("pet_collar.ts", &["overwrite"]);
     project.assert_contains("config.ts", &[r#"create: "PATCH /config""#, "delete: false"]);
 
     let generated = project.prepare(document).await.unwrap();
-    assert_eq!(generated.resources, ["config", "pet", "pet_collar", "pet_setting"]);
+    assert_eq!(generated.resources, ["config", "pet", "pet_collar", "pet_profile", "pet_setting"]);
     assert_has_lines(&generated.summary, &["without a resource: /pets, /pets/{id}/toys, /session, /staff/{id}"]);
 }
 

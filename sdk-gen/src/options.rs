@@ -80,6 +80,9 @@ pub struct Refinements {
     /// The object types of each component that Terraform cannot express, by kind and Terraform type name.
     #[doc(hidden)]
     pub component_objects: BTreeMap<(ComponentKind, String), DeclaredObjects>,
+    /// The format of each resource's import ID, by Terraform type name and quoted for a POSIX shell.
+    #[doc(hidden)]
+    pub import_ids: BTreeMap<String, String>,
 }
 
 /// A version of the rules for the types in generated SDKs. Programs may need changes when a package changes its edition.

@@ -4,6 +4,7 @@ mod objects;
 
 use denobridge_core::schema::ProviderSchema;
 use denobridge_hosts::pulumi_project::{self, ProjectFile};
+use denobridge_process::shell::Shell;
 use denobridge_registry::Environment;
 use denobridge_sdk_gen::{
     Collection, Edition, ElementStyle, Package, PackageOptions, Refinements, SchemaError, SdkLanguage, generate_refined,
@@ -12,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::component::ComponentName;
+use super::facts::Facts;
 use super::folder::Manifest;
 use super::guarantees::read_properties;
 use super::rules::CREATE_FIRST;
@@ -124,6 +126,12 @@ pub fn generate_for_language(
 
         if description.props.as_ref().is_some_and(|props| props[CREATE_FIRST] == true) {
             refinements.create_first.insert(name.terraform.clone());
+        }
+        if refinements.edition >= Edition::V3
+            && Facts::lifecycle(description).unwrap_or_default().reads
+            && let Some(format) = Facts::of(description).import_id
+        {
+            refinements.import_ids.insert(name.terraform.clone(), Shell::Posix.quote_word(&format));
         }
         if description.list.is_some() {
             let list_inputs = schema_collections(&[&description.list]);

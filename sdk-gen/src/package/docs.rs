@@ -62,6 +62,13 @@ pub(crate) fn description_text(description: &Description) -> String {
     description.text.trim_end().to_owned()
 }
 
+/// Appends the command that imports a resource to its description.
+pub(super) fn with_import_section(description: &str, token: &str, quoted_id: &str) -> String {
+    let section = format!("## Import\n\n```sh\npulumi import {token} example {quoted_id}\n```");
+
+    if description.is_empty() { section } else { format!("{description}\n\n{section}") }
+}
+
 /// The message of a deprecation. An empty message would mean "not deprecated" to Pulumi.
 pub(crate) fn deprecation_message(message: Option<&str>) -> Option<String> {
     match message? {

@@ -165,6 +165,10 @@ fn add_components(
             let precision = Precision::of_component(refinements, &names);
             if kind.is_resource() {
                 let mut resource = resource_spec(&name, &names, component, precision, types)?;
+                if let Some(id) = refinements.import_ids.get(&**type_name) {
+                    resource.description = docs::with_import_section(&resource.description, &token, id);
+                }
+
                 // Alias a resource that was renamed for this language to the token that other languages use.
                 if name != usual_name {
                     resource.aliases.push(spec::AliasSpec { token: native::token(&options.name, &usual_name) });

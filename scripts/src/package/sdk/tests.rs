@@ -239,3 +239,22 @@ async fn third_edition_opens_element_enums() {
         assert_eq!(actual, (input, output), "{values:?} exact={is_exact}");
     }
 }
+
+#[tokio::test]
+async fn third_edition_documents_imports() {
+    let section = "\n\n## Import\n\n```sh\npulumi import infra:index:User example '{team}/{id}'\n```";
+
+    for (edition, component, has_section) in [
+        (3, json!({ "importId": "{team}/{id}" }), true),
+        (3, json!({ "importId": "{team}/{id}", "missingMethods": ["read"] }), false),
+        (3, json!({}), false),
+        (2, json!({ "importId": "{team}/{id}" }), false),
+    ] {
+        let props = json!({ "properties": {}, "x-edition": edition, "x-component": component });
+        let schema = pulumi_schema(props, SdkTarget::Portable).await;
+
+        let description = schema["resources"][USER_TOKEN]["description"].as_str().unwrap_or_default();
+        assert_eq!(description.contains("## Import"), has_section, "{description}");
+        assert_eq!(description.ends_with(section), has_section, "{description}");
+    }
+}

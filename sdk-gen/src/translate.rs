@@ -257,7 +257,6 @@ mod tests {
             kept_empty: false,
             is_id: false,
             annotations: None,
-            declared: None,
         }
     }
 

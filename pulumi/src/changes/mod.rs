@@ -36,7 +36,7 @@ pub(crate) fn detailed_diff(
     plan: &ResourcePlan,
     edit: &ResourceEdit<'_>,
 ) -> DetailedDiff {
-    let mut entries: Vec<_> = fields.fields().flat_map(|field| diff_property(field, plan, edit)).collect();
+    let mut entries: Vec<_> = fields.fields().flat_map(|field| diff_property(fields, field, plan, edit)).collect();
     let is_ignored = |path: &PropertyPath| edit.ignored.iter().any(|ignored| ignored.contains(path));
     let causes: Vec<_> =
         plan.requires_replace.iter().map(|path| fields.to_pulumi(path)).filter(|path| !is_ignored(path)).collect();
@@ -82,7 +82,7 @@ pub(crate) fn detailed_diff(
 }
 
 /// Returns the differences in one top-level property.
-fn diff_property(field: &Field, plan: &ResourcePlan, edit: &ResourceEdit<'_>) -> Vec<DiffEntry> {
+fn diff_property(fields: &ObjectNames, field: &Field, plan: &ResourcePlan, edit: &ResourceEdit<'_>) -> Vec<DiffEntry> {
     let path: PropertyPath = [PropertyStep::Name(Arc::clone(&field.pulumi))].into_iter().collect();
     if edit.ignored.iter().any(|ignored| ignored.contains(&path)) {
         return Vec::new();
@@ -102,7 +102,7 @@ fn diff_property(field: &Field, plan: &ResourcePlan, edit: &ResourceEdit<'_>) ->
         return whole(ChangeKind::between(old_input.is_some(), input.is_some()), DiffCause::Program);
     }
 
-    let output = |state| outputs::field_property(field, state).map(|value| value.without_secrets());
+    let output = |state| outputs::property_in(fields, field, state).map(|value| value.without_secrets());
     let before = output(&plan.prior.value);
     let after = output(&plan.planned);
 

@@ -33,7 +33,7 @@ pub(crate) fn refreshed_inputs(old: &PropertyMap, prior: &Value, actual: &Value,
             None => after.clone(),
         };
         let state = actual.clone().with_attribute(Arc::clone(&field.terraform), marked);
-        let changed = outputs::field_property(field, &state)?;
+        let changed = outputs::property_in(names, field, &state)?;
         Some(merge_input(input, changed, &field.shape))
     };
 
@@ -74,15 +74,15 @@ fn merge_input(input: &PropertyValue, actual: PropertyValue, shape: &Shape) -> P
 
 /// Returns the configurable attributes that have a value.
 pub(crate) fn derived_inputs(value: &Value, names: &ObjectNames) -> PropertyMap {
-    names.fields().filter_map(|field| Some((field.pulumi.to_string(), derived_input(field, value)?))).collect()
+    names.fields().filter_map(|field| Some((field.pulumi.to_string(), derived_input(names, field, value)?))).collect()
 }
 
-fn derived_input(field: &Field, object: &Value) -> Option<PropertyValue> {
+fn derived_input(names: &ObjectNames, field: &Field, object: &Value) -> Option<PropertyValue> {
     if !field.is_input() {
         return None;
     }
 
-    let property = outputs::field_property(field, object)?;
+    let property = outputs::property_in(names, field, object)?;
     let property = configurable_parts(property, &field.shape);
 
     // A group block exists even when all its attributes are unset.

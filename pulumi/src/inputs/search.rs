@@ -250,8 +250,8 @@ pub(crate) async fn try_inputs(
     let mut recomputed = Vec::new();
     if plan.action != Action::NoOp {
         for field in request.fields().fields().filter(|field| field.is_input()) {
-            let before = outputs::field_property(field, &prior.value);
-            let after = outputs::field_property(field, &plan.planned);
+            let before = outputs::property_in(request.fields(), field, &prior.value);
+            let after = outputs::property_in(request.fields(), field, &plan.planned);
             let count = count_changes(before.as_ref(), after.as_ref(), &field.shape);
             changes.extend(std::iter::repeat_n(field.pulumi.to_string(), count));
             if before != after {

@@ -198,7 +198,7 @@ impl EngineRequest {
 
             // Non-string settings may arrive as JSON text. Keep undeclared names for the conversion below to report.
             let decoded = match self.fields().by_pulumi(name) {
-                Some(field) => decode_typed_setting(value, field.sdk_shape()),
+                Some(field) => decode_typed_setting(value, self.fields().sdk_shape(field)),
                 None => Ok(value.clone()),
             };
             match decoded {

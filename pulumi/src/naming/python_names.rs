@@ -38,7 +38,7 @@ pub(crate) fn translate_object(entries: &mut PropertyMap, names: &ObjectNames) {
     for key in entries.keys().cloned().collect::<Vec<_>>() {
         let Some(field) = names.by_pulumi(&key).or_else(|| find_by_python_name(names, &key)) else { continue };
         let Some(mut value) = entries.remove(&key) else { continue };
-        translate(&mut value, field.sdk_shape());
+        translate(&mut value, names.sdk_shape(field));
 
         // If both spellings are set, both stay, and validation rejects the Python one.
         let key = if entries.contains_key(&*field.pulumi) { key } else { field.pulumi.to_string() };

@@ -116,8 +116,8 @@ impl EngineRequest {
     /// Returns the configurable attributes whose stored value a refresh contradicts.
     pub(crate) fn outdated_inputs(&self, stored: &PriorState, current: &PriorState) -> impl Iterator<Item = &Field> {
         self.fields().fields().filter(move |field| {
-            let stored = outputs::field_property(field, &stored.value);
-            let actual = outputs::field_property(field, &current.value);
+            let stored = outputs::property_in(self.fields(), field, &stored.value);
+            let actual = outputs::property_in(self.fields(), field, &current.value);
             field.is_input() && !state_matches_input(actual.as_ref(), stored.as_ref(), &field.shape)
         })
     }

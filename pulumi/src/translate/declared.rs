@@ -42,7 +42,7 @@ fn rename_fields(entries: &mut PropertyMap, names: &ObjectNames, spelling: Spell
     for key in entries.keys().cloned().collect::<Vec<_>>() {
         let Some(field) = find_field(names, &key) else { continue };
         let Some(mut value) = entries.remove(&key) else { continue };
-        rename(&mut value, field.sdk_shape(), spelling);
+        rename(&mut value, names.sdk_shape(field), spelling);
 
         let name = match spelling {
             Spelling::Pulumi => &field.pulumi,

@@ -33,7 +33,7 @@ pub fn root(properties: &PropertyMap, names: &ObjectNames, origin: Origin) -> (V
             _ => find_property(properties, names, field),
         };
 
-        let value = field_value(field, property, origin).unwrap_or_else(|error| {
+        let value = value_in(names, field, property, origin).unwrap_or_else(|error| {
             errors.push(error.prepend_key(&field.pulumi));
             unset_value(field)
         });
@@ -111,6 +111,24 @@ fn check_settable(name: &str, value: &PropertyValue, names: &ObjectNames) -> Opt
     }
 }
 
+/// Like [`field_value`], but also renames the contents of a dynamic field for which `names` declares a type.
+pub(crate) fn value_in(
+    names: &ObjectNames,
+    field: &Field,
+    property: Option<&PropertyValue>,
+    origin: Origin,
+) -> Result<Value, TranslateError> {
+    let (Some(declared), Some(property)) = (names.declared_type(field), property) else {
+        return field_value(field, property, origin);
+    };
+
+    let spelling = if field.is_input() { Spelling::Script } else { Spelling::Terraform };
+    let mut property = property.clone();
+    declared::rename(&mut property, &declared.shape, spelling);
+
+    field_value(field, Some(&property), origin)
+}
+
 /// Converts one property to the value of its attribute or block.
 ///
 /// # Errors
@@ -125,14 +143,6 @@ pub fn field_value(field: &Field, property: Option<&PropertyValue>, origin: Orig
         let element_type = field.ty.element().cloned().unwrap_or(Type::Dynamic);
         let value = convert_value(property, element, &element_type, origin)?;
         return build_collection(&field.shape, &field.ty, vec![value]);
-    }
-
-    if field.declared.is_some() {
-        let spelling = if field.is_input() { Spelling::Script } else { Spelling::Terraform };
-
-        let mut property = property.clone();
-        declared::rename(&mut property, field.sdk_shape(), spelling);
-        return convert_value(&property, &field.shape, &field.ty, origin);
     }
 
     convert_value(property, &field.shape, &field.ty, origin)
@@ -362,7 +372,7 @@ fn convert_object(value: &PropertyValue, names: &ObjectNames, origin: Origin) ->
     let mut attributes = Vec::new();
     for field in names.fields() {
         let property = find_property(entries, names, field);
-        let value = field_value(field, property, origin).map_err(|error| error.prepend_key(&field.pulumi))?;
+        let value = value_in(names, field, property, origin).map_err(|error| error.prepend_key(&field.pulumi))?;
         attributes.push((Arc::clone(&field.terraform), value));
     }
 

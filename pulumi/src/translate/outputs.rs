@@ -10,7 +10,7 @@ use crate::property_value::{PropertyMap, PropertyValue};
 /// store them. Bridged packages keep empty blocks. Sensitive attributes and marked values become secrets in place.
 #[must_use]
 pub fn root(value: &Value, names: &ObjectNames) -> PropertyMap {
-    names.fields().filter_map(|field| Some((field.pulumi.to_string(), field_property(field, value)?))).collect()
+    names.fields().filter_map(|field| Some((field.pulumi.to_string(), property_in(names, field, value)?))).collect()
 }
 
 /// Marks each top-level property as secret if it contains a secret.
@@ -28,6 +28,16 @@ pub fn for_programs(mut outputs: PropertyMap) -> PropertyMap {
     outputs
 }
 
+/// Like [`field_property`], but also renames the contents of a dynamic field for which `names` declares a type.
+pub(crate) fn property_in(names: &ObjectNames, field: &Field, object: &Value) -> Option<PropertyValue> {
+    let mut property = field_property(field, object)?;
+    if let Some(declared) = names.declared_type(field) {
+        declared::rename(&mut property, &declared.shape, Spelling::Pulumi);
+    }
+
+    Some(property)
+}
+
 /// Converts one field of an object. Returns `None` if the property is omitted.
 #[must_use]
 pub fn field_property(field: &Field, object: &Value) -> Option<PropertyValue> {
@@ -43,17 +53,13 @@ pub fn field_property(field: &Field, object: &Value) -> Option<PropertyValue> {
     }
 
     // Pulumi represents a flattened collection as its single element.
-    let mut property = if field.flattened && value.is_known() {
+    let property = if field.flattened && value.is_known() {
         let shape = field.shape.element().unwrap_or(&Shape::Dynamic);
         let element = value.as_elements()?.first()?;
         convert_value(element, shape).into_secret_if(!value.marks().is_empty())
     } else {
         convert_value(value, &field.shape)
     };
-
-    if field.declared.is_some() {
-        declared::rename(&mut property, field.sdk_shape(), Spelling::Pulumi);
-    }
     Some(property.into_secret_if(field.sensitive))
 }
 

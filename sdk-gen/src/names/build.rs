@@ -99,7 +99,7 @@ pub(crate) fn build_function(
         kind,
         token,
         type_name: Arc::clone(name),
-        fields: build_table(fields, &location)?,
+        fields: Arc::new(build_table(fields, &location)?),
         own: pulumi_only_inputs(kind),
         parameters,
         returns,
@@ -205,44 +205,54 @@ fn block_table(
     objects: &DeclaredObjects,
     location: &SchemaLocation,
 ) -> Result<Arc<ObjectNames>, SchemaError> {
-    let mut fields = attribute_fields(&block.attributes, objects, location)?;
-    for nested in &block.blocks {
-        fields.push(nested_block_field(nested, location)?);
-    }
-    build_table(fields, location)
+    object_table(&block.attributes, &block.blocks, objects, location)
 }
 
-fn attribute_fields(
+fn object_table(
     attributes: &[Attribute],
+    blocks: &[NestedBlock],
     objects: &DeclaredObjects,
     location: &SchemaLocation,
-) -> Result<Vec<Field>, SchemaError> {
-    attributes.iter().map(|item| attribute_field(item, objects, location)).collect()
+) -> Result<Arc<ObjectNames>, SchemaError> {
+    let mut fields = Vec::new();
+    let mut declared_types = BTreeMap::new();
+
+    for attribute in attributes {
+        let script_name = attribute.annotations.as_ref().and_then(|annotations| annotations.script_name.as_ref());
+        let declared_object = script_name.and_then(|name| objects.get(name));
+        let field = attribute_field(attribute, declared_object, location)?;
+
+        // A dynamic value stays untyped if Pulumi cannot name its fields, as when two of them differ only in case.
+        if field.shape == Shape::Dynamic
+            && let Some(object) = declared_object
+            && let Ok(declared) = declared_type(object, &location.child(&attribute.name)?)
+        {
+            declared_types.insert(Arc::clone(&field.terraform), declared);
+        }
+        fields.push(field);
+    }
+
+    for nested in blocks {
+        fields.push(nested_block_field(nested, location)?);
+    }
+
+    let table = build_table(fields, location)?;
+    Ok(Arc::new(table.with_declared_types(declared_types)))
 }
 
 fn attribute_field(
     attribute: &Attribute,
-    objects: &DeclaredObjects,
+    declared_object: Option<&DeclaredObject>,
     location: &SchemaLocation,
 ) -> Result<Field, SchemaError> {
-    let script_name = attribute.annotations.as_ref().and_then(|annotations| annotations.script_name.as_ref());
-    let declared_object = script_name.and_then(|name| objects.get(name));
-
     let child_location = location.child(&attribute.name)?;
     let (shape, source) = match &attribute.ty {
         AttributeType::Plain(ty) => (build_shape(ty, &child_location)?, FieldSource::Attribute),
         AttributeType::Nested(nested) => {
             let objects = declared_object.map_or(&NO_OBJECTS, |object| &object.nested);
-            let fields = attribute_fields(&nested.attributes, objects, &child_location)?;
-            let object = Shape::Object(build_table(fields, &child_location)?);
+            let object = Shape::Object(object_table(&nested.attributes, &[], objects, &child_location)?);
             (apply_nesting(nested.nesting, object), FieldSource::NestedAttribute(nested.nesting))
         }
-    };
-
-    // A dynamic value stays untyped if Pulumi cannot name its fields, as when two of them differ only in case.
-    let declared = match declared_object {
-        Some(object) if shape == Shape::Dynamic => declared_type(object, &child_location).ok(),
-        _ => None,
     };
 
     // A resource's `id` is its Pulumi ID if it is a string that only the provider sets. Pulumi IDs cannot be secret.
@@ -267,20 +277,19 @@ fn attribute_field(
         write_only: attribute.write_only,
         is_id,
         annotations: attribute.annotations.clone(),
-        declared,
         ..names
     })
 }
 
-fn declared_type(object: &DeclaredObject, location: &SchemaLocation) -> Result<Arc<DeclaredType>, SchemaError> {
-    let fields = attribute_fields(&object.attributes, &object.nested, location)?;
+fn declared_type(object: &DeclaredObject, location: &SchemaLocation) -> Result<DeclaredType, SchemaError> {
+    let fields = object_table(&object.attributes, &[], &object.nested, location)?;
 
-    let mut shape = Shape::Object(build_table(fields, location)?);
+    let mut shape = Shape::Object(fields);
     for nesting in object.collections.iter().rev() {
         shape = apply_nesting(*nesting, shape);
     }
 
-    Ok(Arc::new(DeclaredType { shape, attributes: object.attributes.clone() }))
+    Ok(DeclaredType { shape, attributes: object.attributes.clone() })
 }
 
 fn nested_block_field(nested: &NestedBlock, location: &SchemaLocation) -> Result<Field, SchemaError> {
@@ -319,7 +328,7 @@ fn build_shape(ty: &Type, location: &SchemaLocation) -> Result<Shape, SchemaErro
                 let optional = object.optional.contains(name);
                 fields.push(Field { required: !optional, optional, ..field });
             }
-            Shape::Object(build_table(fields, location)?)
+            Shape::Object(Arc::new(build_table(fields, location)?))
         }
         Type::Tuple(elements) => {
             let mut shapes = Vec::new();
@@ -383,7 +392,7 @@ fn named_field(
 }
 
 /// Sorts fields into a table and rejects duplicate names.
-fn build_table(mut fields: Vec<Field>, location: &SchemaLocation) -> Result<Arc<ObjectNames>, SchemaError> {
+fn build_table(mut fields: Vec<Field>, location: &SchemaLocation) -> Result<ObjectNames, SchemaError> {
     fields.sort_by(|left, right| left.terraform.cmp(&right.terraform));
     ensure_unique(fields.iter(), "Terraform", location, |field| field.terraform.to_string())?;
 
@@ -409,7 +418,7 @@ fn build_table(mut fields: Vec<Field>, location: &SchemaLocation) -> Result<Arc<
     }
     property_names::accept_other_languages(&fields, location.level, &mut renames);
 
-    Ok(Arc::new(ObjectNames::new(fields).with_renames(renames)))
+    Ok(ObjectNames::new(fields).with_renames(renames))
 }
 
 fn ensure_unique<'f>(

@@ -82,6 +82,8 @@ pub struct ObjectNames {
     by_script: Vec<usize>,
     /// The Pulumi names that the `identifiers` repair assigned, keyed by the names that they replace.
     renamed: BTreeMap<Arc<str>, Arc<str>>,
+    /// The types that SDKs declare for dynamic fields, by Terraform name.
+    declared: BTreeMap<Arc<str>, DeclaredType>,
 }
 
 /// An attribute or nested block, with the names and metadata needed to translate its value.
@@ -117,9 +119,6 @@ pub struct Field {
     pub is_id: bool,
     /// Additional schema metadata.
     pub annotations: Option<Arc<Annotations>>,
-    /// The type that SDKs declare, if the field is only dynamic because Terraform cannot express that type.
-    #[doc(hidden)]
-    pub declared: Option<Arc<DeclaredType>>,
 }
 
 /// Which part of a schema a field comes from.
@@ -171,11 +170,32 @@ impl ObjectNames {
         let by_pulumi = index_by(|field| &field.pulumi);
         let by_script = index_by(|field| &field.script);
 
-        Self { fields, by_pulumi, by_script, renamed: BTreeMap::new() }
+        Self { fields, by_pulumi, by_script, renamed: BTreeMap::new(), declared: BTreeMap::new() }
     }
 
     pub(crate) fn with_renames(self, renamed: BTreeMap<Arc<str>, Arc<str>>) -> Self {
         Self { renamed, ..self }
+    }
+
+    fn with_declared_types(self, declared: BTreeMap<Arc<str>, DeclaredType>) -> Self {
+        Self { declared, ..self }
+    }
+
+    /// Returns the type that SDKs declare, if the field is only dynamic because Terraform cannot express that type.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn declared_type(&self, field: &Field) -> Option<&DeclaredType> {
+        self.declared.get(&field.terraform)
+    }
+
+    /// Returns the structure of the field's value as SDKs declare it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn sdk_shape<'n>(&'n self, field: &'n Field) -> &'n Shape {
+        match self.declared_type(field) {
+            Some(declared) => &declared.shape,
+            None => &field.shape,
+        }
     }
 
     /// Returns the field's previous Pulumi name if the `identifiers` repair renamed it. State and inputs may still use
@@ -253,17 +273,6 @@ impl Field {
             kept_empty: false,
             is_id: false,
             annotations: None,
-            declared: None,
-        }
-    }
-
-    /// Returns the structure of the value as SDKs declare it.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn sdk_shape(&self) -> &Shape {
-        match &self.declared {
-            Some(declared) => &declared.shape,
-            None => &self.shape,
         }
     }
 

@@ -148,10 +148,11 @@ fn pulumi_path<'n>(fields: &'n ObjectNames, script_path: &[String]) -> Option<Ve
     let mut path = Vec::new();
 
     for name in script_path {
-        let field = fields?.by_script(name)?;
+        let names = fields?;
+        let field = names.by_script(name)?;
         path.push(&*field.pulumi);
 
-        let mut shape = field.sdk_shape();
+        let mut shape = names.sdk_shape(field);
         while let Some(element) = shape.element() {
             shape = element;
         }

@@ -67,15 +67,21 @@ impl<'p> TypeWriter<'p> {
 
         let mut properties = Properties::new();
         for field in fields.properties() {
-            let property = self.property_spec(field, &parent)?;
+            let property = self.property_spec(fields, field, &parent)?;
             properties.insert(field.pulumi.to_string(), property);
         }
         Ok(properties)
     }
 
-    fn property_spec(&mut self, field: &Field, parent: &TypeLocation<'_>) -> Result<PropertySpec, SchemaError> {
+    fn property_spec(
+        &mut self,
+        names: &ObjectNames,
+        field: &Field,
+        parent: &TypeLocation<'_>,
+    ) -> Result<PropertySpec, SchemaError> {
         let entry = parent.docs.find(&field.terraform);
-        let nested_docs = match &field.declared {
+        let declared = names.declared_type(field);
+        let nested_docs = match declared {
             Some(declared) => DocSource::Attributes(&declared.attributes),
             None => entry.inside,
         };
@@ -89,8 +95,12 @@ impl<'p> TypeWriter<'p> {
             precision: parent.precision.field(field),
         };
 
+        let mut ty = match declared {
+            Some(declared) => self.shape_type(&declared.shape, &location)?,
+            None => self.field_type(field, &location)?,
+        };
+
         // Pulumi's `integer` has 32 bits in Java and .NET, so wider integers fall back to `number`.
-        let mut ty = self.field_type(field, &location)?;
         let is_wide = location.precision.is_wide() && ty.is_integer_or_collection();
         if is_wide {
             ty = self.shape_type(&field.shape, &location)?;
@@ -109,10 +119,6 @@ impl<'p> TypeWriter<'p> {
     }
 
     fn field_type(&mut self, field: &Field, location: &TypeLocation<'_>) -> Result<TypeSpec, SchemaError> {
-        if let Some(declared) = &field.declared {
-            return self.shape_type(&declared.shape, location);
-        }
-
         if let Some(annotations) = &field.annotations {
             if !annotations.union_of.is_empty() {
                 return Ok(TypeSpec::one_of(annotations.union_of.iter().map(verbatim_type)));
@@ -170,7 +176,7 @@ impl<'p> TypeWriter<'p> {
                 continue;
             }
 
-            properties.insert(field.pulumi.to_string(), self.property_spec(field, &field_location)?);
+            properties.insert(field.pulumi.to_string(), self.property_spec(names, field, &field_location)?);
             if field.required {
                 required_inputs.push(field.pulumi.to_string());
             }

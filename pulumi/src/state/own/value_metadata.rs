@@ -36,7 +36,7 @@ impl ValueMetadata {
             let metadata = if is_secret { &mut sensitive } else { &mut plaintext };
 
             // Only store a type that reading the property back would not reproduce.
-            if field.ty.has_dynamic() && inferred_type(field, value).is_none_or(|ty| ty != attribute.ty()) {
+            if field.ty.has_dynamic() && inferred_type(names, field, value).is_none_or(|ty| ty != attribute.ty()) {
                 metadata.types.insert(Arc::clone(&field.terraform), attribute.ty());
             }
 
@@ -160,9 +160,9 @@ fn record_entries<'r>(record: &'r Map<String, Json>, name: &str) -> Result<Vec<(
 }
 
 /// Returns the type inferred from the property alone.
-fn inferred_type(field: &Field, object: &Value) -> Option<Type> {
-    let property = outputs::field_property(field, object);
-    inputs::field_value(field, property.as_ref(), inputs::Origin::State).ok().map(|value| value.ty())
+fn inferred_type(names: &ObjectNames, field: &Field, object: &Value) -> Option<Type> {
+    let property = outputs::property_in(names, field, object);
+    inputs::value_in(names, field, property.as_ref(), inputs::Origin::State).ok().map(|value| value.ty())
 }
 
 fn collect_numbers(value: &Value, pointer: &mut String, numbers: &mut BTreeMap<String, Number>) {

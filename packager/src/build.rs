@@ -8,7 +8,7 @@ use denobridge_process::files::without_dots;
 use denobridge_release::{Content, Entry, Packager, Target, require_empty};
 use denobridge_scripts::package::pages;
 use denobridge_serve::script_package::staging::{self, StagingDir};
-use denobridge_serve::script_package::{self, Collector, CollectorOptions, Release, ScriptPackage, folder};
+use denobridge_serve::script_package::{Collector, CollectorOptions, Release, ScriptPackage, folder};
 
 use crate::error::{BuildError, failed_to};
 use crate::executables::{ExecutableOptions, verify_executables};

@@ -119,9 +119,12 @@ impl<'d> Catalog<'d> {
                 operations.read = get;
             }
 
-            // Requests to the path concern all members, and not this one.
-            if !operations.has_own_id() && delete.is_some_and(|delete| self.take_same_body(create, delete)) {
-                operations = Operations { read: None, update: None, is_named_by_body: true, ..operations };
+            if let Some(delete) = delete
+                && !operations.has_own_id()
+                && self.is_named_by_body(create, delete)?
+            {
+                // Other requests to the path concern all members, and not this one.
+                operations = Operations { read: None, update: None, list: None, is_named_by_body: true, ..operations };
             }
         }
 

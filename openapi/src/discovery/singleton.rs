@@ -18,7 +18,7 @@ impl<'d> Catalog<'d> {
 
         let create = self.find("POST", &key).or(self.find("PUT", &key));
         let create = create.ok_or_else(|| format!("found no operation that creates {path}"))?;
-        if self.take_same_body(create, delete) {
+        if self.is_named_by_body(create, delete)? {
             return Ok(create);
         }
 
@@ -43,8 +43,20 @@ impl<'d> Catalog<'d> {
         Ok(create)
     }
 
+    /// Whether the operations add and remove the member that their body names. Fails if the create may remove others.
+    pub(super) fn is_named_by_body(&self, create: &Operation<'d>, delete: &Operation<'d>) -> Result<bool, String> {
+        if !self.take_same_body(create, delete) {
+            return Ok(false);
+        }
+        if create.method != "POST" {
+            return Err(format!("{delete} removes the members in its body, but {create} may replace all of them"));
+        }
+
+        Ok(true)
+    }
+
     /// Whether both operations have a body with the same fields.
-    pub(super) fn take_same_body(&self, create: &Operation<'d>, delete: &Operation<'d>) -> bool {
+    fn take_same_body(&self, create: &Operation<'d>, delete: &Operation<'d>) -> bool {
         let added = create.inputs(self.spec);
         let removed = delete.inputs(self.spec);
 

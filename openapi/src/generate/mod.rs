@@ -27,7 +27,7 @@ pub struct Generated {
     pub skipped_count: usize,
     /// A line for each kind of omission or guess. [`SKIPPED_FILE`] has the details.
     pub summary: Vec<String>,
-    /// For a package of an earlier edition, a line for each resource that edition 3 would change.
+    /// For a package of an earlier edition, the lines that describe what edition 3 would change.
     pub upgrade: Vec<String>,
     /// Warnings for the package's author, one line each.
     pub warnings: Vec<String>,

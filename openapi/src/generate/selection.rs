@@ -60,7 +60,10 @@ impl<'d> Selection<'d> {
         }
 
         let create = self.catalog.find_singleton_create(delete)?;
-        self.build(delete.path, Some(create.to_string()))
+        let resource = self.build(delete.path, Some(create.to_string()))?;
+
+        ensure_no_blind_update(&resource)?;
+        Ok(resource)
     }
 
     /// Infers the resource whose objects are at `path`.
@@ -77,14 +80,8 @@ impl<'d> Selection<'d> {
             }
         }
 
-        // Without a read, nothing would stop a mere update from overwriting someone's object.
         let resource = result?;
-        let create = resource.operations.create;
-        let may_be_update = resource.operations.is_created_in_place() && create.has_inputs() && !create.may_create();
-        if resource.reading == Reading::Never && may_be_update {
-            return Err(format!("found no operation that returns or lists {path}, and {create} may only update it"));
-        }
-
+        ensure_no_blind_update(&resource)?;
         Ok(resource)
     }
 
@@ -216,6 +213,25 @@ impl<'d> Selection<'d> {
         self.resources.sort_by(|left, right| left.name.cmp(&right.name));
         Ok(())
     }
+}
+
+/// Fails if the create may be an update, and no read could stop it from overwriting someone's object.
+fn ensure_no_blind_update(resource: &Resource<'_>) -> Result<(), String> {
+    let operations = &resource.operations;
+    if resource.reading != Reading::Never || !operations.is_created_in_place() || operations.is_named_by_body {
+        return Ok(());
+    }
+
+    // A user can choose an unused ID, but a singleton has none. Without a parent, all users even share the object.
+    let create = operations.create;
+    let is_shared = resource.identity.parts.is_empty();
+    let is_create = create.may_create() && (operations.has_own_id() || !create.may_update());
+    if is_shared || (create.has_inputs() && !is_create) {
+        let path = operations.path;
+        return Err(format!("found no operation that returns or lists {path}, and {create} may only update it"));
+    }
+
+    Ok(())
 }
 
 fn compile(pattern: &str) -> Result<GlobMatcher, Error> {

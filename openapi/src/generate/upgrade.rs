@@ -8,10 +8,46 @@ use crate::edition::Spec;
 use crate::note::abbreviate;
 use crate::operation::{path_key, read_operations};
 use crate::render::{Package, Zod, request_options};
-use crate::resource::Resource;
+use crate::resource::{Attribute, Resource, Writes};
 use crate::{Document, Edition, Error, Settings};
 
-/// Returns a line for each resource that would change, starting with the changes that affect existing objects.
+/// What an apply does if the configuration omits a prop whose stored value edition 2 would have kept.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Effect {
+    Replace,
+    Reset,
+    Fail,
+}
+
+impl Effect {
+    fn of(resource: &Resource<'_>, prop: &Attribute<'_>) -> Self {
+        match prop.writes {
+            _ if resource.update.is_none() => Self::Replace,
+            Writes::CreateOnly => Self::Fail,
+            Writes::Both | Writes::UpdateOnly => Self::Reset,
+        }
+    }
+
+    /// The start of the line that lists the props of all resources.
+    fn warning(self) -> &'static str {
+        match self {
+            Self::Replace => "REPLACES the objects that omit",
+            Self::Reset => "RESETS the omitted props",
+            Self::Fail => "FAILS for the objects that omit",
+        }
+    }
+
+    /// The label of the props in their resource's line.
+    fn label(self) -> &'static str {
+        match self {
+            Self::Replace => "is REPLACED when unset:",
+            Self::Reset => "resets when unset:",
+            Self::Fail => "fails to update when unset:",
+        }
+    }
+}
+
+/// Returns a warning about omitted props, and a line for each resource that would change, starting with changed IDs.
 pub(super) fn describe(
     name: &str,
     document: &Document,
@@ -30,6 +66,7 @@ pub(super) fn describe(
 
     let mut upgraded: BTreeMap<_, _> =
         selection.resources.iter().zip(&connections.indexes).map(|entry| (&entry.0.name, entry)).collect();
+    let mut omitted: BTreeMap<Effect, Vec<String>> = BTreeMap::new();
     let mut breaking = Vec::new();
     let mut others = Vec::new();
     for old in resources {
@@ -40,6 +77,10 @@ pub(super) fn describe(
         };
 
         let mut changes = describe_resource(old, new, is_snake_case);
+        for (effect, props) in omitted_props(old, new, is_snake_case) {
+            changes.push(format!("{} {}", effect.label(), abbreviate(&props)));
+            omitted.entry(effect).or_default().extend(props.iter().map(|prop| format!("{}.{prop}", old.name)));
+        }
         if package.exports[0].code != upgraded_package.exports[*index].code {
             changes.push("uses other credentials or another server".to_owned());
         }
@@ -56,7 +97,36 @@ pub(super) fn describe(
     if !upgraded.is_empty() {
         others.push(format!("new resources: {}", abbreviate(&Vec::from_iter(upgraded.into_keys()))));
     }
-    Ok([breaking, others].concat())
+    Ok([warn_about_omitted(&omitted), breaking, others].concat())
+}
+
+/// Returns the lines that explain why a release must wait for the check, which learns the server's defaults.
+fn warn_about_omitted(omitted: &BTreeMap<Effect, Vec<String>>) -> Vec<String> {
+    const ADVICE: &str = "Omitted props no longer keep their values, so run `denobridge check --probe --fix` \
+                          BEFORE YOU RELEASE. Otherwise, with an unchanged configuration, a user's next apply:";
+
+    if omitted.is_empty() {
+        return Vec::new();
+    }
+
+    let mut lines = vec![ADVICE.to_owned()];
+    lines.extend(omitted.iter().map(|(effect, props)| format!("- {} {}", effect.warning(), abbreviate(props))));
+    lines
+}
+
+/// Returns the props in which a value at any depth loses `x-computed` or gains a default, grouped by the effect.
+fn omitted_props<'r>(old: &Resource<'_>, new: &'r Resource<'_>, is_snake_case: bool) -> BTreeMap<Effect, Vec<&'r str>> {
+    let before = declarations(old, Zod { edition: Edition::V2, is_snake_case });
+    let zod = Zod { edition: Edition::V3, is_snake_case };
+
+    let mut groups: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for prop in &new.props {
+        let Some(old_code) = before.get(&(Role::Prop, prop.name.as_str())) else { continue };
+        if old_code.contains(r#""x-computed""#) || zod.prop(prop, &[]).contains(".default(") {
+            groups.entry(Effect::of(new, prop)).or_default().push(prop.name.as_str());
+        }
+    }
+    groups
 }
 
 /// The fields that make up the ID, such as `{org}/{id}`.
@@ -100,7 +170,7 @@ fn changed_attributes<'r>(
     old: &'r Resource<'_>,
     new: &'r Resource<'_>,
     is_snake_case: bool,
-) -> [(&'static str, Vec<&'r str>); 5] {
+) -> [(&'static str, Vec<&'r str>); 4] {
     // Declare both versions under the new rules, so that only the differences in their schemas remain.
     let zod = Zod { edition: Edition::V3, is_snake_case };
     let before = declarations(old, zod);
@@ -114,19 +184,11 @@ fn changed_attributes<'r>(
 
     let own_ids = new.outputs.iter().filter(|output| output.is_id_part);
 
-    // A value at any depth is reset if it loses `x-computed` or gains a default.
-    let old_zod = Zod { edition: Edition::V2, is_snake_case };
-    let reset = old.props.iter().filter(|prop| {
-        let Some(code) = after.get(&(Role::Prop, prop.name.as_str())) else { return false };
-        old_zod.prop(prop, &[]).contains(r#""x-computed""#) || code.contains(".default(")
-    });
-
     [
         ("removes", removed.map(|(_, name)| *name).collect()),
         ("adds", added.map(|(_, name)| *name).collect()),
         ("changes the schema of", retyped.map(|((_, name), _)| *name).collect()),
         ("always has", own_ids.map(|output| output.name.as_str()).collect()),
-        ("resets when unset:", reset.map(|prop| prop.name.as_str()).collect()),
     ]
 }
 

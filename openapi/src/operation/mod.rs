@@ -118,13 +118,19 @@ impl<'d> Operation<'d> {
 
     /// Whether the document states that the operation can create an object.
     pub(crate) fn may_create(&self) -> bool {
-        const VERBS: [&str; 7] = ["add", "assign", "create", "grant", "register", "set", "upsert"];
+        self.has_verb(&["add", "assign", "create", "grant", "register", "set", "upsert"]) || self.returns_created()
+    }
 
+    /// Whether the document states that the operation can change an existing object.
+    pub(crate) fn may_update(&self) -> bool {
+        self.has_verb(&["replace", "set", "update", "upsert"])
+    }
+
+    fn has_verb(&self, verbs: &[&str]) -> bool {
         let text = |field: &str| self.source[field].as_str().unwrap_or_default();
         let mut words = ["operationId", "summary"].into_iter().flat_map(|field| words(text(field)));
-        let has_verb = words.any(|word| VERBS.contains(&word.strip_suffix('s').unwrap_or(&word)));
 
-        has_verb || self.returns_created()
+        words.any(|word| verbs.contains(&word.strip_suffix('s').unwrap_or(&word)))
     }
 
     pub(crate) fn returns_created(&self) -> bool {

@@ -107,6 +107,9 @@ fn write_options(resource: &Resource<'_>) -> Vec<String> {
 
     if resource.always_exists() && !resource.identity.parents.is_empty() {
         options.push(format!("// The object exists as long as its parent does.\n{}", entry("overwrite", "true")));
+    } else if resource.is_deletable_singleton() && resource.edition == Edition::V3 {
+        let comment = "// A create refuses an existing object, which a destroy would delete.";
+        options.push(format!("{comment}\n{}", entry("overwrite", "false")));
     }
     options
 }

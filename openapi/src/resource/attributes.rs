@@ -4,9 +4,11 @@ use std::collections::HashSet;
 
 use super::bodies::Bodies;
 use super::identity::{IdPart, Identity};
+use crate::discovery::Operations;
 use crate::edition::Spec;
 use crate::names::{Siblings, describes_secret, is_credential, last_word};
 use crate::note::{Note, Topic};
+use crate::operation::Encoding;
 use crate::schema::{Field, Kind, Schema, Variants};
 
 /// Name endings that mark a field as metadata about a credential, rather than the credential itself.
@@ -162,6 +164,26 @@ pub(super) fn props<'d>(
         props.push(prop);
     }
     Ok(props)
+}
+
+/// Returns a note for each optional query parameter of the create or the update that no prop stands for.
+pub(super) fn omitted_query_parameters<'d>(
+    spec: Spec<'d>,
+    operations: &Operations<'d>,
+    props: &[Attribute<'d>],
+) -> Vec<Note> {
+    let mut seen: HashSet<_> = props.iter().map(|prop| prop.field.name).collect();
+    let mut notes = Vec::new();
+
+    // The parameters of a write that takes its inputs in the query are fields, which have their own notes.
+    let writes = [Some(operations.create), operations.update].into_iter().flatten();
+    for write in writes.filter(|write| write.encoding != Some(Encoding::Query)) {
+        for parameter in write.query_inputs(spec.document).filter(|parameter| seen.insert(parameter.name)) {
+            let text = format!("has no prop for the optional query parameter `{}` of {write}", parameter.name);
+            notes.push(Note::new(Topic::OmittedField, parameter.name, text));
+        }
+    }
+    notes
 }
 
 fn omission_reason<'d>(

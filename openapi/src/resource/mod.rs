@@ -20,7 +20,7 @@ use crate::discovery::Operations;
 use crate::edition::Spec;
 use crate::names::fold;
 use crate::note::{Note, Topic};
-use crate::operation::{placeholders, with_placeholders};
+use crate::operation::{Operation, placeholders, with_placeholders};
 use crate::schema::Kind;
 use crate::{Edition, SETTINGS_FILE};
 
@@ -84,6 +84,16 @@ impl<'d> Resource<'d> {
         operations.create.fixed_query(document)?;
 
         let mut notes = Vec::new();
+        if let Some(read) = operations.read
+            && shows_only_existence(spec, &operations, read)
+            && !Request::is_bare_get(document, read, operations.path)
+        {
+            let text =
+                format!("does not read with {read}, because `read: \"exists\"` only sends a plain GET of `path`");
+            notes.push(Note::new(Topic::OmittedStep, "read", text));
+            operations.read = None;
+        }
+
         let listing = choose_listing(spec, &operations, id_field, &mut notes);
         if listing.is_none() {
             operations.list = None;
@@ -95,6 +105,9 @@ impl<'d> Resource<'d> {
         let mut props = attributes::props(spec, &mut identity, &bodies, excluded, &mut notes)?;
         let mut outputs = attributes::outputs(spec, &mut identity, &bodies, &props, excluded, &mut notes);
         attributes::mark_secrets(spec, name, &bodies, &mut props, &mut outputs);
+        if spec.is_v3() {
+            notes.extend(attributes::omitted_query_parameters(spec, &operations, &props));
+        }
 
         // A request to the object's path takes all path parameters. A request to the collection takes only the parents.
         let mut request = |operation, names: &[String]| Request::new(document, operation, names, &mut notes);
@@ -164,6 +177,11 @@ impl<'d> Resource<'d> {
         is_singleton && self.operations.delete.is_none()
     }
 
+    /// Whether the object is a singleton that a destroy deletes, and whose existence a create can check.
+    pub(crate) fn is_deletable_singleton(&self) -> bool {
+        !self.operations.has_own_id() && self.delete.is_some() && self.reading != Reading::Never
+    }
+
     /// Whether a data source can return the object.
     pub(crate) fn has_data_source(&self) -> bool {
         matches!(self.reading, Reading::Object | Reading::Collection)
@@ -201,10 +219,15 @@ fn choose_listing<'d>(
     Some(listing)
 }
 
+/// Whether only the status of a read has a meaning.
+fn shows_only_existence(spec: Spec<'_>, operations: &Operations<'_>, read: &Operation<'_>) -> bool {
+    let is_undocumented_membership = read.response.is_null() && operations.is_membership();
+    spec.is_v3() && (read.returns_nothing() || is_undocumented_membership)
+}
+
 fn choose_reading(spec: Spec<'_>, operations: &Operations<'_>, notes: &mut Vec<Note>) -> Result<Reading, String> {
     let reading = match operations.read {
-        Some(read) if spec.is_v3() && read.returns_nothing() => Reading::Existence,
-        Some(read) if spec.is_v3() && read.response.is_null() && operations.is_membership() => Reading::Existence,
+        Some(read) if shows_only_existence(spec, operations, read) => Reading::Existence,
         Some(_) => Reading::Object,
         None if operations.list.is_some() => Reading::Collection,
         None if spec.is_v3() => Reading::Never,

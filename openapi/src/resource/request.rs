@@ -72,6 +72,14 @@ impl<'d> Request<'d> {
         Ok(Self { method: operation.method, path, headers, encoding: None, wrappers, repeated: Vec::new() })
     }
 
+    /// Whether the request for an operation is a GET of `path`, without a query or headers of its own.
+    pub(super) fn is_bare_get(document: &Document, operation: &Operation<'d>, path: &str) -> bool {
+        let names: Vec<_> = placeholders(path).into_iter().map(str::to_owned).collect();
+        let request = Self::new(document, operation, &names, &mut Vec::new());
+
+        request.is_ok_and(|request| request.method == "GET" && request.path == path && request.headers.is_empty())
+    }
+
     /// Records the format of the inputs, and the ID parts that they must repeat.
     ///
     /// The library omits path parameters from the body, but an API can require them in both places.

@@ -96,7 +96,7 @@ async fn examples_name_no_existing_object() {
         "site": integer,
         "rack": { "type": "integer", "maximum": 100 },
         "vet_id": integer,
-        "team": { "type": "string", "example": "admins" },
+        "pack": { "type": "string", "example": "admins" },
         "home": { "properties": { "room": integer }, "required": ["room"] },
         "port": { "type": "integer", "minimum": 1024 },
     });
@@ -110,7 +110,7 @@ async fn examples_name_no_existing_object() {
             r#"hosts: [], guards: { "$ask""#,
             r#"site: 2147483647, rack: { "$ask""#,
             r#"vetId: { "$ask""#,
-            r#"team: "checkpet1", home: { room: 2147483647 }, port: 1024"#,
+            r#"pack: "checkpet1", home: { room: 2147483647 }, port: 1024"#,
             "port: 1025",
         ],
     );
@@ -139,6 +139,42 @@ async fn optional_props_have_safe_examples() {
             "owner: z.string().optional(),",
         ],
     );
+}
+
+#[tokio::test]
+async fn examples_ask_for_users_and_groups() {
+    let text = json!({ "type": "string" });
+    let users = json!({ "enum": ["alice", "bob"] });
+    let described = |description: &str| json!({ "type": "string", "description": description });
+
+    let references = json!({
+        "owner": users,
+        "username": users,
+        "login": { "type": "integer", "enum": [1, 2] },
+        "team": text,
+        "createdBy": text,
+        "walker": described("The ID of the user who walks the pet."),
+    });
+    let values = json!({
+        "sortBy": { "enum": ["age", "name"] },
+        "accountType": { "enum": ["free", "paid"] },
+        "maxUsers": { "type": "integer" },
+        "smtpUsername": text,
+        "code": described("The unique ID of the pet."),
+    });
+
+    for (fields, should_ask) in [(references, true), (values, false)] {
+        for (name, schema) in fields.as_object().unwrap() {
+            let mut document = pets(json!({ name: schema }));
+            document["components"]["schemas"]["Pet"]["required"] = json!([name]);
+
+            let script = Project::from(document).await.read("pet.ts");
+            assert_eq!(script.contains("$ask"), should_ask, "{script}");
+        }
+    }
+
+    let optional = pets(json!({ "createdBy": text, "home": { "properties": { "owner": users } } }));
+    Project::from(optional).await.assert_lacks("pet.ts", &["checkpet", r#"owner: "alice""#]);
 }
 
 /// A document whose objects are at `/keys/{key}`.

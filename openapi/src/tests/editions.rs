@@ -60,12 +60,22 @@ async fn released_package_is_warned_and_told_of_changes() {
         &[
             "key: is NO LONGER GENERATED",
             "token: its ID CHANGES from {key} to {uid}",
-            "pet: adds dottedName; changes the schema of chip, food, size, tags; always has petId; \
-             resets when unset: tame, tags, size, food",
+            "pet: adds dottedName; changes the schema of chip, food, size, tags; always has petId",
+            "resets when unset: tame, tags, size, food",
             "uses other credentials",
             "new resources: pet_star",
         ],
     );
+}
+
+#[tokio::test]
+async fn upgrade_list_starts_with_omitted_props() {
+    let upgrade = released_package(str::to_owned).prepare(SHOP).await.unwrap().upgrade;
+
+    assert_has_lines(&upgrade[..1], &["run `denobridge check --probe --fix` BEFORE YOU RELEASE"]);
+    assert_has_lines(&upgrade[1..2], &["REPLACES the objects that omit token.scope"]);
+    assert_has_lines(&upgrade[2..3], &["RESETS the omitted props pet.tame, pet.tags, pet.size, pet.food"]);
+    assert_has_lines(&upgrade, &["is REPLACED when unset: scope"]);
 }
 
 #[tokio::test]

@@ -112,13 +112,105 @@ async fn finds_singletons_but_not_collections() {
     project.write(SETTINGS_FILE, json!({ "resources": resources }));
     project.generate(&document).await.unwrap();
     project.assert_contains("pet_profile.ts", &["overwrite: true"]);
-    project.assert_lacks("pet_setting.ts", &["overwrite"]);
-    project.assert_lacks("pet_collar.ts", &["overwrite"]);
+    project.assert_contains("pet_setting.ts", &["overwrite: false"]);
+    project.assert_contains("pet_collar.ts", &["overwrite: false"]);
     project.assert_contains("config.ts", &[r#"create: "PATCH /config""#, "delete: false"]);
 
     let generated = project.prepare(document).await.unwrap();
     assert_eq!(generated.resources, ["config", "pet", "pet_collar", "pet_profile", "pet_setting"]);
     assert_has_lines(&generated.summary, &["without a resource: /pets, /pets/{id}/toys, /session, /staff/{id}"]);
+}
+
+#[tokio::test]
+async fn deletable_singleton_is_not_taken_over() {
+    let mut document = named_pets();
+    document["paths"]["/license"] = json!({ "get": operation(), "put": operation(), "delete": {} });
+
+    let project = Project::from(document).await;
+    project.assert_contains("license.ts", &["overwrite: false"]);
+    project.assert_lacks("pet.ts", &["overwrite"]);
+}
+
+#[tokio::test]
+async fn unreadable_singleton_needs_a_real_create() {
+    let mut document = named_pets();
+    for (name, summary) in [("cage", ""), ("diet", "Set the diet"), ("chip", "Create a chip")] {
+        let mut put = operation();
+        put["summary"] = json!(summary);
+        document["paths"][format!("/pets/{{id}}/{name}")] = json!({ "put": put, "delete": {} });
+    }
+
+    let generated = Project::new().prepare(document).await.unwrap();
+    assert_eq!(generated.resources, ["pet", "pet_chip"]);
+    assert!(generated.skipped.contains("PUT /pets/{id}/cage may only update it"), "{}", generated.skipped);
+}
+
+#[tokio::test]
+async fn existence_check_needs_a_plain_get() {
+    let check = |parameters: Json| json!({ "parameters": parameters, "responses": { "204": {} } });
+    let fixed = |location: &str| check(json!([{ "in": location, "name": "v", "required": true, "enum": ["2"] }]));
+
+    let mut document = named_pets();
+    let paths = &mut document["paths"];
+    paths["/pets/{id}/fans/{user}"] = json!({ "get": fixed("query"), "put": {}, "delete": {} });
+    paths["/pets/{id}/friends"] = json!({ "get": returning(json!({ "items": pet() })) });
+    paths["/pets/{id}/friends/{name}"] = json!({ "get": fixed("header"), "put": {}, "delete": {} });
+    paths["/pets/{id}/vets/{vet}"] = json!({ "put": {}, "delete": {} });
+    paths["/pets/{id}/vets/{vet}/check"] = json!({ "get": check(json!([])) });
+    paths["/maintenance"] = json!({ "get": fixed("query"), "put": {}, "delete": {} });
+
+    let project = Project::new();
+    let vet = json!({ "path": "/pets/{id}/vets/{vet}", "read": "GET /pets/{id}/vets/{vet}/check" });
+    project.write(SETTINGS_FILE, json!({ "resources": { "pet_vet": vet } }));
+    project.generate(document).await.unwrap();
+
+    project.assert_contains("pet_fan.ts", &["read: false"]);
+    project.assert_contains("pet_friend.ts", &[r#"read: "collection""#]);
+    project.assert_contains("pet_vet.ts", &["read: false"]);
+    project.assert_contains(SKIPPED_FILE, &["`pet_vet` does not read with GET /pets/{id}/vets/{vet}/check"]);
+    assert!(!project.has("maintenance.ts"));
+}
+
+#[tokio::test]
+async fn put_of_all_members_is_no_membership() {
+    let mut document = named_pets();
+    document["paths"]["/pets/{id}/tags"] = json!({ "get": operation(), "put": operation(), "delete": operation() });
+
+    let project = Project::from(&document).await;
+    assert!(!project.has("pet_tag.ts"));
+
+    project.write(SETTINGS_FILE, json!({ "resources": { "pet_tag": { "path": "/pets/{id}/tags" } } }));
+    assert_has_lines(&project.prepare(document).await.unwrap().warnings, &["may replace all of them"]);
+}
+
+#[tokio::test]
+async fn membership_without_a_path_has_no_listing() {
+    let mut document = named_pets();
+    let list = returning(json!({ "items": pet() }));
+    document["paths"]["/pets/{id}/tags"] = json!({ "get": list, "post": operation(), "delete": operation() });
+
+    let project = Project::new();
+    let tag = json!({ "path": "/pets/{id}/tags", "list": "GET /pets/{id}/tags", "id": "name" });
+    project.write(SETTINGS_FILE, json!({ "resources": { "pet_tag": tag } }));
+    project.generate(document).await.unwrap();
+
+    // The library only passes the props to a delete if there is no read.
+    project.assert_contains("pet_tag.ts", &["read: false"]);
+}
+
+#[tokio::test]
+async fn reports_omitted_query_parameters() {
+    let query = |name: &str| json!({ "in": "query", "name": name, "type": "string" });
+
+    let mut document = named_pets();
+    let paths = &mut document["paths"];
+    paths["/pets"]["post"]["parameters"] = json!([query("name"), query("notify")]);
+    paths["/pets/{petId}"]["patch"]["parameters"] = json!([query("force"), query("notify")]);
+    paths["/pets/{id}/fans/{user}"] = json!({ "put": { "parameters": [query("role")] }, "delete": {} });
+
+    let generated = Project::new().prepare(document).await.unwrap();
+    assert_has_lines(&generated.summary, &["Omitted fields: pet.force, pet.notify, pet_fan.role"]);
+    assert_eq!(generated.skipped.matches("query parameter `notify`").count(), 1);
 }
 
 #[tokio::test]

@@ -7,7 +7,7 @@ use serde_json::{Map, Value as Json, json};
 
 use super::{Examples, ask, ask_for_object, asks, invented_text, placeholder_email, placeholder_url};
 use crate::document::elements;
-use crate::names::{last_word, singular, words};
+use crate::names::{fold, last_word, singular, words};
 use crate::render::zod::{is_open, named_fields};
 use crate::schema::{Kind, Schema, Variants};
 
@@ -19,8 +19,16 @@ const MIN_INVENTED_LENGTH: usize = 6;
 /// The maximum length that an invented string is padded to.
 const MAX_INVENTED_LENGTH: usize = 256;
 
-/// The last words of fields that refer to other objects.
-const REFERENCE_WORDS: &str = "arn guid id ids owner parent pk ref uid uuid";
+/// The words for an object's ID.
+const ID_WORDS: &str = "arn guid id ids pk ref uid uuid";
+
+/// The last words of fields that refer to users, or to the objects that contain others.
+const PRINCIPAL_WORDS: &str = "\
+    account assignee author company creator customer group maintainer member namespace org organization owner parent \
+    project team tenant user workspace";
+
+/// The last words of fields that hold a user's name. An invented name is safe, but one from the document is not.
+const LOGIN_WORDS: &str = "email login username";
 
 /// The last words of numbers that measure something.
 const QUANTITY_WORDS: &str = "\
@@ -65,7 +73,7 @@ impl Sampler<'_, '_, '_> {
         match schema.kind {
             Kind::Array(_) if schema.accepts(&json!([])) => json!([]),
             Kind::Map(_) | Kind::Truncated => json!({}),
-            _ if self.is_reference(name) => ask_for_object(name),
+            _ if self.is_reference(name, schema) => ask_for_object(name),
             _ => ask(&format!("a value for `{name}` that names no existing object")),
         }
     }
@@ -82,8 +90,8 @@ impl Sampler<'_, '_, '_> {
 
         match &schema.kind {
             Kind::Boolean => Some(schema.valid_default().cloned().unwrap_or(json!(false))),
+            _ if self.is_reference(name, schema) && schema.fields().is_empty() => None,
             Kind::Enum(members) => Some(json!(members[0])),
-            _ if self.is_reference(name) && schema.fields().is_empty() => None,
             Kind::Integer | Kind::Number => self.number(name, schema),
             Kind::String => self.string(name, schema, is_secret),
             Kind::Any => {
@@ -96,12 +104,41 @@ impl Sampler<'_, '_, '_> {
         }
     }
 
-    fn is_reference(&self, name: &str) -> bool {
-        // An external ID is a label that the user chooses.
-        let is_external = words(name).iter().any(|word| word == "external");
-        let has_reference_word = is_listed(REFERENCE_WORDS, &singular(&last_word(name))) && !is_external;
+    /// Whether a field may refer to a user or another object.
+    fn is_reference(&self, name: &str, schema: &Schema<'_>) -> bool {
+        let words = words(name);
+        let last = singular(&last_word(name));
 
-        has_reference_word || (self.examples.names_resource(name) && singular(name) != self.noun)
+        // The members of an enum are real values, so even a name such as `user_name` would select an existing object.
+        let has_members = matches!(schema.kind, Kind::Enum(_)) || !schema.keyword("enum").is_null();
+        let subject = words.iter().rfind(|word| *word != "name").map(|word| singular(word)).unwrap_or_default();
+        if has_members && (is_listed(PRINCIPAL_WORDS, &subject) || is_listed(LOGIN_WORDS, &subject)) {
+            return true;
+        }
+
+        // An external ID is a label that the user chooses.
+        let is_external = words.iter().any(|word| word == "external");
+        let is_id = is_listed(ID_WORDS, &last) || self.describes_other_id(schema.text("description"));
+
+        let is_principal = is_listed(PRINCIPAL_WORDS, &last) && !is_quantity(name);
+        let is_actor = matches!(&words[..], [.., verb, by] if verb.ends_with("ed") && by == "by");
+        let is_other_object = (is_principal || self.examples.names_resource(name)) && singular(name) != self.noun;
+
+        (is_id && !is_external) || is_actor || is_other_object
+    }
+
+    /// Whether a description starts like "The ID of the user", and is not about the resource itself.
+    fn describes_other_id(&self, description: &str) -> bool {
+        const OPENING_WORDS: usize = 7;
+
+        let opening: Vec<_> = description.split_whitespace().take(OPENING_WORDS).map(fold).collect();
+        let Some(position) = opening.windows(2).position(|pair| is_listed(ID_WORDS, &pair[0]) && pair[1] == "of")
+        else {
+            return false;
+        };
+
+        let owner = opening[position + 2..].iter().find(|word| !is_listed("a an the", word));
+        owner.is_none_or(|owner| owner != "this" && *owner != self.noun)
     }
 
     fn number(&self, name: &str, schema: &Schema<'_>) -> Option<Json> {
@@ -233,7 +270,7 @@ impl Sampler<'_, '_, '_> {
         }
 
         // An object with an `id` input, as in `owner: { id }`, stands for another object.
-        let is_reference = self.is_reference(name) && schema.field("id").is_some();
+        let is_reference = self.is_reference(name, schema) && schema.field("id").is_some();
         (!is_reference).then_some(Json::Object(object))
     }
 }

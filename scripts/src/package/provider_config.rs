@@ -144,7 +144,7 @@ impl ProviderConfig {
     fn script_settings(&self, config: &Value, include: &dyn Fn(&Property) -> bool) -> Value {
         let settings = to_script_object(&self.properties, config, include);
         match &self.package.config {
-            Some(schema) => with_declared_names(schema, &settings),
+            Some(schema) => with_declared_names(schema, &settings, edition::of_package(&self.package)),
             None => settings,
         }
     }

@@ -108,7 +108,7 @@ impl TypedFunction {
                 continue;
             };
 
-            let value = with_declared_names(&parameter.schema, &to_script(&parameter.shape, &value));
+            let value = with_declared_names(&parameter.schema, &to_script(&parameter.shape, &value), self.edition);
             self.check_field_names(context, parameter, &value).map_err(|message| argument_error(index, message))?;
 
             if let Some(violation) = parameter.checker.check(&value).first() {
@@ -121,11 +121,11 @@ impl TypedFunction {
 
     /// Reports the fields of an argument that would not reach the script.
     fn check_field_names(&self, context: &Context, parameter: &Parameter, value: &Value) -> Result<(), String> {
-        for field in find_dropped_fields(&parameter.schema, value) {
+        for field in find_dropped_fields(&parameter.schema, value, self.edition) {
             let path = format_steps(&field.parent);
             let subject = if path.is_empty() { "the value".to_owned() } else { format!("`{path}`") };
             let message = field.describe(&subject, false).to_string();
-            if field.is_error(self.edition) {
+            if self.edition >= Edition::V3 {
                 return Err(message);
             }
 

@@ -65,8 +65,8 @@ impl AttributeLayout {
             write_only: read_properties("writeOnlyProps", schemas.write_only)?,
             state: read_properties("state", schemas.state)?,
             sensitive: read_properties("sensitiveState", schemas.sensitive_state)?,
-            rules: LifecycleRules::new(None, &[], Vec::new()),
-            write_only_rules: LifecycleRules::new(None, &[], Vec::new()),
+            rules: LifecycleRules::new(None, &[], Vec::new(), schemas.edition),
+            write_only_rules: LifecycleRules::new(None, &[], Vec::new(), schemas.edition),
             edition: schemas.edition,
             kind: schemas.name.kind,
         };
@@ -79,8 +79,10 @@ impl AttributeLayout {
         let outputs =
             layout.state.iter().chain(&layout.sensitive).filter(|output| !contains_property(&layout.props, output));
         let fields = layout.props.iter().chain(outputs).cloned().collect();
-        layout.rules = LifecycleRules::new(props_schema, &[schemas.state, schemas.sensitive_state], fields);
-        layout.write_only_rules = LifecycleRules::new(schemas.write_only, &[], layout.write_only.clone());
+        layout.rules =
+            LifecycleRules::new(props_schema, &[schemas.state, schemas.sensitive_state], fields, schemas.edition);
+        layout.write_only_rules =
+            LifecycleRules::new(schemas.write_only, &[], layout.write_only.clone(), schemas.edition);
         Ok(layout)
     }
 

@@ -5,6 +5,7 @@
 mod example;
 mod fields;
 mod functions;
+mod spelling;
 #[cfg(test)]
 mod tests;
 
@@ -14,6 +15,7 @@ use denobridge_core::hcl;
 use denobridge_core::schema::ProviderSchema;
 use denobridge_framework::documentation::{Documentation, Page, Sources};
 use denobridge_process::shell;
+use denobridge_sdk_gen::Edition;
 use serde_json::Value as Json;
 
 use super::component::ComponentName;
@@ -31,7 +33,7 @@ pub fn generate(package: &ScriptPackage, schema: &ProviderSchema) -> Result<Vec<
     let edition = edition::of_package(package);
     let mut sources = Sources::default();
 
-    let settings = read_properties("denobridge.json", &[("config", &package.config)])?;
+    let settings = read_properties("denobridge.json", &[("config", &package.config)], edition)?;
     fields::list_dynamic_fields(&mut schema.provider.block.attributes, &settings, edition);
 
     for script in &package.scripts {
@@ -42,7 +44,7 @@ pub fn generate(package: &ScriptPackage, schema: &ProviderSchema) -> Result<Vec<
             Kind::Ephemeral => &mut schema.ephemeral_resources,
             Kind::Action => &mut schema.actions,
             Kind::Function => {
-                functions::list_parameter_fields(&mut schema.functions, script)?;
+                functions::list_parameter_fields(&mut schema.functions, script, edition)?;
                 continue;
             }
         };
@@ -57,7 +59,7 @@ pub fn generate(package: &ScriptPackage, schema: &ProviderSchema) -> Result<Vec<
             ("state", &description.state),
             ("sensitiveState", &description.sensitive_state),
         ];
-        let properties = read_properties(&script.file, &schemas)?;
+        let properties = read_properties(&script.file, &schemas, edition)?;
 
         if description.kind == Kind::Resource {
             let short_name = type_name.strip_prefix(&format!("{prefix}_")).unwrap_or(&type_name);
@@ -72,7 +74,7 @@ pub fn generate(package: &ScriptPackage, schema: &ProviderSchema) -> Result<Vec<
         if let Some(list) = schema.list_resources.get_mut(type_name.as_str())
             && description.kind == Kind::Resource
         {
-            let criteria = read_properties(&script.file, &[("list", &description.list)])?;
+            let criteria = read_properties(&script.file, &[("list", &description.list)], edition)?;
             fields::list_dynamic_fields(&mut list.block.attributes, &criteria, edition);
         }
     }
@@ -82,12 +84,20 @@ pub fn generate(package: &ScriptPackage, schema: &ProviderSchema) -> Result<Vec<
 }
 
 /// Reads the properties of several schemas, each given with the name of its field in the description.
-fn read_properties(file: &str, schemas: &[(&str, &Option<Json>)]) -> Result<Vec<Property>, ProviderError> {
+fn read_properties(
+    file: &str,
+    schemas: &[(&str, &Option<Json>)],
+    edition: Edition,
+) -> Result<Vec<Property>, ProviderError> {
     let mut properties = Vec::new();
     for (field, schema) in schemas {
         if let Some(schema) = schema {
             properties.extend(read_object(schema, &SchemaLocation::new(file, field))?);
         }
+    }
+
+    for property in &mut properties {
+        spelling::use_accepted_names(&mut property.shape, edition);
     }
     Ok(properties)
 }

@@ -50,6 +50,19 @@ async fn lists_fields_of_dynamic_values() {
 }
 
 #[tokio::test]
+async fn open_objects_show_declared_names_before_edition_3() {
+    let mut pools = node_pools();
+    pools["items"]["additionalProperties"] = json!({});
+    let mut props = json!({ "properties": { "nodePools": pools }, "examples": [{ "nodePools": [{ "maxNodes": 1 }] }] });
+
+    for (edition, name) in [(2, "maxNodes"), (3, "max_nodes")] {
+        props["x-edition"] = json!(edition);
+        let page = resource_page(json!({ "kind": "resource", "props": props })).await;
+        assert!(page.contains(&format!("{name} = 1")) && page.contains(&format!("- `{name}`")), "{page}");
+    }
+}
+
+#[tokio::test]
 async fn lists_fields_of_dynamic_parameters() {
     let parameter = json!({ "name": "spec", "schema": { "properties": { "nodePools": node_pools() } } });
     let description = json!({ "kind": "function", "functions": { "size": { "parameters": [parameter] } } });

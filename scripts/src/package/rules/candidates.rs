@@ -4,60 +4,68 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use denobridge_core::cty::Value;
+use denobridge_sdk_gen::Edition;
 use serde_json::Value as Json;
 
 use super::cursor::SchemaCursor;
 use super::tree::ChildKey;
+use super::validators::Validators;
 use crate::package::names::snake_case;
 
 /// Keywords that allow fields which `properties` does not list, unless their value is `false`.
-const EXTRA_FIELD_KEYWORDS: [&str; 6] =
+pub(in crate::package) const EXTRA_FIELD_KEYWORDS: [&str; 6] =
     ["additionalProperties", "unevaluatedProperties", "patternProperties", "dependentSchemas", "then", "else"];
 
 /// Alternative schemas for one value, in the order in which a parser tries them.
-#[derive(Clone, Default)]
-pub(super) struct Candidates<'s>(Vec<SchemaCursor<'s>>);
+pub(super) struct Candidates<'s> {
+    schemas: Vec<SchemaCursor<'s>>,
+    edition: Edition,
+}
 
 impl<'s> Candidates<'s> {
-    pub(super) fn root(schema: &'s Json) -> Self {
-        Self(vec![SchemaCursor::from_documents([schema])])
+    pub(super) fn root(schema: &'s Json, edition: Edition) -> Self {
+        Self { schemas: vec![SchemaCursor::from_documents([schema])], edition }
+    }
+
+    fn with_schemas(&self, schemas: Vec<SchemaCursor<'s>>) -> Self {
+        Self { schemas, edition: self.edition }
     }
 
     pub(super) fn is_empty(&self) -> bool {
-        self.0.is_empty()
+        self.schemas.is_empty()
     }
 
     /// Splits each union into its branches, and keeps those that match `value` best.
     pub(super) fn for_value(&self, value: &Value) -> Self {
-        let alternatives: Vec<_> = self.0.iter().flat_map(SchemaCursor::alternatives).collect();
+        let alternatives: Vec<_> = self.schemas.iter().flat_map(SchemaCursor::alternatives).collect();
         if alternatives.len() < 2 {
-            return Self(alternatives);
+            return self.with_schemas(alternatives);
         }
 
-        let scores: Vec<_> = alternatives.iter().map(|schema| match_score(schema, value)).collect();
+        let scores: Vec<_> = alternatives.iter().map(|schema| match_score(schema, value, self.edition)).collect();
         let best = scores.iter().max();
         let tied = alternatives.into_iter().zip(&scores).filter(|(_, score)| Some(*score) == best);
-        Self(tied.map(|(schema, _)| schema).collect())
+        self.with_schemas(tied.map(|(schema, _)| schema).collect())
     }
 
     /// Returns the schema that parses `value`, or `None` if the value is invalid or too incomplete to tell.
-    pub(super) fn parser_choice(&self, value: &Value) -> Option<Self> {
-        let mut best = self.for_value(value).0;
+    pub(super) fn parser_choice(&self, value: &Value, validators: &mut Validators<'s>) -> Option<Self> {
+        let mut best = self.for_value(value).schemas;
         if best.len() == 1 {
-            return Some(Self(best));
+            return Some(self.with_schemas(best));
         }
         if !value.is_wholly_known() {
             return None;
         }
 
-        let index = best.iter().position(|schema| schema.validates(value))?;
-        Some(Self(vec![best.swap_remove(index)]))
+        let index = best.iter().position(|schema| validators.is_valid(schema, value))?;
+        Some(self.with_schemas(vec![best.swap_remove(index)]))
     }
 
     /// Returns the schemas of a child. `key` must have its declared spelling.
     pub(super) fn child(&self, key: &ChildKey) -> Self {
         let mut children = Vec::new();
-        for schema in &self.0 {
+        for schema in &self.schemas {
             if let ChildKey::Field(name) = key
                 && !keeps_field(schema, name)
             {
@@ -70,26 +78,28 @@ impl<'s> Candidates<'s> {
                 children.push(child);
             }
         }
-        Self(children)
+        self.with_schemas(children)
     }
 
     /// Returns the names of the declared fields.
     pub(super) fn field_names(&self) -> impl Iterator<Item = &'s str> {
-        self.0.iter().flat_map(SchemaCursor::field_names)
+        self.schemas.iter().flat_map(SchemaCursor::field_names)
     }
 
     /// Maps the snake-case spelling of each declared field to its name.
     ///
-    /// A key that is valid as written is no alias: it names another field, or it may be the key of a map.
+    /// A key that is valid as written is no alias: it names another field, or it may be the key of a map. Before
+    /// edition 3, this includes the extra fields of an open object, which scripts already receive unchanged.
     pub(super) fn aliases(&self) -> BTreeMap<String, &'s str> {
         let mut aliases = BTreeMap::new();
-        if self.0.iter().any(is_map) {
+        let takes_any_key = if self.edition >= Edition::V3 { is_map } else { allows_extra_fields };
+        if self.schemas.iter().any(takes_any_key) {
             return aliases;
         }
 
         for name in self.field_names() {
             if let Some(alias) = snake_case(name)
-                && !self.0.iter().any(|schema| schema.has_property(&alias))
+                && !self.schemas.iter().any(|schema| schema.has_property(&alias))
             {
                 aliases.entry(alias).or_insert(name);
             }
@@ -103,7 +113,7 @@ impl<'s> Candidates<'s> {
             let limits = ["additionalProperties", "unevaluatedProperties"];
             limits.into_iter().flat_map(|keyword| schema.keyword_values(keyword)).any(|limit| limit == false)
         };
-        self.0.iter().all(|schema| !keeps_field(schema, name) && !is_strict(schema))
+        self.schemas.iter().all(|schema| !keeps_field(schema, name) && !is_strict(schema))
     }
 }
 
@@ -121,10 +131,10 @@ fn keeps_field(schema: &SchemaCursor<'_>, name: &str) -> bool {
 }
 
 /// Scores how well `value` matches `schema` once its own fields have their declared names. Higher is better.
-fn match_score(schema: &SchemaCursor<'_>, value: &Value) -> [bool; 4] {
+fn match_score(schema: &SchemaCursor<'_>, value: &Value, edition: Edition) -> [bool; 4] {
     let Some(fields) = value.as_entries() else { return schema.match_score(value) };
 
-    let aliases = Candidates(vec![schema.clone()]).aliases();
+    let aliases = Candidates { schemas: vec![schema.clone()], edition }.aliases();
     let renamed = Value::object(fields.iter().map(|(key, field)| match aliases.get(&**key) {
         Some(name) => (Arc::from(*name), field.clone()),
         None => (Arc::clone(key), field.clone()),

@@ -1,11 +1,12 @@
 //! A position in JSON Schema documents. References are followed on demand, so recursive schemas need no special case.
 
+use std::hash::{Hash, Hasher};
+
 use denobridge_core::cty::{Value, ValueKind};
 use serde_json::{Value as Json, json};
 
 use super::tree::ChildKey;
 use crate::generic::values;
-use crate::package::validation::compile;
 
 const UNION_KEYWORDS: [&str; 2] = ["anyOf", "oneOf"];
 
@@ -46,8 +47,17 @@ pub(super) struct SchemaCursor<'s>(Vec<Subschema<'s>>);
 impl PartialEq for SchemaCursor<'_> {
     /// Compares positions, not content.
     fn eq(&self, other: &Self) -> bool {
-        let positions = |cursor: &Self| cursor.0.iter().map(|part| std::ptr::from_ref(part.schema)).collect::<Vec<_>>();
-        positions(self) == positions(other)
+        self.positions().eq(other.positions())
+    }
+}
+
+impl Eq for SchemaCursor<'_> {}
+
+impl Hash for SchemaCursor<'_> {
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        for position in self.positions() {
+            position.hash(state);
+        }
     }
 }
 
@@ -62,6 +72,10 @@ impl<'s> SchemaCursor<'s> {
             cursor.add(part);
         }
         cursor
+    }
+
+    fn positions(&self) -> impl Iterator<Item = *const Json> {
+        self.0.iter().map(|part| std::ptr::from_ref(part.schema))
     }
 
     /// Adds a subschema, along with those that it includes through `$ref` and `allOf`.
@@ -136,18 +150,19 @@ impl<'s> SchemaCursor<'s> {
         alternatives
     }
 
-    /// Returns `true` if `value` meets every constraint of every subschema. This compiles a validator, so it is slow.
-    pub(super) fn validates(&self, value: &Value) -> bool {
-        let Some(root) = self.0.first().map(|part| part.root).filter(|root| root.is_object()) else { return true };
+    /// Returns a standalone schema with the constraints of every subschema.
+    pub(super) fn to_schema(&self) -> Json {
+        let Some(root) = self.0.first().map(|part| part.root).filter(|root| root.is_object()) else {
+            return Json::Bool(true);
+        };
 
         // Place the subschemas in a copy of their document, so that their references still resolve.
         let parts: Vec<_> = self.0.iter().map(|part| part.schema).collect();
         let mut document = root.clone();
         document["$id"] = json!("urn:denobridge:document");
         document["x-subject"] = json!({ "allOf": parts });
-        let schema = json!({ "$ref": "urn:denobridge:document#/x-subject", "$defs": { "document": document } });
 
-        compile(&schema).is_ok_and(|validator| validator.is_valid(&values::to_json(value)))
+        json!({ "$ref": "urn:denobridge:document#/x-subject", "$defs": { "document": document } })
     }
 
     /// Returns all subschemas at any depth.

@@ -3,10 +3,12 @@
 use std::sync::Arc;
 
 use denobridge_core::cty::Value;
+use denobridge_sdk_gen::Edition;
 use serde_json::Value as Json;
 
 use super::candidates::Candidates;
 use super::tree::{ChildKey, child_keys};
+use super::validators::Validators;
 
 /// A field inside a dynamic value that the schema has no place for.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -30,17 +32,23 @@ pub(in crate::package) enum DropCause {
 ///
 /// Zod strips undeclared fields without declaring so in its JSON Schema. An object with `properties` therefore only
 /// keeps other fields if its schema allows them explicitly.
-pub(in crate::package) fn find_dropped_fields(schema: &Json, input: &Value) -> Vec<DroppedField> {
+pub(in crate::package) fn find_dropped_fields(schema: &Json, input: &Value, edition: Edition) -> Vec<DroppedField> {
     let mut dropped = Vec::new();
-    collect(&Candidates::root(schema), input, &[], &mut dropped);
+    collect(&Candidates::root(schema, edition), input, &[], &mut Validators::default(), &mut dropped);
     dropped
 }
 
-fn collect(schemas: &Candidates<'_>, value: &Value, path: &[String], dropped: &mut Vec<DroppedField>) {
+fn collect<'s>(
+    schemas: &Candidates<'s>,
+    value: &Value,
+    path: &[String],
+    validators: &mut Validators<'s>,
+    dropped: &mut Vec<DroppedField>,
+) {
     if schemas.is_empty() || value.children().next().is_none() {
         return;
     }
-    let Some(schema) = schemas.parser_choice(value) else { return };
+    let Some(schema) = schemas.parser_choice(value, validators) else { return };
     let aliases = schema.aliases();
 
     for key in child_keys(&[value]) {
@@ -69,6 +77,6 @@ fn collect(schemas: &Candidates<'_>, value: &Value, path: &[String], dropped: &m
             }
         };
 
-        collect(&schema.child(&key), child, &[path, &[step]].concat(), dropped);
+        collect(&schema.child(&key), child, &[path, &[step]].concat(), validators, dropped);
     }
 }

@@ -24,7 +24,9 @@ mod spelling;
 #[cfg(test)]
 mod tests;
 mod tree;
+mod validators;
 
+pub(super) use candidates::EXTRA_FIELD_KEYWORDS;
 pub(super) use compare::Comparator;
 pub(super) use defaults::{
     with_generated_defaults, with_nested_defaults, with_preserved_values, with_static_defaults, with_valid_nulls,

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use denobridge_core::cty::{Path, Value};
+use denobridge_sdk_gen::Edition;
 use serde_json::Value as Json;
 
 use super::cursor::SchemaCursor;
@@ -19,13 +20,19 @@ pub(in crate::package) struct LifecycleRules {
     props: Option<Json>,
     outputs: Vec<Json>,
     shape: Shape,
+    edition: Edition,
 }
 
 impl LifecycleRules {
     /// Creates the rules for a component. `properties` must have been read from the same schemas.
-    pub(crate) fn new(props: Option<&Json>, outputs: &[Option<&Json>], properties: Vec<Property>) -> Self {
+    pub(crate) fn new(
+        props: Option<&Json>,
+        outputs: &[Option<&Json>],
+        properties: Vec<Property>,
+        edition: Edition,
+    ) -> Self {
         let outputs = outputs.iter().filter_map(|schema| schema.cloned()).collect();
-        Self { props: props.cloned(), outputs, shape: Shape::Object(properties.into()) }
+        Self { props: props.cloned(), outputs, shape: Shape::Object(properties.into()), edition }
     }
 
     pub(crate) fn shape(&self) -> &Shape {
@@ -35,7 +42,7 @@ impl LifecycleRules {
     /// Gives the fields inside dynamic props their declared names.
     pub(crate) fn with_declared_names(&self, fields: Value) -> Value {
         match self.dynamic_props() {
-            Some(schema) => spelling::with_declared_names(schema, &fields),
+            Some(schema) => spelling::with_declared_names(schema, &fields, self.edition),
             None => fields,
         }
     }
@@ -47,7 +54,7 @@ impl LifecycleRules {
         // The prior value comes first, so that a change of spelling alone is no change.
         let prior = to_script(&self.shape, prior);
         let config = to_script(&self.shape, config);
-        spelling::with_spelling_of(schema, &self.shape, fields, &[&prior, &config])
+        spelling::with_spelling_of(schema, &self.shape, fields, &[&prior, &config], self.edition)
     }
 
     /// Returns the props schema, unless the component has no dynamic value.

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use denobridge_core::cty::{Type, Value, ValueKind};
 use denobridge_core::planning::same_value;
+use denobridge_sdk_gen::Edition;
 use serde_json::Value as Json;
 
 use super::candidates::Candidates;
@@ -24,15 +25,21 @@ pub(in crate::package) enum Spelling {
 /// Gives each field of `value` that `schema` declares its declared name.
 ///
 /// If an object sets a field in both spellings, both stay, so that validation can report them.
-pub(in crate::package) fn with_declared_names(schema: &Json, value: &Value) -> Value {
-    respell(&Candidates::root(schema), value, Spelling::Declared)
+pub(in crate::package) fn with_declared_names(schema: &Json, value: &Value, edition: Edition) -> Value {
+    respell(&Candidates::root(schema, edition), value, Spelling::Declared)
 }
 
 /// Spells the dynamic values in `fields` like the first of `models` that has the same content.
 ///
 /// A value that no model has is in snake case if a model uses snake case for the same attribute.
-pub(super) fn with_spelling_of(schema: &Json, shape: &Shape, fields: &Value, models: &[&Value]) -> Value {
-    restore_attributes(&Candidates::root(schema), shape, fields, models)
+pub(super) fn with_spelling_of(
+    schema: &Json,
+    shape: &Shape,
+    fields: &Value,
+    models: &[&Value],
+    edition: Edition,
+) -> Value {
+    restore_attributes(&Candidates::root(schema, edition), shape, fields, models)
 }
 
 /// Renames the fields of the objects that `shape` describes unambiguously, which excludes unions and tuples.

@@ -4,6 +4,7 @@ use std::cell::Cell;
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::matching::{Candidates, Features};
+use denobridge_sdk_gen::Edition;
 use rand::prelude::*;
 use serde_json::{Value as Json, json};
 
@@ -11,11 +12,17 @@ use super::compare::ComparisonMode;
 use super::features::ElementFeatures;
 use super::matching::maximum_matching;
 use super::tree::ChildKey;
-use super::{Comparator, FunctionCache, LifecycleRules};
+use super::{Comparator, FunctionCache, LifecycleRules, find_dropped_fields};
 use crate::generic::values;
 
 thread_local! {
     static COMPARISONS: Cell<usize> = const { Cell::new(0) };
+    static COMPILATIONS: Cell<usize> = const { Cell::new(0) };
+}
+
+/// Called for each validator that is compiled.
+pub(super) fn count_compilation() {
+    COMPILATIONS.set(COMPILATIONS.get() + 1);
 }
 
 /// Called for each pair of values that is compared.
@@ -36,7 +43,7 @@ fn sample_rules() -> LifecycleRules {
         "either": { "anyOf": [{ "type": "string", "x-equality": "json" }, { "type": "array", "x-replaces": true }] },
     });
     let array = json!({ "type": "array", "x-equality": "unordered", "items": { "properties": fields } });
-    LifecycleRules::new(Some(&json!({ "properties": { "rules": array } })), &[], Vec::new())
+    LifecycleRules::new(Some(&json!({ "properties": { "rules": array } })), &[], Vec::new(), Edition::V1)
 }
 
 /// The textbook search for an augmenting path, which tries every partner.
@@ -124,4 +131,20 @@ fn array_comparisons_scale_linearly() {
         });
         assert!(small > 0 && large <= 15 * small, "{name}: {small} comparisons, then {large}");
     }
+}
+
+#[test]
+fn compiles_each_union_branch_once() {
+    let short = json!({ "properties": { "name": { "maxLength": 1 } } });
+    let sized = json!({ "properties": { "name": {}, "size": {} } });
+    let schema = json!({ "items": { "anyOf": [short, sized] } });
+
+    let items = (0..50).map(|size| json!({ "name": if size == 7 { "a" } else { "long" }, "size": size }));
+    let items = values::from_json(&items.collect()).unwrap();
+
+    COMPILATIONS.set(0);
+    let dropped = find_dropped_fields(&schema, &items, Edition::V3);
+
+    assert_eq!(dropped.iter().map(|field| field.parent.concat()).collect::<Vec<_>>(), ["7"]);
+    assert_eq!(COMPILATIONS.get(), 2);
 }

@@ -15,7 +15,7 @@ use crate::generic::values;
 use crate::package::ProviderError;
 use crate::package::error::SchemaErrorKind;
 use crate::package::names::{camel_case, snake_case};
-use crate::package::rules::{CREATE_ONLY, ENVIRONMENT, UNREADABLE};
+use crate::package::rules::{CREATE_ONLY, ENVIRONMENT, EXTRA_FIELD_KEYWORDS, UNREADABLE};
 use crate::package::sdk::EXACT_TYPES;
 
 /// Reads the properties of an object schema.
@@ -77,6 +77,8 @@ impl SchemaReader<'_> {
         location: &SchemaLocation<'_>,
     ) -> Result<Vec<Property>, ProviderError> {
         let required: Vec<&str> = array(&flat.keywords, "required").iter().filter_map(Json::as_str).collect();
+        let is_open =
+            EXTRA_FIELD_KEYWORDS.iter().filter_map(|name| flat.keywords.get(*name)).any(|value| value != false);
 
         let mut names: BTreeMap<String, &String> = BTreeMap::new();
         let mut properties = Vec::new();
@@ -87,6 +89,7 @@ impl SchemaReader<'_> {
             let ParsedSchema { shape, mut metadata, nullable } = self.read_schema(schema, &flat.followed, &location)?;
             let shape = normalize_shape(shape, &mut metadata);
             metadata.default = self.read_default(schema, flat, &shape, &location)?;
+            metadata.has_open_parent = is_open;
 
             // Different script names, such as `maxSize` and `max_size`, can map to the same Terraform name.
             if let Some(other) = names.insert(terraform.clone(), script) {
@@ -389,6 +392,7 @@ fn read_metadata(keywords: &Map<String, Json>) -> SchemaMetadata {
         replaces: flag("x-replaces"),
         create_only: flag(CREATE_ONLY),
         unreadable: flag(UNREADABLE),
+        has_open_parent: false,
         variable: text(ENVIRONMENT).map(str::to_owned),
         autonamed: flag("x-autonamed"),
         default: None,

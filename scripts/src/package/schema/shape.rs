@@ -64,6 +64,8 @@ pub(in crate::package) struct SchemaMetadata {
     pub create_only: bool,
     /// Whether `read` cannot return the value.
     pub unreadable: bool,
+    /// Whether the enclosing object also accepts undeclared fields.
+    pub has_open_parent: bool,
     /// The environment variable that supplies an omitted provider setting.
     pub variable: Option<String>,
     /// Whether Pulumi auto-generates a name if the value is omitted.

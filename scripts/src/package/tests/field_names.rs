@@ -68,7 +68,9 @@ fn renames_only_declared_fields() {
         (camel.clone(), json!({ "a_b": null, "aB": "x" }), json!({ "aB": "x" })),
     ];
     for (schema, given, expected) in cases {
-        assert_eq!(to_json(&with_declared_names(&schema, &value(&given))), expected, "{schema}");
+        for edition in [Edition::V1, Edition::V3] {
+            assert_eq!(to_json(&with_declared_names(&schema, &value(&given), edition)), expected, "{schema}");
+        }
     }
 }
 
@@ -242,9 +244,11 @@ async fn write_only_props_use_declared_names() {
 
 #[tokio::test]
 async fn function_arguments_are_checked_in_either_spelling() {
-    let function = json!({ "parameters": [{ "name": "pool", "schema": pool() }] });
+    let function = json!({ "parameters": [{ "name": "pool", "schema": pool() }], "returns": {} });
     let description = json!({ "kind": "function", "functions": { "size": function } });
-    let package = package(vec![script("size.ts", "/p/size.ts", &[], description)]);
+    let mut package = package(vec![script("size.ts", "/p/size.ts", &[], description)]);
+    edition::store(&mut package, Edition::V3);
+
     let host = Host::start(build_provider(&package).unwrap(), HostOptions::default()).await.unwrap();
     let size = host.function("size").unwrap();
 
@@ -264,9 +268,6 @@ async fn undeclared_field_fails_in_edition_3() {
 
 #[tokio::test]
 async fn reports_names_as_configured() {
-    let twice = validate(array(pool()), json!([{ "max_nodes": 1, "maxNodes": 1 }]), Edition::V1).await;
-    assert!(twice.starts_with("error") && twice.contains("sets both `max_nodes` and `maxNodes`"), "{twice}");
-
     let invalid = validate(array(pool()), json!([{ "max_nodes": 10 }]), Edition::V1).await;
     assert!(invalid.contains(r#"`value[0]["max_nodes"]` must be at most 9."#), "{invalid}");
 
@@ -280,6 +281,39 @@ async fn open_objects_keep_undeclared_fields() {
     let mut open = pool();
     open["additionalProperties"] = json!({});
     assert_eq!(validate(array(open), json!([{ "other": 1 }]), Edition::V3).await, "");
+}
+
+#[tokio::test]
+async fn open_objects_have_no_aliases_before_edition_3() {
+    let mut open = pool();
+    open["additionalProperties"] = json!({});
+    let description = json!({ "kind": "resource", "props": object(json!({ "value": array(open.clone()) })) });
+
+    let snake_case = json!([{ "max_nodes": 1 }]);
+    let both = json!([{ "max_nodes": 1, "maxNodes": 2 }]);
+    for (edition, given, expected) in [
+        (Edition::V1, &snake_case, &snake_case),
+        (Edition::V2, &both, &both),
+        (Edition::V3, &snake_case, &json!([{ "maxNodes": 1 }])),
+    ] {
+        assert_eq!(validate(array(open.clone()), given.clone(), edition).await, "");
+
+        let fixture = edition_fixture(description.clone(), edition).await;
+        fixture.apply_ok(&json!({ "value": given }), None).await;
+        assert_eq!(fixture.last_params("create")["props"]["value"], *expected);
+    }
+}
+
+#[tokio::test]
+async fn both_spellings_fail_in_edition_3() {
+    let both = json!([{ "max_nodes": 1, "maxNodes": 2 }]);
+    for (edition, severity) in [(Edition::V2, "warning"), (Edition::V3, "error")] {
+        let report = validate(array(pool()), both.clone(), edition).await;
+        assert!(report.starts_with(severity) && report.contains("sets both `max_nodes` and `maxNodes`"), "{report}");
+    }
+
+    // The script's parser then strips the alias.
+    assert_eq!(to_json(&with_declared_names(&array(pool()), &value(&both), Edition::V2)), both);
 }
 
 #[tokio::test]

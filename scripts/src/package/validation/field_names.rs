@@ -12,11 +12,6 @@ use crate::package::names::snake_case;
 use crate::package::rules::{DropCause, DroppedField};
 
 impl DroppedField {
-    /// Returns `true` if the field fails validation. Earlier editions accepted undeclared fields, so they only warn.
-    pub(in crate::package) fn is_error(&self, edition: Edition) -> bool {
-        matches!(self.cause, DropCause::SetTwice(_)) || edition >= Edition::V3
-    }
-
     /// Describes the problem. The name of an undeclared field in a `sensitive` value could be a secret.
     pub(in crate::package) fn describe(&self, subject: &str, sensitive: bool) -> Hinted {
         let name = &self.name;
@@ -42,7 +37,8 @@ impl DroppedField {
         };
         let detail = self.describe(&describe_subject(parent), sensitive).spaced();
 
-        let diagnostic = if self.is_error(edition) {
+        // Earlier editions accepted these fields, so they only warn.
+        let diagnostic = if edition >= Edition::V3 {
             Diagnostic::error(summary, detail)
         } else {
             Diagnostic::warning(summary, detail)

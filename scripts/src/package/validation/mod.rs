@@ -76,7 +76,7 @@ impl ObjectValidator {
             return diagnostics;
         }
 
-        for field in find_dropped_fields(&self.schema, input) {
+        for field in find_dropped_fields(&self.schema, input, edition) {
             let parent = resolve_path(&self.properties, &field.parent);
             let path = field_names::spell_as_configured(&parent.path, config);
             diagnostics.push(field.to_diagnostic(&path, parent.sensitive, edition));

@@ -5,6 +5,7 @@ use denobridge_core::planning::Action;
 use denobridge_framework::host::{Plan, ResourceState, Step};
 use futures::future::join_all;
 
+use super::ownership::examples_determine_id;
 use super::{Run, id_of};
 use crate::problem::Problem;
 use crate::target::configuration;
@@ -102,12 +103,14 @@ impl Run<'_, '_> {
     pub(super) async fn missing(&mut self) -> Option<()> {
         let state = self.session.last_deleted.clone()?;
 
-        // The read also shows that no other object has taken the ID since.
+        // The server may have given the ID to another object since. Only a read can show that it has not.
         if self.target.lifecycle.reads {
             let step = self.resource.refresh(&state).await;
             if step.report.failed() || step.value.is_some() {
                 return None;
             }
+        } else if !examples_determine_id(&self.target.facts, &self.session.examples, id_of(&state.value)) {
+            return None;
         }
 
         let report = self.resource.destroy(&state).await.report;

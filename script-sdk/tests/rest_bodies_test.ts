@@ -233,6 +233,19 @@ Deno.test("props can go in the query and in the body of a delete", async () => {
   ]);
 });
 
+Deno.test("the delete of a readable object gets no props as its body", async () => {
+  await using server = sequence(204, 404);
+  const encode = () => {
+    throw new Error("A delete must not encode the props");
+  };
+
+  await thing(server, {
+    fields: { name: { encode } },
+    delete: { body: ({ body }: Json) => ({ ...body, force: true }) },
+  }).delete();
+  equal(server.take()[0], 'DELETE /things/1 {"force":true}');
+});
+
 Deno.test("the schema reports a prop that no request sends", async () => {
   await using server = sequence(500);
   const { props } = await thing(server, { create: { body: false } }).send(

@@ -112,20 +112,55 @@ Deno.test("a refused create does not suggest that the object exists", async () =
   doesNotMatch(message, MAY_EXIST);
 });
 
-Deno.test("a lost create keeps the configured ID only with proof", async () => {
-  const definition = { path: "/things/{name}" };
+Deno.test("a create without a successful status adopts no object", async () => {
+  for (const status of [500, 502, 504]) {
+    await using server = sequence(404, status, { name: "a" });
+    const { create } = thing(server, { path: "/things/{name}" });
 
-  await using created = sequence(404, 504, { name: "a" });
-  equal((await thing(created, definition).create()).id, "a");
-
-  for (
-    const responses of [[404, 504, 404], [404, 500, { name: "a" }], [403, 504, {
-      name: "a",
-    }]]
-  ) {
-    await using server = sequence(...responses);
-    await rejects(thing(server, definition).create(), MAY_EXIST);
+    await rejects(
+      create(),
+      /may have been created.*\n.*import it with the ID "a"/,
+    );
+    equal(server.take().length, 2);
   }
+});
+
+Deno.test("a plain-text success is not a lost response", async () => {
+  const init = { status: 201, headers: { location: "/things/7" } };
+  const quotedJson = JSON.stringify('{"ok":true}');
+
+  for (const body of ["[OK] created", "[201] Created", "{done}", quotedJson]) {
+    await using server = sequence(new Response(body, init), 500);
+    equal((await thing(server).create()).id, "7");
+    equal(server.take().length, 1);
+  }
+});
+
+Deno.test("a singleton with `overwrite: false` is never taken over", async () => {
+  const singleton = { path: "/license", create: "PUT" };
+  const refusing = { ...singleton, overwrite: false };
+
+  await using existing = sequence({ name: "theirs" });
+  await rejects(
+    thing(existing, refusing).create(),
+    /already exists\nhint: import it with the ID "\/license"/,
+  );
+  deepEqual(existing.take(), ["GET /license"]);
+
+  await thing(existing, singleton).create();
+  deepEqual(existing.take(), ['PUT /license {"name":"a"}']);
+
+  await using missing = sequence(404, { name: "a" });
+  equal((await thing(missing, refusing).create()).id, "/license");
+
+  await using hidden = sequence(403, { name: "a" });
+  const upload = { ...refusing, create: "POST /license/upload" };
+  await rejects(thing(hidden, upload).create(), /status 403/);
+
+  // `denobridge check` restores an existing singleton instead of creating one.
+  const { props } = await thing(existing, refusing).send("schema", {});
+  const { isSingleton, overwrites } = props["x-component"].rest;
+  deepEqual([isSingleton, overwrites], [true, false]);
 });
 
 Deno.test("a network error after a cancellation keeps its reason", async () => {
@@ -175,6 +210,19 @@ Deno.test("a resource's verifyPath is shared and overrides the API's", async () 
   await Promise.all(["1", "2"].map((id) => resource.read(id)));
   deepEqual(await resource.read("3"), { exists: false });
   deepEqual(server.take().filter((it) => !/\d/.test(it)), ["GET /things"]);
+});
+
+Deno.test("a stored verifyPath does not hide the API's", async () => {
+  // The collection is public, so only `/me` shows that the token is invalid.
+  await using server = fakeApi(({ path }) => {
+    if (path === "/me") return 401;
+    return path === "/things" ? [] : 404;
+  });
+  const fixes = { options: { verifyPath: "/things" } };
+  const resource = thing(server, { fixes }, { verifyPath: "/me" });
+
+  await rejects(resource.read("1"), /may be wrong.*401/);
+  await rejects(resource.delete(), /may be wrong.*401/);
 });
 
 Deno.test("the description offers paths to verify with", async () => {

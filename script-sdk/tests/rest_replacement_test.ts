@@ -50,11 +50,50 @@ Deno.test("a refresh keeps the configured value and warns", async () => {
   const refreshed = await refresh({ name: "A", note: "n" });
   deepEqual(refreshed.props, { name: "A", note: "n", tier: "gold" });
   deepEqual(summaries(refreshed), [DRIFT]);
-  match(refreshed.diagnostics[0].detail, /has "a" for `name`/);
+  match(
+    refreshed.diagnostics[0].detail,
+    /`name`, the server has the configured value in lower case/,
+  );
 
   deepEqual(summaries(await create({ name: "A" })), [DRIFT]);
   deepEqual(summaries(await refresh({ name: "a" })), []);
   equal((await read("1")).props.name, "a");
+});
+
+Deno.test("warnings quote no string that may be secret", async () => {
+  const cases: [schema: Json, stored: Json, onServer: Json, shown: RegExp][] = [
+    [z.string(), "Hunter2", "hunter2", /in lower case/],
+    [z.string(), "hunter2\n", "hunter2", /without surrounding whitespace/],
+    [z.string(), "old", "hunter2", /another value/],
+    [z.array(z.string()), ["Hunter2"], ["hunter2"], /another value/],
+    [
+      z.record(z.string(), z.number()),
+      { a: 1 },
+      { hunter2: 1 },
+      /another value/,
+    ],
+    [z.enum(["a", "b"]), "a", "hunter2", /another value/],
+    [z.enum(["a", "b"]), "a", "b", /has "b"/],
+    [z.number(), 59, 60, /has 60/],
+    [z.number().meta({ "x-sensitive": true }), 1, 2, /another value/],
+  ];
+
+  for (const [schema, stored, onServer, shown] of cases) {
+    await using server = sequence({ value: onServer });
+    const props = z.object({ value: schema });
+    const { refresh } = thing(server, { ...replaceOnChange, props });
+
+    const { diagnostics: [{ detail }] } = await refresh({ value: stored });
+    match(detail, shown);
+    doesNotMatch(detail, /hunter2/i);
+  }
+
+  await using server = sequence({ name: "hunter2" });
+  const { plan } = thing(server, grant);
+
+  const planned = await plan({ name: "hunter2" }, { name: "Hunter2" });
+  match(planned.diagnostics[0].detail, /in lower case/);
+  doesNotMatch(planned.diagnostics[0].detail, /hunter2/i);
 });
 
 Deno.test("equality rules prevent the drift warning", async () => {

@@ -46,13 +46,12 @@ export async function createObject(
   await planned.lock();
 
   // Many APIs would silently take over an existing object.
-  let wasAbsent = false;
   if (!planned.layout.definition.overwrite) {
-    wasAbsent = await ensureIdIsFree(planned);
+    await ensureIdIsFree(planned);
     await ensureUnique(planned);
   }
 
-  const created = await sendCreate(planned, { wasAbsent });
+  const created = await sendCreate(planned);
   const { id, jobStatus } = await awaitCreate(planned, created, context);
 
   const remote = planned.withId(id);
@@ -169,16 +168,13 @@ function needsUpdate({ layout, props }: Remote): boolean {
   return updateOnly.some((name) => props?.[name] != null);
 }
 
-/**
- * Throws if the props determine the ID, and an object already has it. Returns
- * whether the server has confirmed that none does.
- */
-async function ensureIdIsFree(remote: Remote): Promise<boolean> {
+/** Throws if the props determine the ID, and an object already has it. */
+async function ensureIdIsFree(remote: Remote): Promise<void> {
   const { layout, context } = remote;
-  if (!remote.hasId || !layout.canRead) return false;
+  if (!remote.hasId || !layout.canRead) return;
 
-  // A path without placeholders names a singleton, which always exists.
-  if (layout.id.names.length === 0) return false;
+  // Most singletons always exist, so a create takes one over by default.
+  if (layout.isSingleton && layout.definition.overwrite !== false) return;
 
   let existing: unknown;
   try {
@@ -193,11 +189,9 @@ async function ensureIdIsFree(remote: Remote): Promise<boolean> {
       "Could not check whether the object already exists",
       error.message,
     );
-    return false;
   }
 
   if (existing) throw createExistsError(remote.id);
-  return true;
 }
 
 /**
@@ -205,6 +199,8 @@ async function ensureIdIsFree(remote: Remote): Promise<boolean> {
  * object.
  */
 function addsToCollection({ layout }: Remote): boolean {
+  if (layout.isSingleton) return false;
+
   const { method, path } = layout.getStep("create");
   return method === "POST" && path !== layout.definition.path;
 }
@@ -233,11 +229,8 @@ async function ensureUnique(remote: Remote): Promise<void> {
 /**
  * Sends the create, and throws if the server reports a conflict or a failure.
  */
-async function sendCreate(
-  remote: Remote,
-  options: { wasAbsent: boolean },
-): Promise<Created> {
-  const created = await runCreateStep(remote, options);
+async function sendCreate(remote: Remote): Promise<Created> {
+  const created = await runCreateStep(remote);
 
   // Some APIs report an existing object with a successful status.
   const isConflict = created.response &&
@@ -260,10 +253,7 @@ async function sendCreate(
  * Runs the `create` step. An error response that matches the `exists` option
  * becomes an error that suggests an import.
  */
-async function runCreateStep(
-  remote: Remote,
-  options: { wasAbsent: boolean },
-): Promise<Created> {
+async function runCreateStep(remote: Remote): Promise<Created> {
   const body = createRequestBody(remote, "create");
 
   try {
@@ -273,7 +263,7 @@ async function runCreateStep(
       const existingId = remote.hasId ? remote.id : undefined;
       throw createExistsError(existingId, error);
     }
-    return await recoverCreate(remote, error, options);
+    return recoverCreate(remote, error);
   }
 }
 

@@ -90,7 +90,10 @@ export interface RestDefinition<TProps extends Schema, TState>
    * fails the update, unless it has `x-replaces`.
    */
   createOnly?: string[];
-  /** Whether a create may take over an existing object. */
+  /**
+   * Whether a create may take over an existing object. By default, it may only
+   * if the path has no placeholders.
+   */
   overwrite?: boolean;
   /**
    * The status or response with which a create reports that the object already
@@ -235,8 +238,8 @@ export interface StepRequest<TProps> extends ListRequest {
   /** For an update, the stored props. */
   currentProps?: TProps;
   /**
-   * The props in the API's format, for a create, an update and the `body` function
-   * of a delete.
+   * The props in the API's format, for a create or an update. With
+   * `read: false`, the `body` function of a delete receives them too.
    */
   body: Json;
 }

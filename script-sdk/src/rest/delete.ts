@@ -63,12 +63,14 @@ export async function deleteObject(remote: Remote): Promise<void> {
 }
 
 /**
- * Returns the stored props as the create sent them, for a step whose `body`
- * function may identify the object by them.
+ * Returns the stored props as the create sent them, for the `body` function of
+ * an object without a read. Such an object may have no path to identify it.
  */
 function createDeleteBody(remote: Remote): PlainObject | undefined {
-  const { body } = remote.layout.getStep("delete");
-  return body ? createRequestBody(remote, "create") : undefined;
+  const { layout } = remote;
+  if (layout.canRead || !layout.getStep("delete").body) return undefined;
+
+  return createRequestBody(remote, "create");
 }
 
 /** Creates the error for a failure that a successful response reports. */

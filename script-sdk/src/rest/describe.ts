@@ -90,7 +90,7 @@ function getRestFacts(
     replacesOnChange: layout.replacesOnChange,
     readsStatusOnly: definition.read === "exists",
     verifyPath: definition.verifyPath ?? options?.verifyPath,
-    // Unknown options may have a `verifyPath`, which a stored one would hide.
+    // Unknown options may have a `verifyPath`, so the check must not ask for one.
     verifyCandidates: options ? getVerifyCandidates(layout) : undefined,
   };
 }

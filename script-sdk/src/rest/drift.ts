@@ -13,20 +13,15 @@ import {
   isContainer,
   isEmpty,
   mapChildren,
-  toCanonicalJson,
 } from "../values.ts";
 import { omitUndefined } from "../wire.ts";
-import { getSecrets } from "./client.ts";
 import { Comparison, type Pair } from "./comparison.ts";
 import { extractProps } from "./conversion.ts";
+import { describeDifference } from "./difference.ts";
 import { REPLACE_ADVICE } from "./error.ts";
 import { isChosenByServer } from "./fields.ts";
 import type { Layout } from "./layout.ts";
 import type { Remote } from "./remote.ts";
-import { collectSecrets, redact } from "./secrets.ts";
-
-/** The longest value that a warning quotes, in characters. */
-const MAX_QUOTED_LENGTH = 200;
 
 /**
  * Returns the props to store after a read. Those that `replaceOnChange` applies
@@ -72,13 +67,12 @@ export async function warnAboutDrift(
       continue;
     }
 
+    const difference = describeDifference(remote, name, actual);
     context.warn(
       "The server has a different value",
-      `The server has ${
-        quoteValue(remote, name, actual)
-      } for \`${name}\`. It normalized or chose the value, or someone changed it. ` +
+      `${difference} It normalized or chose the value, or someone changed it. ` +
         "The API cannot update the object, so the state keeps the configured value.\n\n" +
-        `hint: configure the server's value, which keeps the object, or ${REPLACE_ADVICE}`,
+        `hint: to keep the object, look the value up on the server and configure it. Otherwise, ${REPLACE_ADVICE}`,
       ["props", name],
     );
   }
@@ -174,20 +168,4 @@ export function isNoDrift(pair: Pair): boolean {
   const isHidden = actual === undefined && !isMapEntry;
 
   return isHidden || schema.is("x-unreadable") || isUnsetOnBothSides(pair);
-}
-
-/** Formats the server's value for a warning, unless it is secret or long. */
-export function quoteValue(
-  { api, layout }: Remote,
-  name: string,
-  value: unknown,
-): string {
-  if (value == null) return "no value";
-
-  const json = toCanonicalJson(value)!;
-  const isSecret = layout.props.child(name).is("x-sensitive") ||
-    collectSecrets({ [name]: value }, layout.props).length > 0;
-  if (isSecret || json.length > MAX_QUOTED_LENGTH) return "another value";
-
-  return redact(json, getSecrets(api));
 }

@@ -58,12 +58,15 @@ export class Layout {
   readonly id: IdTemplate;
   /** The functions that the keywords of `props` refer to. */
   readonly functions: SchemaFunctions = new SchemaFunctions();
+  /** Whether the script itself sets `verifyPath`, as opposed to its `fixes`. */
+  readonly declaresVerifyPath: boolean;
   #props: SchemaCursor | undefined;
   #state: SchemaCursor | undefined;
 
   /** Throws if the `id` template lacks a placeholder that a path uses. */
   constructor(definition: AnyDefinition) {
     this.definition = withStoredOptions(definition);
+    this.declaresVerifyPath = definition.verifyPath !== undefined;
     this.collection = definition.collection ?? getParentPath(definition.path);
     this.parents = getPlaceholders(this.collection);
 

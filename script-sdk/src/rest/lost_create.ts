@@ -5,26 +5,24 @@
  */
 
 import { getMessage } from "../thrown.ts";
-import { pollUntilVisible } from "./confirmation.ts";
 import { getUnreadableOutputs } from "./conversion.ts";
-import { REPLACE_ADVICE, RestError } from "./error.ts";
-import { compareWithProps, type Created } from "./identity.ts";
+import { REPLACE_ADVICE } from "./error.ts";
+import type { Created } from "./identity.ts";
 import { getUncertainWrite } from "./outcome.ts";
 import type { Remote, StepResult } from "./remote.ts";
 
-/** The start of a JSON object or array. */
-const JSON_START = /^\s*[{[]/;
+/**
+ * The start of a JSON object, which may be in an array. A bracket alone can also
+ * start plain text, such as `[OK] created`.
+ */
+const OBJECT_START = /^\s*(\[\s*)?\{\s*("|$)/;
 
 /**
- * Returns what is known about a create that failed with `error`, if it certainly
- * succeeded. Otherwise throws, and adds a note if the object may exist.
- * `wasAbsent` states that no object had the configured ID before.
+ * Returns the result of a create that failed with `error` after a successful
+ * status. Otherwise throws, and adds a note if the object may exist. A read
+ * cannot settle that, because another client may have created an equal object.
  */
-export async function recoverCreate(
-  remote: Remote,
-  error: unknown,
-  { wasAbsent }: { wasAbsent: boolean },
-): Promise<Created> {
+export function recoverCreate(remote: Remote, error: unknown): Created {
   const write = getUncertainWrite(error);
   if (!write) throw error;
 
@@ -40,24 +38,29 @@ export async function recoverCreate(
     return { object: undefined, response, loss };
   }
 
-  // Servers also return status 500 if another client has just taken the name.
-  const mayBeConflict = error instanceof RestError && error.status === 500;
-  if (wasAbsent && !mayBeConflict) {
-    const object = await pollUntilVisible(remote).catch(() => null);
-    const isOwn = object && compareWithProps(remote, object) !== "different";
-    if (isOwn) return { object, loss };
-  }
-
   throw createUntrackedError(remote, loss);
 }
 
 /** Marks the body of a response as lost if it is JSON that breaks off. */
 export function detectBrokenJson(result: StepResult): Created {
   const body = result.response?.body;
-  if (typeof body !== "string" || !JSON_START.test(body)) return result;
+  if (typeof body !== "string" || !isBrokenJson(body)) return result;
 
   const loss = "The response to the create is not valid JSON";
   return { ...result, object: undefined, loss };
+}
+
+/** Whether a body starts like a JSON object, but is not valid JSON. */
+function isBrokenJson(body: string): boolean {
+  if (!OBJECT_START.test(body)) return false;
+
+  // A response that is a JSON string can have JSON as its content.
+  try {
+    JSON.parse(body);
+    return false;
+  } catch {
+    return true;
+  }
 }
 
 /** Throws if the lost response of a create had outputs that no read returns. */
@@ -75,7 +78,7 @@ export function createUntrackedError(remote: Remote, reason: string): Error {
   const note = "The object may have been created, but it is not in the state.";
   const idClause = remote.hasId ? ` with the ID "${remote.id}"` : "";
   const hint =
-    `look for the object on the server before you retry. If it exists, import it${idClause} or delete it`;
+    `look for the object on the server before you retry. If this create added it, import it${idClause} or delete it`;
 
   return new Error(annotate(reason, note, hint));
 }

@@ -487,14 +487,17 @@ export class Remote {
   }
 }
 
-/** Returns the client for one call. A definition's `verifyPath` hides the API's. */
+/**
+ * Returns the client for one call. Only the script's own `verifyPath` replaces
+ * the API's, because a stored one may succeed without valid credentials.
+ */
 export function createClient(
   api: Api,
-  { definition }: Layout,
+  layout: Layout,
   context: CallContext,
 ): RestClient {
   const client = api(context);
-  if (definition.verifyPath === undefined) return client;
+  if (!layout.declaresVerifyPath) return client;
 
   return withoutVerifyPath(client, context.signal);
 }

@@ -9,13 +9,13 @@ import type { PlanContext } from "../context.ts";
 import { DiagnosticsError } from "../diagnostics.ts";
 import type { PlainObject } from "../provider.ts";
 import { isAlike } from "./confirmation.ts";
+import { describeDifference } from "./difference.ts";
 import {
   extractServerProps,
   isLeftToServer,
   isNoDrift,
   isUnsetOnBothSides,
   propMatches,
-  quoteValue,
 } from "./drift.ts";
 import { REPLACE_ADVICE } from "./error.ts";
 import type { Layout } from "./layout.ts";
@@ -185,12 +185,11 @@ function warnIfAlike(
 ): void {
   if (planned == null || actual == null || !isAlike(planned, actual)) return;
 
+  const difference = describeDifference(remote, name, actual);
   remote.context.warn(
     "A similar value replaces the object",
-    `The server has ${
-      quoteValue(remote, name, actual)
-    } for \`${name}\`, which differs from the configuration only in its format.\n\n` +
-      "hint: to keep the object, configure the server's value",
+    `${difference} Only its format differs from the configuration.\n\n` +
+      "hint: to keep the object, look the value up on the server and configure it",
     ["props", name],
   );
 }

@@ -107,6 +107,8 @@ export interface JsonSchemaKeywords {
   "x-equality"?: Equality | readonly Equality[];
   /** An update refuses a changed value. `RestResource` sets it for `createOnly`. */
   "x-create-only"?: boolean;
+  /** In a `RestResource`, an update omits the removed prop instead of clearing it. */
+  "x-keep-when-removed"?: boolean;
   /** In a `RestResource`, the API's literal name for a nested field. */
   "x-api-name"?: string;
   /** In Pulumi, an omitted value is auto-generated from the resource name. */

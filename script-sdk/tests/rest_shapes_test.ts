@@ -179,6 +179,28 @@ Deno.test("a data source looks up an ID or a unique name", async () => {
   await rejects(lookUp(server, { id: 0, name: "a" }), /exactly one/);
 });
 
+Deno.test("lookup errors use no spelling of one tool", async () => {
+  const token = { tokenId: 1, displayName: "a" };
+  await using server = sequence([token, { ...token, tokenId: 2 }]);
+  const definition = {
+    path: "/tokens/{tokenId}",
+    lookup: "displayName",
+    props: z.object({
+      tokenId: z.number().optional(),
+      displayName: z.string().optional(),
+    }),
+  };
+
+  const cases: [Json, RegExp][] = [
+    [{}, /exactly one of the token ID and the display name/],
+    [{ displayName: "b" }, /has this display name/],
+    [{ displayName: "a" }, /set the token ID instead/],
+  ];
+  for (const [props, message] of cases) {
+    await rejects(lookUp(server, props, definition), message);
+  }
+});
+
 Deno.test("a lookup needs a complete listing and the right URL", async () => {
   await using partial = sequence({ data: [{ id: 1, name: "a" }], total: 2 });
   await rejects(lookUp(partial, { name: "a" }, { unwrap: "data" }), /1 of 2/);

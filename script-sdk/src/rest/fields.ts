@@ -31,7 +31,7 @@ const NAMINGS = {
 const WORD_BOUNDARY = /(?<=[a-z\d])(?=[A-Z])|(?<=[A-Z])(?=[A-Z][a-z])/g;
 
 /** Converts camelCase to lower-case words, such as `apiURL` to `api_url`. */
-function separateWords(name: string, separator: string): string {
+export function separateWords(name: string, separator: string): string {
   return name.replace(WORD_BOUNDARY, separator).toLowerCase();
 }
 
@@ -262,6 +262,7 @@ export class Fields {
   #encodeOmitted(schema: SchemaCursor, change: Change): unknown {
     // `null` means that the server has not chosen a value, so omit the field.
     if (isChosenByServer(schema)) return change.serverValue ?? undefined;
+    if (isKeptWhenRemoved(schema)) return undefined;
 
     // In a merge, an empty object changes nothing, so clear each of its keys.
     const clearingValue = getClearingValue(schema, change.previous);
@@ -361,7 +362,8 @@ export class Fields {
  */
 function withDefault(schema: SchemaCursor, change: Change): Change {
   const isRemoved = change.value === undefined && change.previous != null;
-  if (!isRemoved || isChosenByServer(schema)) return change;
+  if (!isRemoved) return change;
+  if (isChosenByServer(schema) || isKeptWhenRemoved(schema)) return change;
 
   return { ...change, value: schema.default ?? undefined };
 }
@@ -469,6 +471,11 @@ export function getUndeclaredKeys(
 /** Whether the server supplies the value if the configuration omits it. */
 export function isChosenByServer(schema: SchemaCursor): boolean {
   return schema.is("x-computed") || schema.is("x-stable");
+}
+
+/** Whether the API cannot unset a field, so that an update omits a removed one. */
+export function isKeptWhenRemoved(schema: SchemaCursor): boolean {
+  return schema.is("x-keep-when-removed");
 }
 
 /**

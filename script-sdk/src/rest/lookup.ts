@@ -7,6 +7,7 @@
 import { DiagnosticsError, isRecord } from "../diagnostics.ts";
 import type { PlainObject } from "../provider.ts";
 import { IncompleteListing } from "./completeness.ts";
+import { separateWords } from "./fields.ts";
 import type { Layout } from "./layout.ts";
 import { LISTING_ATTEMPTS, type Remote } from "./remote.ts";
 import { verifyAbsence } from "./verification.ts";
@@ -51,7 +52,7 @@ export async function resolveLookup(
     throw DiagnosticsError.at(
       ["props", name],
       "Invalid lookup",
-      `Set exactly one of \`${key}\` and \`${name}\`.`,
+      `Set exactly one of the ${toWords(key)} and the ${toWords(name)}.`,
     );
   }
 
@@ -68,17 +69,23 @@ async function searchId(remote: Remote, name: string): Promise<string> {
     throw DiagnosticsError.at(
       ["props", name],
       "No object matches",
-      `No object that the credentials can list has this \`${name}\`.`,
+      `No object that the credentials can list has this ${toWords(name)}.`,
     );
   }
 
-  const key = remote.layout.ownIdParts.at(-1);
+  const key = toWords(remote.layout.ownIdParts.at(-1)!);
+  const prop = toWords(name);
   const examples = ids.slice(0, MAX_LISTED_IDS).join('", "');
   throw DiagnosticsError.at(
     ["props", name],
     "Several objects match",
-    `${ids.length} objects have this \`${name}\`, including "${examples}".\n\nhint: set \`${key}\` instead`,
+    `${ids.length} objects have this ${prop}, including "${examples}".\n\nhint: set the ${key} instead`,
   );
+}
+
+/** Spells `tokenId` as "token ID", because each tool has its own name for a prop. */
+function toWords(name: string): string {
+  return separateWords(name, " ").replace(/\bid\b/, "ID");
 }
 
 /** Searches the whole collection, and starts over if the listing is incomplete. */

@@ -26,6 +26,7 @@ import type { Layout } from "./layout.ts";
 import { createMergedBody } from "./merge.ts";
 import type { RestResponse } from "./options.ts";
 import type { Remote, StepResult } from "./remote.ts";
+import { needsMergePatch, warnAboutKeptValues } from "./removals.ts";
 import { collectSecrets } from "./secrets.ts";
 
 /**
@@ -72,6 +73,7 @@ export async function updateObject(
     updated,
     jobStatus,
   );
+  warnAboutKeptValues(remote, currentProps);
 
   const responses = [updated.object];
   if (!needsFinalRead(remote, updated.object, jobStatus)) {
@@ -275,11 +277,14 @@ async function confirmUpdate(
   }
 
   for (const name of ignoredNames) {
-    context.warn(
-      "The server ignored a change",
-      `The update succeeded, but \`${name}\` still has its previous value. A refresh will show the difference.`,
-      ["props", name],
-    );
+    let detail =
+      `The update succeeded, but \`${name}\` still has its previous value. A refresh will show the difference.`;
+    if (object && needsMergePatch(remote, currentProps, object, name)) {
+      detail +=
+        "\n\nhint: the server kept a removed map key. If it merges maps, set `update: { mergePatch: true }` in the script";
+    }
+
+    context.warn("The server ignored a change", detail, ["props", name]);
   }
   return object;
 }

@@ -151,7 +151,7 @@ Deno.test("only a changed configuration replaces the object", async () => {
     ["corrected", {}, { name: "b" }, { name: "b" }, false],
     ["corrected and edited", {}, { name: "b", note: "n" }, { name: "b" }, true],
     ["unreadable, edited", { pin: "1" }, { pin: "2" }, { pin: "2" }, true],
-    ["unreadable, imported", {}, { pin: "2" }, {}, false],
+    ["unreadable, added", {}, { pin: "2" }, {}, true],
   ];
 
   for (const [name, stored, planned, onServer, replaces] of cases) {
@@ -169,6 +169,29 @@ Deno.test("only a changed configuration replaces the object", async () => {
     else await update(...change);
     deepEqual(server.take().filter((it) => !it.startsWith("GET")), []);
   }
+});
+
+Deno.test("only an import lets an unreadable prop be stored", async () => {
+  await using server = sequence({ name: "a" });
+  const key = z.string().meta({ "x-unreadable": true });
+  const props = grantProps.extend({ key });
+  const { plan } = thing(server, { ...replaceOnChange, props });
+
+  const created = { name: "a", key: "k" };
+  const planned = { ...created, pin: "2" };
+
+  const added = await plan(created, planned);
+  equal(added.requiresReplacement, true);
+  deepEqual(summaries(added), ["An added value replaces the object"]);
+
+  const edited = await plan(created, { ...planned, key: "new" });
+  equal(edited.requiresReplacement, true);
+  deepEqual(summaries(edited), []);
+
+  // Only an import leaves a required prop out of the state.
+  const imported = await plan({ name: "a" }, planned);
+  equal(imported.requiresReplacement, undefined);
+  deepEqual(summaries(imported), Array(2).fill("The value was only stored"));
 });
 
 Deno.test("an unknown or a similar value replaces the object", async () => {

@@ -138,8 +138,21 @@ async function findReplacingProp(
     }
   }
 
+  if (!wasImported(layout, storedProps) && unverifiedNames.length > 0) {
+    const [name] = unverifiedNames;
+    warnAboutAddedValue(remote, name);
+    return name;
+  }
+
   for (const name of unverifiedNames) warnAboutStoredOnly(remote, name);
   return undefined;
+}
+
+/** Whether the state lacks a required prop, which a create would have stored. */
+function wasImported(layout: Layout, storedProps: PlainObject): boolean {
+  return layout.propNames.some((name) =>
+    layout.props.requires(name) && storedProps[name] == null
+  );
 }
 
 /** Whether an import would have left a prop unset, whatever its real value. */
@@ -190,6 +203,16 @@ function warnIfAlike(
     "A similar value replaces the object",
     `${difference} Only its format differs from the configuration.\n\n` +
       "hint: to keep the object, look the value up on the server and configure it",
+    ["props", name],
+  );
+}
+
+/** Warns that only a value which an imported object may already have replaces it. */
+function warnAboutAddedValue({ context }: Remote, name: string): void {
+  context.warn(
+    "An added value replaces the object",
+    `The API never returns \`${name}\`, and sets it only when it creates the object.\n\n` +
+      "hint: to keep an imported object that already has this value, leave it out of the configuration",
     ["props", name],
   );
 }

@@ -153,7 +153,12 @@ impl<'d> Scheme<'d> {
             _ => return None,
         };
 
-        Some(Self { name, description: source["description"].as_str(), kind })
+        let mut description = source["description"].as_str();
+        if spec.is_v3() {
+            description = description.map(skip_headings).filter(|text| !text.is_empty());
+        }
+
+        Some(Self { name, description, kind })
     }
 
     /// Whether both schemes use the same part of a request.
@@ -244,4 +249,13 @@ fn most_common_first<T: PartialEq>(items: impl Iterator<Item = T>) -> Vec<T> {
 
     counts.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
     counts.into_iter().map(|(item, _)| item).collect()
+}
+
+/// Returns Markdown without the headings at its start.
+fn skip_headings(markdown: &str) -> &str {
+    let mut rest = markdown.trim_start();
+    while rest.starts_with('#') {
+        rest = rest.split_once('\n').map_or("", |(_, rest)| rest.trim_start());
+    }
+    rest
 }

@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 
 use heck::{ToLowerCamelCase, ToSnakeCase};
 
+use crate::Edition;
 use crate::operation::literal_segments;
 
 const MAX_NAME_LENGTH: usize = 80;
@@ -31,6 +32,15 @@ const CREDENTIAL_WORDS: [&str; 14] = [
     "secrets",
     "token",
 ];
+
+/// The endings of credentials' names that have no separators, such as `privatekey`.
+const CREDENTIAL_ENDINGS: &str = "\
+    accesskey apikey appkey authheader authkey clientkey connectionstring credential credentials encryptionkey \
+    licensekey masterkey passphrase passwd privatekey privkey secret secretkey sharedkey signingkey sshkey token \
+    webhookurl";
+
+/// Names of products and protocols that only look like plurals.
+const PROPER_NAMES: &str = "analytics atlas canvas cors https jenkins kubernetes news nodejs postgres redis saas";
 
 /// The kinds of keys that are not credentials, as in `partition_key`.
 const PUBLIC_KEY_KINDS: [&str; 17] = [
@@ -83,6 +93,19 @@ pub(crate) fn is_credential(name: &str) -> bool {
     }
 }
 
+/// Refines [`is_credential`], whose results edition 2 depends on.
+pub(crate) fn is_credential_v3(name: &str) -> bool {
+    let words = words(name);
+    let words: Vec<_> = words.iter().map(String::as_str).collect();
+
+    match words[..] {
+        [.., "authorized" | "ssh", "keys"] => false,
+        [.., "auth", "header"] | [.., "webhook", "uri" | "url"] | [.., "pin"] => true,
+        [.., last] if CREDENTIAL_ENDINGS.split_whitespace().any(|ending| last.ends_with(ending)) => true,
+        _ => is_credential(name),
+    }
+}
+
 /// Whether a description shows that a value with an ambiguous name, such as `key`, is a credential.
 pub(crate) fn describes_secret(name: &str, description: &str) -> bool {
     const PHRASES: [&str; 5] = ["secret key", "secret api", "api key", "bearer", "to authenticate"];
@@ -107,12 +130,15 @@ pub(crate) fn singular(word: &str) -> String {
 }
 
 /// The name for the objects at a path, such as `org_hook` for `/api/v1/orgs/{org}/hooks/{id}`.
-pub(crate) fn resource_name(path: &str) -> String {
+pub(crate) fn resource_name(path: &str, edition: Edition) -> String {
     let is_version = |segment: &str| segment.trim_start_matches('v').starts_with(|first: char| first.is_ascii_digit());
+    let is_proper_name =
+        |noun: &str| edition == Edition::V3 && PROPER_NAMES.split_whitespace().any(|name| name == last_word(noun));
 
     let mut nouns: Vec<_> = literal_segments(path)
         .filter(|segment| !is_version(segment) && !matches!(*segment, "api" | "rest"))
-        .map(|segment| singular(&words(segment).join("_")))
+        .map(|segment| words(segment).join("_"))
+        .map(|noun| if is_proper_name(&noun) { noun } else { singular(&noun) })
         .filter(|noun| !noun.is_empty())
         .collect();
     nouns.dedup();

@@ -16,7 +16,9 @@ pub(crate) enum Topic {
     OmittedField,
     UntypedField,
     NoDriftDetection,
+    OmittedDefault,
     OmittedStep,
+    OtherOperation,
     MissingHeader,
     GuessedSecret,
 }
@@ -33,7 +35,9 @@ impl Topic {
             Self::OmittedField => "Omitted fields",
             Self::UntypedField => "Fields that the provider does not validate",
             Self::NoDriftDetection => "Fields without drift detection",
+            Self::OmittedDefault => "Omitted defaults of fields that only some variants have",
             Self::OmittedStep => "Omitted steps",
+            Self::OtherOperation => "Steps that could use another operation instead",
             Self::MissingHeader => "Required headers to add to _api.ts",
             Self::GuessedSecret => "Fields to review, which are marked sensitive by a guess",
         }

@@ -19,6 +19,8 @@ pub(crate) struct Operations<'d> {
     pub create: &'d Operation<'d>,
     pub read: Option<&'d Operation<'d>>,
     pub update: Option<&'d Operation<'d>>,
+    /// An operation that could also be the update, unless the author has chosen one.
+    pub other_update: Option<&'d Operation<'d>>,
     pub delete: Option<&'d Operation<'d>>,
     pub list: Option<&'d Operation<'d>>,
     /// Whether the same body adds the object to its path and removes it again, so that the object has no path itself.
@@ -100,12 +102,16 @@ impl<'d> Catalog<'d> {
         // An object that cannot be deleted always exists, so an update can stand in for its create.
         let create = self
             .named(settings.create.as_deref())?
-            .or_else(|| self.find_update(&key).filter(|_| is_permanent && !key.ends_with('}')))
+            .or_else(|| self.find_updates(&key).next().filter(|_| is_permanent && !key.ends_with('}')))
             .or_else(|| self.find_create(path, read))
             .ok_or_else(|| format!("found no operation that creates {path}"))?;
-        let update = self.choose(&settings.update, || self.find_update(&key))?;
 
-        let mut operations = Operations { path, create, read, update, delete, list: None, is_named_by_body: false };
+        let mut updates = self.find_updates(&key);
+        let update = self.choose(&settings.update, || updates.next())?;
+        let other_update = updates.find(|other| settings.update.is_none() && !std::ptr::eq(*other, create));
+
+        let mut operations =
+            Operations { path, create, read, update, other_update, delete, list: None, is_named_by_body: false };
 
         // Only infer a list operation if the path ends with an ID, because a singleton has no collection.
         let collection = if operations.is_created_in_place() { parent_key(path) } else { path_key(create.path) };
@@ -124,7 +130,14 @@ impl<'d> Catalog<'d> {
                 && self.is_named_by_body(create, delete)?
             {
                 // Other requests to the path concern all members, and not this one.
-                operations = Operations { read: None, update: None, list: None, is_named_by_body: true, ..operations };
+                operations = Operations {
+                    read: None,
+                    update: None,
+                    other_update: None,
+                    list: None,
+                    is_named_by_body: true,
+                    ..operations
+                };
             }
         }
 
@@ -213,8 +226,13 @@ impl<'d> Catalog<'d> {
             .min_by_key(|post| (post.is_deprecated(), post.path.matches('/').count()))
     }
 
-    fn find_update(&self, key: &str) -> Option<&'d Operation<'d>> {
-        ["PATCH", "PUT", "POST"].into_iter().filter_map(|method| self.find(method, key)).find(|update| {
+    /// Returns the operations that can update the object at a path, the best first.
+    fn find_updates(&self, key: &str) -> impl Iterator<Item = &'d Operation<'d>> {
+        ["PATCH", "PUT", "POST"].into_iter().filter_map(|method| self.find(method, key)).filter(|update| {
+            if self.spec.is_v3() && update.method == "POST" && update.only_creates() {
+                return false;
+            }
+
             // Require an object body, because an array would be a JSON Patch.
             let body = update.inputs(self.spec);
             update.fixed_query(self.spec.document).is_ok() && matches!(body.kind, Kind::Object(_) | Kind::Map(_))

@@ -7,7 +7,7 @@ mod warnings;
 
 use std::collections::BTreeMap;
 
-use self::report::Report;
+use self::report::{Report, explain_no_resources};
 use self::selection::Selection;
 use crate::connection::Connections;
 use crate::edition::Spec;
@@ -58,12 +58,16 @@ pub fn generate(
     let is_snake_case = *settings.snake_case.get_or_insert_with(|| prefers_snake_case(resources));
     let zod = Zod { edition, is_snake_case };
 
-    let report = Report::new(spec, &operations, &selection, zod);
+    if resources.is_empty() && configured.is_empty() {
+        return Err(Error::NoResources { skipped: explain_no_resources(spec, &operations, &selection) });
+    }
     if resources.is_empty() {
         // Warnings about the resources in the settings are more useful than the list of skipped operations.
         let warnings: String = selection.warnings.iter().map(|warning| escape_invisible(warning) + "\n").collect();
-        return Err(Error::NoResources { skipped: if configured.is_empty() { report.details } else { warnings } });
+        return Err(Error::NoResources { skipped: warnings });
     }
+
+    let report = Report::new(spec, &operations, &selection, zod);
 
     let connections = Connections::new(spec, resources, &settings.security);
     if spec.is_v3() && settings.security.is_empty() {

@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use super::Selection;
+use crate::Edition;
 use crate::edition::Spec;
 use crate::note::{Note, Topic, abbreviate};
 use crate::operation::{Operation, path_key};
 use crate::render::{Zod, escape_invisible, is_open};
 use crate::resource::Resource;
-use crate::schema::{Field, Kind, Schema};
+use crate::schema::{Field, Kind, Schema, Variants};
 
 pub(super) struct Report {
     /// How many operations no resource uses.
@@ -23,9 +24,6 @@ impl Report {
     pub(super) fn new(spec: Spec<'_>, operations: &[Operation<'_>], selection: &Selection<'_>, zod: Zod) -> Self {
         let unused = unused_operations(spec, operations, selection);
         let mut lines: Vec<_> = unused.iter().map(|(operation, reason)| format!("{operation}: {reason}")).collect();
-        if operations.is_empty() {
-            lines.push("the document has no operations".to_owned());
-        }
 
         let mut subjects: BTreeMap<Topic, BTreeSet<String>> = BTreeMap::new();
         for resource in &selection.resources {
@@ -56,6 +54,28 @@ impl Report {
         let details = lines.iter().map(|line| escape_invisible(line) + "\n").collect();
         Self { skipped_count: unused.len(), summary, details }
     }
+}
+
+/// Explains in a few lines why a selection is empty.
+pub(super) fn explain_no_resources(spec: Spec<'_>, operations: &[Operation<'_>], selection: &Selection<'_>) -> String {
+    const MAX_LINES: usize = 10;
+
+    // Only a DELETE leads to a resource.
+    let unused = unused_operations(spec, operations, selection);
+    let deletes = unused.iter().filter(|(operation, _)| operation.method == "DELETE");
+    let mut lines: Vec<_> = deletes.map(|(operation, reason)| format!("{operation}: {reason}")).collect();
+
+    if operations.is_empty() {
+        lines.push("the document has no operations".to_owned());
+    } else if lines.is_empty() {
+        lines.push("the document has no DELETE operation".to_owned());
+    } else if lines.len() > MAX_LINES {
+        let rest = lines.split_off(MAX_LINES);
+        lines.push(format!("and {} more", rest.len()));
+    }
+
+    lines.extend(spec.document.warnings.iter().take(MAX_LINES).cloned());
+    lines.iter().map(|line| escape_invisible(line) + "\n").collect()
 }
 
 /// Returns each operation that no resource uses, with the reason.
@@ -99,6 +119,10 @@ fn field_notes(resource: &Resource<'_>, zod: Zod) -> Vec<Note> {
                 let text =
                     format!("accepts any value for `{path}`, whose schema is recursive, too large or unresolved");
                 notes.push(Note::new(Topic::UntypedField, path, text));
+            }
+            if zod.edition == Edition::V3 && field.variants != Variants::All && field.schema.valid_default().is_some() {
+                let text = format!("has no default for `{path}`, which other variants lack; set the value explicitly");
+                notes.push(Note::new(Topic::OmittedDefault, path, text));
             }
         });
     }

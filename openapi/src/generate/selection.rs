@@ -50,7 +50,7 @@ impl<'d> Selection<'d> {
     fn build(&self, path: &str, create: Option<String>) -> Result<Resource<'d>, String> {
         let settings = ResourceSettings { path: path.to_owned(), create, ..ResourceSettings::default() };
         let operations = self.catalog.operations(&settings)?;
-        Resource::new(self.spec, &resource_name(path), operations, None, &[])
+        Resource::new(self.spec, &resource_name(path, self.spec.edition), operations, None, &[])
     }
 
     /// Infers the singleton or membership that `delete` removes.
@@ -81,6 +81,11 @@ impl<'d> Selection<'d> {
         }
 
         let resource = result?;
+        let create = resource.operations.create;
+        if self.spec.is_v3() && resource.operations.is_created_in_place() && create.only_updates() {
+            return Err(format!("found no operation that creates {path}; {create} only updates it"));
+        }
+
         ensure_no_blind_update(&resource)?;
         Ok(resource)
     }

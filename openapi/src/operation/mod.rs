@@ -126,6 +126,20 @@ impl<'d> Operation<'d> {
         self.has_verb(&["replace", "set", "update", "upsert"])
     }
 
+    /// Whether the document states that the operation always creates an object.
+    pub(crate) fn only_creates(&self) -> bool {
+        self.returns_created() && !self.has_response("200") && !self.has_response("204") && !self.may_update()
+    }
+
+    /// Whether the document calls the operation an update, and nowhere suggests that it can create an object.
+    pub(crate) fn only_updates(&self) -> bool {
+        let description = words(self.source["description"].as_str().unwrap_or_default());
+        let mentions_create =
+            description.iter().any(|word| matches!(word.as_str(), "add" | "adds" | "create" | "creates" | "created"));
+
+        self.has_verb(&["edit", "modify", "update"]) && !self.may_create() && !mentions_create
+    }
+
     fn has_verb(&self, verbs: &[&str]) -> bool {
         let text = |field: &str| self.source[field].as_str().unwrap_or_default();
         let mut words = ["operationId", "summary"].into_iter().flat_map(|field| words(text(field)));

@@ -47,9 +47,6 @@ impl Zod {
             // Mark a computed create-only prop as stable, so that updates do not plan its value as unknown.
             keywords.insert("x-stable".to_owned(), json!(true));
         }
-        if !examples.is_empty() {
-            keywords.insert("examples".to_owned(), json!(examples));
-        }
 
         // An import cannot read such a prop, and no update could then apply its default.
         let is_out_of_reach = prop.writes == Writes::CreateOnly && prop.returned.is_none();
@@ -57,6 +54,13 @@ impl Zod {
             Presence::Default(_) if is_out_of_reach || prop.is_secret => Presence::Optional,
             presence => presence,
         };
+
+        if prop.update_rejects_null && self.is_kept_when_removed(presence, &keywords) {
+            keywords.insert("x-keep-when-removed".to_owned(), json!(true));
+        }
+        if !examples.is_empty() {
+            keywords.insert("examples".to_owned(), json!(examples));
+        }
 
         // An omitted prop and a null one are the same, so only a required prop has to allow null.
         let mut ty = self.prop_type(prop);
@@ -114,6 +118,11 @@ impl Zod {
         }
     }
 
+    /// Whether an update must omit a removed input that rejects `null`, because no check can learn its default.
+    fn is_kept_when_removed(self, presence: Presence<'_>, keywords: &Keywords) -> bool {
+        self.edition == Edition::V3 && matches!(presence, Presence::Optional) && keywords.contains_key("x-unreadable")
+    }
+
     /// The keywords of an input. `returned` is its schema in a read's response.
     fn input_keywords(self, field: &Field<'_>, returned: Option<&Schema<'_>>, description: &str) -> Keywords {
         let mut keywords = common_keywords(field, description);
@@ -127,6 +136,9 @@ impl Zod {
             Some(_) => {}
         }
 
+        if self.edition == Edition::V3 && field.variants != Variants::All {
+            keywords.insert("x-variant-field".to_owned(), json!(true));
+        }
         if returned.is_some() && field.schema.text("format") == "date-time" {
             keywords.insert("x-equality".to_owned(), json!("timestamp"));
         }
@@ -164,11 +176,17 @@ impl Zod {
 
                     // The matching field of the response determines whether the input can be read back or computed.
                     let counterpart = field.counterpart_in(returned);
-                    let keywords = self.input_keywords(field, counterpart.as_ref(), field.schema.text("description"));
+                    let description = field.schema.text("description");
+                    let mut keywords = self.input_keywords(field, counterpart.as_ref(), description);
                     let ty = self.input_type(&field.schema, &counterpart.unwrap_or_default());
 
+                    let presence = self.presence(field);
+                    if field.schema.rejects_null() && self.is_kept_when_removed(presence, &keywords) {
+                        keywords.insert("x-keep-when-removed".to_owned(), json!(true));
+                    }
+
                     let keywords = self.with_api_name(keywords, &name, field);
-                    entries.push(declaration(&name, nullable(ty, &field.schema), self.presence(field), keywords));
+                    entries.push(declaration(&name, nullable(ty, &field.schema), presence, keywords));
                 }
 
                 format!("z.object({})", block(entries))

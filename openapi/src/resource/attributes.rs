@@ -6,7 +6,7 @@ use super::bodies::Bodies;
 use super::identity::{IdPart, Identity};
 use crate::discovery::Operations;
 use crate::edition::Spec;
-use crate::names::{Siblings, describes_secret, is_credential, last_word};
+use crate::names::{Siblings, describes_secret, fold, is_credential, last_word, singular};
 use crate::note::{Note, Topic};
 use crate::operation::Encoding;
 use crate::schema::{Field, Kind, Schema, Variants};
@@ -29,6 +29,26 @@ const DESCRIPTIVE_WORDS: [&str; 14] = [
     "username",
 ];
 
+/// More such endings, which edition 2 does not know.
+const DESCRIPTIVE_WORDS_V3: [&str; 12] = [
+    "account",
+    "algorithm",
+    "email",
+    "fingerprint",
+    "kind",
+    "note",
+    "owner",
+    "role",
+    "scope",
+    "service",
+    "thumbprint",
+    "user",
+];
+
+/// The name endings of the props that can hold the content of a credential.
+const CONTENT_WORDS: [&str; 12] =
+    ["body", "code", "content", "data", "hash", "json", "key", "payload", "pem", "plaintext", "text", "value"];
+
 /// A top-level prop or output.
 #[derive(Clone)]
 pub(crate) struct Attribute<'d> {
@@ -42,6 +62,8 @@ pub(crate) struct Attribute<'d> {
     /// The field to extract if the API accepts a value but returns an object, such as `id` in `{"id": 1, "name": "a"}`.
     pub reference_field: Option<&'d str>,
     pub writes: Writes,
+    /// Whether the update accepts the field, but not `null` to clear it.
+    pub update_rejects_null: bool,
     pub is_id_part: bool,
     /// Whether the context suggests a credential, even if the field's name does not.
     pub is_secret: bool,
@@ -64,6 +86,7 @@ impl<'d> Attribute<'d> {
             returned: bodies.returned(field),
             reference_field: None,
             writes: Writes::Both,
+            update_rejects_null: bodies.update.field(field.name).is_some_and(|field| field.schema.rejects_null()),
             is_id_part: false,
             is_secret: false,
         }
@@ -88,6 +111,7 @@ impl<'d> Attribute<'d> {
             field: Field { name: part.field.unwrap_or_default(), is_required: true, variants: Variants::All, schema },
             reference_field: None,
             writes: Writes::Both,
+            update_rejects_null: false,
             is_id_part: true,
             is_secret: spec.is_v3() && part.may_be_secret(),
         }
@@ -278,7 +302,7 @@ pub(super) fn mark_secrets<'d>(
         matches!(attribute.field.schema.kind, Kind::String)
             && !attribute.is_id_part
             && !attribute.field.schema.text("format").starts_with("date")
-            && !DESCRIPTIVE_WORDS.contains(&last_word(attribute.field.name).as_str())
+            && !is_descriptive(spec, attribute.field.name)
     };
 
     let is_described_as_secret = |attribute: &Attribute<'d>| {
@@ -287,7 +311,12 @@ pub(super) fn mark_secrets<'d>(
 
     let holds_credential = is_credential(resource);
     for prop in props {
-        prop.is_secret |= (holds_credential && is_free_string(prop)) || is_described_as_secret(prop);
+        // Most inputs of a credential are its settings, which the API also returns.
+        let is_content = CONTENT_WORDS.contains(&singular(&last_word(prop.field.name)).as_str());
+        let is_hidden = bodies.is_readable && prop.returned.is_none();
+
+        let is_suspicious = holds_credential && (!spec.is_v3() || is_content || is_hidden);
+        prop.is_secret |= (is_suspicious && is_free_string(prop)) || is_described_as_secret(prop);
     }
 
     for output in outputs {
@@ -298,4 +327,14 @@ pub(super) fn mark_secrets<'d>(
         let is_suspicious = holds_credential || is_generated_key || is_returned_once;
         output.is_secret |= (is_suspicious && is_free_string(output)) || is_described_as_secret(output);
     }
+}
+
+/// Whether a field only describes a credential, or is its public part.
+fn is_descriptive(spec: Spec<'_>, name: &str) -> bool {
+    let last = last_word(name);
+    if DESCRIPTIVE_WORDS.contains(&last.as_str()) {
+        return true;
+    }
+
+    spec.is_v3() && (DESCRIPTIVE_WORDS_V3.contains(&singular(&last).as_str()) || fold(name).contains("publickey"))
 }

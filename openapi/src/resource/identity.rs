@@ -2,12 +2,12 @@
 
 use super::bodies::Bodies;
 use super::id_field::{GENERIC_NAMES, IdParameter, definitions, is_marked_secret, scalar_field};
-use crate::SETTINGS_FILE;
 use crate::discovery::Operations;
 use crate::edition::Spec;
 use crate::names::{Scope, describes_secret, fold, is_credential, last_word, resource_name};
 use crate::operation::{Operation, placeholders};
 use crate::schema::{Kind, Schema};
+use crate::{Edition, SETTINGS_FILE};
 
 pub(crate) struct Identity<'d> {
     /// The parts of the object's ID: one for each parent, followed by the object's own ID unless it is a singleton.
@@ -260,5 +260,6 @@ impl<'d> IdPart<'d> {
 }
 
 fn last_noun(path: &str) -> String {
-    last_word(&resource_name(path))
+    // The noun names parts of the ID. Renaming a parent's prop in another edition would replace its objects.
+    last_word(&resource_name(path, Edition::V2))
 }

@@ -107,6 +107,7 @@ impl<'d> Resource<'d> {
         attributes::mark_secrets(spec, name, &bodies, &mut props, &mut outputs);
         if spec.is_v3() {
             notes.extend(attributes::omitted_query_parameters(spec, &operations, &props));
+            notes.extend(note_other_update(&operations));
         }
 
         // A request to the object's path takes all path parameters. A request to the collection takes only the parents.
@@ -217,6 +218,14 @@ fn choose_listing<'d>(
     }
 
     Some(listing)
+}
+
+/// A document does not say which of two updates changes all fields, so the author has to know of both.
+fn note_other_update(operations: &Operations<'_>) -> Option<Note> {
+    let (update, other) = operations.update.zip(operations.other_update)?;
+
+    let text = format!("uses {update}; if that ignores some props, set `\"update\": \"{other}\"` in {SETTINGS_FILE}");
+    Some(Note::new(Topic::OtherOperation, "update", text))
 }
 
 /// Whether only the status of a read has a meaning.

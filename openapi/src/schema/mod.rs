@@ -21,6 +21,8 @@ pub(crate) struct Schema<'d> {
     pub selector: Option<&'d str>,
     /// Whether the document marks the value as secret. Never set in edition 2, which knows fewer keywords.
     is_secret: bool,
+    /// Whether edition 3 has read the schema. It guesses secrets by more signs.
+    is_v3: bool,
     /// Whether `sources` has the schemas of several variants.
     is_union: bool,
     /// The schema objects that describe the value, the most specific first.
@@ -86,6 +88,10 @@ impl<'d> Schema<'d> {
         matches!(self.kind, Kind::String | Kind::Integer | Kind::Number | Kind::Boolean | Kind::Enum(_))
     }
 
+    pub(crate) fn rejects_null(&self) -> bool {
+        !self.is_nullable && !matches!(self.kind, Kind::Any | Kind::Truncated)
+    }
+
     /// Whether the value is a file, which no attribute can hold.
     pub(crate) fn is_file(&self) -> bool {
         let is_file = self.text("type") == "file" || self.text("format") == "binary";
@@ -129,6 +135,7 @@ impl<'d> Schema<'d> {
     fn absorb(&mut self, other: Self) -> Kind<'d> {
         self.is_nullable |= other.is_nullable;
         self.is_secret |= other.is_secret;
+        self.is_v3 |= other.is_v3;
         self.is_union |= other.is_union;
         self.selector = self.selector.or(other.selector);
         self.sources.extend(other.sources);

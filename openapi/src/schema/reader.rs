@@ -130,6 +130,7 @@ impl<'d> Reader<'d> {
             return schema;
         }
 
+        schema.is_v3 = true;
         schema.is_nullable |= allows_null(source);
         schema.is_secret |= schema.is_marked_secret();
 

@@ -1,8 +1,10 @@
 //! Recognizes the fields that hold credentials.
 
+use serde_json::Value as Json;
+
 use super::{Field, Kind, Schema};
-use crate::document::entries;
-use crate::names::is_credential;
+use crate::document::{elements, entries};
+use crate::names::{is_credential, is_credential_v3};
 
 const SECRECY_KEYWORDS: [&str; 3] = ["x-sensitive", "x-secret", "x-ms-secret"];
 const SECRECY_PHRASES: [&str; 5] = ["as sensitive", "is sensitive", "kept secret", "it secret", "confidential"];
@@ -13,22 +15,42 @@ impl Schema<'_> {
         let is_marked = self.text("format") == "password" || SECRECY_KEYWORDS.iter().any(|keyword| self.is(keyword));
         is_marked || self.element().is_some_and(Self::is_marked_secret)
     }
+
+    /// Whether a documented value is a URL with a password.
+    fn shows_url_password(&self) -> bool {
+        let values = [self.keyword("example"), self.keyword("default")].into_iter();
+        values.chain(elements(self.keyword("examples"))).filter_map(Json::as_str).any(has_url_password)
+    }
 }
 
 impl Field<'_> {
     /// Whether the value is likely to be a credential, or is untyped and may contain one.
     pub(crate) fn is_sensitive(&self) -> bool {
         let schema = self.schema.element().unwrap_or(&self.schema);
-        let mut inner_names = schema.sources.iter().flat_map(|source| entries(&source["properties"]));
+        let is_v3 = self.schema.is_v3;
+        let is_credential = if is_v3 { is_credential_v3 } else { is_credential };
+
+        // A flag such as `allow_credentials` holds no credential.
+        let inner_fields = schema.sources.iter().flat_map(|source| entries(&source["properties"]));
+        let mut inner_fields = inner_fields.filter(|(_, inner)| !is_v3 || inner["type"] != "boolean");
 
         match schema.kind {
             _ if self.schema.is_secret => true,
-            Kind::Any | Kind::Truncated if inner_names.any(|(name, _)| is_credential(name)) => true,
+            Kind::Any | Kind::Truncated if inner_fields.any(|(name, _)| is_credential(name)) => true,
             Kind::Boolean | Kind::Integer | Kind::Number | Kind::Enum(_) => false,
             Kind::String if SECRECY_PHRASES.iter().any(|phrase| self.schema.text("description").contains(phrase)) => {
                 true
             }
+            Kind::String if is_v3 && schema.shows_url_password() => true,
             _ => is_credential(self.name) || schema.text("format") == "password" || schema.is("x-sensitive"),
         }
     }
+}
+
+/// Whether a string has a URL such as `postgres://user:password@host`.
+fn has_url_password(text: &str) -> bool {
+    let Some((_, rest)) = text.split_once("://") else { return false };
+    let authority = rest.split(['/', '?', '#', ' ']).next().unwrap_or_default();
+
+    authority.rsplit_once('@').is_some_and(|(user, _)| user.contains(':'))
 }

@@ -80,11 +80,94 @@ async fn discriminator_adds_the_fields_of_subtypes() {
     Project::from(document).await.assert_contains(
         "pet.ts",
         &[
-            "food: z.object({\nkind: z.string(),\ngrain: z.string().optional(),\ncut: z.string().optional(),\n})",
+            "food: z.object({\nkind: z.string(),\ngrain: z.string().optional()",
+            "\ncut: z.string().optional()",
             "treat: z.object({\nkind: z.string(),\ncut: z.string(),\n})",
             r#"{ food: { kind: "seeds", grain: "checkpet1" }, treat: { kind: "Meat", cut: "checkpet1" } }"#,
         ],
     );
+}
+
+#[tokio::test]
+async fn marks_fields_of_some_variants() {
+    let variant = |name: &str| json!({ "properties": { "kind": { "const": name }, name: { "type": "boolean", "default": false } } });
+    let mut document = pets(json!({ "food": { "oneOf": [variant("dry"), variant("wet")] } }));
+    document["components"]["schemas"]["Pet"]["oneOf"] = json!([variant("cat"), variant("dog")]);
+
+    let project = Project::from(&document).await;
+    for name in ["cat", "dog", "dry", "wet"] {
+        let declaration = format!(r#"{name}: z.boolean().optional().meta({{ "x-variant-field": true }})"#);
+        project.assert_contains("pet.ts", &[&declaration]);
+    }
+    assert_eq!(project.read("pet.ts").matches("x-variant-field").count(), 4);
+
+    let summary = project.prepare(document).await.unwrap().summary;
+    assert_has_lines(&summary, &["only some variants have: pet.cat, pet.dog, pet.food.dry, pet.food.wet"]);
+}
+
+#[tokio::test]
+async fn unreadable_props_are_not_cleared_with_null() {
+    let hidden = json!({ "type": "string", "writeOnly": true });
+    let mut document = pets(json!({
+        "password": hidden,
+        "home": { "properties": { "code": hidden } },
+        "hint": hidden,
+        "seed": hidden,
+        "mode": { "type": "string", "writeOnly": true, "default": "a" },
+    }));
+
+    let mut update = document["components"]["schemas"]["Pet"].clone();
+    update["properties"]["hint"]["nullable"] = json!(true);
+    update["properties"].as_object_mut().unwrap().remove("seed");
+    document["paths"]["/pets/{petId}"]["patch"]["requestBody"]["content"]["application/json"]["schema"] = update;
+
+    let script = Project::from(document).await.read("pet.ts");
+    let marked = script.lines().filter(|line| line.contains("x-keep-when-removed"));
+    assert_eq!(Vec::from_iter(marked.filter_map(|line| line.split(':').next())), ["password", "code"]);
+}
+
+#[tokio::test]
+async fn guesses_secrets_by_example_and_name() {
+    let text = json!({ "type": "string" });
+    let link = |example: &str| json!({ "type": "string", "example": example });
+    let document = pets(json!({
+        "db": { "properties": { "uri": link("pg://me:pw@db.test/a"), "docs": link("https://me@a.test:80/b:c@d") } },
+        "auth_header": text,
+        "pin": text,
+        "slack_webhook_url": text,
+        "ssh_keys": { "items": text },
+        "cors": { "type": ["object", "string"], "properties": { "allow_credentials": { "type": "boolean" } } },
+    }));
+
+    let summary = Project::new().prepare(document).await.unwrap().summary;
+    assert!(summary.last().unwrap().ends_with(": pet.auth_header, pet.db.uri, pet.pin, pet.slack_webhook_url"));
+}
+
+#[tokio::test]
+async fn guesses_secrets_without_separators() {
+    let text = json!({ "type": "string" });
+    let document = pets(json!({ "privatekey": text, "accesstoken": text, "publickey": text, "monkey": text }));
+
+    let summary = Project::new().prepare(document).await.unwrap().summary;
+    assert!(summary.last().unwrap().ends_with(": pet.accesstoken, pet.privatekey"), "{summary:?}");
+}
+
+#[tokio::test]
+async fn description_of_a_credential_is_no_secret() {
+    let input = json!({ "type": "string" });
+    let output = json!({ "type": "string", "readOnly": true });
+    let document = pets(json!({
+        "public_key": input,
+        "algorithm": input,
+        "region": input,
+        "value": input,
+        "fingerprint": output,
+        "user": output,
+        "plain": output,
+    }));
+
+    let summary = Project::new().prepare(document.to_string().replace("/pets", "/api-keys")).await.unwrap().summary;
+    assert!(summary.last().unwrap().ends_with(": api_key.plain, api_key.value"), "{summary:?}");
 }
 
 #[tokio::test]
@@ -125,8 +208,11 @@ async fn optional_props_have_safe_examples() {
     let project = Project::from(pets(json!({
         "labels": { "items": { "type": "string" } },
         "home": { "properties": { "city": { "type": "string", "maxLength": 7 }, "owner_id": { "type": "integer" } } },
+        "rules": { "items": { "properties": { "port": { "type": "integer" } } } },
         "vet_ids": { "items": { "type": "string" } },
         "owner": { "type": "string", "example": "root" },
+        "nsec3param": { "type": "string" },
+        "masters": { "items": { "type": "string" } },
     })))
     .await;
 
@@ -135,8 +221,11 @@ async fn optional_props_have_safe_examples() {
         &[
             r#"examples: [["checkpet2", "checkpet1"]]"#,
             r#"examples: [{ city: "checkp2" }]"#,
+            "examples: [[{ port: 2 }, { port: 1 }]]",
             "vetIds: z.array(z.string()).optional(),",
             "owner: z.string().optional(),",
+            "nsec3param: z.string().optional(),",
+            "masters: z.array(z.string()).optional(),",
         ],
     );
 }

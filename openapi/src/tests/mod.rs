@@ -224,7 +224,7 @@ async fn variants_and_similar_names_stay_apart() {
         "pet.ts",
         &[
             r#"{ cage: "checkpet1" }"#,
-            "tank: z.string().optional(),",
+            "tank: z.string().optional()",
             r#"streamKey: z.string().optional().meta({ "x-sensitive""#,
         ],
     );

@@ -214,6 +214,69 @@ async fn reports_omitted_query_parameters() {
 }
 
 #[tokio::test]
+async fn keeps_creates_and_updates_apart() {
+    let described = |summary: &str, status: &str| json!({ "summary": summary, "requestBody": operation()["requestBody"], "responses": { status: {} } });
+
+    let mut document = named_pets();
+    for (path, method, write) in [
+        ("/registry", "post", described("Create the registry", "201")),
+        ("/notes/{name}", "post", described("Create or update a note", "201")),
+        ("/projects/{name}", "put", described("Update a project", "200")),
+        ("/rules/{name}", "put", described("Add or update a rule", "200")),
+    ] {
+        document["paths"][path] = json!({ "get": operation(), method: write, "delete": {} });
+    }
+
+    let project = Project::from(document).await;
+    project.assert_contains("registry.ts", &["update: false"]);
+    project.assert_contains("note.ts", &[r#"update: "POST""#]);
+    project.assert_contains("rule.ts", &[r#"update: "PUT""#]);
+    project.assert_contains(SKIPPED_FILE, &["PUT /projects/{name} only updates it"]);
+}
+
+#[tokio::test]
+async fn reports_another_possible_update() {
+    let mut document = named_pets();
+    document["paths"]["/pets/{petId}"]["put"] = operation();
+
+    let project = Project::from(&document).await;
+    project.assert_contains(SKIPPED_FILE, &[r#"set `"update": "PUT /pets/{petId}"` in generator.json"#]);
+    assert_has_lines(&project.prepare(&document).await.unwrap().summary, &["instead: pet.update"]);
+
+    let pet = json!({ "path": "/pets/{petId}", "update": "PATCH /pets/{petId}" });
+    project.write(SETTINGS_FILE, json!({ "resources": { "pet": pet } }));
+    assert_eq!(project.prepare(document).await.unwrap().summary, ["Omitted steps: pet.list"]);
+}
+
+#[tokio::test]
+async fn keeps_product_names_and_skips_headings() {
+    let mut document = named_pets();
+    document["security"] = json!([{ "user": [] }]);
+    document["components"]["securitySchemes"]["user"] =
+        json!({ "type": "http", "scheme": "bearer", "description": "## OAuth\n\nA personal token." });
+
+    let project = Project::from(document.to_string().replace("/pets", "/kubernetes/clusters")).await;
+    assert!(project.has("kubernetes_cluster.ts"));
+    project.assert_contains("denobridge.json", &[r#""A personal token.""#]);
+}
+
+#[tokio::test]
+async fn error_for_no_resources_is_short() {
+    let mut document = json!({ "openapi": "3.1.0", "paths": {} });
+    for index in 0..50 {
+        document["paths"][format!("/reports{index}")] = json!({ "get": {} });
+    }
+    let message = Project::new().generate(&document).await.unwrap_err().to_string();
+    assert!(message.ends_with("\n\nthe document has no DELETE operation\n"), "{message}");
+
+    for index in 0..50 {
+        document["paths"][format!("/jobs{index}/{{id}}")] = json!({ "delete": {} });
+    }
+    let message = Project::new().generate(document).await.unwrap_err().to_string();
+    assert!(message.contains("DELETE /jobs0/{id}: found no") && message.ends_with("\nand 40 more\n"), "{message}");
+}
+
+#[tokio::test]
 async fn creates_at_the_path_if_the_collection_takes_a_batch() {
     let mut document = named_pets();
     document["paths"]["/pets"]["post"] = returning(json!({ "items": pet() }));

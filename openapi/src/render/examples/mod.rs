@@ -60,7 +60,8 @@ impl<'r, 'd> Examples<'r, 'd> {
             return Vec::new();
         }
 
-        let sampler = Sampler { examples: self, noun: last_word(&resource.name), variant: 2, is_complete: true };
+        let noun = last_word(&resource.name);
+        let sampler = Sampler { examples: self, noun: &noun, variant: 2, is_complete: true, is_optional: true };
         Vec::from_iter(sampler.optional(prop.field.name, &prop.field.schema, prop.is_sensitive()))
     }
 
@@ -98,7 +99,8 @@ impl<'r, 'd> Examples<'r, 'd> {
             return self.member(resource, prop).unwrap_or_else(|| ask_for_object(&prop.name));
         }
 
-        let sampler = Sampler { examples: self, noun, variant: text_variant, is_complete: false };
+        let sampler =
+            Sampler { examples: self, noun: &noun, variant: text_variant, is_complete: false, is_optional: false };
         if prop.is_id_part {
             return sampler.own_id(&prop.name, &prop.field.schema);
         }

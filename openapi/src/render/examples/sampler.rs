@@ -41,15 +41,24 @@ const QUANTITY_WORDS: &str = "\
 const FORMAT_WORDS: &str = "\
     color colour country cron currency date duration encoding interval language locale method time timeout timezone";
 
+/// The last words of strings that accept any text.
+const FREE_TEXT_WORDS: &str = "\
+    alias bio body caption city comment content description displayname firstname footer fullname header keyword \
+    label lastname location memo message name nickname note purpose reason remark street subject summary tag text \
+    title topic value";
+
 /// Invents the values for one example.
+#[derive(Clone, Copy)]
 pub(super) struct Sampler<'e, 'r, 'd> {
     pub examples: &'e Examples<'r, 'd>,
     /// The last word of the resource's name.
-    pub noun: String,
+    pub noun: &'e str,
     /// 1 or 2. The two variants have different values where possible.
     pub variant: u8,
     /// Whether objects also get their optional fields.
     pub is_complete: bool,
+    /// Whether the example can do without the value, and so need not risk one that the server rejects.
+    pub is_optional: bool,
 }
 
 impl Sampler<'_, '_, '_> {
@@ -189,6 +198,8 @@ impl Sampler<'_, '_, '_> {
             Some(example) if example.contains("://") => Some(placeholder_url(&self.invented())),
             Some(example) if example.contains('@') => Some(placeholder_email(&self.invented())),
             Some(example) if is_listed(FORMAT_WORDS, &last_word(name)) => Some(json!(example)),
+            // A string can have a format that the document does not declare.
+            _ if self.is_optional && !is_listed(FREE_TEXT_WORDS, &singular(&last_word(name))) => None,
             _ => self.text(schema),
         }
     }
@@ -213,7 +224,7 @@ impl Sampler<'_, '_, '_> {
     }
 
     fn invented(&self) -> String {
-        invented_text(&self.noun, self.variant)
+        invented_text(self.noun, self.variant)
     }
 
     /// An invented string within the schema's limits for its length.
@@ -243,9 +254,9 @@ impl Sampler<'_, '_, '_> {
         let item_name = if is_quantity(name) { name } else { &item_name };
         let mut items = vec![self.optional(item_name, item, is_secret)?];
 
-        // Two items in descending order show whether the server sorts the list.
-        let first_variant = Sampler { noun: self.noun.clone(), variant: 1, ..*self };
-        if item.is_scalar() && *schema.keyword("maxItems") != 1 {
+        // Two items in descending order show whether the server sorts the list, or numbers its items.
+        let first_variant = Sampler { variant: 1, ..*self };
+        if *schema.keyword("maxItems") != 1 {
             items.extend(first_variant.optional(item_name, item, is_secret));
             items.dedup();
         }
@@ -258,9 +269,9 @@ impl Sampler<'_, '_, '_> {
             let value = if field.schema.is("readOnly") {
                 None
             } else if field.is_in_example() {
-                Some(self.required(field.name, &field.schema, field.is_sensitive()))
+                Some(Sampler { is_optional: false, ..*self }.required(field.name, &field.schema, field.is_sensitive()))
             } else if self.is_complete && field.variants == Variants::All {
-                self.optional(field.name, &field.schema, field.is_sensitive())
+                Sampler { is_optional: true, ..*self }.optional(field.name, &field.schema, field.is_sensitive())
             } else {
                 None
             };

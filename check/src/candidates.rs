@@ -17,6 +17,7 @@ pub(crate) fn candidates(target: &Target, examples: &[Props], problem: &Problem)
 
     let mut fixes = match problem.cause {
         Cause::Normalized => vec![keyword(path, "x-equality", json!(problem.rule))],
+        Cause::ServerFilled if target.is_variant_field(path) => vec![variant_choice(path)],
         Cause::ServerFilled | Cause::NotRemoved if target.has_edition_3 && target.is_singleton() => {
             vec![chosen_by_server(path, &Choice::Singleton)]
         }
@@ -28,7 +29,11 @@ pub(crate) fn candidates(target: &Target, examples: &[Props], problem: &Problem)
         Cause::NotRemoved if !target.has_edition_3 && (problem.actual == 0 || problem.actual == false) => {
             vec![keyword(path, "default", problem.actual.clone())]
         }
-        Cause::NotRemoved => [removals(target, path), merges(target), vec![keeps_removed_value(path)]].concat(),
+        Cause::NotRemoved => {
+            let emptied = removals(target, path);
+            let patched = entry_removals(target, &emptied);
+            [emptied, merges(target), patched, vec![keeps_removed_value(path)]].concat()
+        }
         Cause::Overwritten | Cause::Cleared | Cause::NotUpdated => merges(target),
         Cause::UpdateFailed => failed_update(target, problem),
         Cause::LostOutput => vec![keyword(path, "x-unreadable", json!(true))],
@@ -46,6 +51,13 @@ pub(crate) fn candidates(target: &Target, examples: &[Props], problem: &Problem)
         Cause::ParallelWrites => return vec![lock(target)],
         _ => Vec::new(),
     };
+
+    // A default is also sent with the variants that lack the field.
+    let sets_variant_default = |fix: &Fix| {
+        let mut keywords = fix.changes.keywords.iter();
+        keywords.any(|(path, keywords)| keywords.contains_key("default") && target.is_variant_field(path))
+    };
+    fixes.retain(|fix| !sets_variant_default(fix));
 
     // Options can only be tried on REST resources. Schema keywords work for any script.
     fixes.retain(|fix| target.rest().is_some() || fix.changes.options.is_empty());
@@ -72,9 +84,21 @@ pub(crate) fn default(path: &str, value: &Json) -> Fix {
 
 pub(crate) fn chosen_by_server(path: &str, choice: &Choice) -> Fix {
     let fix = keyword(path, "x-computed", json!(true));
-    let description =
+    let mut description =
         format!("{}, because {choice}; removing it from a configuration keeps its value", fix.description);
+
+    if let Choice::Doubtful(value, _) = choice {
+        description = format!("{description}. If the value is a constant, replace the keyword by \"default\": {value}");
+    }
     Fix { description, ..fix }
+}
+
+/// Returns the proposal for a value that the server fills in for only some variants of a union.
+fn variant_choice(path: &str) -> Fix {
+    keyword(path, "x-computed", json!(true)).with_risk(
+        "removing it from a configuration then keeps its value, and an update to another variant may still send it. \
+         To avoid both, write one resource for each variant",
+    )
 }
 
 /// Returns the proposal for a value that the server filled in, but that the probes could not compare between objects.
@@ -214,6 +238,22 @@ fn removals(target: &Target, path: &str) -> Vec<Fix> {
     fixes.into()
 }
 
+/// Combines each fix that empties an object with `mergePatch`. A server that merges objects ignores an empty one, so
+/// the update must remove each entry.
+fn entry_removals(target: &Target, removals: &[Fix]) -> Vec<Fix> {
+    if target.rest().is_none_or(|rest| rest.update_method.as_deref() != Some("PATCH")) {
+        return Vec::new();
+    }
+
+    let empties_object =
+        |fix: &&Fix| fix.changes.keywords.keys().any(|path| target.has_keyword(path, "type", "object"));
+    removals.iter().filter(empties_object).map(|fix| fix.clone().and(merge_patch())).collect()
+}
+
+fn merge_patch() -> Fix {
+    option("update", json!({ "mergePatch": true }))
+}
+
 fn keeps_removed_value(path: &str) -> Fix {
     keyword(path, "x-computed", json!(true))
         .with_risk("removing it from a configuration then leaves its value on the server")
@@ -225,7 +265,7 @@ fn merges(target: &Target) -> Vec<Fix> {
 
     let mut fixes = vec![option("update", json!({ "method": method, "merge": true }))];
     if method == "PATCH" {
-        fixes.push(option("update", json!({ "mergePatch": true })));
+        fixes.push(merge_patch());
     }
     fixes
 }
@@ -241,7 +281,9 @@ fn failed_update(target: &Target, problem: &Problem) -> Vec<Fix> {
     }
 
     // The server may expect a different request, such as one with the whole object.
+    let patched = entry_removals(target, &fixes);
     fixes.extend(merges(target));
+    fixes.extend(patched);
     if target.rest().is_some_and(|rest| rest.update_method.as_deref() == Some("PATCH")) {
         let risk = "a PUT may clear the fields that the server does not return, such as passwords";
         fixes.push(option("update", json!({ "method": "PUT", "merge": true })).with_risk(risk));
@@ -310,4 +352,36 @@ fn lock(target: &Target) -> Fix {
 
 fn has_id_in_props(target: &Target, example: &Props) -> bool {
     target.rest().is_some_and(|rest| rest.id_parts.iter().all(|part| example.contains_key(part)))
+}
+
+#[cfg(test)]
+mod tests {
+    use denobridge_scripts::package::facts::RestFacts;
+
+    use super::*;
+
+    #[test]
+    fn removed_map_tries_merge_patch() {
+        let mut target = Target::with_props(&json!({ "labels": { "type": "object" } }));
+        target.facts.rest = Some(RestFacts { update_method: Some("PATCH".to_owned()), ..RestFacts::default() });
+
+        let problem = Problem { removed: vec!["labels".to_owned()], ..Problem::error(Cause::UpdateFailed, "") };
+        let fixes = candidates(&target, &[Props::new()], &problem);
+
+        let expected = default("labels", &json!({})).and(merge_patch());
+        assert!(fixes.iter().any(|fix| fix.is_safe && fix.changes == expected.changes));
+    }
+
+    #[test]
+    fn variant_field_gets_no_default() {
+        let target = Target::with_props(&json!({ "digest": { "type": "boolean", "x-variant-field": true } }));
+
+        for cause in [Cause::ServerFilled, Cause::NotReturned, Cause::NotRemoved] {
+            let problem = Problem { planned: json!(false), ..Problem::error(cause, "").at("digest") };
+            let fixes = candidates(&target, &[Props::new()], &problem);
+
+            assert!(!fixes.is_empty());
+            assert!(fixes.iter().all(|fix| !fix.is_safe && !fix.changes.keywords["digest"].contains_key("default")));
+        }
+    }
 }

@@ -96,6 +96,10 @@ impl Checker<'_> {
         // Delete the parents even if the setup fails, because some of them may already exist.
         let probed = self.probe(target, &mut parents).await;
         let untested = probed.as_ref().map(|prover| self.untested_paths(prover)).unwrap_or_default();
+        let parent_changes = probed.iter().flat_map(|prover| &prover.parent_changes);
+        let parent_findings: Vec<_> =
+            parent_changes.filter_map(|(name, path)| self.resolve_parent_change(name, path)).collect();
+
         let (fixed, mut unfixed, mut leftovers, mut retained) = match probed {
             Ok(prover) => (prover.fixed, prover.unfixed, prover.session.leftovers, prover.session.retained),
             Err(problem) => (Vec::new(), vec![*problem], Vec::new(), Vec::new()),
@@ -104,7 +108,7 @@ impl Checker<'_> {
 
         let fixed = fixed.into_iter().map(|(problem, fix)| problem.into_finding(Some(fix), self.environment));
         let unfixed = unfixed.into_iter().map(|problem| problem.into_finding(None, self.environment));
-        let mut report = self.report(target, fixed.chain(unfixed).collect(), &leftovers);
+        let mut report = self.report(target, fixed.chain(unfixed).chain(parent_findings).collect(), &leftovers);
         report.retained = retained.iter().map(|object| self.environment.redact(object)).collect();
         report.untested = untested;
 
@@ -194,12 +198,52 @@ impl Checker<'_> {
             }
         }
 
+        let watches_parents =
+            options.is_probing && target.has_edition_3 && !parents.is_empty() && session.borrowed.is_none();
+        let initial_drift = if watches_parents { Some(parents.drift().await) } else { None };
+
         let mut prover = Prover::new(session, target, hosts, context);
         prover.run_suite().await;
+
+        // A child may change its parent, as a signing key turns on the signing of a zone.
+        if let Some(initial) = initial_drift
+            && let Some(drift) = prover.session.with_object(&prover.target, &prover.hosts, parents.drift()).await
+        {
+            prover.parent_changes = drift.difference(&initial).cloned().collect();
+        }
+
         if self.options.is_probing {
             prover.find_verify_path(&self.targets).await;
         }
         Ok(prover)
+    }
+
+    /// Reports that the checked resource changes a prop of its parent. `--fix` withdraws the prop's stored default.
+    fn resolve_parent_change(&self, type_name: &str, path: &str) -> Option<Finding> {
+        let parent = self.targets.iter().find(|target| target.type_name == type_name)?;
+        let message = format!("a create changes `{path}` of the parent {type_name}, which the next apply would undo");
+
+        let mut problem = Problem::error(Cause::ChangesParent, message);
+        problem.is_warning = !parent.declares(path, "default");
+        let mut finding = problem.into_finding(None, self.environment);
+
+        if !self.options.stores_fixes || !parent.has_stored_default(path) {
+            return Some(finding);
+        }
+
+        let file = parent.fixes_file();
+        let written = Fixes::read(&file).and_then(|mut fixes| {
+            fixes.withdraw_default(path);
+            fixes.write(&file)
+        });
+        match written {
+            Ok(()) => {
+                finding.severity = Severity::Fixed;
+                finding.hint = Some(format!("commit {}, in which `{path}` is now \"x-computed\"", file.display()));
+            }
+            Err(error) => finding.details.push(format!("failed to update {}: {error}", file.display())),
+        }
+        Some(finding)
     }
 
     /// Adds the safe fixes to the resource's fixes file, and records there the result of the probes.

@@ -9,6 +9,7 @@ use denobridge_scripts::package::attribute_names::attribute_name;
 use serde_json::Value as Json;
 
 use crate::candidates::{chosen_by_server, default};
+use crate::evidence::{Doubt, find_doubt};
 use crate::field::Field;
 use crate::origin::{self, Choice, Observation};
 use crate::problem::Problem;
@@ -24,6 +25,8 @@ const MIN_OBSERVATIONS: usize = 3;
 enum Verdict {
     Constant(Json),
     Chosen(Choice),
+    /// The objects agree, but the value may differ for a user's object.
+    Doubtful(Json, Doubt),
     /// The objects agree, but they were too few or too similar.
     Unconfirmed,
 }
@@ -46,6 +49,7 @@ impl Prover<'_> {
             match self.judge(&path) {
                 Verdict::Constant(value) => constants.push((path, value)),
                 Verdict::Chosen(choice) => choices.push((path, choice)),
+                Verdict::Doubtful(value, doubt) => choices.push((path, Choice::Doubtful(value, doubt))),
                 Verdict::Unconfirmed => {}
             }
         }
@@ -174,6 +178,11 @@ impl Prover<'_> {
 
     /// Whether the field lacks a keyword for its omitted value, and a fix can add one.
     fn is_unexplained(&self, path: &str) -> bool {
+        // Either keyword would also send the field with the variants that lack it.
+        if self.target.is_variant_field(path) {
+            return false;
+        }
+
         let has_keyword = ["default", "x-computed"].iter().any(|keyword| self.target.declares(path, keyword));
         let fixed = self.target.with_fixes(&chosen_by_server(path, &Choice::Varies).changes);
 
@@ -209,7 +218,11 @@ impl Prover<'_> {
         if value.is_null() || samples.len() < MIN_OBSERVATIONS || (needs_other_name && self.share_names(&samples)) {
             return Verdict::Unconfirmed;
         }
-        Verdict::Constant((*value).clone())
+
+        match find_doubt(&self.target, field, value, &self.samples) {
+            Some(doubt) => Verdict::Doubtful((*value).clone(), doubt),
+            None => Verdict::Constant((*value).clone()),
+        }
     }
 
     /// Returns one observation for each place in which the sample omits the field.

@@ -65,6 +65,11 @@ impl Field {
         !self.container.is_empty()
     }
 
+    /// Whether the field belongs to the elements of a list or map.
+    pub(crate) fn is_in_collection(&self) -> bool {
+        self.container.iter().any(|step| matches!(step, Step::Element))
+    }
+
     /// The path of the field that holds this one.
     pub(crate) fn parent_path(&self) -> Option<&str> {
         self.path.strip_suffix(&self.name)?.strip_suffix('.')

@@ -75,6 +75,13 @@ impl Fixes {
         }
     }
 
+    /// Replaces the default of the field at `path` by `x-computed`.
+    pub(crate) fn withdraw_default(&mut self, path: &str) {
+        let keywords = self.keywords.entry(path.to_owned()).or_default();
+        keywords.shift_remove("default");
+        keywords.insert("x-computed".to_owned(), Json::Bool(true));
+    }
+
     /// The props that the option `createOnly` lists.
     pub(crate) fn create_only(&self) -> impl Iterator<Item = &str> {
         self.options.get("createOnly").and_then(Json::as_array).into_iter().flatten().filter_map(Json::as_str)
@@ -117,5 +124,21 @@ fn add_keywords(schema: &mut Json, path: &[&str], keywords: &Map<String, Json>) 
             }
             _ => {}
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn withdrawn_default_becomes_computed() {
+        let stored = json!({ "keywords": { "dnssec": { "default": false, "x-stable": true } } });
+        let mut fixes = Fixes::deserialize(stored).unwrap();
+
+        fixes.withdraw_default("dnssec");
+        assert_eq!(json!(fixes), json!({ "keywords": { "dnssec": { "x-stable": true, "x-computed": true } } }));
     }
 }

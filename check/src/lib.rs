@@ -9,6 +9,7 @@ mod coverage;
 mod defaults;
 mod diff;
 mod environment;
+mod evidence;
 mod field;
 mod finding;
 mod fixes;

@@ -8,6 +8,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use serde_json::Value as Json;
 
+use crate::evidence::Doubt;
 use crate::names;
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
@@ -26,6 +27,7 @@ const MIN_GENERATED: usize = 12;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Choice {
     Varies,
+    Sensitive,
     Secret,
     Time,
     Reference,
@@ -34,12 +36,16 @@ pub(crate) enum Choice {
     InUnion,
     Rejected,
     Singleton,
+    /// Every object had this value, but that does not prove it constant.
+    Doubtful(Json, Doubt),
 }
 
 impl fmt::Display for Choice {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Varies => formatter.write_str("the server's value differs between objects"),
+            Self::Sensitive => formatter.write_str("the prop is sensitive"),
+            Self::Doubtful(value, doubt) => write!(formatter, "the server's value {value} {doubt}"),
             Self::Secret => formatter.write_str("the server's value may be a secret"),
             Self::Time => formatter.write_str("the server's value may depend on the time"),
             Self::Reference => formatter.write_str("the server's value may name the caller or another object"),
@@ -123,7 +129,7 @@ pub(crate) fn find_choice(
 ) -> Option<Choice> {
     let first = observations.first()?;
     if observations.iter().any(|observation| observation.is_secret) {
-        return Some(Choice::Secret);
+        return Some(Choice::Sensitive);
     }
     if observations.iter().any(|observation| observation.value != first.value) {
         return Some(Choice::Varies);

@@ -1,14 +1,18 @@
 //! The objects that a resource's examples refer to with `{ "$parent": "RESOURCE.ATTRIBUTE" }`.
 
+use std::collections::BTreeSet;
+
+use denobridge_core::planning::Action;
 use denobridge_framework::host::{Host, ResourceState};
 use denobridge_scripts::package::attribute_names::attribute_name;
 use serde_json::Value as Json;
 
+use crate::diff::diff_values;
 use crate::origin::{Source, SourceKind};
 use crate::problem::Problem;
 use crate::run::{Probe, Session, describe_object, id_of};
-use crate::target::to_json;
-use crate::{Cause, Environment, Event, Hosts, Options, Target, questions};
+use crate::target::{configuration, field_path, to_json};
+use crate::{Cause, Environment, Event, Hosts, Options, Props, Target, questions};
 
 const PARENT_KEY: &str = "$parent";
 
@@ -86,10 +90,37 @@ fn collect<'t>(
     Ok(())
 }
 
+/// An object that an example refers to.
+struct Parent {
+    target: Target,
+    hosts: Hosts,
+    props: Props,
+    state: ResourceState,
+}
+
+impl Parent {
+    /// Returns the paths of the props that an apply of the unchanged configuration would write.
+    async fn drifted_paths(&self) -> Option<Vec<String>> {
+        let resource = self.target.resource(&self.hosts.main).ok()?;
+        let config = configuration(&resource, &self.props).await.ok()?;
+        let refreshed = resource.refresh(&self.state).await.value?;
+
+        let plan = resource.plan(&config, Some(&refreshed)).await.value?;
+        if plan.action == Action::NoOp {
+            return None;
+        }
+
+        // Marks keep the keys of sensitive values out of the paths.
+        let differences = diff_values(&resource.marked(&plan.after), &resource.marked(&refreshed.value));
+        let paths = differences.iter().filter_map(|difference| field_path(&resource, &difference.path));
+        Some(paths.filter(|path| self.target.field(path).is_some()).collect())
+    }
+}
+
 /// The parents that exist, in the order of their creation.
 #[derive(Default)]
 pub(crate) struct Parents {
-    objects: Vec<(Target, Hosts, ResourceState)>,
+    objects: Vec<Parent>,
     leftovers: Vec<String>,
     /// The objects of failed creates that have no `delete`.
     retained: Vec<String>,
@@ -108,9 +139,9 @@ impl Parents {
         let example = self.resolve(example);
         let examples = parent.validate(&[example], &hosts.main).await?;
 
-        let siblings = self.objects.iter().filter(|(known, ..)| known.type_name == parent.type_name);
+        let siblings = self.objects.iter().filter(|known| known.target.type_name == parent.type_name);
         let mut session = Session::new(environment, options, examples);
-        session.own_ids = siblings.map(|(.., state)| id_of(&state.value).to_owned()).collect();
+        session.own_ids = siblings.map(|sibling| id_of(&sibling.state.value).to_owned()).collect();
 
         let outcome = session.run(parent, &hosts, &Probe::Parent).await;
         self.leftovers.append(&mut session.leftovers);
@@ -133,7 +164,7 @@ impl Parents {
         }
 
         environment.report(Event::Passed(&format!("create parent: {}", describe_object(parent, &state))));
-        self.objects.push((parent.clone(), hosts, state));
+        self.objects.push(Parent { target: parent.clone(), hosts, props: session.examples.remove(0), state });
         Ok(())
     }
 
@@ -179,7 +210,7 @@ impl Parents {
         }
 
         let (name, _) = references(reference).pop()?;
-        let parent = self.objects.iter().map(|(parent, ..)| parent).find(|parent| parent.matches_name(name))?.clone();
+        let parent = self.objects.iter().map(|parent| &parent.target).find(|parent| parent.matches_name(name))?.clone();
         let example = parent.examples.get(1).filter(|example| **example != parent.examples[0])?;
 
         let is_complete = questions::unanswered(&parent.script.file, &[("", example)]).is_empty();
@@ -197,7 +228,7 @@ impl Parents {
     /// Returns the current attributes of the parents, which the server may pass on to their children.
     pub(crate) async fn sources(&self) -> Vec<Source> {
         let mut sources = Vec::new();
-        for (parent, hosts, state) in &self.objects {
+        for Parent { target: parent, hosts, state, .. } in &self.objects {
             let Ok(resource) = parent.resource(&hosts.main) else { continue };
             let refreshed = resource.refresh(state).await.value;
 
@@ -205,6 +236,20 @@ impl Parents {
             sources.extend(Source::all(SourceKind::Parent, "", &attributes));
         }
         sources
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.objects.is_empty()
+    }
+
+    /// Returns the props that differ from the parents' configurations, as `(resource type, path)` pairs.
+    pub(crate) async fn drift(&self) -> BTreeSet<(String, String)> {
+        let mut drift = BTreeSet::new();
+        for parent in &self.objects {
+            let paths = parent.drifted_paths().await.unwrap_or_default();
+            drift.extend(paths.into_iter().map(|path| (parent.target.type_name.clone(), path)));
+        }
+        drift
     }
 
     /// Replaces the references in an example with the values of the parents.
@@ -220,7 +265,8 @@ impl Parents {
     /// Returns the attribute of the resource's object at `index`, in the order of their creation.
     fn referenced_value(&self, reference: &Json, index: usize) -> Option<Json> {
         let (name, attribute) = references(reference).pop()?;
-        let (parent, hosts, state) = self.objects.iter().filter(|(parent, ..)| parent.matches_name(name)).nth(index)?;
+        let mut objects = self.objects.iter().filter(|parent| parent.target.matches_name(name));
+        let Parent { target: parent, hosts, state, .. } = objects.nth(index)?;
 
         let resource = parent.resource(&hosts.main).ok()?;
         let attribute = attribute_name(&resource.schema().block, attribute)?;
@@ -237,7 +283,7 @@ impl Parents {
     ) -> Vec<String> {
         retained.append(&mut self.retained);
 
-        while let Some((parent, hosts, state)) = self.objects.pop() {
+        while let Some(Parent { target: parent, hosts, state, .. }) = self.objects.pop() {
             let Ok(resource) = parent.resource(&hosts.cleanup) else { continue };
             let object = describe_object(&parent, &state);
             if !parent.lifecycle.deletes {

@@ -38,6 +38,7 @@ pub enum Cause {
     AlreadyExists,
     TakesOver,
     ParallelWrites,
+    ChangesParent,
     ValueRejected,
     NotExercised,
     NoVerifyPath,
@@ -74,6 +75,9 @@ impl Cause {
             }
             Self::AlreadyExists => "use values in the examples that no object has",
             Self::TakesOver => "`create` must fail if the object exists; for a REST API, see `exists` and `unique`",
+            Self::ChangesParent => {
+                "give the parent's prop \"x-computed\" and no default; --fix does so if the fixes file has the default"
+            }
             Self::ValueRejected => "if the prop depends on other props, add an example that sets them together",
             Self::NotExercised => {
                 "add an example that changes them in place, or give each its own `examples` for --probe"

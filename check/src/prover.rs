@@ -23,6 +23,8 @@ pub(crate) struct Prover<'e> {
     pub samples: Vec<Sample>,
     /// The configurations that were tried for a sample, including those that the server rejected.
     pub surveyed: Vec<Props>,
+    /// The props of parents that an object of this resource changes, as `(resource type, path)` pairs.
+    pub parent_changes: Vec<(String, String)>,
     /// The candidate fixes with which a probe completed fewer steps than before. They are not tried again.
     harmful: Vec<Fixes>,
     /// Whether an update can change any prop, with the current fixes.
@@ -41,6 +43,7 @@ impl<'e> Prover<'e> {
             context,
             samples: Vec::new(),
             surveyed: Vec::new(),
+            parent_changes: Vec::new(),
             harmful: Vec::new(),
             can_update: None,
         }

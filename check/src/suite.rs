@@ -17,7 +17,7 @@ impl Prover<'_> {
         self.keep_singleton_values().await;
         self.run_rounds().await;
 
-        // The trial of a fix may have met an existing object, and its problems are not recorded otherwise.
+        // The trial of a fix may have met an existing object or left one behind, and its problems are not recorded otherwise.
         if let Some(problem) = self.session.halted_by.clone()
             && !self.unfixed.iter().any(|known| known.is_same(&problem))
         {
@@ -195,8 +195,12 @@ impl Prover<'_> {
             }
         };
 
+        // The probes also run with the proposals, which `--fix` does not store.
+        let proposals: Vec<_> = self.fixed.iter().map(|(_, fix)| fix).filter(|fix| !fix.is_safe).collect();
+        let is_proposed = |field: &Field| proposals.iter().any(|fix| fix.changes.keywords.contains_key(&field.path));
+
         note("removing these props keeps their values, which the server chooses", &|field| {
-            !field.is_required && target.is_chosen_by_server(field)
+            !field.is_required && target.is_chosen_by_server(field) && !is_proposed(field)
         });
         note("these props cannot be read back, so the probes only show that the server accepts them", &|field| {
             (field.is_write_only && !field.is_nested()) || target.has_keyword(&field.path, "x-unreadable", true)

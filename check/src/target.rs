@@ -2,11 +2,11 @@
 
 use std::path::{Path, PathBuf};
 
-use denobridge_core::cty::{Value, json};
+use denobridge_core::cty::{self, PathStep, Value, json};
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_framework::host::{Host, ResourceHost};
-use denobridge_scripts::package::attribute_names::props_to_config;
+use denobridge_scripts::package::attribute_names::{props_to_config, script_path};
 use denobridge_scripts::package::facts::{self, Facts, RestFacts};
 use denobridge_scripts::package::{Description, PackageScript, ProviderError, ScriptPackage, component_names};
 use serde::Deserialize;
@@ -308,6 +308,17 @@ impl Target {
         is_output || ["x-computed", "x-stable"].iter().any(|keyword| self.has_keyword(&field.path, keyword, true))
     }
 
+    /// Whether the field at `path` belongs to only some variants of a union that the schema declares as one object.
+    pub(crate) fn is_variant_field(&self, path: &str) -> bool {
+        self.has_keyword(path, "x-variant-field", true)
+    }
+
+    /// Whether the default of the field at `path` comes from the fixes, rather than from the script.
+    pub(crate) fn has_stored_default(&self, path: &str) -> bool {
+        let is_loaded = self.facts.fixes.as_ref().is_some_and(|fixes| !fixes["keywords"][path]["default"].is_null());
+        is_loaded || self.fixes.keywords.get(path).is_some_and(|keywords| keywords.contains_key("default"))
+    }
+
     /// Whether a flag is set on the field, or on one that holds it.
     pub(crate) fn inherits(&self, field: &Field, flag: &str) -> bool {
         self.fields.iter().any(|outer| field.is_within(&outer.path) && self.has_keyword(&outer.path, flag, true))
@@ -340,6 +351,30 @@ impl Target {
     }
 }
 
+#[cfg(test)]
+impl Target {
+    /// Describes a resource of edition 3 that has these props.
+    pub(crate) fn with_props(properties: &Json) -> Self {
+        let description = json!({ "kind": "resource", "props": { "properties": properties } });
+        let script = PackageScript {
+            file: "thing.ts".to_owned(),
+            location: "/thing.ts".to_owned(),
+            description: Description::deserialize(description).unwrap(),
+            asks: Vec::new(),
+        };
+        let package = ScriptPackage {
+            name: "demo".to_owned(),
+            version: "1.0.0".to_owned(),
+            description: None,
+            config: None,
+            config_file: None,
+            scripts: Vec::new(),
+        };
+
+        Self { has_edition_3: true, ..Self::new(&package, &script).unwrap() }
+    }
+}
+
 /// Converts props to a valid configuration.
 pub(crate) async fn configuration(resource: &ResourceHost<'_>, props: &Props) -> Result<Value, Diagnostics> {
     let attributes = props_to_config(&resource.schema().block, &Json::Object(props.clone()));
@@ -347,6 +382,25 @@ pub(crate) async fn configuration(resource: &ResourceHost<'_>, props: &Props) ->
 
     let report = resource.validate(&config).await.report;
     if report.failed() { Err(report.diagnostics) } else { Ok(config) }
+}
+
+/// Converts an attribute path to a dotted path of the script's field names, omitting list indexes and map keys.
+/// Returns `None` for the root path.
+pub(crate) fn field_path(resource: &ResourceHost<'_>, path: &cty::Path) -> Option<String> {
+    let path = script_path(&resource.schema().block, path);
+    if path.is_root() {
+        return None;
+    }
+
+    let names: Vec<_> = path
+        .steps()
+        .iter()
+        .filter_map(|step| match step {
+            PathStep::Attribute(name) => Some(&**name),
+            _ => None,
+        })
+        .collect();
+    Some(names.join("."))
 }
 
 pub(crate) fn to_value(json: &Json) -> Result<Value, Diagnostic> {

@@ -1,6 +1,6 @@
 //! Turns plans and refreshed states into problems.
 
-use denobridge_core::cty::{Path, PathStep, Value};
+use denobridge_core::cty::{Path, Value};
 use denobridge_core::planning::{Action, same_value};
 use denobridge_framework::host::{Plan, ResourceState};
 use denobridge_scripts::package::attribute_names::{declared_attributes, script_path};
@@ -10,7 +10,7 @@ use serde_json::{Value as Json, json};
 use super::{Object, Run};
 use crate::diff::{DiffCause, Difference, diff_values};
 use crate::problem::{Problem, quote_all};
-use crate::target::to_json;
+use crate::target::{field_path, to_json};
 use crate::{Cause, Event, Props};
 
 /// The maximum number of outputs that a note lists by name.
@@ -284,23 +284,8 @@ impl Run<'_, '_> {
         script_path(&self.resource.schema().block, path)
     }
 
-    /// Converts an attribute path to a dotted path of the script's field names, omitting list indexes and map keys.
-    /// Returns `None` for the root path.
     pub(super) fn field_path(&self, path: &Path) -> Option<String> {
-        let path = self.script_path(path);
-        if path.is_root() {
-            return None;
-        }
-
-        let names: Vec<_> = path
-            .steps()
-            .iter()
-            .filter_map(|step| match step {
-                PathStep::Attribute(name) => Some(&**name),
-                _ => None,
-            })
-            .collect();
-        Some(names.join("."))
+        field_path(&self.resource, path)
     }
 }
 

@@ -94,7 +94,7 @@ pub(crate) struct Session<'e> {
     /// A singleton that existed before, and its configuration. It is restored instead of deleted.
     pub borrowed: Option<(ResourceState, Value)>,
     inventory: Inventory,
-    /// The problem with which a probe encountered an object that the check did not create.
+    /// The problem with which a probe encountered an object that the check did not create, or left one behind.
     pub halted_by: Option<Problem>,
 }
 
@@ -145,21 +145,9 @@ impl<'e> Session<'e> {
             return Outcome::default();
         }
 
-        let (resource, cleanup) = match (target.resource(&hosts.main), target.resource(&hosts.cleanup)) {
-            (Ok(resource), Ok(cleanup)) => (resource, cleanup),
-            (Err(problem), _) | (_, Err(problem)) => return Outcome { problems: vec![*problem], ..Outcome::default() },
-        };
-        let mut run = Run {
-            session: self,
-            target,
-            hosts,
-            resource,
-            cleanup,
-            outcome: Outcome::default(),
-            current: None,
-            others: Vec::new(),
-            deleted: Vec::new(),
-            only_warns: false,
+        let mut run = match Run::new(self, target, hosts) {
+            Ok(run) => run,
+            Err(problem) => return Outcome { problems: vec![*problem], ..Outcome::default() },
         };
 
         // A probe records its problems in `run.outcome`. Its return value only serves to stop it early.
@@ -176,8 +164,28 @@ impl<'e> Session<'e> {
             Probe::Missing => run.missing().await,
         };
 
-        run.clean_up().await;
-        run.outcome
+        run.finish().await
+    }
+
+    /// Awaits `inspection` while an object from the first example exists. Returns `None` if the create fails.
+    pub(crate) async fn with_object<T>(
+        &mut self,
+        target: &Target,
+        hosts: &Hosts,
+        inspection: impl Future<Output = T>,
+    ) -> Option<T> {
+        if self.must_stop() {
+            return None;
+        }
+
+        let mut run = Run::new(self, target, hosts).ok()?;
+        let result = match run.create_first().await {
+            Some(_) => Some(inspection.await),
+            None => None,
+        };
+
+        run.finish().await;
+        result
     }
 }
 
@@ -208,7 +216,34 @@ struct Run<'r, 'e> {
     only_warns: bool,
 }
 
-impl Run<'_, '_> {
+impl<'r, 'e> Run<'r, 'e> {
+    fn new(session: &'r mut Session<'e>, target: &'r Target, hosts: &'r Hosts) -> Result<Self, Box<Problem>> {
+        Ok(Self {
+            session,
+            target,
+            hosts,
+            resource: target.resource(&hosts.main)?,
+            cleanup: target.resource(&hosts.cleanup)?,
+            outcome: Outcome::default(),
+            current: None,
+            others: Vec::new(),
+            deleted: Vec::new(),
+            only_warns: false,
+        })
+    }
+
+    /// Deletes the probe's objects, and returns its outcome.
+    async fn finish(mut self) -> Outcome {
+        self.clean_up().await;
+
+        // A leftover ends the check, so its cause must be reported even if the caller ignores this outcome.
+        if !self.session.leftovers.is_empty() && self.session.halted_by.is_none() {
+            let is_cause = |fault: &&Problem| matches!(fault.cause, Cause::CreateFailed | Cause::DeleteFailed);
+            self.session.halted_by = self.outcome.faults().find(is_cause).cloned();
+        }
+        self.outcome
+    }
+
     fn record(&mut self, problem: Problem) {
         if !self.outcome.problems.iter().any(|known| known.is_same(&problem)) {
             let is_warning = problem.is_warning || self.only_warns;
@@ -219,9 +254,15 @@ impl Run<'_, '_> {
     /// Records the warnings in `report`. If the report contains errors, also records `failure` and returns `None`.
     fn expect_success(&mut self, report: &Report, failure: Problem) -> Option<()> {
         for warning in report.diagnostics.iter().filter(|diagnostic| diagnostic.severity == Severity::Warning) {
+            // Such a prop warns about each removal by design.
+            let path = self.field_path(&warning.attribute);
+            if path.as_ref().is_some_and(|path| self.target.has_keyword(path, "x-keep-when-removed", true)) {
+                continue;
+            }
+
             self.record(Problem {
                 details: vec![warning.detail.clone()],
-                path: self.field_path(&warning.attribute),
+                path,
                 ..Problem::warning(Cause::ScriptWarning, &warning.summary)
             });
         }

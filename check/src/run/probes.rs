@@ -22,7 +22,7 @@ impl Run<'_, '_> {
         Some(())
     }
 
-    async fn create_first(&mut self) -> Option<ResourceState> {
+    pub(super) async fn create_first(&mut self) -> Option<ResourceState> {
         let props = self.first_example();
         let config = self.configuration(&props).await?;
 

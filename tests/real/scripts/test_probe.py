@@ -296,11 +296,11 @@ def test_stores_only_constants_as_defaults(api, check):
       pin: z.string().optional().meta({ "x-sensitive": true }),
     """
     chosen = ["slug", "port", "position", "owner", "pin"]
-    defaults = {"admin": False, "limits": {"maxSize": 5}, "limits.maxSize": 5}
+    defaults = {"admin": False, "limits.maxSize": 5}
 
     stored = check("--probe", "--fix", script=resource(fields), edition=3)["stored"]
     assert stored["keywords"] == {path: {"default": value} for path, value in defaults.items()} | {
-        path: {"x-computed": True} for path in chosen
+        path: {"x-computed": True} for path in [*chosen, "limits"]
     }
     assert (stored["verified"], stored["untested"], api.things) == (False, chosen, {})
 
@@ -404,6 +404,22 @@ def test_changes_references_and_stores_no_parent_value(api, check):
     stored = check("--probe", "--fix", "--resource=thing", script=script, parent=parent, edition=3)["stored"]
     assert stored == {"verified": False, "untested": ["zone"], "keywords": {"zone": {"x-computed": True}}}
     assert api.things == {}
+
+
+@pytest.mark.slow
+def test_reports_child_that_changes_its_parent(api, check):
+    def sign_parent(thing):
+        if "holder" in thing:
+            api.things[thing["holder"]]["signed"] = True
+        return {}
+
+    api.defaults = sign_parent
+    parent = resource("signed: z.boolean().default(false)", examples='{ name: "b1" }')
+    examples = '{ name: "one", holder: { $parent: "box.id" } }, { name: "two", holder: { $parent: "box.id" } }'
+    script = resource("holder: z.string()", examples=examples)
+
+    report = check("--probe", "--resource=thing", script=script, parent=parent, edition=3)
+    assert (codes(report), api.things) == (["changes-parent"], {})
 
 
 @pytest.mark.slow

@@ -1,4 +1,4 @@
-//! Writes the example of a resource in HCL. Secrets, and values that only the reader knows, become variables.
+//! Writes the example of a resource or data source in HCL. Secrets, and values that only the reader knows, become variables.
 
 use std::collections::BTreeMap;
 
@@ -16,8 +16,9 @@ const KEYWORDS: [&str; 4] = ["false", "for", "null", "true"];
 /// A name and its HCL expression.
 type Assignment = (String, String);
 
-/// Renders a resource block that sets the example's `props` and all required attributes, after its variables.
-pub(super) fn render_resource(
+/// Renders a block that sets the example's `props` and all required attributes, after its variables.
+pub(super) fn render_block(
+    block_type: &str,
     type_name: &str,
     short_name: &str,
     attributes: &[Attribute],
@@ -57,7 +58,7 @@ pub(super) fn render_resource(
     for (name, settings) in &writer.variables {
         blocks.push(format!("variable \"{name}\" {}", render_body(settings)));
     }
-    blocks.push(format!("resource \"{type_name}\" \"example\" {}", render_body(&arguments)));
+    blocks.push(format!("{block_type} \"{type_name}\" \"example\" {}", render_body(&arguments)));
     blocks.join("\n\n")
 }
 

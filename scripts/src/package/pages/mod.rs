@@ -61,13 +61,21 @@ pub fn generate(package: &ScriptPackage, schema: &ProviderSchema) -> Result<Vec<
         ];
         let properties = read_properties(&script.file, &schemas, edition)?;
 
-        if description.kind == Kind::Resource {
-            let short_name = type_name.strip_prefix(&format!("{prefix}_")).unwrap_or(&type_name);
-            let props = description.props.as_ref().map_or(&Json::Null, |props| &props["examples"][0]);
-            let example = example::render_resource(&type_name, short_name, attributes, &properties, props);
+        let short_name = type_name.strip_prefix(&format!("{prefix}_")).unwrap_or(&type_name);
+        let props = description.props.as_ref().map_or(&Json::Null, |props| &props["examples"][0]);
+        let render =
+            |block_type| example::render_block(block_type, &type_name, short_name, attributes, &properties, props);
 
-            sources.add(format!("examples/resources/{type_name}/resource.tf"), example);
-            add_import_examples(&mut sources, &type_name, description);
+        match description.kind {
+            Kind::Resource => {
+                sources.add(format!("examples/resources/{type_name}/resource.tf"), render("resource"));
+                add_import_examples(&mut sources, &type_name, description);
+            }
+            // A lookup may need one of its optional props, which only an example can show.
+            Kind::Datasource if props.is_object() || !attributes.iter().any(|attribute| attribute.optional) => {
+                sources.add(format!("examples/data-sources/{type_name}/data-source.tf"), render("data"));
+            }
+            _ => {}
         }
         fields::list_dynamic_fields(attributes, &properties, edition);
 

@@ -63,6 +63,20 @@ async fn open_objects_show_declared_names_before_edition_3() {
 }
 
 #[tokio::test]
+async fn data_source_example_sets_what_a_lookup_needs() {
+    let properties = json!({ "name": { "type": "string" } });
+    for (props, expected) in [
+        (json!({ "properties": properties, "required": ["name"] }), Some("name = var.cluster_name")),
+        (json!({ "properties": properties, "examples": [{ "name": "web" }] }), Some(r#"name = "web""#)),
+        (json!({ "properties": properties }), None),
+    ] {
+        let page = page(json!({ "kind": "datasource", "props": props }), "docs/data-sources/cluster.md").await;
+        let block = page.split_once(r#"data "infra_cluster" "example" {"#);
+        assert_eq!(block.and_then(|(_, body)| body.trim_start().lines().next()), expected, "{page}");
+    }
+}
+
+#[tokio::test]
 async fn lists_fields_of_dynamic_parameters() {
     let parameter = json!({ "name": "spec", "schema": { "properties": { "nodePools": node_pools() } } });
     let description = json!({ "kind": "function", "functions": { "size": { "parameters": [parameter] } } });

@@ -23,9 +23,22 @@ pub(in crate::package) const CREATE_ONLY: &str = "x-create-only";
 pub(in crate::package) const ENVIRONMENT: &str = "x-env";
 const SENSITIVE: &str = "x-sensitive";
 const AUTONAMED: &str = "x-autonamed";
+const KEEP_WHEN_REMOVED: &str = "x-keep-when-removed";
+const VARIANT_FIELD: &str = "x-variant-field";
 
-const BOOLEAN_KEYWORDS: [&str; 9] =
-    [AUTONAMED, COMPUTED, CREATE_FIRST, CREATE_ONLY, EXACT_TYPES, REPLACES, SENSITIVE, STABLE, UNREADABLE];
+const BOOLEAN_KEYWORDS: [&str; 11] = [
+    AUTONAMED,
+    COMPUTED,
+    CREATE_FIRST,
+    CREATE_ONLY,
+    EXACT_TYPES,
+    KEEP_WHEN_REMOVED,
+    REPLACES,
+    SENSITIVE,
+    STABLE,
+    UNREADABLE,
+    VARIANT_FIELD,
+];
 
 /// Common valid keywords, which skip the spelling check.
 const COMMON_KEYWORDS: [&str; 11] = [

@@ -19,7 +19,9 @@ use crate::hub::{Component, Hub, Registration};
 use crate::instances::Lifecycle;
 use crate::model::FieldRules;
 use crate::schema::SchemaProblem;
-use crate::server::Server;
+#[doc(hidden)]
+pub use crate::server::OnDemandType;
+use crate::server::{OnDemandComponents, Server};
 
 /// Shared data from the configure function, such as an API client. `None` until the provider is configured.
 pub type ProviderData = Option<Arc<dyn Any + Send + Sync>>;
@@ -134,6 +136,7 @@ pub struct ProviderBuilder {
     pub(crate) configure: Option<ConfigureFn>,
     pub(crate) defer: Option<DeferFn>,
     pub(crate) components: Vec<(Arc<str>, Registration)>,
+    pub(crate) on_demand: OnDemandComponents,
     pub(crate) hub: Option<Arc<Hub>>,
     /// The module within which components are discovered; empty for all.
     pub(crate) discover: Option<&'static str>,
@@ -165,6 +168,7 @@ impl ProviderBuilder {
             configure: None,
             defer: None,
             components: Vec::new(),
+            on_demand: OnDemandComponents::default(),
             hub: None,
             discover: None,
             lifecycle: Arc::default(),
@@ -255,6 +259,15 @@ impl ProviderBuilder {
     ) -> Self {
         let capability = Some(capability.into());
         self.components.push((name.into(), Registration { component: component.into(), capability }));
+        self
+    }
+
+    /// Adds components that are built and validated only when a request needs them. They have no capability and give
+    /// no value guarantees.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn on_demand(mut self, declared: OnDemandType) -> Self {
+        self.on_demand.add(declared);
         self
     }
 

@@ -21,7 +21,7 @@ pub(super) async fn validate(
 ) -> ValidateActionConfigResponse {
     let type_name = &request.type_name;
     let diagnostics = async {
-        let entry = server.find_component(&server.catalog().actions, KIND, type_name)?;
+        let entry = server.find_component(|catalog| &catalog.actions, KIND, type_name)?;
         let config = decode(&request.config, &entry.ty, "configuration", type_name)?;
 
         let schema = (&entry.schema.block, &entry.rules);
@@ -43,7 +43,7 @@ pub(super) async fn plan(server: &Server, call: &Call, request: PlanActionReques
 async fn try_plan(server: &Server, call: &Call, request: PlanActionRequest) -> Result<PlanActionResponse, Diagnostics> {
     let type_name = &request.type_name;
     let client = request.client_capabilities;
-    let entry = server.find_component(&server.catalog().actions, KIND, type_name)?;
+    let entry = server.find_component(|catalog| &catalog.actions, KIND, type_name)?;
     let config = entry.decode_config(&request.config, type_name)?;
 
     // A deferred provider may lack settings, so defer before checking that it is configured.
@@ -88,7 +88,7 @@ fn try_invoke(
     request: InvokeActionRequest,
 ) -> Result<BoxStream<'static, InvokeActionEvent>, Diagnostic> {
     let InvokeActionRequest { type_name, config, client_capabilities } = request;
-    let entry = server.find_component(&server.catalog().actions, KIND, &type_name)?;
+    let entry = server.find_component(|catalog| &catalog.actions, KIND, &type_name)?;
     let config = entry.decode_config(&config, &type_name)?;
     server.ensure_configured(&type_name, entry.capability.as_ref())?;
 

@@ -19,7 +19,7 @@ pub(super) async fn validate(
 ) -> ValidateDataResourceConfigResponse {
     let type_name = &request.type_name;
     let diagnostics = async {
-        let entry = server.find_component(&server.catalog().data_sources, KIND, type_name)?;
+        let entry = server.find_component(|catalog| &catalog.data_sources, KIND, type_name)?;
         let config = decode(&request.config, &entry.ty, "configuration", type_name)?;
 
         let schema = (&entry.schema.block, &entry.rules);
@@ -45,7 +45,7 @@ async fn try_read(
 ) -> Result<ReadDataSourceResponse, Diagnostics> {
     let type_name = &request.type_name;
     let client = request.client_capabilities;
-    let entry = server.find_component(&server.catalog().data_sources, KIND, type_name)?;
+    let entry = server.find_component(|catalog| &catalog.data_sources, KIND, type_name)?;
     let block = &entry.schema.block;
     let config = entry.decode_config(&request.config, type_name)?;
 

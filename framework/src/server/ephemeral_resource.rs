@@ -22,7 +22,7 @@ pub(super) async fn validate(
 ) -> ValidateEphemeralResourceConfigResponse {
     let type_name = &request.type_name;
     let diagnostics = async {
-        let entry = server.find_component(&server.catalog().ephemeral_resources, KIND, type_name)?;
+        let entry = server.find_component(|catalog| &catalog.ephemeral_resources, KIND, type_name)?;
         let config = decode(&request.config, &entry.ty, "configuration", type_name)?;
 
         let schema = (&entry.schema.block, &entry.rules);
@@ -52,7 +52,7 @@ async fn try_open(
 ) -> Result<OpenEphemeralResourceResponse, Diagnostics> {
     let type_name = &request.type_name;
     let client = request.client_capabilities;
-    let entry = server.find_component(&server.catalog().ephemeral_resources, KIND, type_name)?;
+    let entry = server.find_component(|catalog| &catalog.ephemeral_resources, KIND, type_name)?;
     let block = &entry.schema.block;
     let config = entry.decode_config(&request.config, type_name)?;
 
@@ -135,7 +135,7 @@ async fn try_renew(
     request: RenewEphemeralResourceRequest,
 ) -> Result<RenewEphemeralResourceResponse, Diagnostics> {
     let type_name = &request.type_name;
-    let entry = server.find_component(&server.catalog().ephemeral_resources, KIND, type_name)?;
+    let entry = server.find_component(|catalog| &catalog.ephemeral_resources, KIND, type_name)?;
     let mut private = decode_private(&request.private, type_name)?;
 
     let operation = HandlerLabel { verb: "renew", component: type_name };
@@ -164,7 +164,7 @@ pub(super) async fn close(
     let secrets = Secrets::default();
 
     let closed = async {
-        let entry = server.find_component(&server.catalog().ephemeral_resources, KIND, type_name)?;
+        let entry = server.find_component(|catalog| &catalog.ephemeral_resources, KIND, type_name)?;
         let private = decode_private(&request.private, type_name)?;
 
         let context = |call| server.context(call, type_name).with_capability(entry.capability.clone());

@@ -22,7 +22,7 @@ pub(super) async fn call(server: &Server, call: &Call, request: CallFunctionRequ
 
 async fn try_call(server: &Server, call: &Call, request: CallFunctionRequest) -> Result<DynamicValue, FunctionError> {
     let name = &request.name;
-    let entry = server.find_component(&server.catalog().functions, "function", name).map_err(to_function_error)?;
+    let entry = server.find_component(|catalog| &catalog.functions, "function", name).map_err(to_function_error)?;
     let signature = &entry.signature;
     let arguments = decode_arguments(name, signature, &request.arguments)?;
 

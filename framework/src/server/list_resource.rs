@@ -23,7 +23,7 @@ pub(super) async fn validate(
 ) -> ValidateListResourceConfigResponse {
     let type_name = &request.type_name;
     let diagnostics = async {
-        let entry = server.find_component(&server.catalog().list_resources, KIND, type_name)?;
+        let entry = server.find_component(|catalog| &catalog.list_resources, KIND, type_name)?;
         let config = decode(&request.config, &entry.ty, "configuration", type_name)?;
         decode(&request.include_resource_object, &Type::Bool, "include_resource", type_name)?;
 
@@ -59,7 +59,7 @@ fn try_list(
     request: ListResourceRequest,
 ) -> Result<BoxStream<'static, ListResourceEvent>, Diagnostic> {
     let ListResourceRequest { type_name, config, include_resource_object: include_object, limit } = request;
-    let entry = server.find_component(&server.catalog().list_resources, KIND, &type_name)?;
+    let entry = server.find_component(|catalog| &catalog.list_resources, KIND, &type_name)?;
     let config = entry.decode_config(&config, &type_name)?;
     server.ensure_configured(&type_name, entry.capability.as_ref())?;
 

@@ -7,6 +7,7 @@ mod environment;
 mod ephemeral_resource;
 mod function;
 mod list_resource;
+mod on_demand;
 mod provider;
 pub(crate) mod resource;
 mod signature;
@@ -24,7 +25,7 @@ use async_trait::async_trait;
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::guarantees::ProviderGuarantees;
 use denobridge_core::provider::*;
-use denobridge_core::schema::Block;
+use denobridge_core::schema::{Block, SchemaCatalog};
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, DynamicValue, Provider};
 use parking_lot::{Mutex, RwLock};
 use tokio_util::sync::CancellationToken;
@@ -41,6 +42,8 @@ use crate::provider::{BuildError, ConfigureFn, DeferFn, ProviderBuilder, Provide
 use crate::validate as schema_check;
 
 use catalog::{Catalog, CatalogInputs, ResourceEntry};
+pub(crate) use on_demand::OnDemandComponents;
+pub use on_demand::OnDemandType;
 
 /// The provider. Cheap to clone, so that response streams can outlive their requests.
 #[derive(Clone)]
@@ -53,6 +56,7 @@ struct ServerInner {
     discovery: Mutex<Option<Discovery>>,
     /// Built on the first request if there is a hub, and at startup otherwise.
     catalog: OnceLock<Catalog>,
+    on_demand: Arc<OnDemandComponents>,
     validate: Option<ValidateFn>,
     configure: Option<ConfigureFn>,
     defer: Option<DeferFn>,
@@ -95,6 +99,7 @@ impl Server {
             configure,
             defer,
             components,
+            on_demand,
             mut hub,
             discover,
             lifecycle,
@@ -114,6 +119,7 @@ impl Server {
             hub,
             discovery: Mutex::new(discovery),
             catalog,
+            on_demand: Arc::new(on_demand),
             validate,
             configure,
             defer,
@@ -129,6 +135,7 @@ impl Server {
         &self.0.parts.name
     }
 
+    /// Returns the provider's settings, and the components that are not built on demand.
     fn catalog(&self) -> &Catalog {
         self.0.catalog.get_or_init(|| {
             let parts = &self.0.parts;
@@ -143,7 +150,7 @@ impl Server {
             let mut catalog = catalog::build_catalog(parts, &registered).unwrap_or_else(|error| {
                 // Fall back to the builder's own components, which `Server::new` has already validated.
                 let mut catalog = catalog::build_catalog(parts, &[]).unwrap_or_default();
-                catalog.diagnostics.push(Diagnostic::error("Invalid provider implementation", format!("{error}.")));
+                catalog.diagnostics.push(invalid_implementation(error));
                 catalog
             });
             catalog.diagnostics.extend(warnings);
@@ -156,18 +163,26 @@ impl Server {
     }
 
     fn resource(&self, type_name: &str) -> Result<&ResourceEntry, Diagnostic> {
-        self.find_component(&self.catalog().resources, "resource type", type_name)
+        self.find_component(|catalog| &catalog.resources, "resource type", type_name)
     }
 
-    fn find_component<'s, T>(
+    fn find_component<T>(
         &self,
-        components: &'s BTreeMap<Arc<str>, T>,
+        components: impl Fn(&Catalog) -> &BTreeMap<Arc<str>, T>,
         kind: &str,
         name: &str,
-    ) -> Result<&'s T, Diagnostic> {
-        if let Some(component) = components.get(name) {
+    ) -> Result<&T, Diagnostic> {
+        if let Some(component) = components(self.catalog()).get(name) {
             return Ok(component);
         }
+
+        if let Some(built) = self.0.on_demand.find(name) {
+            let catalog = built.as_ref().map_err(invalid_implementation)?;
+            if let Some(component) = components(catalog).get(name) {
+                return Ok(component);
+            }
+        }
+
         if name.is_empty() {
             return Err(Diagnostic::error("Invalid request", format!("The request does not specify the {kind} name.")));
         }
@@ -301,6 +316,10 @@ impl Server {
     }
 }
 
+fn invalid_implementation(reason: impl std::fmt::Display) -> Diagnostic {
+    Diagnostic::error("Invalid provider implementation", format!("{reason}."))
+}
+
 /// Warns about the deprecated parts of a model that a configuration uses.
 fn deprecation_warnings(block: &Block, rules: &FieldRules, config: &Value) -> Diagnostics {
     if rules.kind == FieldKind::Model { schema_check::deprecation_warnings(block, config) } else { Diagnostics::new() }
@@ -331,6 +350,10 @@ macro_rules! procedures {
     ($($method:ident($request:ident) -> $response:ident = $handler:path;)*) => {
         #[async_trait]
         impl Provider for Server {
+            async fn schema_catalog(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
+                Ok(provider::schema_catalog(self, call))
+            }
+
             fn value_guarantees(&self) -> ProviderGuarantees {
                 self.catalog().guarantees()
             }

@@ -1,13 +1,16 @@
 //! Provider-level RPCs.
 
-use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::provider::*;
+use denobridge_core::schema::{SchemaCatalog, SchemaKind};
 use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue};
 
-use super::{ProviderState, Server, check_deferral_allowed, decode, deprecation_warnings, environment, schema_check};
+use super::{
+    ProviderState, Server, check_deferral_allowed, decode, deprecation_warnings, environment, invalid_implementation,
+    schema_check,
+};
 use crate::mask::Secrets;
 use crate::model::FieldKind;
 use crate::panic_guard::HandlerLabel;
@@ -23,35 +26,40 @@ fn log_discovery(server: &Server, call: &Call) {
     }
 }
 
-pub(super) async fn metadata(server: &Server, call: &Call, _: GetMetadataRequest) -> GetMetadataResponse {
-    fn names<T>(components: &BTreeMap<Arc<str>, T>) -> Vec<Arc<str>> {
-        components.keys().cloned().collect()
-    }
-
+/// Returns the schema, without building the components that are built on demand.
+pub(super) fn schema_catalog(server: &Server, call: &Call) -> SchemaCatalog {
     log_discovery(server, call);
 
     let catalog = server.catalog();
-    GetMetadataResponse {
+    server.0.on_demand.extend_schema(GetProviderSchemaResponse {
+        schema: Arc::clone(&catalog.schema),
         server_capabilities: catalog.server_capabilities,
         diagnostics: catalog.diagnostics.clone(),
-        data_sources: names(&catalog.data_sources),
-        resources: names(&catalog.resources),
-        functions: names(&catalog.functions),
-        ephemeral_resources: names(&catalog.ephemeral_resources),
-        list_resources: names(&catalog.list_resources),
-        state_stores: names(&catalog.state_stores),
-        actions: names(&catalog.actions),
+    })
+}
+
+pub(super) async fn metadata(server: &Server, call: &Call, _: GetMetadataRequest) -> GetMetadataResponse {
+    let catalog = schema_catalog(server, call);
+    let names = |kind| catalog.names(kind).cloned().collect();
+
+    GetMetadataResponse {
+        server_capabilities: catalog.capabilities(),
+        diagnostics: catalog.diagnostics().clone(),
+        data_sources: names(SchemaKind::DataSource),
+        resources: names(SchemaKind::Resource),
+        functions: catalog.functions().keys().cloned().collect(),
+        ephemeral_resources: names(SchemaKind::EphemeralResource),
+        list_resources: names(SchemaKind::ListResource),
+        state_stores: names(SchemaKind::StateStore),
+        actions: names(SchemaKind::Action),
     }
 }
 
 pub(super) async fn schema(server: &Server, call: &Call, _: GetProviderSchemaRequest) -> GetProviderSchemaResponse {
-    log_discovery(server, call);
-    let catalog = server.catalog();
-    GetProviderSchemaResponse {
-        schema: Arc::clone(&catalog.schema),
-        server_capabilities: catalog.server_capabilities,
-        diagnostics: catalog.diagnostics.clone(),
-    }
+    schema_catalog(server, call).complete().unwrap_or_else(|error| GetProviderSchemaResponse {
+        diagnostics: invalid_implementation(error).into(),
+        ..GetProviderSchemaResponse::default()
+    })
 }
 
 pub(super) async fn stop(server: &Server, _: &Call, _: StopProviderRequest) -> StopProviderResponse {

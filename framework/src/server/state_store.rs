@@ -26,7 +26,7 @@ const MAX_STATE_SIZE: usize = MAX_MESSAGE_BYTES;
 type StoreEntry = ComponentEntry<dyn ErasedStateStore>;
 
 fn find_store<'s>(server: &'s Server, type_name: &str) -> Result<&'s StoreEntry, Diagnostic> {
-    let entry = server.find_component(&server.catalog().state_stores, KIND, type_name)?;
+    let entry = server.find_component(|catalog| &catalog.state_stores, KIND, type_name)?;
     server.ensure_configured(type_name, entry.capability.as_ref())?;
     Ok(entry)
 }
@@ -52,7 +52,7 @@ pub(super) async fn validate(
 ) -> ValidateStateStoreConfigResponse {
     let type_name = &request.type_name;
     let diagnostics = async {
-        let entry = server.find_component(&server.catalog().state_stores, KIND, type_name)?;
+        let entry = server.find_component(|catalog| &catalog.state_stores, KIND, type_name)?;
         let config = decode(&request.config, &entry.ty, "configuration", type_name)?;
 
         let schema = (&entry.schema.block, &entry.rules);

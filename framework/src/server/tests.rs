@@ -3,6 +3,7 @@
 mod components;
 pub(crate) mod fixtures;
 mod hub;
+mod on_demand;
 mod panics;
 mod properties;
 mod resources;

@@ -12,6 +12,7 @@ pub mod attribute_names;
 mod bundled_deno;
 mod collect;
 mod component;
+mod component_factory;
 #[doc(hidden)]
 pub mod config_type;
 mod definition;

@@ -10,11 +10,13 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use denobridge_core::hinted::Hinted;
 use denobridge_core::provider::{self as messages, Layer, Layered};
+use denobridge_core::schema::SchemaCatalog;
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, Provider};
 use denobridge_sdk_gen::ComponentKind;
 
 use super::folder::SkippedFiles;
-use super::{Kind, PackageScript, ProviderError, ScriptPackage, component_names, provider};
+use super::provider::on_demand_provider;
+use super::{Kind, PackageScript, ProviderError, ScriptPackage, component_names};
 use crate::generic::{GenericOptions, Runtime};
 
 type ComponentKey = (ComponentKind, String);
@@ -40,19 +42,18 @@ fn component_keys(package: &ScriptPackage, script: &PackageScript) -> Vec<Compon
     component_names(&package.with_scripts([script])).unwrap_or_default().into_keys().collect()
 }
 
-/// Returns the provider of `package`, extended by the types of `placeholders`.
+/// Returns the provider of `package`, extended by the types of `placeholders`. All their schemas must be valid.
 pub fn guarded_provider(
-    package: &ScriptPackage,
+    mut package: ScriptPackage,
     placeholders: &[PackageScript],
     skipped: &SkippedFiles,
     runtime: Runtime,
 ) -> Result<Arc<dyn Provider>, ProviderError> {
     // Terraform rejects a type that is missing from the schema. Keep the types of broken and deleted scripts, and
     // make their calls fail with the real cause.
-    let mut extended = std::borrow::Cow::Borrowed(package);
     let mut errors = BTreeMap::new();
     for script in placeholders {
-        for (kind, name) in component_keys(package, script) {
+        for (kind, name) in component_keys(&package, script) {
             let error = unavailable_error(&name, &script.file, skipped);
             errors.insert((kind, name), error);
         }
@@ -64,10 +65,10 @@ pub fn guarded_provider(
             placeholder.location.push_str(".removed");
             placeholder.description.list = None;
         }
-        extended.to_mut().scripts.push(placeholder);
+        package.scripts.push(placeholder);
     }
 
-    let inner = provider(&extended, GenericOptions { runtime, deno: None })?;
+    let inner = on_demand_provider(package, GenericOptions { runtime, deno: None })?;
     let warnings = skipped.iter().map(|(file, reason)| Diagnostic::warning(format!("Skipping {file}"), reason));
     Ok(Arc::new(Layered(Guard { inner, errors, warnings: warnings.collect() })))
 }
@@ -112,6 +113,10 @@ macro_rules! guard {
         impl Layer for Guard {
             fn inner(&self) -> &dyn Provider {
                 &*self.inner
+            }
+
+            async fn schema_catalog(&self, call: &Call) -> Result<SchemaCatalog, CallError> {
+                self.inner.schema_catalog(call).await
             }
 
             async fn configure_provider(

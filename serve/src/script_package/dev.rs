@@ -1,5 +1,6 @@
 //! A Terraform provider that loads a package's scripts from their source folder each time it starts.
 
+mod outline;
 mod sdk_arguments;
 
 use std::path::{Path, PathBuf};
@@ -16,7 +17,7 @@ use denobridge_scripts::generic::Runtime;
 use denobridge_scripts::package::unavailable::{guarded_provider, placeholder_scripts};
 use serde::{Deserialize, Serialize};
 
-use super::folder::{LoadOptions, LoadedPackage, ScriptIndex, SkippedFiles, open_unvalidated, remove_invalid_scripts};
+use super::folder::{LoadOptions, LoadedPackage, SkippedFiles, open_unvalidated, remove_invalid_scripts};
 use super::load_error::LoadError;
 use super::{CollectorOptions, PackageScript, RecordedScripts, Release, ScriptPackage};
 use crate::layers::Layers;
@@ -128,14 +129,15 @@ impl DevPackage {
         let load_options = LoadOptions { name: Some(self.name.clone()), allow: self.allow.clone(), is_known: true };
 
         let call = Call::new();
-        let snapshot = self.read_snapshot();
-        let known = snapshot.as_ref().map(ScriptIndex::from_package).unwrap_or_default();
+        let snapshot = std::fs::read(&self.snapshot).unwrap_or_default();
+        let known = outline::read_index(&snapshot).unwrap_or_default();
         let (LoadedPackage { mut package, manifest }, mut skipped) =
             open_unvalidated(&call, &self.source, &load_options, &options, &known).await?;
 
         // Validation is slow for a large package, so skip it if the scripts match the already validated snapshot.
+        let is_unchanged = serde_json::to_vec(&package).is_ok_and(|json| json == snapshot);
         let mut placeholders = Vec::new();
-        if !skipped.is_empty() || snapshot.as_ref() != Some(&package) {
+        if !skipped.is_empty() || !is_unchanged {
             remove_invalid_scripts(&call, &mut package, &known, Tool::Terraform, &mut skipped).await;
             placeholders = self.update_snapshot(&package, &skipped);
         }
@@ -144,7 +146,7 @@ impl DevPackage {
             let package = package.with_scripts(package.scripts.iter().chain(&placeholders));
             RecordedScripts::from(&Release::new(self.address.clone(), manifest, package)).note(recorder);
         }
-        guarded_provider(&package, &placeholders, &skipped, runtime).map_err(LoadError::scripts)
+        guarded_provider(package, &placeholders, &skipped, runtime).map_err(LoadError::scripts)
     }
 
     fn read_snapshot(&self) -> Option<ScriptPackage> {

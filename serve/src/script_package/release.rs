@@ -62,7 +62,7 @@ impl Release {
     }
 
     pub(crate) fn terraform_provider(&self, runtime: Runtime) -> Result<Arc<dyn Provider>, ProviderError> {
-        guarded_provider(&self.package, &self.removed, &SkippedFiles::new(), runtime)
+        guarded_provider(self.package.clone(), &self.removed, &SkippedFiles::new(), runtime)
     }
 
     /// Generates the Pulumi package from the provider's schema.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use denobridge_core::cty::Type;
 pub(crate) use denobridge_core::schema::SchemaKind as ComponentKind;
-use denobridge_core::schema::{IdentitySchema, ProviderSchema, Schema};
+use denobridge_core::schema::{CatalogError, IdentitySchema, ProviderSchema, Schema, SchemaCatalog};
 use parking_lot::RwLock;
 
 /// The types of one component's values.
@@ -36,6 +36,17 @@ impl ComponentCache {
     ) -> Option<Arc<ComponentTypes>> {
         let schema = provider.of_kind(kind).get(type_name)?;
         Some(self.get_or_derive(kind, type_name, schema, provider.identities.get(type_name)))
+    }
+
+    /// Like [`find`](Self::find), but loads only this component's schema.
+    pub(crate) fn find_in_catalog(
+        &self,
+        catalog: &SchemaCatalog,
+        kind: ComponentKind,
+        type_name: &str,
+    ) -> Result<Option<Arc<ComponentTypes>>, CatalogError> {
+        let Some(schema) = catalog.get(kind, type_name)? else { return Ok(None) };
+        Ok(Some(self.get_or_derive(kind, type_name, schema, catalog.identities().get(type_name))))
     }
 
     /// Returns a component's cached types, or derives them from its schemas. `identity` applies only to resources.

@@ -27,7 +27,7 @@ use crate::package::validation::{ValueValidator, format_steps};
 use crate::package::{FunctionDescription, ParameterDescription, ProviderError, deprecation_message};
 
 /// The generic function that all of a package's functions share.
-pub(in crate::package) type SharedScriptFunction = Arc<ScriptFunction>;
+type SharedScriptFunction = Arc<ScriptFunction>;
 
 pub(in crate::package) struct TypedFunction {
     scripts: SharedScriptFunction,

@@ -23,7 +23,7 @@ mod script;
 pub(super) use action::TypedAction;
 pub(super) use data_source::TypedDataSource;
 pub(super) use ephemeral::TypedEphemeral;
-pub(super) use function::{SharedScriptFunction, TypedFunction};
+pub(super) use function::TypedFunction;
 pub(super) use layout::{AttributeLayout, ComponentSchemas};
 pub(super) use list::TypedList;
 pub(super) use name::{ComponentName, kind_name};

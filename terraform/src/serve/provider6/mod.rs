@@ -4,13 +4,15 @@
 mod rpc;
 mod streams;
 
+use std::borrow::Cow;
 use std::future::Future;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use denobridge_core::call::LogSink;
-use denobridge_core::provider::{GetProviderSchemaRequest, GetProviderSchemaResponse};
+use denobridge_core::provider::GetProviderSchemaResponse;
+use denobridge_core::schema::SchemaCatalog;
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, Provider};
 use parking_lot::Mutex;
 use tokio::sync::OnceCell;
@@ -43,7 +45,7 @@ pub(super) struct ProviderService {
     rerun: ReconfigurePolicy,
     configured: AtomicBool,
     /// The first schema returned without errors.
-    schema: OnceCell<Arc<GetProviderSchemaResponse>>,
+    catalog: OnceCell<SchemaCatalog>,
     /// The encoded schema response for each protocol version. The responses are cached, because encoding hundreds of
     /// resource types accounts for most of a schema request's cost.
     wire_schema6: OnceLock<pb6::get_provider_schema::Response>,
@@ -106,7 +108,7 @@ impl ProviderService {
             log,
             rerun,
             configured: AtomicBool::new(false),
-            schema: OnceCell::new(),
+            catalog: OnceCell::new(),
             wire_schema6: OnceLock::new(),
             wire_schema5: OnceLock::new(),
             components: ComponentCache::default(),
@@ -172,23 +174,24 @@ impl ProviderService {
         std::mem::take(&mut *running).cancel();
     }
 
-    /// Returns the schema, which is cached unless it has errors.
-    async fn schema(&self) -> Result<Arc<GetProviderSchemaResponse>, CallFailure> {
-        if let Some(cached) = self.schema.get() {
-            return Ok(Arc::clone(cached));
+    /// Returns the schema for lookups of single types. It is cached unless it has errors.
+    async fn catalog(&self) -> Result<Cow<'_, SchemaCatalog>, CallFailure> {
+        if let Some(cached) = self.catalog.get() {
+            return Ok(Cow::Borrowed(cached));
         }
 
-        let request = GetProviderSchemaRequest::default();
-        let response = self
-            .call_provider(|provider, call| async move { provider.get_provider_schema(&call, request).await })
-            .await?;
-
-        let response = Arc::new(response);
-        if !response.diagnostics.has_errors() {
+        let catalog = self.call_provider(|provider, call| async move { provider.schema_catalog(&call).await }).await?;
+        if !catalog.diagnostics().has_errors() {
             // Concurrent requests can both load the schema. Either result is valid.
-            let _ = self.schema.set(Arc::clone(&response));
+            let _ = self.catalog.set(catalog.clone());
         }
-        Ok(response)
+        Ok(Cow::Owned(catalog))
+    }
+
+    /// Returns the whole schema, which makes the provider load every type.
+    async fn schema(&self) -> Result<GetProviderSchemaResponse, CallFailure> {
+        let catalog = self.catalog().await?;
+        catalog.complete().map_err(|error| CallFailure::Call(error.into()))
     }
 
     /// Returns the protocol 6 schema response.
@@ -229,8 +232,9 @@ impl ProviderService {
             return Err(Diagnostic::error("Invalid request", detail).into());
         }
 
-        let response = self.schema().await?;
-        if let Some(component) = self.components.find(&response.schema, kind, type_name) {
+        let catalog = self.catalog().await?;
+        let component = self.components.find_in_catalog(&catalog, kind, type_name);
+        if let Some(component) = component.map_err(|error| CallFailure::Call(error.into()))? {
             return Ok(component);
         }
 
@@ -239,7 +243,7 @@ impl ProviderService {
         let mut diagnostics = Diagnostics::from(Diagnostic::error(summary, detail));
 
         // Schema errors may explain why the component is missing.
-        diagnostics.extend(response.diagnostics.errors().cloned());
+        diagnostics.extend(catalog.diagnostics().errors().cloned());
         Err(diagnostics)
     }
 
@@ -260,6 +264,7 @@ mod tests {
     use std::sync::atomic::AtomicUsize;
 
     use denobridge_core::cty::Type;
+    use denobridge_core::provider::GetProviderSchemaRequest;
     use denobridge_core::schema::{Attribute, Block, ProviderSchema, Schema};
     use tonic::async_trait;
 

@@ -79,7 +79,7 @@ impl pb::provider_server::Provider for ProviderService {
             match call_provider!(self.get_metadata(GetMetadataRequest::default())).await {
                 Ok(response) => wire6::get_metadata(response),
                 Err(failure) if failure.is_unimplemented() => {
-                    wire6::get_metadata(wire6::metadata_from_schema(&*self.schema().await?))
+                    wire6::get_metadata(wire6::metadata_from_schema(&self.schema().await?))
                 }
                 Err(failure) => Err(failure)?,
             }
@@ -99,7 +99,7 @@ impl pb::provider_server::Provider for ProviderService {
     ) -> Result<Response<pb::get_resource_identity_schemas::Response>, Status> {
         respond!(get_resource_identity_schemas, {
             pb::get_resource_identity_schemas::Response {
-                identity_schemas: wire6::encode_identity_schemas(&self.schema().await?.schema.identities),
+                identity_schemas: wire6::encode_identity_schemas(self.catalog().await?.identities()),
                 diagnostics: Vec::new(),
             }
         })
@@ -198,9 +198,9 @@ impl pb::provider_server::Provider for ProviderService {
             self.component(ComponentKind::Resource, &request.type_name).await?;
 
             let response = call_provider!(self.import_resource_state(request.into())).await?;
-            let schemas = self.schema().await?;
+            let catalog = self.catalog().await?;
             wire6::import_resource_state(response, |type_name| {
-                self.components.find(&schemas.schema, ComponentKind::Resource, type_name)
+                self.components.find_in_catalog(&catalog, ComponentKind::Resource, type_name).ok()?
             })
         })
     }
@@ -267,7 +267,7 @@ impl pb::provider_server::Provider for ProviderService {
     ) -> Result<Response<pb::get_functions::Response>, Status> {
         respond!(get_functions, {
             pb::get_functions::Response {
-                functions: wire6::encode_functions(&self.schema().await?.schema.functions),
+                functions: wire6::encode_functions(self.catalog().await?.functions()),
                 diagnostics: Vec::new(),
             }
         })
@@ -279,8 +279,8 @@ impl pb::provider_server::Provider for ProviderService {
     ) -> Result<Response<pb::call_function::Response>, Status> {
         let request = request.into_inner();
         let result: Result<pb::call_function::Response, Diagnostics> = async {
-            let schemas = self.schema().await?;
-            let Some(signature) = schemas.schema.functions.get(request.name.as_str()) else {
+            let catalog = self.catalog().await?;
+            let Some(signature) = catalog.functions().get(request.name.as_str()) else {
                 let detail = format!("This provider has no function {:?}.", request.name);
                 return Err(Diagnostic::error("Function not found", detail).into());
             };

@@ -82,14 +82,7 @@ impl ErasedResource for TypedResource {
     }
 
     fn identity_schema(&self) -> Option<IdentitySchema> {
-        let id = IdentityAttribute {
-            name: "id".into(),
-            ty: Type::String,
-            required_for_import: true,
-            optional_for_import: false,
-            description: "The ID that the script assigned to the object.".to_owned(),
-        };
-        Some(IdentitySchema { version: 0, attributes: vec![id] })
+        Some(Self::shared_identity_schema())
     }
 
     fn identity(&self, _: &Context, state: &Value) -> Option<Value> {
@@ -137,6 +130,18 @@ pub(super) fn object_identity(object: &Value) -> Value {
 }
 
 impl TypedResource {
+    /// Returns the identity schema, which is the same for every script.
+    pub(crate) fn shared_identity_schema() -> IdentitySchema {
+        let id = IdentityAttribute {
+            name: "id".into(),
+            ty: Type::String,
+            required_for_import: true,
+            optional_for_import: false,
+            description: "The ID that the script assigned to the object.".to_owned(),
+        };
+        IdentitySchema { version: 0, attributes: vec![id] }
+    }
+
     fn lifecycle(&self) -> Lifecycle {
         self.component.script.lifecycle.unwrap_or_default()
     }

@@ -11,6 +11,9 @@ use crate::field::Field;
 use crate::run::Sample;
 use crate::{Target, origin};
 
+/// Examples use integers from this one upwards for IDs that no object has.
+const MIN_IMPOSSIBLE_ID: i64 = i32::MAX as i64 - 1;
+
 /// A reason to doubt that a value is a constant, although every test object had it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Doubt {
@@ -57,9 +60,13 @@ pub(crate) fn find_doubt(target: &Target, field: &Field, value: &Json, samples: 
 }
 
 /// Whether the server accepted and returned a value of `field` other than `value`.
+///
+/// An impossible ID does not count. It marks the field as a possible reference, which a server may not validate.
 fn holds_other_value(sample: &Sample, field: &Field, value: &Json) -> bool {
     let is_returned = !sample.altered.iter().any(|path| field.is_within(path));
-    is_returned && field.values(&sample.props).into_iter().any(|written| written != value)
+    let is_ordinary = |written: &Json| written.as_i64().is_none_or(|number| number < MIN_IMPOSSIBLE_ID);
+
+    is_returned && field.values(&sample.props).into_iter().any(|written| written != value && is_ordinary(written))
 }
 
 /// Whether the field configures the object, rather than naming an object or holding a value that is never returned.
@@ -114,6 +121,13 @@ mod tests {
 
         assert_eq!(doubt("bits", &json!(256), &[sample(&json!({})), ignored]), Some(Doubt::Reference));
         assert_eq!(doubt("bits", &json!(0), &[sample(&json!({}))]), None);
+    }
+
+    #[test]
+    fn impossible_id_is_no_evidence() {
+        let samples = [sample(&json!({})), sample(&json!({ "bits": i32::MAX }))];
+
+        assert_eq!(doubt("bits", &json!(7), &samples), Some(Doubt::Reference));
     }
 
     #[test]

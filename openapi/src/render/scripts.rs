@@ -1,5 +1,7 @@
 //! Writes the scripts of a resource and of its data source.
 
+use serde_json::json;
+
 use super::options::{change_options, field_mappings, read_options, request_options};
 use super::zod::Zod;
 use super::{Examples, block, entry, literal, summary};
@@ -75,7 +77,15 @@ pub(crate) fn data_source_script(resource: &Resource<'_>, zod: Zod, api: &str) -
         }
     }
 
-    let description = format!("Looks up one {}.", resource.name.replace('_', " "));
+    let mut description = format!("Looks up one {}.", resource.name.replace('_', " "));
+    let mut metadata = String::new();
+    if let Some(lookup) = &resource.lookup {
+        description += &format!(" Set either its ID or `{lookup}`.");
+
+        let example = json!({ lookup: { "$ask": format!("the {lookup} of an existing object") } });
+        metadata = format!(".meta({})", literal(json!({ "examples": [example] })));
+    }
+
     let mut options = vec![entry("description", &literal(description))];
     options.extend(read_options(resource, searches_collection || resource.lookup.is_some()));
     if let Some(lookup) = &resource.lookup {
@@ -85,7 +95,7 @@ pub(crate) fn data_source_script(resource: &Resource<'_>, zod: Zod, api: &str) -
     options.extend(["props", "result", "fixes"].map(str::to_owned));
 
     let mut script = imports("RestDataSource", api, &resource.name);
-    script += &format!("const props = z.object({});\n\n", block(props));
+    script += &format!("const props = z.object({}){metadata};\n\n", block(props));
     script += &format!("const result = z.object({});\n\n", block(result));
     script + &format!("export default new RestDataSource({api}, {});\n", block(options))
 }

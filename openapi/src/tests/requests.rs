@@ -366,6 +366,7 @@ async fn listing_enables_lookup_and_verification() {
         "get_pet.ts",
         &[
             r#"lookup: "name""#,
+            "Set either its ID or `name`.",
             "const props = z.object({\nname: z.string().optional(),\npetId: z.int().optional(),",
             "const result = z.object({\nname: z.string().optional(),\npetId: z.int(),",
         ],

@@ -46,6 +46,14 @@ impl PackageHints {
         }
     }
 
+    /// Replaces the permissions that each script requests, in the order of the package's scripts.
+    pub(super) fn with_requests(mut self, requests: Vec<Vec<String>>) -> Self {
+        for ((_, _, current), requested) in self.scripts.iter_mut().zip(requests) {
+            *current = requested;
+        }
+        self
+    }
+
     /// Sets the entries of `permissions.deny` in the provider configuration.
     pub(super) fn with_denials(self, deny: Vec<String>) -> Self {
         Self { deny, ..self }

@@ -25,7 +25,7 @@ use crate::generic::{GenericOptions, ScriptFunction};
 /// # Errors
 /// A schema cannot be converted for Terraform, or two scripts define the same component.
 pub fn provider(package: &ScriptPackage, options: GenericOptions) -> Result<Arc<dyn Provider>, ProviderError> {
-    let (mut builder, scripts) = prepare(package, options)?;
+    let (mut builder, scripts) = prepare(&Arc::new(package.clone()), options)?;
     let factory = ComponentFactory::new(package);
 
     for (index, name) in scripts {
@@ -41,9 +41,9 @@ pub(super) fn on_demand_provider(
     package: ScriptPackage,
     options: GenericOptions,
 ) -> Result<Arc<dyn Provider>, ProviderError> {
+    let package = Arc::new(package);
     let (mut builder, scripts) = prepare(&package, options)?;
     let factory = ComponentFactory::new(&package);
-    let package = Arc::new(package);
 
     for (index, name) in scripts {
         let description = &package.scripts[index].description;
@@ -76,7 +76,7 @@ fn schema_kinds(description: &Description) -> Vec<SchemaKind> {
 
 /// Returns a builder with the package's settings and functions, and the index and name of every other script.
 fn prepare(
-    package: &ScriptPackage,
+    package: &Arc<ScriptPackage>,
     options: GenericOptions,
 ) -> Result<(ProviderBuilder, Vec<(usize, ComponentName)>), ProviderError> {
     let prefix = type_prefix(package)?;

@@ -37,7 +37,7 @@ const DENO_ATTRIBUTE: &str = "deno";
 
 /// The configuration of a package's provider.
 pub(super) struct ProviderConfig {
-    package: ScriptPackage,
+    package: Arc<ScriptPackage>,
     /// The provider's name in Terraform.
     provider: String,
     schema: Schema,
@@ -49,7 +49,7 @@ pub(super) struct ProviderConfig {
 
 impl ProviderConfig {
     /// Reads the package's `config` schema. `provider` is the Terraform type prefix.
-    pub(super) fn from_package(package: &ScriptPackage, provider: &str) -> Result<Self, ProviderError> {
+    pub(super) fn from_package(package: &Arc<ScriptPackage>, provider: &str) -> Result<Self, ProviderError> {
         let location = SchemaLocation::new("denobridge.json", "config");
         let (mut properties, checker) = match &package.config {
             Some(schema) => {
@@ -87,7 +87,7 @@ impl ProviderConfig {
         }
 
         Ok(Self {
-            package: package.clone(),
+            package: Arc::clone(package),
             provider: provider.to_owned(),
             schema: schema(package, &properties),
             properties,
@@ -197,23 +197,23 @@ impl ProviderConfig {
         // Expand placeholders such as `net={url}`, then give each script the permissions that are requested and
         // granted.
         let with_hosts = |entries: &[String]| net_placeholders::expand_placeholders(entries, &self.properties, &config);
-        let mut package = self.package.clone();
-        for script in &mut package.scripts {
-            script.asks = with_hosts(&script.asks)?;
+        let mut requests = Vec::new();
+        for script in &self.package.scripts {
+            requests.push(with_hosts(&script.asks)?);
         }
 
         let grant = PermissionGrant { allow: with_hosts(&permission_list(grants, "allow"))?, ..parse_grant(grants) };
         let deny = with_hosts(&permission_list(grants, "deny"))?;
 
         let mut permissions = BTreeMap::new();
-        for script in &package.scripts {
+        for (script, requested) in self.package.scripts.iter().zip(&requests) {
             let root = PackageRoot::of_script(&script.location, &script.file);
             let grant = PermissionGrant { all: grant.all, allow: root.expand(&grant.allow)? };
-            let allow = effective_permissions(&root.expand(&script.asks)?, &grant);
+            let allow = effective_permissions(&root.expand(requested)?, &grant);
             permissions.insert(script.file.clone(), Permissions { all: false, allow, deny: root.expand(&deny)? });
         }
 
-        let hints = PackageHints::new(&package, &self.provider, grant).with_denials(deny);
+        let hints = PackageHints::new(&self.package, &self.provider, grant).with_requests(requests).with_denials(deny);
         let mut scripts = runtime.create_runner(settings, context.call.log_sink());
         // `try` and `check` supply their own hints, which name command-line flags.
         if scripts.owner.is_none() {

@@ -215,6 +215,12 @@ impl FileCollector {
         }
 
         self.add(&path);
+
+        // Most literals that look like paths belong to an API, so avoid searching folders that do not exist.
+        if has_extension(&path, &CONFIG_EXTENSIONS) || !without_dots(&path).parent().is_some_and(Path::is_dir) {
+            return;
+        }
+
         // Sloppy imports may omit the extension, or use `.js` for a `.ts` file.
         for extension in CODE_EXTENSIONS {
             self.add(&path.with_extension(extension));

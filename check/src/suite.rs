@@ -202,6 +202,9 @@ impl Prover<'_> {
         note("removing these props keeps their values, which the server chooses", &|field| {
             !field.is_required && target.is_chosen_by_server(field) && !is_proposed(field)
         });
+        note("these props get the default that the test objects had; confirm that it suits every object", &|field| {
+            target.has_stored_default(&field.path) && !is_proposed(field)
+        });
         note("these props cannot be read back, so the probes only show that the server accepts them", &|field| {
             (field.is_write_only && !field.is_nested()) || target.has_keyword(&field.path, "x-unreadable", true)
         });

@@ -38,7 +38,8 @@ journal
 step "a failed create is replaced, also after a refresh"
 sed -i 's/name: first/name: second/' Pulumi.yaml
 touch broken
-refused pu_up
+# The engine stops at the failure, so the number of resources that it has checked depends on timing.
+refused pu_up | grep -v ' unchanged$'
 rm broken
 quiet pu_refresh
 quiet pu_up

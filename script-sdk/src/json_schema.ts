@@ -97,6 +97,8 @@ export interface JsonSchemaKeywords {
   "x-replaces"?: boolean;
   /** The server chooses a value if the configuration omits the prop. */
   "x-computed"?: boolean;
+  /** Like `x-computed`, but removing the configured prop sends this value. */
+  "x-reset"?: unknown;
   /** An update does not change this output or server-chosen value. */
   "x-stable"?: boolean;
   /** `read` cannot return the value, so a refresh keeps the stored one. */
@@ -109,6 +111,8 @@ export interface JsonSchemaKeywords {
   "x-create-only"?: boolean;
   /** In a `RestResource`, an update omits the removed prop instead of clearing it. */
   "x-keep-when-removed"?: boolean;
+  /** Only some variants of the enclosing object have the field. */
+  "x-variant-field"?: boolean;
   /** In a `RestResource`, the API's literal name for a nested field. */
   "x-api-name"?: string;
   /** In Pulumi, an omitted value is auto-generated from the resource name. */

@@ -43,12 +43,23 @@ export class SchemaCursor {
     return this.getAll(keyword).includes(true);
   }
 
-  /** The constant default, if there is one. */
-  get default(): unknown {
+  /** Returns a keyword's first value, without flattening an array. */
+  get(keyword: string): unknown {
     for (const schema of this.#schemas.keys()) {
-      if ("default" in schema) return schema.default;
+      if (keyword in schema) return schema[keyword];
     }
     return undefined;
+  }
+
+  /** Whether the server supplies the value if the configuration omits it. */
+  get isComputed(): boolean {
+    if (this.is("x-computed") || this.is("x-stable")) return true;
+    return this.get("x-reset") !== undefined;
+  }
+
+  /** The constant default, if there is one. */
+  get default(): unknown {
+    return this.get("default");
   }
 
   /** The values of an enum or a constant, if the schema allows no others. */

@@ -67,3 +67,88 @@ Deno.test("a PUT repeats no value of a union's previous variant", async () => {
 
   deepEqual(JSON.parse(server.requests[1].text), slack);
 });
+
+Deno.test("a new variant gets no value that the server chose", async () => {
+  const channel = z.object({
+    kind: z.enum(["email", "slack"]),
+    digest: z.boolean().optional().meta({
+      "x-computed": true,
+      "x-variant-field": true,
+    }),
+  });
+  const props = channel.extend({ fallback: channel });
+  const email = { kind: "email", digest: true };
+  const stored = { ...email, fallback: email };
+
+  const cases: [planned: Json, sent: Json][] = [
+    [{ kind: "slack" }, { kind: "slack" }],
+    [{ kind: "email" }, email],
+  ];
+
+  for (const step of ["PUT", { merge: true }]) {
+    for (const [planned, sent] of cases) {
+      await using server = sequence(stored);
+      const { update } = thing(server, { props, update: step });
+
+      await update(stored, { ...planned, fallback: planned });
+      deepEqual(JSON.parse(server.requests[1].text), {
+        ...sent,
+        fallback: sent,
+      });
+    }
+  }
+});
+
+Deno.test("a variant's field that survives its removal warns", async () => {
+  const digest = z.boolean().optional().meta({ "x-variant-field": true });
+  const props = z.object({ digest, target: z.object({ digest }) });
+  const ignored = Array(2).fill("The server ignored a change");
+
+  for (const before of [true, false]) {
+    for (const after of [true, false]) {
+      await using server = sequence({
+        digest: after,
+        target: { digest: after },
+      });
+      const { update } = thing(server, { props });
+
+      const stored = { digest: before, target: { digest: before } };
+      const updated = await update(stored, { target: {} });
+      deepEqual(summaries(updated), before === after ? ignored : []);
+    }
+  }
+});
+
+Deno.test("an omitted x-reset prop is left to the server", async () => {
+  const tags = z.array(z.string()).optional();
+  const props = z.object({ spec: z.object({ tags }) });
+  const fixes = { keywords: { "spec.tags": { "x-reset": [] } } };
+  const stored = { spec: { tags: ["a"] } };
+
+  for (const [step, sent] of [["PATCH", { spec: {} }], ["PUT", stored]]) {
+    await using server = sequence(stored);
+    const { update } = thing(server, { props, fixes, update: step });
+
+    deepEqual(summaries(await update(stored, { spec: {} })), []);
+    const write = server.requests.find((it) => it.method !== "GET")!;
+    deepEqual(JSON.parse(write.text), sent);
+  }
+});
+
+Deno.test("a reset removes a map's other keys from a merge patch", async () => {
+  const labels = z.record(z.string(), z.string());
+  const reset = { labels: { a: "0" } };
+  const props = z.object({
+    labels: labels.optional().meta({ "x-reset": reset.labels }),
+  });
+
+  for (const state of [undefined, z.object({ labels })]) {
+    await using server = sequence(reset);
+    const definition = { props, state, update: { mergePatch: true } };
+
+    await thing(server, definition).update({ labels: { b: "2" } }, reset);
+    deepEqual(JSON.parse(server.requests[0].text), {
+      labels: { a: "0", b: null },
+    });
+  }
+});

@@ -46,9 +46,8 @@ Deno.test("a refresh keeps the configured value and warns", async () => {
   });
   const { create, read, refresh } = thing(server, grant);
 
-  // The response lacks `note`, which proves nothing about it.
-  const refreshed = await refresh({ name: "A", note: "n" });
-  deepEqual(refreshed.props, { name: "A", note: "n", tier: "gold" });
+  const refreshed = await refresh({ name: "A" });
+  deepEqual(refreshed.props, { name: "A", tier: "gold" });
   deepEqual(summaries(refreshed), [DRIFT]);
   match(
     refreshed.diagnostics[0].detail,
@@ -58,6 +57,58 @@ Deno.test("a refresh keeps the configured value and warns", async () => {
   deepEqual(summaries(await create({ name: "A" })), [DRIFT]);
   deepEqual(summaries(await refresh({ name: "a" })), []);
   equal((await read("1")).props.name, "a");
+});
+
+Deno.test("a refresh warns about a value that the server omits", async () => {
+  await using server = sequence({ id: 1, name: "a" });
+  const { create, refresh } = thing(server, grant);
+
+  const configured = { name: "a", admin: true };
+  const refreshed = await refresh(configured);
+  deepEqual(refreshed.props, configured);
+  deepEqual(summaries(refreshed), [
+    "The server did not return a configured value",
+  ]);
+
+  const omittable = { name: "a", admin: false, note: "", pin: "1" };
+  deepEqual(summaries(await refresh(omittable)), []);
+  deepEqual(summaries(await create(configured)), []);
+});
+
+Deno.test("a refresh warns about another object with the same ID", async () => {
+  const current = { uuid: "new", createdAt: "2024-01-01T00:00:05Z" };
+  await using server = sequence({ name: "a", uses: 2, ...current });
+  const state = z.object({
+    uuid: z.string().meta({ "x-stable": true }),
+    createdAt: z.string(),
+    uses: z.number(),
+  });
+  const { refresh } = thing(server, { ...replaceOnChange, state });
+
+  const recreated = ["The object may have been recreated"];
+  const cases: [stored: Json, expected: string[]][] = [
+    [{ uuid: "old" }, recreated],
+    [{ createdAt: "2023-01-01T00:00:05Z" }, recreated],
+    [{ createdAt: "2024-01-01T00:00:05.678Z", uuid: "NEW" }, []],
+  ];
+
+  for (const [stored, expected] of cases) {
+    const outputs = { ...current, uses: 1, ...stored };
+    deepEqual(summaries(await refresh({ name: "a" }, outputs)), expected);
+  }
+});
+
+Deno.test("a reset never replaces the object", async () => {
+  await using server = sequence(500);
+  const tier = z.string().optional().meta({ "x-reset": "free" });
+  const props = z.object({ rules: z.array(z.object({ tier })) });
+  const { send } = thing(server, { ...replaceOnChange, props });
+
+  const { rules } = (await send("schema", {})).props.properties;
+  deepEqual(rules.items.properties.tier, {
+    type: "string",
+    "x-computed": true,
+  });
 });
 
 Deno.test("warnings quote no string that may be secret", async () => {

@@ -384,3 +384,13 @@ Deno.test("an ambiguous list element inherits nothing", async () => {
   await update({ rules }, { rules: [{ port: 53 }, rules[0]] });
   deepEqual(JSON.parse(server.requests[1].text).rules, rules.toReversed());
 });
+
+Deno.test("an error in the update after a create warns", async () => {
+  const object = { id: 1 };
+  await using server = sequence(object, object, { ok: false, error: "denied" });
+  const { create } = thing(server, { updateAfterCreate: true });
+
+  deepEqual(summaries(await create()), [
+    "The server reported an error for the update",
+  ]);
+});

@@ -96,3 +96,18 @@ Deno.test("schema keywords decide replacement and drift", async () => {
   equal(await action({ kind: "hdd" }), "replace");
   await rejects(object.apply({ zone: "other" }), /returned unexpected props/);
 });
+
+Deno.test("only a removed x-reset prop is reset", async () => {
+  const object = subject({}, {
+    type: "object",
+    properties: { tier: { type: "string", "x-reset": "free" } },
+  });
+
+  await object.apply({});
+  equal(object.props.tier, undefined);
+
+  await object.apply({ tier: "gold" });
+  equal((await object.apply({})).action, "update");
+  equal(object.props.tier, "free");
+  equal((await object.plan({})).action, "none");
+});

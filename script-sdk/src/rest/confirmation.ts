@@ -15,8 +15,8 @@ import {
   toCanonicalJson,
 } from "../values.ts";
 import { extractProps, lacksOutputs } from "./conversion.ts";
-import { isChosenByServer } from "./fields.ts";
 import type { Remote } from "./remote.ts";
+import { isVariantField } from "./variants.ts";
 
 // Times are in milliseconds.
 /** How long reads may lag behind an update or a delete. */
@@ -27,7 +27,7 @@ const VISIBILITY_TIMEOUT = 10_000;
 const UNOBSERVED_JOB_TIMEOUT = 120_000;
 
 /** The start of an ISO 8601 timestamp. */
-const TIMESTAMP = /^\d{4}-\d\d-\d\dT/;
+export const TIMESTAMP = /^\d{4}-\d\d-\d\dT/;
 
 /** The job of a write that has returned. */
 export interface JobStatus {
@@ -156,19 +156,25 @@ function isIgnored(
   observed: unknown,
 ): boolean {
   if (schema.is("x-unreadable")) return false;
-  if (isSameJson(stored, planned) || isAlike(planned, observed)) return false;
+  if (isSameJson(stored, planned)) return false;
 
   // The server may keep its value if the configuration no longer sets one.
-  if (planned == null && isChosenByServer(schema)) return false;
+  if (planned == null && schema.isComputed) return false;
+
+  // Such a field has no default in the schema, so `false` may not be its reset.
+  if (planned == null && isVariantField(schema)) {
+    return !isEmpty(observed) && isAlike(stored, observed);
+  }
+
+  const areObjects = isRecord(planned) && isRecord(observed);
+  if (!areObjects && isAlike(planned, observed)) return false;
 
   // A server cannot normalize one boolean to the other.
   if (typeof planned === "boolean" && typeof observed === "boolean") {
     return true;
   }
 
-  if (!isRecord(planned) || !isRecord(observed)) {
-    return isAlike(stored, observed);
-  }
+  if (!areObjects) return isAlike(stored, observed);
 
   // Include the stored keys, because the change may have removed a field.
   const storedKeys = Object.keys(stored ?? {});

@@ -19,6 +19,7 @@ import type { Layout } from "./layout.ts";
 import type { Encoding } from "./options.ts";
 import type { Remote } from "./remote.ts";
 import { getPlaceholders, type Parameters } from "./template.ts";
+import { changesVariant } from "./variants.ts";
 
 /** Extracts the props from the API's object. */
 export function extractProps(remote: Remote, object: PlainObject): PlainObject {
@@ -147,15 +148,26 @@ function addDeclaredProps(
   const { merge, encoding, mergePatch = encoding === "form-brackets" } = layout
     .getStep(step);
 
+  const isNewVariant = changesVariant(
+    layout.props,
+    props,
+    (name) => fields.read(serverObject, name),
+  );
+
   for (const name of layout.propNames) {
     if (!isSent(layout, step, name)) continue;
 
     // The server supplies a prop that is also an output, so it is not cleared.
+    // A reset must still remove the keys that its value lacks.
+    const schema = layout.props.child(name);
     const isAlsoOutput = layout.state.fields.includes(name);
-    fields.write(body, name, layout.props.child(name), {
+    const isClearable = !isAlsoOutput || schema.get("x-reset") !== undefined;
+
+    fields.write(body, name, schema, {
       value: props?.[name],
-      previous: isAlsoOutput ? undefined : clearableProps[name],
+      previous: isClearable ? clearableProps[name] : undefined,
       isMerge: merge || mergePatch,
+      isNewVariant,
       serverValue: serverObject,
     });
   }

@@ -138,8 +138,14 @@ async function awaitCreate(
  * unless the response describes a job.
  */
 async function updateNewObject(remote: Remote): Promise<unknown> {
-  const { object, response } = await sendUpdate(remote, remote.props);
+  const updated = await sendUpdate(remote, remote.props);
+  const { object, response } = updated;
   await awaitJob(remote, response);
+
+  const failure = remote.findFailure(updated);
+  if (failure) {
+    remote.context.warn("The server reported an error for the update", failure);
+  }
 
   return isDeferred(response) ? undefined : object;
 }

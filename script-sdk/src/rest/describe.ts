@@ -5,7 +5,9 @@
  */
 
 import { addFacts } from "../describe.ts";
+import { isRecord } from "../diagnostics.ts";
 import type { PlainObject } from "../provider.ts";
+import { ensureArray, toRecord } from "../values.ts";
 import { type Api, tryGetDefaultOptions } from "./client.ts";
 import { hasUpdateRequest, type Layout, markProperties } from "./layout.ts";
 import type { RestOptions } from "./options.ts";
@@ -60,9 +62,37 @@ function addImpliedKeywords(layout: Layout, response: PlainObject): void {
   // `plannedState` cannot keep a secret known in the plan of an update.
   markProperties(sensitiveState, "x-stable", () => layout.replacesOnChange);
 
+  // A reset would be an edit, which replaces such an object.
+  if (layout.replacesOnChange) disableResets(props);
+
   layout.markUnreadableProps(props);
   layout.markUnreadableOutputs(state);
   layout.markUnreadableOutputs(sensitiveState);
+}
+
+/** Replaces `x-reset` with `x-computed` in a JSON Schema, at any depth. */
+function disableResets(schema: unknown): void {
+  if (!isRecord(schema)) return;
+
+  if ("x-reset" in schema) {
+    delete schema["x-reset"];
+    schema["x-computed"] = true;
+  }
+
+  const { items, prefixItems, additionalProperties, allOf, anyOf, oneOf } =
+    schema;
+  const unnamed = [
+    items,
+    prefixItems,
+    additionalProperties,
+    allOf,
+    anyOf,
+    oneOf,
+  ];
+  const named = [schema.properties, schema.$defs].map(toRecord);
+
+  unnamed.flatMap(ensureArray).forEach(disableResets);
+  named.flatMap(Object.values).forEach(disableResets);
 }
 
 /** Returns the metadata that `denobridge check` needs about a REST resource. */

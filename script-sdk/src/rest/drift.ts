@@ -19,9 +19,11 @@ import { Comparison, type Pair } from "./comparison.ts";
 import { extractProps } from "./conversion.ts";
 import { describeDifference } from "./difference.ts";
 import { REPLACE_ADVICE } from "./error.ts";
-import { isChosenByServer } from "./fields.ts";
 import type { Layout } from "./layout.ts";
 import type { Remote } from "./remote.ts";
+
+const FOREIGN_OBJECT_HINT =
+  "hint: if the object is not yours, remove the resource from the state instead, because a replacement deletes the object";
 
 /**
  * Returns the props to store after a read. Those that `replaceOnChange` applies
@@ -38,6 +40,8 @@ export async function refreshProps(
   if (!storedProps || !layout.replacesOnChange) return props;
 
   await warnAboutDrift(remote, object);
+  await warnAboutMissingValues(remote, object);
+
   for (const name of layout.replaceOnChangeProps) {
     const schema = layout.props.child(name);
     const pair = { schema, expected: storedProps[name], actual: props[name] };
@@ -70,9 +74,40 @@ export async function warnAboutDrift(
     const difference = describeDifference(remote, name, actual);
     context.warn(
       "The server has a different value",
-      `${difference} It normalized or chose the value, or someone changed it. ` +
+      `${difference} It normalized or chose the value, someone changed it, or another object now has this ID. ` +
         "The API cannot update the object, so the state keeps the configured value.\n\n" +
-        `hint: to keep the object, look the value up on the server and configure it. Otherwise, ${REPLACE_ADVICE}`,
+        `hint: to keep the object, look the value up on the server and configure it. Otherwise, ${REPLACE_ADVICE}\n` +
+        FOREIGN_OBJECT_HINT,
+      ["props", name],
+    );
+  }
+}
+
+/**
+ * Warns about each prop that differs from a read only in values that the read
+ * omits. Unlike the response to a create, a read has every readable value.
+ */
+async function warnAboutMissingValues(
+  remote: Remote,
+  object: PlainObject,
+): Promise<void> {
+  const { context, layout, props } = remote;
+  if (!layout.readsFields) return;
+
+  const serverProps = extractServerProps(remote, object);
+
+  for (const name of layout.replaceOnChangeProps) {
+    const matches = (isSkipped: (pair: Pair) => boolean): Promise<boolean> =>
+      propMatches(layout, name, props?.[name], serverProps[name], isSkipped);
+
+    const hasDriftWarning = !await matches(isNoDrift);
+    if (hasDriftWarning || await matches(mayBeOmitted)) continue;
+
+    context.warn(
+      "The server did not return a configured value",
+      `The server omitted all or part of \`${name}\`. It ignored the value, someone removed it, or another object now has this ID.\n\n` +
+        `hint: if the API never returns the value, mark it \`x-unreadable\` in the script. Otherwise, ${REPLACE_ADVICE}\n` +
+        FOREIGN_OBJECT_HINT,
       ["props", name],
     );
   }
@@ -103,7 +138,7 @@ export function extractServerProps(
 /** Completes the stored value with the parts that it leaves to the server. */
 async function addServerChoices(layout: Layout, pair: Pair): Promise<unknown> {
   const { schema, expected: stored, actual } = pair;
-  if (stored == null) return isChosenByServer(schema) ? actual : stored;
+  if (stored == null) return schema.isComputed ? actual : stored;
 
   const getPair = (key: string | number): Pair => ({
     schema: schema.child(key),
@@ -146,7 +181,7 @@ export async function propMatches(
 
 /** Whether the configuration omits a value that the server chooses. */
 export function isLeftToServer({ schema, expected }: Pair): boolean {
-  return expected == null && isChosenByServer(schema);
+  return expected == null && schema.isComputed;
 }
 
 /** Whether neither the configuration nor the server really sets a value. */
@@ -160,6 +195,15 @@ export function isUnsetOnBothSides(pair: Pair): boolean {
   if (expected == null && isZero) return true;
 
   return isEmpty(expected) && isEmpty(actual);
+}
+
+/** Whether a read has a reason to omit a value, such as its being `false`. */
+function mayBeOmitted(pair: Pair): boolean {
+  const { schema, expected, actual } = pair;
+  if (schema.is("x-unreadable") || isUnsetOnBothSides(pair)) return true;
+
+  const isZero = isEmpty(expected) || expected === false || expected === 0;
+  return isZero && actual === undefined;
 }
 
 /** Whether a response cannot show that a stored value has changed. */

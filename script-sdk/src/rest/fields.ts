@@ -20,6 +20,7 @@ import { narrowToProps, narrowToResponse } from "./branches.ts";
 import { findCounterparts } from "./counterparts.ts";
 import type { FieldMapping, FieldName } from "./definition.ts";
 import type { RestOptions } from "./options.ts";
+import { changesVariant, isVariantField } from "./variants.ts";
 
 const NAMINGS = {
   snake_case: (name: string): string => separateWords(name, "_"),
@@ -260,8 +261,7 @@ export class Fields {
    * clears the previous one. Returns `undefined` to send nothing.
    */
   #encodeOmitted(schema: SchemaCursor, change: Change): unknown {
-    // `null` means that the server has not chosen a value, so omit the field.
-    if (isChosenByServer(schema)) return change.serverValue ?? undefined;
+    if (schema.isComputed) return getRepeatedValue(schema, change);
     if (isKeptWhenRemoved(schema)) return undefined;
 
     // In a merge, an empty object changes nothing, so clear each of its keys.
@@ -326,6 +326,12 @@ export class Fields {
       ...apiNames.keys(),
     ]);
 
+    const isNewVariant = changesVariant(
+      branch,
+      object,
+      (name) => getChild(serverValue, apiNames.get(name)!),
+    );
+
     const sentNames = new Set<string>();
     for (const key of keys) {
       const value = getChild(object, key);
@@ -339,6 +345,7 @@ export class Fields {
         value,
         previous: getChild(previous, key),
         isMerge,
+        isNewVariant,
         serverValue: getChild(serverValue, apiName),
       };
 
@@ -356,6 +363,20 @@ export class Fields {
   }
 }
 
+/** Returns what a request sends for an omitted value that the server chose. */
+function getRepeatedValue(schema: SchemaCursor, change: Change): unknown {
+  const { isMerge, isNewVariant, serverValue } = change;
+
+  // `null` means that the server has not chosen a value, so omit the field.
+  if (serverValue == null) return undefined;
+
+  const isOutdated = isNewVariant && isVariantField(schema);
+  if (!isOutdated) return serverValue;
+
+  // A merge would keep an omitted field.
+  return isMerge ? null : undefined;
+}
+
 /**
  * Replaces a removed value with its default. A schema library applies its own
  * defaults, but not those of a fixes file.
@@ -363,7 +384,7 @@ export class Fields {
 function withDefault(schema: SchemaCursor, change: Change): Change {
   const isRemoved = change.value === undefined && change.previous != null;
   if (!isRemoved) return change;
-  if (isChosenByServer(schema) || isKeptWhenRemoved(schema)) return change;
+  if (schema.isComputed || isKeptWhenRemoved(schema)) return change;
 
   return { ...change, value: schema.default ?? undefined };
 }
@@ -410,6 +431,8 @@ export interface Change {
    * fields stay.
    */
   isMerge?: boolean;
+  /** Whether the enclosing object changes to another variant. */
+  isNewVariant?: boolean;
   /**
    * The server's current value, for a request that must repeat parts of it.
    * `Fields.write` takes the whole object here, and selects the field itself.
@@ -422,7 +445,7 @@ export function omitsServerValue(
   schema: SchemaCursor,
   value: unknown,
 ): boolean {
-  if (value === undefined) return isChosenByServer(schema);
+  if (value === undefined) return schema.isComputed;
 
   return getChildKeys(schema, value).some((key) =>
     omitsServerValue(schema.child(key), getChild(value, key))
@@ -454,7 +477,7 @@ export function isUnset(
 
   // A prop with a default or a server-chosen value is never unset.
   const schema = parent.child(name);
-  return schema.default === undefined && !isChosenByServer(schema);
+  return schema.default === undefined && !schema.isComputed;
 }
 
 /** Returns the keys of a loose object that its schema does not declare. */
@@ -468,11 +491,6 @@ export function getUndeclaredKeys(
   return Object.keys(value).filter((key) => !declared.includes(key));
 }
 
-/** Whether the server supplies the value if the configuration omits it. */
-export function isChosenByServer(schema: SchemaCursor): boolean {
-  return schema.is("x-computed") || schema.is("x-stable");
-}
-
 /** Whether the API cannot unset a field, so that an update omits a removed one. */
 export function isKeptWhenRemoved(schema: SchemaCursor): boolean {
   return schema.is("x-keep-when-removed");
@@ -484,7 +502,7 @@ export function isKeptWhenRemoved(schema: SchemaCursor): boolean {
  * `x-equality` includes `empty-is-absent`.
  */
 function getClearingValue(schema: SchemaCursor, previous: unknown): unknown {
-  if (previous == null || isChosenByServer(schema)) return undefined;
+  if (previous == null || schema.isComputed) return undefined;
   if (!schema.getAll("x-equality").includes("empty-is-absent")) return null;
 
   if (typeof previous === "string") return "";

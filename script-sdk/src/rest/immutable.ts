@@ -18,7 +18,6 @@ import {
 import { isAlike } from "./confirmation.ts";
 import { extractProps } from "./conversion.ts";
 import { REPLACE_ADVICE } from "./error.ts";
-import { isChosenByServer } from "./fields.ts";
 import type { Layout } from "./layout.ts";
 import type { Remote } from "./remote.ts";
 import {
@@ -149,7 +148,7 @@ function hasChanged(
 ): boolean {
   if (before == null || after == null) {
     // An absent value proves nothing if the server chooses or hides it.
-    if (isChosenByServer(schema) || schema.is("x-unreadable")) return false;
+    if (schema.isComputed || schema.is("x-unreadable")) return false;
     return !isEmpty(before) || !isEmpty(after);
   }
 

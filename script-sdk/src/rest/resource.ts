@@ -27,6 +27,7 @@ import { CharsetError } from "./error.ts";
 import { warnAboutCreateOnlyProps } from "./immutable.ts";
 import { type AnyDefinition, Layout } from "./layout.ts";
 import { SharedListings } from "./listings.ts";
+import { warnIfRecreated } from "./recreation.ts";
 import { createClient, Remote } from "./remote.ts";
 import { plansReplacement } from "./replacement.ts";
 import { updateObject } from "./update.ts";
@@ -266,7 +267,11 @@ async function readObject(
   const props = isTrial
     ? extractProps(remote, object)
     : await refreshProps(remote, object);
-  return { props, state: extractOutputs(remote, [object], [], state) };
+
+  const outputs = extractOutputs(remote, [object], [], state);
+  if (!isTrial) warnIfRecreated(remote, state, outputs);
+
+  return { props, state: outputs };
 }
 
 /** Finds the object, in a shared listing if possible. */

@@ -282,6 +282,8 @@ async function confirmUpdate(
     if (object && needsMergePatch(remote, currentProps, object, name)) {
       detail +=
         "\n\nhint: the server kept a removed map key. If it merges maps, set `update: { mergePatch: true }` in the script";
+    } else if (remote.props?.[name] == null) {
+      detail += "\n\nhint: configure the value that the server should have";
     }
 
     context.warn("The server ignored a change", detail, ["props", name]);

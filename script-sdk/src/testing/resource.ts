@@ -82,6 +82,8 @@ export class ResourceUnderTest<
   readonly #provider: ResourceProvider<TProps, TState, TID>;
   #stored: StoredObject | undefined;
   #tainted = false;
+  /** The configuration of the last create or update. */
+  #appliedProps: unknown;
 
   /** Creates a harness with an empty state. */
   constructor(provider: ResourceProvider<TProps, TState, TID>) {
@@ -123,10 +125,11 @@ export class ResourceUnderTest<
    * are `props` plus the defaults that `modifyPlan` has supplied.
    */
   async #plan(
-    props: TProps | null,
+    configuredProps: TProps | null,
     unknownPaths?: (string | number)[][],
   ): Promise<{ plan: Plan; plannedProps: TProps | null }> {
     const stored = this.#stored;
+    const props = await this.#withResets(configuredProps);
     const nextProps = withoutWriteOnly(props);
     if (!stored && nextProps === null) {
       return { plan: { action: "none", warnings: [] }, plannedProps: null };
@@ -147,6 +150,19 @@ export class ResourceUnderTest<
     const { plannedState } = changes;
     const warnings = getWarnings(changes);
     return { plan: { action, plannedState, warnings }, plannedProps };
+  }
+
+  /** Adds the `x-reset` values of the props that were removed since the last apply. */
+  async #withResets(props: TProps | null): Promise<TProps | null> {
+    const stored = this.#stored;
+    if (!stored || props === null || !this.#implements("update")) return props;
+
+    // After an import, every stored value counts as configured.
+    const rules = Rules.of(await this.#fetchSchema(), "props");
+    return rules.withResets(
+      props,
+      this.#appliedProps ?? stored.props,
+    ) as TProps;
   }
 
   /** Calls `modifyPlan`. Returns no changes if the script lacks the method. */
@@ -247,6 +263,8 @@ export class ResourceUnderTest<
     if (plan.action === "update") await this.#update(appliedProps);
     if (plan.action === "create") await this.#create(appliedProps);
 
+    if (plan.action !== "none") this.#appliedProps = roundTrip(props);
+
     assertPlannedState(plan.plannedState, this.#stored?.state);
     await this.#refreshAfterApply();
     return plan;
@@ -268,6 +286,7 @@ export class ResourceUnderTest<
     }
 
     this.#tainted = false;
+    this.#appliedProps = undefined;
     this.#stored = {
       id: normalizeId(id),
       props,

@@ -10,7 +10,7 @@ import { isRecord } from "../diagnostics.ts";
 import { areEqualByRule } from "../equality.ts";
 import type { PlainObject } from "../provider.ts";
 import { SchemaCursor } from "../schema_cursor.ts";
-import { collectKeys, getChild, isEmpty } from "../values.ts";
+import { collectKeys, getChild, isContainer, isEmpty } from "../values.ts";
 import { isSameOnWire } from "./call.ts";
 
 /** A value that differs from the expected one. */
@@ -120,6 +120,33 @@ export class Rules {
   }
 
   /**
+   * Fills in the `x-reset` value of each prop that `previous` has and `props`
+   * omits, unless the prop cannot change in place.
+   */
+  withResets(props: unknown, previous: unknown): unknown {
+    const cursor = this.#cursor;
+    const isFixed = cursor.is("x-replaces") || cursor.is("x-create-only");
+    if (isFixed || previous == null) return props;
+    if (props == null) return cursor.get("x-reset") ?? props;
+
+    if (Array.isArray(props)) {
+      return props.map((item, index) =>
+        this.#child(index).withResets(item, getChild(previous, index))
+      );
+    }
+    if (!isRecord(props) || !isContainer(props)) return props;
+
+    const completed = { ...props };
+    for (const key of collectKeys(previous)) {
+      const rules = this.#child(key);
+      const value = rules.withResets(props[key], getChild(previous, key));
+      if (value !== undefined) completed[key] = value;
+    }
+
+    return completed;
+  }
+
+  /**
    * Fills in the schema's default for each omitted prop that is marked
    * `x-unreadable`. `storedProps` is `undefined` for a new object.
    */
@@ -148,7 +175,7 @@ export class Rules {
   /** Whether the server or a function supplies an omitted value. */
   get #isComputed(): boolean {
     const cursor = this.#cursor;
-    if (cursor.is("x-computed") || cursor.is("x-stable")) return true;
+    if (cursor.isComputed) return true;
 
     return cursor.getAll("x-default-function").length > 0;
   }

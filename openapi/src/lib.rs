@@ -17,6 +17,7 @@ mod names;
 mod note;
 mod operation;
 mod render;
+mod resets;
 mod resource;
 mod schema;
 mod settings;

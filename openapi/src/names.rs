@@ -106,6 +106,18 @@ pub(crate) fn is_credential_v3(name: &str) -> bool {
     }
 }
 
+/// Whether a name is that of environment variables, such as `env` or `buildEnvVars`.
+pub(crate) fn is_environment(name: &str) -> bool {
+    let words = words(name);
+    let words: Vec<_> = words.iter().map(String::as_str).collect();
+
+    matches!(
+        words[..],
+        [.., "env" | "envs" | "envvar" | "envvars"]
+            | [.., "config" | "env" | "environment", "var" | "variable" | "variables" | "vars"]
+    )
+}
+
 /// Whether a description shows that a value with an ambiguous name, such as `key`, is a credential.
 pub(crate) fn describes_secret(name: &str, description: &str) -> bool {
     const PHRASES: [&str; 5] = ["secret key", "secret api", "api key", "bearer", "to authenticate"];

@@ -8,9 +8,10 @@ use std::process::Command;
 
 use denobridge_process::files::write_if_changed;
 use denobridge_process::user_file;
-use serde_json::{Value as Json, json};
+use serde_json::json;
 
 use crate::edition::{MANIFEST_FILE, keep_edition_line};
+use crate::resets::ResetTypes;
 use crate::{Error, Generated, SETTINGS_FILE, SKIPPED_FILE, Settings};
 
 const BASE_DIR: &str = ".generated";
@@ -30,6 +31,12 @@ pub enum Change {
     Deleted,
     /// The file is no longer generated, and is untouched.
     Orphaned,
+}
+
+impl Change {
+    fn between(before: &str, after: &str) -> Self {
+        Self::Updated(diffy::DiffOptions::new().set_context_len(1).create_patch(before, after).to_string())
+    }
 }
 
 /// Formats the scripts with `deno fmt`.
@@ -69,8 +76,8 @@ pub fn update_package(dir: &Path, generated: &Generated) -> Result<Vec<(String, 
     for (name, text) in &generated.files {
         update.merge_file(name, text)?;
     }
-    for resource in &generated.resources {
-        update.label(resource)?;
+    for (resource, types) in generated.resources.iter().zip(&generated.reset_types) {
+        update.update_fixes(resource, types)?;
     }
     update.find_orphans(generated);
 
@@ -116,9 +123,9 @@ impl Update<'_> {
             }
             (Some(base), Some(current)) => match diffy::merge(&base, &current, generated) {
                 Ok(merged) => {
-                    let diff = diffy::DiffOptions::new().set_context_len(1).create_patch(&current, &merged).to_string();
+                    let change = Change::between(&current, &merged);
                     self.writes.push((path, merged));
-                    Some(Change::Updated(diff))
+                    Some(change)
                 }
                 Err(with_markers) => {
                     self.writes.push((conflict_path, with_markers));
@@ -135,12 +142,13 @@ impl Update<'_> {
         Ok(())
     }
 
-    /// Labels a resource as unverified if its script is new or has changed.
-    fn label(&mut self, resource: &str) -> Result<(), Error> {
+    /// Labels a resource as unverified if its script is new or has changed, and corrects its outdated resets.
+    fn update_fixes(&mut self, resource: &str, types: &ResetTypes) -> Result<(), Error> {
         let script = format!("{resource}.ts");
         let change = self.changes.iter().find(|(name, _)| *name == script).map(|(_, change)| change);
 
-        let path = self.dir.join(format!("{resource}.fixes.json"));
+        let name = format!("{resource}.fixes.json");
+        let path = self.dir.join(&name);
         let mut fixes = match (read(&path)?, change) {
             (_, Some(Change::Deleted)) | (Some(_), None) => return Ok(()),
             (Some(text), _) => serde_json::from_str(&text).map_err(|error| Error::io(&path)(error.into()))?,
@@ -150,7 +158,15 @@ impl Update<'_> {
         // `untested` records a check that passed, which was of the previous script.
         fixes.shift_remove("untested");
         fixes.insert("verified".to_owned(), json!(false));
-        self.writes.push((path, format!("{:#}\n", Json::Object(fixes))));
+
+        let labeled = format!("{:#}\n", json!(fixes));
+        let has_invalid_resets = types.replace_invalid(&mut fixes);
+        let corrected = format!("{:#}\n", json!(fixes));
+        if has_invalid_resets {
+            self.changes.push((name, Change::between(&labeled, &corrected)));
+        }
+
+        self.writes.push((path, corrected));
         Ok(())
     }
 

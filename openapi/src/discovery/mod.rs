@@ -188,8 +188,10 @@ impl<'d> Catalog<'d> {
             return Some(post);
         }
 
-        if let Some(read) = read
-            && let Some(post) = self.find_create_elsewhere(path, read)
+        // Without a read, the response to an update shows the object's schema.
+        let update = || self.find_updates(&key).next().filter(|_| self.spec.is_v3() && key.ends_with('}'));
+        if let Some(returning) = read.or_else(|| update().filter(|update| !update.may_create()))
+            && let Some(post) = self.find_create_elsewhere(path, returning)
         {
             return Some(post);
         }
@@ -207,11 +209,11 @@ impl<'d> Catalog<'d> {
         key.ends_with('}') && !is_collection
     }
 
-    /// Finds a POST to another collection of the same name that returns the same schema as `read`.
+    /// Finds a POST to another collection of the same name that returns the same schema as `returning`.
     ///
     /// For example, `POST /orgs/{org}/teams` creates the objects at `/teams/{id}`.
-    fn find_create_elsewhere(&self, path: &str, read: &Operation<'d>) -> Option<&'d Operation<'d>> {
-        let schema = self.spec.document.resolve(read.response);
+    fn find_create_elsewhere(&self, path: &str, returning: &Operation<'d>) -> Option<&'d Operation<'d>> {
+        let schema = self.spec.document.resolve(returning.response);
 
         // Every parameter except the last identifies a parent, and the POST must have a value for each parent.
         let parent_count = placeholders(path).len().checked_sub(1)?;

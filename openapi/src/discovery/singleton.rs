@@ -3,7 +3,7 @@
 //! Such a path can also be a collection whose DELETE removes every item, so each rule here errs towards skipping it.
 
 use super::Catalog;
-use crate::names::{last_word, singular};
+use crate::names::{last_word, singular, words};
 use crate::operation::{Operation, literal_segments, path_key};
 use crate::schema::{Kind, Schema};
 
@@ -18,6 +18,11 @@ impl<'d> Catalog<'d> {
 
         let create = self.find("POST", &key).or(self.find("PUT", &key));
         let create = create.ok_or_else(|| format!("found no operation that creates {path}"))?;
+
+        let name = words(literal_segments(path).next_back().unwrap_or_default());
+        if name.iter().any(|word| word == "bulk") || name.last().is_some_and(|word| word == "batch") {
+            return Err(format!("{delete} is a bulk operation"));
+        }
         if self.is_named_by_body(create, delete)? {
             return Ok(create);
         }

@@ -13,6 +13,7 @@ use crate::connection::Connections;
 use crate::edition::Spec;
 use crate::operation::read_operations;
 use crate::render::{Examples, Package, Zod, data_source_script, escape_invisible, resource_script};
+use crate::resets::ResetTypes;
 use crate::resource::Resource;
 use crate::{Document, Edition, Error, Settings};
 
@@ -35,6 +36,8 @@ pub struct Generated {
     pub variables: Vec<String>,
     /// The files that the author may edit, by name.
     pub(crate) files: BTreeMap<String, String>,
+    /// The types of each resource's props, in the order of `resources`.
+    pub(crate) reset_types: Vec<ResetTypes>,
     pub(crate) settings: Settings,
     /// The content of [`SKIPPED_FILE`].
     pub(crate) skipped: String,
@@ -110,6 +113,7 @@ pub fn generate(
         warnings: printable(&warnings),
         variables: package.variables,
         files,
+        reset_types: resources.iter().map(ResetTypes::of).collect(),
         settings,
         skipped: report.details,
     })

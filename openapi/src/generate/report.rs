@@ -160,7 +160,7 @@ fn field_notes(resource: &Resource<'_>, zod: Zod) -> Vec<Note> {
 fn visit(path: &str, field: &Field<'_>, visitor: &mut impl FnMut(&str, &Field<'_>)) {
     visitor(path, field);
 
-    let inner = innermost(&field.schema);
+    let inner = field.schema.innermost();
     for nested in inner.fields() {
         // An open object has no attributes of its own, but is sensitive if one of its fields is.
         if !is_open(inner) || nested.is_sensitive() {
@@ -169,11 +169,6 @@ fn visit(path: &str, field: &Field<'_>, visitor: &mut impl FnMut(&str, &Field<'_
     }
 }
 
-/// The schema of the values inside any lists and maps.
-fn innermost<'s, 'd>(schema: &'s Schema<'d>) -> &'s Schema<'d> {
-    schema.element().map_or(schema, innermost)
-}
-
 fn is_truncated(schema: &Schema<'_>) -> bool {
-    matches!(innermost(schema).kind, Kind::Truncated)
+    matches!(schema.innermost().kind, Kind::Truncated)
 }

@@ -50,7 +50,14 @@ impl<'d> Selection<'d> {
     fn build(&self, path: &str, create: Option<String>) -> Result<Resource<'d>, String> {
         let settings = ResourceSettings { path: path.to_owned(), create, ..ResourceSettings::default() };
         let operations = self.catalog.operations(&settings)?;
-        Resource::new(self.spec, &resource_name(path, self.spec.edition), operations, None, &[])
+        let resource = Resource::new(self.spec, &resource_name(path, self.spec.edition), operations, None, &[])?;
+
+        match resource.batch_field {
+            Some(field) if self.spec.is_v3() => {
+                Err(format!("{} is a bulk operation, which adds all items of `{field}`", resource.operations.create))
+            }
+            _ => Ok(resource),
+        }
     }
 
     /// Infers the singleton or membership that `delete` removes.

@@ -100,7 +100,7 @@ pub(super) fn describe(
     Ok([warn_about_omitted(&omitted), breaking, others].concat())
 }
 
-/// Returns the lines that explain why a release must wait for the check, which learns the server's defaults.
+/// Returns the lines that explain why a release must wait for the check, which learns which props the server fills in.
 fn warn_about_omitted(omitted: &BTreeMap<Effect, Vec<String>>) -> Vec<String> {
     const ADVICE: &str = "Omitted props no longer keep their values, so run `denobridge check --probe --fix` \
                           BEFORE YOU RELEASE. Otherwise, with an unchanged configuration, a user's next apply:";

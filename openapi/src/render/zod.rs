@@ -111,9 +111,12 @@ impl Zod {
         }
 
         // A default would also be sent with the variants that lack the field.
-        let may_have_default = self.edition == Edition::V3 && input.variants == Variants::All && !input.is_sensitive();
+        let may_have_default = self.edition == Edition::V3 && input.variants == Variants::All;
+
+        // The default of a secret would be a published credential, unless it is an empty collection.
+        let is_public = |value: &Json| !input.is_sensitive() || *value == json!({}) || *value == json!([]);
         match input.schema.valid_default() {
-            Some(value) if may_have_default => Presence::Default(value),
+            Some(value) if may_have_default && is_public(value) => Presence::Default(value),
             _ => Presence::Optional,
         }
     }
@@ -245,7 +248,7 @@ pub(crate) fn is_open(schema: &Schema<'_>) -> bool {
 }
 
 /// The fields of a nested object, with their names in the script.
-pub(super) fn named_fields<'f, 'd>(fields: &'f [Field<'d>]) -> impl Iterator<Item = (String, &'f Field<'d>)> {
+pub(crate) fn named_fields<'f, 'd>(fields: &'f [Field<'d>]) -> impl Iterator<Item = (String, &'f Field<'d>)> {
     let mut scope = Scope::default();
     let siblings = Siblings::new(fields.iter().map(|field| field.name));
 

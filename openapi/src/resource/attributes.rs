@@ -6,7 +6,7 @@ use super::bodies::Bodies;
 use super::identity::{IdPart, Identity};
 use crate::discovery::Operations;
 use crate::edition::Spec;
-use crate::names::{Siblings, describes_secret, fold, is_credential, last_word, singular};
+use crate::names::{Siblings, describes_secret, fold, is_credential, is_environment, last_word, singular};
 use crate::note::{Note, Topic};
 use crate::operation::Encoding;
 use crate::schema::{Field, Kind, Schema, Variants};
@@ -290,7 +290,7 @@ pub(super) fn outputs<'d>(
 }
 
 /// Marks free-form strings as secret if only the create response returns them, or if the resource is itself a
-/// credential, such as `api_key`.
+/// credential or a variable, such as `api_key` or `env_var`.
 pub(super) fn mark_secrets<'d>(
     spec: Spec<'d>,
     resource: &str,
@@ -305,8 +305,10 @@ pub(super) fn mark_secrets<'d>(
             && !is_descriptive(spec, attribute.field.name)
     };
 
-    let is_described_as_secret = |attribute: &Attribute<'d>| {
-        spec.is_v3() && is_free_string(attribute) && describes_secret(attribute.field.name, attribute.description)
+    let is_variable = is_environment(resource) || last_word(resource) == "variable";
+    let is_secret_value = |attribute: &Attribute<'d>| {
+        let is_described = describes_secret(attribute.field.name, attribute.description);
+        spec.is_v3() && is_free_string(attribute) && (is_described || (is_variable && attribute.field.is_value()))
     };
 
     let holds_credential = is_credential(resource);
@@ -316,7 +318,7 @@ pub(super) fn mark_secrets<'d>(
         let is_hidden = bodies.is_readable && prop.returned.is_none();
 
         let is_suspicious = holds_credential && (!spec.is_v3() || is_content || is_hidden);
-        prop.is_secret |= (is_suspicious && is_free_string(prop)) || is_described_as_secret(prop);
+        prop.is_secret |= (is_suspicious && is_free_string(prop)) || is_secret_value(prop);
     }
 
     for output in outputs {
@@ -325,7 +327,7 @@ pub(super) fn mark_secrets<'d>(
         let is_returned_once = bodies.is_readable && output.returned.is_none();
 
         let is_suspicious = holds_credential || is_generated_key || is_returned_once;
-        output.is_secret |= (is_suspicious && is_free_string(output)) || is_described_as_secret(output);
+        output.is_secret |= (is_suspicious && is_free_string(output)) || is_secret_value(output);
     }
 }
 

@@ -1,7 +1,8 @@
 //! Finds the field that holds the value of a path's last parameter.
 
 use super::bodies::Bodies;
-use crate::names::{fold, words};
+use crate::names::{fold, singular, words};
+use crate::operation::literal_segments;
 use crate::schema::{Field, Kind, Schema};
 
 /// Names of parameters and fields that can identify any kind of object, unlike a specific name such as `team_id`.
@@ -71,13 +72,20 @@ impl IdParameter<'_> {
     }
 
     /// Finds a field whose name adds or drops the noun, is in the description, or is a synonym of `id`.
-    pub(super) fn find_related<'d>(&self, bodies: &Bodies<'d>) -> Option<&'d str> {
+    pub(super) fn find_related<'d>(&self, bodies: &Bodies<'d>, path: &str) -> Option<&'d str> {
         let words = words(self.name);
-        let last = words.last()?.as_str();
 
-        // For example, `petId` for `{id}`, and `code` for `{rule_code}`.
+        // A number only tells the parameters of a path apart, as in `/pets/{id1}/toys/{id2}`.
+        let last = words.last()?.as_str();
+        let last = if last.trim_end_matches(char::is_numeric) == "id" { "id" } else { last };
+
+        // For example, `petId` or `petTypeId` for `{id}`, and `code` for `{rule_code}`.
+        let collection = fold(literal_segments(path).next_back().unwrap_or_default());
         let qualified = format!("{}{last}", self.noun);
-        let field = [self.name, &qualified, last].into_iter().find_map(|name| find_loosely(bodies, name));
+        let fully_qualified = format!("{}{last}", singular(&collection));
+
+        let names = [self.name, &qualified, last, &fully_qualified];
+        let field = names.into_iter().find_map(|name| find_loosely(bodies, name));
         if field.is_some() {
             return field;
         }

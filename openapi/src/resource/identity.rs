@@ -17,7 +17,7 @@ pub(crate) struct Identity<'d> {
     /// The script's names for the parameters of the object's path.
     pub path_names: Vec<String>,
     /// The last word of the resource's name.
-    noun: String,
+    pub(super) noun: String,
     /// The names of the top-level attributes.
     scope: Scope,
 }
@@ -212,7 +212,7 @@ impl<'d> Identity<'d> {
         }
 
         let field = match parameter.find_similar(bodies) {
-            None if !operations.is_created_in_place() => parameter.find_related(bodies),
+            None if !operations.is_created_in_place() => parameter.find_related(bodies, operations.path),
             field => field,
         };
         match field {

@@ -1,6 +1,7 @@
 //! Derives a resource's ID, props, outputs and requests from its operations.
 
 mod attributes;
+mod batch;
 mod bodies;
 mod id_field;
 mod identity;
@@ -49,6 +50,8 @@ pub(crate) struct Resource<'d> {
     pub paging: Option<Json>,
     /// The prop by which the data source can find an object whose ID is unknown.
     pub lookup: Option<String>,
+    /// The field in which the create takes several objects, if it is a bulk operation.
+    pub batch_field: Option<&'d str>,
     /// Whether the update accepts fields that are not props.
     pub has_unmanaged_fields: bool,
     /// Notes for the author about anything that the generator omitted or guessed.
@@ -144,6 +147,7 @@ impl<'d> Resource<'d> {
             wrapper: bodies.response_wrapper,
             lookup: searchable.and_then(|listing| find_lookup(listing, &identity, &props)),
             paging: listing.and_then(|listing| listing.paging),
+            batch_field: batch::find_batch_field(&bodies, &identity),
             warnings: check_settings(name, &bodies, &identity, id_field, excluded),
             operations,
             identity,

@@ -46,6 +46,10 @@ impl<'d> Fields<'d> {
         self.positions.get(name).map(|position| &mut self.list[*position])
     }
 
+    pub(super) fn iter_mut(&mut self) -> impl Iterator<Item = &mut Field<'d>> {
+        self.list.iter_mut()
+    }
+
     pub(super) fn push(&mut self, field: Field<'d>) {
         self.positions.insert(field.name, self.list.len());
         self.list.push(field);

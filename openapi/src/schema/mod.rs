@@ -2,6 +2,7 @@
 
 mod default;
 mod fields;
+mod pairs;
 mod reader;
 mod secrets;
 
@@ -21,6 +22,8 @@ pub(crate) struct Schema<'d> {
     pub selector: Option<&'d str>,
     /// Whether the document marks the value as secret. Never set in edition 2, which knows fewer keywords.
     is_secret: bool,
+    /// Whether the context shows that the value can be a secret, as that of a variable can. Never set in edition 2.
+    is_secret_value: bool,
     /// Whether edition 3 has read the schema. It guesses secrets by more signs.
     is_v3: bool,
     /// Whether `sources` has the schemas of several variants.
@@ -84,6 +87,11 @@ impl<'d> Schema<'d> {
         }
     }
 
+    /// The schema of the values inside any lists and maps.
+    pub(crate) fn innermost(&self) -> &Self {
+        self.element().map_or(self, Self::innermost)
+    }
+
     pub(crate) fn is_scalar(&self) -> bool {
         matches!(self.kind, Kind::String | Kind::Integer | Kind::Number | Kind::Boolean | Kind::Enum(_))
     }
@@ -135,6 +143,7 @@ impl<'d> Schema<'d> {
     fn absorb(&mut self, other: Self) -> Kind<'d> {
         self.is_nullable |= other.is_nullable;
         self.is_secret |= other.is_secret;
+        self.is_secret_value |= other.is_secret_value;
         self.is_v3 |= other.is_v3;
         self.is_union |= other.is_union;
         self.selector = self.selector.or(other.selector);

@@ -133,6 +133,7 @@ impl<'d> Reader<'d> {
         schema.is_v3 = true;
         schema.is_nullable |= allows_null(source);
         schema.is_secret |= schema.is_marked_secret();
+        schema.mark_secret_values();
 
         // The examples are of the first variant, so they need the value that selects it.
         let discriminator = &source["discriminator"];

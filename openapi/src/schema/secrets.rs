@@ -38,6 +38,7 @@ impl Field<'_> {
             _ if self.schema.is_secret => true,
             Kind::Any | Kind::Truncated if inner_fields.any(|(name, _)| is_credential(name)) => true,
             Kind::Boolean | Kind::Integer | Kind::Number | Kind::Enum(_) => false,
+            _ if self.schema.is_secret_value => true,
             Kind::String if SECRECY_PHRASES.iter().any(|phrase| self.schema.text("description").contains(phrase)) => {
                 true
             }

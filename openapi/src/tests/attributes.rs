@@ -153,6 +153,61 @@ async fn guesses_secrets_without_separators() {
 }
 
 #[tokio::test]
+async fn guesses_secret_values_of_pairs() {
+    let text = json!({ "type": "string" });
+    let flag = json!({ "type": "boolean" });
+    let pairs = |name: &str, sibling: &Json| json!({ "items": { "properties": { name: sibling, "value": text } } });
+    let document = pets(json!({
+        "typed": pairs("type", &json!({ "enum": ["GENERAL", "SECRET"] })),
+        "flagged": pairs("is_secret", &flag),
+        "described": { "properties": { "value": { "type": "string", "description": "It is stored encrypted." } } },
+        "envs": pairs("key", &text),
+        "headers": pairs("name", &text),
+        "build_env_vars": { "additionalProperties": text },
+        "env": { "items": text },
+
+        "tags": pairs("key", &text),
+        "filters": pairs("case_sensitive", &flag),
+        "rules": pairs("type", &json!({ "enum": ["CASE_SENSITIVE", "EXACT"] })),
+        "environment": text,
+        "request_headers": { "items": text },
+    }));
+
+    let project = Project::from(document).await;
+    let skipped = project.read(SKIPPED_FILE);
+    let guesses: Vec<_> = skipped.lines().filter_map(|line| line.split_once("marks `")?.1.split('`').next()).collect();
+
+    assert_eq!(
+        guesses,
+        ["typed.value", "flagged.value", "described.value", "envs.value", "headers.value", "build_env_vars", "env"]
+    );
+    project.assert_contains("pet.ts", &[r#"value: z.string().optional().meta({ "x-sensitive": true })"#]);
+}
+
+#[tokio::test]
+async fn value_of_a_variable_is_a_secret() {
+    let document = pets(json!({ "key": { "type": "string" }, "value": { "type": "string" } }));
+
+    let summary = Project::new().prepare(document.to_string().replace("/pets", "/env-vars")).await.unwrap().summary;
+    assert!(summary.last().unwrap().ends_with(": env_var.value"), "{summary:?}");
+}
+
+#[tokio::test]
+async fn map_examples_have_two_keys() {
+    let text = json!({ "type": "string" });
+    let project = Project::from(pets(json!({
+        "labels": { "additionalProperties": text },
+        "mark": { "additionalProperties": text, "maxProperties": 1 },
+    })))
+    .await;
+
+    project.assert_contains(
+        "pet.ts",
+        &[r#"[{ check: "checkpet2", checkother: "checkpet1" }]"#, r#"[{ check: "checkpet2" }]"#],
+    );
+}
+
+#[tokio::test]
 async fn description_of_a_credential_is_no_secret() {
     let input = json!({ "type": "string" });
     let output = json!({ "type": "string", "readOnly": true });

@@ -289,6 +289,39 @@ async fn regeneration_keeps_edits_and_fixes() {
 }
 
 #[tokio::test]
+async fn regeneration_replaces_invalid_resets() {
+    let document = |sizes: Json, age: &str, note: Json| {
+        pets(json!({
+            "tame": { "type": "boolean" },
+            "size": { "enum": sizes },
+            "home": { "properties": { "built_at": { "type": age } } },
+            "toys": { "items": { "properties": { "count": { "type": "integer" }, "note": note } } },
+        }))
+    };
+    let keywords = json!({
+        "tame": { "x-reset": false },
+        "size": { "x-reset": "small" },
+        "home.builtAt": { "x-reset": 1 },
+        "toys.count": { "x-reset": 1 },
+    });
+
+    let project = Project::from(document(json!(["small"]), "integer", json!({ "type": "string" }))).await;
+    let stored = || serde_json::from_str::<Json>(&project.read("pet.fixes.json")).unwrap()["keywords"].take();
+    project.write("pet.fixes.json", json!({ "verified": true, "keywords": keywords }));
+
+    project.generate(document(json!(["small", "big"]), "number", json!({ "type": "string" }))).await.unwrap();
+    assert_eq!(stored(), keywords);
+
+    let changes = project.generate(document(json!(["big"]), "string", json!({}))).await.unwrap();
+    let computed = json!({ "x-computed": true });
+    assert_eq!(
+        stored(),
+        json!({ "tame": { "x-reset": false }, "size": computed, "home.builtAt": computed, "toys.count": computed })
+    );
+    assert!(changes.iter().any(|(name, _)| name == "pet.fixes.json"));
+}
+
+#[tokio::test]
 async fn conflict_leaves_the_script_untouched() {
     let project = Project::new();
     project.generate(pets(json!({ "age": { "type": "integer" } }))).await.unwrap();

@@ -286,6 +286,61 @@ async fn creates_at_the_path_if_the_collection_takes_a_batch() {
 }
 
 #[tokio::test]
+async fn finds_create_elsewhere_without_a_read() {
+    let mut document = named_pets();
+    document["paths"] = json!({
+        "/homes/{home_id}/pets": { "post": operation(), "get": returning(json!({ "items": pet() })) },
+        "/pets/{id}": { "patch": operation(), "delete": {} },
+        "/homes/{home_id}/toys": { "post": operation() },
+        "/toys/{id}": { "delete": {} },
+    });
+
+    let project = Project::from(document).await;
+    project.assert_contains("pet.ts", &[r#"collection: "/homes/{homeId}/pets""#, r#"path: "/pets/{petId}""#]);
+    assert!(!project.has("toy.ts"));
+}
+
+#[tokio::test]
+async fn skips_bulk_operations() {
+    let taking = |name: &str, item: Json| {
+        let body = json!({ "properties": { name: { "items": item } } });
+        json!({ "requestBody": content("application/json", body) })
+    };
+
+    let mut document = named_pets();
+    let paths = &mut document["paths"];
+    paths["/toys"]["post"] = taking("toyIds", json!({ "type": "integer" }));
+    paths["/vets"]["post"] = taking("newVets", pet());
+    paths["/pets/bulk"] = json!({ "post": taking("items", pet()), "delete": taking("items", pet()) });
+    for path in ["/toys/{toyId}", "/vets/{id}"] {
+        paths[path] = json!({ "get": returning(pet()), "delete": {} });
+    }
+
+    let project = Project::from(&document).await;
+    assert_eq!(project.prepare(document).await.unwrap().resources, ["pet"]);
+    project.assert_contains(
+        SKIPPED_FILE,
+        &["POST /toys is a bulk operation", "all items of `newVets`", "DELETE /pets/bulk is a bulk operation"],
+    );
+}
+
+#[tokio::test]
+async fn matches_numbered_and_qualified_ids() {
+    let kind = json!({ "properties": { "petTypeId": { "type": "string" } } });
+
+    let mut document = named_pets();
+    let paths = &mut document["paths"];
+    paths["/pets/{id}/toys"]["post"] = operation();
+    paths["/pets/{id1}/toys/{id2}"] = json!({ "get": returning(pet()), "delete": {} });
+    paths["/pet-types"]["post"] = returning(kind.clone());
+    paths["/pet-types/{id}"] = json!({ "get": returning(kind), "delete": {} });
+
+    let project = Project::from(document).await;
+    project.assert_contains("pet_toy.ts", &["/toys/{toyId}"]);
+    project.assert_contains("pet_type.ts", &["/pet-types/{petTypeId}"]);
+}
+
+#[tokio::test]
 async fn follows_security_and_servers_of_operations() {
     let mut document = named_pets();
     document["openapi"] = json!("3.2.0");

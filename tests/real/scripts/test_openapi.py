@@ -56,7 +56,7 @@ def test_guide(session):
         assert "updated" not in run(generate)
         fixes = json.loads((root / "forge/org.fixes.json").read_text())
         assert fixes["verified"]
-        assert fixes["keywords"]["visibility"]["default"] == "public"
+        assert fixes["keywords"]["visibility"]["x-reset"] == "public"
         assert "color" in json.loads((root / "forge/org_label.fixes.json").read_text())["untested"]
         for name in ("web", "mobile"):
             gitea.call("DELETE", f"/api/v1/orgs/{name}")

@@ -107,7 +107,7 @@ impl Sampler<'_, '_, '_> {
                 elements(schema.keyword("enum")).first().cloned().or_else(|| self.string(name, schema, is_secret))
             }
             Kind::Array(item) => self.list(name, schema, item, is_secret),
-            Kind::Map(item) => Some(json!({ "check": self.optional("value", item, is_secret)? })),
+            Kind::Map(item) => self.map(schema, item, is_secret),
             Kind::Object(_) => self.object(name, schema),
             Kind::Truncated => None,
         }
@@ -261,6 +261,18 @@ impl Sampler<'_, '_, '_> {
             items.dedup();
         }
         Some(Json::Array(items))
+    }
+
+    fn map(&self, schema: &Schema<'_>, item: &Schema<'_>, is_secret: bool) -> Option<Json> {
+        let mut map = Map::new();
+        map.insert("check".to_owned(), self.optional("value", item, is_secret)?);
+
+        // A second key shows whether an update can remove one key and keep the other.
+        let first_variant = Sampler { variant: 1, ..*self };
+        if *schema.keyword("maxProperties") != 1 {
+            map.insert("checkother".to_owned(), first_variant.optional("value", item, is_secret)?);
+        }
+        Some(Json::Object(map))
     }
 
     fn object(&self, name: &str, schema: &Schema<'_>) -> Option<Json> {

@@ -17,15 +17,15 @@ pub(crate) fn candidates(target: &Target, examples: &[Props], problem: &Problem)
 
     let mut fixes = match problem.cause {
         Cause::Normalized => vec![keyword(path, "x-equality", json!(problem.rule))],
-        Cause::ServerFilled if target.is_variant_field(path) => vec![variant_choice(path)],
         Cause::ServerFilled | Cause::NotRemoved if target.has_edition_3 && target.is_singleton() => {
             vec![chosen_by_server(path, &Choice::Singleton)]
         }
         Cause::ServerFilled if target.has_edition_3 => vec![unconfirmed_choice(path)],
+        Cause::ServerFilled if target.is_variant_field(path) => vec![keeps_removed_value(path)],
         Cause::ServerFilled => server_filled(target, path, &problem.actual),
         Cause::NotReturned | Cause::Different => not_returned(target, example, problem, path),
-        // The server may have reset the removed prop to its zero value, which is then the prop's default. In edition 3,
-        // a default needs evidence from new objects.
+        // The server may have reset the removed prop to its zero value, which is then the prop's default. Edition 3
+        // learns such values from new objects.
         Cause::NotRemoved if !target.has_edition_3 && (problem.actual == 0 || problem.actual == false) => {
             vec![keyword(path, "default", problem.actual.clone())]
         }
@@ -52,12 +52,15 @@ pub(crate) fn candidates(target: &Target, examples: &[Props], problem: &Problem)
         _ => Vec::new(),
     };
 
-    // A default is also sent with the variants that lack the field.
-    let sets_variant_default = |fix: &Fix| {
-        let mut keywords = fix.changes.keywords.iter();
-        keywords.any(|(path, keywords)| keywords.contains_key("default") && target.is_variant_field(path))
-    };
-    fixes.retain(|fix| !sets_variant_default(fix));
+    // A default is sent with every create, and with the variants that lack the field.
+    fixes.retain(|fix| !fix.changes.paths_with("default").any(|path| target.is_variant_field(path)));
+    for fix in &mut fixes {
+        if target.has_edition_3 && fix.is_safe && fix.changes.paths_with("default").next().is_some() {
+            *fix = fix
+                .clone()
+                .with_risk("do so only if the server never chooses another value, because every create sends it");
+        }
+    }
 
     // Options can only be tried on REST resources. Schema keywords work for any script.
     fixes.retain(|fix| target.rest().is_some() || fix.changes.options.is_empty());
@@ -78,33 +81,23 @@ pub(crate) fn immutable(target: &Target, prop: &str) -> Fix {
     Fix { description, ..option("createOnly", json!([prop])) }
 }
 
-pub(crate) fn default(path: &str, value: &Json) -> Fix {
-    keyword(path, "default", value.clone())
+pub(crate) fn reset(path: &str, value: &Json) -> Fix {
+    let mut fix = keyword(path, "x-reset", value.clone());
+    fix.description += "; removing it from a configuration sends that value";
+    fix
 }
 
 pub(crate) fn chosen_by_server(path: &str, choice: &Choice) -> Fix {
     let fix = keyword(path, "x-computed", json!(true));
-    let mut description =
+    let description =
         format!("{}, because {choice}; removing it from a configuration keeps its value", fix.description);
-
-    if let Choice::Doubtful(value, _) = choice {
-        description = format!("{description}. If the value is a constant, replace the keyword by \"default\": {value}");
-    }
     Fix { description, ..fix }
-}
-
-/// Returns the proposal for a value that the server fills in for only some variants of a union.
-fn variant_choice(path: &str) -> Fix {
-    keyword(path, "x-computed", json!(true)).with_risk(
-        "removing it from a configuration then keeps its value, and an update to another variant may still send it. \
-         To avoid both, write one resource for each variant",
-    )
 }
 
 /// Returns the proposal for a value that the server filled in, but that the probes could not compare between objects.
 fn unconfirmed_choice(path: &str) -> Fix {
     keyword(path, "x-computed", json!(true)).with_risk(
-        "removing it from a configuration then keeps its value. If the value is a constant, declare it as the default \
+        "removing it from a configuration then keeps its value. If the value is a constant, declare it as \"x-reset\" \
          instead; --probe finds that out from two examples with different names",
     )
 }
@@ -368,8 +361,18 @@ mod tests {
         let problem = Problem { removed: vec!["labels".to_owned()], ..Problem::error(Cause::UpdateFailed, "") };
         let fixes = candidates(&target, &[Props::new()], &problem);
 
-        let expected = default("labels", &json!({})).and(merge_patch());
+        let expected = keyword("labels", "x-equality", json!("empty-is-absent")).and(merge_patch());
         assert!(fixes.iter().any(|fix| fix.is_safe && fix.changes == expected.changes));
+    }
+
+    #[test]
+    fn default_is_only_proposed() {
+        let target = Target::with_props(&json!({ "encrypted": { "type": "boolean" } }));
+        let problem = Problem { planned: json!(false), ..Problem::error(Cause::NotReturned, "").at("encrypted") };
+        let fixes = candidates(&target, &[Props::new()], &problem);
+
+        assert_eq!(fixes[0].changes, keyword("encrypted", "default", json!(false)).changes);
+        assert!(!fixes[0].is_safe);
     }
 
     #[test]

@@ -96,9 +96,7 @@ impl Checker<'_> {
         // Delete the parents even if the setup fails, because some of them may already exist.
         let probed = self.probe(target, &mut parents).await;
         let untested = probed.as_ref().map(|prover| self.untested_paths(prover)).unwrap_or_default();
-        let parent_changes = probed.iter().flat_map(|prover| &prover.parent_changes);
-        let parent_findings: Vec<_> =
-            parent_changes.filter_map(|(name, path)| self.resolve_parent_change(name, path)).collect();
+        let obsolete_marks = probed.as_ref().map(|prover| prover.obsolete_marks.clone()).unwrap_or_default();
 
         let (fixed, mut unfixed, mut leftovers, mut retained) = match probed {
             Ok(prover) => (prover.fixed, prover.unfixed, prover.session.leftovers, prover.session.retained),
@@ -108,12 +106,12 @@ impl Checker<'_> {
 
         let fixed = fixed.into_iter().map(|(problem, fix)| problem.into_finding(Some(fix), self.environment));
         let unfixed = unfixed.into_iter().map(|problem| problem.into_finding(None, self.environment));
-        let mut report = self.report(target, fixed.chain(unfixed).chain(parent_findings).collect(), &leftovers);
+        let mut report = self.report(target, fixed.chain(unfixed).collect(), &leftovers);
         report.retained = retained.iter().map(|object| self.environment.redact(object)).collect();
         report.untested = untested;
 
         if self.options.stores_fixes && !self.environment.is_interrupted() {
-            match self.store_fixes(target, &mut report) {
+            match self.store_fixes(target, &obsolete_marks, &mut report) {
                 // Later checks may use this resource as a parent, so apply the fixes in memory too.
                 Ok(stored) => self.targets[index] = target.with_fixes(&stored),
                 Err(error) => {
@@ -182,6 +180,14 @@ impl Checker<'_> {
 
         let options = self.options.for_target(target);
         let mut target = parents.resolve_fields(target);
+        let stored = target.stored_fixes();
+
+        // No create shows what the server fills in for a singleton, so its marks stay.
+        let learns_marks = options.is_probing && target.has_edition_3 && !target.is_singleton();
+        if learns_marks {
+            target.forget_computed();
+        }
+
         let hosts = target.start(self.environment).await?;
         let examples: Vec<_> = target.examples.iter().map(|example| parents.resolve(example)).collect();
         let examples = target.validate(&examples, &hosts.main).await?;
@@ -204,12 +210,17 @@ impl Checker<'_> {
 
         let mut prover = Prover::new(session, target, hosts, context);
         prover.run_suite().await;
+        if learns_marks {
+            prover.settle_marks(&stored);
+        }
+        prover.note_limits();
 
         // A child may change its parent, as a signing key turns on the signing of a zone.
         if let Some(initial) = initial_drift
             && let Some(drift) = prover.session.with_object(&prover.target, &prover.hosts, parents.drift()).await
         {
-            prover.parent_changes = drift.difference(&initial).cloned().collect();
+            let changes = drift.difference(&initial);
+            prover.unfixed.extend(changes.map(|(parent, path)| self.parent_change(parent, path)));
         }
 
         if self.options.is_probing {
@@ -218,38 +229,24 @@ impl Checker<'_> {
         Ok(prover)
     }
 
-    /// Reports that the checked resource changes a prop of its parent. `--fix` withdraws the prop's stored default.
-    fn resolve_parent_change(&self, type_name: &str, path: &str) -> Option<Finding> {
-        let parent = self.targets.iter().find(|target| target.type_name == type_name)?;
+    /// Reports that the checked resource changes a prop of its parent. A default makes that an error.
+    fn parent_change(&self, type_name: &str, path: &str) -> Problem {
         let message = format!("a create changes `{path}` of the parent {type_name}, which the next apply would undo");
+        let parent = self.targets.iter().find(|target| target.type_name == type_name);
+        let has_default = parent.is_some_and(|parent| parent.declares(path, "default"));
 
-        let mut problem = Problem::error(Cause::ChangesParent, message);
-        problem.is_warning = !parent.declares(path, "default");
-        let mut finding = problem.into_finding(None, self.environment);
-
-        if !self.options.stores_fixes || !parent.has_stored_default(path) {
-            return Some(finding);
-        }
-
-        let file = parent.fixes_file();
-        let written = Fixes::read(&file).and_then(|mut fixes| {
-            fixes.withdraw_default(path);
-            fixes.write(&file)
-        });
-        match written {
-            Ok(()) => {
-                finding.severity = Severity::Fixed;
-                finding.hint = Some(format!("commit {}, in which `{path}` is now \"x-computed\"", file.display()));
-            }
-            Err(error) => finding.details.push(format!("failed to update {}: {error}", file.display())),
-        }
-        Some(finding)
+        Problem { is_warning: !has_default, ..Problem::error(Cause::ChangesParent, message) }
     }
 
     /// Adds the safe fixes to the resource's fixes file, and records there the result of the probes.
     ///
     /// Returns the added fixes, or an empty set if the script does not import the file.
-    fn store_fixes(&self, target: &Target, report: &mut ResourceReport) -> std::io::Result<Fixes> {
+    fn store_fixes(
+        &self,
+        target: &Target,
+        obsolete_marks: &[String],
+        report: &mut ResourceReport,
+    ) -> std::io::Result<Fixes> {
         let added = report
             .findings
             .iter()
@@ -265,6 +262,7 @@ impl Checker<'_> {
 
         let path = target.fixes_file();
         let mut stored = Fixes::read(&path)?.with(&added);
+        stored.remove_computed(obsolete_marks);
         stored.write(&path)?;
 
         // The file has no effect until the script imports it, so the findings do not count as fixed.

@@ -35,6 +35,11 @@ impl Coverage {
         }
     }
 
+    /// Whether an update has removed the value of the field at `path`.
+    pub(crate) fn is_removed(&self, path: &str) -> bool {
+        self.removed.contains(path)
+    }
+
     pub(crate) fn extend(&mut self, other: &Self) {
         self.set.extend(other.set.iter().cloned());
         self.changed.extend(other.changed.iter().cloned());
@@ -68,6 +73,6 @@ impl Coverage {
         }
 
         let is_removable = !field.is_required && !target.is_chosen_by_server(field);
-        if needs_removal && is_removable { self.removed.contains(path) } else { self.changed.contains(path) }
+        if needs_removal && is_removable { self.is_removed(path) } else { self.changed.contains(path) }
     }
 }

@@ -65,11 +65,6 @@ impl Field {
         !self.container.is_empty()
     }
 
-    /// Whether the field belongs to the elements of a list or map.
-    pub(crate) fn is_in_collection(&self) -> bool {
-        self.container.iter().any(|step| matches!(step, Step::Element))
-    }
-
     /// The path of the field that holds this one.
     pub(crate) fn parent_path(&self) -> Option<&str> {
         self.path.strip_suffix(&self.name)?.strip_suffix('.')
@@ -77,7 +72,12 @@ impl Field {
 
     /// Whether this is the field at `path`, or is nested in it.
     pub(crate) fn is_within(&self, path: &str) -> bool {
-        self.path.strip_prefix(path).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
+        is_within(&self.path, path)
+    }
+
+    /// Whether `path` is this field, or a field or key inside it.
+    pub(crate) fn holds(&self, path: &str) -> bool {
+        is_within(path, &self.path)
     }
 
     /// Returns the field's values in `props`. A field inside a collection has up to one for each element.
@@ -189,6 +189,10 @@ fn collect(root: &Json, schema: &Json, container: &[Step], ancestors: &[&Json], 
             collect(root, element, &steps, &ancestors, fields);
         }
     }
+}
+
+fn is_within(inner: &str, outer: &str) -> bool {
+    inner.strip_prefix(outer).is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
 }
 
 fn dotted_path(container: &[Step], name: &str) -> String {

@@ -70,16 +70,28 @@ impl Fixes {
         let Description { props, state, sensitive_state, .. } = description;
         for schema in [props, state, sensitive_state].into_iter().flatten() {
             for (path, keywords) in &self.keywords {
-                add_keywords(schema, &path.split('.').collect::<Vec<_>>(), keywords);
+                edit_field(schema, &path.split('.').collect::<Vec<_>>(), &|field| merge(field, keywords));
             }
         }
     }
 
-    /// Replaces the default of the field at `path` by `x-computed`.
-    pub(crate) fn withdraw_default(&mut self, path: &str) {
-        let keywords = self.keywords.entry(path.to_owned()).or_default();
-        keywords.shift_remove("default");
-        keywords.insert("x-computed".to_owned(), Json::Bool(true));
+    /// Returns the paths that get `keyword`.
+    pub(crate) fn paths_with(&self, keyword: &str) -> impl Iterator<Item = &String> {
+        self.keywords.iter().filter(move |(_, keywords)| keywords.contains_key(keyword)).map(|(path, _)| path)
+    }
+
+    pub(crate) fn computed_paths(&self) -> Vec<String> {
+        self.paths_with("x-computed").cloned().collect()
+    }
+
+    /// Removes `x-computed` from the fields at `paths`.
+    pub(crate) fn remove_computed(&mut self, paths: &[String]) {
+        self.keywords.retain(|path, keywords| {
+            if paths.contains(path) {
+                keywords.shift_remove("x-computed");
+            }
+            !keywords.is_empty()
+        });
     }
 
     /// The props that the option `createOnly` lists.
@@ -103,42 +115,26 @@ fn merge(target: &mut Map<String, Json>, added: &Map<String, Json>) {
     }
 }
 
-/// Adds `keywords` to the field at `path`. Descends into collections and unions, but not into references, because
+/// Edits the schemas of the field at `path`. Descends into collections and unions, but not into references, because
 /// other fields share the referenced schema.
-fn add_keywords(schema: &mut Json, path: &[&str], keywords: &Map<String, Json>) {
+pub(crate) fn edit_field(schema: &mut Json, path: &[&str], edit: &dyn Fn(&mut Map<String, Json>)) {
     let Json::Object(schema) = schema else { return };
-    let Some((name, rest)) = path.split_first() else { return merge(schema, keywords) };
+    let Some((name, rest)) = path.split_first() else { return edit(schema) };
 
     for (keyword, value) in schema {
         match (keyword.as_str(), value) {
             ("properties", Json::Object(fields)) => {
                 if let Some(field) = fields.get_mut(*name) {
-                    add_keywords(field, rest, keywords);
+                    edit_field(field, rest, edit);
                 }
             }
-            ("items" | "additionalProperties", element) => add_keywords(element, path, keywords),
+            ("items" | "additionalProperties", element) => edit_field(element, path, edit),
             ("allOf" | "anyOf" | "oneOf", Json::Array(branches)) => {
                 for branch in branches {
-                    add_keywords(branch, path, keywords);
+                    edit_field(branch, path, edit);
                 }
             }
             _ => {}
         }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use serde_json::json;
-
-    use super::*;
-
-    #[test]
-    fn withdrawn_default_becomes_computed() {
-        let stored = json!({ "keywords": { "dnssec": { "default": false, "x-stable": true } } });
-        let mut fixes = Fixes::deserialize(stored).unwrap();
-
-        fixes.withdraw_default("dnssec");
-        assert_eq!(json!(fixes), json!({ "keywords": { "dnssec": { "x-stable": true, "x-computed": true } } }));
     }
 }

@@ -6,14 +6,14 @@
 mod candidates;
 mod checker;
 mod coverage;
-mod defaults;
 mod diff;
 mod environment;
-mod evidence;
 mod field;
 mod finding;
 mod fixes;
+mod marks;
 mod names;
+mod omitted;
 mod origin;
 mod parents;
 mod problem;

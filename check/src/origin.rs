@@ -1,14 +1,13 @@
 //! Decides whether the value that a server gives to an omitted field is a constant.
 //!
-//! A constant becomes a default, which is then written to every user's objects. One server, one caller and a few seconds
-//! cannot show every dependency, so a value that merely looks specific to them does not count as a constant.
+//! A constant becomes an `x-reset`, which is committed and offered to every user. A value that may be a secret, or
+//! specific to the test server, its caller or the day, therefore does not count as a constant.
 
 use std::fmt;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use serde_json::Value as Json;
 
-use crate::evidence::Doubt;
 use crate::names;
 
 const DAY: Duration = Duration::from_secs(24 * 60 * 60);
@@ -34,10 +33,9 @@ pub(crate) enum Choice {
     /// The value repeats the one that is described.
     Derived(String),
     InUnion,
-    Rejected,
     Singleton,
-    /// Every object had this value, but that does not prove it constant.
-    Doubtful(Json, Doubt),
+    /// The value is a constant, but no update has reset the field to it.
+    Unproved,
 }
 
 impl fmt::Display for Choice {
@@ -45,13 +43,12 @@ impl fmt::Display for Choice {
         match self {
             Self::Varies => formatter.write_str("the server's value differs between objects"),
             Self::Sensitive => formatter.write_str("the prop is sensitive"),
-            Self::Doubtful(value, doubt) => write!(formatter, "the server's value {value} {doubt}"),
             Self::Secret => formatter.write_str("the server's value may be a secret"),
             Self::Time => formatter.write_str("the server's value may depend on the time"),
             Self::Reference => formatter.write_str("the server's value may name the caller or another object"),
             Self::Derived(source) => write!(formatter, "the server's value repeats {source}"),
             Self::InUnion => formatter.write_str("the server's value may depend on the branch of a union"),
-            Self::Rejected => formatter.write_str("a create with the server's own value failed"),
+            Self::Unproved => formatter.write_str("no update could test a reset to the server's value"),
             Self::Singleton => formatter.write_str("a singleton has a value before it is configured"),
         }
     }

@@ -69,15 +69,16 @@ impl Cause {
             Self::NotDeleted => {
                 "`read` must report a deleted object as missing; for a REST API, see `isNotFound` and `isDeleted`"
             }
-            Self::SecondDeleteFailed => "`delete` must succeed for a missing object; for a REST API, see `isNotFound`",
+            Self::SecondDeleteFailed => {
+                "`delete` must succeed for a missing object. For a REST API, see `isNotFound`; it never sees status 401 \
+                 or 403, so handle those in a `delete` function"
+            }
             Self::ListFailed | Self::EmptyListFailed | Self::NotListed => {
                 "`list` must return the IDs of all objects; for a REST API, see `list` and `paging`"
             }
             Self::AlreadyExists => "use values in the examples that no object has",
             Self::TakesOver => "`create` must fail if the object exists; for a REST API, see `exists` and `unique`",
-            Self::ChangesParent => {
-                "give the parent's prop \"x-computed\" and no default; --fix does so if the fixes file has the default"
-            }
+            Self::ChangesParent => "give the parent's prop \"x-computed\" or \"x-reset\" instead of a default",
             Self::ValueRejected => "if the prop depends on other props, add an example that sets them together",
             Self::NotExercised => {
                 "add an example that changes them in place, or give each its own `examples` for --probe"

@@ -23,8 +23,10 @@ pub(crate) struct Prover<'e> {
     pub samples: Vec<Sample>,
     /// The configurations that were tried for a sample, including those that the server rejected.
     pub surveyed: Vec<Props>,
-    /// The props of parents that an object of this resource changes, as `(resource type, path)` pairs.
-    pub parent_changes: Vec<(String, String)>,
+    /// Whether every probe has run with the final fixes.
+    pub is_complete: bool,
+    /// The paths whose stored `x-computed` the probes did not need.
+    pub obsolete_marks: Vec<String>,
     /// The candidate fixes with which a probe completed fewer steps than before. They are not tried again.
     harmful: Vec<Fixes>,
     /// Whether an update can change any prop, with the current fixes.
@@ -43,7 +45,8 @@ impl<'e> Prover<'e> {
             context,
             samples: Vec::new(),
             surveyed: Vec::new(),
-            parent_changes: Vec::new(),
+            is_complete: false,
+            obsolete_marks: Vec::new(),
             harmful: Vec::new(),
             can_update: None,
         }

@@ -55,7 +55,7 @@ impl Prover<'_> {
                 return;
             }
             if self.fixed.len() == known_fixes {
-                self.note_limits();
+                self.is_complete = true;
                 return self.name_unexercised_props();
             }
             self.session.environment.report(Event::Note("repeating the probes with the fixes"));
@@ -181,8 +181,8 @@ impl Prover<'_> {
     }
 
     /// Names the props for which the probes prove less than for the others.
-    fn note_limits(&self) {
-        if !self.session.options.is_probing {
+    pub(crate) fn note_limits(&self) {
+        if !self.session.options.is_probing || !self.is_complete {
             return;
         }
 
@@ -201,9 +201,6 @@ impl Prover<'_> {
 
         note("removing these props keeps their values, which the server chooses", &|field| {
             !field.is_required && target.is_chosen_by_server(field) && !is_proposed(field)
-        });
-        note("these props get the default that the test objects had; confirm that it suits every object", &|field| {
-            target.has_stored_default(&field.path) && !is_proposed(field)
         });
         note("these props cannot be read back, so the probes only show that the server accepts them", &|field| {
             (field.is_write_only && !field.is_nested()) || target.has_keyword(&field.path, "x-unreadable", true)

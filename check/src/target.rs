@@ -13,6 +13,7 @@ use serde::Deserialize;
 use serde_json::{Value as Json, json};
 
 use crate::field::Field;
+use crate::fixes::edit_field;
 use crate::problem::Problem;
 use crate::{Cause, Environment, Fixes, Hosts, Options, Props, names, schema};
 
@@ -80,6 +81,26 @@ impl Target {
         fixed
     }
 
+    /// Returns the fixes that the script imports.
+    pub(crate) fn stored_fixes(&self) -> Fixes {
+        self.facts.fixes.as_ref().and_then(|fixes| Fixes::deserialize(fixes).ok()).unwrap_or_default()
+    }
+
+    /// Removes the `x-computed` keywords that the props have from the fixes file.
+    pub(crate) fn forget_computed(&mut self) {
+        let mut stored = self.stored_fixes();
+        let mut paths = stored.computed_paths();
+        paths.retain(|path| self.field(path).is_some());
+
+        let Some(props) = self.script.description.props.as_mut().filter(|_| !paths.is_empty()) else { return };
+        for path in &paths {
+            edit_field(props, &path.split('.').collect::<Vec<_>>(), &|field| drop(field.shift_remove("x-computed")));
+        }
+
+        stored.remove_computed(&paths);
+        self.facts.fixes = Some(json!(stored));
+    }
+
     /// Returns each example that a check with `options` uses, with the path of its field. The path is empty for an
     /// example of the whole props.
     pub(crate) fn used_examples(&self, options: Options) -> Vec<(&str, &Json)> {
@@ -105,9 +126,9 @@ impl Target {
         // read schema keywords, so the schema that `with_fixes` changed is enough for them. The setting also reveals
         // the differences that the resource would otherwise only warn about.
         let hides_differences = |rest: &RestFacts| !rest.create_only.is_empty() || rest.replaces_on_change;
-        if self.rest().is_some_and(|rest| hides_differences(rest) || self.fixes != Fixes::default()) {
-            let script_fixes = self.facts.fixes.as_ref().and_then(|fixes| Fixes::deserialize(fixes).ok());
-            let combined_fixes = script_fixes.unwrap_or_default().with(&self.fixes);
+        let may_differ_from_file = self.has_edition_3 || self.fixes != Fixes::default();
+        if self.rest().is_some_and(|rest| hides_differences(rest) || may_differ_from_file) {
+            let combined_fixes = self.stored_fixes().with(&self.fixes);
             setting = Some((TRIAL_SETTING, json!(combined_fixes).to_string()));
 
             // Declare the setting, so that the provider accepts it.
@@ -305,7 +326,8 @@ impl Target {
     pub(crate) fn is_chosen_by_server(&self, field: &Field) -> bool {
         let is_output =
             self.script.description.state.as_ref().is_some_and(|state| state["properties"][&field.path].is_object());
-        is_output || ["x-computed", "x-stable"].iter().any(|keyword| self.has_keyword(&field.path, keyword, true))
+        let is_marked = ["x-computed", "x-stable"].iter().any(|keyword| self.has_keyword(&field.path, keyword, true));
+        (is_output || is_marked) && !self.declares(&field.path, "x-reset")
     }
 
     /// Whether the field at `path` belongs to only some variants of a union that the schema declares as one object.
@@ -313,10 +335,19 @@ impl Target {
         self.has_keyword(path, "x-variant-field", true)
     }
 
-    /// Whether the default of the field at `path` comes from the fixes, rather than from the script.
-    pub(crate) fn has_stored_default(&self, path: &str) -> bool {
-        let is_loaded = self.facts.fixes.as_ref().is_some_and(|fixes| !fixes["keywords"][path]["default"].is_null());
-        is_loaded || self.fixes.keywords.get(path).is_some_and(|keywords| keywords.contains_key("default"))
+    /// Whether the server fills in the field at `path` if a configuration has never set it.
+    pub(crate) fn is_computed(&self, path: &str) -> bool {
+        self.has_keyword(path, "x-computed", true) || self.declares(path, "x-reset")
+    }
+
+    /// Whether the field is an object that declares fields, and requires none of them.
+    pub(crate) fn accepts_empty_object(&self, field: &Field) -> bool {
+        self.declares(&field.path, "properties") && self.keyword(&field.path, "required").is_empty()
+    }
+
+    /// Whether the props schema declares a field at `path`, which may be in a branch of a union.
+    pub(crate) fn has_schema(&self, path: &str) -> bool {
+        !self.schemas_at_path(path).is_empty()
     }
 
     /// Whether a flag is set on the field, or on one that holds it.

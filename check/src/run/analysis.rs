@@ -16,6 +16,12 @@ use crate::{Cause, Event, Props};
 /// The maximum number of outputs that a note lists by name.
 const MAX_NAMED_OUTPUTS: usize = 5;
 
+const ADDED_KEYS_HINT: &str = "the server adds keys to this map; drop them in `read` or with `decode` in `fields`, \
+                               or declare the map as an object";
+
+const IGNORED_RESET_HINT: &str = "check how the update sends this prop; if the server cannot reset it, mark it \
+                                  \"x-computed\" in the script instead of \"x-reset\"";
+
 /// The step after which a plan must be empty.
 #[derive(Clone, Copy)]
 pub(super) enum Stage<'o> {
@@ -102,7 +108,17 @@ impl Run<'_, '_> {
 
         let planned = public_json(&difference.planned);
         let actual = public_json(&difference.actual);
-        self.record(Problem { path, rule, planned, actual, ..Problem::error(cause, message) });
+        let has_added_keys = matches!(cause, Cause::ServerFilled | Cause::Different) && self.has_added_keys(difference);
+        let hint = has_added_keys.then_some(ADDED_KEYS_HINT);
+        self.record(Problem { path, rule, planned, actual, hint, ..Problem::error(cause, message) });
+    }
+
+    /// Whether the server has added keys to a map. The keys of an untyped map differ one by one.
+    fn has_added_keys(&self, Difference { path, planned, actual, .. }: &Difference) -> bool {
+        match (planned.as_entries(), actual.as_entries()) {
+            (Some(planned), Some(actual)) => planned.keys().all(|key| actual.contains_key(key)),
+            _ => planned.is_null() && self.field_path(path).is_some_and(|path| !self.target.has_schema(&path)),
+        }
     }
 
     /// Determines the cause of a difference. After an update, the object's earlier values help to narrow it down.
@@ -171,17 +187,45 @@ impl Run<'_, '_> {
         }
     }
 
-    /// Warns about each unconfigured `x-computed` prop that had a value before an update and is empty afterwards.
-    pub(super) fn find_cleared_props(&mut self, props: &Props, before: &Value, after: &Value) {
+    /// Records each `x-reset` field that an update removed, but that the server did not reset.
+    ///
+    /// No later plan shows that, because an omitted field accepts any value of the server.
+    pub(super) fn find_ignored_resets(&mut self, props: &Props, before: &Object, applied: &Plan, after: &Value) {
+        let target = self.target;
+        let removed = target.fields.iter().filter(|field| field.is_removed(&before.props, props));
+        let resets: Vec<_> = removed.filter(|field| target.declares(&field.path, "x-reset")).collect();
+
+        for Difference { path, planned, actual, cause } in
+            diff_values(&self.props_of(&applied.after), &self.props_of(after))
+        {
+            let Some(name) = self.field_path(&path) else { continue };
+            if matches!(cause, DiffCause::Equality(_)) || !resets.iter().any(|field| field.holds(&name)) {
+                continue;
+            }
+
+            let message = format!(
+                "ignored reset at `{}`: planned {}, found {}",
+                self.script_path(&path),
+                self.session.environment.format_value(&planned),
+                self.session.environment.format_value(&actual),
+            );
+            let cause = if planned.is_null() { Cause::NotRemoved } else { Cause::NotUpdated };
+            self.record(Problem::error(cause, message).at(name).with_hint(IGNORED_RESET_HINT));
+        }
+    }
+
+    /// Warns about each prop that was left to the server, had a value before an update, and is empty afterwards.
+    pub(super) fn find_cleared_props(&mut self, props: &Props, before: &Object, after: &Value) {
         if !self.session.options.is_probing {
             return;
         }
 
-        for difference in diff_values(&self.props_of(before), &self.props_of(after)) {
+        for difference in diff_values(&self.props_of(&before.observed), &self.props_of(after)) {
             let Some(name) = self.field_path(&difference.path) else { continue };
             let is_top_level = difference.path.steps().len() == 1;
+            let is_reset = before.props.contains_key(&name) && self.target.declares(&name, "x-reset");
             let is_left_to_server =
-                is_top_level && !props.contains_key(&name) && self.target.has_keyword(&name, "x-computed", true);
+                is_top_level && !props.contains_key(&name) && self.target.is_computed(&name) && !is_reset;
 
             if is_left_to_server && is_empty(&difference.actual) && !is_empty(&difference.planned) {
                 let message = format!("an update of other props cleared `{name}`");

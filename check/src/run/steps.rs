@@ -48,7 +48,8 @@ impl Run<'_, '_> {
         self.expect_empty_plan(&plan, Stage::Refresh { updated });
         self.find_lost_outputs(&config, &state, &refreshed);
         if let Some(updated) = updated {
-            self.find_cleared_props(&props, &updated.observed, &refreshed.value);
+            self.find_ignored_resets(&props, updated, &applied, &refreshed.value);
+            self.find_cleared_props(&props, updated, &refreshed.value);
         }
         self.record_coverage(&applied, before.as_ref(), &props);
 

@@ -15,8 +15,6 @@ pub(crate) struct Sample {
     /// The props that the object was created from.
     pub props: Props,
     pub filled: Vec<Filled>,
-    /// The paths of the configured fields that the server did not return as written.
-    pub altered: Vec<String>,
     /// The object's props, ID and outputs.
     pub sources: Vec<Source>,
 }
@@ -54,9 +52,8 @@ impl Run<'_, '_> {
 
             let refreshed = self.refresh(&state).await?;
             let filled = self.filled_values(&plan.after, &refreshed.value);
-            let altered = self.altered_paths(&plan.after, &refreshed.value);
             let sources = self.sources(props, &refreshed.value);
-            self.outcome.samples.push(Sample { props: props.clone(), filled, altered, sources });
+            self.outcome.samples.push(Sample { props: props.clone(), filled, sources });
         }
         Some(())
     }
@@ -76,12 +73,6 @@ impl Run<'_, '_> {
             filled.push(Filled { path, value, is_secret });
         }
         filled
-    }
-
-    fn altered_paths(&self, planned: &Value, actual: &Value) -> Vec<String> {
-        let mut differences = diff_values(&self.props_of(planned), &self.props_of(actual));
-        differences.retain(|difference| matches!(difference.cause, DiffCause::NotReturned | DiffCause::Unexplained));
-        differences.iter().filter_map(|difference| self.field_path(&difference.path)).collect()
     }
 
     fn sources(&self, props: &Props, object: &Value) -> Vec<Source> {

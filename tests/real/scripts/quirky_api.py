@@ -44,6 +44,8 @@ class QuirkyApi:
         self.url = ""
         # Returns the values that a create gives to omitted fields.
         self.defaults: Callable[[Thing], Thing] = lambda _: {}
+        # Returns the fields that an update stores, given the object and the request's body.
+        self.rewrite_update: Callable[[Thing, Thing], Thing] = lambda _, body: body
         self._ids = itertools.count(1)
         self._lock = threading.Lock()
 
@@ -127,7 +129,7 @@ class QuirkyApi:
         if "rotates_token" in self.quirks:
             body["token"] = thing["token"] + "+"
 
-        thing.update(body)
+        thing.update(self.rewrite_update(thing, body))
         return (204, None) if "update_returns_nothing" in self.quirks else (200, self._show(thing))
 
     def _delete(self, key: str) -> Reply:

@@ -272,46 +272,106 @@ def resource(fields, options="", api="api", examples='{ name: "one" }, { name: "
 
 
 @pytest.mark.critical
-def test_stores_only_constants_as_defaults(api, check):
+def test_stores_only_proved_constants_as_resets(api, check):
     api.defaults = lambda thing: {
         "admin": False,
-        "limits": {"maxSize": 5},
         "slug": thing["name"].upper(),
         "port": 443 if thing.get("secure") else 80,
         "position": len(api.things) + 1,
         "owner": "ann",
         "pin": "abc",
+        "quota": 5,
+        "digest": False,
     }
     fields = """
       admin: z.boolean().optional(),
       secure: z.boolean().optional(),
-      limits: z.object({
-        maxSize: z.number().optional().meta({ examples: [7] }),
-        note: z.string().optional().meta({ examples: ["a"] }),
-      }).optional(),
       slug: z.string().optional(),
       port: z.number().optional(),
       position: z.number().optional(),
       owner: z.string().optional(),
       pin: z.string().optional().meta({ "x-sensitive": true }),
+      quota: z.number().optional(),
+      digest: z.boolean().optional().meta({ "x-variant-field": true }),
     """
-    chosen = ["slug", "port", "position", "owner", "pin"]
-    defaults = {"admin": False, "limits.maxSize": 5}
+    untested = ["slug", "port", "position", "owner", "pin", "quota"]
+    computed = {path: {"x-computed": True} for path in [*untested, "digest"]}
 
     stored = check("--probe", "--fix", script=resource(fields), edition=3)["stored"]
-    assert stored["keywords"] == {path: {"default": value} for path, value in defaults.items()} | {
-        path: {"x-computed": True} for path in [*chosen, "limits"]
-    }
-    assert (stored["verified"], stored["untested"], api.things) == (False, chosen, {})
+    assert stored["keywords"] == computed | {"admin": {"x-reset": False}}
+    assert (stored["verified"], stored["untested"], api.things) == (False, untested, {})
 
 
 @pytest.mark.slow
-def test_many_defaults_converge_in_one_run(api, check):
-    api.defaults = lambda _: {f"size{index}": 100 + index for index in range(30)}
-    script = resource("".join(f"size{index}: z.number().optional().meta({{ examples: [7] }})," for index in range(30)))
+def test_create_never_sends_a_learned_value(api, check):
+    creates = []
+
+    def encrypt_large_volumes(thing):
+        creates.append(thing)
+        return {"encrypted": thing["size"] >= 100}
+
+    api.defaults = encrypt_large_volumes
+    script = resource("size: z.number(), encrypted: z.boolean().optional()", examples='{ name: "a", size: 1 }')
+    stored = check("--probe", "--fix", script=script, edition=3)["stored"]
+    assert stored["keywords"] == {"encrypted": {"x-reset": False}}
+
+    creates.clear()
+    check('--props={"name": "large", "size": 500}', "--skip-import", script=script, edition=3)
+    assert creates == [{"name": "large", "size": 500}]
+
+
+@pytest.mark.slow
+def test_partly_filled_object_is_reset(api, check):
+    api.defaults = lambda _: {"access": {"owner": "ann"}}
+    api.rewrite_update = lambda thing, body: body | {"access": thing["access"] | body.get("access", {})}
+    fields = "access: z.object({ public: z.boolean().optional(), owner: z.string().optional() }).optional()"
+
+    stored = check("--probe", "--fix", script=resource(fields), edition=3)["stored"]
+    assert stored["keywords"] == {"access": {"x-reset": {}}, "access.owner": {"x-computed": True}}
+    assert stored["untested"] == ["access.owner"]
+
+
+@pytest.mark.slow
+def test_ignored_reset_is_not_stored(api, check):
+    api.defaults = lambda _: {"admin": False}
+    api.rewrite_update = lambda thing, body: body | {"admin": thing["admin"] or body.get("admin", False)}
+    script = resource("admin: z.boolean().optional()", examples='{ name: "one" }, { name: "two", admin: true }')
+
+    report = check("--probe", "--fix", script=script, edition=3)
+    assert (codes(report), report["stored"]) == (["not-updated"], {"verified": False})
+    assert any(finding["message"].startswith("ignored reset at `admin`") for finding in report["findings"])
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("values", ["z.string()", "z.unknown()"])
+def test_added_map_keys_store_no_mark(api, check, values):
+    api.defaults = lambda thing: {"data": {"self": thing["name"]}}
+    api.rewrite_update = lambda thing, body: body | {"data": (body.get("data") or {}) | {"self": thing["name"]}}
+    fields = f'data: z.record(z.string(), {values}).optional().meta({{ examples: [{{ a: "b" }}] }})'
+
+    report = check("--probe", "--fix", script=resource(fields), edition=3)
+    assert report["stored"] == {"verified": False}
+    assert "the server adds keys" in report["findings"][0]["hint"]
+
+
+@pytest.mark.slow
+def test_obsolete_mark_is_removed(api, check):
+    api.defaults = lambda thing: {"note": thing["name"], "slug": thing["name"]}
+    script = resource("note: z.string().optional(), slug: z.string().optional()")
+    assert list(check("--probe", "--fix", script=script, edition=3)["stored"]["keywords"]) == ["note", "slug"]
+
+    api.defaults = lambda thing: {"slug": thing["name"]}
+    report = check("--probe", "--fix", script=script, edition=3)
+    assert (report["stored"]["keywords"], codes(report, "fixed")) == ({"slug": {"x-computed": True}}, [])
+
+
+@pytest.mark.slow
+def test_many_resets_converge_in_one_run(api, check):
+    api.defaults = lambda _: {f"size{index}": 100 + index for index in range(8)}
+    script = resource("".join(f"size{index}: z.number().optional().meta({{ examples: [7] }})," for index in range(8)))
 
     stored = check("--probe", "--fix", script=script, edition=3)["stored"]
-    assert (stored["verified"], len(stored["keywords"])) == (True, 30)
+    assert stored == {"verified": True, "keywords": {f"size{index}": {"x-reset": 100 + index} for index in range(8)}}
     assert check("--probe", script=script, edition=3)["findings"] == []
 
 
@@ -423,12 +483,12 @@ def test_reports_child_that_changes_its_parent(api, check):
 
 
 @pytest.mark.slow
-def test_learns_defaults_without_update(api, check):
+def test_stores_no_reset_without_update(api, check):
     api.defaults = lambda _: {"wiki": True}
     script = resource("wiki: z.boolean().optional()", "update: false, replaceOnChange: true")
 
     stored = check("--probe", "--fix", script=script, edition=3)["stored"]
-    assert stored == {"verified": True, "keywords": {"wiki": {"default": True}}}
+    assert stored == {"verified": True, "keywords": {"wiki": {"x-computed": True}}}
 
 
 @pytest.mark.slow

@@ -1,15 +1,14 @@
 //! Learns what the server does with omitted fields, for all fields of a resource at once.
 //!
-//! A constant becomes the field's default, so that removing the field from a configuration resets it. Any other value
+//! A constant becomes the field's `x-reset`, which is only sent when a configuration removes the field. Any other value
 //! makes the field `x-computed`.
 
 use std::time::SystemTime;
 
 use denobridge_scripts::package::attribute_names::attribute_name;
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 
-use crate::candidates::{chosen_by_server, default};
-use crate::evidence::{Doubt, find_doubt};
+use crate::candidates::{chosen_by_server, reset};
 use crate::field::Field;
 use crate::origin::{self, Choice, Observation};
 use crate::problem::Problem;
@@ -18,16 +17,11 @@ use crate::run::{Probe, Sample};
 use crate::variants::with_prop;
 use crate::{Cause, Fix, Fixes, Props};
 
-/// The number of objects that must have a value before it counts as a constant.
-const MIN_OBSERVATIONS: usize = 3;
-
 /// The conclusion about one field.
 enum Verdict {
-    Constant(Json),
+    Reset(Json),
     Chosen(Choice),
-    /// The objects agree, but the value may differ for a user's object.
-    Doubtful(Json, Doubt),
-    /// The objects agree, but they were too few or too similar.
+    /// Fewer than two objects were observed.
     Unconfirmed,
 }
 
@@ -43,28 +37,27 @@ impl Prover<'_> {
         self.sample_known_values(probe).await;
         self.confirm_constants().await;
 
-        let mut constants = Vec::new();
+        let mut resets = Vec::new();
         let mut choices = Vec::new();
         for path in self.filled_paths() {
             match self.judge(&path) {
-                Verdict::Constant(value) => constants.push((path, value)),
-                Verdict::Chosen(choice) => choices.push((path, choice)),
-                Verdict::Doubtful(value, doubt) => choices.push((path, Choice::Doubtful(value, doubt))),
+                Verdict::Reset(value) => resets.push((path.clone(), reset(&path, &value))),
+                Verdict::Chosen(choice) => choices.push((path.clone(), chosen_by_server(&path, &choice))),
                 Verdict::Unconfirmed => {}
             }
         }
 
-        // A default is sent with every create, so the server must accept it. One trial usually covers all of them.
+        // The provider refuses a reset to a value outside the field's type, or inside a dynamic attribute.
         let known_fixes = self.fixed.len();
-        if !self.adopt_defaults(&constants).await {
-            for constant in constants {
-                if !self.adopt_defaults(std::slice::from_ref(&constant)).await {
-                    choices.push((constant.0, Choice::Rejected));
+        if !self.adopt_all(&resets).await {
+            for entry @ (path, _) in &resets {
+                if !self.adopt_all(std::slice::from_ref(entry)).await {
+                    choices.push((path.clone(), chosen_by_server(path, &Choice::Unproved)));
                 }
             }
         }
 
-        self.adopt_choices(&choices).await;
+        self.adopt_all(&choices).await;
         self.fixed.len() > known_fixes
     }
 
@@ -73,15 +66,15 @@ impl Prover<'_> {
         let Some((_, config)) = self.session.borrowed.as_ref().filter(|_| self.target.has_edition_3) else { return };
         let Ok(resource) = self.target.resource(&self.hosts.main) else { return };
 
-        let mut choices = Vec::new();
+        let mut fixes = Vec::new();
         for field in self.target.fields.iter().filter(|field| !field.is_nested() && !field.is_required) {
             let value = attribute_name(&resource.schema().block, &field.path).and_then(|name| config.attribute(name));
             if value.is_some_and(|value| !value.is_null()) && self.is_unexplained(&field.path) {
-                choices.push((field.path.clone(), Choice::Singleton));
+                fixes.push((field.path.clone(), chosen_by_server(&field.path, &Choice::Singleton)));
             }
         }
 
-        self.adopt_choices(&choices).await;
+        self.adopt_all(&fixes).await;
     }
 
     /// Creates an object from each example, and from the first one with each known value of each field. A value that
@@ -178,12 +171,7 @@ impl Prover<'_> {
 
     /// Whether the field lacks a keyword for its omitted value, and a fix can add one.
     fn is_unexplained(&self, path: &str) -> bool {
-        // Either keyword would also send the field with the variants that lack it.
-        if self.target.is_variant_field(path) {
-            return false;
-        }
-
-        let has_keyword = ["default", "x-computed"].iter().any(|keyword| self.target.declares(path, keyword));
+        let has_keyword = self.target.declares(path, "default") || self.target.is_computed(path);
         let fixed = self.target.with_fixes(&chosen_by_server(path, &Choice::Varies).changes);
 
         !has_keyword && fixed.declares(path, "x-computed")
@@ -196,33 +184,34 @@ impl Prover<'_> {
     }
 
     fn judge(&self, path: &str) -> Verdict {
-        let Some(field) = self.target.field(path) else { return Verdict::Chosen(Choice::InUnion) };
+        // A reset could reach a variant that lacks the field.
+        let Some(field) = self.target.field(path).filter(|_| !self.target.is_variant_field(path)) else {
+            return Verdict::Chosen(Choice::InUnion);
+        };
 
         let samples: Vec<_> = self.samples.iter().filter(|sample| field.omissions(&sample.props) > 0).collect();
         let observations: Vec<_> = samples.iter().flat_map(|sample| self.observations(field, sample)).collect();
         let Some(Observation { value, .. }) = observations.first() else { return Verdict::Unconfirmed };
 
-        let is_member = self.target.keyword(path, "enum").contains(value);
-        if let Some(choice) = origin::find_choice(field.name(), is_member, &observations, SystemTime::now()) {
-            return Verdict::Chosen(choice);
+        match self.find_choice(field, value, &observations) {
+            // The server may choose only some fields of an object. Removing the object must still remove the others.
+            Some(_) if self.target.accepts_empty_object(field) => Verdict::Reset(json!({})),
+            Some(choice) => Verdict::Chosen(choice),
+            None if value.is_null() || samples.len() < 2 => Verdict::Unconfirmed,
+            None => Verdict::Reset((*value).clone()),
+        }
+    }
+
+    /// Returns the reason why `value` is not a constant, if there is one.
+    fn find_choice(&self, field: &Field, value: &Json, observations: &[Observation<'_>]) -> Option<Choice> {
+        let is_member = self.target.keyword(&field.path, "enum").contains(&value);
+        if let Some(choice) = origin::find_choice(field.name(), is_member, observations, SystemTime::now()) {
+            return Some(choice);
         }
 
         let scalars = origin::scalars(field.name(), value);
         let is_distinctive = scalars.iter().any(|(_, scalar)| origin::distinctive_text(scalar).is_some());
-        if is_distinctive && self.target.may_name_object(field) {
-            return Verdict::Chosen(Choice::Reference);
-        }
-
-        // A free-form value, such as a color, may be computed from the object's name.
-        let needs_other_name = is_distinctive && !is_member;
-        if value.is_null() || samples.len() < MIN_OBSERVATIONS || (needs_other_name && self.share_names(&samples)) {
-            return Verdict::Unconfirmed;
-        }
-
-        match find_doubt(&self.target, field, value, &self.samples) {
-            Some(doubt) => Verdict::Doubtful((*value).clone(), doubt),
-            None => Verdict::Constant((*value).clone()),
-        }
+        (is_distinctive && self.target.may_name_object(field)).then_some(Choice::Reference)
     }
 
     /// Returns one observation for each place in which the sample omits the field.
@@ -243,54 +232,18 @@ impl Prover<'_> {
         observations
     }
 
-    /// Whether the objects have names, and all have the same ones.
-    fn share_names(&self, samples: &[&Sample]) -> bool {
-        let Some(first) = samples.first() else { return false };
-        let keys = self.target.key_props(&first.props);
-
-        let is_shared = |key: &String| samples.iter().all(|sample| sample.props.get(key) == first.props.get(key));
-        !keys.is_empty() && keys.iter().all(is_shared)
-    }
-
-    /// Adopts the defaults, unless a create with them fails.
-    async fn adopt_defaults(&mut self, constants: &[(String, Json)]) -> bool {
-        let mut fixes = Vec::new();
-        let mut trials = Vec::new();
-        for (path, value) in constants {
-            fixes.push((filled_problem(path), default(path, value)));
-            if let Some(props) = self.first_configuration(path)
-                && !trials.contains(props)
-            {
-                trials.push(props.clone());
-            }
-        }
-
-        self.adopt_all(fixes, trials).await
-    }
-
-    async fn adopt_choices(&mut self, choices: &[(String, Choice)]) {
-        let fixes = choices.iter().map(|(path, choice)| (filled_problem(path), chosen_by_server(path, choice)));
-        self.adopt_all(fixes.collect(), Vec::new()).await;
-    }
-
-    /// Adopts all of `fixes` if an object can then be created from each of `trials`, and otherwise none.
-    async fn adopt_all(&mut self, fixes: Vec<(Problem, Fix)>, trials: Vec<Props>) -> bool {
+    /// Uses the fix of each path for all later probes. Returns `false` if it adopts none.
+    async fn adopt_all(&mut self, fixes: &[(String, Fix)]) -> bool {
         if fixes.is_empty() || self.session.must_stop() {
-            return fixes.is_empty();
+            return false;
         }
 
         let changes = fixes.iter().fold(Fixes::default(), |changes, (_, fix)| changes.with(&fix.changes));
         let target = self.target.with_fixes(&changes);
         let Ok(hosts) = target.start(self.session.environment).await else { return false };
 
-        for props in trials {
-            if self.session.run(&target, &hosts, &Probe::Survey(vec![props])).await.samples.is_empty() {
-                return false;
-            }
-        }
-
         self.adopt(target, hosts);
-        self.fixed.extend(fixes);
+        self.fixed.extend(fixes.iter().map(|(path, fix)| (filled_problem(path), fix.clone())));
         true
     }
 }

@@ -58,7 +58,11 @@ SCHEMA = object_of(
     pools_by_zone=map_of(POOL),
     limit_grid=list_of(list_of(LIMITS)),
     storage={"oneOf": [DISK, SHARE]},
+    retries=INTEGER,
 )
+
+# The fixes files give `retries` this `x-reset` value. No sample has it.
+RESET_RETRIES = 5
 
 # Most keys look like declared fields in one of their spellings, and none may be renamed.
 # Pulumi YAML fails to type-check a map of objects if a key is the Pulumi name of one of their fields.
@@ -160,6 +164,10 @@ def install_generated_package(host, url):
     host.run(denobridge_binary(), "new", "package", "echo", "--openapi", "openapi.json")
     (host.workspace.directory / "echo").rename(host.package)
 
+    for collection in echo_api.UPDATES:
+        fixes = {"keywords": {"retries": {"x-reset": RESET_RETRIES}}}
+        (host.package / f"{collection}.fixes.json").write_text(json.dumps(fixes))
+
     host.settings["url"] = url
     host.install()
 
@@ -182,9 +190,10 @@ def assert_server_matches(api, before, objects, step):
 
     failures = []
     for name, value in objects.items():
-        expected = canonical(value)
-        actual = canonical(held[name])
         previous = canonical(before.get(name, {}))
+        resets = {"retries": RESET_RETRIES} if "retries" in previous else {}
+        expected = canonical(resets | value)
+        actual = canonical(held[name])
         received = api.received.get(name, {})
 
         failures += [

@@ -5,18 +5,19 @@ use std::sync::Arc;
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::schema::{Annotations, Attribute, AttributeType};
+use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_framework::schema::{SchemaKind, is_reserved};
 use denobridge_sdk_gen::{ComponentKind, Edition, native};
 use serde_json::Value as Json;
 
 use super::ComponentName;
-use crate::generic::DETECT_WRITE_ONLY_CHANGES;
+use crate::generic::{DETECT_WRITE_ONLY_CHANGES, values};
 use crate::package::ProviderError;
 use crate::package::error::SchemaErrorKind;
 use crate::package::rules::{LifecycleRules, SchemaNode, with_nested_defaults, with_valid_nulls};
 use crate::package::schema::{
-    AttributeRole, OnMissing, Property, SchemaLocation, TypeMismatch, build_attribute, convert_field, convert_nested,
-    markdown_description, read_object, to_script_object,
+    AttributeRole, OnMissing, Property, SchemaLocation, TypeMismatch, append_sentence, build_attribute, convert_field,
+    convert_nested, markdown_description, read_object, to_script_object,
 };
 
 /// The attribute that makes a change of write-only props visible in a plan.
@@ -47,6 +48,8 @@ pub(in crate::package) struct AttributeLayout {
     pub edition: Edition,
     write_only_rules: LifecycleRules,
     kind: ComponentKind,
+    /// Whether the script can change an object in place.
+    updates: bool,
 }
 
 /// The Terraform names of the props that the configuration omits and the script chooses.
@@ -69,6 +72,7 @@ impl AttributeLayout {
             write_only_rules: LifecycleRules::new(None, &[], Vec::new(), schemas.edition),
             edition: schemas.edition,
             kind: schemas.name.kind,
+            updates: props_schema.is_none_or(|schema| Lifecycle::from_json(&schema["x-component"]).updates),
         };
 
         layout.check_overlaps(schemas)?;
@@ -217,11 +221,38 @@ impl AttributeLayout {
         let is_computed = if self.has_id() { node.is_computed() } else { node.default_function().is_some() };
         attribute.computed |= attribute.optional && is_computed;
 
+        if let Some(sentence) = self.removal_note(&node, attribute) {
+            append_sentence(&mut attribute.description.text, &sentence);
+        }
+
         if let AttributeType::Nested(nested) = &mut attribute.ty {
             for inner in &mut nested.attributes {
                 self.mark_computed(&node, inner);
             }
         }
+    }
+
+    /// Describes the effect of removing a server-chosen prop from the configuration.
+    fn removal_note(&self, node: &SchemaNode<'_>, attribute: &Attribute) -> Option<String> {
+        if !self.has_id() || !attribute.optional || !node.is_server_chosen() {
+            return None;
+        }
+
+        let effect = match node.reset_value().filter(|_| self.updates) {
+            // The value of a nested attribute would show the script's field names.
+            Some(_) if attribute.sensitive || matches!(attribute.ty, AttributeType::Nested(_)) => {
+                "resets it".to_owned()
+            }
+            Some(value) => format!("resets it to `{}`", values::to_json(value)),
+            None if self.edition < Edition::V3 || node.is_output || node.contains_resets() => return None,
+            None => "does not reset it".to_owned(),
+        };
+        Some(format!("If omitted, the server chooses a value. Removing it from the configuration {effect}."))
+    }
+
+    /// Returns `true` if an update can reset a prop that has `x-reset`.
+    pub(crate) fn has_resets(&self) -> bool {
+        self.updates && self.rules.shape().contains_reset()
     }
 
     fn role(&self, property: &Property) -> AttributeRole {

@@ -17,6 +17,7 @@ pub(super) const DEFAULT_FUNCTION: &str = "x-default-function";
 pub(super) const EQUALITY: &str = "x-equality";
 pub(super) const REPLACES: &str = "x-replaces";
 pub(super) const STABLE: &str = "x-stable";
+pub(in crate::package) const RESET: &str = "x-reset";
 pub(in crate::package) const UNREADABLE: &str = "x-unreadable";
 pub(in crate::package) const CREATE_FIRST: &str = "x-create-first";
 pub(in crate::package) const CREATE_ONLY: &str = "x-create-only";
@@ -56,7 +57,7 @@ const COMMON_KEYWORDS: [&str; 11] = [
 ];
 
 /// Maps each keyword to its likely misspellings and synonyms, in lowercase and without separators.
-const MISSPELLINGS: [(&str, &[&str]); 13] = [
+const MISSPELLINGS: [(&str, &[&str]); 14] = [
     (AUTONAMED, &["autonamed"]),
     (COMPUTED, &["computed", "serverdefault"]),
     (CREATE_FIRST, &["createfirst", "createbeforedestroy", "createbeforedelete"]),
@@ -67,6 +68,7 @@ const MISSPELLINGS: [(&str, &[&str]); 13] = [
     (EQUALITY, &["equality", "equals", "compare", "unordered", "caseinsensitive"]),
     (EXACT_TYPES, &["exacttypes"]),
     (REPLACES, &["replaces", "replacement", "forcenew", "immutable", "requiresreplace", "replaceonchanges"]),
+    (RESET, &["reset"]),
     (SENSITIVE, &["sensitive", "secret", "password"]),
     (STABLE, &["stable", "usestateforunknown"]),
     (UNREADABLE, &["unreadable", "notreturned", "returnedonce", "inputonly"]),

@@ -20,6 +20,7 @@ mod matching;
 mod node;
 mod plan;
 mod refresh;
+mod resets;
 mod spelling;
 #[cfg(test)]
 mod tests;
@@ -35,8 +36,9 @@ pub(super) use dropped_fields::{DropCause, DroppedField, find_dropped_fields};
 pub use equality::is_equal_by_rule;
 pub(super) use functions::FunctionCache;
 pub use keywords::schema_warnings;
-pub(super) use keywords::{CREATE_FIRST, CREATE_ONLY, ENVIRONMENT, UNREADABLE};
+pub(super) use keywords::{CREATE_FIRST, CREATE_ONLY, ENVIRONMENT, RESET, UNREADABLE};
 pub(super) use node::{LifecycleRules, SchemaNode};
 pub(super) use plan::{Planner, merge_outputs, strip_pending_fields};
 pub(super) use refresh::{find_reset_props, merge_remote, restore_unreadable_values, visible_part, with_fallback};
+pub(super) use resets::{ResetRecord, Resetter};
 pub(super) use spelling::{Spelling, respell_by_shape, with_declared_names};

@@ -8,7 +8,7 @@ use serde_json::Value as Json;
 
 use super::cursor::SchemaCursor;
 use super::equality::EqualityRule;
-use super::keywords::{COMPUTED, DEFAULT_FUNCTION, EQUALITY, REPLACES, STABLE, UNREADABLE};
+use super::keywords::{COMPUTED, DEFAULT_FUNCTION, EQUALITY, REPLACES, RESET, STABLE, UNREADABLE};
 use super::spelling;
 use super::tree::{self, ChildKey};
 use crate::generic::values;
@@ -90,6 +90,8 @@ pub(in crate::package) struct SchemaNode<'s> {
     pub(super) is_required: bool,
     /// Whether the value or one of its parents is marked `x-replaces`.
     pub(super) replaces: bool,
+    /// Whether the attribute or one of its parents is marked `x-create-only`.
+    is_create_only: bool,
     /// Whether the value or one of its parents is marked `x-stable`.
     pub(super) is_stable: bool,
     /// The built-in equality rules, including those inherited from parents.
@@ -129,8 +131,9 @@ impl<'s> SchemaNode<'s> {
             _ => child.attribute.map(|property| &property.shape),
         };
 
-        // A child inherits `x-replaces`, `x-stable` and the equality rules for strings from its parent.
+        // A child inherits `x-replaces`, `x-create-only`, `x-stable` and the equality rules for strings from its parent.
         child.replaces = self.replaces || child.input.keyword_values(REPLACES).any(|value| value == true);
+        child.is_create_only = self.is_create_only || child.attribute.is_some_and(|field| field.metadata.create_only);
         child.is_stable = self.is_stable || child.has_flag(STABLE);
 
         let inherited = self.equality.iter().copied().filter(|rule| rule.compares_strings());
@@ -207,13 +210,35 @@ impl<'s> SchemaNode<'s> {
 
     /// Returns `true` if the server chooses the value when the configuration omits it.
     pub(crate) fn is_server_chosen(&self) -> bool {
-        let is_computed = self.is_output || self.has_flag(COMPUTED) || self.has_flag(STABLE);
+        let is_computed = self.is_declared_computed();
         let is_mandatory = match self.attribute {
             Some(attribute) => self.is_prop && attribute.is_required_in_config(),
             None => self.is_required && !self.allows_null(),
         };
 
         is_computed && !is_mandatory && self.default_function().is_none() && self.default_value().is_none()
+    }
+
+    /// Returns `true` if the value is an output, or has a keyword that lets the server choose it.
+    fn is_declared_computed(&self) -> bool {
+        self.is_output || self.has_flag(COMPUTED) || self.has_flag(STABLE) || self.input.has_keyword(RESET)
+    }
+
+    /// Returns the value that an update sends when the prop is removed from the configuration.
+    pub(crate) fn reset_value(&self) -> Option<&'s Value> {
+        let value = self.attribute?.metadata.reset.as_ref()?;
+        let applies = self.is_prop && self.is_server_chosen() && !self.is_immutable() && !self.may_require_replace();
+        applies.then_some(value)
+    }
+
+    /// Returns `true` if a nested attribute has `x-reset`.
+    pub(crate) fn contains_resets(&self) -> bool {
+        self.shape.is_some_and(Shape::contains_reset)
+    }
+
+    /// Returns `true` if an update cannot change the value.
+    pub(super) fn is_immutable(&self) -> bool {
+        self.replaces || self.is_create_only
     }
 
     /// Returns `true` if `read` cannot return the value.
@@ -267,7 +292,7 @@ impl<'s> SchemaNode<'s> {
 
     /// Returns `true` if [`Self::is_chosen_at_apply`] can hold for some choice among the node's union branches.
     pub(super) fn may_be_chosen_at_apply(&self) -> bool {
-        self.is_output || self.has_flag(COMPUTED) || self.has_flag(STABLE) || self.default_function().is_some()
+        self.is_declared_computed() || self.default_function().is_some()
     }
 
     /// Returns `true` if the schema of an element depends on its index.
@@ -307,7 +332,7 @@ impl<'s> SchemaNode<'s> {
             return true;
         }
 
-        [COMPUTED, DEFAULT_FUNCTION, EQUALITY, REPLACES, STABLE, UNREADABLE, "default"]
+        [COMPUTED, DEFAULT_FUNCTION, EQUALITY, REPLACES, RESET, STABLE, UNREADABLE, "default"]
             .into_iter()
             .any(|keyword| input.has_keyword(keyword) || output.has_keyword(keyword))
     }

@@ -11,6 +11,7 @@ mod convert;
 mod flatten;
 mod paths;
 mod read;
+mod reset;
 mod shape;
 #[cfg(test)]
 mod tests;

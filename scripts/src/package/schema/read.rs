@@ -3,19 +3,20 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use denobridge_core::cty::Type;
+use denobridge_core::cty::{Type, Value};
 use denobridge_sdk_gen::ElementType;
 use denobridge_sdk_gen::native::{self, PropertyScope};
 use serde_json::{Map, Value as Json};
 
 use super::flatten::{FlatSchema, SchemaDocument};
+use super::reset::read_reset;
 use super::shape::{Property, SchemaMetadata, Shape};
 use super::{OnMissing, SchemaLocation, from_script, with_defaults};
 use crate::generic::values;
 use crate::package::ProviderError;
 use crate::package::error::SchemaErrorKind;
 use crate::package::names::{camel_case, snake_case};
-use crate::package::rules::{CREATE_ONLY, ENVIRONMENT, EXTRA_FIELD_KEYWORDS, UNREADABLE};
+use crate::package::rules::{CREATE_ONLY, ENVIRONMENT, EXTRA_FIELD_KEYWORDS, RESET, UNREADABLE};
 use crate::package::sdk::EXACT_TYPES;
 
 /// Reads the properties of an object schema.
@@ -88,7 +89,9 @@ impl SchemaReader<'_> {
 
             let ParsedSchema { shape, mut metadata, nullable } = self.read_schema(schema, &flat.followed, &location)?;
             let shape = normalize_shape(shape, &mut metadata);
-            metadata.default = self.read_default(schema, flat, &shape, &location)?;
+            let keywords = self.document.flatten(schema, &flat.followed, &location)?.keywords;
+            metadata.default = read_default(keywords.get("default"), &shape, &location)?;
+            metadata.reset = read_reset(keywords.get(RESET), &shape, &metadata.allowed, &location)?;
             metadata.has_open_parent = is_open;
 
             // Different script names, such as `maxSize` and `max_size`, can map to the same Terraform name.
@@ -107,28 +110,6 @@ impl SchemaReader<'_> {
             });
         }
         Ok(properties)
-    }
-
-    fn read_default(
-        &self,
-        schema: &Json,
-        parent: &FlatSchema,
-        shape: &Shape,
-        location: &SchemaLocation<'_>,
-    ) -> Result<Option<denobridge_core::cty::Value>, ProviderError> {
-        let flat = self.document.flatten(schema, &parent.followed, location)?;
-        let Some(default) = flat.keywords.get("default").filter(|default| !default.is_null()) else { return Ok(None) };
-
-        let invalid_default = |reason: String| location.error(SchemaErrorKind::Default(reason));
-        let value = values::from_json(default).map_err(|error| invalid_default(error.to_string()))?;
-
-        let mut mismatches = Vec::new();
-        let value = from_script(shape, &value, OnMissing::UseNull, &mut mismatches);
-        if let Some(mismatch) = mismatches.first() {
-            return Err(invalid_default(mismatch.to_string()));
-        }
-
-        Ok(Some(with_defaults(shape, &value)))
     }
 
     fn read_schema(
@@ -301,6 +282,25 @@ impl SchemaReader<'_> {
     }
 }
 
+fn read_default(
+    default: Option<&Json>,
+    shape: &Shape,
+    location: &SchemaLocation<'_>,
+) -> Result<Option<Value>, ProviderError> {
+    let Some(default) = default.filter(|default| !default.is_null()) else { return Ok(None) };
+
+    let invalid_default = |reason: String| location.error(SchemaErrorKind::Default(reason));
+    let value = values::from_json(default).map_err(|error| invalid_default(error.to_string()))?;
+
+    let mut mismatches = Vec::new();
+    let value = from_script(shape, &value, OnMissing::UseNull, &mut mismatches);
+    if let Some(mismatch) = mismatches.first() {
+        return Err(invalid_default(mismatch.to_string()));
+    }
+
+    Ok(Some(with_defaults(shape, &value)))
+}
+
 /// Replaces a collection that Terraform cannot represent with a dynamic shape.
 ///
 /// Terraform supports neither dynamic values in collections nor nested attributes in collections of collections.
@@ -396,6 +396,7 @@ fn read_metadata(keywords: &Map<String, Json>) -> SchemaMetadata {
         variable: text(ENVIRONMENT).map(str::to_owned),
         autonamed: flag("x-autonamed"),
         default: None,
+        reset: None,
         allowed: Vec::new(),
         element: None,
         exact_types: flag(EXACT_TYPES),

@@ -72,6 +72,8 @@ pub(in crate::package) struct SchemaMetadata {
     pub autonamed: bool,
     /// The default value, with Terraform's names.
     pub default: Option<Value>,
+    /// The value of `x-reset`, with the script's names.
+    pub reset: Option<Value>,
     /// The allowed values. If empty, any value is allowed.
     pub allowed: Vec<Value>,
     /// The innermost element type of an array or map, if it is an enum or a union.
@@ -216,6 +218,12 @@ impl Shape {
             }
             _ => false,
         }
+    }
+
+    /// Returns `true` if any nested property has `x-reset`.
+    pub(crate) fn contains_reset(&self) -> bool {
+        let mut properties = self.declared_objects().into_iter().flatten();
+        properties.any(|property| property.metadata.reset.is_some() || property.shape.contains_reset())
     }
 
     /// Returns the properties of an object, looking through any enclosing lists and maps.

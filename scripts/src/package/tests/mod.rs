@@ -12,6 +12,7 @@ mod names;
 mod optional_methods;
 mod planning;
 mod redaction;
+mod resets;
 mod shared_cases;
 mod state_upgrade;
 

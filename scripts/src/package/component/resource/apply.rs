@@ -42,6 +42,15 @@ impl TypedResource {
             return self.apply_takeover(context, Update { config, prior, planned, private }, id).await;
         }
 
+        // Repeat the resets of the plan, so that the script receives their values.
+        let user_config = config;
+        let with_resets = if private_data::take_planned_resets(private) {
+            self.config_with_resets(context, &user_config, &prior, private).await?
+        } else {
+            None
+        };
+        let config = with_resets.unwrap_or_else(|| user_config.clone());
+
         // Without `update`, only a change that does not affect the object is planned as an update.
         if !prior.is_null() && !self.lifecycle().updates {
             return Ok(Outcome::of(unknowns_as_null(&planned)));
@@ -104,12 +113,12 @@ impl TypedResource {
         // Store the values that cannot appear in the attributes as private data.
         let full = self.resolve_unknowns(&restored, &stored);
         let visible = visible_part(&layout.rules.root(), &visible, &full);
-        if let Err(error) = private_data::store_omitted_props(private, &omitted) {
-            diagnostics.push(error);
-        }
-        if let Err(error) = private_data::store_hidden_values(private, &visible, &full) {
-            diagnostics.push(error);
-        }
+        diagnostics.extend(private_data::store_hidden_values(private, &visible, &full).err());
+
+        // After a reset, the server chooses the prop's value again.
+        let reset_props = &layout.omitted_props(&user_config) - &layout.omitted_props(&config);
+        diagnostics.extend(private_data::store_omitted_props(private, &(&omitted | &reset_props)).err());
+        diagnostics.extend(self.store_reset_record(context, &user_config, &full, private).await.err());
 
         Ok(Outcome { state: Some(layout.with_fields(&object, &visible)), diagnostics })
     }

@@ -7,6 +7,7 @@ mod plan;
 mod private_data;
 mod read;
 mod replacement;
+mod resets;
 mod takeover;
 mod upgrade;
 

@@ -29,9 +29,14 @@ struct DraftPlan {
 }
 
 impl TypedResource {
-    pub(super) async fn plan(&self, context: &Context, plan: &mut PlanEdit) -> Result<Diagnostics, Diagnostics> {
+    /// Plans the change to `config`, which is the plan's configuration with any resets.
+    pub(super) async fn plan_config(
+        &self,
+        context: &Context,
+        plan: &mut PlanEdit,
+        config: Value,
+    ) -> Result<Diagnostics, Diagnostics> {
         let layout = &self.component.layout;
-        let config = plan.config().clone();
         let prior = plan.prior().clone();
 
         if let Some(id) = generic::takeover::pending_id(&prior, &plan.private) {

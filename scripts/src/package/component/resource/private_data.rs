@@ -3,14 +3,20 @@
 use denobridge_core::Diagnostic;
 use denobridge_core::cty::Value;
 use denobridge_framework::PrivateData;
+use serde::Serialize;
 
 use crate::generic::{ExtraFields, values};
 use crate::package::component::layout::{AttributeLayout, OmittedProps};
+use crate::package::rules::ResetRecord;
 
 /// The private data key that lists the top-level props whose values the server chose.
 const OMITTED_PROPS_KEY: &str = "left_out_props";
 /// The private data key for the values that the server or a default function added inside dynamic attributes.
 const HIDDEN_VALUES_KEY: &str = "hidden_props";
+/// The private data key for the [`ResetRecord`].
+const RESET_RECORD_KEY: &str = "configured_resets";
+/// The private data key that tells the apply that its plan contains resets. It never reaches the state.
+const PLANNED_RESETS_KEY: &str = "planned_resets";
 
 pub(super) fn load_omitted_props(private: &PrivateData) -> OmittedProps {
     // If the entry is unreadable, all props count as configured.
@@ -22,9 +28,34 @@ pub(super) fn store_omitted_props(private: &mut PrivateData, omitted: &OmittedPr
     if omitted.is_empty() {
         return Ok(());
     }
-    private
-        .set(OMITTED_PROPS_KEY, omitted)
-        .map_err(|error| Diagnostic::error("Failed to store private data", error.to_string()))
+    store(private, OMITTED_PROPS_KEY, omitted)
+}
+
+pub(super) fn load_reset_record(private: &PrivateData) -> ResetRecord {
+    private.get(RESET_RECORD_KEY).ok().flatten().unwrap_or_default()
+}
+
+pub(super) fn store_reset_record(private: &mut PrivateData, record: &ResetRecord) -> Result<(), Diagnostic> {
+    private.remove(RESET_RECORD_KEY);
+    if record.is_empty() {
+        return Ok(());
+    }
+    store(private, RESET_RECORD_KEY, record)
+}
+
+pub(super) fn mark_planned_resets(private: &mut PrivateData) -> Result<(), Diagnostic> {
+    store(private, PLANNED_RESETS_KEY, &true)
+}
+
+/// Removes the mark of [`mark_planned_resets`], and returns `true` if it was set.
+pub(super) fn take_planned_resets(private: &mut PrivateData) -> bool {
+    let is_marked = private.contains(PLANNED_RESETS_KEY);
+    private.remove(PLANNED_RESETS_KEY);
+    is_marked
+}
+
+fn store(private: &mut PrivateData, key: &str, value: &impl Serialize) -> Result<(), Diagnostic> {
+    private.set(key, value).map_err(|error| Diagnostic::error("Failed to store private data", error.to_string()))
 }
 
 /// Returns the fields of a stored object, including the hidden values in its private data.

@@ -1,0 +1,84 @@
+//! Plans and applies `x-reset`, by treating a removed prop as if it were configured with the keyword's value.
+
+use denobridge_core::cty::Value;
+use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_framework::{Context, PlanEdit, PlanKind, PrivateData};
+
+use super::{TypedResource, private_data};
+use crate::generic;
+use crate::package::rules::{Comparator, ResetRecord, Resetter, SchemaNode};
+
+impl TypedResource {
+    /// Plans a change, including the resets of removed props.
+    pub(super) async fn plan(&self, context: &Context, plan: &mut PlanEdit) -> Result<Diagnostics, Diagnostics> {
+        let config = plan.config().clone();
+        let is_takeover = generic::takeover::pending_id(plan.prior(), &plan.private).is_some();
+
+        if plan.kind() == PlanKind::Update
+            && !is_takeover
+            && let Some(desired) = self.config_with_resets(context, &config, plan.prior(), &plan.private).await?
+        {
+            let mut attempt = plan.clone();
+            let diagnostics = self.plan_config(context, &mut attempt, desired).await?;
+
+            // A reset never replaces an object, even if only `modifyPlan` knows that the prop is immutable.
+            if attempt.requires_replace().is_empty() {
+                private_data::mark_planned_resets(&mut attempt.private)?;
+                *plan = attempt;
+                return Ok(diagnostics);
+            }
+        }
+
+        self.plan_config(context, plan, config).await
+    }
+
+    /// Returns `config` with the `x-reset` values of the removed props, or `None` if nothing needs a reset.
+    pub(super) async fn config_with_resets(
+        &self,
+        context: &Context,
+        config: &Value,
+        prior: &Value,
+        private: &PrivateData,
+    ) -> Result<Option<Value>, Diagnostics> {
+        let layout = &self.component.layout;
+        if !layout.has_resets() {
+            return Ok(None);
+        }
+
+        let configured = layout.to_fields(config);
+        let stored = private_data::load_fields(layout, prior, private);
+        let record = private_data::load_reset_record(private);
+
+        // This list also covers an object that is older than the keyword.
+        let omitted = private_data::load_omitted_props(private);
+
+        let reset = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
+            let resetter = Resetter { comparator, record: &record, was_omitted: &|name| omitted.contains(name) };
+            resetter.with_resets(root, &stored, &configured)
+        };
+        let fields = self.component.evaluate(context, &self.schema, &[config, prior], reset).await?;
+
+        Ok((fields != configured).then(|| layout.with_fields(config, &fields)))
+    }
+
+    /// Records the `x-reset` props that `config` sets. `fields` is the result of applying it.
+    pub(super) async fn store_reset_record(
+        &self,
+        context: &Context,
+        config: &Value,
+        fields: &Value,
+        private: &mut PrivateData,
+    ) -> Result<(), Diagnostic> {
+        let layout = &self.component.layout;
+        if !layout.has_resets() {
+            return private_data::store_reset_record(private, &ResetRecord::default());
+        }
+
+        let configured = layout.to_fields(config);
+        let build =
+            |comparator: Comparator<'_>, root: &SchemaNode<'_>| ResetRecord::new(comparator, root, fields, &configured);
+        let record = self.evaluate_with_fallback(context, &[config, &layout.with_fields(config, fields)], build).await;
+
+        private_data::store_reset_record(private, &record)
+    }
+}

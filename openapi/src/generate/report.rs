@@ -130,8 +130,9 @@ fn field_notes(resource: &Resource<'_>, zod: Zod) -> Vec<Note> {
     let mut attributes = Vec::from_iter(&resource.props);
     for output in &resource.outputs {
         let name = output.field.name;
-        if zod.output(output, /* is_resource */ true).is_some() {
-            attributes.push(output);
+        if let Some(code) = zod.output(output, /* is_resource */ true) {
+            // An output leaves out deeply nested fields, so their secrets need no review.
+            attributes.extend(code.contains(r#""x-sensitive""#).then_some(output));
         } else {
             let text =
                 format!("has no output for the field `{name}`, whose schema is recursive, too deep or unresolved");

@@ -9,6 +9,7 @@ use crate::edition::Spec;
 use crate::names::{Scope, resource_name};
 use crate::operation::{Operation, parent_key, path_key};
 use crate::resource::{Reading, Resource};
+use crate::schema::Schema;
 use crate::settings::ResourceSettings;
 use crate::{Error, SETTINGS_FILE, Settings};
 
@@ -52,12 +53,10 @@ impl<'d> Selection<'d> {
         let operations = self.catalog.operations(&settings)?;
         let resource = Resource::new(self.spec, &resource_name(path, self.spec.edition), operations, None, &[])?;
 
-        match resource.batch_field {
-            Some(field) if self.spec.is_v3() => {
-                Err(format!("{} is a bulk operation, which adds all items of `{field}`", resource.operations.create))
-            }
-            _ => Ok(resource),
+        if self.spec.is_v3() {
+            ensure_create_identifies_object(self.spec, &resource)?;
         }
+        Ok(resource)
     }
 
     /// Infers the singleton or membership that `delete` removes.
@@ -142,7 +141,11 @@ impl<'d> Selection<'d> {
                 Ok(resource) => discovered.push(resource),
                 Err(reason) => {
                     // Report the reason for the operations on the collection as well as those on the object.
-                    self.reasons.insert(parent_key(delete.path), reason.clone());
+                    // A parent object keeps its own reason.
+                    let parent = parent_key(delete.path);
+                    if !parent.ends_with('}') || !self.reasons.contains_key(&parent) {
+                        self.reasons.insert(parent, reason.clone());
+                    }
                     self.reasons.insert(key, reason);
                 }
             }
@@ -225,6 +228,24 @@ impl<'d> Selection<'d> {
         self.resources.sort_by(|left, right| left.name.cmp(&right.name));
         Ok(())
     }
+}
+
+/// Fails if a script could not learn which object it has created, and so would leave that object behind.
+fn ensure_create_identifies_object<'d>(spec: Spec<'d>, resource: &Resource<'d>) -> Result<(), String> {
+    let create = resource.operations.create;
+    if let Some(field) = resource.batch_field {
+        return Err(format!("{create} is a bulk operation, which adds all items of `{field}`"));
+    }
+
+    let needs_id = resource.identity.own_part().is_some_and(|part| part.is_chosen_by_server);
+    if needs_id && !create.returns_location(spec.document) && Schema::read(spec, create.response).is_scalar() {
+        return Err(format!(
+            "{create} returns a single value, not the new object; \
+             if that is the ID, name the resource in {SETTINGS_FILE} and write its `create` as a function"
+        ));
+    }
+
+    Ok(())
 }
 
 /// Fails if the create may be an update, and no read could stop it from overwriting someone's object.

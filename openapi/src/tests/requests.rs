@@ -325,6 +325,20 @@ async fn skips_bulk_operations() {
 }
 
 #[tokio::test]
+async fn skips_create_that_returns_a_scalar() {
+    let mut document = named_pets();
+    document["paths"]["/pets"]["post"]["responses"] = returning(json!({ "type": "integer" }))["responses"].take();
+
+    let project = Project::new();
+    let message = project.generate(&document).await.unwrap_err().to_string();
+    assert!(message.contains("POST /pets returns a single value"), "{message}");
+
+    project.write(SETTINGS_FILE, json!({ "resources": { "pet": { "path": "/pets/{petId}" } } }));
+    project.generate(&document).await.unwrap();
+    assert!(project.has("pet.ts"));
+}
+
+#[tokio::test]
 async fn matches_numbered_and_qualified_ids() {
     let kind = json!({ "properties": { "petTypeId": { "type": "string" } } });
 

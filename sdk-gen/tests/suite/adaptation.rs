@@ -66,6 +66,15 @@ fn wide_integers_are_numbers_where_integers_have_32_bits() {
 }
 
 #[test]
+fn integer_input_enum_has_doubles_in_java() {
+    let mut package = with_resource_input(&json!({ "$ref": "#/types/acme:index:Port" }));
+    package["types"] = json!({ "acme:index:Port": { "type": "integer", "enum": [{ "value": 80 }] } });
+
+    assert_eq!(adapt(&package, SdkLanguage::Java)["types"]["acme:index:Port"]["type"], "number");
+    assert_eq!(adapt(&package, SdkLanguage::Go)["types"]["acme:index:Port"]["type"], "integer");
+}
+
+#[test]
 fn colliding_and_invalid_enum_members_get_names() {
     let members = ["a-b", "ab", "-1", "other"].map(|value| json!({ "value": value }));
     let package = json!({ "types": { "acme:index:Mode": { "type": "string", "enum": members } } });

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde_json::Value;
 
 use super::collisions::Declarations;
-use super::inventory::{NamedType, Usage};
+use super::inventory::NamedType;
 use crate::languages::{SdkLanguage, capitalize, member_names, python};
 
 pub(super) const MEMBERS_KEY: &str = "enum";
@@ -33,11 +33,9 @@ fn is_expressible_in_java(value: &Value) -> bool {
     value.as_f64().is_none_or(|number| format!("{number:.6}").parse() == Ok(number))
 }
 
-/// Declares an integer output enum as `number` for Java, whose library reads enums only from strings and doubles.
-pub(super) fn make_readable(entry: &mut Value, ty: &NamedType, language: SdkLanguage) {
-    let is_read = ty.is_used_as(Usage::ResourceOutput) || ty.is_used_as(Usage::FunctionOutput);
-
-    if language == SdkLanguage::Java && ty.is_enum && is_read && entry["type"] == "integer" {
+/// Declares an integer enum as `number` for Java, whose library reads and writes enums only as strings and doubles.
+pub(super) fn make_serializable(entry: &mut Value, ty: &NamedType, language: SdkLanguage) {
+    if language == SdkLanguage::Java && ty.is_enum && entry["type"] == "integer" {
         entry["type"] = "number".into();
     }
 }

@@ -126,7 +126,7 @@ fn repair(document: &mut Document<'_>, language: SdkLanguage) -> serde_json::Res
     let mut declarations = collisions::rename_types(&mut inventory, language);
     document.edit_matching(enums::MEMBERS_KEY, |token, entry| {
         if let Some(ty) = inventory.types.get(token) {
-            enums::make_readable(entry, ty, language);
+            enums::make_serializable(entry, ty, language);
             enums::name_members(entry, ty, language, &mut declarations);
         }
     })?;

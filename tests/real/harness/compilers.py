@@ -26,6 +26,7 @@ _PYTHON_SHADOWING = re.compile(
     r"/(optional|any)\.py"
     r'|overrides (method|symbol) of same name in class "(dict|Mapping|MutableMapping)"'
     r"|config/__init__\.pyi"
+    r'|Import symbol "Get\w+Result" has type'
 )
 # Pulumi's .NET library is not installed, so its types are unresolved.
 _DOTNET_UNRESOLVED = re.compile("error CS0(246|234|616|115|308)")

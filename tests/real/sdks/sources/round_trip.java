@@ -68,6 +68,11 @@ public class App {
             return value;
         }
 
+        // In edition 3, only an input has the enum type.
+        if (target.isEnum()) {
+            return member(target, value);
+        }
+
         Object copy = create(target);
         for (Field field : target.getDeclaredFields()) {
             if (!Modifier.isStatic(field.getModifiers())) {
@@ -76,6 +81,20 @@ public class App {
             }
         }
         return copy;
+    }
+
+    static Object member(Class<?> type, Object value) throws ReflectiveOperationException {
+        for (Object member : type.getEnumConstants()) {
+            Object declared = field(type, "value").get(member);
+            boolean isSameNumber = declared instanceof Number left
+                && value instanceof Number right
+                && left.doubleValue() == right.doubleValue();
+
+            if (isSameNumber || declared.equals(value)) {
+                return member;
+            }
+        }
+        throw new IllegalArgumentException(type + " has no member with the value " + value);
     }
 
     static Object create(Class<?> type) throws ReflectiveOperationException {

@@ -15,6 +15,7 @@ mod elements;
 mod equality;
 mod features;
 mod functions;
+mod kept;
 mod keywords;
 mod matching;
 mod node;
@@ -35,6 +36,7 @@ pub(super) use defaults::{
 pub(super) use dropped_fields::{DropCause, DroppedField, find_dropped_fields};
 pub use equality::is_equal_by_rule;
 pub(super) use functions::FunctionCache;
+pub(super) use kept::KeptRecord;
 pub use keywords::schema_warnings;
 pub(super) use keywords::{CREATE_FIRST, CREATE_ONLY, ENVIRONMENT, RESET, UNREADABLE};
 pub(super) use node::{LifecycleRules, SchemaNode};

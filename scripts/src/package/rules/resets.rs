@@ -67,14 +67,14 @@ impl ResetRecord {
 ///
 /// The elements of maps are numbered too, because their keys may be secret.
 #[derive(Default)]
-struct Position {
-    path: String,
+pub(super) struct Position {
+    pub path: String,
     is_in_element: bool,
 }
 
 impl Position {
     /// Returns the position of `child` in `parent`, or `None` for an element that the state lacks.
-    fn child(&self, node: &SchemaNode<'_>, key: &ChildKey, parent: &Value, child: &Value) -> Option<Self> {
+    pub(super) fn child(&self, node: &SchemaNode<'_>, key: &ChildKey, parent: &Value, child: &Value) -> Option<Self> {
         if let (Some(Shape::Object(_)), ChildKey::Field(name)) = (node.shape, key) {
             return Some(Self { path: format!("{}.{name}", self.path), is_in_element: self.is_in_element });
         }

@@ -33,7 +33,7 @@ fn declared_pools() -> Json {
     json!({ "pools": [{ "maxNodes": 1, "labels": { "max_nodes": "a" } }] })
 }
 
-async fn edition_fixture(description: Json, edition: Edition) -> PackageFixture {
+pub(super) async fn edition_fixture(description: Json, edition: Edition) -> PackageFixture {
     let dir = tempfile::tempdir().unwrap();
     let mut package = PackageFixture::package(&dir, &PackageFixture::requested_permissions(&dir), description);
     edition::store(&mut package, edition);

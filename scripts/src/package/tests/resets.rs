@@ -7,6 +7,7 @@ use denobridge_core::planning::Action;
 use denobridge_sdk_gen::Edition;
 use serde_json::{Value as Json, json};
 
+use super::field_names::edition_fixture;
 use super::keywords::{NESTING_CASES, object, resource_fixture};
 use super::{build_provider, package, script, state_json};
 use crate::package::component::{AttributeLayout, ComponentName, ComponentSchemas};
@@ -107,6 +108,32 @@ async fn reset_never_replaces() {
     let state = fixture.apply_ok(&json!({ "value": 1 }), None).await;
     fixture.set_responses(&json!({ "modifyPlan": { "result": { "requiresReplacement": true } } }));
     assert_eq!(fixture.planned_action(&json!({}), &state).await, Action::NoOp);
+}
+
+#[tokio::test]
+async fn warns_about_removed_prop_without_reset() {
+    let computed = json!({ "type": "integer", "x-computed": true });
+
+    for (nest_schema, nest) in &NESTING_CASES[..3] {
+        for (edition, expected) in [(Edition::V2, 0), (Edition::V3, 1)] {
+            let value = nest_schema(object(json!({ "name": { "type": "string" }, "bits": computed })));
+            let description = json!({ "kind": "resource", "props": object(json!({ "value": value })) });
+            let fixture = edition_fixture(description, edition).await;
+            let configured = json!({ "value": nest(json!({ "name": "a", "bits": 1 })) });
+            let omitted = json!({ "value": nest(json!({ "name": "a" })) });
+            fixture.set_remote_object(&configured, &json!({}));
+
+            for (before, after, expected) in
+                [(&configured, &omitted, expected), (&configured, &configured, 0), (&omitted, &omitted, 0)]
+            {
+                let state = fixture.apply_ok(before, None).await;
+                let (_, diagnostics) = fixture.plan(&fixture.config(after), Some(&state)).await;
+
+                assert_eq!(diagnostics.len(), expected, "{value}: {diagnostics:#?}");
+                assert!(diagnostics.iter().all(|warning| warning.detail.contains(".bits` was removed")));
+            }
+        }
+    }
 }
 
 #[test]

@@ -118,7 +118,7 @@ impl TypedResource {
         // After a reset, the server chooses the prop's value again.
         let reset_props = &layout.omitted_props(&user_config) - &layout.omitted_props(&config);
         diagnostics.extend(private_data::store_omitted_props(private, &(&omitted | &reset_props)).err());
-        diagnostics.extend(self.store_reset_record(context, &user_config, &full, private).await.err());
+        diagnostics.extend(self.store_records(context, &user_config, &full, private).await.err());
 
         Ok(Outcome { state: Some(layout.with_fields(&object, &visible)), diagnostics })
     }

@@ -7,7 +7,7 @@ use serde::Serialize;
 
 use crate::generic::{ExtraFields, values};
 use crate::package::component::layout::{AttributeLayout, OmittedProps};
-use crate::package::rules::ResetRecord;
+use crate::package::rules::{KeptRecord, ResetRecord};
 
 /// The private data key that lists the top-level props whose values the server chose.
 const OMITTED_PROPS_KEY: &str = "left_out_props";
@@ -15,6 +15,8 @@ const OMITTED_PROPS_KEY: &str = "left_out_props";
 const HIDDEN_VALUES_KEY: &str = "hidden_props";
 /// The private data key for the [`ResetRecord`].
 const RESET_RECORD_KEY: &str = "configured_resets";
+/// The private data key for the [`KeptRecord`].
+const KEPT_RECORD_KEY: &str = "configured_computed";
 /// The private data key that tells the apply that its plan contains resets. It never reaches the state.
 const PLANNED_RESETS_KEY: &str = "planned_resets";
 
@@ -41,6 +43,18 @@ pub(super) fn store_reset_record(private: &mut PrivateData, record: &ResetRecord
         return Ok(());
     }
     store(private, RESET_RECORD_KEY, record)
+}
+
+pub(super) fn load_kept_record(private: &PrivateData) -> KeptRecord {
+    private.get(KEPT_RECORD_KEY).ok().flatten().unwrap_or_default()
+}
+
+pub(super) fn store_kept_record(private: &mut PrivateData, record: &KeptRecord) -> Result<(), Diagnostic> {
+    private.remove(KEPT_RECORD_KEY);
+    if record.is_empty() {
+        return Ok(());
+    }
+    store(private, KEPT_RECORD_KEY, record)
 }
 
 pub(super) fn mark_planned_resets(private: &mut PrivateData) -> Result<(), Diagnostic> {

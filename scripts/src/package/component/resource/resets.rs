@@ -1,12 +1,16 @@
 //! Plans and applies `x-reset`, by treating a removed prop as if it were configured with the keyword's value.
+//!
+//! In edition 3, the removal of a server-chosen prop without that keyword gets a warning.
 
 use denobridge_core::cty::Value;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::{Context, PlanEdit, PlanKind, PrivateData};
+use denobridge_sdk_gen::Edition;
 
+use super::super::diagnostics;
 use super::{TypedResource, private_data};
 use crate::generic;
-use crate::package::rules::{Comparator, ResetRecord, Resetter, SchemaNode};
+use crate::package::rules::{Comparator, KeptRecord, ResetRecord, Resetter, SchemaNode};
 
 impl TypedResource {
     /// Plans a change, including the resets of removed props.
@@ -19,7 +23,7 @@ impl TypedResource {
             && let Some(desired) = self.config_with_resets(context, &config, plan.prior(), &plan.private).await?
         {
             let mut attempt = plan.clone();
-            let diagnostics = self.plan_config(context, &mut attempt, desired).await?;
+            let diagnostics = self.plan_with_warning(context, &mut attempt, desired).await?;
 
             // A reset never replaces an object, even if only `modifyPlan` knows that the prop is immutable.
             if attempt.requires_replace().is_empty() {
@@ -29,7 +33,34 @@ impl TypedResource {
             }
         }
 
-        self.plan_config(context, plan, config).await
+        self.plan_with_warning(context, plan, config).await
+    }
+
+    /// Plans the change to `config`, and warns about the removed props that it does not reset.
+    async fn plan_with_warning(
+        &self,
+        context: &Context,
+        plan: &mut PlanEdit,
+        config: Value,
+    ) -> Result<Diagnostics, Diagnostics> {
+        let layout = &self.component.layout;
+        let record = private_data::load_kept_record(&plan.private);
+        if plan.kind() != PlanKind::Update || record.is_empty() {
+            return self.plan_config(context, plan, config).await;
+        }
+
+        let configured = layout.to_fields(&config);
+        let stored = private_data::load_fields(layout, plan.prior(), &plan.private);
+        let find = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
+            record.removed_props(comparator, root, &stored, &configured)
+        };
+        let removed = self.evaluate_with_fallback(context, &[&config, plan.prior()], find).await;
+
+        let mut diagnostics = self.plan_config(context, plan, config).await?;
+        if plan.requires_replace().is_empty() {
+            diagnostics.extend(removed.iter().map(|name| diagnostics::kept_value_warning(name)));
+        }
+        Ok(diagnostics)
     }
 
     /// Returns `config` with the `x-reset` values of the removed props, or `None` if nothing needs a reset.
@@ -61,8 +92,8 @@ impl TypedResource {
         Ok((fields != configured).then(|| layout.with_fields(config, &fields)))
     }
 
-    /// Records the `x-reset` props that `config` sets. `fields` is the result of applying it.
-    pub(super) async fn store_reset_record(
+    /// Records the server-chosen props that `config` sets. `fields` is the result of applying it.
+    pub(super) async fn store_records(
         &self,
         context: &Context,
         config: &Value,
@@ -70,15 +101,22 @@ impl TypedResource {
         private: &mut PrivateData,
     ) -> Result<(), Diagnostic> {
         let layout = &self.component.layout;
-        if !layout.has_resets() {
+        let warns = layout.edition >= Edition::V3;
+        if !layout.has_resets() && !warns {
+            private_data::store_kept_record(private, &KeptRecord::default())?;
             return private_data::store_reset_record(private, &ResetRecord::default());
         }
 
         let configured = layout.to_fields(config);
-        let build =
-            |comparator: Comparator<'_>, root: &SchemaNode<'_>| ResetRecord::new(comparator, root, fields, &configured);
-        let record = self.evaluate_with_fallback(context, &[config, &layout.with_fields(config, fields)], build).await;
+        let build = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
+            let resets = layout.has_resets().then(|| ResetRecord::new(comparator, root, fields, &configured));
+            let kept = warns.then(|| KeptRecord::new(comparator, root, fields, &configured));
+            (resets.unwrap_or_default(), kept.unwrap_or_default())
+        };
+        let object = layout.with_fields(config, fields);
+        let (record, kept) = self.evaluate_with_fallback(context, &[config, &object], build).await;
 
+        private_data::store_kept_record(private, &kept)?;
         private_data::store_reset_record(private, &record)
     }
 }

@@ -109,7 +109,7 @@ impl TypedResource {
 
         private_data::store_omitted_props(private, &layout.omitted_props(&config))?;
         private_data::store_hidden_values(private, &visible, &fields)?;
-        self.store_reset_record(context, &config, &fields, private).await?;
+        self.store_records(context, &config, &fields, private).await?;
         takeover::finish(private, &layout.write_only_props(&config))?;
         Ok(Outcome { state: Some(object), diagnostics })
     }

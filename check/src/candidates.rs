@@ -4,6 +4,7 @@
 
 use serde_json::{Value as Json, json};
 
+use crate::empty_values::{OMITS_EMPTY, is_empty};
 use crate::origin::Choice;
 use crate::problem::Problem;
 use crate::{Cause, Fix, Fixes, Props, Target};
@@ -51,6 +52,12 @@ pub(crate) fn candidates(target: &Target, examples: &[Props], problem: &Problem)
         Cause::ParallelWrites => return vec![lock(target)],
         _ => Vec::new(),
     };
+
+    // A response that omits an empty value looks as if the prop were unset, or had its default.
+    let is_mismatch = matches!(problem.cause, Cause::NotReturned | Cause::Different | Cause::NotUpdated);
+    if is_mismatch && is_empty(&problem.planned) {
+        fixes.push(omits_empty());
+    }
 
     // A default is sent with every create, and with the variants that lack the field.
     fixes.retain(|fix| !fix.changes.paths_with("default").any(|path| target.is_variant_field(path)));
@@ -108,6 +115,12 @@ pub(crate) fn verify_path(path: &str) -> Fix {
 
 pub(crate) fn empty_list_status() -> Fix {
     option("emptyListStatus", json!(404))
+}
+
+fn omits_empty() -> Fix {
+    let mut fix = option(OMITS_EMPTY, json!(true));
+    fix.description += ", because responses omit false, 0 and empty values";
+    fix
 }
 
 /// Returns one fix that combines the equality rules for all differences in a prop, since they may only work together.
@@ -201,7 +214,8 @@ fn not_returned(target: &Target, example: &Props, problem: &Problem, path: &str)
 
     // The server may hide the value, by omitting it or by returning a mask such as `****`.
     let is_masked = problem.actual.as_str().is_some_and(|text| text.chars().all(|letter| letter == '*'));
-    if is_absent || is_masked {
+    let may_be_absent = target.fixes.options.contains_key(OMITS_EMPTY) && is_empty(&problem.actual);
+    if is_absent || may_be_absent || is_masked {
         let risk = "do so only if the server uses the value but hides it, because a refresh then cannot detect drift";
         fixes.push(keyword(path, "x-unreadable", json!(true)).with_risk(risk));
     }

@@ -7,6 +7,7 @@ mod candidates;
 mod checker;
 mod coverage;
 mod diff;
+mod empty_values;
 mod environment;
 mod field;
 mod finding;

@@ -2,6 +2,7 @@
 
 use crate::candidates::{candidates, combined_rules, immutable};
 use crate::coverage::Coverage;
+use crate::empty_values::OMITS_EMPTY;
 use crate::origin::Source;
 use crate::problem::Problem;
 use crate::run::{Outcome, Probe, Sample, Session};
@@ -161,7 +162,18 @@ impl<'e> Prover<'e> {
             let after = self.session.run(&target, &hosts, probe).await;
             if after.steps < before.steps {
                 self.harmful.push(fix.changes);
-            } else if is_improvement(before, &after, problem, &fix) && self.edits_arrive(&target, &hosts, &fix).await {
+                continue;
+            }
+            if !is_improvement(before, &after, problem, &fix) {
+                continue;
+            }
+
+            let is_proved = if fix.changes.options.contains_key(OMITS_EMPTY) {
+                self.returns_other_value(&target, &hosts, problem).await
+            } else {
+                self.edits_arrive(&target, &hosts, &fix).await
+            };
+            if is_proved {
                 self.adopt(target, hosts);
                 return Some((fix, after));
             }

@@ -11,7 +11,7 @@ use super::{Object, Run};
 use crate::diff::{DiffCause, Difference, diff_values};
 use crate::problem::{Problem, quote_all};
 use crate::target::{field_path, to_json};
-use crate::{Cause, Event, Props};
+use crate::{Cause, Event, Props, empty_values};
 
 /// The maximum number of outputs that a note lists by name.
 const MAX_NAMED_OUTPUTS: usize = 5;
@@ -53,6 +53,10 @@ impl Run<'_, '_> {
             // equality rules, so differences in other props may be spurious.
             differences.retain(|difference| forces_replacement(plan, &difference.path));
         } else if matches!(stage, Stage::Import) {
+            let count = differences.len();
+            differences.retain(|difference| !self.is_omitted_as_empty(difference));
+            let has_empty = differences.len() < count;
+
             // An import cannot recover unreadable or write-only props, so the plan is expected to set them.
             let has_write_only = self.target.script.description.write_only_props.is_some();
             let has_unreadable = differences.iter().any(|difference| self.is_unreadable(difference));
@@ -61,6 +65,9 @@ impl Run<'_, '_> {
             if differences.is_empty() && (has_unreadable || has_write_only) {
                 let kind = if has_unreadable { "unreadable" } else { "write-only" };
                 return self.show(Event::Passed(&format!("plan after import only sets {kind} props")));
+            }
+            if differences.is_empty() && has_empty {
+                return self.show(Event::Passed("plan after import only sets empty values"));
             }
         }
 
@@ -315,6 +322,13 @@ impl Run<'_, '_> {
         let path = self.script_path(&difference.path);
         difference.actual.is_null()
             && path.first_attribute().is_some_and(|name| self.target.mentions(name, "x-unreadable"))
+    }
+
+    /// Whether an import lacks an empty value that a refresh kept. With `omitsEmpty`, only the state can tell such a
+    /// value from an unset prop.
+    fn is_omitted_as_empty(&self, difference: &Difference) -> bool {
+        let is_empty = empty_values::is_empty(&to_json(&difference.planned));
+        self.target.rest().is_some() && is_empty && difference.actual.is_null()
     }
 
     pub(super) fn props_of(&self, object: &Value) -> Value {

@@ -52,7 +52,12 @@ function readProp(remote: Remote, object: PlainObject, name: string): unknown {
     return stored ?? undefined;
   }
 
-  const value = fields.read(object, name, schema, stored) ?? idPart;
+  const returned = fields.read(object, name, schema, stored);
+  if (returned === undefined && !isInId) {
+    return fields.readAbsent(layout.props, name, stored);
+  }
+
+  const value = returned ?? idPart;
   return isUnset(value, layout.props, name, stored) ? undefined : value;
 }
 

@@ -43,6 +43,11 @@ export interface RestDefinition<TProps extends Schema, TState>
   state?: TState;
   /** The API's name or format for top-level props, outputs and placeholders. */
   fields?: Record<string, FieldName | FieldMapping>;
+  /**
+   * Whether responses omit `false`, `0` and empty values, as with Go's
+   * `omitempty`. An absent prop then reads as its empty value, not its default.
+   */
+  omitsEmpty?: boolean;
   /** Overrides the API's `unwrap`. */
   unwrap?: string;
   /** Overrides the API's `paging`. */

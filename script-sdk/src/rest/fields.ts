@@ -19,6 +19,7 @@ import { omitUndefined } from "../wire.ts";
 import { narrowToProps, narrowToResponse } from "./branches.ts";
 import { findCounterparts } from "./counterparts.ts";
 import type { FieldMapping, FieldName } from "./definition.ts";
+import { inferEmptyValue } from "./empty_values.ts";
 import type { RestOptions } from "./options.ts";
 import { changesVariant, isVariantField } from "./variants.ts";
 
@@ -40,14 +41,17 @@ export function separateWords(name: string, separator: string): string {
 export class Fields {
   readonly #mappings: Record<string, FieldName | FieldMapping>;
   readonly #rename: (name: string) => string;
+  readonly #omitsEmpty: boolean;
 
-  /** Takes a resource's `fields` option and its API's `naming` option. */
+  /** Takes a resource's `fields` and `omitsEmpty`, and its API's `naming`. */
   constructor(
     mappings: Record<string, FieldName | FieldMapping> = {},
     naming?: RestOptions["naming"],
+    omitsEmpty = false,
   ) {
     this.#mappings = mappings;
     this.#rename = naming ? NAMINGS[naming] : (name) => name;
+    this.#omitsEmpty = omitsEmpty;
   }
 
   /**
@@ -87,6 +91,16 @@ export class Fields {
 
     if (decode && value != null) return decode(value);
     return schema ? this.#decode(value, schema, stored) : value;
+  }
+
+  /**
+   * Returns the value of a top-level prop that the API's object lacks, which is
+   * `undefined` unless the server omits empty values.
+   */
+  readAbsent(props: SchemaCursor, name: string, stored: unknown): unknown {
+    // A `decode` function hides the type that the prop has in the API.
+    if (this.getMapping(name).decode) return undefined;
+    return this.#decodeAbsent(props, name, stored);
   }
 
   /**
@@ -159,6 +173,15 @@ export class Fields {
     });
   }
 
+  /** Returns the empty value that an absent field stands for, if any. */
+  #decodeAbsent(parent: SchemaCursor, name: string, stored: unknown): unknown {
+    if (!this.#omitsEmpty) return undefined;
+
+    // The fields of an empty object are absent too.
+    const value = inferEmptyValue(parent, name, stored);
+    return this.#decode(value, parent.child(name), stored);
+  }
+
   /** Converts a nested object: first its declared fields, then any others. */
   #decodeObject(
     object: PlainObject,
@@ -196,7 +219,9 @@ export class Fields {
       }
 
       const storedField = getStoredChild(stored, name);
-      const decoded = this.#decode(field, schema.child(name), storedField);
+      const decoded = field === undefined
+        ? this.#decodeAbsent(schema, name, storedField)
+        : this.#decode(field, schema.child(name), storedField);
 
       const isOmitted = isUnset(decoded, schema, name, storedField);
       entries.push([name, isOmitted ? undefined : decoded]);

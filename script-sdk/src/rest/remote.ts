@@ -66,7 +66,8 @@ export class Remote {
     readonly props: PlainObject | null,
     id?: string,
   ) {
-    this.fields = new Fields(layout.definition.fields, api.options.naming);
+    const { fields, omitsEmpty } = layout.definition;
+    this.fields = new Fields(fields, api.options.naming, omitsEmpty);
     addSecrets(api, collectSecrets(props, layout.props));
 
     this.parameters = toParameters(props ?? {});

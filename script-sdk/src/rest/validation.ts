@@ -77,6 +77,7 @@ const RESOURCE_OPTIONS: (keyof AnyDefinition)[] = [
   "lock",
   "migrateState",
   "modifyPlan",
+  "omitsEmpty",
   "overwrite",
   "paging",
   "path",

@@ -35,6 +35,11 @@ def _with_defaults(thing: Thing, defaults: Thing) -> Thing:
     return defaults | thing | nested
 
 
+def _without_empty(thing: Thing) -> Thing:
+    fields = {name: _without_empty(value) if isinstance(value, dict) else value for name, value in thing.items()}
+    return {name: value for name, value in fields.items() if value}
+
+
 class QuirkyApi:
     def __init__(self) -> None:
         self.quirks: set[str] = set()
@@ -151,6 +156,8 @@ class QuirkyApi:
             shown["token"] = ""
         if "chooses_value" in self.quirks and shown.get("note") is None:
             shown["note"] = f"thing {shown['id']}"
+        if "omits_empty" in self.quirks:
+            return _without_empty(shown)
         return {name: value for name, value in shown.items() if value is not None}
 
 

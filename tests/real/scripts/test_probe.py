@@ -443,6 +443,35 @@ def test_singleton_without_delete_keeps_its_values(api, check):
     assert api.things == {"theirs": original}
 
 
+@pytest.mark.parametrize(
+    ("field", "value"),
+    [
+        pytest.param("wiki: z.boolean().default(true)", "", id="default"),
+        pytest.param("wiki: z.boolean().optional()", "wiki: false", id="optional", marks=pytest.mark.slow),
+        pytest.param(
+            "retry: z.object({ jitter: z.boolean().optional() }).optional()",
+            "retry: { jitter: false }",
+            id="nested",
+            marks=pytest.mark.slow,
+        ),
+    ],
+)
+def test_learns_that_responses_omit_empty_values(api, check, field, value):
+    api.quirks = {"omits_empty"}
+    script = resource(field, examples=f'{{ name: "one" }}, {{ name: "two", {value} }}')
+
+    stored = check("--probe", "--fix", script=script, edition=3)["stored"]
+    assert stored == {"verified": True, "options": {"omitsEmpty": True}}
+
+
+@pytest.mark.slow
+def test_hidden_prop_does_not_prove_omits_empty(api, check):
+    api.quirks = {"hides_flag"}
+    script = resource("wiki: z.boolean().default(true)")
+
+    assert check("--probe", "--fix", script=script, edition=3)["stored"] == {"verified": False}
+
+
 @pytest.mark.slow
 def test_resource_without_read_is_never_verified(check):
     stored = check("--probe", "--fix", script=resource("", 'read: false, list: "/things"'), edition=3)["stored"]

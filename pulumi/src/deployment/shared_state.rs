@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::digest::{Digest, ResourceKey};
 use super::forecast::ReplacementForecast;
 use super::peers::Endpoint;
+use crate::unplanned_outputs::UnplannedOutputs;
 
 /// An entry in the [`Journal`](super::journal::Journal).
 #[derive(Debug, Deserialize, Serialize)]
@@ -40,6 +41,7 @@ pub(crate) enum Event {
     DependentsAnnounced(CascadeId),
     DeletionBegan(ReplacementId),
     Created(ReplacementId),
+    OutputsDiverged(UnplannedOutputs),
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -121,6 +123,7 @@ pub(crate) struct SharedState {
     pub(crate) probing: Option<CascadeId>,
     /// A remote object has been deleted before its replacement was created.
     pub(crate) has_deleted_first: bool,
+    pub(crate) unplanned_outputs: Vec<UnplannedOutputs>,
     cascades: Vec<Cascade>,
     replacements: Vec<Replacement>,
     replacements_by_urn: HashMap<String, ReplacementId>,
@@ -169,6 +172,7 @@ impl SharedState {
                 cascade.providers.push(name);
                 self.kept_providers.entry(instance).or_insert(id);
             }
+            Event::OutputsDiverged(outputs) => self.unplanned_outputs.push(outputs),
             Event::ProbesEnded => self.probing = None,
             Event::DependentsAnnounced(id) => {
                 self.cascades[id.0].is_announced = true;

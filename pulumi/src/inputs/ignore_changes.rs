@@ -3,6 +3,7 @@
 //! The engine has already substituted the old inputs. This module handles the values that old inputs do not cover:
 //! external drift and values that the provider computes.
 
+mod drift;
 mod features;
 
 use std::collections::BTreeSet;
@@ -10,6 +11,7 @@ use std::collections::BTreeSet;
 use denobridge_core::matching::Candidates;
 use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
+pub(crate) use self::drift::with_ignored_drift;
 use crate::property_value::{Output, PropertyMap, PropertyValue};
 use crate::translate::{inputs, outputs};
 

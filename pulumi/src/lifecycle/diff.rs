@@ -73,6 +73,8 @@ impl EngineRequest {
 
         self.with_progress(|progress| progress.has_changes = Some(diff.has_changes()));
         if progress.checked {
+            self.warn_if_replacement_unpreviewed(edit, &diff.response.replaces).await;
+
             // Set the flag even if nothing changed, because an earlier run may have deleted the object and failed to
             // replace it. The engine then creates the object anyway, but only probes its dependents if the flag is set.
             diff.response.delete_before_replace = diff.deletes_first.is_some();
@@ -86,6 +88,7 @@ impl EngineRequest {
                 progress.ignored = edit.ignored.to_vec();
             });
             guard::protect(self, edit, ObjectOrigin::Existing);
+            self.warn_about_changed_settings().await;
         }
         Ok(diff.response)
     }
@@ -263,7 +266,17 @@ impl EngineRequest {
         exposure: Option<&Exposure>,
     ) -> Result<DiffOutcome, RequestError> {
         let name = &self.subject.name;
-        if let Some(problem) = self.recreation_obstacle(edit, exposure)? {
+        let obstacle = self.recreation_obstacle(edit, exposure)?;
+
+        // If the changed inputs require a replacement anyway, keep the diff and the order that the preview showed.
+        if (exposure.is_some() || obstacle.is_some()) && edit.has_changed_inputs() {
+            let diff = self.diff_against_state(stored, edit).await;
+            if let Some(diff) = diff.ok().filter(DiffOutcome::is_replacement) {
+                return Ok(DiffOutcome { is_gone: true, ..diff });
+            }
+        }
+
+        if let Some(problem) = obstacle {
             self.cascades().record(&[self.keys().record(edit.outputs, edit.inputs)]);
             let message = format!("{name:?} {problem}.");
             let hint = "run `pulumi up` on this machine to create it, or `pulumi up --refresh` on another";
@@ -271,18 +284,16 @@ impl EngineRequest {
             return Ok(DiffOutcome::unchanged(None));
         }
 
-        // If the changed inputs require a replacement anyway, keep the diff and the order that the preview showed.
-        if exposure.is_some() && edit.has_changed_inputs() {
-            let diff = self.diff_against_state(stored, edit).await;
-            if let Some(diff) = diff.ok().filter(DiffOutcome::is_replacement) {
-                return Ok(DiffOutcome { is_gone: true, ..diff });
-            }
+        // If this is a preview, its update needs the record to know that the loss is not new.
+        let is_previewed = exposure.is_none_or(|exposure| exposure.is_earlier);
+        if !is_previewed {
+            self.cascades().record(&[self.keys().record(edit.outputs, edit.old_inputs)]);
         }
 
-        let absence = if self.deployment.provider_progress().has_changed_settings() {
-            "was not found after a change to its provider (an object that exists elsewhere is not deleted)"
-        } else {
+        let absence = if self.deployment.provider_progress().changed_settings.is_empty() {
             "no longer exists"
+        } else {
+            "was not found after a change to its provider (an object that exists elsewhere is not deleted)"
         };
         // Avoid a second warning for a dependent that its parent's warning already lists.
         let severity = if exposure.is_some() { LogSeverity::Info } else { LogSeverity::Warning };
@@ -293,8 +304,6 @@ impl EngineRequest {
         self.plan_creation(edit.inputs.clone()).await?;
 
         // Deleting first makes the engine probe the dependents, which may be missing too.
-        let is_previewed =
-            self.deployment.command.follows_plan() || exposure.is_none_or(|exposure| exposure.is_earlier);
         let deletes_first =
             if self.follows_go_bridge() { None } else { Some(DeleteFirstReason::Gone { is_previewed }) };
         Ok(DiffOutcome { is_gone: true, ..DiffOutcome::forced_replacement(deletes_first) })
@@ -306,17 +315,19 @@ impl EngineRequest {
         edit: &ResourceEdit<'_>,
         exposure: Option<&Exposure>,
     ) -> Result<Option<&'static str>, RequestError> {
-        let command = &self.deployment.command;
-        if command.follows_plan() {
-            // The engine would refuse the replacement and abandon the rest of the plan.
-            return Ok(command.plan_forbids_replacement(&self.subject.urn).then_some(NOT_IN_SAVED_PLAN));
+        let has_deleted_first = self.deployment.journal.state().has_deleted_first;
+        if self.deployment.command.follows_plan {
+            // The plan has no step for an object that this update lost. The engine would refuse the replacement and
+            // abandon the rest of the plan.
+            let is_new_loss = exposure.map_or(has_deleted_first, |exposure| !exposure.is_earlier);
+            return Ok(is_new_loss.then_some(NOT_IN_SAVED_PLAN));
         }
 
         // Only recreate the object if the preview showed a step for the resource, or warned that it may be lost.
         let has_step = edit.has_changed_inputs() || self.stored_status(edit.outputs)? != ResourceStatus::Ready;
         let is_loss_unpreviewed = match exposure {
             Some(exposure) => exposure.unpreviewed_parent.is_some(),
-            None => self.deployment.journal.state().has_deleted_first,
+            None => has_deleted_first,
         };
         if is_loss_unpreviewed && !has_step {
             return Ok(Some("no longer exists, and the preview may not have shown that"));
@@ -454,6 +465,8 @@ impl EngineRequest {
                 );
                 self.warn_once(&Hinted::new(message).or_hint("set the `protect` option to prevent a replacement"));
             }
+
+            self.warn_of_hidden_replacements(&plan.prior, &ResourceEdit { ignored: &ignored, ..*edit }).await;
         }
 
         let detailed = changes::detailed_diff(

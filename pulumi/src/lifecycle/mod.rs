@@ -7,5 +7,5 @@ mod create;
 mod delete;
 mod diff;
 pub(crate) mod invoke;
-mod read;
+pub(crate) mod read;
 mod update;

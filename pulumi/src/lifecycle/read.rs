@@ -22,7 +22,7 @@ use crate::state::{self, ResourceStatus};
 use crate::translate::inputs;
 
 /// The Go bridge's placeholder when `id` is missing or is not a string.
-const GO_BRIDGE_MISSING_ID: &str = "missing ID";
+pub(crate) const GO_BRIDGE_MISSING_ID: &str = "missing ID";
 
 pub(crate) struct ReadResult {
     pub(crate) applied: AppliedResource,
@@ -68,13 +68,12 @@ impl EngineRequest {
         }
 
         // An import or a `get` has no stored state, so build an initial state for the provider to read from.
-        let prior = if properties.is_empty() {
+        let current = if properties.is_empty() {
             self.import(id).await?
         } else {
-            Some(self.state_from_arguments(id, properties)?)
+            self.read_state(&self.state_from_arguments(id, properties)?).await?
         };
-        let Some(prior) = prior else { return Ok(None) };
-        let Some(current) = self.read_state(&prior).await? else { return Ok(None) };
+        let Some(current) = current else { return Ok(None) };
 
         let mut inputs = derived_inputs(&current.value, self.fields());
         if self.conventions().minimizes_import_inputs() {
@@ -164,12 +163,38 @@ impl EngineRequest {
         Ok(Some(PriorState { value, private: response.private, private_is_secret: prior.private_is_secret, identity }))
     }
 
-    /// Returns the initial state of an import, or `None` if the resource does not exist.
+    /// Imports and reads an object. Returns `None` if it does not exist.
     async fn import(&self, id: &str) -> Result<Option<PriorState>, RequestError> {
-        self.import_state(id, self.parse_import_identity(id)?).await
+        let identity = self.parse_import_identity(id)?;
+        let Some(short_identity) = self.parse_short_identity(id).filter(|_| identity.is_none()) else {
+            return self.import_and_read(id, identity).await;
+        };
+
+        // The ID of an object takes precedence over the provider's own format for import IDs.
+        let reason = match self.import_and_read(id, Some(short_identity)).await {
+            Ok(None) => format!("no object has the identity {id:?}"),
+            Err(RequestError::Provider(reason)) => reason,
+            result => return result,
+        };
+
+        match self.import_and_read(id, None).await {
+            Err(RequestError::Provider(error)) if error != reason => {
+                Err(RequestError::Provider(format!("{reason}\nThe lookup by import ID also failed: {error}")))
+            }
+            result => result,
+        }
     }
 
-    /// Like [`Self::import`], but uses the identity instead of the ID if there is one.
+    async fn import_and_read(
+        &self,
+        id: &str,
+        identity: Option<DynamicValue>,
+    ) -> Result<Option<PriorState>, RequestError> {
+        let Some(prior) = self.import_state(id, identity).await? else { return Ok(None) };
+        self.read_state(&prior).await
+    }
+
+    /// Returns the initial state of an import, or `None` if the object does not exist. An identity overrides the ID.
     pub(crate) async fn import_state(
         &self,
         id: &str,
@@ -225,7 +250,7 @@ impl EngineRequest {
             Some(field) if field.ty == Type::String && value.attribute("id").is_some_and(Value::is_null) => {
                 value.with_attribute("id", Value::string(id))
             }
-            _ => value,
+            _ => self.with_identity_attributes(value, id),
         };
         Ok(PriorState::new(value, Bytes::new()))
     }

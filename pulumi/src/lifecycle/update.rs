@@ -1,10 +1,11 @@
 //! Update: plans from the current state, and applies the plan unless this is a preview.
 
 use denobridge_core::hinted::Hinted;
-use denobridge_core::planning::Action;
+use denobridge_core::planning::{Action, same_value};
 
 use crate::assets;
 use crate::errors::RequestError;
+use crate::inputs::ignore_changes;
 use crate::property_value::PropertyMap;
 use crate::replacement::guard::{self, ObjectOrigin};
 use crate::request::plan::ResourcePlan;
@@ -12,6 +13,10 @@ use crate::request::prior_state::PriorState;
 use crate::request::recovery::CurrentState;
 use crate::request::{EngineRequest, ResourceEdit};
 use crate::state::ResourceStatus;
+
+/// The hint for a failed read before an update with ignored properties.
+const UNREADABLE_HINT: &str = "the object must be read so that the properties in `ignoreChanges` keep their values. To \
+    update it without that read, remove the option";
 
 impl EngineRequest {
     pub(crate) async fn update(&self, edit: &ResourceEdit<'_>) -> Result<PropertyMap, RequestError> {
@@ -60,6 +65,19 @@ impl EngineRequest {
             ));
         }
 
+        // If the plan is empty and only the stored state is outdated, rewrite the state without applying.
+        let finishes_create = self.may_finish_creation(&stored, &self.stored_status(edit.outputs)?);
+        let only_state_changes = plan.action == Action::NoOp
+            && ((refreshed && !finishes_create) || self.needs_rewrite(edit.outputs, &stored.value));
+
+        // The provider may write the whole object, so ignored properties need their current values.
+        if !refreshed
+            && !only_state_changes
+            && let Some(prior) = self.read_ignored(&stored, edit).await?
+        {
+            plan = self.plan_update(prior, edit).await?;
+        }
+
         if plan.action == Action::Replace {
             return Err(self.unplanned_replacement_error(&plan));
         }
@@ -68,21 +86,67 @@ impl EngineRequest {
             return Ok(self.preview_outputs(&plan));
         }
 
-        // If the plan is empty and only the stored state is outdated, rewrite the state without applying.
-        let finishes_create = !self.is_bridged() && stored.is_repairable();
-        let only_state_changes = plan.action == Action::NoOp
-            && ((refreshed && !finishes_create) || self.needs_rewrite(edit.outputs, &stored.value));
         let outputs = if only_state_changes {
             self.rewrite_outputs(&plan.prior, &plan.config)?
         } else {
             // Apply even an empty plan, because that is how a script finishes a failed creation.
-            self.apply(plan, edit.inputs).await?.outputs
+            self.apply_update(plan, &stored, edit).await?
         };
 
         self.with_progress(|progress| progress.stored = None);
         let updated = ResourceEdit { outputs: &outputs, old_inputs: edit.inputs, ..*edit };
         guard::protect(self, &updated, ObjectOrigin::Existing);
         Ok(outputs)
+    }
+
+    /// Returns the `stored` state with the server's values of the ignored properties, if any of them drifted.
+    async fn read_ignored(
+        &self,
+        stored: &PriorState,
+        edit: &ResourceEdit<'_>,
+    ) -> Result<Option<PriorState>, RequestError> {
+        if edit.ignored.is_empty() || self.is_state_only() || self.is_unconfigured() {
+            return Ok(None);
+        }
+
+        let current = match self.read_state(stored).await {
+            Ok(Some(current)) => current,
+            // The object may have moved with a renamed dependency, so let the provider decide whether the update works.
+            Ok(None) => {
+                let name = &self.subject.name;
+                let message = format!("{name:?} was not found, so its ignored properties have their stored values.");
+                self.warn_once(&Hinted::new(message).or_hint("if the object was deleted, run `pulumi up --refresh`"));
+                return Ok(None);
+            }
+            // The read may need a dependency that the update has yet to create.
+            Err(RequestError::Provider(_)) if self.is_preview() => return Ok(None),
+            Err(failure) => return Err(failure.with_hint(UNREADABLE_HINT)),
+        };
+
+        let value =
+            ignore_changes::with_ignored_drift(&stored.value, &current.value, edit.inputs, edit.ignored, self.fields())
+                .map_err(|error| self.provider_error(&[format!("property `{}`: {error}", error.path())]))?;
+        let has_drifted = !same_value(&value, &stored.value);
+        Ok(has_drifted.then(|| PriorState { value, ..stored.clone() }))
+    }
+
+    /// Applies the plan, and reports the results that it did not predict.
+    async fn apply_update(
+        &self,
+        plan: ResourcePlan,
+        stored: &PriorState,
+        edit: &ResourceEdit<'_>,
+    ) -> Result<PropertyMap, RequestError> {
+        // Only a provider with the legacy type system may depart from its plan.
+        let planned = plan.legacy.then(|| self.preview_outputs(&plan));
+        let applied = self.apply(plan, edit.inputs).await?;
+
+        self.warn_if_id_changed(stored, &applied.id).await;
+        if let Some(planned) = planned {
+            self.share_unplanned_outputs(&planned, &applied.outputs);
+        }
+
+        Ok(applied.outputs)
     }
 
     async fn plan_update(&self, prior: PriorState, edit: &ResourceEdit<'_>) -> Result<ResourcePlan, RequestError> {

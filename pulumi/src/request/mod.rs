@@ -3,9 +3,12 @@
 //! The submodules make the provider calls that several RPC handlers share.
 
 pub(crate) mod apply;
+mod divergence;
 mod edit;
 mod former_type;
+mod hidden_replacement;
 mod identity;
+mod identity_id;
 mod inexact_types;
 pub(crate) mod plan;
 pub(crate) mod prior_state;

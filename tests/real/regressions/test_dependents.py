@@ -140,6 +140,17 @@ def test_saved_plan_recreates_a_dependent_that_was_lost_earlier(project):
     assert role_exists(pulumi)
 
 
+def test_saved_plan_recreates_a_dependent_that_its_preview_found_missing(project):
+    pulumi = project(*AUTH_TYPES)
+    pulumi.up(auth_stack(False), preview=False).check()
+    pulumi.workspace.session.shared(Vault).call("DELETE", pulumi.workspace.expand("/v1/auth/@/role/ci"))
+    assert not role_exists(pulumi)
+
+    pulumi.up(auth_stack(True), flags=Flags(saved_plan=True)).check()
+
+    assert role_exists(pulumi)
+
+
 def test_constant_that_resembles_an_output_is_not_deleted(project, kubernetes):
     pulumi = project("vault_policy", "kubernetes_config_map_v1")
     metadata = {"name": "@", "annotations": {"policy": "${policy.name}"}}
@@ -172,3 +183,20 @@ def test_skipped_dependent_is_never_deleted(project, flags):
     pulumi.up(database_stack("UTF8"), preview=False).check()
 
     assert pulumi.up(database_stack("LATIN1"), flags=flags).check().deleted == ["database"]
+
+
+def test_unplanned_output_warns_of_replacement(project, session):
+    pulumi = project("vault_generic_secret", "postgresql_database")
+    session.shared(Vault).call("POST", f"/v1/sys/mounts/{pulumi.workspace.prefix}", {"type": "kv"})
+
+    def up(encoding):
+        # The provider plans `data` as unchanged, and changes it during the update.
+        settings = resource("vault_generic_secret", path="@/orders", data_json=f'{{"encoding":"{encoding}"}}')
+        orders = resource("postgresql_database", name="@", encoding="${settings.data.encoding}")
+        outcome = pulumi.up({"settings": settings, "orders": orders}, preview=False)
+        outcome.check()
+        return outcome
+
+    up("LATIN1")
+
+    assert 'Its new `encoding` matches an output of "settings"' in up("UTF8").diagnostics

@@ -226,6 +226,10 @@ impl Provider for AcmeProvider {
                 state = state.with_attribute(name, if is_match { value } else { Value::number(42) });
             }
         }
+        // As the older SDK may, change an attribute although the plan has a known value for it.
+        if let Some((name, value)) = get_str(&config, "note").split_once(" becomes ") {
+            state = state.with_attribute(name, Value::string(value));
+        }
         let mut diagnostics = Diagnostics::new();
         if get_str(&config, "note") == "partial" {
             let message = format!("{} and {} do not work", get_str(&config, "password"), get_str(&state, "token"));
@@ -249,11 +253,16 @@ impl Provider for AcmeProvider {
         let [prior, ..] =
             self.record("read", [(&request.current_state, &ty), (&none, &ty), (&none, &ty)], &request.private);
         let found = self.found.lock().expect("lock").clone().unwrap_or(prior);
+        let mut diagnostics = Diagnostics::new();
+        if get_str(&found, "note") == "unreadable" {
+            diagnostics.push(Diagnostic::error("Read failed", "permission denied"));
+        }
         let new_identity = self.identities.record("read", request.current_identity);
         Ok(ReadResourceResponse {
             new_state: found.into(),
             private: request.private,
             new_identity,
+            diagnostics,
             ..Default::default()
         })
     }

@@ -37,6 +37,7 @@ SLOW = (
     "differential/test_seeds.py::test_denobridge_matches_oracles[go-bridge-3]",
     "differential/test_seeds.py::test_denobridge_matches_oracles[maintenance-14]",
     "differential/test_seeds.py::test_denobridge_matches_oracles[maintenance-157]",
+    "differential/test_seeds.py::test_denobridge_matches_oracles[updates-1]",
     "discovery/test_aws.py::test_code_plans_only_reported_updates[terraform",
     "discovery/test_aws.py::test_code_plans_only_reported_updates[tofu",
     "discovery/test_aws.py::test_existing_project_keeps_its_files_and_names",

@@ -9,7 +9,7 @@ from typing import Any
 from differential.choices import Key, Name, Path
 from differential.probes import PROBES
 from differential.program import CREDENTIAL_SETTINGS, Program, ancestors
-from differential.scenarios import NEWER_ATTRIBUTES, SCENARIOS, Scenario, weight
+from differential.scenarios import NEWER_ATTRIBUTES, SCENARIOS, UPDATES, Scenario, weight
 from differential.sequence import TAKEN_NAME, Sequence, Step, Suite
 from differential.variants import DEPENDENT, chance, vary, with_explicit_orders, with_order
 from harness.config import Flags, Unknown, provider_of
@@ -26,6 +26,10 @@ _Episode = Callable[[], Iterator[Step]]
 
 def generate(seed: int, suite: Suite = Suite.EDITS) -> Sequence:
     rng = Random(seed)
+    if suite is Suite.UPDATES:
+        steps = _Generator(rng, UPDATES, suite, expiring_credentials=False).update_steps()
+        return Sequence(seed, UPDATES.name, steps, suite=suite)
+
     rotation = _rotation(suite)
     scenario = rotation[seed % len(rotation)]
 
@@ -75,12 +79,37 @@ class _Generator:
             steps.append(self._destroy())
         return tuple(steps)
 
+    def update_steps(self) -> tuple[Step, ...]:
+        """Run each episode of the suite `updates` once, in a random order."""
+        episodes = [self._ignored_drift, self._new_id, self._new_setting]
+        self._rng.shuffle(episodes)
+
+        steps = list(self._create(may_fail=False))
+        for episode in episodes:
+            steps += episode()
+        return (*steps, self._destroy())
+
+    def _ignored_drift(self) -> Iterator[Step]:
+        path = ("role", self._rng.choice(["login", "search_path"]))
+        yield self._step(self._edit(path, unknown=False), drift=("postgresql_role", "extended"), ignores_drift=True)
+
+    def _new_id(self) -> Iterator[Step]:
+        """Under both tools, the dependent only gets the new ID after a refresh."""
+        yield self._step(self._edit(("role", "name"), unknown=False), partial=True)
+        yield self._step("finish", refresh=True)
+
+    def _new_setting(self) -> Iterator[Step]:
+        """A new provider setting must not undo drift."""
+        change = self._edit(("providers", "postgresql", "connect_timeout"))
+        yield self._step(change, drift=("postgresql_role", "modified"), partial=True)
+        yield self._step("finish", refresh=True)
+
     def _episode_weights(self) -> dict[_Episode, int]:
         edits: dict[_Episode, int] = {self._replacement: 18, self._edits: 7, self._drift: 3, self._add_or_remove: 2}
         upgrades = 8 if self._newer_attributes() else 2
 
         match self._suite:
-            case Suite.EDITS:
+            case Suite.EDITS | Suite.UPDATES:
                 return edits | {self._failure: 8 * self._has_server, self._conflict: 5}
             case Suite.MAINTENANCE:
                 return {self._unnoticed_drift: 9, self._upgrade: upgrades, self._forced_replacement: 6}

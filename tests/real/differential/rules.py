@@ -219,19 +219,6 @@ def unknown_provider_setting(difference: Difference, result: StepResult) -> bool
     return not_previewed(name) or inherited
 
 
-def read_after_setting_change(difference: Difference, result: StepResult) -> bool:
-    """denobridge reads the resources of a provider whose setting changes, so a previewed update undoes their drift."""
-    config = result.step.config or {}
-    item = config.get(difference.resource)
-    if difference.kind is not Kind.UPDATED or not (item and item.provider and result.step.drift):
-        return False
-
-    outcome = result.pulumi.outcome
-    setting_changed = any(parent in outcome.applied for parent in dependencies(config[item.provider]))
-    drifted_type, _ = result.step.drift
-    return setting_changed and item.type == drifted_type and outcome.planned.get(difference.resource) == "update"
-
-
 def update_after_partial_rename(difference: Difference, result: StepResult) -> bool:
     """The server applied a parent's new name to a skipped dependent. Only Terraform's refresh sees that."""
     name, previous = difference.resource, result.previous
@@ -242,13 +229,23 @@ def update_after_partial_rename(difference: Difference, result: StepResult) -> b
     return before == after and any(previous.pulumi.outcome.applied.get(parent) == "update" for parent in parents)
 
 
+def _had_default_tags(result: StepResult | None) -> bool:
+    return result is not None and (_has_default_tags(result) or _had_default_tags(result.previous))
+
+
+def _has_default_tags(result: StepResult) -> bool:
+    return "default_tags" in result.step.environment.settings.get("aws", {})
+
+
 def default_tags_removed(difference: Difference, result: StepResult) -> bool:
-    """The AWS provider reads former default tags as the resource's own, so it plans to remove them from `tags`."""
-    if difference.kind is not Kind.DETAILED_DIFF or not difference.detail.startswith("the preview shows tags"):
+    """The AWS provider removes former default tags only after a refresh, which reads them as the resource's own."""
+    if _has_default_tags(result) or not _had_default_tags(result.previous):
         return False
-    sides = (result.previous or result, result)
-    before, after = (side.step.environment.settings.get("aws", {}).get("default_tags") for side in sides)
-    return before is not None and after is None
+    if difference.location:
+        return "tags" in difference.location[1].lower() and "payments" in difference.detail.partition(", Pulumi ")[2]
+    if difference.kind is Kind.DETAILED_DIFF:
+        return difference.detail.startswith("the preview shows tags")
+    return difference.kind is Kind.UPDATED and result.step.refresh
 
 
 RULES = (
@@ -266,7 +263,6 @@ RULES = (
     create_first_conflict,
     forced_replacement_collides,
     unknown_provider_setting,
-    read_after_setting_change,
     update_after_partial_rename,
     default_tags_removed,
 )

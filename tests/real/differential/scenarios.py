@@ -288,6 +288,19 @@ _AWS_SETTINGS = {
     "aws": {"skip_credentials_validation": False, "default_tags": Key(None, [{"tags": {"stack": "payments"}}])}
 }
 
+# The role's name is its ID, and a rename changes both in place.
+_UPDATES = {
+    "role": Resource(
+        "postgresql_role",
+        {"name": Name("role"), "login": Maybe(True), "search_path": Items("one", "two"), "roles": ["pg_monitor"]},
+        {"ignoreChanges": ["roles"]},
+    ),
+    "file": resource("local_file", filename="files/@-owner", content=OneOf("${role.id}", "owner ${role.id}")),
+}
+
+# The only scenario of the suite `updates`.
+UPDATES = Scenario("postgresql-updates", None, _UPDATES, settings={"postgresql": {"connect_timeout": OneOf(30, 60)}})
+
 SCENARIOS = [
     Scenario("files", "${order.seed}", _FILES, overwrites="file"),
     Scenario("files-list", None, {}, resource_list=_FILE_LIST),

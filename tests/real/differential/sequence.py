@@ -20,6 +20,8 @@ class Suite(StrEnum):
     MAINTENANCE = "maintenance"
     # Steps of both kinds in the replacement order `go-bridge`.
     GO_BRIDGE = "go-bridge"
+    # Updates in place, with ignored drift, a new ID or new provider settings.
+    UPDATES = "updates"
 
 
 @dataclass(frozen=True)
@@ -52,12 +54,14 @@ class Step:
     preview: bool = True
     # Whether Pulumi refreshes the stack first. Terraform always does, except in a step with `unnoticed_drift`.
     refresh: bool = False
+    # Whether `ignoreChanges` covers the drift, so that it must survive without a refresh.
+    ignores_drift: bool = False
     # The attributes to clear in the state before the step, by resource type.
     cleared: dict[str, tuple[str, ...]] = field(default_factory=dict)
 
     @property
     def unnoticed_drift(self) -> bool:
-        return bool(self.drift) and not self.refresh
+        return bool(self.drift) and not (self.refresh or self.ignores_drift)
 
     @property
     def may_be_refused(self) -> bool:

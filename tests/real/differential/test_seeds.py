@@ -14,6 +14,7 @@ SEEDS = {
     Suite.EDITS: [88, 3, 24, 25, 29, 32, 35, 41, 46, 76, 110, 139, 917],
     Suite.MAINTENANCE: [11, 14, 17, 157],
     Suite.GO_BRIDGE: [1, 3, 24, 26, 215],
+    Suite.UPDATES: [1],
 }
 CASES = {
     str(seed) if suite is Suite.EDITS else f"{suite}-{seed}": generate(seed, suite)
@@ -28,6 +29,7 @@ FEATURES = {
     *("alias", "protect", "upgrade", "provider instance", "expired credentials", "changed settings"),
     *("random parent", "equal names", "shifted list", "contained dependent", "delete first", "create first"),
     *("unnoticed drift", "upgrade without an edit", "older state", "replace"),
+    *("ignored drift", "new ID", "changed settings with drift"),
 }
 
 
@@ -41,6 +43,9 @@ def features(sequence):
             "drift": step.drift and step.refresh,
             "unnoticed drift": step.unnoticed_drift,
             "upgrade without an edit": environment.upgrades > before.environment.upgrades and config == before.config,
+            "ignored drift": step.ignores_drift,
+            "new ID": sequence.suite is Suite.UPDATES and step.changes[0].startswith("role.name"),
+            "changed settings with drift": step.unnoticed_drift and environment.settings != before.environment.settings,
             "older state": step.cleared,
             "conflict": step.conflict,
             "unknown input": UNKNOWN_SOURCE in resources,

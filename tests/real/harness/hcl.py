@@ -23,8 +23,8 @@ def render(config: Config, providers: dict[str, dict[str, Any]]) -> str:
 def _meta(resource: Resource) -> Iterator[str]:
     if resource.provider:
         yield f"provider = {provider_of(resource.type)}.{resource.provider}"
-    if resource.protected:
-        yield "lifecycle { prevent_destroy = true }"
+    if lifecycle := list(_lifecycle(resource)):
+        yield from ("lifecycle {", *lifecycle, "}")
 
 
 def _body(attributes: dict[str, Any]) -> Iterator[str]:
@@ -51,3 +51,11 @@ def _expression(value: Any) -> str:
             return "[" + ", ".join(map(_expression, value)) + "]"
         case _:
             return json.dumps(value)
+
+
+def _lifecycle(resource: Resource) -> Iterator[str]:
+    if resource.protected:
+        yield "prevent_destroy = true"
+    # The names must be the same in Terraform and Pulumi.
+    if ignored := resource.pulumi_options.get("ignoreChanges"):
+        yield f"ignore_changes = [{', '.join(ignored)}]"

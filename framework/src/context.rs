@@ -132,9 +132,13 @@ impl Context {
     /// Returns the result of the provider's configure function, such as an API client.
     ///
     /// # Errors
-    /// Fails if the provider is unconfigured or the result is not a `T`.
+    /// Fails if the provider is unconfigured, a setting that it needs is unknown, or the result is not a `T`.
     pub fn data<T: Any + Send + Sync>(&self) -> Result<Arc<T>, Failure> {
         self.provider_data().ok_or_else(|| {
+            if let Some(settings) = self.provider_data::<UnknownSettings>() {
+                return settings.to_failure(&self.type_name);
+            }
+
             let reason = match &self.provider_data {
                 None => "the provider is not configured".to_owned(),
                 Some(_) => format!(
@@ -176,5 +180,32 @@ impl Context {
     #[must_use]
     pub fn client_capabilities(&self) -> ClientCapabilities {
         self.client_capabilities
+    }
+}
+
+/// Takes the place of the provider data while the configure function cannot run. Holds the quoted setting names.
+pub(crate) struct UnknownSettings(Vec<String>);
+
+impl UnknownSettings {
+    /// Returns the unknown settings of a provider configuration, if there are any.
+    pub(crate) fn find(config: &Value) -> Option<Self> {
+        let mut names = Vec::new();
+        for (name, value) in config.as_entries()? {
+            if !value.is_wholly_known() {
+                names.push(format!("\"{name}\""));
+            }
+        }
+
+        if names.is_empty() { None } else { Some(Self(names)) }
+    }
+
+    fn to_failure(&self, type_name: &str) -> Failure {
+        let detail = format!(
+            "{type_name} needs a configured provider during planning, but these settings are unknown until apply: {}. \
+             Set them to known values, or apply the resources that they depend on first, with `-target` in Terraform \
+             or `--target` in Pulumi.",
+            self.0.join(", ")
+        );
+        Failure::new("Unknown provider setting", detail)
     }
 }

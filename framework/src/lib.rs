@@ -44,6 +44,7 @@ pub mod private;
 pub mod provider;
 pub mod schema;
 mod server;
+mod stored_state;
 pub mod typed;
 pub mod validate;
 pub mod validators;

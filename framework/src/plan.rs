@@ -22,6 +22,8 @@ use denobridge_core::schema::Block;
 pub(crate) use defaults::with_defaults;
 pub(crate) use equality::normalize_to_request;
 pub use generate_config::config_of;
+pub(crate) use unknowns::ComputedInSets;
+use unknowns::UnknownMarker;
 
 use crate::model::FieldRules;
 use crate::private::{PARTIAL_CREATE_KEY, PrivateData};
@@ -66,6 +68,7 @@ pub(crate) struct PlanRules {
     block: Arc<Block>,
     modifiers: Arc<[PlanModifier]>,
     pub fields: Arc<FieldRules>,
+    computed_in_sets: ComputedInSets,
 }
 
 impl PlanRules {
@@ -78,7 +81,12 @@ impl PlanRules {
             block: Arc::new(block.clone()),
             modifiers: modifiers.into(),
             fields: Arc::new(fields.with_schema(block)),
+            computed_in_sets: ComputedInSets::default(),
         }
+    }
+
+    pub(crate) fn with_computed_in_sets(&self, computed_in_sets: ComputedInSets) -> Self {
+        Self { computed_in_sets, ..self.clone() }
     }
 
     /// Whether two states differ in their timeouts and in nothing else.
@@ -227,7 +235,8 @@ impl PlanEdit {
             return;
         }
 
-        self.planned = unknowns::mark_computed_unknown(&self.rules.block, &self.planned, &self.config);
+        let marker = UnknownMarker { rules: &self.rules.fields, in_sets: self.rules.computed_in_sets };
+        self.planned = marker.mark_block(&self.rules.block, &self.planned, &self.config);
         self.planned = equality::normalize_set_elements(&self.rules.fields, &self.planned, &self.prior);
 
         let modifiers = Arc::clone(&self.rules.modifiers);

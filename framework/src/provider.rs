@@ -141,6 +141,7 @@ pub struct ProviderBuilder {
     /// The module within which components are discovered; empty for all.
     pub(crate) discover: Option<&'static str>,
     pub(crate) lifecycle: Arc<Lifecycle>,
+    pub(crate) is_edition_3: bool,
 }
 
 macro_rules! adders {
@@ -172,6 +173,7 @@ impl ProviderBuilder {
             hub: None,
             discover: None,
             lifecycle: Arc::default(),
+            is_edition_3: false,
         }
     }
 
@@ -296,6 +298,14 @@ impl ProviderBuilder {
     #[must_use]
     pub fn lifecycle(mut self, lifecycle: Arc<Lifecycle>) -> Self {
         self.lifecycle = lifecycle;
+        self
+    }
+
+    /// Plans by the rules of edition 3. Authors select the edition with `Plugin::edition`.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn edition_3(mut self) -> Self {
+        self.is_edition_3 = true;
         self
     }
 

@@ -19,7 +19,8 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, Result};
 use clap::{CommandFactory as _, Parser, Subcommand};
-use denobridge_framework::{ProviderBuilder, explained};
+use denobridge_core::Provider;
+use denobridge_framework::{BuildError, ProviderBuilder, explained};
 pub use denobridge_pulumi::{Edition, PackageOptions, SdkNames};
 
 const EDITION_HINT: &str = "call `Plugin::edition(Edition::V2)` in the provider, and regenerate the SDK";
@@ -29,6 +30,7 @@ const EDITION_HINT: &str = "call `Plugin::edition(Edition::V2)` in the provider,
 pub struct Plugin {
     address: String,
     version: String,
+    edition: Edition,
     pulumi: denobridge_pulumi::Plugin,
 }
 
@@ -43,13 +45,13 @@ impl Plugin {
         let version = version.into();
         let pulumi = denobridge_pulumi::plugin(name_from_address(&address), &version).edition_hint(EDITION_HINT);
 
-        Self { address, version, pulumi }
+        Self { address, version, edition: Edition::default(), pulumi }
     }
 
-    /// Selects the rules for the types in Pulumi SDKs. New providers should use [`Edition::V2`].
+    /// Selects the rules for plans, Pulumi IDs and the types in Pulumi SDKs. New providers should use [`Edition::V3`].
     #[must_use]
     pub fn edition(self, edition: Edition) -> Self {
-        Self { pulumi: self.pulumi.edition(edition), ..self }
+        Self { edition, pulumi: self.pulumi.edition(edition), ..self }
     }
 
     /// Sets the metadata of the Pulumi package, such as its description, licence and download URL.
@@ -62,6 +64,15 @@ impl Plugin {
     #[must_use]
     pub fn sdk_names(self, names: SdkNames) -> Self {
         Self { pulumi: self.pulumi.sdk_names(names), ..self }
+    }
+
+    /// Builds a provider with this plugin's edition, as [`serve`] does. Use it in tests.
+    ///
+    /// # Errors
+    /// Fails if components conflict or schemas are invalid.
+    pub fn build(&self, provider: ProviderBuilder) -> Result<impl Provider + use<>, BuildError> {
+        let provider = if self.edition >= Edition::V3 { provider.edition_3() } else { provider };
+        provider.build()
     }
 }
 
@@ -117,7 +128,7 @@ async fn run(plugin: Plugin, provider: impl Fn() -> ProviderBuilder + Send + Syn
 
     // Terraform is detected by a cookie in the environment. That can be inherited, so Pulumi takes precedence.
     if !is_pulumi && denobridge_terraform::started_by_host() {
-        denobridge_terraform::serve(explained(provider().build()), address.as_str()).await?;
+        denobridge_terraform::serve(explained(plugin.build(provider())), address.as_str()).await?;
         return Ok(ExitCode::SUCCESS);
     }
 
@@ -126,11 +137,12 @@ async fn run(plugin: Plugin, provider: impl Fn() -> ProviderBuilder + Send + Syn
     match cli {
         // Serve Pulumi, which either started this process (`None`) or will attach to it for debugging.
         None | Some(Cli { debug_pulumi: true, .. }) => {
-            plugin.pulumi.serve_each(move || Ok::<_, Infallible>(explained(provider().build()))).await?;
+            let pulumi = plugin.pulumi.clone();
+            pulumi.serve_each(move || Ok::<_, Infallible>(explained(plugin.build(provider())))).await?;
         }
         // Serve in debug mode, so that Terraform can attach to this process.
         Some(Cli { debug: true, .. }) => {
-            denobridge_terraform::serve_debug(explained(provider().build()), address.as_str().into()).await?;
+            denobridge_terraform::serve_debug(explained(plugin.build(provider())), address.as_str().into()).await?;
         }
         Some(Cli { command: Some(Command::Package(arguments)), .. }) => {
             print!("{}", package::run(&plugin, provider(), &arguments).await?);
@@ -162,6 +174,7 @@ mod tests {
     use std::sync::Arc;
 
     use denobridge_core::Call;
+    use denobridge_framework::host::{Host, HostOptions};
     use denobridge_framework::prelude::*;
 
     use super::{Edition, Plugin};
@@ -176,6 +189,14 @@ mod tests {
         size: i64,
         #[tf(computed)]
         host: Tf<String>,
+        #[tf(blocks = "set")]
+        mount: Vec<Mount>,
+    }
+
+    #[derive(Model)]
+    struct Mount {
+        #[tf(computed)]
+        status: Tf<String>,
     }
 
     struct Volumes;
@@ -194,6 +215,17 @@ mod tests {
 
         async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
             Ok(())
+        }
+    }
+
+    #[tokio::test]
+    async fn build_applies_the_edition() {
+        for (edition, warnings) in [(Edition::V2, 1), (Edition::V3, 0)] {
+            let plugin = Plugin::new("acme/demo", "1.0.0").edition(edition);
+            let provider = plugin.build(ProviderBuilder::new("demo").add_resource("demo_volume", Volumes)).unwrap();
+
+            let host = Host::start(Arc::new(provider), HostOptions::default()).await.unwrap();
+            assert_eq!(host.edition_warnings().len(), warnings);
         }
     }
 

@@ -54,6 +54,7 @@ mod apply;
 mod component;
 mod data_source;
 mod determinism;
+mod edition;
 mod ephemeral_resource;
 mod exchange;
 mod function;
@@ -83,6 +84,7 @@ use denobridge_core::schema::ProviderSchema;
 
 use component::ComponentHost;
 use determinism::ResultHistory;
+pub(crate) use edition::EditionWarnings;
 
 pub use action::ActionHost;
 pub use data_source::DataSourceHost;
@@ -128,6 +130,7 @@ pub struct Host {
     /// The calling module's `provider_meta` block, if any.
     meta: Option<Value>,
     memory: Arc<ResultHistory>,
+    edition_warnings: Diagnostics,
 }
 
 impl Host {
@@ -136,7 +139,10 @@ impl Host {
     /// # Errors
     /// Returns the provider's diagnostics if the schema request fails.
     pub async fn start(provider: Arc<dyn Provider>, options: HostOptions) -> Result<Self, Diagnostics> {
-        let response = match provider.get_provider_schema(&options.call, GetProviderSchemaRequest {}).await {
+        let edition_warnings = Arc::new(EditionWarnings::default());
+        let call = options.call.clone().with_extension(Arc::clone(&edition_warnings));
+
+        let response = match provider.get_provider_schema(&call, GetProviderSchemaRequest {}).await {
             Ok(response) => response,
             Err(error) => return Err(exchange::no_response_error("GetProviderSchema", &error).into()),
         };
@@ -151,6 +157,7 @@ impl Host {
             options,
             meta: None,
             memory: Arc::default(),
+            edition_warnings: edition_warnings.report(),
         })
     }
 
@@ -160,6 +167,13 @@ impl Host {
         let mut host = self.clone();
         host.options.call = call;
         host
+    }
+
+    /// Returns the warnings about resources that edition 3 would plan or identify differently. [`Host::start`] also
+    /// prints them. They are never part of a [`Report`].
+    #[must_use]
+    pub fn edition_warnings(&self) -> &Diagnostics {
+        &self.edition_warnings
     }
 
     /// The provider's schema.

@@ -65,6 +65,8 @@ pub struct FieldRules {
     pub(crate) problems: Vec<String>,
     /// The timeout for operations that have none configured. Only set on the root rules of a component.
     pub(crate) default_timeout: Option<Duration>,
+    /// The resource has no `update`, so every change replaces it. Only set on the root rules.
+    pub(crate) is_immutable: bool,
     pub(crate) schema: SchemaFlags,
     pub(crate) contains: RuleSummary,
 }

@@ -1,96 +1,141 @@
 //! Marks computed attributes as unknown and replaces nested values.
 
+use std::sync::Arc;
+
 use denobridge_core::cty::{PathStep, Type, Value, ValueKind};
-use denobridge_core::schema::{Attribute, AttributeType, Block, NestedObject, Nesting};
+use denobridge_core::schema::{Attribute, AttributeType, Block, Nesting};
 
+use super::defaults::with_defaults;
+use super::equality::pair_elements;
 use super::traversal::map_children;
+use crate::model::FieldRules;
 
-/// Marks the computed attributes that the configuration omits as unknown.
-///
-/// A planned set element cannot be matched with its configuration, so only its null computed attributes become unknown.
-/// If the configured set contains unknown values, every omitted computed attribute of its elements becomes unknown.
-pub(super) fn mark_computed_unknown(block: &Block, planned: &Value, config: &Value) -> Value {
-    let mut planned = mark_attributes_unknown(&block.attributes, planned, config);
-
-    for nested in &block.blocks {
-        let Some(inner) = planned.attribute(&nested.name) else { continue };
-        let Some(inner_config) = config.attribute(&nested.name) else { continue };
-
-        let inner = map_objects(nested.nesting, inner, inner_config, &|object, config| {
-            mark_computed_unknown(&nested.block, object, config)
-        });
-        planned = planned.with_attribute(nested.name.clone(), inner);
-    }
-
-    planned
+/// How an update plans the computed attributes of a set element that the configuration leaves unchanged.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum ComputedInSets {
+    /// They keep their prior values, unless those are null. This is the rule before edition 3.
+    #[default]
+    Prior,
+    /// They are unknown, like computed attributes outside a set.
+    Unknown,
 }
 
-fn mark_attributes_unknown(attributes: &[Attribute], planned: &Value, config: &Value) -> Value {
-    let mut planned = planned.clone();
-    // A null or unknown object has no attributes to mark.
-    if planned.as_entries().is_none() {
-        return planned;
+/// Marks the computed attributes that the configuration omits as unknown.
+#[derive(Clone, Copy)]
+pub(super) struct UnknownMarker<'r> {
+    /// The rules of the value to mark.
+    pub rules: &'r FieldRules,
+    pub in_sets: ComputedInSets,
+}
+
+/// Marks one planned object, given its configuration.
+type MarkObject<'f> = &'f dyn Fn(UnknownMarker<'_>, &Value, &Value) -> Value;
+
+impl UnknownMarker<'_> {
+    pub(super) fn mark_block(self, block: &Block, planned: &Value, config: &Value) -> Value {
+        let mut planned = self.mark_attributes(&block.attributes, planned, config);
+
+        for nested in &block.blocks {
+            let Some(inner) = planned.attribute(&nested.name) else { continue };
+            let Some(inner_config) = config.attribute(&nested.name) else { continue };
+
+            let mark: MarkObject<'_> = &|marker, object, config| marker.mark_block(&nested.block, object, config);
+            let inner = self.field(&nested.name).mark_objects(nested.nesting, inner, inner_config, mark);
+            planned = planned.with_attribute(nested.name.clone(), inner);
+        }
+
+        planned
     }
 
-    for attribute in attributes {
-        let configured = config.attribute(&attribute.name).filter(|value| !value.is_null());
-        let default = attribute.annotations.as_ref().and_then(|annotations| annotations.default.as_ref());
-        let proposed = || planned.attribute(&attribute.name).filter(|value| !value.is_null());
+    fn mark_attributes(self, attributes: &[Attribute], planned: &Value, config: &Value) -> Value {
+        let mut planned = planned.clone();
+        // A null or unknown object has no attributes to mark.
+        if planned.as_entries().is_none() {
+            return planned;
+        }
 
-        let value = if let Some(config) = configured {
-            // A configured value stays as it is, but it may contain nested computed attributes.
-            let AttributeType::Nested(nested) = &attribute.ty else { continue };
-            let Some(inner) = planned.attribute(&attribute.name) else { continue };
-            mark_nested_unknown(nested, inner, config)
-        } else if let Some(default) = default {
-            // An omitted attribute with a default is known during planning, even if it is computed.
-            proposed().unwrap_or(default).clone()
-        } else if attribute.computed {
-            // The proposed state already contains the prior value.
-            if uses_state_for_unknown(attribute) && proposed().is_some() {
+        for attribute in attributes {
+            let configured = config.attribute(&attribute.name).filter(|value| !value.is_null());
+            let default = attribute.annotations.as_ref().and_then(|annotations| annotations.default.as_ref());
+            let proposed = || planned.attribute(&attribute.name).filter(|value| !value.is_null());
+
+            let value = if let Some(config) = configured {
+                // A configured value stays as it is, but it may contain nested computed attributes.
+                let AttributeType::Nested(nested) = &attribute.ty else { continue };
+                let Some(inner) = planned.attribute(&attribute.name) else { continue };
+
+                let mark: MarkObject<'_> =
+                    &|marker, object, config| marker.mark_attributes(&nested.attributes, object, config);
+                self.field(&attribute.name).mark_objects(nested.nesting, inner, config, mark)
+            } else if let Some(default) = default {
+                // An omitted attribute with a default is known during planning, even if it is computed.
+                proposed().unwrap_or(default).clone()
+            } else if attribute.computed {
+                // The proposed state already contains the prior value.
+                if uses_state_for_unknown(attribute) && proposed().is_some() {
+                    continue;
+                }
+                Value::unknown(attribute.implied_type())
+            } else {
                 continue;
-            }
-            Value::unknown(attribute.implied_type())
-        } else {
-            continue;
-        };
+            };
 
-        planned = planned.with_attribute(attribute.name.clone(), value);
+            planned = planned.with_attribute(attribute.name.clone(), value);
+        }
+
+        planned
     }
 
-    planned
+    fn mark_objects(self, nesting: Nesting, planned: &Value, config: &Value, mark: MarkObject<'_>) -> Value {
+        let element = Self { rules: self.rules.element_rules(), ..self };
+
+        match (nesting, planned.kind()) {
+            (_, ValueKind::Null(_) | ValueKind::Unknown(..)) => planned.clone(),
+            (Nesting::Set, ValueKind::Set(ty, items)) => {
+                Value::set(ty.clone(), element.mark_set_elements(items, config, mark)).with_marks(planned.marks())
+            }
+            (Nesting::Set, _) => planned.clone(),
+            (Nesting::Single | Nesting::Group, _) => mark(self, planned, config),
+            (Nesting::List | Nesting::Map, _) => map_children(planned, |step, child| match config.step(step) {
+                Some(config) => mark(element, child, config),
+                None => child.clone(),
+            }),
+        }
+    }
+
+    fn mark_set_elements(self, planned: &[Value], config: &Value, mark: MarkObject<'_>) -> Vec<Value> {
+        let configured = config.as_elements().unwrap_or(planned);
+
+        // While the set contains unknown values, start from the configured elements instead of the planned ones.
+        // The host may match prior and configured elements differently once more values are known, so a prior
+        // value that was copied into an element now could be missing from the final plan.
+        let is_known = config.is_wholly_known();
+        let elements = if is_known { planned } else { configured };
+        let elements: Vec<Value> = elements.iter().map(expand_unknown_object).collect();
+
+        // An element that serves as its own configuration keeps every value that is not null.
+        let mut configs: Vec<&Value> = elements.iter().collect();
+        if is_known && self.in_sets == ComputedInSets::Unknown {
+            let desired: Vec<Value> = configured.iter().map(|element| with_defaults(self.rules, element)).collect();
+            let partners = pair_elements(self.rules, &elements, &desired);
+
+            for (partner, config) in partners.into_iter().zip(configured) {
+                if let Some(index) = partner {
+                    configs[index] = config;
+                }
+            }
+        }
+
+        elements.iter().zip(configs).map(|(element, config)| mark(self, element, config)).collect()
+    }
+
+    fn field(self, name: &Arc<str>) -> Self {
+        Self { rules: self.rules.child(&PathStep::Attribute(Arc::clone(name))), ..self }
+    }
 }
 
 fn uses_state_for_unknown(attribute: &Attribute) -> bool {
     attribute.annotations.as_ref().is_some_and(|annotations| annotations.keeps_state)
-}
-
-fn mark_nested_unknown(nested: &NestedObject, planned: &Value, config: &Value) -> Value {
-    map_objects(nested.nesting, planned, config, &|object, config| {
-        mark_attributes_unknown(&nested.attributes, object, config)
-    })
-}
-
-fn map_objects(nesting: Nesting, planned: &Value, config: &Value, change: &dyn Fn(&Value, &Value) -> Value) -> Value {
-    match (nesting, planned.kind()) {
-        (_, ValueKind::Null(_) | ValueKind::Unknown(..)) => planned.clone(),
-        (Nesting::Set, ValueKind::Set(element, items)) => {
-            // While the set contains unknown values, start from the configured elements instead of the planned ones.
-            // The host may match prior and configured elements differently once more values are known, so a prior
-            // value that was copied into an element now could be missing from the final plan.
-            let items = if config.is_wholly_known() { items.as_slice() } else { config.as_elements().unwrap_or(items) };
-
-            // Set elements cannot be looked up in the configuration, so each serves as its own configuration.
-            let mapped: Vec<Value> = items.iter().map(expand_unknown_object).map(|item| change(&item, &item)).collect();
-            Value::set(element.clone(), mapped).with_marks(planned.marks())
-        }
-        (Nesting::Set, _) => planned.clone(),
-        (Nesting::Single | Nesting::Group, _) => change(planned, config),
-        (Nesting::List | Nesting::Map, _) => map_children(planned, |step, child| match config.step(step) {
-            Some(config) => change(child, config),
-            None => child.clone(),
-        }),
-    }
 }
 
 /// Expands an unknown object to an object of unknown attributes, because Terraform rejects unknown blocks.

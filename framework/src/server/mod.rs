@@ -63,6 +63,7 @@ struct ServerInner {
     configured: RwLock<ProviderState>,
     locks: InstanceLocks,
     lifecycle: Arc<Lifecycle>,
+    is_edition_3: bool,
     /// The settings of each state store.
     stores: Mutex<BTreeMap<Arc<str>, StoreSession>>,
     /// StopProvider cancels and replaces this token, so later requests are unaffected.
@@ -103,6 +104,7 @@ impl Server {
             mut hub,
             discover,
             lifecycle,
+            is_edition_3,
         } = builder;
         let parts = CatalogInputs { name, config_schema, config_model, meta_schema, components };
 
@@ -126,6 +128,7 @@ impl Server {
             configured: RwLock::default(),
             locks: InstanceLocks::default(),
             lifecycle,
+            is_edition_3,
             stores: Mutex::default(),
             stop: Mutex::default(),
         })))

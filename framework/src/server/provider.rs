@@ -11,6 +11,7 @@ use super::{
     ProviderState, Server, check_deferral_allowed, decode, deprecation_warnings, environment, invalid_implementation,
     schema_check,
 };
+use crate::host::EditionWarnings;
 use crate::mask::Secrets;
 use crate::model::FieldKind;
 use crate::panic_guard::HandlerLabel;
@@ -56,6 +57,15 @@ pub(super) async fn metadata(server: &Server, call: &Call, _: GetMetadataRequest
 }
 
 pub(super) async fn schema(server: &Server, call: &Call, _: GetProviderSchemaRequest) -> GetProviderSchemaResponse {
+    // Only the test host asks for these warnings, because only the author can act on them.
+    if let Some(warnings) = call.extension::<EditionWarnings>()
+        && !server.0.is_edition_3
+    {
+        for (type_name, entry) in &server.catalog().resources {
+            warnings.check_resource(type_name, &entry.rules.fields, entry.identity.is_some());
+        }
+    }
+
     schema_catalog(server, call).complete().unwrap_or_else(|error| GetProviderSchemaResponse {
         diagnostics: invalid_implementation(error).into(),
         ..GetProviderSchemaResponse::default()

@@ -9,7 +9,8 @@ use denobridge_core::provider::ClientCapabilities;
 
 use super::capability::Capability;
 use super::failure::Failure;
-use crate::model::{Model, ModelError, ModelProblem, ModelValue};
+use crate::context::UnknownSettings;
+use crate::model::{Model, ModelError, ModelValue};
 use crate::provider::{ConfigModel, ConfigureContext, Configured, ProviderBuilder};
 
 /// The request for [`ProviderBuilder::configured_by`].
@@ -46,7 +47,8 @@ impl ProviderBuilder {
     /// Declares the provider configuration as model `M` and sets the function that handles it.
     ///
     /// `configure` runs after validation and returns shared data, such as an API client, that components get from
-    /// [`crate::Context::data`]. An unknown value that `M` cannot represent is an error that names the attribute.
+    /// [`crate::Context::data`]. While a setting is unknown and `M` cannot represent that, `configure` is skipped, and
+    /// [`crate::Context::data`] returns an error that names the setting.
     #[must_use]
     pub fn configured_by<M, T, F, R>(mut self, configure: F) -> Self
     where
@@ -62,25 +64,23 @@ impl ProviderBuilder {
             let configure = Arc::clone(&configure);
             async move {
                 let ConfigureContext { call, config: whole, terraform_version, client_capabilities } = context;
+                let unknown_settings = UnknownSettings::find(&whole);
+
                 let result = match M::from_value(&whole) {
                     Ok(config) => {
                         let request = ConfigureRequest { whole, config, call, terraform_version, client_capabilities };
                         configure(request).await
                     }
-                    Err(error) if *error.problem() == ModelProblem::Unknown => {
-                        let detail = format!(
-                            "The provider needs \"{}\" during planning. Apply the resources that it depends on first, \
-                             with `-target`, or set it to a known value.",
-                            error.path()
-                        );
-                        Err(Failure::new("Unknown provider setting", detail).at(error.path()))
-                    }
                     Err(error) => Err(error.into()),
                 };
 
-                match result {
-                    Ok(data) => Configured { data: Some(Arc::new(data)), ..Configured::default() },
-                    Err(failure) => Configured { data: None, diagnostics: failure.into_diagnostics() },
+                match (result, unknown_settings) {
+                    (Ok(data), _) => Configured { data: Some(Arc::new(data)), ..Configured::default() },
+                    // The host configures the provider again before it applies, and most plans need no client.
+                    (Err(failure), Some(settings)) if failure.is_unknown_value() => {
+                        Configured { data: Some(Arc::new(settings)), ..Configured::default() }
+                    }
+                    (Err(failure), _) => Configured { data: None, diagnostics: failure.into_diagnostics() },
                 }
             }
         })

@@ -5,7 +5,7 @@ use std::error::Error;
 use denobridge_core::cty::Path;
 use denobridge_core::{Diagnostic, Diagnostics};
 
-use crate::model::ModelError;
+use crate::model::{ModelError, ModelProblem};
 
 /// An error from a handler. The `?` operator converts any error to a `Failure`, including
 /// `anyhow::Error` and `Box<dyn Error + Send + Sync>`. The diagnostic's summary then names the
@@ -14,6 +14,8 @@ use crate::model::ModelError;
 pub struct Failure {
     /// The diagnostics to report. The server replaces an empty summary with one that names the operation.
     diagnostics: Diagnostics,
+    /// Whether the cause is a value that is unknown until apply.
+    is_unknown_value: bool,
 }
 
 /// The result of a create or update: the new state, or an error with optional partial state.
@@ -33,20 +35,24 @@ impl Failure {
     /// Creates an error from a one-line summary and a detail that explains the cause and the fix.
     #[must_use]
     pub fn new(summary: impl Into<String>, detail: impl Into<String>) -> Self {
-        Self { diagnostics: Diagnostic::error(summary, detail).into() }
+        Self::of(Diagnostic::error(summary, detail).into())
     }
 
     /// Attaches the error to an attribute path.
     #[must_use]
     pub fn at(self, attribute: Path) -> Self {
         let diagnostics = self.diagnostics.into_iter().map(|diagnostic| diagnostic.at(attribute.clone())).collect();
-        Self { diagnostics }
+        Self { diagnostics, ..self }
     }
 
     /// Creates a failure from diagnostics.
     #[must_use]
     pub fn of(diagnostics: Diagnostics) -> Self {
-        Self { diagnostics }
+        Self { diagnostics, is_unknown_value: false }
+    }
+
+    pub(super) fn is_unknown_value(&self) -> bool {
+        self.is_unknown_value
     }
 
     /// Attaches the partial state that a failed create or update left behind. An unknown value in it is stored
@@ -85,13 +91,22 @@ impl std::fmt::Display for Failure {
 impl<E: Into<Box<dyn Error + Send + Sync>>> From<E> for Failure {
     fn from(error: E) -> Self {
         let error = error.into();
-        if let Some(error) = error.downcast_ref::<ModelError>() {
-            Self::of(error.to_diagnostic().into())
+        let diagnostic = if let Some(error) = error.downcast_ref::<ModelError>() {
+            error.to_diagnostic()
         } else if let Some(diagnostic) = error.downcast_ref::<Diagnostic>() {
-            Self::of(diagnostic.clone().into())
+            diagnostic.clone()
         } else {
-            Self::new("", format_error_chain(&*error))
-        }
+            Diagnostic::error("", format_error_chain(&*error))
+        };
+
+        Self { diagnostics: diagnostic.into(), is_unknown_value: is_caused_by_unknown_value(&*error) }
+    }
+}
+
+fn is_caused_by_unknown_value(error: &(dyn Error + 'static)) -> bool {
+    match error.downcast_ref::<ModelError>() {
+        Some(error) => *error.problem() == ModelProblem::Unknown,
+        None => error.source().is_some_and(is_caused_by_unknown_value),
     }
 }
 

@@ -1,10 +1,13 @@
 //! Tests the field options and handler conveniences as a provider author uses them.
 #![allow(clippy::unwrap_used, clippy::panic)]
 
+mod editions;
 mod failures;
 mod plans;
 mod settings;
+mod stored_state;
 mod timeouts;
+mod unknowns;
 mod validation;
 
 use std::sync::Arc;

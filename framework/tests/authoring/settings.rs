@@ -99,6 +99,4 @@ async fn environment_values_are_validated() {
     assert!(errors(json!({"url": "a"})).await.ends_with("CARGO_MANIFEST_DIR sets \"port\", so it must be a number."));
     let expected = r#""region" must be one of "eu". The value is from the environment variable CARGO_MANIFEST_DIR."#;
     assert_eq!(errors(json!({"url": "a", "port": 1})).await, expected);
-    let unknown = errors(json!({"url": "?", "port": 1, "region": "eu"})).await;
-    assert!(unknown.starts_with(r#"The provider needs "url" during planning."#), "{unknown}");
 }

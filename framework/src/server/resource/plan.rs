@@ -8,7 +8,7 @@ use super::{Server, decode, decode_private, identity, protect_secrets, validate_
 use crate::instances::{Instance, Phase};
 use crate::mask::Secrets;
 use crate::panic_guard::HandlerLabel;
-use crate::plan::{PlanEdit, PlanInput, PlanKind};
+use crate::plan::{ComputedInSets, PlanEdit, PlanInput, PlanKind};
 use crate::server::deprecation_warnings;
 
 pub(in crate::server) async fn plan(
@@ -81,9 +81,12 @@ async fn try_plan(
         server.ensure_configured(type_name, entry.capability.as_ref())?;
     }
 
+    let computed_in_sets = if server.0.is_edition_3 { ComputedInSets::Unknown } else { ComputedInSets::Prior };
+    let rules = entry.rules.with_computed_in_sets(computed_in_sets);
+
     let prior = input.prior.clone();
     let handler = |call| async {
-        let mut edit = PlanEdit::start(&entry.rules, input);
+        let mut edit = PlanEdit::start(&rules, input);
         // A deferred change only needs the framework's plan.
         let diagnostics = match deferred {
             Some(_) => Diagnostics::new(),

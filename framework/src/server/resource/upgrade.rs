@@ -11,6 +11,7 @@ use super::{ResourceEntry, Server, finalize_state};
 use crate::erased::{Outcome, Upgrade, UpgradeStep};
 use crate::mask::Secrets;
 use crate::panic_guard::HandlerLabel;
+use crate::stored_state::add_missing_fields;
 
 pub(in crate::server) async fn upgrade(
     server: &Server,
@@ -112,9 +113,11 @@ pub(super) fn parse_json(raw: &RawState, label: &str) -> Result<Json, Diagnostic
     })
 }
 
-/// Reads state at the current version. Another release or provider may have written different attributes, so missing
-/// attributes become null and undeclared ones are dropped.
+/// Reads state at the current version. Another release or provider may have written different fields, so missing ones
+/// are added and undeclared ones are dropped.
 fn decode_current_state(entry: &ResourceEntry, stored: Json, type_name: &str) -> Outcome {
+    let stored = add_missing_fields(&entry.schema.block, &entry.rules.fields, stored);
+
     match json::from_json(&conform_json(stored, &entry.ty), &entry.ty) {
         Ok(state) => Outcome::of(state),
         Err(error) => Outcome::failed(Diagnostics::from(

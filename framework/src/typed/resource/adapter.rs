@@ -7,8 +7,8 @@ use denobridge_core::planning::same_value;
 use denobridge_core::provider::{Deferred, NO_UPDATE_KEY};
 use denobridge_core::schema::{IdentitySchema, Schema};
 
-use super::defaults::decode_stored;
-use super::planning::ModifyPlanRequest;
+use super::defaults::decode_stored_model;
+use super::planning::{ModifyPlanRequest, explain_unknown_value};
 use super::upgrades::Moved;
 use super::{Change, DeleteRequest, Planned, ReadRequest, Resource, Sought};
 use crate::context::Context;
@@ -43,7 +43,7 @@ impl<R: Resource> ErasedResource for Adapter<R> {
     }
 
     fn field_rules(&self) -> FieldRules {
-        let mut rules = FieldRules { default_timeout: R::TIMEOUT, ..R::Model::rules() };
+        let mut rules = FieldRules { default_timeout: R::TIMEOUT, is_immutable: !R::UPDATES, ..R::Model::rules() };
         if let Some(identity) = self.identity_schema()
             && !R::HAS_IDENTITY_METHOD
         {
@@ -76,8 +76,21 @@ impl<R: Resource> ErasedResource for Adapter<R> {
             }
         }
 
+        let creates_object = plan.kind() == PlanKind::Create || !plan.requires_replace().is_empty();
         let result = self.0.modify_plan(context, &mut ModifyPlanRequest::new(plan)).await;
-        to_diagnostics(result)
+
+        // The hook runs again during apply, with a known configuration. The plan of an update cannot wait until then,
+        // because the hook could turn it into a replacement that the user never saw.
+        match result {
+            Err(failure) if failure.is_unknown_value() && !plan.config().is_wholly_known() => {
+                if creates_object {
+                    Diagnostics::new()
+                } else {
+                    explain_unknown_value(failure)
+                }
+            }
+            result => to_diagnostics(result),
+        }
     }
 
     async fn create(&self, context: &Context, request: Create<'_>) -> Outcome {
@@ -183,7 +196,7 @@ impl<R: Resource> ErasedResource for Adapter<R> {
 
     async fn upgrade(&self, context: &Context, request: Upgrade) -> Outcome {
         // Preserve the precision of numbers that both versions have.
-        let exact = if let Ok(stored) = decode_stored(request.state.clone(), &R::Model::ty())
+        let exact = if let Ok(stored) = decode_stored_model::<R::Model>(request.state.clone())
             && let Ok(model) = R::Model::from_value(&stored)
         {
             Some(ExactValue::new(&stored, &model))

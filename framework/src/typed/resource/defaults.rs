@@ -7,8 +7,9 @@ use denobridge_core::planning::empty_block;
 use denobridge_core::schema::Schema;
 
 use super::Resource;
-use crate::model::{Model, ModelError};
+use crate::model::{FieldRules, Model, ModelError, ModelValue};
 use crate::server::resource::conform_json;
+use crate::stored_state::add_missing_fields;
 use crate::typed::failure::Failure;
 use crate::typed::identity::Identity;
 
@@ -64,12 +65,12 @@ fn state_from_attributes<M: Model>(
 }
 
 /// Converts a stored state to the current schema.
-pub(super) fn upgrade_state<M: Model>(
+pub(super) fn upgrade_state<R: Resource>(
     schema: &Schema,
     type_name: &str,
     version: i64,
     state: serde_json::Value,
-) -> Result<M, Failure> {
+) -> Result<R::Model, Failure> {
     let incompatible = |reason: String, path: Path| {
         let detail = format!(
             "The state of {type_name} has schema version {version} and is incompatible with version {}: {reason}.",
@@ -78,8 +79,11 @@ pub(super) fn upgrade_state<M: Model>(
         Failure::new("Unable to upgrade resource state", detail).at(path)
     };
 
+    let rules = FieldRules { is_immutable: !R::UPDATES, ..R::Model::rules() }.with_schema(&schema.block);
+    let state = add_missing_fields(&schema.block, &rules, state);
+
     let state = decode_stored(state, &schema.implied_type()).map_err(|(reason, path)| incompatible(reason, path))?;
-    M::from_value(&state).map_err(|error| incompatible(error.to_string(), error.path()))
+    R::Model::from_value(&state).map_err(|error| incompatible(error.to_string(), error.path()))
 }
 
 /// Converts a stored identity to the current schema.
@@ -102,8 +106,15 @@ pub(super) fn upgrade_identity<R: Resource>(
     R::Identity::from_identity(&identity).map_err(|error| incompatible(error.to_string()))
 }
 
+/// Like [`decode_stored`], and adds the blocks and defaults of model `M` that the JSON lacks.
+pub(super) fn decode_stored_model<M: Model>(stored: serde_json::Value) -> Result<Value, (String, Path)> {
+    let block = M::schema(0).block;
+    let rules = M::rules().with_schema(&block);
+    decode_stored(add_missing_fields(&block, &rules, stored), &M::ty())
+}
+
 /// Decodes stored JSON with exactly the attributes of `ty`. An error has a reason and a path.
-pub(super) fn decode_stored(stored: serde_json::Value, ty: &Type) -> Result<Value, (String, Path)> {
+fn decode_stored(stored: serde_json::Value, ty: &Type) -> Result<Value, (String, Path)> {
     json::from_json(&conform_json(stored, ty), ty).map_err(|error| {
         let reason =
             if error.path.is_root() { error.message } else { format!("\"{}\": {}", error.path, error.message) };

@@ -116,7 +116,8 @@ pub trait Resource: Sized + Send + Sync + 'static {
     /// during apply, and values that were known in the first plan must not change.
     ///
     /// # Errors
-    /// Return an error to fail the plan.
+    /// Return an error to fail the plan. If the error is a [`crate::model::ModelError`] for an unknown value, the plan
+    /// of a create or a replacement continues, and this method runs again during apply.
     fn modify_plan(
         &self,
         context: &Context,
@@ -244,7 +245,8 @@ pub trait Resource: Sized + Send + Sync + 'static {
     }
 
     /// Upgrades stored JSON directly to [`Resource::VERSION`]. Called for older state that [`Resource::upgrades`] does
-    /// not cover. The default drops removed attributes and sets new ones to null, which suffices if no type changed.
+    /// not cover. The default drops removed fields, and makes new ones empty or gives them their defaults. That
+    /// suffices if no type changed.
     ///
     /// # Errors
     /// Return an error if the state cannot be upgraded.
@@ -254,7 +256,7 @@ pub trait Resource: Sized + Send + Sync + 'static {
         version: i64,
         state: serde_json::Value,
     ) -> impl Future<Output = Result<Self::Model, Failure>> + Send {
-        let upgraded = defaults::upgrade_state(&self.schema(), context.type_name(), version, state);
+        let upgraded = defaults::upgrade_state::<Self>(&self.schema(), context.type_name(), version, state);
         async { upgraded }
     }
 

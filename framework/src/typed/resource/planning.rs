@@ -2,6 +2,7 @@
 
 use std::marker::PhantomData;
 
+use denobridge_core::Diagnostics;
 use denobridge_core::cty::{Path, Value};
 
 use crate::model::{Model, ModelError, ModelValue, Tf, ToValue, support};
@@ -141,6 +142,21 @@ impl<'p, M: Model> ModifyPlanRequest<'p, M> {
     pub fn untyped(&mut self) -> &mut PlanEdit {
         self.edit
     }
+}
+
+/// Adds the remedies to the failure of a `modify_plan` that cannot handle an unknown value.
+pub(super) fn explain_unknown_value(failure: Failure) -> Diagnostics {
+    let explained = failure.into_diagnostics().into_iter().map(|mut diagnostic| {
+        diagnostic.summary = "The provider cannot plan an update with an unknown value".to_owned();
+        diagnostic.detail.push_str(
+            "\n\nApply the resources that the value depends on first, with `-target` in Terraform or `--target` in \
+             Pulumi.\n\nThis is a bug in the provider. Report it to the provider developers: `modify_plan` must handle \
+             unknown values. Declare the field as `Tf<T>`, or read single attributes with `request.get`.",
+        );
+        diagnostic
+    });
+
+    explained.collect()
 }
 
 fn decode_optional<M: Model>(value: &Value) -> Result<Option<M>, ModelError> {

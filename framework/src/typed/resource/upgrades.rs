@@ -5,7 +5,7 @@ use std::sync::Arc;
 use denobridge_core::cty::json;
 use serde_json::Value as Json;
 
-use super::defaults::decode_stored;
+use super::defaults::decode_stored_model;
 use crate::erased::{MoveSource, StateUpgrades};
 use crate::model::Model;
 use crate::typed::failure::Failure;
@@ -66,7 +66,7 @@ impl Upgrades {
 
 /// Converts stored JSON to a model, dropping extra attributes and recording the exact value.
 fn decode_old_model<M: Model>(stored: Json) -> Result<(M, ExactValue), String> {
-    let value = decode_stored(stored, &M::ty()).map_err(|(reason, _)| format!("{reason}."))?;
+    let value = decode_stored_model::<M>(stored).map_err(|(reason, _)| format!("{reason}."))?;
     let model = M::from_value(&value).map_err(|error| format!("{error}."))?;
     let exact = ExactValue::new(&value, &model);
     Ok((model, exact))

@@ -1,0 +1,112 @@
+use std::collections::HashMap;
+
+use denobridge_core::planning::Action::{self, NoOp, Update};
+use denobridge_framework::host::StoredState;
+use denobridge_framework::prelude::*;
+use serde_json::{Value as Json, json};
+
+use crate::{EchoResource, config, provider, start_host};
+
+#[derive(Model)]
+struct Rule {
+    name: Option<String>,
+    #[tf(default = 1)]
+    weight: i64,
+    #[tf(blocks = "set")]
+    port: Vec<Port>,
+}
+
+#[derive(Model)]
+struct Port {
+    #[tf(default = "tcp")]
+    protocol: Tf<String>,
+}
+
+#[derive(Model)]
+struct Firewall {
+    #[tf(default = "eu", requires_replace)]
+    region: Tf<String>,
+    #[tf(default = "on")]
+    logging: Tf<String>,
+    #[tf(blocks = "list", requires_replace)]
+    list: Vec<Rule>,
+    #[tf(blocks = "map")]
+    map: HashMap<String, Rule>,
+    #[tf(blocks = "single")]
+    single: Option<Rule>,
+    #[tf(blocks = "group")]
+    group: Rule,
+    ports: Option<Vec<Port>>,
+}
+
+/// Has no `update`. Version 0 has the default upgrade, and version 1 has a step.
+struct VersionedFirewalls;
+
+#[resource]
+impl Resource for VersionedFirewalls {
+    type Model = Firewall;
+    const VERSION: i64 = 2;
+
+    fn upgrades(&self) -> Upgrades {
+        Upgrades::default().step(1, |old: Firewall| Ok(old))
+    }
+
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Firewall> {
+        Ok(request.plan)
+    }
+
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Firewall>, Failure> {
+        Ok(Some(request.state))
+    }
+
+    async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
+        Ok(())
+    }
+}
+
+/// Loads and refreshes the stored `attributes`, and plans the `written` configuration.
+async fn plan_stored(resource: impl Resource, schema_version: i64, attributes: &Json, written: &Json) -> Action {
+    let host = start_host(provider(resource)).await;
+    let resource = host.resource("test_thing", "one").unwrap();
+
+    let stored = json!({"type": "test_thing", "schema_version": schema_version, "attributes": attributes});
+    let stored: StoredState = serde_json::from_value(stored).unwrap();
+    let state = resource.load(&stored).await.expect_some();
+    let state = resource.refresh(&state).await.expect_some();
+
+    let written = resource.config(&config(written)).unwrap();
+    resource.plan(&written, Some(&state)).await.expect_some().action
+}
+
+#[tokio::test]
+async fn new_blocks_and_defaults_change_nothing() {
+    let nested = json!({"list": [{"port": [{}]}], "map": {"a": {}}, "single": {}, "ports": [{}]});
+
+    for old in [json!({}), nested] {
+        assert_eq!(plan_stored(EchoResource::<Firewall>(|model| model), 0, &old, &old).await, NoOp, "{old}");
+
+        for version in 0..=2 {
+            assert_eq!(plan_stored(VersionedFirewalls, version, &old, &old).await, NoOp, "{version}: {old}");
+        }
+    }
+}
+
+/// Pulumi sends new fields as null.
+#[tokio::test]
+async fn null_fields_replace_nothing() {
+    let rule = json!({"weight": null, "port": [{"protocol": null}]});
+    let old = json!({"region": null, "list": [rule], "map": null, "group": null});
+    let written = json!({"list": [{"port": [{}]}]});
+    assert_eq!(plan_stored(EchoResource::<Firewall>(|model| model), 0, &old, &written).await, NoOp);
+
+    for version in 0..=2 {
+        assert_eq!(plan_stored(VersionedFirewalls, version, &json!({"logging": null}), &json!({})).await, NoOp);
+    }
+}
+
+#[tokio::test]
+async fn drift_from_a_default_is_still_corrected() {
+    for drifted in [json!({"logging": null}), json!({"logging": "off"})] {
+        assert_eq!(plan_stored(EchoResource::<Firewall>(|model| model), 0, &drifted, &json!({})).await, Update);
+    }
+}

@@ -2,7 +2,6 @@
 
 use denobridge_hosts::pulumi_command::{CommandLine, Subcommand};
 use denobridge_process::inspect;
-use serde_json::Value as Json;
 
 /// The parsed command line. The default value stands for an unknown command.
 #[derive(Clone, Debug, Default)]
@@ -11,10 +10,11 @@ pub(crate) struct EngineCommand {
     pub(crate) is_update: bool,
     /// `--refresh` is set.
     pub(crate) refreshes: bool,
+    /// `--plan` is set, so the engine rejects any step that the saved preview lacks.
+    pub(crate) follows_plan: bool,
     targets: Vec<String>,
     excludes: Vec<String>,
     replacements: Vec<String>,
-    plan: Option<String>,
     target_dependents: bool,
     exclude_dependents: bool,
 }
@@ -35,18 +35,13 @@ impl EngineCommand {
         Self {
             is_update: matches!(line.subcommand(), Some(Subcommand::Up | Subcommand::Preview | Subcommand::Watch)),
             refreshes: line.is_set("refresh"),
+            follows_plan: line.option("plan").is_some(),
             targets: with_shorthand("target"),
             excludes: line.values("exclude"),
             replacements: with_shorthand("replace"),
-            plan: line.option("plan"),
             target_dependents: line.is_set("target-dependents"),
             exclude_dependents: line.is_set("exclude-dependents"),
         }
-    }
-
-    /// Returns `true` if the command is limited to some of the resources.
-    pub(crate) fn is_partial(&self) -> bool {
-        !self.targets.is_empty() || !self.excludes.is_empty()
     }
 
     /// Whether the command may leave out a resource that depends on a targeted one. Returns `true` in case of doubt.
@@ -60,21 +55,6 @@ impl EngineCommand {
             self.excludes.iter().any(|pattern| self.exclude_dependents || matches_urn_pattern(pattern, urn));
 
         !is_targeted || is_excluded
-    }
-
-    /// Returns `true` if the engine limits the update to the steps of a saved plan.
-    pub(crate) fn follows_plan(&self) -> bool {
-        self.plan.is_some()
-    }
-
-    /// Returns `true` if the update follows a saved plan that does not replace the resource.
-    pub(crate) fn plan_forbids_replacement(&self, urn: &str) -> bool {
-        let Some(path) = &self.plan else { return false };
-        let Ok(contents) = std::fs::read(path) else { return false };
-        let Ok(plan) = serde_json::from_slice::<Json>(&contents) else { return false };
-
-        let steps = plan["resourcePlans"][urn]["steps"].as_array();
-        !steps.is_some_and(|steps| steps.iter().any(|step| step == "replace"))
     }
 
     /// Returns `true` if `--replace` names the resource.

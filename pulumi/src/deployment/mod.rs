@@ -97,22 +97,12 @@ pub(crate) struct ProviderProgress {
     pub(crate) follows_go_bridge: bool,
     /// A hash of the settings. Instances with equal hashes are certain to manage the same server.
     pub(crate) settings: Option<Digest>,
-    /// The names of the secret settings.
-    pub(crate) secret_settings: Vec<String>,
-    /// The names of the settings that DiffConfig found changed.
+    /// The name of the provider resource, or `default`.
+    pub(crate) name: String,
+    /// The settings that DiffConfig found changed. Configure removes those that cannot affect resources.
     pub(crate) changed_settings: BTreeSet<String>,
     /// The error of a failed Configure, if it is postponed until a request needs the provider.
     pub(crate) error: Option<String>,
-}
-
-impl ProviderProgress {
-    /// Returns `true` if this deployment changes a setting that can affect the provider's objects.
-    ///
-    /// A provider notices some changes only in a refresh, such as the removal of a default tag. Secret settings are
-    /// credentials, which change often and affect no object.
-    pub(crate) fn has_changed_settings(&self) -> bool {
-        !self.follows_go_bridge && self.changed_settings.iter().any(|name| !self.secret_settings.contains(name))
-    }
 }
 
 /// The requests received so far for one resource.

@@ -3,12 +3,11 @@
 
 use denobridge_core::cty::Value;
 use denobridge_core::hinted::Hinted;
-use denobridge_core::planning::{self, Action, rules};
+use denobridge_core::planning::{self, Action, rules, same_value};
 use denobridge_core::provider::ApplyResourceChangeRequest;
 use denobridge_hosts::pulumi_state::urn_name;
 
 use crate::deployment::live_objects::{DeletionOutcome, DeletionWatch, PendingDeletion, RelatedResource};
-use crate::deployment::shared_state::Replacement;
 use crate::deployment::snapshot::ObjectSnapshot;
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
@@ -58,7 +57,8 @@ impl EngineRequest {
         let replacement = self.deployment.journal.state().replacement_of(keys.urn, &key);
         self.with_progress(|progress| progress.deleted = true);
         if let Some(replacement) = replacement {
-            self.announce_deletion(replacement).await;
+            self.cascades().begin_deletion(replacement);
+            self.flush_log().await;
         }
 
         // There is nothing to destroy if Diff or a new read finds that the object no longer exists.
@@ -81,33 +81,6 @@ impl EngineRequest {
         // Later updates no longer need to check whether this object was lost with a dependency.
         exposure::remove_record(&self.deployment, keys, &edit);
         Ok(())
-    }
-
-    /// Reports the resources that may be lost with the old object of a replacement.
-    async fn announce_deletion(&self, replacement: Replacement) {
-        let has_named_dependents = self.cascades().begin_deletion(replacement);
-        if has_named_dependents {
-            return self.flush_log().await;
-        }
-        if replacement.is_gone || self.is_state_only() {
-            return;
-        }
-
-        // The engine does not probe the dependents of a create-first replacement, or those that only use `dependsOn`,
-        // so these messages cannot name them.
-        let name = &self.subject.name;
-        if replacement.is_created && self.deployment.command.is_partial() {
-            let message = format!(
-                "this command skips some resources. If they use the old object of {name:?}, they may be lost with it."
-            );
-            self.warn_once(&Hinted::new(message).or_hint("run `pulumi up --refresh` to update them"));
-        } else if !replacement.is_created && self.is_bridged() && !self.follows_go_bridge() {
-            self.info_once(&format!(
-                "if resources are inside {name:?} but use none of its outputs, they may be lost. \
-                 `pulumi up --refresh` creates them again"
-            ));
-        }
-        self.flush_log().await;
     }
 
     /// Returns the object's current state, or `None` if a read finds that it no longer exists.
@@ -194,6 +167,42 @@ impl EngineRequest {
             .watch_deletion(self.keys().type_prefix(), &deployment.journal, &deployment.objects, deletion)
             .await
             .map_err(|reason| self.provider_error(&[reason]))
+    }
+
+    /// Fails if applying a guarded object again changed its outputs, because Delete cannot return a new state.
+    ///
+    /// A read and an apply can spell one value differently. An output therefore counts as unchanged if it equals either
+    /// the stored one or the one that was read `before` the apply.
+    pub(crate) async fn ensure_same_outputs(
+        &self,
+        stored: &PropertyMap,
+        inputs: &PropertyMap,
+        before: &PriorState,
+        applied: &PropertyMap,
+    ) -> Result<(), String> {
+        let old = self.prior_state(stored, inputs).await.map_err(|error| error.to_string())?;
+        let new = self.prior_state(applied, inputs).await.map_err(|error| error.to_string())?;
+
+        let is_same_in = |state: &PriorState, name: &str| {
+            let values = state.value.attribute(name).zip(new.value.attribute(name));
+            values.is_none_or(|(old, new)| same_value(old, new))
+        };
+        let changed: Vec<_> = self
+            .fields()
+            .fields()
+            .filter(|field| !is_same_in(&old, &field.terraform) && !is_same_in(before, &field.terraform))
+            .map(|field| format!("`{}`", field.pulumi))
+            .collect();
+        if changed.is_empty() {
+            return Ok(());
+        }
+
+        let message = format!(
+            "applying {:?} again changed {}, but its state and its dependents still have the old values",
+            self.subject.name,
+            changed.join(", ")
+        );
+        Err(Hinted::new(message).or_hint("run `pulumi up --refresh` to update them").to_string())
     }
 
     fn same_object_error(&self, name: &str) -> RequestError {

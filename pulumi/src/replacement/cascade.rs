@@ -121,25 +121,20 @@ impl CascadeTracker<'_> {
         self.deployment.journal.append(Event::DependentsAnnounced(id));
     }
 
-    /// Logs and records the kept dependents before the old object is deleted. Returns `true` if any dependent has a
-    /// remote object or is a provider instance.
-    ///
-    /// A preview sends no Delete, so it leaves no record.
-    pub(crate) fn begin_deletion(&self, replacement: Replacement) -> bool {
+    /// Logs and records the kept dependents before the old object is deleted.
+    pub(crate) fn begin_deletion(&self, replacement: Replacement) {
         self.announce(replacement.cascade);
 
-        let has_dependents = {
+        {
             let state = self.deployment.journal.state();
             let cascade = state.cascade(replacement.cascade);
             if !cascade.has_started {
                 let keys: Vec<_> = cascade.kept.iter().filter_map(|dependent| dependent.record).collect();
                 self.record(&keys);
             }
-            cascade.kept.iter().any(|dependent| dependent.record.is_some()) || !cascade.providers.is_empty()
-        };
+        }
 
         self.deployment.journal.append(Event::DeletionBegan(replacement.id));
-        has_dependents
     }
 
     /// Makes later updates on this machine check whether the resources exist.

@@ -235,12 +235,12 @@ impl GuardedResource {
         let _baseline = self.baseline.lock().await;
 
         let is_replacement = false;
-        let plan = match self.read_undamaged(is_replacement).await {
-            Ok(current) => self.plan_inputs(&current).await.map_err(BaselineError::from),
-            Err(error) => Err(error),
+        let planned = async {
+            let current = self.read_undamaged(is_replacement).await?;
+            Ok(self.plan_inputs(&current).await?)
         };
 
-        match plan {
+        match planned.await {
             // The object already matches the inputs.
             Ok(None) => {}
             // This update did not create the object, so only report the difference.
@@ -248,7 +248,8 @@ impl GuardedResource {
                 self.request.warn_once(&self.damage_message("differs from its inputs"));
             }
             Ok(Some(plan)) => {
-                self.apply_update(plan).await.map_err(|error| {
+                let before = plan.prior.clone();
+                let outputs = self.apply_update(plan).await.map_err(|error| {
                     let message = format!(
                         "creating {:?} returned the old object, which could not be updated to match the inputs: \
                          {error}",
@@ -258,6 +259,7 @@ impl GuardedResource {
                                 object and its data";
                     Hinted::new(message).or_hint(hint).to_string()
                 })?;
+                self.request.ensure_same_outputs(&self.outputs, &self.inputs, &before, &outputs).await?;
             }
             Err(error) => self.warn_unchecked(&error),
         }
@@ -290,7 +292,7 @@ impl GuardedResource {
             }
         };
 
-        let damage = if repair.is_some() { "modified" } else { "removed" };
+        let (damage, action) = if repair.is_some() { ("modified", "updated") } else { ("removed", "created") };
         if !may_write {
             // The preview may not have shown a step for this resource, so report the damage without repairing it.
             self.request.warn_once(&self.damage_message(&format!("was {damage} while another resource was deleted")));
@@ -298,35 +300,31 @@ impl GuardedResource {
         }
 
         let repaired = match repair {
-            Some(Ok(plan)) => self.apply_update(plan).await.map(|()| Hinted::new("updated it again")),
+            Some(Ok(plan)) => self.apply_update(plan).await,
             Some(Err(error)) => Err(error),
-            None => self.recreate(before).await.map(|()| {
-                let hint = "if other resources were inside the object, run `pulumi up --refresh`";
-                Hinted::new("created it again").or_hint(hint)
-            }),
+            None => self.recreate(before).await,
         };
-        let action = repaired.map_err(|error| {
+        let outputs = repaired.map_err(|error| {
             self.damage_message(&format!("was {damage} by the deletion, and was not restored: {error}"))
         })?;
 
         let name = &self.request.subject.name;
-        self.request
-            .warn_once(&format!("deleting an old object also {damage} the object of {name:?}, so denobridge {action}"));
-        Ok(())
+        self.request.warn_once(&format!(
+            "deleting an old object also {damage} the object of {name:?}, so denobridge {action} it again"
+        ));
+        self.request.ensure_same_outputs(&self.outputs, &self.inputs, before, &outputs).await
     }
 
-    async fn apply_update(&self, plan: ResourcePlan) -> Result<(), RequestError> {
+    async fn apply_update(&self, plan: ResourcePlan) -> Result<PropertyMap, RequestError> {
         if plan.action != Action::Update {
             return Err(RequestError::Provider("the provider requires a replacement".to_owned()));
         }
 
-        self.request.apply(plan, &self.inputs).await?;
-        Ok(())
+        Ok(self.request.apply(plan, &self.inputs).await?.outputs)
     }
 
-    /// Creates the object again. Delete cannot return a new state, so the stored state must also identify the new
-    /// object.
-    async fn recreate(&self, before: &PriorState) -> Result<(), RequestError> {
+    /// Creates the object again and returns its outputs. The stored state must also identify the new object.
+    async fn recreate(&self, before: &PriorState) -> Result<PropertyMap, RequestError> {
         let request = &self.request;
         let plan = request.plan_creation(self.inputs.clone()).await?;
 
@@ -334,7 +332,7 @@ impl GuardedResource {
             Ok(created) => {
                 let has_same_id = request.keys().id(&created.outputs) == self.fingerprint.id;
                 if has_same_id || matches!(request.read_state(before).await, Ok(Some(_))) {
-                    return Ok(());
+                    return Ok(created.outputs);
                 }
                 (created.outputs, "it would get another ID".to_owned())
             }

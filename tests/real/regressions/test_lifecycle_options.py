@@ -159,8 +159,8 @@ def test_refresh_option_survives_expired_stored_credentials(project):
     assert policy() == "# wanted"
 
 
-@pytest.mark.parametrize(("setting", "refreshes"), [("password", False), ("connect_timeout", True)])
-def test_only_settings_that_are_not_secret_cause_a_refresh(project, setting, refreshes):
+@pytest.mark.parametrize("setting", ["password", "connect_timeout"])
+def test_changed_client_setting_leaves_drift_alone(project, setting):
     pulumi = project("postgresql_role")
     stack = {"role": resource("postgresql_role", name="@")}
     for value in ("100", "200"):
@@ -169,19 +169,22 @@ def test_only_settings_that_are_not_secret_cause_a_refresh(project, setting, ref
         outcome = pulumi.up(stack, preview=False).check()
         pulumi.workspace.sql("alter role @ connection limit 7")
 
-    assert outcome.applied == ({"role": "update"} if refreshes else {})
-    assert pulumi.preview().check().planned == {}
+    assert outcome.applied == {}
+    assert outcome.diagnostics == ""
 
 
-def test_removed_default_tags_take_effect(project, session):
+def test_removed_default_tags_suggest_one_refresh(project, session):
     pulumi = project("aws_iam_user")
     workspace = pulumi.workspace
     settings = workspace.providers["aws"]
+    stack = {"user": resource("aws_iam_user", name="@"), "other": resource("aws_iam_user", name="@-other")}
     for tags in ({"default_tags": [{"tags": {"team": "payments"}}]}, {}):
         workspace.providers["aws"] = settings | tags
         pulumi.configure()
-        outcome = pulumi.up({"user": resource("aws_iam_user", name="@")}, preview=False).check()
+        outcome = pulumi.up(stack, preview=False).check()
 
-        found = session.shared(Moto).aws("iam", "list_user_tags", UserName=workspace.prefix)["Tags"]
-        assert len(found) == len(tags)
-    assert outcome.diagnostics == ""
+    assert outcome.diagnostics.count("pulumi up --refresh") == 1
+
+    pulumi.refresh().check()
+    assert pulumi.up(stack, preview=False).check().diagnostics == ""
+    assert session.shared(Moto).aws("iam", "list_user_tags", UserName=workspace.prefix)["Tags"] == []

@@ -173,12 +173,27 @@ async fn restores_replacement_across_alias_and_upgrade() {
 
 #[tokio::test]
 async fn recreates_removed_replacement() {
-    let sdk = SdkProvider::default();
+    let sdk = provider_with_ids(str::to_owned);
     let old = sdk.deploy("t", json!({"name": "a"})).await;
     let mut plugin = sdk.start_instance().await;
     plugin.create(&StoredResource::new("t", json!({"name": "b"})), 0.0).await.unwrap();
     sdk.backend().side_effect = Some(|objects| objects.clear());
     plugin.delete(&old).await.unwrap();
+    assert_eq!(sdk.object_names(), ["b"]);
+}
+
+#[tokio::test]
+async fn fails_if_restored_object_has_new_outputs() {
+    let sdk = SdkProvider::default();
+    let old = sdk.deploy("t", json!({"name": "a"})).await;
+    let mut plugin = sdk.start_instance().await;
+    plugin.create(&StoredResource::new("t", json!({"name": "b"})), 0.0).await.unwrap();
+
+    sdk.backend().side_effect = Some(|objects| objects.clear());
+    let error = plugin.delete(&old).await.unwrap_err();
+
+    assert!(error.message().contains("applying \"t\" again changed"), "{error}");
+    assert!(error.message().contains("pulumi up --refresh"), "{error}");
     assert_eq!(sdk.object_names(), ["b"]);
 }
 

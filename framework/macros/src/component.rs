@@ -40,6 +40,7 @@ pub(crate) fn expand(kind: &ComponentSpec, arguments: &ComponentArgs, mut item: 
     }
 
     if kind.trait_name == "Resource" {
+        request::check_signatures(&item)?;
         request::adapt_request_types(&mut item);
     }
     add_default_items(kind, &mut item);

@@ -3,6 +3,7 @@
 
 mod arguments;
 mod component;
+mod flatten;
 mod function;
 mod model;
 mod options;
@@ -28,7 +29,7 @@ use component::ComponentSpec;
 /// | Plans | `use_state_for_unknown`, `requires_replace`, `requires_replace_if`, `equal` |
 /// | Values | `validate`, `validate_each`, `validate_keys`, `one_of` |
 /// | Relations | `conflicts_with`, `also_requires`, `exactly_one_of`, `at_least_one_of` |
-/// | Nesting | `blocks`, `min`, `max`, `nested` |
+/// | Nesting | `blocks`, `min`, `max`, `nested`, `flatten` |
 /// | Names and documentation | `name`, `description`, `deprecated` |
 ///
 /// A struct accepts `description`, `deprecated`, `computed` and `timeouts`. An enum's variant accepts `name`.

@@ -7,7 +7,7 @@ use syn::spanned::Spanned;
 use syn::{Data, DeriveInput, Error, Expr, Fields, Ident, Result, Type};
 
 use crate::options::{FieldOptions, Nesting};
-use crate::{rules, string_enum};
+use crate::{flatten, rules, string_enum};
 
 pub(crate) struct Field<'f> {
     ident: &'f Ident,
@@ -25,13 +25,18 @@ pub(crate) fn expand(input: &DeriveInput) -> Result<TokenStream> {
     }
 
     let fields = parse_fields(input)?;
-    rules::check_relations(&fields)?;
+    let has_flattened = fields.iter().any(|field| field.options.flatten);
+    if !has_flattened {
+        rules::check_relations(&fields)?;
+    }
     let options = FieldOptions::parse(&input.attrs, true)?;
 
     let ident = &input.ident;
-    let assertions = fields.iter().map(expand_type_assertions);
+    let assertions = fields.iter().filter(|field| !field.options.flatten).map(expand_type_assertions);
     let conversions = expand_conversions(ident, &fields, options.timeouts);
     let definition = expand_definition(ident, &fields, &options);
+    let flatten_impl = flatten::expand_impl(ident, &fields, options.timeouts);
+    let flatten_assertions = has_flattened.then(|| flatten::expand_assertions(ident, &fields, options.timeouts));
 
     // The anonymous constant keeps these imports out of the user's module.
     Ok(quote! {
@@ -43,6 +48,8 @@ pub(crate) fn expand(input: &DeriveInput) -> Result<TokenStream> {
             #(#assertions)*
             #conversions
             #definition
+            #flatten_impl
+            #flatten_assertions
         };
     })
 }
@@ -134,15 +141,27 @@ fn nesting_override(field: &Field<'_>) -> TokenStream {
 
 /// Generates the conversion and validation code.
 fn expand_conversions(ident: &Ident, fields: &[Field<'_>], is_timeouts: bool) -> TokenStream {
-    let writes = fields.iter().map(|field| {
+    let (flattened, own): (Vec<_>, Vec<_>) = fields.iter().partition(|field| field.options.flatten);
+    let flattened_types: Vec<&Type> = flattened.iter().map(|field| field.ty).collect();
+
+    let writes = own.iter().map(|field| {
         let Field { name, ident: field_ident, .. } = field;
         let nesting = nesting_override(field);
         quote!((#name, support::write(&self.#field_ident, #nesting)))
     });
 
+    let mut object = quote!(Value::object::<&'static str>([#(#writes),*]));
+    for Field { ident: field_ident, .. } in flattened {
+        object = quote!(support::write_flattened(&#object, &self.#field_ident));
+    }
+
     // A field whose type cannot hold null reads a null attribute as its default.
     let reads = fields.iter().map(|field| {
         let Field { name, ident: field_ident, .. } = field;
+        if field.options.flatten {
+            return quote!(#field_ident: ModelValue::from_value(object)?);
+        }
+
         match &field.options.default {
             Some(default) => {
                 let default = expand_default(default);
@@ -153,12 +172,16 @@ fn expand_conversions(ident: &Ident, fields: &[Field<'_>], is_timeouts: bool) ->
     });
 
     let checks = fields.iter().map(rules::expand_checks);
-    let rules = fields.iter().map(|field| {
+    let rules = own.iter().map(|field| {
         let name = &field.name;
         let attribute = field.options.blocks.is_none().then(|| expand_attribute(field));
         let rules = rules::expand_rules(field, attribute);
         quote!((#name, #rules))
     });
+
+    let rules = quote! {
+        FieldRules::model(::std::vec![#(#rules),*], #is_timeouts) #(.with_flattened::<#flattened_types>())*
+    };
 
     let has_blocks = fields.iter().any(|field| field.options.blocks.is_some());
 
@@ -166,14 +189,14 @@ fn expand_conversions(ident: &Ident, fields: &[Field<'_>], is_timeouts: bool) ->
     quote! {
         impl ToValue for #ident {
             fn to_value(&self) -> Value {
-                Value::object::<&'static str>([#(#writes),*])
+                #object
             }
         }
 
         impl ModelValue for #ident {
             type Known = Self;
 
-            const HAS_BLOCKS: bool = #has_blocks;
+            const HAS_BLOCKS: bool = #has_blocks #(|| <#flattened_types as ModelValue>::HAS_BLOCKS)*;
             const MODELS: ::core::option::Option<u8> = ::core::option::Option::Some(0);
 
             fn shape() -> Shape {
@@ -187,7 +210,7 @@ fn expand_conversions(ident: &Ident, fields: &[Field<'_>], is_timeouts: bool) ->
 
             fn rules() -> FieldRules {
                 static RULES: ::std::sync::OnceLock<FieldRules> = ::std::sync::OnceLock::new();
-                ::core::clone::Clone::clone(RULES.get_or_init(|| FieldRules::model(::std::vec![#(#rules),*], #is_timeouts)))
+                ::core::clone::Clone::clone(RULES.get_or_init(|| #rules))
             }
 
             fn from_value(value: &Value) -> ::core::result::Result<Self, ModelError> {
@@ -209,12 +232,7 @@ fn expand_conversions(ident: &Ident, fields: &[Field<'_>], is_timeouts: bool) ->
 }
 
 fn expand_definition(ident: &Ident, fields: &[Field<'_>], options: &FieldOptions) -> TokenStream {
-    let attributes = fields.iter().filter(|field| field.options.blocks.is_none()).map(|field| {
-        let attribute = expand_attribute(field);
-        let variables = &field.options.variables;
-        quote!(support::with_environment(#attribute, &[#(#variables),*]))
-    });
-    let blocks = fields.iter().filter(|field| field.options.blocks.is_some()).map(expand_block);
+    let additions = fields.iter().map(expand_addition);
 
     let name = ident.to_string();
     let description = options.description.expand_setter();
@@ -228,15 +246,27 @@ fn expand_definition(ident: &Ident, fields: &[Field<'_>], options: &FieldOptions
                 let definition = ::denobridge_framework::schema::SchemaDefinition::default()
                     #description
                     #(#deprecated)*;
-                ::denobridge_framework::schema::BlockDefinition {
-                    attributes: ::std::vec![#(#attributes),*],
-                    blocks: ::std::vec![#(#blocks),*],
-                    computed: #computed,
-                    ..definition.root
-                }
+                ::denobridge_framework::schema::BlockDefinition { computed: #computed, ..definition.root }
+                    #(#additions)*
             }
         }
     }
+}
+
+/// Generates the builder call that adds a field to the definition of its model.
+fn expand_addition(field: &Field<'_>) -> TokenStream {
+    let Field { ty, options, .. } = field;
+    if options.flatten {
+        return quote!(.with_flattened::<#ty>());
+    }
+    if options.blocks.is_some() {
+        let block = expand_block(field);
+        return quote!(.with_block(#block));
+    }
+
+    let attribute = expand_attribute(field);
+    let variables = &options.variables;
+    quote!(.with_attribute(support::with_environment(#attribute, &[#(#variables),*])))
 }
 
 fn expand_attribute(field: &Field<'_>) -> TokenStream {

@@ -85,10 +85,13 @@ pub(crate) struct FieldOptions {
     pub one_of: Option<ExprArray>,
     pub blocks: Option<Nesting>,
     pub nested: Option<Nesting>,
+    pub flatten: bool,
     pub min: Option<LitInt>,
     pub max: Option<LitInt>,
     pub description: Description,
     pub deprecated: Option<String>,
+    /// The number of options that were written.
+    count: usize,
 }
 
 impl FieldOptions {
@@ -97,6 +100,7 @@ impl FieldOptions {
         let mut options = Self { description: parse_doc_comment(attributes), ..Self::default() };
         for attribute in attributes.iter().filter(|attribute| attribute.path().is_ident("tf")) {
             attribute.parse_nested_meta(|meta| {
+                options.count += 1;
                 if is_struct { options.parse_struct_option(&meta) } else { options.parse_field_option(&meta) }
             })?;
         }
@@ -137,6 +141,7 @@ impl FieldOptions {
             "one_of" => self.one_of = Some(meta.value()?.parse()?),
             "blocks" => self.blocks = Some(Nesting::parse(&parse_string(meta)?, &BLOCK_NESTING_MODES)?),
             "nested" => self.nested = Some(Nesting::parse(&parse_string(meta)?, &ATTRIBUTE_NESTING_MODES)?),
+            "flatten" => self.flatten = true,
             "min" => self.min = Some(meta.value()?.parse()?),
             "max" => self.max = Some(meta.value()?.parse()?),
             "name" => self.name = Some(parse_string(meta)?.value()),
@@ -150,6 +155,10 @@ impl FieldOptions {
     /// Rejects conflicting options at compile time instead of at provider startup.
     pub(crate) fn check_conflicts(&self, span: Span) -> Result<()> {
         let error = |message: &str| Err(Error::new(span, message));
+
+        if self.flatten && self.count > 1 {
+            return error("`flatten` cannot be used with other options; set them on the flattened model's fields");
+        }
 
         if self.replace && self.replace_if.is_some() {
             return error("use either `requires_replace` or `requires_replace_if`");
@@ -224,6 +233,7 @@ const FIELD_OPTIONS: &[&str] = &[
     "env",
     "equal",
     "exactly_one_of",
+    "flatten",
     "max",
     "min",
     "name",

@@ -4,7 +4,69 @@
 //! names. A method that declares a current type is rewritten to take the legacy type and convert it on entry.
 
 use proc_macro2::Span;
-use syn::{FnArg, Ident, ImplItem, ItemImpl, Type, parse_quote};
+use syn::{Error, FnArg, Ident, ImplItem, ItemImpl, Result, Signature, Type, parse_quote};
+
+/// The methods that the trait declares with a legacy type, and their current request types.
+const ADAPTED_METHODS: [(&str, &str); 4] = [
+    ("create", "CreateRequest"),
+    ("update", "UpdateRequest"),
+    ("import", "ImportRequest"),
+    ("import_by_identity", "ImportByIdentityRequest"),
+];
+
+/// Reports the invalid signatures for which the compiler would recommend a legacy type.
+pub(crate) fn check_signatures(item: &ItemImpl) -> Result<()> {
+    // A macro call in the `impl` may define any method.
+    let has_macro = item.items.iter().any(|item| matches!(item, ImplItem::Macro(_)));
+
+    for (method, request) in ADAPTED_METHODS {
+        let signature = item.items.iter().find_map(|item| match item {
+            ImplItem::Fn(function) if function.sig.ident == method => Some(&function.sig),
+            _ => None,
+        });
+
+        match signature {
+            Some(signature) if is_invalid(signature, request) => {
+                let message = format!("invalid parameters; expected `{}`", documented_signature(method, request));
+                return Err(Error::new(signature.ident.span(), message));
+            }
+            None if method == "create" && !has_macro => {
+                let message = format!("missing method; implement `{}`", documented_signature(method, request));
+                return Err(Error::new_spanned(&item.self_ty, message));
+            }
+            _ => {}
+        }
+    }
+
+    Ok(())
+}
+
+/// Whether the parameters cannot match the trait. An unfamiliar type passes if it may be an alias of a legacy type.
+fn is_invalid(signature: &Signature, request: &str) -> bool {
+    let parameters: Vec<&FnArg> = signature.inputs.iter().collect();
+    let [_, _, FnArg::Typed(parameter)] = parameters[..] else { return true };
+
+    let Type::Path(declared) = &*parameter.ty else { return matches!(*parameter.ty, Type::Reference(_)) };
+    let Some(declared) = declared.path.segments.last() else { return false };
+    if declared.ident == request {
+        return false;
+    }
+
+    let mut requests = ADAPTED_METHODS.iter().map(|(_, request)| request).chain(&["ReadRequest", "DeleteRequest"]);
+    let is_other_request = requests.any(|other| declared.ident == other);
+
+    // Every request has a lifetime, which an `async fn` cannot omit.
+    let lacks_lifetime = signature.asyncness.is_some() && declared.arguments.is_empty();
+    is_other_request || lacks_lifetime
+}
+
+fn documented_signature(method: &str, request: &str) -> String {
+    let output = match method {
+        "create" | "update" => "Outcome<Self::Model>",
+        _ => "Result<Self::Model, Failure>",
+    };
+    format!("async fn {method}(&self, context: &Context, request: {request}<'_, Self>) -> {output}")
+}
 
 pub(crate) fn adapt_request_types(item: &mut ItemImpl) {
     for item in &mut item.items {

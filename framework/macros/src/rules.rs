@@ -22,6 +22,10 @@ pub(crate) fn check_relations(fields: &[Field<'_>]) -> Result<()> {
 /// Generates the statements that validate one field of the model.
 pub(crate) fn expand_checks(field: &Field<'_>) -> TokenStream {
     let Field { name, ty, options, .. } = field;
+    if options.flatten {
+        return quote!(<#ty as ModelValue>::check(value, checks););
+    }
+
     // Validators receive the known value, without an `Option` or `Tf` wrapper.
     let known = quote!(<#ty as ModelValue>::Known);
     let element = quote!(<#known as support::Collection>::Element);

@@ -48,6 +48,17 @@ macro_rules! component_methods {
             self.component.config(written)
         }
 
+        /// Converts a JSON object to a configuration that matches the schema.
+        ///
+        /// # Errors
+        /// Returns a diagnostic for each invalid attribute or block.
+        pub fn config_json(
+            &self,
+            written: &serde_json::Value,
+        ) -> Result<denobridge_core::cty::Value, denobridge_core::Diagnostics> {
+            self.config(&$crate::host::json::decode(self.subject(), written)?)
+        }
+
         /// Marks the sensitive parts of a value so that it can be displayed safely.
         #[must_use]
         pub fn marked(&self, value: &denobridge_core::cty::Value) -> denobridge_core::cty::Value {

@@ -60,6 +60,7 @@ mod exchange;
 mod function;
 mod generate_config;
 mod import;
+mod json;
 mod list_resource;
 mod move_state;
 mod observer;

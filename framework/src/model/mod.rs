@@ -50,6 +50,7 @@ mod checks;
 mod collections;
 mod error;
 mod field_checks;
+mod flatten;
 mod primitives;
 mod rules;
 mod secret;
@@ -89,7 +90,7 @@ pub trait ToValue {
 #[diagnostic::on_unimplemented(
     message = "`{Self}` has no Terraform type, so it cannot be a field of a model",
     note = "supported types are String, bool, Number, i8 to i64, u8 to u64, f64, Vec, sets, maps with String keys, \
-         tuples, Option, Tf, Secret, cty::Value and types with #[derive(Model)]"
+         tuples, Option, Tf, Secret, Value and types with #[derive(Model)]"
 )]
 pub trait ModelValue: ToValue + Sized {
     /// The type of a known, non-null value. Validators receive this type.

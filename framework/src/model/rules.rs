@@ -162,6 +162,13 @@ impl FieldRules {
         rules
     }
 
+    /// Adds the rules for the fields of a flattened model.
+    #[must_use]
+    pub fn with_flattened<M: ModelValue>(mut self) -> Self {
+        self.fields.extend(M::rules().fields);
+        self
+    }
+
     /// Sets the semantic equality of known, non-null values.
     #[must_use]
     pub fn with_equality(self, equality: fn(&Value, &Value) -> bool) -> Self {

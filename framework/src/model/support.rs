@@ -7,6 +7,7 @@ use super::{FieldKind, ModelError, ModelProblem, ModelValue, Shape, ToValue};
 use crate::schema::{AttributeDefinition, BlockDefinition, NestedBlockDefinition};
 
 pub use super::field_checks::{Collection, Relation, check_elements, check_field, check_keys, check_one_of};
+pub use super::flatten::{FieldNames, Flatten, write_flattened};
 pub use denobridge_core;
 
 /// Overrides the nesting mode of a field.
@@ -96,6 +97,33 @@ pub fn block<F: ModelValue>(name: &'static str, nesting: Nesting) -> NestedBlock
         mark_sensitive(&mut content);
     }
     NestedBlockDefinition::new(name, nesting, content)
+}
+
+/// Builder methods for the code that `#[derive(Model)]` generates.
+#[doc(hidden)]
+impl BlockDefinition {
+    /// Appends an attribute.
+    #[must_use]
+    pub fn with_attribute(mut self, attribute: AttributeDefinition) -> Self {
+        self.attributes.push(attribute);
+        self
+    }
+
+    /// Appends a nested block.
+    #[must_use]
+    pub fn with_block(mut self, block: NestedBlockDefinition) -> Self {
+        self.blocks.push(block);
+        self
+    }
+
+    /// Appends the attributes and blocks of another model.
+    #[must_use]
+    pub fn with_flattened<M: Flatten>(mut self) -> Self {
+        let flattened = M::definition();
+        self.attributes.extend(flattened.attributes);
+        self.blocks.extend(flattened.blocks);
+        self
+    }
 }
 
 /// Recursively marks every attribute in `block` as sensitive, since a block has no sensitive flag of its own.

@@ -3,6 +3,8 @@
 
 mod editions;
 mod failures;
+mod flatten;
+mod json_configs;
 mod plans;
 mod settings;
 mod stored_state;

@@ -1,0 +1,22 @@
+use denobridge_framework::prelude::*;
+
+#[derive(Model)]
+struct Common {
+    name: Option<String>,
+}
+
+#[derive(Model)]
+struct Server {
+    #[tf(flatten)]
+    common: Common,
+    name: Option<String>,
+}
+
+struct Servers;
+
+#[resource]
+impl Resource for Servers {
+    type Model = Server;
+}
+
+fn main() {}

@@ -12,6 +12,7 @@ use denobridge_sdk_gen::{Edition, PackageOptions, Refinements, SdkNames, generat
 
 use crate::conventions::Conventions;
 use crate::invocation::Invocation;
+use crate::options::LifecycleOptions;
 use crate::package::{FormerType, PackageError, PackageSource, Parameter, ServedPackage};
 use crate::server::{Options, ServeError, serve_packages};
 
@@ -214,6 +215,15 @@ impl PackageSource for StaticPackage {
                 let hint = "install the plugin version that the package specifies";
                 Err(PackageError::InvalidParameter(Hinted::new(message).or_hint(hint).to_string()))
             }
+        }
+    }
+
+    /// Returns the options of a Rust provider. The sources of script packages have their own.
+    fn lifecycle_options(&self, _parameter: &Parameter) -> LifecycleOptions {
+        LifecycleOptions {
+            rereads_failed_updates: true,
+            ids_from_identity: self.refinements.edition >= Edition::V3,
+            ..LifecycleOptions::default()
         }
     }
 }

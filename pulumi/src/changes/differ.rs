@@ -197,9 +197,10 @@ impl<'w> Differ<'w> {
         self.context.in_set = true;
         let indexes: BTreeSet<_> = removed.keys().chain(added.keys()).copied().collect();
         for index in indexes {
-            let before = removed.get(&index).copied();
+            let before = removed.get(&index).map(|element| element.value);
+            let old_input = removed.get(&index).and_then(|element| element.input);
             let after = added.get(&index).copied();
-            let child = ValueVersions { before, after, old_input: None, ..sides.at_index(index) };
+            let child = ValueVersions { before, after, old_input, ..sides.at_index(index) };
             self.with_step(PropertyStep::Index(index), |differ| differ.diff_value(child, element));
         }
     }

@@ -13,7 +13,15 @@ use crate::property_value::PropertyValue;
 use crate::translate::outputs::element_shape;
 
 /// Elements by the index at which a preview displays them.
-type IndexedElements<'v> = BTreeMap<usize, &'v PropertyValue>;
+type IndexedElements<T> = BTreeMap<usize, T>;
+
+/// A prior element that a set loses.
+#[derive(Clone, Copy)]
+pub(super) struct RemovedElement<'v> {
+    pub(super) value: &'v PropertyValue,
+    /// The old input that produced the element.
+    pub(super) input: Option<&'v PropertyValue>,
+}
 
 pub(super) fn array_items(value: Option<&PropertyValue>) -> &[PropertyValue] {
     match value.map(PropertyValue::plain) {
@@ -129,7 +137,7 @@ pub(super) fn list_edits(
 pub(super) fn set_edits<'v>(
     sides: ValueVersions<'v>,
     element: &Shape,
-) -> Option<(IndexedElements<'v>, IndexedElements<'v>)> {
+) -> Option<(IndexedElements<RemovedElement<'v>>, IndexedElements<&'v PropertyValue>)> {
     let before = array_items(sides.before);
     let after = array_items(sides.after);
     let stored = array_items(sides.stored);
@@ -138,13 +146,23 @@ pub(super) fn set_edits<'v>(
     // Pair each planned element with its input and its prior element, and each prior element with its stored output.
     let sources = Pairing::with_similar_inputs(after, inputs, element);
     let planned_inputs: Vec<_> = sources.partners.iter().map(|source| source.map(|index| &inputs[index])).collect();
-    let survivors = Pairing::with_prior(after, &planned_inputs, before, element);
+    let mut survivors = Pairing::with_prior(after, &planned_inputs, before, element);
     let outputs = Pairing::with_inputs(before, stored, element);
+
+    // Pairing tolerates unset and recomputed fields, which are changes after all if the program edited them.
+    let prior_inputs = element_inputs(before, array_items(sides.old_input), element);
+    for (new, partner) in survivors.partners.iter_mut().enumerate() {
+        let has_edit = |old: &mut usize| {
+            let Some(inputs) = prior_inputs[*old].zip(planned_inputs[new]) else { return false };
+            has_edited_field((&before[*old], &after[new]), inputs, element)
+        };
+        survivors.unpaired.extend(partner.take_if(has_edit));
+    }
 
     // A preview shows a removed element at its index in the outputs, and an added one at its index in the inputs.
     let mut removed = IndexedElements::new();
     for &old in &survivors.unpaired {
-        removed.insert(outputs.partners[old]?, &before[old]);
+        removed.insert(outputs.partners[old]?, RemovedElement { value: &before[old], input: prior_inputs[old] });
     }
 
     let mut added = IndexedElements::new();
@@ -163,6 +181,45 @@ pub(super) fn set_edits<'v>(
     }
 
     Some((removed, added))
+}
+
+/// Returns the input that produced each element of a set.
+fn element_inputs<'v>(
+    elements: &[PropertyValue],
+    inputs: &'v [PropertyValue],
+    shape: &Shape,
+) -> Vec<Option<&'v PropertyValue>> {
+    if inputs.is_empty() {
+        return vec![None; elements.len()];
+    }
+
+    let pairing = Pairing::with_similar_inputs(elements, inputs, shape);
+    pairing.partners.into_iter().map(|source| source.map(|index| &inputs[index])).collect()
+}
+
+/// Returns `true` if a field differs both between two versions of an element and between their inputs.
+fn has_edited_field(
+    values: (&PropertyValue, &PropertyValue),
+    inputs: (&PropertyValue, &PropertyValue),
+    shape: &Shape,
+) -> bool {
+    let Some(names) = object_names(shape) else { return false };
+
+    names.fields().any(|field| {
+        [values, inputs].into_iter().all(|versions| {
+            let [old, new] = <[_; 2]>::from(versions)
+                .map(|object| object_entry(Some(object), &field.pulumi).filter(|value| !value.is_null()));
+
+            // The order of a nested set is not an edit.
+            match (old, new) {
+                (Some(old), Some(new)) => {
+                    !state_matches_input(Some(old), Some(new), &field.shape)
+                        || !state_matches_input(Some(new), Some(old), &field.shape)
+                }
+                _ => old != new,
+            }
+        })
+    })
 }
 
 pub(super) fn is_blank_block(value: &PropertyValue, shape: &Shape) -> bool {

@@ -21,7 +21,7 @@ impl EngineRequest {
         plan: ResourcePlan,
         inputs: &PropertyMap,
     ) -> Result<AppliedResource, RequestError> {
-        let is_bridged_update = self.is_bridged() && plan.action != Action::Create;
+        let needs_recovery = self.recovers_from_failure(plan.action);
 
         let request = ApplyResourceChangeRequest {
             planned_identity: plan.identity.clone().map(Into::into),
@@ -30,7 +30,7 @@ impl EngineRequest {
         let response = match self.call_provider(|provider, call| provider.apply_resource_change(call, request)).await {
             Ok(response) => response,
             // A provider that crashed may have made part of the change.
-            Err(failure) if is_bridged_update => {
+            Err(failure) if needs_recovery => {
                 let Some((state, status)) = self.state_after_failed_update(&plan, None).await else {
                     return Err(failure);
                 };
@@ -48,7 +48,7 @@ impl EngineRequest {
         // Choose the state to store and its status. With `None`, the engine keeps the state that it already has.
         let outcome = match returned {
             Some(state) if reasons.is_empty() => Some((state, ResourceStatus::Ready)),
-            returned if is_bridged_update && (provider_failed || returned.is_none()) => {
+            returned if needs_recovery && (provider_failed || returned.is_none()) => {
                 self.state_after_failed_update(&plan, returned).await
             }
             None => None,

@@ -216,7 +216,7 @@ impl EngineRequest {
         });
 
         Ok(AppliedResource {
-            id: self.resource_id(&state.value),
+            id: self.id_from_identity(state).unwrap_or_else(|| self.resource_id(&state.value)),
             output_errors: omitted.collect(),
             outputs: encoded.outputs,
         })

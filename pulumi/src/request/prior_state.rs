@@ -19,6 +19,9 @@ use crate::property_value::PropertyMap;
 use crate::state::{self, StateError};
 use crate::translate::{TranslateError, align, inputs, outputs};
 
+/// The key that the framework adds to the private data of a partly created object.
+const UNFINISHED_KEY: &str = ".unfinished";
+
 /// A resource state with its private data and identity.
 #[derive(Clone, Debug)]
 pub(crate) struct PriorState {
@@ -37,8 +40,16 @@ impl PriorState {
 
     /// Returns `true` if an update can finish the object after its creation failed.
     pub(crate) fn is_repairable(&self) -> bool {
-        let Ok(entries) = serde_json::from_slice::<serde_json::Value>(&self.private) else { return true };
-        entries.get(NO_UPDATE_KEY).is_none()
+        !self.has_private_key(NO_UPDATE_KEY)
+    }
+
+    /// Returns `true` if a Rust provider created the object only in part.
+    pub(crate) fn is_unfinished(&self) -> bool {
+        self.has_private_key(UNFINISHED_KEY)
+    }
+
+    fn has_private_key(&self, key: &str) -> bool {
+        serde_json::from_slice::<serde_json::Value>(&self.private).is_ok_and(|entries| entries.get(key).is_some())
     }
 
     /// Returns `true` if both have the same attributes and private data, ignoring secret marks.

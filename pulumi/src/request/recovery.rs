@@ -1,4 +1,4 @@
-//! Finds the real state of a bridged resource after a failed operation.
+//! Finds the real state of a bridged or Rust resource after a failed operation.
 //!
 //! A provider built on SDKv2 returns the planned values along with an error, and relies on Terraform to refresh before
 //! the next plan. Pulumi does not refresh, so denobridge does. The refresh starts from the values before the update: a
@@ -79,8 +79,7 @@ impl EngineRequest {
         Ok(current.map_or(CurrentState::Gone, CurrentState::Refreshed))
     }
 
-    /// Reads the object if `refresh_before_update` is set, or if this deployment changes the provider's settings. The
-    /// preview makes the same read.
+    /// Reads the object if `refresh_before_update` is set. The preview makes the same read.
     async fn refresh_if_due(&self, stored: &PriorState) -> Result<CurrentState, RequestError> {
         // Read here unless the engine has refreshed the resource. Its refresh skips resources that were stored without
         // the option, and can fail because it uses the stored provider settings.
@@ -89,10 +88,7 @@ impl EngineRequest {
             return Ok(self.read_state(stored).await?.map_or(CurrentState::Gone, CurrentState::Verified));
         }
 
-        if self.is_state_only() || !self.deployment.provider_progress().has_changed_settings() {
-            return Ok(CurrentState::Stored(stored.clone()));
-        }
-        self.read_or_warn(stored).await
+        Ok(CurrentState::Stored(stored.clone()))
     }
 
     /// Reads the object, or falls back to the `stored` state.
@@ -122,6 +118,25 @@ impl EngineRequest {
         })
     }
 
+    /// Returns `true` if the object must be read again when `action` fails.
+    pub(super) fn recovers_from_failure(&self, action: Action) -> bool {
+        if self.is_bridged() {
+            return action != Action::Create;
+        }
+
+        // A native provider only applies an empty plan to finish a creation, which must stay unfinished if that fails.
+        self.package.options.rereads_failed_updates && action == Action::Update
+    }
+
+    /// Returns `true` if an update must call the provider even without changes, in case the creation is unfinished.
+    pub(crate) fn may_finish_creation(&self, stored: &PriorState, status: &ResourceStatus) -> bool {
+        if self.package.options.rereads_failed_updates && matches!(status, ResourceStatus::Unconfirmed(_)) {
+            return stored.is_unfinished();
+        }
+
+        !self.is_bridged() && stored.is_repairable()
+    }
+
     /// Returns the state and status to store after a failed update, or `None` if the stored state is still accurate.
     pub(crate) async fn state_after_failed_update(
         &self,
@@ -131,14 +146,18 @@ impl EngineRequest {
         let prior = &plan.prior;
         let returned = returned.unwrap_or_else(|| prior.clone());
         let returned_prior_state = returned.is_same_state(prior);
-        let confirmed = self.without_planned_values(plan, returned);
+
+        // The partial state of a Rust provider only has the changes that took effect.
+        let confirmed = if self.is_bridged() { self.without_planned_values(plan, returned) } else { returned };
 
         // If the provider returned a new ID, `attempted` includes the old ID, in case the server undid the rename.
         let attempted = self.attempted_changes(&confirmed.value, &plan.planned);
         let Ok(Some(current)) = self.find_object(&confirmed, &attempted).await else {
             return Some((confirmed, ResourceStatus::Unconfirmed(attempted)));
         };
-        if returned_prior_state && same_value(&current.value, &prior.value) {
+
+        // A Rust provider also returns the prior state after a timeout, while the server may still be working.
+        if self.is_bridged() && returned_prior_state && same_value(&current.value, &prior.value) {
             return None;
         }
 

@@ -1,4 +1,4 @@
-//! The mark that a failed operation leaves on a bridged resource.
+//! The mark that a failed operation leaves on a resource.
 //!
 //! Pulumi does not pass a resource's recorded errors back to its provider, so the mark is a field of [`META`]. The Go
 //! bridge ignores the field.

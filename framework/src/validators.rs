@@ -22,6 +22,7 @@ use std::ops::{Bound, RangeBounds};
 use crate::model::ToValue;
 
 /// A value whose length [`length`] can check.
+#[diagnostic::on_unimplemented(message = "`length` requires a String, list, set or map, but found `{Self}`")]
 pub trait Length {
     /// The singular name of the unit in error messages, such as `character`.
     const UNIT: &'static str = "element";

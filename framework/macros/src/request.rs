@@ -4,7 +4,8 @@
 //! names. A method that declares a current type is rewritten to take the legacy type and convert it on entry.
 
 use proc_macro2::Span;
-use syn::{Error, FnArg, Ident, ImplItem, ItemImpl, Result, Signature, Type, parse_quote};
+use quote::ToTokens;
+use syn::{Error, FnArg, Ident, ImplItem, ItemImpl, PathArguments, Result, Signature, Type, parse_quote};
 
 /// The methods that the trait declares with a legacy type, and their current request types.
 const ADAPTED_METHODS: [(&str, &str); 4] = [
@@ -12,6 +13,20 @@ const ADAPTED_METHODS: [(&str, &str); 4] = [
     ("update", "UpdateRequest"),
     ("import", "ImportRequest"),
     ("import_by_identity", "ImportByIdentityRequest"),
+];
+
+/// The request types of all other methods.
+const OTHER_REQUESTS: [&str; 10] = [
+    "CloseRequest",
+    "ConfigRequest",
+    "ConfigureRequest",
+    "DeleteRequest",
+    "InvokeRequest",
+    "ListRequest",
+    "ModifyPlanRequest",
+    "OpenRequest",
+    "ReadRequest",
+    "RenewRequest",
 ];
 
 /// Reports the invalid signatures for which the compiler would recommend a legacy type.
@@ -26,7 +41,7 @@ pub(crate) fn check_signatures(item: &ItemImpl) -> Result<()> {
         });
 
         match signature {
-            Some(signature) if is_invalid(signature, request) => {
+            Some(signature) if is_invalid(item, signature, request) => {
                 let message = format!("invalid parameters; expected `{}`", documented_signature(method, request));
                 return Err(Error::new(signature.ident.span(), message));
             }
@@ -42,22 +57,56 @@ pub(crate) fn check_signatures(item: &ItemImpl) -> Result<()> {
 }
 
 /// Whether the parameters cannot match the trait. An unfamiliar type passes if it may be an alias of a legacy type.
-fn is_invalid(signature: &Signature, request: &str) -> bool {
+fn is_invalid(item: &ItemImpl, signature: &Signature, request: &str) -> bool {
     let parameters: Vec<&FnArg> = signature.inputs.iter().collect();
-    let [_, _, FnArg::Typed(parameter)] = parameters[..] else { return true };
+    let [FnArg::Receiver(receiver), FnArg::Typed(context), FnArg::Typed(parameter)] = parameters[..] else {
+        return true;
+    };
+    if is_owned_or_mutable(&receiver.ty, "Self") || is_owned_or_mutable(&context.ty, "Context") {
+        return true;
+    }
 
     let Type::Path(declared) = &*parameter.ty else { return matches!(*parameter.ty, Type::Reference(_)) };
     let Some(declared) = declared.path.segments.last() else { return false };
     if declared.ident == request {
-        return false;
+        return names_model(item, &declared.arguments);
     }
 
-    let mut requests = ADAPTED_METHODS.iter().map(|(_, request)| request).chain(&["ReadRequest", "DeleteRequest"]);
+    let mut requests = ADAPTED_METHODS.iter().map(|(_, request)| request).chain(&OTHER_REQUESTS);
     let is_other_request = requests.any(|other| declared.ident == other);
 
     // Every request has a lifetime, which an `async fn` cannot omit.
     let lacks_lifetime = signature.asyncness.is_some() && declared.arguments.is_empty();
     is_other_request || lacks_lifetime
+}
+
+/// Whether `ty` is `name` or a mutable reference, where the trait takes a shared reference.
+fn is_owned_or_mutable(ty: &Type, name: &str) -> bool {
+    match ty {
+        Type::Reference(reference) => reference.mutability.is_some(),
+        Type::Path(declared) => declared.path.is_ident(name),
+        _ => false,
+    }
+}
+
+/// Whether a request's type argument is the resource's model instead of the resource.
+fn names_model(item: &ItemImpl, arguments: &PathArguments) -> bool {
+    let PathArguments::AngleBracketed(arguments) = arguments else { return false };
+    let argument = source_text(&arguments.args.last());
+
+    let model = item.items.iter().find_map(|item| match item {
+        ImplItem::Type(alias) if alias.ident == "Model" => Some(source_text(&alias.ty)),
+        _ => None,
+    });
+    let Some(model) = model else { return false };
+
+    // A resource can be its own model.
+    let is_own_model = model == "Self" || model == source_text(&item.self_ty);
+    !is_own_model && (argument == model || argument == "Self::Model")
+}
+
+fn source_text(syntax: &impl ToTokens) -> String {
+    syntax.to_token_stream().to_string().replace(' ', "")
 }
 
 fn documented_signature(method: &str, request: &str) -> String {

@@ -153,6 +153,7 @@ pub trait StringEnum: Sized {
 }
 
 /// A struct that represents a component or a nested object. Implement it with `#[derive(Model)]`.
+#[diagnostic::on_unimplemented(message = "`{Self}` is not a model", note = "use a struct with #[derive(Model)]")]
 pub trait Model: ModelValue + Send + Sync + 'static {
     /// The Rust type name, for diagnostics.
     const NAME: &'static str;

@@ -35,7 +35,8 @@ pub fn markdown(text: &str) -> Description {
 /// The return type of a provider function.
 #[diagnostic::on_unimplemented(
     message = "provider functions cannot return `{Self}`",
-    note = "return a type that implements `ModelValue`, or a `Result` of that type and `FunctionFailure`"
+    note = "return a type that a model's field can have, such as String, i64, Vec or a struct with #[derive(Model)], \
+         or a `Result` of that type and `FunctionFailure`"
 )]
 pub trait FunctionOutput {
     /// The success type.

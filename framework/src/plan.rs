@@ -77,10 +77,17 @@ impl PlanRules {
     }
 
     pub(crate) fn with_fields(block: &Block, modifiers: Vec<PlanModifier>, fields: FieldRules) -> Self {
+        let mut fields = fields.with_schema(block);
+        for modifier in &modifiers {
+            if let PlanModifier::RequiresReplace(path) = modifier {
+                fields.add_replace_modifier(path.steps());
+            }
+        }
+
         Self {
             block: Arc::new(block.clone()),
             modifiers: modifiers.into(),
-            fields: Arc::new(fields.with_schema(block)),
+            fields: Arc::new(fields),
             computed_in_sets: ComputedInSets::default(),
         }
     }

@@ -8,7 +8,8 @@ use crate::model::{FieldKind, FieldRules};
 
 /// Makes missing blocks empty, and gives the missing fields of a model their defaults, at any depth.
 pub(crate) fn add_missing_fields(block: &Block, rules: &FieldRules, mut state: Json) -> Json {
-    let scope = Scope { rules, sets_defaults: rules.kind == FieldKind::Model, replaces: rules.is_immutable };
+    let sets_defaults = rules.kind == FieldKind::Model;
+    let scope = Scope { rules, sets_defaults, replaces: rules.is_immutable, is_in_set: false };
     scope.complete_object(&block.attributes, &block.blocks, &mut state);
     state
 }
@@ -21,12 +22,19 @@ struct Scope<'r> {
     sets_defaults: bool,
     /// Whether a change of this part can replace the object.
     replaces: bool,
+    is_in_set: bool,
 }
 
 impl Scope<'_> {
     fn field(self, name: &str) -> Option<Self> {
         let rules = self.rules.fields.get(name)?;
-        Some(Self { rules, replaces: self.replaces || rules.replacement.is_some(), ..self })
+
+        // Set elements are paired by their unchanged fields. A change anywhere in a field can therefore look like a
+        // move of the `requires_replace` values inside that field.
+        let hides_pairing = self.is_in_set && rules.contains.replacement;
+        let replaces = self.replaces || rules.replacement.is_some() || rules.has_replace_modifier || hides_pairing;
+
+        Some(Self { rules, replaces, ..self })
     }
 
     fn complete_object(self, attributes: &[Attribute], blocks: &[NestedBlock], object: &mut Json) {
@@ -66,7 +74,11 @@ impl Scope<'_> {
             _ => return,
         };
 
-        let scope = Self { rules: self.rules.element_rules(), ..self };
+        let rules = self.rules.element_rules();
+        let replaces = self.replaces || rules.has_replace_modifier;
+        let is_in_set = self.is_in_set || nesting == Nesting::Set;
+
+        let scope = Self { rules, replaces, is_in_set, ..self };
         for element in elements {
             scope.complete_object(attributes, blocks, element);
         }

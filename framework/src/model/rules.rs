@@ -51,6 +51,8 @@ pub struct FieldRules {
     pub(crate) element: Option<Box<Self>>,
     pub(crate) kind: FieldKind,
     pub(crate) replacement: Option<ReplacePolicy>,
+    /// A `PlanModifier::RequiresReplace` names this value.
+    pub(crate) has_replace_modifier: bool,
     pub(crate) equality: Option<ValuePredicate>,
     pub(crate) environment: Option<EnvFallback>,
     pub(crate) default: Option<Value>,
@@ -199,6 +201,22 @@ impl FieldRules {
             _ => None,
         };
         field.unwrap_or_else(|| self.element_rules())
+    }
+
+    /// Records that a plan modifier replaces the object if the value at `steps` changes.
+    pub(crate) fn add_replace_modifier(&mut self, steps: &[PathStep]) {
+        let Some((step, rest)) = steps.split_first() else {
+            self.has_replace_modifier = true;
+            return;
+        };
+
+        let child = match step {
+            PathStep::Attribute(name) => self.fields.get_mut(name),
+            _ => self.element.as_deref_mut(),
+        };
+        if let Some(child) = child {
+            child.add_replace_modifier(rest);
+        }
     }
 
     pub(crate) fn element_rules(&self) -> &Self {

@@ -45,3 +45,42 @@ async fn rejects_invalid_json() {
     let too_deep = (0..=denobridge_core::limits::MAX_DEPTH).fold(json!(1), |inner, _| Json::Array(vec![inner]));
     resource.converge_json(&too_deep, None).await.expect_error("Invalid JSON configuration");
 }
+
+#[derive(Model)]
+struct Module {
+    team: Option<String>,
+}
+
+/// Accepts only the modules of one team.
+struct TeamDisks;
+
+#[resource]
+impl Resource for TeamDisks {
+    type Model = Disk;
+
+    async fn create(&self, context: &Context, request: CreateRequest<'_, Self>) -> Outcome<Disk> {
+        let team = context.meta::<Module>()?.and_then(|module| module.team);
+        if team.as_deref() == Some("core") { Ok(request.plan) } else { Err("unknown team".into()) }
+    }
+
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Disk>, Failure> {
+        Ok(Some(request.state))
+    }
+
+    async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
+        Ok(())
+    }
+}
+
+#[tokio::test]
+async fn sends_provider_meta_from_json() {
+    let host = start_host(provider(TeamDisks).meta::<Module>()).await;
+    let in_module = host.with_provider_meta_json(&json!({"team": "core"})).unwrap();
+
+    let written = json!({});
+    in_module.resource("test_thing", "one").unwrap().converge_json(&written, None).await.expect_some();
+    host.resource("test_thing", "two").unwrap().converge_json(&written, None).await.expect_error("unknown team");
+
+    let misspelled = host.with_provider_meta_json(&json!({"tame": "core"})).err().unwrap();
+    assert!(misspelled.iter().any(|diagnostic| diagnostic.to_string().contains("tame")));
+}

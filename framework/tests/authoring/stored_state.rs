@@ -1,6 +1,7 @@
 use std::collections::HashMap;
 
 use denobridge_core::planning::Action::{self, NoOp, Update};
+use denobridge_framework::PlanModifier;
 use denobridge_framework::host::StoredState;
 use denobridge_framework::prelude::*;
 use serde_json::{Value as Json, json};
@@ -109,4 +110,77 @@ async fn drift_from_a_default_is_still_corrected() {
     for drifted in [json!({"logging": null}), json!({"logging": "off"})] {
         assert_eq!(plan_stored(EchoResource::<Firewall>(|model| model), 0, &drifted, &json!({})).await, Update);
     }
+}
+
+#[derive(Model)]
+struct Machine {
+    #[tf(default = "eu")]
+    region: Option<String>,
+    #[tf(blocks = "set")]
+    disk: Vec<Disk>,
+}
+
+#[derive(Model)]
+struct Disk {
+    #[tf(requires_replace)]
+    path: Option<String>,
+    #[tf(default = true)]
+    write: Option<bool>,
+    source: Option<Source>,
+}
+
+#[derive(Model)]
+struct Source {
+    #[tf(requires_replace)]
+    image: Option<String>,
+    #[tf(default = true)]
+    verify: Option<bool>,
+}
+
+/// Replaces through a plan modifier instead of a field option.
+struct Machines;
+
+#[resource]
+impl Resource for Machines {
+    type Model = Machine;
+    const VERSION: i64 = 1;
+
+    fn plan_modifiers(&self) -> Vec<PlanModifier> {
+        vec![PlanModifier::RequiresReplace(Path::root().attribute("region"))]
+    }
+
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Machine> {
+        Ok(request.plan)
+    }
+
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Machine>, Failure> {
+        Ok(Some(request.state))
+    }
+
+    async fn update(&self, context: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Machine> {
+        self.create(context, request.into()).await
+    }
+
+    async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
+        Ok(())
+    }
+}
+
+#[tokio::test]
+async fn null_field_with_replace_modifier_replaces_nothing() {
+    for version in 0..=1 {
+        assert_eq!(plan_stored(Machines, version, &json!({"region": null}), &json!({})).await, NoOp, "{version}");
+    }
+}
+
+#[tokio::test]
+async fn null_fields_in_sets_replace_nothing() {
+    let old = json!({"disk": [{"path": "a", "write": null}, {"path": "b", "write": null}]});
+    let written = json!({"disk": [{"path": "a"}, {"path": "b"}]});
+    assert_eq!(plan_stored(Machines, 1, &old, &written).await, Update);
+
+    // These elements differ only in the field that gains a default.
+    let disk = |image: &str| json!({"source": {"image": image, "verify": null}});
+    let old = json!({"disk": [disk("a"), disk("b")]});
+    assert_eq!(plan_stored(Machines, 1, &old, &old).await, NoOp);
 }

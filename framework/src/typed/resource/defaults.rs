@@ -8,6 +8,7 @@ use denobridge_core::schema::Schema;
 
 use super::Resource;
 use crate::model::{FieldRules, Model, ModelError, ModelValue};
+use crate::plan::PlanRules;
 use crate::server::resource::conform_json;
 use crate::stored_state::add_missing_fields;
 use crate::typed::failure::Failure;
@@ -66,11 +67,12 @@ fn state_from_attributes<M: Model>(
 
 /// Converts a stored state to the current schema.
 pub(super) fn upgrade_state<R: Resource>(
-    schema: &Schema,
+    resource: &R,
     type_name: &str,
     version: i64,
     state: serde_json::Value,
 ) -> Result<R::Model, Failure> {
+    let schema = resource.schema();
     let incompatible = |reason: String, path: Path| {
         let detail = format!(
             "The state of {type_name} has schema version {version} and is incompatible with version {}: {reason}.",
@@ -79,8 +81,9 @@ pub(super) fn upgrade_state<R: Resource>(
         Failure::new("Unable to upgrade resource state", detail).at(path)
     };
 
-    let rules = FieldRules { is_immutable: !R::UPDATES, ..R::Model::rules() }.with_schema(&schema.block);
-    let state = add_missing_fields(&schema.block, &rules, state);
+    let fields = FieldRules { is_immutable: !R::UPDATES, ..R::Model::rules() };
+    let rules = PlanRules::with_fields(&schema.block, resource.plan_modifiers(), fields);
+    let state = add_missing_fields(&schema.block, &rules.fields, state);
 
     let state = decode_stored(state, &schema.implied_type()).map_err(|(reason, path)| incompatible(reason, path))?;
     R::Model::from_value(&state).map_err(|error| incompatible(error.to_string(), error.path()))

@@ -256,7 +256,7 @@ pub trait Resource: Sized + Send + Sync + 'static {
         version: i64,
         state: serde_json::Value,
     ) -> impl Future<Output = Result<Self::Model, Failure>> + Send {
-        let upgraded = defaults::upgrade_state::<Self>(&self.schema(), context.type_name(), version, state);
+        let upgraded = defaults::upgrade_state(self, context.type_name(), version, state);
         async { upgraded }
     }
 

@@ -14,6 +14,7 @@ use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::rules::{self, Rule, Violation};
 use denobridge_core::provider::{ListResourceEvent, RawState, UpgradeResourceIdentityRequest};
 use denobridge_core::schema::IdentitySchema;
+use denobridge_sdk_gen::ResourceId;
 use serde_json::{Map, Value as Json};
 
 use super::EngineRequest;
@@ -124,14 +125,19 @@ impl EngineRequest {
 
     /// Formats an identity as an import ID that [`Self::parse_import_identity`] accepts.
     ///
-    /// If `id` is the only attribute of a native resource's identity, returns that ID alone.
+    /// If `id` is the only attribute of a native resource's identity, returns that ID alone, unless the resource takes
+    /// its IDs from identities.
     pub(crate) fn format_import_id(&self, identity: Map<String, Json>) -> String {
         if self.conventions().parses_identity_import_ids() {
             return Json::Object(identity).to_string();
         }
 
+        // Without an `id` attribute, an import by ID need not accept the identity's `id`.
+        let lacks_id = self.component().is_some_and(|component| component.id == ResourceId::Absent);
+        let needs_wrapper = lacks_id && self.package.options.ids_from_identity;
+
         match identity.get("id") {
-            Some(Json::String(id)) if identity.len() == 1 => id.clone(),
+            Some(Json::String(id)) if identity.len() == 1 && !needs_wrapper => id.clone(),
             _ => serde_json::json!({WRAPPER: identity}).to_string(),
         }
     }

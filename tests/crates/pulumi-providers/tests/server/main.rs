@@ -18,6 +18,7 @@ mod lazy_schema;
 mod lifecycle;
 mod load;
 mod process;
+mod rust_ids;
 mod rust_updates;
 mod sdk_deletions;
 mod sdk_engine;

@@ -104,7 +104,7 @@ fn reset_value(value: &mut PropertyValue, stored: &PropertyValue, paths: &[PathS
         return;
     }
 
-    if selects_all(paths) {
+    if selects_all(paths) || selects_every_element(paths, stored) {
         // Keep an equal input, because only inputs record which nested values are secret.
         if value.without_secrets() != stored.without_secrets() {
             *value = stored.clone();
@@ -278,6 +278,13 @@ fn selects_all(paths: &[PathSteps<'_>]) -> bool {
     paths.iter().any(|path| path.is_empty())
 }
 
+/// Returns `true` for a path such as `roles[*]`, which also covers the elements that were added or removed outside.
+fn selects_every_element(paths: &[PathSteps<'_>], stored: &PropertyValue) -> bool {
+    let is_array = matches!(stored.plain(), PropertyValue::Array(_));
+
+    is_array && paths.iter().any(|path| matches!(path, [step] if is_wildcard(step)))
+}
+
 fn is_wildcard(step: &PropertyStep) -> bool {
     matches!(step, PropertyStep::Name(name) if &**name == "*")
 }
@@ -385,6 +392,17 @@ mod tests {
         let stored = PropertyValue::Array(vec![tags("state")]);
         let value = PropertyValue::Array(vec![tags("program")]);
         assert_eq!(apply_ignored(value, &stored, "[\"*\"].a", &Shape::Dynamic), stored);
+    }
+
+    #[test]
+    fn wildcard_covers_added_and_removed_elements() {
+        let roles = |names: &[&str]| PropertyValue::Array(names.iter().map(|name| (*name).into()).collect());
+
+        for shape in [Shape::List(Shape::String.into()), Shape::Set(Shape::String.into())] {
+            for stored in [roles(&["a", "b", "c"]), roles(&["a"])] {
+                assert_eq!(apply_ignored(roles(&["a", "b"]), &stored, "[\"*\"]", &shape), stored);
+            }
+        }
     }
 
     #[test]

@@ -35,6 +35,11 @@ impl Digest {
             .collect();
         Self::from_parts([wire::encode(&plain).encode_to_vec()])
     }
+
+    /// Hashes a value, ignoring secret marks.
+    pub(crate) fn from_value(value: &PropertyValue) -> Self {
+        Self::from_properties([(&String::new(), value)])
+    }
 }
 
 /// Recognises a stored resource in a later request, even if an alias renames the resource or its provider instance.

@@ -459,11 +459,7 @@ impl EngineRequest {
         if plan.action != Action::Replace {
             let blocks = unknowns::blocks_with_unknown_count(&self.schema()?.block, &plan.config);
             for field in blocks.filter_map(|nested| self.fields().by_terraform(&nested.name)) {
-                let message = format!(
-                    "`{}` is unknown, so the update of {:?} may require a replacement.",
-                    field.pulumi, self.subject.name
-                );
-                self.warn_once(&Hinted::new(message).or_hint("set the `protect` option to prevent a replacement"));
+                self.warn_of_possible_replacement(&format!("`{}` is unknown", field.pulumi));
             }
 
             self.warn_of_hidden_replacements(&plan.prior, &ResourceEdit { ignored: &ignored, ..*edit }).await;

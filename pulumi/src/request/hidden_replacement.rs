@@ -13,6 +13,7 @@ use denobridge_sdk_gen::Shape;
 use super::prior_state::PriorState;
 use super::{EngineRequest, ResourceEdit};
 use crate::changes::object_names;
+use crate::deployment::digest::Digest;
 use crate::property_value::PropertyValue;
 use crate::translate::outputs::element_shape;
 
@@ -36,15 +37,17 @@ impl EngineRequest {
 
                 let plan = self.speculative_plan(prior, inputs, edit.ignored).await;
                 if plan.is_ok_and(|plan| plan.action == Action::Replace) {
-                    let resource = &self.subject.name;
-                    let message = format!(
-                        "`{name}` has unknown values, so the update of {resource:?} may require a replacement."
-                    );
-                    self.warn_once(&Hinted::new(message).or_hint("set the `protect` option to prevent a replacement"));
+                    self.warn_of_possible_replacement(&format!("`{name}` has unknown values"));
                     break;
                 }
             }
         }
+    }
+
+    /// Warns that `cause` can turn the planned update into a replacement.
+    pub(crate) fn warn_of_possible_replacement(&self, cause: &str) {
+        let message = format!("{cause}, so the update of {:?} may require a replacement.", self.subject.name);
+        self.warn_once(&Hinted::new(message).or_hint("set the `protect` option to prevent a replacement"));
     }
 }
 
@@ -87,8 +90,7 @@ fn fill_unknowns(new: &PropertyValue, old: &PropertyValue, shape: &Shape, rotati
 
 /// Returns the indexes of the `elements` that are not among the `others`.
 fn changed_elements(elements: &[PropertyValue], others: &[PropertyValue]) -> Vec<usize> {
-    let key = |element: &PropertyValue| format!("{:?}", element.without_secrets());
-    let others: HashSet<_> = others.iter().map(key).collect();
+    let others: HashSet<_> = others.iter().map(Digest::from_value).collect();
 
-    (0..elements.len()).filter(|index| !others.contains(&key(&elements[*index]))).collect()
+    (0..elements.len()).filter(|index| !others.contains(&Digest::from_value(&elements[*index]))).collect()
 }

@@ -5,6 +5,7 @@
 
 mod drift;
 mod features;
+mod positions;
 
 use std::collections::BTreeSet;
 
@@ -12,6 +13,7 @@ use denobridge_core::matching::Candidates;
 use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
 pub(crate) use self::drift::with_ignored_drift;
+pub(crate) use self::positions::find_unconfirmed_element;
 use crate::property_value::{Output, PropertyMap, PropertyValue};
 use crate::translate::{inputs, outputs};
 

@@ -123,6 +123,18 @@ impl EngineRequest {
             Err(failure) => return Err(failure.with_hint(UNREADABLE_HINT)),
         };
 
+        let unconfirmed =
+            ignore_changes::find_unconfirmed_element(&stored.value, &current.value, edit.ignored, self.fields());
+        if let Some(property) = unconfirmed {
+            let message = format!(
+                "a list in `{property}` changed outside Pulumi, so a path in `ignoreChanges` may select the value of \
+                 another element."
+            );
+            return Err(
+                self.hinted_error(Hinted::new(message).or_hint("run `pulumi up --refresh` to review the change"))
+            );
+        }
+
         let value =
             ignore_changes::with_ignored_drift(&stored.value, &current.value, edit.inputs, edit.ignored, self.fields())
                 .map_err(|error| self.provider_error(&[format!("property `{}`: {error}", error.path())]))?;

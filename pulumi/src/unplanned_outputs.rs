@@ -26,7 +26,10 @@ impl UnplannedOutputs {
     /// Returns `None` if the `actual` outputs add nothing to the `planned` ones.
     pub(crate) fn find(name: &str, planned: &PropertyMap, actual: &PropertyMap) -> Option<Self> {
         let mut words = BTreeSet::new();
-        for (property, value) in actual.iter().filter(|(property, _)| !property.starts_with("__")) {
+
+        // Dependents never receive a new ID, or the state's metadata.
+        let is_passed_on = |property: &str| property != "id" && !property.starts_with("__");
+        for (property, value) in actual.iter().filter(|(property, _)| is_passed_on(property)) {
             let expected = planned.get(property);
             if !expected.is_some_and(PropertyValue::contains_unknown) {
                 words.extend(added_words(expected, value));
@@ -86,6 +89,13 @@ mod tests {
         for planned in [actual.clone(), outputs(PropertyValue::Unknown)] {
             assert!(UnplannedOutputs::find("settings", &planned, &actual).is_none());
         }
+    }
+
+    #[test]
+    fn new_id_explains_nothing() {
+        let role = |id: &str| PropertyMap::from([("id".to_owned(), id.into()), ("name".to_owned(), "writer".into())]);
+
+        assert!(UnplannedOutputs::find("role", &role("reader"), &role("writer")).is_none());
     }
 
     #[test]

@@ -119,6 +119,11 @@ impl EngineRequest {
 
         let inputs = refreshed_inputs(old_inputs, &prior.value, &current.value, self.fields());
         let mut applied = self.encode_state_with_id(id, &current)?;
+        if self.takes_id_from_identity() {
+            // Keep the ID even if its attribute has become secret since, or Pulumi would replace the dependents.
+            id.clone_into(&mut applied.id);
+        }
+
         state::keep_order(self.conventions(), &mut applied.outputs, properties, self.fields());
         if self.stored_status(properties)? == ResourceStatus::Tainted {
             ResourceStatus::Tainted.write_to(&mut applied.outputs)?;

@@ -22,6 +22,10 @@ impl EngineRequest {
         self.identity_schema().filter(|_| applies)
     }
 
+    pub(crate) fn takes_id_from_identity(&self) -> bool {
+        self.id_schema().is_some()
+    }
+
     /// Returns the ID that the identity of `state` gives, unless that would reveal a secret.
     pub(super) fn id_from_identity(&self, state: &PriorState) -> Option<String> {
         let schema = self.id_schema()?;

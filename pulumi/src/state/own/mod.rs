@@ -45,15 +45,18 @@ pub(super) fn encode_metadata(
     let mut meta = Map::new();
     meta.insert("form".to_owned(), Json::from(FORMAT_VERSION));
     meta.insert("schemaVersion".to_owned(), Json::from(metadata.schema_version));
+
+    // The identity and private data can be derived from a secret, so encrypt them whenever the resource has one.
+    let has_secret = outputs.values().any(PropertyValue::contains_secret);
+    let mut sensitive_meta = Map::new();
     if let Some(identity) = &metadata.identity {
-        meta.insert("identity".to_owned(), identity.raw.clone());
-        meta.insert("identitySchemaVersion".to_owned(), Json::from(identity.schema_version));
+        let record = if has_secret { &mut sensitive_meta } else { &mut meta };
+        record.insert("identity".to_owned(), identity.raw.clone());
+        record.insert("identitySchemaVersion".to_owned(), Json::from(identity.schema_version));
     }
 
-    // Private data can be derived from a secret, so encrypt it whenever the resource has one.
-    let mut sensitive_meta = Map::new();
     if !metadata.private.is_empty() {
-        let is_secret = metadata.private_is_secret || outputs.values().any(PropertyValue::contains_secret);
+        let is_secret = metadata.private_is_secret || has_secret;
         let record = if is_secret { &mut sensitive_meta } else { &mut meta };
         record.insert("private".to_owned(), Json::from(STANDARD.encode(&metadata.private)));
     }
@@ -95,17 +98,15 @@ pub(super) fn read(properties: &PropertyMap, names: &ObjectNames) -> Result<Deco
         }
 
         metadata.schema_version = record.get("schemaVersion").and_then(Json::as_i64).unwrap_or_default();
-        metadata.identity = record.get("identity").map(|raw| StoredIdentity {
-            schema_version: record.get("identitySchemaVersion").and_then(Json::as_i64).unwrap_or_default(),
-            raw: raw.clone(),
-        });
+        metadata.identity = decode_identity(&record);
 
         let mut private = decode_private_data(&record)?;
         value = ValueMetadata::read(&record)?.restore(&value);
 
-        // The encrypted record holds the metadata of secret attributes, and the private data if that is secret.
+        // The encrypted record holds the metadata of secret attributes, and any secret identity or private data.
         if let Some(sensitive) = parse_metadata(properties, SENSITIVE_META)? {
             value = ValueMetadata::read(&sensitive)?.restore(&value);
+            metadata.identity = metadata.identity.or_else(|| decode_identity(&sensitive));
             if private.is_none() {
                 private = decode_private_data(&sensitive)?;
                 metadata.private_is_secret = private.is_some();
@@ -118,6 +119,13 @@ pub(super) fn read(properties: &PropertyMap, names: &ObjectNames) -> Result<Deco
     let mut raw = raw::from_outputs(&value, properties, names, &problems)?;
     raw::add_removed_fields(&mut raw, properties, names);
     Ok(DecodedState { raw: raw::to_bytes(raw), value, kept: metadata, problems })
+}
+
+fn decode_identity(record: &Map<String, Json>) -> Option<StoredIdentity> {
+    let raw = record.get("identity")?.clone();
+    let schema_version = record.get("identitySchemaVersion").and_then(Json::as_i64).unwrap_or_default();
+
+    Some(StoredIdentity { schema_version, raw })
 }
 
 fn decode_private_data(record: &Map<String, Json>) -> Result<Option<Bytes>, StateError> {

@@ -151,6 +151,29 @@ async fn secret_identity_stays_out_of_the_id() {
 }
 
 #[tokio::test]
+async fn secret_identity_is_stored_encrypted() {
+    let mut server = start::<FullName>(Edition::V3).await;
+    let inputs = json!({"owner": secret(json!("alice")), "name": "wiki"});
+    let outputs = server.create(inputs).await.unwrap().properties.unwrap();
+
+    let plaintext = format!("{:?}", outputs.fields["__meta"]);
+    assert!(!plaintext.contains("alice"), "{plaintext}");
+
+    let encrypted = format!("{:?}", outputs.fields["__sensitive_meta"]);
+    assert!(encrypted.contains("alice"), "{encrypted}");
+}
+
+#[tokio::test]
+async fn refresh_keeps_an_id_that_became_secret() {
+    let mut server = start::<FullName>(Edition::V3).await;
+    let inputs = json!({"owner": secret(json!("alice-and-bob")), "name": "wiki"});
+    let created = server.create(inputs.clone()).await.unwrap();
+
+    let id = WIKI_ID.replace("alice", "alice-and-bob");
+    assert_eq!(server.read(&id, created.properties, Some(inputs)).await.id, id);
+}
+
+#[tokio::test]
 async fn existing_object_keeps_its_id() {
     let inputs = json!({"owner": "alice", "name": "wiki"});
     let created = start::<FullName>(Edition::V2).await.create(inputs.clone()).await.unwrap();

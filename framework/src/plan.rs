@@ -168,6 +168,23 @@ impl PlanEdit {
         edit
     }
 
+    /// Withdraws the replacements that `modify_plan` required for giving a null field its default. Pulumi sends a new
+    /// field as null, which [`crate::stored_state`] only corrects for the replacements that fields declare.
+    pub(crate) fn update_new_defaults_in_place(&mut self) {
+        if self.kind != PlanKind::Update || self.requires_replace.is_empty() {
+            return;
+        }
+
+        let is_null_in = |value: &Value, path: &Path| path.find(value).is_some_and(Value::is_null);
+        let declared = replacement::find_replace_paths(&self.rules.fields, &self.prior, &self.planned);
+        let is_new_default = |path: &Path| {
+            let rules = path.steps().iter().fold(&*self.rules.fields, FieldRules::child);
+            rules.default.is_some() && is_null_in(&self.prior, path) && is_null_in(&self.config, path)
+        };
+
+        self.requires_replace.retain(|path| declared.contains(path) || !is_new_default(path));
+    }
+
     /// The name of the timeouts attribute or block.
     pub(crate) fn timeouts_field(&self) -> Option<&Arc<str>> {
         self.rules.fields.timeouts_field()

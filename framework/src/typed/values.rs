@@ -7,10 +7,18 @@ use super::failure::Failure;
 use super::precision::ExactValue;
 use crate::model::{Model, ModelProblem};
 
+/// The fix for a stored state that lacks a required field.
+const NEW_FIELD_ADVICE: &str = " If the field is new, the provider must give it a default, declare it as an `Option`, \
+    or raise `VERSION` and set it in an upgrade step.";
+
 /// Converts a value to a model. `label` names the request field in errors, such as `prior state`.
 pub(super) fn decode_model<M: Model>(label: &str, value: &Value) -> Result<M, Diagnostics> {
     M::from_value(value).map_err(|error| {
-        let detail = format!("Failed to convert the {label} to model {}: {error}.", M::NAME);
+        let mut detail = format!("Failed to convert the {label} to model {}: {error}.", M::NAME);
+        if matches!(label, "state" | "prior state") && *error.problem() == ModelProblem::Null {
+            detail.push_str(NEW_FIELD_ADVICE);
+        }
+
         Diagnostic::error("Value conversion error", detail).at(error.path()).into()
     })
 }

@@ -67,7 +67,11 @@ impl Resource for VersionedFirewalls {
 
 /// Loads and refreshes the stored `attributes`, and plans the `written` configuration.
 async fn plan_stored(resource: impl Resource, schema_version: i64, attributes: &Json, written: &Json) -> Action {
-    let host = start_host(provider(resource)).await;
+    plan_with(provider(resource), schema_version, attributes, written).await
+}
+
+async fn plan_with(provider: ProviderBuilder, schema_version: i64, attributes: &Json, written: &Json) -> Action {
+    let host = start_host(provider).await;
     let resource = host.resource("test_thing", "one").unwrap();
 
     let stored = json!({"type": "test_thing", "schema_version": schema_version, "attributes": attributes});
@@ -183,4 +187,51 @@ async fn null_fields_in_sets_replace_nothing() {
     let disk = |image: &str| json!({"source": {"image": image, "verify": null}});
     let old = json!({"disk": [disk("a"), disk("b")]});
     assert_eq!(plan_stored(Machines, 1, &old, &old).await, NoOp);
+}
+
+#[derive(Model)]
+struct Bucket {
+    #[tf(default = "standard")]
+    class: Tf<String>,
+}
+
+/// Replaces through `modify_plan`.
+struct Buckets;
+
+#[resource]
+impl Resource for Buckets {
+    type Model = Bucket;
+
+    async fn modify_plan(&self, _: &Context, request: &mut ModifyPlanRequest<'_, Bucket>) -> Result<(), Failure> {
+        request.require_replace(Path::root().attribute("class"));
+        Ok(())
+    }
+
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Bucket> {
+        Ok(request.plan)
+    }
+
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Bucket>, Failure> {
+        Ok(Some(request.state))
+    }
+
+    async fn update(&self, context: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Bucket> {
+        self.create(context, request.into()).await
+    }
+
+    async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
+        Ok(())
+    }
+}
+
+#[tokio::test]
+async fn plan_hook_replaces_nothing_for_a_new_default() {
+    for (stored, written, expected) in [
+        (json!({"class": null}), json!({}), Update),
+        (json!({"class": null}), json!({"class": "cold"}), Action::Replace),
+        (json!({"class": "cold"}), json!({}), Action::Replace),
+    ] {
+        let action = plan_with(provider(Buckets).edition_3(), 0, &stored, &written).await;
+        assert_eq!(action, expected, "{stored} to {written}");
+    }
 }

@@ -92,6 +92,10 @@ async fn try_plan(
             Some(_) => Diagnostics::new(),
             None => entry.resource.modify_plan(&context(call), &mut edit).await,
         };
+
+        if server.0.is_edition_3 {
+            edit.update_new_defaults_in_place();
+        }
         (edit, diagnostics)
     };
     let (edit, plan_diagnostics) = server.run_handler(call, operation, &secrets, handler).await.map_err(finalize)?;

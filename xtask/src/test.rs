@@ -255,8 +255,13 @@ fn select_jobs(project: &Project, tools: &ToolPaths, suite: &TestSuite, options:
     jobs.push(Job::new("doctests", doctests, Load::AllCores, SUITE_TIMEOUT));
 
     for binary in other_binaries {
-        if options.all || binary.label != COMPILE_FAIL_LABEL {
+        if binary.label != COMPILE_FAIL_LABEL {
             jobs.push(job(&binary.label, binary, &[])?);
+        } else if options.all {
+            // Clippy prints other type names than the compiler does.
+            let mut command = binary.command(project, Some(tools), &[])?;
+            command.env_remove("RUSTC_WORKSPACE_WRAPPER");
+            jobs.push(Job::new(&binary.label, command, Load::AllCores, SUITE_TIMEOUT));
         }
     }
 

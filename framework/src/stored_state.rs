@@ -20,7 +20,7 @@ struct Scope<'r> {
     rules: &'r FieldRules,
     /// Whether to add defaults. A resource without a model, such as a script, decides that itself.
     sets_defaults: bool,
-    /// Whether a change of this part can replace the object.
+    /// Whether a change of this part can replace the object, or a set element with values to keep.
     replaces: bool,
     is_in_set: bool,
 }
@@ -75,8 +75,11 @@ impl Scope<'_> {
         };
 
         let rules = self.rules.element_rules();
-        let replaces = self.replaces || rules.has_replace_modifier;
         let is_in_set = self.is_in_set || nesting == Nesting::Set;
+
+        // A set element that changes is a new element, which loses its `use_state_for_unknown` values.
+        let loses_state = is_in_set && rules.fields.values().any(|field| field.schema.uses_state);
+        let replaces = self.replaces || rules.has_replace_modifier || loses_state;
 
         let scope = Self { rules, replaces, is_in_set, ..self };
         for element in elements {

@@ -235,3 +235,25 @@ async fn plan_hook_replaces_nothing_for_a_new_default() {
         assert_eq!(action, expected, "{stored} to {written}");
     }
 }
+
+#[derive(Model)]
+struct Exchange {
+    #[tf(blocks = "set")]
+    binding: Vec<Binding>,
+}
+
+#[derive(Model)]
+struct Binding {
+    #[tf(computed, use_state_for_unknown)]
+    uid: Tf<String>,
+    #[tf(default = "all")]
+    mode: Option<String>,
+}
+
+#[tokio::test]
+async fn null_field_keeps_the_state_of_its_set_element() {
+    let old = json!({"binding": [{"uid": "b-1", "mode": null}]});
+    let written = json!({"binding": [{}]});
+
+    assert_eq!(plan_stored(EchoResource::<Exchange>(|model| model), 0, &old, &written).await, NoOp);
+}

@@ -73,7 +73,8 @@ pub(super) async fn derive_identity(
     // The identity may change in a plan, because the host may decide to replace the object.
     if !constraints.planned && constraints.before.is_some_and(|before| *before != identity) {
         diagnostics.push(operation.internal_error(
-            "The provider changed the identity of an existing object. Resource identities are immutable.",
+            "The provider changed the identity of an existing object. Resource identities are immutable. If the \
+             identity has a new attribute, the provider must raise `IDENTITY_VERSION` and set it in `upgrade_identity`.",
         ));
         return None;
     }

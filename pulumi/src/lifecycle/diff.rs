@@ -8,14 +8,14 @@ use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::{Action, same_value};
 use denobridge_core::well_known::NOT_IN_SAVED_PLAN;
 use denobridge_hosts::pulumi_state::urn_name;
-use denobridge_sdk_gen::ObjectNames;
+use denobridge_sdk_gen::{ObjectNames, PropertyPath};
 
 use crate::changes;
 use crate::deployment::shared_state::{DependentRisk, Event, KeptDependent};
 use crate::deployment::{DeleteFirstReason, RefreshStatus};
 use crate::errors::RequestError;
 use crate::inputs::{ignore_changes, unknowns};
-use crate::naming::autoname;
+use crate::naming::{autoname, python_names};
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::diff_response::DiffChanges;
 use crate::proto::pulumirpc::{DiffResponse, LogSeverity};
@@ -73,6 +73,7 @@ impl EngineRequest {
 
         self.with_progress(|progress| progress.has_changes = Some(diff.has_changes()));
         if progress.checked {
+            self.warn_about_misspelled_paths(edit.ignored);
             self.warn_if_replacement_unpreviewed(edit, &diff.response.replaces).await;
 
             // Set the flag even if nothing changed, because an earlier run may have deleted the object and failed to
@@ -91,6 +92,16 @@ impl EngineRequest {
             self.warn_about_changed_settings().await;
         }
         Ok(diff.response)
+    }
+
+    /// Warns about each ignored path that has a Python or Terraform name. Python's SDK only translates whole names.
+    fn warn_about_misspelled_paths(&self, ignored: &[PropertyPath]) {
+        for path in ignored {
+            let Some(correct) = python_names::translate_path(path, self.fields()) else { continue };
+
+            let message = format!("`{path}` in `ignoreChanges` matches no property, so it has no effect.");
+            self.warn_once(&Hinted::new(message).or_hint(format!("write `{correct}`")));
+        }
     }
 
     /// Compares the stored inputs with the state that a refresh has just read.
@@ -131,9 +142,8 @@ impl EngineRequest {
                 let diff = self.diff_against_state(prior, edit).await?;
                 self.confirm_replacement(diff, &stored, edit).await?
             }
-            CurrentState::Verified(refreshed) => self.diff_against_state(refreshed, edit).await?,
-            // Unlike the routine read above, this read followed a failed operation that may have changed the object.
-            CurrentState::Refreshed(refreshed) => {
+            // The engine has not seen the result of this read.
+            CurrentState::Verified(refreshed) | CurrentState::Refreshed(refreshed) => {
                 self.warn_outdated_state(&stored, &refreshed);
                 self.diff_against_state(refreshed, edit).await?
             }
@@ -423,11 +433,13 @@ impl EngineRequest {
         if !names.is_empty() {
             let message = format!(
                 "the state of {:?} has outdated values for {}. The plan uses the current values, but the diff \
-                 displays the stored ones.",
+                 may display the stored ones.",
                 self.subject.name,
                 names.join(", ")
             );
-            self.warn_once(&Hinted::new(message).or_hint("run `pulumi refresh` to update the state"));
+            let hint = "to see the current values, run `pulumi refresh`. If the provider's settings changed, add \
+                `--run-program`";
+            self.warn_once(&Hinted::new(message).or_hint(hint));
         }
     }
 

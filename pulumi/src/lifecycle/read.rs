@@ -117,7 +117,13 @@ impl EngineRequest {
         current.value = self.secrets().mark_copies(current.value, &configured);
         self.with_progress(|progress| progress.refresh = RefreshStatus::Read);
 
-        let inputs = refreshed_inputs(old_inputs, &prior.value, &current.value, self.fields());
+        let mut inputs = refreshed_inputs(old_inputs, &prior.value, &current.value, self.fields());
+        for name in state::attempted_secrets::read(properties)? {
+            if let Some(input) = inputs.get_mut(&name).filter(|input| old_inputs.get(&name) != Some(input)) {
+                *input = input.without_secrets().into_secret();
+            }
+        }
+
         let mut applied = self.encode_state_with_id(id, &current)?;
         if self.takes_id_from_identity() {
             // Keep the ID even if its attribute has become secret since, or Pulumi would replace the dependents.

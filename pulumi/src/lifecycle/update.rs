@@ -130,9 +130,9 @@ impl EngineRequest {
                 "a list in `{property}` changed outside Pulumi, so a path in `ignoreChanges` may select the value of \
                  another element."
             );
-            return Err(
-                self.hinted_error(Hinted::new(message).or_hint("run `pulumi up --refresh` to review the change"))
-            );
+            let hint = "ignored values stay at their position. If the server's list has other elements or another \
+                order, make the program's list match it. Then run `pulumi up --refresh`";
+            return Err(self.hinted_error(Hinted::new(message).or_hint(hint)));
         }
 
         let value =

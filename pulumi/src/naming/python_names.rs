@@ -3,8 +3,9 @@
 //! A generated Python SDK types nested inputs as `TypedDict`s with snake_case keys. It translates such keys for
 //! resources, but sends those of provider settings and function arguments unchanged.
 
-use denobridge_sdk_gen::{Field, ObjectNames, Shape};
+use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
+use crate::changes::object_names;
 use crate::property_value::{PropertyMap, PropertyValue};
 
 /// Renames object fields at any depth. Map keys and the contents of untyped values are unchanged.
@@ -44,6 +45,30 @@ pub(crate) fn translate_object(entries: &mut PropertyMap, names: &ObjectNames) {
         let key = if entries.contains_key(&*field.pulumi) { key } else { field.pulumi.to_string() };
         entries.insert(key, value);
     }
+}
+
+/// Returns `path` with Pulumi's names, or `None` if it has no other names to replace.
+pub(crate) fn translate_path(path: &PropertyPath, root: &ObjectNames) -> Option<PropertyPath> {
+    let mut steps = path.steps().to_vec();
+    let mut shape: Option<&Shape> = None;
+
+    for step in &mut steps {
+        let names = shape.map_or(Some(root), object_names);
+        let next = match (&mut *step, names) {
+            (PropertyStep::Name(name), Some(names)) if &**name != "*" => {
+                let field = names.by_pulumi(name).or_else(|| find_by_python_name(names, name))?;
+                *name = (*field.pulumi).into();
+                Some(&field.shape)
+            }
+            _ => shape.and_then(Shape::element),
+        };
+
+        // The keys of an untyped value are not property names.
+        let Some(next) = next else { break };
+        shape = Some(next);
+    }
+
+    (steps != path.steps()).then(|| steps.into_iter().collect())
 }
 
 /// Finds the field for a Python name. Ignores separators, because Python has its own rules for acronyms, digits and

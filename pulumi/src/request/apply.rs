@@ -12,7 +12,7 @@ use super::prior_state::PriorState;
 use super::{EngineRequest, timeouts};
 use crate::errors::{PartialState, RequestError};
 use crate::property_value::PropertyMap;
-use crate::state::{AttemptedChanges, ResourceStatus};
+use crate::state::{AttemptedChanges, ResourceStatus, attempted_secrets};
 
 impl EngineRequest {
     /// Applies a plan. If the object exists after a failure, the error carries the state to store.
@@ -81,6 +81,12 @@ impl EngineRequest {
     ) -> RequestError {
         let AppliedResource { id, outputs: mut properties, .. } = applied;
         if let Err(error) = status.write_to(&mut properties) {
+            return error.into();
+        }
+
+        if matches!(status, ResourceStatus::Unconfirmed(_))
+            && let Err(error) = attempted_secrets::write(&mut properties, inputs)
+        {
             return error.into();
         }
 

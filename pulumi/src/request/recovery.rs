@@ -9,7 +9,7 @@
 
 use std::sync::Arc;
 
-use denobridge_core::cty::Value;
+use denobridge_core::cty::{Marks, Value};
 use denobridge_core::planning::{Action, same_value, unknowns_as_null};
 use denobridge_sdk_gen::Field;
 
@@ -20,7 +20,7 @@ use crate::changes::state_matches_input;
 use crate::deployment::RefreshStatus;
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
-use crate::state::{self, AttemptedChanges, ResourceStatus};
+use crate::state::{self, AttemptedChanges, ResourceStatus, attempted_secrets};
 use crate::translate::outputs;
 
 /// The environment variable that lists the resources to untaint, as comma-separated names or URNs.
@@ -76,7 +76,29 @@ impl EngineRequest {
             },
         };
 
-        Ok(current.map_or(CurrentState::Gone, CurrentState::Refreshed))
+        let Some(mut current) = current else { return Ok(CurrentState::Gone) };
+        current.value = self.withhold_attempted_secrets(current.value, stored, edit.outputs)?;
+        Ok(CurrentState::Refreshed(current))
+    }
+
+    /// Encrypts the attributes that changed on the server, if a failed update tried to write a secret to them.
+    fn withhold_attempted_secrets(
+        &self,
+        mut current: Value,
+        stored: &PriorState,
+        outputs: &PropertyMap,
+    ) -> Result<Value, RequestError> {
+        for property in attempted_secrets::read(outputs)? {
+            let Some(name) = self.fields().by_pulumi(&property).map(|field| &field.terraform) else { continue };
+            let Some((old, new)) = stored.value.attribute(name).zip(current.attribute(name)) else { continue };
+
+            if !new.is_null() && !same_value(old, new) {
+                let withheld = new.clone().with_marks(Marks::WITHHELD);
+                current = current.with_attribute(Arc::clone(name), withheld);
+            }
+        }
+
+        Ok(current)
     }
 
     /// Reads the object if `refresh_before_update` is set. The preview makes the same read.

@@ -8,6 +8,7 @@
 //!
 //! Both are read back as Terraform state JSON, because only the provider can interpret state from an older schema.
 
+pub(crate) mod attempted_secrets;
 pub mod go_bridge;
 mod names;
 pub mod own;

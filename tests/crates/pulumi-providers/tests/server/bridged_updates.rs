@@ -58,6 +58,19 @@ async fn ignored_set_index_follows_the_program() {
 }
 
 #[tokio::test]
+async fn warns_about_python_names_in_ignored_paths() {
+    let mut server = BridgedServer::start_default().await;
+    let inputs = json!({ "name": "a" });
+    let outputs = server.create(inputs.clone()).await;
+
+    server.check(inputs.clone()).await;
+    server.diff(&outputs, inputs.clone(), inputs, &["labels", "sizeGb", "rules[0].rule_id"]).await;
+
+    server.server.wait_for_log("write `rules[0].ruleId`").await;
+    assert!(!has_logged(&server, "`labels`") && !has_logged(&server, "`sizeGb`"));
+}
+
+#[tokio::test]
 async fn only_ignored_properties_cause_a_read() {
     let mut server = BridgedServer::start_default().await;
     let outputs = server.create(json!({ "name": "a", "note": "old" })).await;

@@ -139,6 +139,24 @@ async fn timed_out_update_is_read_again() {
 }
 
 #[tokio::test]
+async fn secret_of_a_failed_update_stays_secret() {
+    let size = Arc::new(AtomicI32::new(1));
+    let mut server = start(Edition::V3, Arc::clone(&size)).await;
+    let old = json!({"name": "web", "size": 1});
+    let olds = server.create(old.clone()).await.unwrap().properties;
+
+    let news = Some(json_to_struct(json!({"name": "web", "size": secret(json!(2))})));
+    let request = UpdateCall { id: "web".to_owned(), urn: urn("t"), olds, news, timeout: 0.2, ..Default::default() };
+    let status = server.client.update(request).await.unwrap_err();
+    let stored = error_detail::<ErrorResourceInitFailed>(&status).properties;
+
+    size.store(2, Ordering::SeqCst);
+    let refreshed = server.read("web", stored, Some(old)).await;
+    assert_eq!(without_meta(&refreshed.properties.unwrap())["size"], secret(json!(2)));
+    assert_eq!(without_meta(&refreshed.inputs.unwrap())["size"], secret(json!(2)));
+}
+
+#[tokio::test]
 async fn id_comes_from_identity() {
     for (edition, name, id) in [
         (Edition::V2, json!("web"), "t"),

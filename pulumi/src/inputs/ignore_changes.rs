@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 use denobridge_core::matching::Candidates;
 use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
-pub(crate) use self::drift::with_ignored_drift;
+pub(crate) use self::drift::{unignored_drift, with_ignored_drift};
 pub(crate) use self::positions::find_unconfirmed_element;
 use crate::property_value::{Output, PropertyMap, PropertyValue};
 use crate::translate::{inputs, outputs};
@@ -198,7 +198,7 @@ fn matches_stored(value: &PropertyValue, stored: &PropertyValue, paths: &[PathSt
     #[cfg(test)]
     crate::changes::tests::count_comparison();
 
-    if selects_all(paths) || value.is_null() {
+    if selects_all(paths) || selects_every_element(paths, stored) || value.is_null() {
         return true;
     }
 

@@ -8,14 +8,14 @@ use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::{Action, same_value};
 use denobridge_core::well_known::NOT_IN_SAVED_PLAN;
 use denobridge_hosts::pulumi_state::urn_name;
-use denobridge_sdk_gen::{ObjectNames, PropertyPath};
+use denobridge_sdk_gen::ObjectNames;
 
 use crate::changes;
 use crate::deployment::shared_state::{DependentRisk, Event, KeptDependent};
 use crate::deployment::{DeleteFirstReason, RefreshStatus};
 use crate::errors::RequestError;
 use crate::inputs::{ignore_changes, unknowns};
-use crate::naming::{autoname, python_names};
+use crate::naming::autoname;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::diff_response::DiffChanges;
 use crate::proto::pulumirpc::{DiffResponse, LogSeverity};
@@ -74,6 +74,9 @@ impl EngineRequest {
         self.with_progress(|progress| progress.has_changes = Some(diff.has_changes()));
         if progress.checked {
             self.warn_about_misspelled_paths(edit.ignored);
+            if diff.is_replacement() && !diff.is_gone {
+                self.warn_about_ignored_values(edit);
+            }
             self.warn_if_replacement_unpreviewed(edit, &diff.response.replaces).await;
 
             // Set the flag even if nothing changed, because an earlier run may have deleted the object and failed to
@@ -92,16 +95,6 @@ impl EngineRequest {
             self.warn_about_changed_settings().await;
         }
         Ok(diff.response)
-    }
-
-    /// Warns about each ignored path that has a Python or Terraform name. Python's SDK only translates whole names.
-    fn warn_about_misspelled_paths(&self, ignored: &[PropertyPath]) {
-        for path in ignored {
-            let Some(correct) = python_names::translate_path(path, self.fields()) else { continue };
-
-            let message = format!("`{path}` in `ignoreChanges` matches no property, so it has no effect.");
-            self.warn_once(&Hinted::new(message).or_hint(format!("write `{correct}`")));
-        }
     }
 
     /// Compares the stored inputs with the state that a refresh has just read.

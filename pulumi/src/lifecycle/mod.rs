@@ -6,6 +6,7 @@ pub(crate) mod configure;
 mod create;
 mod delete;
 mod diff;
+mod ignored;
 pub(crate) mod invoke;
 pub(crate) mod read;
 mod update;

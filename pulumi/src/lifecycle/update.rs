@@ -1,11 +1,10 @@
 //! Update: plans from the current state, and applies the plan unless this is a preview.
 
 use denobridge_core::hinted::Hinted;
-use denobridge_core::planning::{Action, same_value};
+use denobridge_core::planning::Action;
 
 use crate::assets;
 use crate::errors::RequestError;
-use crate::inputs::ignore_changes;
 use crate::property_value::PropertyMap;
 use crate::replacement::guard::{self, ObjectOrigin};
 use crate::request::plan::ResourcePlan;
@@ -13,10 +12,6 @@ use crate::request::prior_state::PriorState;
 use crate::request::recovery::CurrentState;
 use crate::request::{EngineRequest, ResourceEdit};
 use crate::state::ResourceStatus;
-
-/// The hint for a failed read before an update with ignored properties.
-const UNREADABLE_HINT: &str = "the object must be read so that the properties in `ignoreChanges` keep their values. To \
-    update it without that read, remove the option";
 
 impl EngineRequest {
     pub(crate) async fn update(&self, edit: &ResourceEdit<'_>) -> Result<PropertyMap, RequestError> {
@@ -97,49 +92,6 @@ impl EngineRequest {
         let updated = ResourceEdit { outputs: &outputs, old_inputs: edit.inputs, ..*edit };
         guard::protect(self, &updated, ObjectOrigin::Existing);
         Ok(outputs)
-    }
-
-    /// Returns the `stored` state with the server's values of the ignored properties, if any of them drifted.
-    async fn read_ignored(
-        &self,
-        stored: &PriorState,
-        edit: &ResourceEdit<'_>,
-    ) -> Result<Option<PriorState>, RequestError> {
-        if edit.ignored.is_empty() || self.is_state_only() || self.is_unconfigured() {
-            return Ok(None);
-        }
-
-        let current = match self.read_state(stored).await {
-            Ok(Some(current)) => current,
-            // The object may have moved with a renamed dependency, so let the provider decide whether the update works.
-            Ok(None) => {
-                let name = &self.subject.name;
-                let message = format!("{name:?} was not found, so its ignored properties have their stored values.");
-                self.warn_once(&Hinted::new(message).or_hint("if the object was deleted, run `pulumi up --refresh`"));
-                return Ok(None);
-            }
-            // The read may need a dependency that the update has yet to create.
-            Err(RequestError::Provider(_)) if self.is_preview() => return Ok(None),
-            Err(failure) => return Err(failure.with_hint(UNREADABLE_HINT)),
-        };
-
-        let unconfirmed =
-            ignore_changes::find_unconfirmed_element(&stored.value, &current.value, edit.ignored, self.fields());
-        if let Some(property) = unconfirmed {
-            let message = format!(
-                "a list in `{property}` changed outside Pulumi, so a path in `ignoreChanges` may select the value of \
-                 another element."
-            );
-            let hint = "ignored values stay at their position. If the server's list has other elements or another \
-                order, make the program's list match it. Then run `pulumi up --refresh`";
-            return Err(self.hinted_error(Hinted::new(message).or_hint(hint)));
-        }
-
-        let value =
-            ignore_changes::with_ignored_drift(&stored.value, &current.value, edit.inputs, edit.ignored, self.fields())
-                .map_err(|error| self.provider_error(&[format!("property `{}`: {error}", error.path())]))?;
-        let has_drifted = !same_value(&value, &stored.value);
-        Ok(has_drifted.then(|| PriorState { value, ..stored.clone() }))
     }
 
     /// Applies the plan, and reports the results that it did not predict.

@@ -2,10 +2,12 @@
 
 use denobridge_core::cty::{Value, json};
 use denobridge_pulumi::proto::Struct;
+use denobridge_pulumi::proto::pulumirpc::UpdateRequest;
 use serde_json::{Value as Json, json};
 
 use crate::bridged::BridgedServer;
 use crate::bridged_schema::schema;
+use crate::support::json_to_struct;
 
 /// Creates a server, and then changes attributes of its object behind the state's back.
 async fn create_with_drift(server: &mut BridgedServer, inputs: Json, drift: Json) -> Struct {
@@ -68,6 +70,39 @@ async fn warns_about_python_names_in_ignored_paths() {
 
     server.server.wait_for_log("write `rules[0].ruleId`").await;
     assert!(!has_logged(&server, "`labels`") && !has_logged(&server, "`sizeGb`"));
+}
+
+#[tokio::test]
+async fn replacement_names_its_ignored_properties() {
+    let mut server = BridgedServer::start_default().await;
+    let old = json!({ "name": "a", "sizeGb": 2 });
+    let outputs = server.create(old.clone()).await;
+
+    let new = json!({ "name": "b", "sizeGb": 2 });
+    server.check(new.clone()).await;
+    server.diff(&outputs, old, new, &["sizeGb", "note"]).await;
+
+    server.server.wait_for_log("gets the program's values for `sizeGb`.").await;
+}
+
+#[tokio::test]
+async fn update_names_other_drift() {
+    let mut server = BridgedServer::start_default().await;
+    let inputs = |note| json!({ "name": "a", "note": note, "sizeGb": 2, "enabled": true });
+    let outputs = create_with_drift(&mut server, inputs("old"), json!({ "size_gb": 9, "enabled": false })).await;
+
+    let request = UpdateRequest {
+        urn: server.urn.clone(),
+        olds: Some(outputs),
+        old_inputs: Some(json_to_struct(inputs("old"))),
+        news: Some(json_to_struct(inputs("new"))),
+        ignore_changes: vec!["sizeGb".to_owned()],
+        ..Default::default()
+    };
+    server.server.client.update(request).await.unwrap();
+
+    let warning = server.server.wait_for_log("changed outside Pulumi").await;
+    assert!(warning.message.starts_with("`enabled` of"), "{}", warning.message);
 }
 
 #[tokio::test]

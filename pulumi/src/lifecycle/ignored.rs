@@ -1,0 +1,110 @@
+//! Keeps the server's values of the properties in `ignoreChanges`, and warns where the option does not apply.
+
+use denobridge_core::hinted::Hinted;
+use denobridge_core::planning::same_value;
+use denobridge_sdk_gen::PropertyPath;
+
+use crate::errors::RequestError;
+use crate::inputs::ignore_changes;
+use crate::naming::python_names;
+use crate::request::prior_state::PriorState;
+use crate::request::{EngineRequest, ResourceEdit};
+
+/// The hint for a failed read before an update with ignored properties.
+const UNREADABLE_HINT: &str = "the object must be read so that the properties in `ignoreChanges` keep their values. To \
+    update it without that read, remove the option";
+
+impl EngineRequest {
+    /// Returns the `stored` state with the server's values of the ignored properties, if any of them drifted.
+    pub(super) async fn read_ignored(
+        &self,
+        stored: &PriorState,
+        edit: &ResourceEdit<'_>,
+    ) -> Result<Option<PriorState>, RequestError> {
+        if edit.ignored.is_empty() || self.is_state_only() || self.is_unconfigured() {
+            return Ok(None);
+        }
+
+        let current = match self.read_state(stored).await {
+            Ok(Some(current)) => current,
+            // The object may have moved with a renamed dependency, so let the provider decide whether the update works.
+            Ok(None) => {
+                let name = &self.subject.name;
+                let message = format!("{name:?} was not found, so its ignored properties have their stored values.");
+                self.warn_once(&Hinted::new(message).or_hint("if the object was deleted, run `pulumi up --refresh`"));
+                return Ok(None);
+            }
+            // The read may need a dependency that the update has yet to create.
+            Err(RequestError::Provider(_)) if self.is_preview() => return Ok(None),
+            Err(failure) => return Err(failure.with_hint(UNREADABLE_HINT)),
+        };
+
+        let unconfirmed =
+            ignore_changes::find_unconfirmed_element(&stored.value, &current.value, edit.ignored, self.fields());
+        if let Some(property) = unconfirmed {
+            let message = format!(
+                "a list in `{property}` changed outside Pulumi, so a path in `ignoreChanges` may select the value of \
+                 another element."
+            );
+            let hint = "ignored values stay at their position. If the server's list has other elements or another \
+                order, make the program's list match it. Then run `pulumi up --refresh`";
+            return Err(self.hinted_error(Hinted::new(message).or_hint(hint)));
+        }
+
+        let value =
+            ignore_changes::with_ignored_drift(&stored.value, &current.value, edit.inputs, edit.ignored, self.fields())
+                .map_err(|error| self.provider_error(&[format!("property `{}`: {error}", error.path())]))?;
+        self.warn_about_unignored_drift(stored, &current, edit);
+
+        let has_drifted = !same_value(&value, &stored.value);
+        Ok(has_drifted.then(|| PriorState { value, ..stored.clone() }))
+    }
+
+    /// Names the other changes that the read for the ignored properties found, because the diff does not show them.
+    fn warn_about_unignored_drift(&self, stored: &PriorState, current: &PriorState, edit: &ResourceEdit<'_>) {
+        let drifted = ignore_changes::unignored_drift(
+            &stored.value,
+            &current.value,
+            edit.old_inputs,
+            edit.ignored,
+            self.fields(),
+        );
+        if drifted.is_empty() {
+            return;
+        }
+
+        let message = format!(
+            "`{}` of {:?} changed outside Pulumi. The update may undo that change, although its diff does not show it.",
+            drifted.join("`, `"),
+            self.subject.name
+        );
+        self.warn_once(&Hinted::new(message).or_hint("to see the change, run `pulumi preview --refresh`"));
+    }
+
+    /// Warns about each ignored path that has a Python or Terraform name. Python's SDK only translates whole names.
+    pub(super) fn warn_about_misspelled_paths(&self, ignored: &[PropertyPath]) {
+        for path in ignored {
+            let Some(correct) = python_names::translate_path(path, self.fields()) else { continue };
+
+            let message = format!("`{path}` in `ignoreChanges` matches no property, so it has no effect.");
+            self.warn_once(&Hinted::new(message).or_hint(format!("write `{correct}`")));
+        }
+    }
+
+    /// Warns that a replacement takes ignored properties from the program, which the engine hides from Diff.
+    pub(super) fn warn_about_ignored_values(&self, edit: &ResourceEdit<'_>) {
+        let is_set = |path: &&PropertyPath| path.first_property().is_some_and(|name| edit.outputs.contains_key(name));
+        let paths: Vec<_> = edit.ignored.iter().filter(is_set).map(|path| format!("`{path}`")).collect();
+        if paths.is_empty() {
+            return;
+        }
+
+        let message = format!(
+            "`ignoreChanges` does not apply to the replacement of {:?}, so the new object gets the program's values \
+             for {}.",
+            self.subject.name,
+            paths.join(", ")
+        );
+        self.warn_once(&Hinted::new(message).or_hint("to keep the current values, set them in the program"));
+    }
+}

@@ -25,6 +25,7 @@
  * name = "no-public-buckets"
  * script = "no_public_buckets.ts"
  * fail_mode = "hard"
+ * blind_spots = "undecided"
  * ```
  *
  * @module
@@ -34,6 +35,7 @@
 import "./src/console.ts";
 
 export type { Hook, HookEvents } from "./src/integration/hooks.ts";
+export { inspect, type Inspection } from "./src/integration/inspect.ts";
 export {
   fail,
   type Further,

@@ -173,12 +173,12 @@ Deno.test("m45 an integration is tested without a host", async () => {
   deepEqual(under.log, ['info: settings: {"most":1}']);
   equal(under.initialized.name, "test");
   const event = {
-    resource: { type: "b" },
+    resource: { type: "a" },
     proposed_state: { what: "deny" },
   };
   deepEqual(
     await under.ask("prePlan", event),
-    fail("b is not allowed", { action: "halt" }),
+    fail("a is not allowed", { action: "halt" }),
   );
   deepEqual(await under.ask("prePlan"), pass());
   deepEqual(

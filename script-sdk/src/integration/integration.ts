@@ -6,11 +6,14 @@
 
 import { Connection, type Handler, RpcError } from "../json_rpc.ts";
 import { serveWhenLoaded, shutDown } from "../server.ts";
+import { getMessage } from "../thrown.ts";
 import { toRecord } from "../values.ts";
 import { DENOBRIDGE_VERSION } from "../version.ts";
 import type { Awaitable } from "../wire.ts";
+import { WatchedEvent } from "./blind_spots.ts";
 import { type Hook, type HookEvents, methods } from "./hooks.ts";
 import type { Action, Initialize, Result, ShutdownReason } from "./messages.ts";
+import type { Hidden } from "./paths.ts";
 
 /** The protocol version that this library implements. */
 export const PROTOCOL_VERSION = 1;
@@ -73,6 +76,8 @@ export class Integration {
   readonly #options: IntegrationOptions;
   readonly #hooks: ReadonlyMap<string, Hook>;
   #initializeParams: Initialize | undefined;
+  /** Blind spots in events that the script has stored and read afterwards. */
+  readonly #lateBlindSpots = new Set<string>();
 
   /** Starts handling requests once the script has finished loading. */
   constructor(options: IntegrationOptions) {
@@ -126,8 +131,44 @@ export class Integration {
       signal,
     };
 
-    const result = await handler(event, context);
-    return result ?? pass();
+    const [result, blindSpots] = await this.#watchHook(handler, event, context);
+
+    // Stored events are typically totaled at the end of a stage.
+    if (hook.endsWith("StageComplete")) {
+      blindSpots.push(...this.#lateBlindSpots);
+      this.#lateBlindSpots.clear();
+    }
+
+    return addBlindSpots(result, blindSpots);
+  }
+
+  /** Calls a hook. Returns its result and the hidden paths that it has read. */
+  async #watchHook(
+    handler: AnyHook,
+    event: unknown,
+    context: HookContext,
+  ): Promise<[Result, string[]]> {
+    const { address, type } = toRecord(toRecord(event).resource);
+    const reads = new Set<Hidden>();
+    let hasReturned = false;
+
+    const watched = new WatchedEvent(event, (hidden) => {
+      if (hasReturned && !reads.has(hidden)) {
+        this.#lateBlindSpots.add(`${address ?? type}: ${hidden.path}`);
+      }
+      reads.add(hidden);
+    });
+
+    try {
+      const result = await handler(watched.event, context);
+      watched.flush();
+      return [result ?? pass(), Array.from(reads, ({ path }) => path)];
+    } catch (error) {
+      watched.flush();
+      throw explainError(error, reads);
+    } finally {
+      hasReturned = true;
+    }
   }
 
   /** Runs the script's `initialize`, and responds with the subscribed hooks. */
@@ -138,6 +179,7 @@ export class Integration {
       );
     }
 
+    this.#lateBlindSpots.clear();
     this.#initializeParams = { ...params, settings: params.settings ?? {} };
     const context = this.#createContext(this.#initializeParams, log);
     await this.#options.initialize?.(context);
@@ -183,6 +225,27 @@ export class Integration {
     // The host has disconnected, so exit despite open timers or sockets.
     Deno.exit(0);
   }
+}
+
+/** Adds paths to the blind spots that a hook has reported itself. */
+function addBlindSpots(result: Result, paths: string[]): Result {
+  if (paths.length === 0) return result;
+
+  const merged = new Set([...result.blind_spots ?? [], ...paths]);
+  return { ...result, blind_spots: [...merged] };
+}
+
+/** Names the hidden values that a hook read before it threw `error`. */
+function explainError(error: unknown, reads: Set<Hidden>): unknown {
+  if (reads.size === 0) return error;
+
+  const paths = Array.from(reads, ({ path, reason }) => `${path} is ${reason}`);
+  const note = ` (${paths.join(", ")})`;
+
+  // Preserve the error's class and code, unless its message is read-only.
+  const isAmended = error instanceof Error &&
+    Reflect.set(error, "message", error.message + note);
+  return isAmended ? error : new Error(getMessage(error) + note);
 }
 
 /**

@@ -273,6 +273,11 @@ export interface Result {
   metadata?: Record<string, unknown>;
   /** Stops the operation. Only takes effect if `fail_mode` is `hard`. */
   action?: "halt";
+  /**
+   * The unknown or redacted values that the check needed, such as
+   * `planned_state.tags`. The library adds those that the hook has read.
+   */
+  blind_spots?: string[];
 }
 
 /** The parameters of `initialize`, the first request to an integration. */

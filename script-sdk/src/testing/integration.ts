@@ -5,7 +5,7 @@
  */
 
 import { type Hook, type HookEvents, methods } from "../integration/hooks.ts";
-import { ask, type Integration } from "../integration/integration.ts";
+import { ask, type Integration, pass } from "../integration/integration.ts";
 import type {
   Initialize,
   Resource,
@@ -15,14 +15,35 @@ import type {
 } from "../integration/messages.ts";
 import { DENOBRIDGE_VERSION } from "../version.ts";
 import { roundTrip } from "./call.ts";
+import { matchesFilter } from "./filter.ts";
 
 /** A partial event. Omitted fields get default values. */
 export type PartOf<T> = {
   [K in keyof T]?: K extends "run" | "resource" ? Partial<T[K]> : T[K];
 };
 
+/** The entries of the configuration file that affect a verdict. */
+export interface IntegrationTestOptions {
+  /** The `blind_spots` setting of a hard integration. Defaults to `"warn"`. */
+  blind_spots?: "warn" | "undecided";
+}
+
+/** The result of a hook, which a blind spot can leave undecided. */
+export interface Verdict extends Omit<Result, "status"> {
+  /** The status that the hook returned, or `undecided`. */
+  status: Result["status"] | "undecided";
+}
+
+/** The hooks that run after a change, when a blind spot is only a warning. */
+const AFTER_CHANGE: Hook[] = [
+  "postApply",
+  "postInvokeAction",
+  "applyStageComplete",
+];
+
 /** A running integration under test. */
-export class IntegrationUnderTest implements AsyncDisposable {
+export class IntegrationUnderTest<V extends Verdict = Result>
+  implements AsyncDisposable {
   /** The response to `initialize`. */
   readonly initialized: {
     name: string;
@@ -33,6 +54,7 @@ export class IntegrationUnderTest implements AsyncDisposable {
   /** The logged messages, formatted as `level: message`. */
   readonly log: string[];
   readonly #integration: Integration;
+  readonly #options: IntegrationTestOptions;
   #seq = 0;
   #isShutDown = false;
 
@@ -41,14 +63,19 @@ export class IntegrationUnderTest implements AsyncDisposable {
     integration: Integration,
     initialized: IntegrationUnderTest["initialized"],
     log: string[],
+    options: IntegrationTestOptions = {},
   ) {
+    this.#options = options;
     this.#integration = integration;
     this.initialized = initialized;
     this.log = log;
   }
 
   /**
-   * Calls a hook with an event and returns its result.
+   * Sends an event to a hook and returns the verdict of a real run.
+   *
+   * An event that the integration's filter excludes passes without a call. The
+   * filter ignores a type or an action that the test omits.
    *
    * @throws if the hook throws, is not defined or returns an invalid status.
    */
@@ -56,7 +83,11 @@ export class IntegrationUnderTest implements AsyncDisposable {
     hook: H,
     event: PartOf<HookEvents[H]> = {},
     signal: AbortSignal = new AbortController().signal,
-  ): Promise<Result> {
+  ): Promise<V> {
+    const { subscribed_hooks, filter } = this.initialized;
+    const isSubscribed = subscribed_hooks.includes(methods[hook]);
+    if (isSubscribed && !matchesFilter(filter, hook, event)) return pass() as V;
+
     const params = completeEvent(hook, ++this.#seq, event);
     const response = await this.#call(methods[hook], params, signal);
 
@@ -64,7 +95,22 @@ export class IntegrationUnderTest implements AsyncDisposable {
     if (status !== "pass" && status !== "warn" && status !== "fail") {
       throw new TypeError(`"${hook}" returned an invalid status: ${status}`);
     }
-    return response as Result;
+    return this.#decide(hook, response as Result) as V;
+  }
+
+  /** Applies the `blind_spots` setting to a result. */
+  #decide(hook: Hook, result: Result): Verdict {
+    if (!result.blind_spots?.length) return result;
+
+    // A warning leaves the verdict equal to the result that the hook returned.
+    if (this.#options.blind_spots !== "undecided") {
+      const descriptor = { enumerable: false };
+      return Object.defineProperty(result, "blind_spots", descriptor);
+    }
+
+    const isDenied = result.status === "fail" || result.action === "halt";
+    if (isDenied || AFTER_CHANGE.includes(hook)) return result;
+    return { ...result, status: "undecided" };
   }
 
   /** Shuts the integration down. Repeated calls have no effect. */
@@ -94,6 +140,24 @@ export class IntegrationUnderTest implements AsyncDisposable {
 }
 
 /**
+ * Starts an integration with the `blind_spots` setting, so that a verdict can be
+ * `undecided`.
+ *
+ * ```ts
+ * import { startIntegration } from "@denobridge/script-sdk/testing";
+ * import naming from "./naming.ts";
+ *
+ * const options = { blind_spots: "undecided" } as const;
+ * await using policy = await startIntegration(naming, {}, {}, options);
+ * ```
+ */
+export function startIntegration(
+  integration: Integration,
+  settings: Record<string, unknown> | undefined,
+  host: Partial<Initialize["host"]> | undefined,
+  options: IntegrationTestOptions,
+): Promise<IntegrationUnderTest<Verdict>>;
+/**
  * Starts an integration as the host does.
  *
  * ```ts
@@ -109,11 +173,17 @@ export class IntegrationUnderTest implements AsyncDisposable {
  * @param host The fields of the host that differ from those of Terraform.
  * @returns The integration, after its `initialize` hook has run.
  */
+export function startIntegration(
+  integration: Integration,
+  settings?: Record<string, unknown>,
+  host?: Partial<Initialize["host"]>,
+): Promise<IntegrationUnderTest>;
 export async function startIntegration(
   integration: Integration,
   settings: Record<string, unknown> = {},
   host: Partial<Initialize["host"]> = {},
-): Promise<IntegrationUnderTest> {
+  options: IntegrationTestOptions = {},
+): Promise<IntegrationUnderTest<Verdict>> {
   const params: Initialize = {
     core_version: DENOBRIDGE_VERSION,
     protocol_version: 1,
@@ -129,7 +199,7 @@ export async function startIntegration(
   });
 
   const initialized = response as IntegrationUnderTest["initialized"];
-  return new IntegrationUnderTest(integration, initialized, log);
+  return new IntegrationUnderTest(integration, initialized, log, options);
 }
 
 /**

@@ -1,0 +1,173 @@
+/**
+ * Detects blind spots: reads of values that an event hides.
+ *
+ * A proxy replaces each object that has a hidden child. Unlike a getter or a
+ * prototype, a proxy leaves the object's keys, values and class unchanged.
+ *
+ * @module
+ */
+
+import {
+  findUnnamedElements,
+  type Hidden,
+  indexHiddenPaths,
+  isCollection,
+  type PathNode,
+} from "./paths.ts";
+import { createProxy } from "./proxies.ts";
+
+type Collection = Record<string, unknown>;
+
+/** Receives each read of a hidden value. */
+type Report = (hidden: Hidden) => void;
+
+/** Keys that the runtime reads from any object that it awaits or serializes. */
+const RUNTIME_KEYS = ["then", "toJSON"];
+
+/** An event whose blind spots are reported. */
+export class WatchedEvent {
+  /** The event to pass to the hook. */
+  readonly event: unknown;
+  readonly #watchers: Watcher[] = [];
+  readonly #report: Report;
+
+  /** Starts watching `event`, which is modified in place. */
+  constructor(event: unknown, report: Report) {
+    this.#report = report;
+    this.event = this.#watch(event, indexHiddenPaths(event));
+  }
+
+  /** Reports the reads that looked like the start of a copy, but were not. */
+  flush(): void {
+    for (const watcher of this.#watchers) watcher.abandonCopy();
+  }
+
+  #watch(value: unknown, node: PathNode): unknown {
+    if (!isCollection(value)) return value;
+
+    // Descend into the children that the event has, and watch for the others.
+    const hidden = new Map<string, Hidden>();
+    for (const [key, child] of node.children) {
+      if (typeof key !== "string") continue;
+
+      if (Object.hasOwn(value, key) && isCollection(value[key])) {
+        value[key] = this.#watch(value[key], child);
+      } else if (child.hidden) {
+        hidden.set(key, child.hidden);
+      }
+    }
+
+    const unnamed = findUnnamedElements(node);
+    if (hidden.size === 0 && unnamed === undefined) return value;
+
+    const watcher = new Watcher(hidden, unnamed, this.#report);
+    this.#watchers.push(watcher);
+    return createProxy(value, watcher);
+  }
+}
+
+/**
+ * Reports the reads of one collection's hidden children.
+ *
+ * A masked string and a hidden list element have placeholders, which a copy
+ * reads too. A copy differs from a read by name in that it first lists the
+ * keys, and then reads all of them in order.
+ */
+class Watcher implements ProxyHandler<Collection> {
+  readonly #hidden: Map<string, Hidden>;
+  readonly #unnamed: Hidden | undefined;
+  readonly #report: Report;
+
+  /** The listed keys whose descriptors the current copy has yet to request. */
+  #listed = new Set<string | symbol>();
+  /** The keys that the current copy has yet to read, in order. */
+  #expected = new Set<string | symbol>();
+  /** The hidden values that the current copy has read. */
+  #copied: Hidden[] = [];
+
+  constructor(
+    hidden: Map<string, Hidden>,
+    unnamed: Hidden | undefined,
+    report: Report,
+  ) {
+    this.#hidden = hidden;
+    this.#unnamed = unnamed;
+    this.#report = report;
+  }
+
+  get(target: Collection, key: string | symbol): unknown {
+    const hidden = this.#findHidden(target, key);
+    const [nextKey] = this.#expected;
+
+    if (key === nextKey) {
+      this.#expected.delete(key);
+      if (hidden) this.#copied.push(hidden);
+      if (this.#expected.size === 0) this.#copied = [];
+    } else if (key === "toJSON" && Array.isArray(target)) {
+      // `JSON.stringify` reads a list without listing its keys.
+      this.abandonCopy();
+      this.#expected = new Set(["length", ...Object.keys(target)]);
+    } else if (hidden) {
+      this.#report(hidden);
+    }
+
+    return Reflect.get(target, key);
+  }
+
+  set(target: Collection, key: string | symbol, value: unknown): boolean {
+    // The hook knows a value that it has assigned.
+    if (typeof key === "string") this.#hidden.delete(key);
+    return Reflect.set(target, key, value);
+  }
+
+  has(target: Collection, key: string | symbol): boolean {
+    this.#checkPresence(target, key);
+    return Reflect.has(target, key);
+  }
+
+  ownKeys(target: Collection): (string | symbol)[] {
+    const keys = Reflect.ownKeys(target);
+
+    this.abandonCopy();
+    this.#listed = new Set(keys);
+    return keys;
+  }
+
+  getOwnPropertyDescriptor(
+    target: Collection,
+    key: string | symbol,
+  ): PropertyDescriptor | undefined {
+    this.#checkPresence(target, key);
+
+    const descriptor = Reflect.getOwnPropertyDescriptor(target, key);
+    if (this.#listed.delete(key) && descriptor?.enumerable) {
+      this.#expected.add(key);
+    }
+    return descriptor;
+  }
+
+  /** Reports the reads of an unfinished copy as reads by name. */
+  abandonCopy(): void {
+    for (const hidden of this.#copied) this.#report(hidden);
+
+    this.#copied = [];
+    this.#expected.clear();
+  }
+
+  /** Reports a test for a key that is missing only because it is hidden. */
+  #checkPresence(target: Collection, key: string | symbol): void {
+    const hidden = this.#findHidden(target, key);
+    if (hidden && !Object.hasOwn(target, key)) this.#report(hidden);
+  }
+
+  /** Returns the hidden value that affects the result of reading `key`. */
+  #findHidden(target: Collection, key: string | symbol): Hidden | undefined {
+    if (typeof key === "symbol") return undefined;
+    if (this.#hidden.has(key)) return this.#hidden.get(key);
+
+    // Every search and loop reads the length, which lacks the omitted elements.
+    const isLength = key === "length" && Array.isArray(target);
+    const isMissing = !(key in target) && !RUNTIME_KEYS.includes(key);
+    return isLength || isMissing ? this.#unnamed : undefined;
+  }
+}

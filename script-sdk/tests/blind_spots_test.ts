@@ -1,0 +1,204 @@
+// Blind spots, `inspect`, and the verdicts of the test helper.
+import { deepEqual, equal, ok, rejects, throws } from "node:assert/strict";
+import { startIntegration } from "../testing.ts";
+import {
+  fail,
+  type Hooks,
+  inspect,
+  integration,
+  type IntegrationOptions,
+  pass,
+  type PostPlan,
+} from "../integration.ts";
+
+// deno-lint-ignore no-explicit-any -- each test reads a different shape.
+type Values = any;
+
+const STATE = {
+  name: "web",
+  note: null,
+  url: "(sensitive)",
+  ports: [80, null],
+  cidrs: ["10.0.0.0/8"],
+  tags: { team: "a" },
+  disks: [{ size: 1 }],
+};
+
+const EVENT = {
+  prior_state: null,
+  planned_state: STATE,
+  unknown: { planned_state: ["acl", "ports[1]", "cidrs[]", 'disks[0]["a.b"]'] },
+  redacted: { planned_state: ["url", "login", "tags"], prior_state: [""] },
+};
+
+const UNDECIDED = { blind_spots: "undecided" } as const;
+
+function start(hooks: Hooks, filter?: IntegrationOptions["filter"]) {
+  const policy = integration({ name: "test", hooks, filter });
+  return startIntegration(policy, {}, {}, UNDECIDED);
+}
+
+/** Returns the blind spots of a hook that calls `read`. */
+async function findBlindSpots(
+  read: (state: Values, event: PostPlan) => unknown,
+): Promise<string[]> {
+  await using policy = await start({
+    async postPlan(event) {
+      await read(event.planned_state, event);
+    },
+  });
+
+  const verdict = await policy.ask("postPlan", EVENT);
+  return verdict.blind_spots ?? [];
+}
+
+Deno.test("reports reads of hidden values", async () => {
+  const reads: [string, (state: Values) => unknown][] = [
+    ["acl", (state) => state.acl],
+    ["acl", ({ acl }) => acl],
+    ["acl", (state) => "acl" in state],
+    ["acl", (state) => Object.hasOwn(state, "acl")],
+    ["login", (state) => state.login?.user],
+    ["url", (state) => state.url],
+    ["url", (state) => [{ ...state }, state.url]],
+    ["url", (s) => [Object.keys(s), s.name, s.note, s.url]],
+    ["ports[1]", (state) => state.ports[1]],
+    ["ports[1]", (state) => state.ports.includes(22)],
+    ["cidrs[]", (state) => state.cidrs.some((cidr: string) => cidr === "")],
+    ["cidrs[]", (state) => {
+      for (const cidr of state.cidrs) ok(cidr);
+    }],
+    ["tags", (state) => state.tags.owner],
+    ['disks[0]["a.b"]', (state) => state.disks[0]["a.b"]],
+  ];
+
+  for (const [path, read] of reads) {
+    deepEqual(await findBlindSpots(read), [`planned_state.${path}`], `${read}`);
+  }
+
+  const wholeState = await findBlindSpots((_, event) => event.prior_state?.acl);
+  deepEqual(wholeState, ["prior_state"]);
+});
+
+Deno.test("ignores copies and visible values", async () => {
+  const reads: ((state: Values, event: PostPlan) => unknown)[] = [
+    (state) => [state.name, state.note, state.other, state.ports[0]],
+    (state) => [state.tags.team, state.disks[0].size, state.ports.length],
+    (state) => Promise.resolve(state.tags),
+    (state, event) => [{ ...state }, { ...event }],
+    ({ name: _, ...rest }) => rest,
+    (state) => [Object.entries(state), Object.values(state.ports)],
+    (_, event) => JSON.stringify(event, null, 2),
+    (_, event) => structuredClone(event),
+    (_, event) => Deno.inspect(event),
+  ];
+
+  for (const read of reads) {
+    deepEqual(await findBlindSpots(read), [], `${read}`);
+  }
+});
+
+Deno.test("hooks observe unchanged values", async () => {
+  await findBlindSpots((state) => {
+    deepEqual(state, STATE);
+    equal(Object.getPrototypeOf(state), Object.prototype);
+    equal("acl" in state, false);
+    ok(Array.isArray(state.ports));
+
+    equal(JSON.stringify(state), JSON.stringify(STATE));
+    equal(Deno.inspect(state), Deno.inspect(STATE));
+    deepEqual(structuredClone(new Map([[1, state]])), new Map([[1, STATE]]));
+    throws(() => structuredClone([state, () => {}]), /could not be cloned/);
+
+    const { port1 } = new MessageChannel();
+    port1.postMessage(state);
+    port1.close();
+  });
+});
+
+Deno.test("inspect classifies paths without a blind spot", async () => {
+  const paths = {
+    known: ["name", "ports[0]", "tags.team", 'tags["team"]'],
+    unknown: ["acl", "acl.owner", "ports", "ports[1]", "cidrs", "cidrs[1]"],
+    redacted: ["url", "login.user", "tags", "tags.owner"],
+    unset: ["note", "note.text", "other", "ports[2]", "constructor"],
+  };
+
+  const blindSpots = await findBlindSpots((_, event) => {
+    for (const [status, names] of Object.entries(paths)) {
+      for (const name of names) {
+        equal(inspect(event, `planned_state.${name}`).status, status, name);
+      }
+    }
+
+    equal(inspect(event, "planned_state.disks[0].size").value, 1);
+    equal(inspect(event, "prior_state.name").status, "redacted");
+    throws(() => inspect(event, "name"), /start it with one of: prior_state/);
+  });
+  deepEqual(blindSpots, []);
+});
+
+Deno.test("an error names the hidden value", async () => {
+  await rejects(findBlindSpots((state) => state.acl.length), {
+    name: "TypeError",
+    message: /\(planned_state\.acl is unknown\)$/,
+  });
+});
+
+Deno.test("reports reads of stored events when the stage ends", async () => {
+  let stored: Values;
+  await using policy = await start({
+    postPlan: (event) => void (stored = event.planned_state),
+    planStageComplete: () => stored.acl,
+  });
+
+  deepEqual(await policy.ask("postPlan", EVENT), pass());
+  deepEqual(await policy.ask("planStageComplete"), {
+    status: "undecided",
+    blind_spots: ["example_server.web: planned_state.acl"],
+  });
+});
+
+Deno.test("the setting decides the verdict", async () => {
+  const hooks: Hooks = {
+    postPlan: ({ planned_state }) => void planned_state?.acl,
+    preApply: ({ planned_state }) => fail(`${planned_state?.acl}`),
+    postApply: ({ planned_state }) => void planned_state?.acl,
+  };
+
+  await using strict = await start(hooks);
+  equal((await strict.ask("postPlan", EVENT)).status, "undecided");
+  equal((await strict.ask("preApply", EVENT)).status, "fail");
+  equal((await strict.ask("postApply", EVENT)).status, "pass");
+
+  await using lenient = await startIntegration(
+    integration({ name: "", hooks }),
+  );
+  const result = await lenient.ask("postPlan", EVENT);
+  deepEqual(result, pass());
+  deepEqual(result.blind_spots, ["planned_state.acl"]);
+});
+
+Deno.test("the test helper applies the filter", async () => {
+  const deny = () => fail("denied");
+  await using policy = await start(
+    { postPlan: deny, preApply: deny, planStageComplete: deny },
+    { types: ["database"], actions: ["delete"] },
+  );
+
+  const events = [
+    ["postPlan", { resource: { type: "database" }, action: "delete" }, "fail"],
+    ["postPlan", { resource: { type: "queue" }, action: "delete" }, "pass"],
+    ["postPlan", { action: "replace" }, "pass"],
+    ["postPlan", { action: "no-op", removed_from_state: true }, "fail"],
+    ["preApply", { action: "replace" }, "fail"],
+    ["preApply", { action: "create" }, "pass"],
+    ["preApply", {}, "fail"],
+    ["planStageComplete", {}, "fail"],
+  ] as const;
+
+  for (const [hook, event, status] of events) {
+    const verdict = await policy.ask(hook, event);
+    equal(verdict.status, status, JSON.stringify([hook, event]));
+  }
+});

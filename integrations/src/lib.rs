@@ -11,6 +11,8 @@
 //! checks plan files without a host.
 
 mod backend;
+#[doc(hidden)]
+pub mod ci_commands;
 pub mod configuration;
 #[doc(hidden)]
 pub mod enforcement;
@@ -38,6 +40,8 @@ pub use hook::{Hook, HookSubject, HookTiming};
 pub use hooks::{Hooks, HooksOptions};
 pub use layer::HookLayer;
 pub use recording::RunSecrets;
+#[doc(hidden)]
+pub use saved_plan::{OpenSchemaEntry, SchemaEntry, SchemaQuery, SchemaSections};
 
 // Aliases for the names that earlier releases exported.
 #[doc(hidden)]

@@ -21,6 +21,9 @@ pub(crate) struct Unit {
     pub(crate) plan_file: Option<Arc<str>>,
     /// Whether the root module is not the working directory, so that messages must name it.
     pub(crate) is_elsewhere: bool,
+    /// The canonical path of the root module, if this process located it.
+    #[serde(skip)]
+    pub(crate) directory: Option<Arc<Path>>,
 }
 
 impl Unit {
@@ -39,6 +42,7 @@ impl Unit {
             root_module: Some(portable_path(relative).into()),
             plan_file: None,
             is_elsewhere: root != root_directory(host, Path::new(".")),
+            directory: Some(root.into()),
         }
     }
 }

@@ -21,6 +21,7 @@ mod plugin_files;
 #[cfg(test)]
 mod reference;
 mod replay;
+mod review_output;
 mod run;
 mod serve;
 mod switch;

@@ -1,14 +1,20 @@
 //! `denobridge run -- terraform apply`: runs a command with one set of integrations shared by all its providers.
 
 use std::ffi::OsString;
-use std::path::PathBuf;
+use std::io::Write as _;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use clap::Args;
-use denobridge_integrations::enforcement::{self, RunOptions, Shim};
+use denobridge_integrations::enforcement::{self, EXIT_SETUP_FAILED, RunOptions, Shim};
 
+use super::review_output::{Format, Output, OutputError};
 use crate::integrations::engine_options;
 use crate::plugins::RecordedPackages;
+
+/// The formats that the command's own output would make invalid.
+const DOCUMENT_FORMATS: [(&str, &str); 4] =
+    [("format", "json"), ("format", "sarif"), ("format", "junit"), ("format", "markdown")];
 
 /// Arguments of `denobridge run`.
 #[derive(Debug, Args)]
@@ -22,16 +28,44 @@ pub(super) struct RunArgs {
     /// Never constrain `pulumi up` with an update plan. Other plugins can then delete resources that the preview kept.
     #[arg(long)]
     no_update_plan: bool,
+    /// Report the findings and the verdict after the command ends. The command owns stdout, so json, sarif, junit and
+    /// markdown require --output.
+    #[arg(long, value_enum)]
+    format: Option<Format>,
+    /// Write the report of --format to this file instead of stdout.
+    #[arg(long, value_name = "FILE", requires = "format", required_if_eq_any = DOCUMENT_FORMATS)]
+    output: Option<PathBuf>,
     /// The command to run, after `--`: terraform, tofu, pulumi, or a script that calls them.
     #[arg(required = true, last = true, value_name = "COMMAND")]
     command: Vec<OsString>,
 }
 
 pub(super) async fn run(arguments: RunArgs) -> ExitCode {
-    let RunArgs { integrations, allow_unchecked, no_update_plan, command } = arguments;
+    let RunArgs { integrations, allow_unchecked, no_update_plan, format, output, command } = arguments;
     let options = RunOptions { integrations, allow_unchecked, no_update_plan, command };
 
-    enforcement::run(options, engine_options, &RecordedPackages::default()).await
+    let Some(format) = format else {
+        return enforcement::run(options, engine_options, &RecordedPackages::default()).await;
+    };
+
+    run_with_output(options, format, output.as_deref()).await.unwrap_or_else(|error| {
+        eprintln!("error: {error}");
+        ExitCode::from(EXIT_SETUP_FAILED)
+    })
+}
+
+async fn run_with_output(options: RunOptions, format: Format, file: Option<&Path>) -> Result<ExitCode, OutputError> {
+    // Open the file first, so that an invalid path deploys nothing and a killed run leaves no earlier verdict.
+    let output = Output::open(file)?;
+
+    let (code, review) = enforcement::run_and_review(options, engine_options, &RecordedPackages::default()).await;
+
+    // An annotation must start a line, and the command may not have ended its last one.
+    if file.is_none() {
+        let _ = writeln!(std::io::stdout());
+    }
+    output.write(&review, format)?;
+    Ok(code)
 }
 
 /// Runs as a shim or a policy pack if `denobridge run` set this process up as one. Returns `None` otherwise.

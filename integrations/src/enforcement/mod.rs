@@ -4,12 +4,15 @@
 mod approval;
 mod child;
 mod ci_wrapper;
+mod command_records;
 mod discovery;
 mod pipe;
 mod pulumi;
 mod runner;
 mod shim;
 mod terraform;
+mod verdict;
+mod wrapper_flags;
 
 use std::ffi::OsString;
 use std::io::{ErrorKind, Write as _};
@@ -21,11 +24,14 @@ use denobridge_core::{Diagnostic, Severity};
 use rand::Rng as _;
 use thiserror::Error;
 
+use crate::ci_commands;
 use crate::configuration::{Configuration, ConfigurationErrors, ConfigurationFile, FailMode, Inclusion};
 use crate::engine::{CheckOptions, EngineOptions};
+use crate::review::{Observer, Review};
 use crate::run_state::{HostProcess, RunFolder};
-use crate::supervisor::{Supervisor, SupervisorOptions};
+use crate::supervisor::{ReportFn, Supervisor, SupervisorOptions};
 use child::{SignalListener, Termination};
+use command_records::CommandRecords;
 use discovery::DiscoveryError;
 use pipe::Pipe;
 use runner::{CommandRunner, RunPolicy, detect_tool};
@@ -93,7 +99,23 @@ enum RunError {
 /// Runs the command and returns its exit code. Returns 128 plus the signal number if it was killed, 1 if it succeeded but a
 /// hard integration rejected the result, and 125 if it was not started.
 pub async fn run(options: RunOptions, engine_options: EngineFactory, pulumi: &dyn PulumiSupport) -> ExitCode {
-    exit_code(run_command(&options, engine_options, pulumi).await)
+    exit_code(run_command(&options, engine_options, pulumi, None).await)
+}
+
+/// Like [`run`], but also returns the run's findings and verdict.
+pub async fn run_and_review(
+    options: RunOptions,
+    engine_options: EngineFactory,
+    pulumi: &dyn PulumiSupport,
+) -> (ExitCode, Review) {
+    let observer = Arc::new(Observer::default());
+
+    let outcome = run_command(&options, engine_options, pulumi, Some(&observer)).await;
+    if let Err(error) = &outcome {
+        observer.add_error(&error.to_string());
+    }
+
+    (exit_code(outcome), observer.finish())
 }
 
 /// Runs a command that a script has started through a shim.
@@ -119,14 +141,20 @@ async fn run_command(
     options: &RunOptions,
     engine_options: EngineFactory,
     pulumi: &dyn PulumiSupport,
+    observer: Option<&Arc<Observer>>,
 ) -> Result<u8, RunError> {
     let Some((program, arguments)) = options.command.split_first() else { return Ok(EXIT_SETUP_FAILED) };
     let words: Vec<String> = options.command.iter().map(|word| word.to_string_lossy().into_owned()).collect();
 
     let file = find_config(options.integrations.as_deref(), &words)?;
     let ConfigurationFile { configuration, report, inclusions } = ConfigurationFile::read(&file)?;
+    if let Some(observer) = observer {
+        observer.set_configuration(&file);
+    }
+
     let policy = RunPolicy {
         file,
+        keeps_records: observer.is_some(),
         enforces: configuration.integrations.iter().any(|integration| integration.fail_mode == FailMode::Hard),
         allows_unchecked: options.allow_unchecked,
         allows_update_plan: !options.allow_unchecked && !options.no_update_plan,
@@ -144,10 +172,10 @@ async fn run_command(
         engine: engine_options(configuration, dir.clone()),
         arguments: words[1..].to_vec(),
         token: format!("{:032x}", rand::rng().random::<u128>()),
-        tell: Arc::new(print_diagnostic),
+        tell: diagnostic_reporter(observer.cloned()),
         stream: pipe.as_ref().map(Pipe::source),
     };
-    let checks = CheckOptions { inclusions, findings: None };
+    let checks = CheckOptions { inclusions, findings: None, observer: observer.cloned() };
     let supervisor = Supervisor::start_with_checks(supervisor_options, report, checks)
         .await
         .inspect_err(|_| dir.remove())
@@ -173,8 +201,17 @@ async fn run_command(
 
     // Clean up before propagating an error. A denial fails the run even if the command itself succeeded.
     let is_refused = supervisor.finish().await;
+    let code = termination.map(|termination| final_exit_code(termination, is_refused));
+
+    if let Some(observer) = observer {
+        match CommandRecords::of(&dir).read() {
+            Ok(records) => verdict::add_command_errors(observer, &records, code.as_ref().ok().copied()),
+            Err(error) => observer.add_error(&format!("failed to read the results of the commands: {error}")),
+        }
+    }
+
     dir.remove();
-    Ok(final_exit_code(termination?, is_refused))
+    code
 }
 
 /// Returns `true` if a version such as `v3.274.1` is at least `minimum`, given as `[major, minor]`.
@@ -197,6 +234,16 @@ fn final_exit_code(termination: Termination, is_refused: bool) -> u8 {
     code
 }
 
+/// Returns a callback that prints a diagnostic, and adds it to the review of the run.
+fn diagnostic_reporter(observer: Option<Arc<Observer>>) -> ReportFn {
+    Arc::new(move |diagnostic| {
+        print_diagnostic(diagnostic);
+        if let Some(observer) = &observer {
+            observer.add_diagnostic(diagnostic);
+        }
+    })
+}
+
 /// Prints a diagnostic from the end of a stage.
 fn print_diagnostic(diagnostic: &Diagnostic) {
     let level = if diagnostic.severity == Severity::Error { "error" } else { "warning" };
@@ -206,7 +253,7 @@ fn print_diagnostic(diagnostic: &Diagnostic) {
 
 /// Writes a line to stderr. A write error must not affect policy enforcement.
 fn print_line(line: &str) {
-    let _ = writeln!(std::io::stderr(), "{line}");
+    let _ = writeln!(std::io::stderr(), "{}", ci_commands::escape(line));
 }
 
 #[cfg(test)]

@@ -10,6 +10,7 @@ use denobridge_hosts::tool::Tool;
 use serde::{Deserialize, Serialize};
 
 use super::child::{self, SignalListener, Termination};
+use super::command_records::{CommandRecord, CommandRecords};
 use super::pipe::Pipe;
 use super::{CiWrapper, PulumiSupport, RunError, print_line, pulumi, shim, terraform};
 use crate::configuration::VARIABLE;
@@ -21,6 +22,8 @@ use crate::supervisor::{CheckResult, CheckSubject, CheckedCommand};
 pub(super) struct RunPolicy {
     /// The integration configuration file.
     pub(super) file: PathBuf,
+    /// Whether commands record how they end, for `--format`.
+    pub(super) keeps_records: bool,
     /// Whether any integration has `fail_mode = "hard"`.
     pub(super) enforces: bool,
     /// Whether `--allow-unchecked` is set.
@@ -90,13 +93,52 @@ impl CommandRunner<'_> {
         };
 
         match result {
-            Ok(termination) | Err(EarlyExit::Terminated(termination)) => Ok(termination),
-            Err(EarlyExit::Failed(error)) => Err(error),
+            Ok(termination) | Err(EarlyExit::Terminated(termination)) => {
+                self.record_exit(tool, termination.code());
+                Ok(termination)
+            }
+            Err(EarlyExit::Failed(error)) => {
+                self.record(&CommandRecord::Unchecked(error.to_string()))?;
+                Err(error)
+            }
         }
+    }
+
+    /// Records the exit code of a checked command. Other commands, such as `workspace select`, may fail harmlessly.
+    fn record_exit(&self, tool: Tool, code: u8) {
+        if !CommandRecords::of(self.run).has_started() {
+            return;
+        }
+
+        let has_changes = tool != Tool::Pulumi && code == super::EXIT_HAS_CHANGES;
+        let record = if code == 0 || has_changes {
+            CommandRecord::Succeeded { code }
+        } else {
+            CommandRecord::Failed(format!("{} exited with code {code}", tool.executable_name()))
+        };
+
+        // If this write fails, the command stays recorded as unfinished.
+        let _ = self.record(&record);
+    }
+
+    fn record_unchecked(&self, reason: &str) -> Result<(), RunError> {
+        self.record(&CommandRecord::Unchecked(format!("integrations did not check a command: {reason}")))
+    }
+
+    fn record(&self, record: &CommandRecord) -> Result<(), RunError> {
+        if !self.policy.keeps_records {
+            return Ok(());
+        }
+        CommandRecords::of(self.run).save(record).map_err(RunError::Folder)
     }
 
     /// Runs a program that is not a known tool, such as a script. Shims check the commands that it starts.
     pub(super) async fn run_script(mut self) -> Result<Termination, RunError> {
+        if self.policy.enforces && self.policy.allows_unchecked {
+            let message = "with `--allow-unchecked`, a script can start a tool without denobridge noticing";
+            self.record(&CommandRecord::Unchecked(message.to_owned()))?;
+        }
+
         let mut command = self.original_command(None);
         let shims = shim::install(&mut command, self.run, self.policy).map_err(RunError::Folder)?;
         let termination = self.run_final_step(command, self.pipe).await?;
@@ -123,6 +165,8 @@ impl CommandRunner<'_> {
     }
 
     fn report_bypass(&self, termination: Termination, reason: &'static str) -> Result<Termination, RunError> {
+        self.record(&CommandRecord::Unchecked(RunError::Bypassed(reason).to_string()))?;
+
         let Termination::Code(code) = termination else { return Ok(termination) };
         if !self.policy.enforces {
             return Ok(termination);
@@ -167,9 +211,15 @@ impl CommandRunner<'_> {
         command
     }
 
-    /// Runs the command without a plan check. Used when the command applies nothing or no integration can deny it.
+    /// Runs the command without a plan check. Used when the command applies nothing.
     pub(super) async fn pass_through(&mut self) -> Result<Termination, EarlyExit> {
         Ok(self.run_final_step(self.original_command(None), self.pipe).await?)
+    }
+
+    /// Runs a command that may plan or apply without checking its plan, because no integration can deny it.
+    pub(super) async fn skip_check(&mut self) -> Result<Termination, EarlyExit> {
+        self.record_unchecked("its plan is checked only if an integration has fail_mode \"hard\"")?;
+        self.pass_through().await
     }
 
     /// Refuses a command that cannot be checked. With `--allow-unchecked`, warns and runs it instead.
@@ -185,10 +235,12 @@ impl CommandRunner<'_> {
         }
 
         print_line(&format!("warning: integrations cannot check the plan of this command: {reason}"));
-        Ok(())
+        self.record_unchecked(reason)
     }
 
     pub(super) async fn start_session(&self) -> Result<Session, RunError> {
+        self.record(&CommandRecord::Unfinished)?;
+
         let dir = CommandDir::create(self.run).map_err(RunError::Folder)?;
         let connection = CheckedCommand::begin(self.run, &dir).await.map_err(RunError::Decision)?;
         Ok(Session { connection, dir })

@@ -4,6 +4,7 @@ use std::sync::{Arc, OnceLock};
 
 use denobridge_core::call::{LogLevel, LogSink};
 
+use crate::ci_commands;
 use crate::redaction::KnownSecrets;
 
 /// A log whose sink is set by the host's first request. Earlier messages are dropped, but no hook runs that early.
@@ -31,7 +32,7 @@ impl LogSink for DeferredLog {
 
     fn log(&self, level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)]) {
         if let Some(log) = self.log.get() {
-            log.log(level, module, &self.known.scrub(message), fields);
+            log.log(level, module, &ci_commands::escape(&self.known.scrub(message)), fields);
         }
     }
 }

@@ -14,6 +14,7 @@ use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, Severity};
 
 use super::{Hooks, has_failed};
 use crate::Hook;
+use crate::ci_commands::{self, escape_diagnostics};
 use crate::engine::{HookCall, Label, Outcome, Recipients};
 use crate::protocol::{HostKind, Stage, StageEvent};
 use crate::run_state::Verdict;
@@ -75,7 +76,7 @@ impl Hooks {
             && let Some(schema) = self.schema.get()
         {
             let types = SchemaKind::ALL.into_iter().flat_map(|kind| schema.names(kind)).cloned().collect();
-            diagnostics.extend(self.engine.check_filters(types).await);
+            diagnostics.extend(escape_diagnostics(self.engine.check_filters(types).await));
         }
 
         diagnostics
@@ -222,6 +223,7 @@ impl Hooks {
         };
 
         let Outcome { diagnostics, denied } = self.engine.call_stage_hook(&hook_call, &event).await;
+        let diagnostics = escape_diagnostics(diagnostics);
         if denied { Err(diagnostics) } else { Ok(diagnostics) }
     }
 
@@ -233,5 +235,5 @@ impl Hooks {
 
 pub(crate) fn denial_error(verdict: &Verdict) -> Diagnostic {
     let summary = format!("[{}] apply: blocked because this integration rejected the plan", verdict.integration);
-    Diagnostic::error(summary, verdict.message.clone())
+    Diagnostic::error(summary, ci_commands::escape(&verdict.message))
 }

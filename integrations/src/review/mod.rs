@@ -3,6 +3,8 @@
 mod findings;
 mod formats;
 mod input;
+mod observer;
+mod sources;
 mod workspace;
 
 use std::collections::HashSet;
@@ -26,6 +28,8 @@ use crate::unit::portable_path;
 
 pub(crate) use findings::{Finding, Findings, Level};
 use input::PlanReader;
+pub(crate) use observer::Observer;
+use sources::{Sources, repository_path};
 
 /// The hooks that run while a host plans. A finished plan has no events for them.
 const PLANNING_HOOKS: [Hook; 6] = [
@@ -71,11 +75,15 @@ pub struct Review {
     pub verdict: Verdict,
     plans: Vec<ReviewedPlan>,
     findings: Vec<Finding>,
+    /// The integration configuration file. A finding of a run points to it for lack of a plan file.
+    #[serde(skip)]
+    configuration: Option<String>,
 }
 
 #[derive(Serialize)]
 struct ReviewedPlan {
-    file: Arc<str>,
+    /// The file that was reviewed, or `None` for a plan of a run.
+    file: Option<Arc<str>>,
     root_module: Option<Arc<str>>,
     workspace: Option<Arc<str>>,
     /// The number of resources to create, update, replace or delete.
@@ -84,13 +92,33 @@ struct ReviewedPlan {
 
 impl Review {
     /// Derives the verdict from the findings. A denial takes precedence over checks that could not be performed.
-    fn new(plans: Vec<ReviewedPlan>, findings: Vec<Finding>) -> Self {
+    fn new(plans: Vec<ReviewedPlan>, mut findings: Vec<Finding>) -> Self {
         let verdict = match findings.iter().map(|finding| finding.level).max() {
             Some(Level::Denied) => Verdict::Denied,
             Some(Level::Error) => Verdict::Undecided,
             _ => Verdict::Allowed,
         };
-        Self { verdict, plans, findings }
+
+        let mut sources = Sources::default();
+        for finding in &mut findings {
+            finding.declaration = sources.locate(finding);
+        }
+
+        Self { verdict, plans, findings, configuration: None }
+    }
+
+    /// Returns the file that CI shows a finding on, relative to the repository if possible, and its line if known.
+    fn position_of(&self, finding: &Finding) -> Option<(String, Option<usize>)> {
+        if let Some(declaration) = &finding.declaration {
+            return Some((declaration.path.clone(), Some(declaration.line)));
+        }
+
+        // GitHub requires a file, so attach a finding that spans several plans to the first plan.
+        let first_file = self.plans.first().and_then(|plan| plan.file.as_deref());
+        let file = finding.file.as_deref().or(first_file).or(self.configuration.as_deref())?;
+
+        let path = repository_path(Path::new(file)).unwrap_or_else(|| file.to_owned());
+        Some((path, None))
     }
 }
 
@@ -120,7 +148,7 @@ async fn run(
     let mut signals = Signals::interrupts_and_termination()?;
     let dir = RunFolder::begin(&HostProcess::this_process())
         .map_err(|error| format!("failed to create a temporary directory: {error}"))?;
-    let checks = CheckOptions { inclusions, findings: Some(Arc::clone(findings)) };
+    let checks = CheckOptions { inclusions, findings: Some(Arc::clone(findings)), observer: None };
     let engine = Engine::for_checks(engine_options(configuration, dir.clone()), report, checks);
 
     let reader = PlanReader { options, packages, engine: &engine, findings };
@@ -217,7 +245,7 @@ fn summarize(plan: &SavedPlan, origin: &PlanOrigin) -> ReviewedPlan {
         plan.changes.iter().filter_map(|change| change.action).filter(|action| *action != Action::NoOp).count();
 
     ReviewedPlan {
-        file: plan.unit.plan_file.clone().unwrap_or_default(),
+        file: plan.unit.plan_file.clone(),
         root_module: plan.unit.root_module.clone(),
         workspace: origin.location.workspace.clone(),
         changes,

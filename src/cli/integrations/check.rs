@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_core::hinted::Hint;
-use denobridge_integrations::Hook;
 use denobridge_integrations::configuration::{
     AmbiguousConfigError, ConfigSearch, Configuration, ConfigurationErrors, Discovery, GATE, Integration, VARIABLE,
 };
 use denobridge_integrations::process::{self, Client, Limits};
 use denobridge_integrations::protocol::{Host, Initialize, PROTOCOL_VERSION, ShutdownReason};
+use denobridge_integrations::{Hook, ci_commands};
 use denobridge_process::shell;
 use thiserror::Error;
 
@@ -127,13 +127,13 @@ async fn check_integration(integration: Arc<Integration>, events: &EventSet) -> 
     let succeeded = match client.start().await {
         Ok(()) => send_events(&client, events).await,
         Err(failure) => {
-            println!("  error: {failure}");
+            print_escaped(&format!("  error: {failure}\n"));
             false
         }
     };
 
     for warning in client.take_remarks() {
-        println!("  warning: {warning}");
+        print_escaped(&format!("  warning: {warning}\n"));
     }
 
     client.shutdown(ShutdownReason::Complete).await;
@@ -144,7 +144,7 @@ async fn check_integration(integration: Arc<Integration>, events: &EventSet) -> 
 async fn send_events(client: &Client, events: &EventSet) -> bool {
     // A hard integration that would never be called cannot enforce its policy, so it fails the check.
     if let Some(denial) = client.unenforceable().await {
-        println!("  error: {}", process::lines(&denial).join("\n  "));
+        print_escaped(&format!("  error: {}\n", process::lines(&denial).join("\n  ")));
         return false;
     }
 
@@ -171,10 +171,10 @@ async fn send_events(client: &Client, events: &EventSet) -> bool {
         calls += 1;
 
         match outcome {
-            Ok(result) => print!("{}", display::format_result(event, &result)),
+            Ok(result) => print_escaped(&display::format_result(event, &result)),
             Err(failure) => {
                 succeeded = false;
-                print!("{}", display::format_row(event, &format!("error: {failure}")));
+                print_escaped(&display::format_row(event, &format!("error: {failure}")));
 
                 // Every later call would fail too, so report the failure only once.
                 if failure.is_lasting() {
@@ -188,6 +188,11 @@ async fn send_events(client: &Client, events: &EventSet) -> bool {
         println!("  initialized, but no hooks were called: {}", events.explain_no_events(integration, in_scope));
     }
     succeeded
+}
+
+/// Prints text that quotes an integration or an event.
+fn print_escaped(text: &str) {
+    print!("{}", ci_commands::escape(text));
 }
 
 fn initialize_params(integration: &Integration, first: &HookEvent) -> Initialize {
@@ -215,7 +220,8 @@ impl LogSink for StderrSink {
 
     fn log(&self, level: LogLevel, module: &str, message: &str, _: &[(&str, &str)]) {
         if self.enabled(level) {
-            eprintln!("[{}] {message}", module.strip_prefix("integration.").unwrap_or(module));
+            let name = module.strip_prefix("integration.").unwrap_or(module);
+            eprintln!("[{name}] {}", ci_commands::escape(message));
         }
     }
 }

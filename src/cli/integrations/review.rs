@@ -1,13 +1,13 @@
 //! `denobridge integrations review`: checks plan files and prints the findings.
 
-use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::ExitCode;
 
-use clap::{Args, ValueEnum};
+use clap::Args;
 use denobridge_integrations::review::{ReviewOptions, Verdict, review};
 
 use super::project_packages::InstalledPackages;
+use crate::cli::review_output::{Format, Output};
 use crate::integrations::engine_options;
 
 const EXIT_UNDECIDED: u8 = 2;
@@ -24,6 +24,9 @@ pub(super) struct ReviewArgs {
     /// The output format.
     #[arg(long, value_enum, default_value_t = Format::Text)]
     format: Format,
+    /// Write the output to this file instead of stdout.
+    #[arg(long, value_name = "FILE")]
+    output: Option<PathBuf>,
     /// The root module or Pulumi project of the plans. Defaults to the directory of each file.
     #[arg(long, value_name = "DIR")]
     root_module: Option<PathBuf>,
@@ -41,36 +44,20 @@ pub(super) struct ReviewArgs {
     native_package: Vec<String>,
 }
 
-#[derive(Clone, Copy, Debug, ValueEnum)]
-enum Format {
-    Text,
-    Json,
-    Sarif,
-    Junit,
-    Github,
-    Markdown,
-}
-
 pub(super) async fn run(arguments: ReviewArgs) -> ExitCode {
-    let ReviewArgs { files, integrations, format, root_module, plan_dir, workspace, tool, native_package } = arguments;
+    let ReviewArgs { files, integrations, format, output, root_module, plan_dir, workspace, tool, native_package } =
+        arguments;
     let options = ReviewOptions { files, integrations, root_module, plan_dir, workspace, tool };
     let review = review(&options, engine_options, &InstalledPackages { native: native_package }).await;
 
-    let output = match format {
-        Format::Text => review.to_text(),
-        Format::Json => review.to_json(),
-        Format::Sarif => review.to_sarif(),
-        Format::Junit => review.to_junit(),
-        Format::Github => review.to_github(),
-        Format::Markdown => review.to_markdown(),
-    };
-    if let Err(error) = std::io::stdout().write_all(output.as_bytes()) {
-        eprintln!("error: failed to write the review: {error}");
+    if let Err(error) = Output::open(output.as_deref()).and_then(|output| output.write(&review, format)) {
+        eprintln!("error: {error}");
         return ExitCode::from(EXIT_UNDECIDED);
     }
 
     // Formats such as JSON are usually redirected to a file, so also print the reason for a failure to stderr.
-    if review.verdict != Verdict::Allowed && !matches!(format, Format::Text | Format::Github) {
+    let is_in_log = output.is_none() && matches!(format, Format::Text | Format::Github);
+    if review.verdict != Verdict::Allowed && !is_in_log {
         eprint!("{}", review.to_text());
     }
 

@@ -1,5 +1,6 @@
 """Policies behind CI wrappers, Terragrunt and mise, and with Conftest. The commands come from the guide."""
 
+import json
 import re
 
 import pytest
@@ -60,6 +61,33 @@ def test_guide(guided):
     outputs = install_wrapper(guided, "$TERRAFORM_CLI_PATH")
     assert_denied(follow(guided, "GitHub Actions"))
     assert outputs.read_text().count("exitcode=") == 1
+
+
+def test_guide_checks_values_and_totals(guided):
+    result = follow(guided, "Unknown and redacted values")
+    assert (result.returncode, "Undecided: 0 violations, 1 error" in result.stdout) == (1, True), result
+
+    (guided.directory / "token.tf").write_text('resource "terraform_data" "open" { input = "public" }')
+    result = guided.execute(
+        "denobridge", "run", "--integrations=limits.toml", "--format=github", "--", "terraform", "plan"
+    )
+    assert "\n::error title=limits,file=token.tf,line=1::" in result.stdout, result
+
+
+@pytest.mark.slow
+def test_guide_reports_pulumi_deployment(open_project):
+    project = open_project("pulumi")
+    project.write(database="orders")
+    project.host(*project.apply)
+
+    project.write(database="replaced")
+    project.use_policy("guide")
+    env = project.workspace.env
+    env |= {"PATH": f"{denobridge_binary().parent}:{env['PATH']}", "DENOBRIDGE_INTEGRATIONS": "policy.json"}
+    assert_denied(follow(project, "Pulumi in CI"))
+
+    [result] = json.loads((project.directory / "policy.sarif").read_text())["runs"][0]["results"]
+    assert result["locations"][0]["physicalLocation"]["artifactLocation"]["uri"].endswith("Pulumi.yaml")
 
 
 def test_terragrunt_applies_all_units_or_none(guided):

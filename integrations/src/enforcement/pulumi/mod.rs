@@ -22,9 +22,13 @@ pub use support::{AnalyzedResource, AnalyzerRequest, PulumiSupport};
 pub(super) async fn run(runner: &mut CommandRunner<'_>) -> Result<Termination, EarlyExit> {
     let line = CommandLine::parse(&runner.arguments(), original_env_var);
 
-    // Only a hard integration can block a command, so no preview needs to be checked without one.
-    if !runner.policy.enforces || line.value("help") == Some("true") {
+    if line.value("help") == Some("true") {
         return runner.pass_through().await;
+    }
+
+    // Only a hard integration can block a command, so no preview needs to be checked without one.
+    if !runner.policy.enforces {
+        return runner.skip_check().await;
     }
 
     // Commands that deploy changes need a local preview to check. The alternative names are Pulumi's aliases.

@@ -1,9 +1,8 @@
 //! JUnit XML, with a test case for each finding and for each plan that passed.
 
-use std::collections::HashSet;
-
+use crate::ci_commands;
 use crate::report::escape_html as escape;
-use crate::review::{Finding, Level, Review};
+use crate::review::{Finding, Level, Review, ReviewedPlan};
 
 impl Review {
     #[must_use]
@@ -11,16 +10,11 @@ impl Review {
         let mut cases: Vec<String> = self.findings.iter().map(test_case).collect();
 
         // Add a passing test case for each plan that has no error or denial.
-        let failed_files: HashSet<_> = self
-            .findings
-            .iter()
-            .filter(|finding| finding.level >= Level::Error)
-            .map(|finding| finding.file.as_ref())
-            .collect();
+        let failures: Vec<_> = self.findings.iter().filter(|finding| finding.level >= Level::Error).collect();
         for plan in &self.plans {
-            // A failure without a file applies to all plans.
-            if !failed_files.contains(&Some(&plan.file)) && !failed_files.contains(&None) {
-                let name = escape(&super::printable(&plan.file));
+            if !failures.iter().any(|finding| applies_to(finding, plan)) {
+                let name = plan.file.as_deref().or(plan.root_module.as_deref()).unwrap_or_default();
+                let name = escape(&super::printable(name));
                 cases.push(format!(r#"    <testcase classname="denobridge" name="{name}"/>"#));
             }
         }
@@ -31,7 +25,7 @@ impl Review {
             self.count(Level::Denied),
             self.count(Level::Error)
         );
-        format!(
+        let xml = format!(
             r#"<?xml version="1.0" encoding="UTF-8"?>
 <testsuites {totals}>
   <testsuite name="denobridge" {totals}>
@@ -40,8 +34,17 @@ impl Review {
 </testsuites>
 "#,
             cases.join("\n")
-        )
+        );
+        ci_commands::escape_xml(&xml)
     }
+}
+
+/// A finding that names no file or root module applies to all plans.
+fn applies_to(finding: &Finding, plan: &ReviewedPlan) -> bool {
+    if finding.file.is_some() {
+        return finding.file == plan.file;
+    }
+    finding.root_module.is_none() || finding.root_module == plan.root_module
 }
 
 fn test_case(finding: &Finding) -> String {

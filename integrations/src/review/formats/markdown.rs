@@ -2,6 +2,7 @@
 
 use std::fmt::Write as _;
 
+use crate::ci_commands;
 use crate::review::Review;
 
 /// The size limit for the output. GitHub rejects a comment of more than 65,536 characters.
@@ -42,5 +43,5 @@ fn code_span(text: &str) -> String {
     let fence = "`".repeat(longest_run + 1);
     let padding = if longest_run == 0 { "" } else { " " };
 
-    format!("{fence}{padding}{text}{padding}{fence}")
+    ci_commands::escape(&format!("{fence}{padding}{text}{padding}{fence}"))
 }

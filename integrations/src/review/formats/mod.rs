@@ -1,5 +1,6 @@
 //! Renders a review. Messages, addresses and file names come from users, so each format escapes them.
 
+mod github;
 mod junit;
 mod markdown;
 mod sarif;
@@ -9,11 +10,12 @@ mod tests;
 use std::fmt::Write as _;
 
 use super::{Finding, Level, Review, ReviewedPlan, Verdict};
+use crate::ci_commands;
 
 impl Review {
     #[must_use]
     pub fn to_json(&self) -> String {
-        format!("{:#}\n", serde_json::json!(self))
+        ci_commands::escape_json(&format!("{:#}\n", serde_json::json!(self)))
     }
 
     #[must_use]
@@ -29,26 +31,7 @@ impl Review {
             let _ = writeln!(text, "{}: {description}", finding.level.name());
         }
 
-        text + &self.summary() + "\n"
-    }
-
-    /// Workflow commands that GitHub Actions shows as annotations.
-    #[must_use]
-    pub fn to_github(&self) -> String {
-        let mut text = String::new();
-
-        for finding in &self.findings {
-            let command = match finding.level {
-                Level::Denied | Level::Error => "error",
-                Level::Warning => "warning",
-                Level::Note => "notice",
-            };
-            let message = finding.describe().replace('%', "%25").replace('\n', "%0A");
-            // Integration names never contain characters that need escaping.
-            let _ = writeln!(text, "::{command} title={}::{message}", finding.source());
-        }
-
-        text + &self.summary() + "\n"
+        ci_commands::escape(&text) + &self.summary() + "\n"
     }
 
     fn count(&self, level: Level) -> usize {
@@ -82,7 +65,8 @@ impl ReviewedPlan {
             details.push(format!("workspace {workspace}"));
         }
 
-        printable(&format!("{} ({})", self.file, details.join(", ")))
+        let name = self.file.as_deref().unwrap_or("a plan");
+        printable(&format!("{name} ({})", details.join(", ")))
     }
 }
 
@@ -91,11 +75,12 @@ impl Finding {
         self.integration.as_deref().unwrap_or("denobridge")
     }
 
-    /// Formats the plan file, followed by the resource or stage.
+    /// Formats the plan file or the root module of a run, followed by the resource or stage.
     fn location(&self) -> String {
         let mut parts = Vec::new();
-        if let Some(file) = self.file.as_deref() {
-            parts.push(file);
+        let root_module = self.root_module.as_deref().filter(|root| *root != ".");
+        if let Some(plan) = self.file.as_deref().or(root_module) {
+            parts.push(plan);
         }
         if let Some(subject) = self.address.as_deref().or(self.hook) {
             parts.push(subject);

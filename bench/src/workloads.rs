@@ -79,7 +79,7 @@ pub(crate) enum Workload {
     Framework,
     /// Scripted resources under Terraform, with and without integrations.
     Integrations,
-    /// An apply under `denobridge run` with a hard policy, compared with Terraform's own plan, show and apply.
+    /// An allowed and a denied apply under `denobridge run`, compared with Terraform's own commands.
     Policy,
 }
 

@@ -7,9 +7,16 @@ use denobridge_process::rpc::LaunchedProcess;
 use futures::future::BoxFuture;
 
 use crate::configuration::Integration;
+use crate::saved_plan::OpenSchemaEntry;
 
 /// Spawns integration processes that cannot outlive the current process.
 pub trait Launcher: Send + Sync {
     /// Spawns the integration in its own process group, with piped standard streams and only its configured environment.
     fn launch(&self, integration: Arc<Integration>) -> BoxFuture<'static, io::Result<LaunchedProcess>>;
+
+    /// Returns the cache that avoids starting providers for the schemas of a saved plan.
+    #[doc(hidden)]
+    fn schema_cache(&self) -> Option<OpenSchemaEntry> {
+        None
+    }
 }

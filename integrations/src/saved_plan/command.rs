@@ -5,13 +5,14 @@ use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
+use denobridge_hosts::terraform_plan::Plan;
 use denobridge_process::program;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use super::SavedPlan;
 use super::arguments::{PlanArgs, PlanUsage};
 use super::schemas::ProviderSchemas;
+use super::{OpenSchemaEntry, SavedPlan, SchemaEntry, SchemaQuery};
 use crate::configuration::VARIABLE;
 use crate::enforcement::CiWrapper;
 use crate::protocol::HostKind;
@@ -124,20 +125,63 @@ impl PlanCommand {
     }
 
     /// Reads the plan file with `show -json`. Retains the raw JSON document if `keeps_document` is set.
-    pub(crate) async fn read(&self, keeps_document: bool) -> Result<SavedPlan, String> {
-        let (document, schemas) =
-            tokio::join!(self.query(&["show"], Some(self.file())), self.query(&["providers", "schema"], None));
+    pub(crate) async fn read(&self, keeps_document: bool, cache: Option<OpenSchemaEntry>) -> Result<SavedPlan, String> {
+        let entry = cache.and_then(|open| open(self.schema_query()?));
+        let entry = entry.as_deref();
+
+        // The plan names the schemas to load from the cache. Without cached schemas, run both commands at once.
+        let is_cached = entry.is_some_and(SchemaEntry::exists);
+        let early_query = async { if is_cached { None } else { self.query_schemas().await } };
+        let (document, queried) = tokio::join!(self.query(&["show"], Some(self.file())), early_query);
         let document = document?;
+        let parsed: Plan = document.parse()?;
 
-        // Schemas are optional: `providers schema` needs the configuration, but a plan can be applied without it.
-        let schemas: ProviderSchemas = schemas.and_then(|schemas| schemas.parse()).unwrap_or_default();
+        let schemas = if let Some(schemas) = entry.and_then(|entry| ProviderSchemas::load(entry, &parsed)) {
+            schemas
+        } else {
+            let queried = if is_cached { self.query_schemas().await } else { queried };
+            if let (Some(entry), Some(schemas)) = (entry, &queried)
+                && let Ok(sections) = schemas.to_sections(&parsed)
+            {
+                entry.save(&sections);
+            }
 
-        let mut plan = SavedPlan::decode(&document.parse()?, &schemas)?;
+            // Schemas are optional: `providers schema` needs the configuration, but a plan can be applied without it.
+            queried.unwrap_or_default()
+        };
+
+        let mut plan = SavedPlan::decode(&parsed, &schemas)?;
         plan.needs_variables |= document.needs_variables;
         if keeps_document {
             plan.document = document.parse()?;
         }
         Ok(plan)
+    }
+
+    async fn query_schemas(&self) -> Option<ProviderSchemas> {
+        let output = self.query(&["providers", "schema"], None).await.ok()?;
+        output.parse().ok()
+    }
+
+    /// Describes `providers schema` for the cache. Returns `None` if a variable is not valid Unicode.
+    fn schema_query(&self) -> Option<SchemaQuery> {
+        let command = self.base_command().into_std();
+        let working_dir = std::path::absolute(&self.dir).ok()?;
+        let tool = which::which_in(command.get_program(), env_var(&self.environment, "PATH"), &working_dir).ok()?;
+
+        let mut variables = Vec::new();
+        for (name, value) in command.get_envs() {
+            variables.push((name.to_str()?.to_owned(), value?.to_str()?.to_owned()));
+        }
+
+        Some(SchemaQuery { tool, working_dir, root_module: self.root_module_dir(), variables })
+    }
+
+    /// Prepares a query, without its arguments.
+    fn base_command(&self) -> tokio::process::Command {
+        let mut command = query_command(&self.program, &self.environment);
+        command.current_dir(&self.dir);
+        command
     }
 
     async fn query(&self, subcommand: &[&str], file: Option<&str>) -> Result<QueryOutput, String> {
@@ -156,8 +200,7 @@ impl PlanCommand {
     }
 
     async fn run_query(&self, subcommand: &[&str], flags: &[String], file: Option<&str>) -> Result<Vec<u8>, String> {
-        let mut command = query_command(&self.program, &self.environment);
-        command.current_dir(&self.dir);
+        let mut command = self.base_command();
 
         // Participating providers record themselves in the command's folder.
         if let Some(command_dir) = self.environment.get(OsStr::new(COMMAND_ENV_VAR)) {

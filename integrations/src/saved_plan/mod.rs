@@ -9,6 +9,7 @@ mod document;
 mod matching;
 mod preview;
 mod provider_settings;
+mod schema_cache;
 mod schemas;
 #[cfg(test)]
 mod tests;
@@ -31,6 +32,7 @@ pub(crate) use arguments::PlanUsage;
 pub(crate) use command::{Invocation, PlanCommand, mute_step_outputs, query_command};
 pub use preview::{PreviewState, PreviewStep};
 pub(crate) use provider_settings::ProviderSettings;
+pub use schema_cache::{OpenSchemaEntry, SchemaEntry, SchemaQuery, SchemaSections};
 
 /// The contents of a plan file, or of a Pulumi preview.
 #[derive(Default)]

@@ -2,7 +2,7 @@
 
 use std::fs::{self, File, OpenOptions};
 use std::io::{self, Write as _};
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
@@ -63,6 +63,38 @@ impl SchemaCache {
     pub(crate) fn entry(self, inputs: CacheKeyInputs, log: Arc<dyn LogSink>) -> Option<CacheEntry> {
         Some(CacheEntry { cache: self, key: inputs.key()?, inputs, is_invalidated: false, log })
     }
+
+    pub(super) fn path(&self, key: &CacheKey) -> PathBuf {
+        self.dir.path().join(format!("{}.schema", key.name))
+    }
+
+    /// Replaces an entry, and evicts others if the cache is too large.
+    pub(super) fn write(&self, key: &CacheKey, parts: &[&[u8]]) -> io::Result<()> {
+        let size: u64 = parts.iter().map(|part| part.len() as u64).sum();
+        if size <= self.max_bytes {
+            fs::create_dir_all(self.dir.path())?;
+
+            // Name the temporary file like an entry, so that eviction removes it if this process is killed.
+            let prefix = format!("{}-", key.provider);
+            let mut file = tempfile::Builder::new().prefix(&prefix).suffix(".tmp").tempfile_in(self.dir.path())?;
+            for part in parts {
+                file.write_all(part)?;
+            }
+            file.persist(self.path(key))?;
+        }
+
+        self.dir.shrink_to(self.max_bytes)
+    }
+}
+
+/// Marks an entry as recently used. Eviction goes by modification time.
+pub(super) fn record_use(path: &Path) -> io::Result<()> {
+    let last_used = path.metadata()?.modified()?;
+    if last_used.elapsed().is_ok_and(|age| age < TOUCH_INTERVAL) {
+        return Ok(());
+    }
+
+    OpenOptions::new().write(true).open(path)?.set_modified(SystemTime::now())
 }
 
 impl CacheEntry {
@@ -82,30 +114,12 @@ impl CacheEntry {
     }
 
     pub(super) fn path(&self) -> PathBuf {
-        self.cache.dir.path().join(format!("{}.schema", self.key.name))
+        self.cache.path(&self.key)
     }
 
     /// Returns `true` if the inputs are unchanged. Otherwise, the running provider may not match the key.
     fn is_fresh(&self) -> bool {
         self.inputs.key().as_ref() == Some(&self.key)
-    }
-
-    fn write(&self, parts: &[&[u8]]) -> io::Result<()> {
-        let SchemaCache { dir, max_bytes } = &self.cache;
-        let size: u64 = parts.iter().map(|part| part.len() as u64).sum();
-        if size <= *max_bytes {
-            fs::create_dir_all(dir.path())?;
-
-            // Name the temporary file like an entry, so that eviction removes it if this process is killed.
-            let prefix = format!("{}-", self.key.provider);
-            let mut file = tempfile::Builder::new().prefix(&prefix).suffix(".tmp").tempfile_in(dir.path())?;
-            for part in parts {
-                file.write_all(part)?;
-            }
-            file.persist(self.path())?;
-        }
-
-        dir.shrink_to(*max_bytes)
     }
 
     /// Logs a failed cache operation. Such a failure only costs time, so it is never an error.
@@ -128,23 +142,17 @@ impl SchemaStore for CacheEntry {
         }
 
         let path = self.path();
-        let metadata = path.metadata().ok().filter(fs::Metadata::is_file)?;
-
-        // Eviction goes by modification time, so update it to mark the entry as recently used.
-        let last_used = metadata.modified().ok()?;
-        let is_recent = last_used.elapsed().is_ok_and(|age| age < TOUCH_INTERVAL);
-        if !is_recent {
-            let result =
-                OpenOptions::new().write(true).open(&path).and_then(|file| file.set_modified(SystemTime::now()));
-            self.log_failure("record the use of", result);
+        if !path.is_file() {
+            return None;
         }
 
+        self.log_failure("record the use of", record_use(&path));
         File::open(path).ok()
     }
 
     fn save(&self, parts: &[&[u8]]) {
         if self.is_fresh() {
-            self.log_failure("write", self.write(parts));
+            self.log_failure("write", self.cache.write(&self.key, parts));
         }
     }
 

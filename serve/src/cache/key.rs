@@ -74,7 +74,7 @@ impl CacheKeyInputs {
     }
 }
 
-fn is_native_executable(program: &Path) -> bool {
+pub(super) fn is_native_executable(program: &Path) -> bool {
     let Ok(mut file) = File::open(program) else { return false };
 
     let mut header = [0; 4];
@@ -95,6 +95,6 @@ fn data_file_stamp(path: &Path) -> Option<(&OsStr, FileStamp)> {
     Some((name, FileStamp::of(&metadata)))
 }
 
-fn digest(value: &impl Serialize) -> Option<Checksum> {
+pub(super) fn digest(value: &impl Serialize) -> Option<Checksum> {
     serde_json::to_vec(value).ok().map(|json| Checksum::of(&json))
 }

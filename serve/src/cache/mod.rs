@@ -1,12 +1,15 @@
-//! Caches the schemas of bridged providers on disk.
+//! Caches provider schemas on disk, for bridged providers and for saved plans.
 //!
 //! `key` decides whether a provider can be cached and names its entry, `env_vars` selects the environment variables
 //! in that name, and `dir` lists and evicts files. The Terraform client encodes and verifies an entry's content.
+//! `plan_key` and `plan_entry` do the same for the output of `providers schema -json`.
 
 mod dir;
 mod entry;
 mod env_vars;
 mod key;
+mod plan_entry;
+mod plan_key;
 #[cfg(test)]
 #[cfg(unix)]
 mod tests;
@@ -20,6 +23,7 @@ use denobridge_registry::Environment;
 use dir::CacheDir;
 pub(crate) use entry::SchemaCache;
 pub(crate) use key::CacheKeyInputs;
+pub(crate) use plan_entry::open_plan_entry;
 
 /// The subfolder for provider schemas.
 const SCHEMAS_DIR: &str = "schemas";

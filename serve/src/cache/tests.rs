@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use denobridge_core::Call;
+use denobridge_integrations::{SchemaEntry, SchemaQuery, SchemaSections};
 use denobridge_registry::{Checksum, PackageHash};
 use denobridge_terraform::SchemaStore as _;
 
@@ -258,4 +259,92 @@ fn clean_keeps_open_and_unrelated_files() {
     assert_eq!(read_entry(&entry), None);
     assert_eq!(io::read_to_string(open).unwrap(), "schema");
     assert!(spared.iter().all(|file| fixture.path(file).exists()));
+}
+
+const INSTALLED: &str = "module/.terraform/providers/example.com/acme/x/1.0.0/linux_amd64";
+
+/// The cached schemas of saved plans.
+impl Fixture {
+    /// A root module whose provider is linked from a plugin cache.
+    fn root_module() -> Self {
+        let mut fixture = Self::local();
+        fixture.set_env("HOME", &fixture.path("home").display().to_string());
+        fixture.write("module/.terraform.lock.hcl", "1.0.0");
+        fixture.write("terraform", "\x7fELF tool");
+
+        fs::create_dir_all(fixture.path(INSTALLED).parent().unwrap()).unwrap();
+        symlink(fixture.path("real"), fixture.path(INSTALLED)).unwrap();
+        fixture
+    }
+
+    fn plan_entry(&self) -> Option<Box<dyn SchemaEntry>> {
+        open_plan_entry(SchemaQuery {
+            tool: self.path("terraform"),
+            working_dir: self.path(""),
+            root_module: self.path("module"),
+            variables: self.variables.clone().into_iter().collect(),
+        })
+    }
+}
+
+fn sections(names: &[&str]) -> SchemaSections {
+    names.iter().map(|name| ((*name).to_owned(), format!("schema of {name}").into_bytes())).collect()
+}
+
+#[test]
+fn plan_entry_verifies_requested_sections() {
+    let fixture = Fixture::root_module();
+    let entry = fixture.plan_entry().unwrap();
+    let load = |name: &str| entry.load(&[name.to_owned()]);
+
+    entry.save(&sections(&["a", "b"]));
+    assert_eq!(load("b"), Some(sections(&["b"])));
+    assert_eq!(load("c"), None);
+
+    let file = fs::read_dir(fixture.path("cache/schemas")).unwrap().next().unwrap().unwrap().path();
+    let stored = fs::read_to_string(&file).unwrap();
+    fs::write(&file, stored.replace("schema of b", "schema of c")).unwrap();
+    assert_eq!(load("a"), Some(sections(&["a"])));
+    assert_eq!(load("b"), None);
+
+    fs::write(&file, stored.replace(r#""b""#, r#""c""#)).unwrap();
+    assert_eq!(load("c"), None);
+    assert_eq!(clean(&fixture.path("cache")).unwrap().len(), 1);
+}
+
+#[test]
+fn changed_input_misses_plan_entry() {
+    for (file, content) in [
+        (PROGRAM, "\x7fELF another provider"),
+        ("real/types.json", "{}"),
+        ("terraform", "\x7fELF another tool"),
+        ("module/.terraform.lock.hcl", "2.0.0"),
+    ] {
+        let fixture = Fixture::root_module();
+        let before = fixture.plan_entry().unwrap();
+        before.save(&sections(&["a"]));
+        assert!(fixture.plan_entry().unwrap().exists());
+
+        fixture.write(file, content);
+        assert!(!fixture.plan_entry().unwrap().exists(), "{file}");
+        assert_eq!(before.load(&["a".to_owned()]), None, "{file}");
+    }
+}
+
+#[test]
+fn unidentified_providers_have_no_plan_entry() {
+    for (file, content) in [
+        (PROGRAM, "#!/bin/sh"),
+        ("real/x.denobridge.json", "{}"),
+        ("real/terraform-provider-denobridge", "\x7fELF"),
+        ("terraform", "#!/bin/sh"),
+        ("home/.terraformrc", "provider_installation { dev_overrides {} }"),
+        ("home/.terraform.d/local.tfrc", "provider_installation { dev_overrides {} }"),
+    ] {
+        let fixture = Fixture::root_module();
+        fixture.write(file, content);
+        assert!(fixture.plan_entry().is_none(), "{file}");
+    }
+
+    assert!(Fixture::root_module().set_env("TF_REATTACH_PROVIDERS", "{}").plan_entry().is_none());
 }

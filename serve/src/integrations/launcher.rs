@@ -10,6 +10,7 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 
 use denobridge_core::hinted::Hinted;
+use denobridge_integrations::OpenSchemaEntry;
 use denobridge_integrations::configuration::{Integration, Program};
 use denobridge_integrations::process::{LaunchedProcess, Launcher};
 use denobridge_process::program;
@@ -44,6 +45,10 @@ impl ProcessLauncher {
 }
 
 impl Launcher for ProcessLauncher {
+    fn schema_cache(&self) -> Option<OpenSchemaEntry> {
+        Some(crate::cache::open_plan_entry)
+    }
+
     fn launch(&self, integration: Arc<Integration>) -> BoxFuture<'static, io::Result<LaunchedProcess>> {
         let watcher = Arc::clone(&self.watcher);
         let deno = self.deno.clone();

@@ -11,6 +11,7 @@ use serde_json::Value as Json;
 use super::child::Termination;
 use super::pipe::Pipe;
 use super::runner::{CommandRunner, EarlyExit, Session};
+use super::wrapper_flags::{FlagProbe, ensure_same_flags};
 use super::{EXIT_HAS_CHANGES, RunError, approval, print_line, shim};
 use crate::saved_plan::{Invocation, mute_step_outputs};
 use crate::supervisor::CheckSubject;
@@ -52,7 +53,7 @@ pub(super) async fn run(runner: &mut CommandRunner<'_>) -> Result<Termination, E
         "plan" if writes_plan_file(&line) => write_plan(runner, line).await,
         "apply" | "destroy" if has_plan => apply_saved_plan(runner, line).await,
         // The remaining cases rewrite or reject the command, which only a hard integration justifies.
-        _ if !runner.policy.enforces => runner.pass_through().await,
+        "plan" | "apply" | "destroy" | "test" if !runner.policy.enforces => runner.skip_check().await,
         // Adding `-out` would make a remote backend queue a run that can be applied, instead of a speculative plan.
         "plan" if has_remote_backend(&line) => {
             runner.reject_unchecked("the backend may run it remotely, and it has no `-out` flag").await
@@ -182,6 +183,7 @@ async fn apply_saved_plan(runner: &mut CommandRunner<'_>, line: CommandLine) -> 
 
 async fn plan_and_apply(runner: &mut CommandRunner<'_>, mut line: CommandLine) -> Result<Termination, EarlyExit> {
     let mut session = runner.start_session().await?;
+    let (original_probe, plan_probe) = build_flag_probes(runner, &line);
     copy_piped_var_files(runner, &session, &mut line).await?;
 
     // Terraform never sees the original command line, so reject the flags that it would have rejected.
@@ -198,7 +200,7 @@ async fn plan_and_apply(runner: &mut CommandRunner<'_>, mut line: CommandLine) -
 
     // Save the plan to a private file.
     let is_destroy = line.subcommand == "destroy";
-    let mut plan = build_subcommand(runner, &session, line, "plan", |flag| !APPLY_FLAGS.contains(&flag.name.as_str()));
+    let mut plan = build_subcommand(runner, &session, line, "plan", is_plan_flag);
     if is_destroy {
         plan.arg("-destroy");
     }
@@ -215,6 +217,11 @@ async fn plan_and_apply(runner: &mut CommandRunner<'_>, mut line: CommandLine) -
     let apply_with_variables = build_apply(runner, &session, line, &file, true);
     let subject = CheckSubject::PlanFile(Invocation::from(&apply_with_variables));
     let decision = runner.enforce_plan(&mut session, &subject).await?;
+
+    // A wrapper may have side effects on an apply, so it receives none, even with `-help`, until the plan is accepted.
+    if let Err(error) = runner.run_until_signal(ensure_same_flags(original_probe, plan_probe)).await? {
+        return Err(fail_with(&error.to_string()));
+    }
 
     // Terraform does not prompt before it applies a saved plan, so ask for approval here.
     let has_changes = decision.has_changes || (decision.has_drift && line.is_set("refresh-only"));
@@ -233,6 +240,21 @@ async fn plan_and_apply(runner: &mut CommandRunner<'_>, mut line: CommandLine) -
 
     let apply = build_apply(runner, &session, line, &file, decision.needs_variables);
     Ok(runner.run_final_step(apply, pipe).await?)
+}
+
+/// Builds the probes for the user's command and for the plan that replaces it.
+fn build_flag_probes(runner: &CommandRunner<'_>, line: &CommandLine) -> (FlagProbe, FlagProbe) {
+    let original = FlagProbe::new(runner.command(None), &runner.arguments(), &line.subcommand);
+
+    let mut program = runner.command(None);
+    remove_flag_env_vars(&mut program, "plan");
+    let plan = FlagProbe::new(program, &subcommand_arguments(line, "plan", is_plan_flag), "plan");
+
+    (original, plan)
+}
+
+fn is_plan_flag(flag: &Flag) -> bool {
+    !APPLY_FLAGS.contains(&flag.name.as_str())
 }
 
 /// Builds the command that applies `plan_file`.
@@ -261,15 +283,25 @@ fn build_subcommand(
     is_kept: impl Fn(&Flag) -> bool,
 ) -> Command {
     let mut command = runner.command(Some(session));
-    if let Some(dir) = &line.chdir {
-        command.arg(format!("-chdir={dir}"));
-    }
-    command.arg(subcommand);
-    command.args(line.flags.iter().filter(|flag| is_kept(flag)).map(Flag::to_argument));
-
-    // `line` already includes the flags from these variables that apply to the user's subcommand.
-    command.env_remove("TF_CLI_ARGS").env_remove(format!("TF_CLI_ARGS_{subcommand}"));
+    command.args(subcommand_arguments(line, subcommand, is_kept));
+    remove_flag_env_vars(&mut command, subcommand);
     command
+}
+
+fn subcommand_arguments(line: &CommandLine, subcommand: &str, is_kept: impl Fn(&Flag) -> bool) -> Vec<String> {
+    let mut arguments = Vec::new();
+    if let Some(dir) = &line.chdir {
+        arguments.push(format!("-chdir={dir}"));
+    }
+
+    arguments.push(subcommand.to_owned());
+    arguments.extend(line.flags.iter().filter(|flag| is_kept(flag)).map(Flag::to_argument));
+    arguments
+}
+
+/// Removes the variables that add flags to `subcommand`. A [`CommandLine`] already includes those of the user's command.
+fn remove_flag_env_vars(command: &mut Command, subcommand: &str) {
+    command.env_remove("TF_CLI_ARGS").env_remove(format!("TF_CLI_ARGS_{subcommand}"));
 }
 
 /// Edits a line from the apply of the private plan, to match the output of a command without a plan file.

@@ -1,0 +1,202 @@
+//! Detects the flags that a wrapper, such as a version manager's shim, adds to only one of `plan` and `apply`.
+//!
+//! Applying a plan file does not reliably report them: Terraform ignores `-target` and the values in a `-var-file`, and
+//! OpenTofu can fail halfway. But both tools log their final arguments at startup, also for `-help`, which changes nothing.
+
+use std::process::{Command, Stdio};
+
+use denobridge_core::hinted::Hinted;
+use denobridge_hosts::terraform_command::{CommandLine, Flag};
+
+use crate::saved_plan::mute_step_outputs;
+
+/// The flags that decide which changes a plan contains.
+const PLANNING_FLAGS: [&str; 11] = [
+    "destroy",
+    "exclude",
+    "exclude-file",
+    "invoke",
+    "refresh",
+    "refresh-only",
+    "replace",
+    "target",
+    "target-file",
+    "var",
+    "var-file",
+];
+
+const HELP_FLAG: &str = "-help";
+
+/// Precedes the arguments in the log. They include those from `TF_CLI_ARGS` variables.
+const LOG_PREFIX: &str = "CLI command args: []string{";
+
+/// A command that makes the tool report the flags that it receives.
+pub(super) struct FlagProbe {
+    command: tokio::process::Command,
+    subcommand: String,
+}
+
+impl FlagProbe {
+    /// Turns a command into a request for help. `program` has the command's environment, but no arguments.
+    pub(super) fn new(mut program: Command, arguments: &[String], subcommand: &str) -> Self {
+        // Right after the subcommand, the flag cannot become a value or an operand.
+        let position = arguments.iter().position(|word| word == subcommand).map_or(0, |index| index + 1);
+        let (before, after) = arguments.split_at(position);
+        program.args(before).arg(HELP_FLAG).args(after);
+
+        program.env("TF_LOG", "info").env("TF_LOG_CORE", "info").env_remove("TF_LOG_PATH");
+        program.env("CHECKPOINT_DISABLE", "1");
+        mute_step_outputs(&mut program);
+
+        let mut command = tokio::process::Command::from(program);
+        command.stdin(Stdio::null()).kill_on_drop(true);
+        Self { command, subcommand: subcommand.to_owned() }
+    }
+
+    /// Returns `None` if the tool does not report its flags, for example because the wrapper redirects the log.
+    async fn run(mut self) -> Option<Vec<Flag>> {
+        let output = self.command.output().await.ok()?;
+
+        // A wrapper may merge the two streams.
+        let log = [output.stderr, output.stdout].concat();
+        planning_flags(&String::from_utf8_lossy(&log), &self.subcommand)
+    }
+}
+
+/// Fails if the tool reports other planning flags for the user's command than for the plan that replaces it.
+pub(super) async fn ensure_same_flags(original: FlagProbe, plan: FlagProbe) -> Result<(), Hinted> {
+    let subcommand = original.subcommand.clone();
+    let (Some(original), Some(plan)) = tokio::join!(original.run(), plan.run()) else { return Ok(()) };
+
+    let Some(difference) = describe_difference(&original, &plan, &subcommand) else { return Ok(()) };
+    let message = format!("the plan was not applied, because a wrapper or shim passes {difference}");
+    let hint = format!(
+        "`denobridge run` splits `{subcommand}` into a plan and an apply, so make the wrapper pass the same flags to both, \
+         or move the flags to the command line"
+    );
+    Err(Hinted::new(message).or_hint(hint))
+}
+
+/// Returns the planning flags of the last `subcommand` in a log. A wrapper may also run other commands.
+fn planning_flags(log: &str, subcommand: &str) -> Option<Vec<Flag>> {
+    let lists = log.lines().rev().filter_map(|line| line.split_once(LOG_PREFIX)).map(|(_, list)| list);
+    let mut lines = lists.filter_map(|list| {
+        let words: Vec<_> = split_go_strings(list).into_iter().filter(|word| word != HELP_FLAG).collect();
+        CommandLine::parse(&words, |_| None)
+    });
+    let line = lines.find(|line| line.subcommand == subcommand)?;
+
+    // A repeated flag has the effect of its last occurrence.
+    let mut flags: Vec<Flag> = Vec::new();
+    for flag in line.flags.into_iter().filter(|flag| PLANNING_FLAGS.contains(&flag.name.as_str())) {
+        flags.retain(|earlier| !is_same(earlier, &flag));
+        flags.push(flag);
+    }
+    Some(flags)
+}
+
+/// Splits a list of Go string literals. Escape sequences are kept, since the strings are only compared.
+fn split_go_strings(list: &str) -> Vec<String> {
+    let mut words = Vec::new();
+    let mut current: Option<String> = None;
+    let mut characters = list.chars();
+
+    while let Some(character) = characters.next() {
+        match (character, &mut current) {
+            ('"', None) => current = Some(String::new()),
+            ('"', Some(_)) => words.extend(current.take()),
+            ('\\', Some(word)) => word.extend(std::iter::once('\\').chain(characters.next())),
+            (_, Some(word)) => word.push(character),
+            (_, None) => {}
+        }
+    }
+    words
+}
+
+fn describe_difference(original: &[Flag], plan: &[Flag], subcommand: &str) -> Option<String> {
+    if let Some(flags) = list_missing(original, plan) {
+        return Some(format!("{flags} to `{subcommand}`, but not to `plan`"));
+    }
+    if let Some(flags) = list_missing(plan, original) {
+        return Some(format!("{flags} to `plan`, but not to `{subcommand}`"));
+    }
+
+    // The last value of a variable wins.
+    let is_reordered = variable_arguments(original) != variable_arguments(plan);
+    is_reordered.then(|| format!("variables to `{subcommand}` and `plan` in a different order"))
+}
+
+/// Lists the `flags` that `others` lacks. Returns `None` if there are none.
+fn list_missing(flags: &[Flag], others: &[Flag]) -> Option<String> {
+    let missing = flags.iter().filter(|flag| !others.iter().any(|other| is_same(flag, other)));
+    let labels: Vec<_> = missing.map(label).collect();
+
+    if labels.is_empty() { None } else { Some(labels.join(", ")) }
+}
+
+/// Formats a flag for a message. The value of a variable is omitted, because it may be a secret.
+fn label(flag: &Flag) -> String {
+    match flag.value.as_deref() {
+        Some(assignment) if flag.name == "var" => {
+            let name = assignment.split_once('=').map_or("", |(name, _)| name);
+            format!("`-var {name}=…`")
+        }
+        _ => format!("`{}`", flag.to_argument()),
+    }
+}
+
+fn variable_arguments(flags: &[Flag]) -> Vec<String> {
+    flags.iter().filter(|flag| flag.is_variable()).map(Flag::to_argument).collect()
+}
+
+fn is_same(left: &Flag, right: &Flag) -> bool {
+    left.name == right.name && left.value == right.value
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn logged_flags(subcommand: &str, arguments: &str) -> Vec<Flag> {
+        let words: Vec<_> = shlex::split(arguments).unwrap().iter().map(|word| format!("{word:?}")).collect();
+        let log = format!(
+            "[INFO]  {LOG_PREFIX}\"{subcommand}\", \"-help\", {}}}\n[INFO]  {LOG_PREFIX}\"output\"}}\n",
+            words.join(", ")
+        );
+        planning_flags(&log, subcommand).unwrap()
+    }
+
+    fn difference(apply: &str, plan: &str) -> Option<String> {
+        describe_difference(&logged_flags("apply", apply), &logged_flags("plan", plan), "apply")
+    }
+
+    #[test]
+    fn accepts_equivalent_flags() {
+        for (apply, plan) in [
+            ("-auto-approve -parallelism=2", "-lock=false"),
+            ("-var-file a", "--var-file=a"),
+            ("-var-file=a -var-file=a", "-var-file=a"),
+            ("-target=a.a -target=a.b", "-target=a.b -target=a.a"),
+            (r#"-var 'tags={"a", "-target=b"}'"#, r#"'-var=tags={"a", "-target=b"}'"#),
+        ] {
+            assert_eq!(difference(apply, plan), None, "{apply}");
+        }
+    }
+
+    #[test]
+    fn names_flags_without_variable_values() {
+        for (apply, plan, expected) in [
+            ("-var-file=prod.tfvars", "", "`-var-file=prod.tfvars` to `apply`, but not to `plan`"),
+            ("-var key=secret -target=a.b", "-var key=x", "`-var key=…`, `-target=a.b` to `apply`, but not to `plan`"),
+            ("", "-var-file=dev.tfvars", "`-var-file=dev.tfvars` to `plan`, but not to `apply`"),
+            ("-var a=1 -var-file=b", "-var-file=b -var a=1", "variables to `apply` and `plan` in a different order"),
+        ] {
+            assert_eq!(difference(apply, plan).as_deref(), Some(expected));
+        }
+    }
+
+    #[test]
+    fn missing_log_is_no_evidence() {
+        assert!(planning_flags("Usage: terraform [global options] apply [options] [PLAN]", "apply").is_none());
+    }
+}

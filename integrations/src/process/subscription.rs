@@ -19,7 +19,7 @@ pub(super) struct Subscription {
     hooks: HookSet,
     /// Subscriptions that `hooks` in the configuration excludes.
     excluded: Vec<Hook>,
-    filter: Filter,
+    pub(super) filter: Filter,
     /// Unrecognized hook names among the subscriptions.
     pub(super) unknown: Vec<String>,
 }

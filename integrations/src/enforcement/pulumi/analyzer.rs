@@ -2,27 +2,31 @@
 //!
 //! The process that runs the command serves the protocol. The executable that Pulumi starts only announces its port.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 
 use denobridge_hosts::pulumi_command::CommandLine;
 use denobridge_process::program;
+use serde_json::Value as Json;
 use tokio::sync::mpsc;
 
 use super::support::{AnalyzedResource, AnalyzerRequest};
 use crate::enforcement::runner::{CommandRunner, Session};
 use crate::enforcement::{is_at_least, print_line, shim};
 use crate::protocol::Action;
-use crate::pulumi_preview::ResourceChange;
+use crate::pulumi_preview::{PreviewStep, ResourceChange};
 use crate::saved_plan::mute_step_outputs;
 
 const EXECUTABLE_NAME: &str = "pulumi-analyzer-denobridge";
 const PORT_ENV_VAR: &str = "DENOBRIDGE_RUN_ANALYZER";
 
-/// The oldest version that is known to accept an executable as a policy pack.
-const MIN_PULUMI_VERSION: [u32; 2] = [3, 274];
+/// The string that stands for an unknown value in Pulumi's JSON.
+const UNKNOWN_SENTINEL: &str = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
+
+/// The first version that accepts an executable as a policy pack.
+const MIN_PULUMI_VERSION: [u32; 2] = [3, 255];
 
 pub(super) struct Analyzer {
     executable: PathBuf,
@@ -59,6 +63,19 @@ impl Analyzer {
         }
     }
 
+    /// Returns the URNs of the steps that the update is certain to check again, because an input is still unknown.
+    ///
+    /// The plugin of a guarded step checks its own inputs instead.
+    pub(super) fn pending_urns(&self, steps: &[PreviewStep]) -> BTreeSet<String> {
+        steps
+            .iter()
+            .filter(|step| !step.is_guarded)
+            .filter_map(|step| self.checked.get(&*step.urn))
+            .filter(|resource| resource.inputs.values().any(contains_unknown))
+            .map(|resource| resource.urn.clone())
+            .collect()
+    }
+
     /// Handles the engine's analyzer requests until `command` completes.
     ///
     /// `check` is called for each resource that is new or whose values have changed. Its second argument holds the
@@ -90,6 +107,14 @@ impl Analyzer {
     }
 }
 
+fn contains_unknown(value: &Json) -> bool {
+    match value {
+        Json::Array(items) => items.iter().any(contains_unknown),
+        Json::Object(fields) => fields.values().any(contains_unknown),
+        _ => value == UNKNOWN_SENTINEL,
+    }
+}
+
 async fn is_supported(mut pulumi: Command) -> bool {
     pulumi.arg("version").env("PULUMI_SKIP_UPDATE_CHECK", "true").stdin(Stdio::null());
     mute_step_outputs(&mut pulumi);
@@ -114,7 +139,14 @@ pub(super) fn current_change(
     change.provider_inputs = Some(resource.provider_inputs.clone());
 
     if has_new_inputs {
-        change.new.get_or_insert_default().inputs = Some(resource.inputs.clone());
+        let state = change.new.get_or_insert_default();
+        let previewed_inputs = state.inputs.replace(resource.inputs.clone()).unwrap_or_default();
+
+        // A previewed output is outdated if its input has changed or is gone.
+        if let Some(outputs) = &mut state.outputs {
+            outputs.retain(|name, _| previewed_inputs.get(name) == resource.inputs.get(name));
+        }
+
         if matches!(change.action, Action::NoOp | Action::Delete) {
             change.action = Action::Update;
         }

@@ -164,7 +164,7 @@ impl Layer for HookLayer {
             self.inner.plan_resource_change(call, request.clone()).await
         };
 
-        let diagnostics = self.hooks.after_plan(call, &request, pending, result.as_ref()).await;
+        let diagnostics = self.hooks.after_plan(call, &*self.inner, &request, pending, result.as_ref()).await;
         append_diagnostics(&mut result, diagnostics, |response| &mut response.diagnostics);
         result
     }

@@ -1,11 +1,13 @@
 //! Hooks for PlanResourceChange.
 
+use std::sync::Arc;
+
 use denobridge_core::call::{PulumiMethod, Speculative};
 use denobridge_core::cty::Value;
 use denobridge_core::planning::{self, decide_action};
 use denobridge_core::provider::{PlanResourceChangeRequest, PlanResourceChangeResponse};
-use denobridge_core::schema::{Block, SchemaKind};
-use denobridge_core::{Call, CallError, Diagnostics};
+use denobridge_core::schema::SchemaKind;
+use denobridge_core::{Call, CallError, Diagnostics, Provider};
 
 use super::repeated_plans::RepeatKind;
 use super::{Hooks, PendingRequest, PostHook, RequestSubject, previews};
@@ -19,6 +21,7 @@ pub(crate) struct PendingPlan(PostHook<PlanContext>);
 struct PlanContext {
     pending: PendingRequest,
     prior: Value,
+    config: Value,
     /// The plan's hash, used to detect repeats under Pulumi.
     plan: Option<String>,
 }
@@ -55,7 +58,7 @@ impl Hooks {
 
         // The event omits the configuration, but decoding it registers its secrets.
         let values = [&request.prior_state, &request.proposed_new_state, &request.config];
-        let (scope, [prior, proposed, _]) = match self.decode_request(component, values).await {
+        let (scope, [prior, proposed, config]) = match self.decode_request(component, values).await {
             Ok(values) => values,
             Err(reason) => {
                 let warnings = self.handle_unsendable(Hook::PrePlan, name, &reason)?;
@@ -69,6 +72,7 @@ impl Hooks {
         // During an apply, Terraform repeats every plan. A Pulumi plan is a repeat only if the preview contained it.
         subject.repeated = self.phase() == Phase::Apply
             && (self.kind == HostKind::Terraform || self.previews.was_previewed(plan.as_ref()));
+        subject.is_provisional = self.kind == HostKind::Pulumi && !config.is_wholly_known();
 
         let event = |subject: &RequestSubject, view: &View<'_>| InstanceEvent {
             prior_state: Some(self.redact_state(subject, &prior, view)),
@@ -77,18 +81,19 @@ impl Hooks {
         };
 
         let pending = self.call_pre_hook(call, Hook::PrePlan, subject, None, Diagnostics::new(), event).await?;
-        Ok(PendingPlan(PostHook::Call(PlanContext { pending, prior, plan })))
+        Ok(PendingPlan(PostHook::Call(PlanContext { pending, prior, config, plan })))
     }
 
     /// Runs after PlanResourceChange. Returns additional diagnostics.
     pub(crate) async fn after_plan(
         &self,
         call: &Call,
+        provider: &dyn Provider,
         request: &PlanResourceChangeRequest,
         pending_plan: PendingPlan,
         result: Result<&PlanResourceChangeResponse, &CallError>,
     ) -> Diagnostics {
-        let PlanContext { pending, prior, plan } = match pending_plan.0 {
+        let PlanContext { pending, prior, config, plan } = match pending_plan.0 {
             PostHook::Call(context) => context,
             PostHook::Skip(warnings) => return warnings,
         };
@@ -110,9 +115,15 @@ impl Hooks {
             decide_action(subject.block(), &prior, planned, paths)
         });
         let action = decision.as_ref().map(|decision| Action::from(decision.action));
-        if action == Some(Action::Replace) {
-            // The provider planned this as an update, so read-only attributes can still describe the old object.
-            planned = planned.map(|planned| without_old_results(subject.block(), &prior, planned));
+
+        // The provider planned a replacement as an update, so that plan can still hold values of the old object.
+        let mut covers_creation = action == Some(Action::Create);
+        if action == Some(Action::Replace) && !failed {
+            let proposed = planning::proposed_new_state(subject.block(), &Value::null(subject.ty().clone()), &config);
+            let created = self.plan_new_object(call, provider, request, &mut subject, proposed.clone()).await;
+
+            covers_creation = created.is_some();
+            planned = Some(created.unwrap_or_else(|| planning::computed_unknown(subject.block(), &proposed)));
         }
 
         let is_repeated = self.phase() == Phase::Apply;
@@ -125,10 +136,10 @@ impl Hooks {
 
         // The host plans a replacement again as a creation, and Pulumi follows a diff with a preview. Expect those
         // requests, so that they do not produce duplicate events.
-        if action == Some(Action::Replace) {
+        let is_diff = pulumi_method(call) == Some(PulumiMethod::Diff);
+        if covers_creation && (is_diff || action == Some(Action::Replace)) {
             self.repeats.expect(RepeatKind::Creation, &request.type_name, self.pulumi_urn(call), &request.config);
-        }
-        if pulumi_method(call) == Some(PulumiMethod::Diff) {
+        } else if is_diff {
             self.repeats.expect(RepeatKind::Preview, &request.type_name, self.pulumi_urn(call), &request.config);
         }
 
@@ -162,6 +173,34 @@ impl Hooks {
         hook_diagnostics
     }
 
+    /// Plans the new object of a replacement, as the host will. Returns `None` if the provider fails.
+    async fn plan_new_object(
+        &self,
+        call: &Call,
+        provider: &dyn Provider,
+        replacement: &PlanResourceChangeRequest,
+        subject: &mut RequestSubject,
+        proposed: Value,
+    ) -> Option<Value> {
+        let request = PlanResourceChangeRequest {
+            prior_state: Value::null(subject.ty().clone()).into(),
+            proposed_new_state: proposed.into(),
+            prior_private: Default::default(),
+            prior_identity: None,
+            ..replacement.clone()
+        };
+
+        // The host reports any diagnostics when it makes the same request.
+        let call = call.clone().with_extension(Arc::new(Speculative));
+        let response = provider.plan_resource_change(&call, request).await.ok()?;
+        if response.diagnostics.has_errors() {
+            return None;
+        }
+
+        let planned = self.decode_response(subject, Some(&response.planned_state)).await;
+        planned.filter(|planned| !planned.is_null())
+    }
+
     /// Returns `true` if another event already covers this plan.
     fn is_duplicate_plan(&self, call: &Call, request: &PlanResourceChangeRequest, plan: Option<&String>) -> bool {
         let is_speculative = call.extension::<Speculative>().is_some();
@@ -180,26 +219,11 @@ impl Hooks {
             // This is the only plan for a resource that was absent or different in the preview.
             Some(PulumiMethod::Create) if !call.preview() => self.previews.was_previewed(plan),
             Some(PulumiMethod::Update | PulumiMethod::Delete) if !call.preview() => true,
-            Some(PulumiMethod::Create | PulumiMethod::Update) => take_repeat(RepeatKind::Preview),
+            // A diff does not cover a creation: `replaceOnChanges` can turn its update into a replacement.
+            Some(PulumiMethod::Update) => take_repeat(RepeatKind::Preview),
             _ => false,
         }
     }
-}
-
-/// Marks the unchanged read-only attributes of a replacement as unknown.
-///
-/// A provider first plans a replacement as an update, so those attributes can still describe the old object.
-fn without_old_results(block: &Block, prior: &Value, mut planned: Value) -> Value {
-    for attribute in &block.attributes {
-        let name = &attribute.name;
-        // Terraform's legacy plugin SDK declares `id` as optional, even though only the provider sets it.
-        let is_read_only = attribute.computed && (!attribute.optional || &**name == "id");
-
-        if is_read_only && planned.attribute(name) == prior.attribute(name) {
-            planned = planned.with_attribute(name.clone(), Value::unknown(attribute.implied_type()));
-        }
-    }
-    planned
 }
 
 /// Returns the Pulumi request that a call serves, or `None` under Terraform.
@@ -239,25 +263,5 @@ pub(crate) fn default_destroy_plan(request: &PlanResourceChangeRequest) -> PlanR
         planned_private: request.prior_private.clone(),
         planned_identity: request.prior_identity.clone(),
         ..PlanResourceChangeResponse::default()
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use denobridge_core::cty::Type;
-    use denobridge_core::schema::Attribute;
-
-    use super::*;
-
-    #[test]
-    fn replacement_keeps_only_arguments_of_old_object() {
-        let computed = |name, optional| Attribute { computed: true, optional, ..Attribute::new(name, Type::String) };
-        let attributes = vec![computed("id", true), computed("mode", true), computed("result", false)];
-        let block = Block { attributes, ..Block::default() };
-        let names = ["id", "mode", "result"];
-        let prior = Value::object(names.map(|name| (name, Value::string("old"))));
-
-        let planned = without_old_results(&block, &prior, prior.clone());
-        assert_eq!(names.map(|name| planned.attribute(name).unwrap().is_known()), [false, true, false]);
     }
 }

@@ -9,7 +9,7 @@ mod supervisor;
 use std::sync::Arc;
 
 use denobridge_core::call::PulumiMethod;
-use denobridge_core::cty::Value;
+use denobridge_core::cty::{Type, Value};
 use denobridge_core::provider::*;
 use denobridge_core::{Call, Diagnostics, DynamicValue, Provider};
 use denobridge_integrations::Hook;
@@ -486,6 +486,33 @@ async fn pulumi_change_is_planned_and_applied_once() {
         "apply_stage_complete",
     ];
     assert_eq!(received_hooks(&update)[2..], expected);
+}
+
+#[tokio::test]
+async fn replacement_is_planned_as_new_object() {
+    for kind in [HostKind::Terraform, HostKind::Pulumi] {
+        let fake = FakeIntegration::new(json!({}));
+        let fixture =
+            Fixture::for_host(&[&fake], StubProvider::default(), Arc::new(tempfile::tempdir().unwrap()), kind);
+        fixture.configure(false).await;
+
+        // The proposed state has a value of the old object that the configuration lacks.
+        let config = new("b").with_attribute("place", Value::null(Type::String));
+        let request = PlanResourceChangeRequest {
+            type_name: "store_thing".into(),
+            prior_state: existing_state("a").into(),
+            proposed_new_state: existing_state("b").into(),
+            config: config.into(),
+            ..Default::default()
+        };
+        let call = if kind == HostKind::Pulumi { pulumi_call(PulumiMethod::Diff, true) } else { Call::new() };
+        fixture.provider.plan_resource_change(&call, request).await.unwrap();
+        fixture.finish().await;
+
+        let event = fake.received_messages().into_iter().find(|line| line["method"] == "post_plan_resource").unwrap();
+        assert_eq!(event["params"]["action"], "replace");
+        assert_eq!(event["params"]["planned_state"], json!({"name": "b", "place": null}));
+    }
 }
 
 /// Without a preview the first change ends the plan, and what is planned after it is planned for the first time.

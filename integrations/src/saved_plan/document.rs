@@ -4,6 +4,7 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use denobridge_core::cty::{Type, Value};
+use denobridge_core::planning::same_value;
 use denobridge_core::schema::Block;
 use denobridge_hosts::terraform_plan::{ActionInvocation, Change, Plan, PlanAction, ResourceChange};
 use serde_json::Value as Json;
@@ -64,16 +65,15 @@ fn decode_changes(plan: &Plan, schemas: &ProviderSchemas) -> Result<Vec<Arc<Inst
     let mut changes = Vec::new();
     for resource in &plan.resource_changes {
         let ResourceChange { provider_name, type_name, mode, .. } = resource;
-        let block = blocks
+        let schema = blocks
             .entry((provider_name, type_name, mode))
             .or_insert_with(|| schemas.block(provider_name, type_name, mode != "managed").map(Arc::new))
-            .clone()
-            .unwrap_or_else(|| Arc::new(infer_block(resource)));
+            .clone();
 
         // All instances of a resource share one declaration, which has their expressions and names their provider
         // block.
         let declaration = declarations.get(&without_instance_keys(&resource.address));
-        let mut change = decode_resource(resource, block, declaration.map(|declaration| &declaration["expressions"]))?;
+        let mut change = decode_resource(resource, schema, declaration.map(|declaration| &declaration["expressions"]))?;
 
         let provider_key = declaration.and_then(|declaration| declaration["provider_config_key"].as_str());
         if let Some(settings) = provider_key.and_then(|key| settings.get(key)) {
@@ -152,7 +152,7 @@ fn decode_invocation(invocation: &ActionInvocation, schemas: &ProviderSchemas) -
         },
     };
 
-    decode_resource(&change, Arc::new(block), None)
+    decode_resource(&change, Some(Arc::new(block)), None)
 }
 
 fn infer_block(resource: &ResourceChange) -> Block {
@@ -168,7 +168,7 @@ fn infer_block(resource: &ResourceChange) -> Block {
 
 fn decode_resource(
     resource: &ResourceChange,
-    block: Arc<Block>,
+    schema: Option<Arc<Block>>,
     expressions: Option<&Json>,
 ) -> Result<InstanceChange, String> {
     let diff = &resource.change;
@@ -176,7 +176,10 @@ fn decode_resource(
         return Err(format!("the values of {} are not an object", resource.address));
     }
 
+    let has_schema = schema.is_some();
+    let block = schema.unwrap_or_else(|| Arc::new(infer_block(resource)));
     let ty = block.implied_type();
+
     let sensitive = [&diff.before_sensitive, &diff.after_sensitive];
     let is_removal = diff.action() == Some(PlanAction::Forget);
     let prior = EncodedValue { known: &diff.before, unknown: &Json::Null, sensitive }.decode(&ty);
@@ -203,7 +206,7 @@ fn decode_resource(
         // Data sources and action invocations do not change a resource.
         action: if resource.mode == "managed" { Some(decode_action(resource)?) } else { None },
         reason: resource.action_reason.clone(),
-        proposed: reconstruct_proposed_state(&block, &prior, &planned, expressions),
+        proposed: reconstruct_proposed_state(&block, has_schema, &prior, &planned, expressions),
         requires_replace: diff.replace_paths.iter().map(|steps| values::decode_path(steps, &ty)).collect(),
         previous: resource.previous_address.as_ref().map(|address| PreviousAddress {
             name: without_instance_keys(address).rsplit('.').next().unwrap_or_default().into(),
@@ -234,7 +237,13 @@ fn decode_action(resource: &ResourceChange) -> Result<Action, String> {
 
 /// Reconstructs the proposed state, which a plan file lacks: the planned state without the top-level attributes that the
 /// provider filled in.
-fn reconstruct_proposed_state(block: &Block, prior: &Value, planned: &Value, expressions: Option<&Json>) -> Value {
+fn reconstruct_proposed_state(
+    block: &Block,
+    has_schema: bool,
+    prior: &Value,
+    planned: &Value,
+    expressions: Option<&Json>,
+) -> Value {
     let mut proposed = planned.clone();
     let Some(expressions) = expressions else { return proposed };
     if planned.is_null() {
@@ -248,20 +257,37 @@ fn reconstruct_proposed_state(block: &Block, prior: &Value, planned: &Value, exp
         }
 
         // Keep a collection of objects too: a `dynamic` block may have set it, and `expressions` omits such blocks.
-        let elements = planned.attribute(&attribute.name).and_then(Value::as_elements).unwrap_or_default();
+        let planned_value = planned.attribute(&attribute.name);
+        let elements = planned_value.and_then(Value::as_elements).unwrap_or_default();
         if elements.iter().any(|element| element.as_entries().is_some()) {
             continue;
         }
 
         // As in Terraform, an unset attribute keeps its prior value if it is computed, and is null otherwise.
-        let value = match prior.attribute(&attribute.name) {
-            Some(value) if attribute.computed => value.clone(),
+        let value = match (prior.attribute(&attribute.name), planned_value) {
+            (prior_value, Some(planned_value)) if !has_schema => infer_unset_value(prior_value, planned_value),
+            (Some(value), _) if attribute.computed => value.clone(),
             _ => Value::null(attribute.implied_type()),
         };
         proposed = proposed.with_attribute(Arc::clone(&attribute.name), value);
     }
 
     proposed
+}
+
+/// Returns the proposed value of an attribute that the configuration does not set, and that may or may not be computed.
+fn infer_unset_value(prior: Option<&Value>, planned: &Value) -> Value {
+    // An absent block is an empty list.
+    if planned.is_null() || planned.as_elements().is_some_and(<[Value]>::is_empty) {
+        return planned.clone();
+    }
+
+    match prior.filter(|prior| !prior.is_null()) {
+        None => Value::null(planned.ty()),
+        Some(prior) if same_value(prior, planned) => prior.clone(),
+        // This is either a removed argument or a result that is computed again.
+        Some(_) => Value::unknown(planned.ty()).with_marks(planned.marks()),
+    }
 }
 
 /// Collects every resource block, by address.

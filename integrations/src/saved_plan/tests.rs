@@ -163,3 +163,21 @@ fn plan_without_schemas_hides_only_marked_values() {
     assert_eq!(state.value["metadata_options"], json!([{"http_tokens": "optional"}]));
     assert_eq!(state.redacted, [r#"tags["pin"]"#]);
 }
+
+#[test]
+fn plan_without_schemas_proposes_no_removed_value() {
+    let document = plan_json(&json!({
+        "actions": ["update"],
+        "before": {"id": "a", "note": "old", "size": 5, "zone": "b", "disk": [{"size": 1}]},
+        "after": {"id": "a", "note": null, "size": 1, "disk": []},
+        "after_unknown": {"zone": true},
+        "after_sensitive": {},
+    }));
+    let plan = SavedPlan::decode_without_schemas(&serde_json::from_value(document).unwrap()).unwrap();
+    let change = &plan.changes[0];
+
+    let view = View { values: Default::default(), attributes: None, dynamic: Default::default() };
+    let state = project(&change.block, &change.proposed, &view, &KnownSecrets::default());
+    assert_eq!(state.value, json!({"id": "a", "note": null, "disk": []}));
+    assert_eq!(state.unknown, ["size", "zone"]);
+}

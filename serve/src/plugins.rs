@@ -1,6 +1,7 @@
 //! Runs denobridge as a Terraform or Pulumi plugin.
 
 mod preview_names;
+mod preview_states;
 mod pulumi_support;
 mod records;
 

@@ -5,20 +5,19 @@ use std::sync::Arc;
 
 use denobridge_core::Call;
 use denobridge_core::cty::{Marks, Type, Value, json};
-use denobridge_integrations::pulumi_preview::{
-    MASKED_SECRET, PreviewState, PreviewStep, Properties, ResourceChange, ResourceState,
-};
+use denobridge_integrations::pulumi_preview::{PreviewState, PreviewStep, Properties, ResourceChange};
 use denobridge_pulumi::property_value::PropertyValue;
-use denobridge_pulumi::property_value::json::{decode, encode_value, is_secret};
+use denobridge_pulumi::property_value::json::{decode, encode_value};
 use denobridge_pulumi::property_value::wire::{SIGNATURE_KEY, UNKNOWN, is_unknown};
 use denobridge_pulumi::translate::inputs::{self, Origin};
 use denobridge_pulumi::translate::outputs;
-use denobridge_pulumi::{ComponentKind, Parameter};
+use denobridge_pulumi::{ComponentKind, Conventions, Parameter};
 use denobridge_registry::Environment;
 use denobridge_sdk_gen::{ObjectNames, Package};
 use serde_json::Value as Json;
 
 use super::PluginPackages;
+use super::preview_states::{self, Defaults, is_hidden};
 use crate::identity::{PluginIdentity, VERSION};
 use crate::layers::Layers;
 use crate::script_package::Release;
@@ -34,6 +33,7 @@ pub struct NamedPackage {
     pub(crate) address: String,
     /// See [`PreviewStep::is_guarded`].
     pub(crate) is_guarded: bool,
+    pub(crate) defaults: Defaults,
 }
 
 impl NamedPackage {
@@ -55,9 +55,13 @@ impl NamedPackage {
         let served = source.packages.resolve(&Call::new(), parameter).await;
         source.shutdown().await;
 
-        let package = served.map_err(|error| error.to_string())?.package;
+        let served = served.map_err(|error| error.to_string())?;
+        let defaults = match served.conventions {
+            Conventions::GoBridge => Defaults::Undeclared,
+            Conventions::Own => Defaults::Computed,
+        };
         let address = layers.take_latest_address().ok_or("the package has no provider")?;
-        Ok(Self { package, plugin, address, is_guarded: false })
+        Ok(Self { package: served.package, plugin, address, is_guarded: false, defaults })
     }
 
     /// Returns the name of the Pulumi package.
@@ -105,76 +109,73 @@ fn to_preview_step(change: &ResourceChange, packages: &[&NamedPackage]) -> Resul
             provider_settings: convert_settings(change, Some(&names.provider)),
             // Any of the candidates could serve the resource, so all of them must enforce the checked preview.
             is_guarded: candidates().all(|package| package.is_guarded),
-            ..convert_change(change, Some(&component.fields))?
+            ..convert_change(change, &component.fields, package.defaults)?
         }));
     }
 
     // No known package defines this resource, so it keeps its Pulumi names.
-    convert_change(change, None).map(Some)
+    Ok(Some(convert_native_change(change)))
 }
 
-/// The states of a [`PreviewStep`].
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum StateKind {
-    Prior,
-    Proposed,
-    Planned,
-}
-
-fn convert_change(change: &ResourceChange, names: Option<&ObjectNames>) -> Result<PreviewStep, String> {
-    // With a name table, properties get their Terraform names and types. Without one, they keep their Pulumi names.
-    let convert = |state: Option<&ResourceState>, kind: StateKind| {
-        let Some(state) = state else { return Ok(PreviewState::default()) };
-        let properties = merge_properties(state, kind);
-
-        let value = match names {
-            Some(names) => to_terraform_value(&properties, names, kind == StateKind::Planned),
-            None => Some(to_dynamic_value(&Json::Object(properties))),
-        };
-        value.map(|value| PreviewState::from(&value)).ok_or_else(|| format!("invalid properties for {}", change.urn))
+/// Converts a change to Terraform's names and types.
+fn convert_change(change: &ResourceChange, names: &ObjectNames, defaults: Defaults) -> Result<PreviewStep, String> {
+    let convert = |properties: Properties| {
+        to_terraform_value(&properties, names).ok_or_else(|| format!("invalid properties for {}", change.urn))
     };
-    let attribute = |key: &String| match names.and_then(|names| names.by_pulumi(key)) {
+    let attribute = |key: &String| match names.by_pulumi(key) {
         Some(field) => Arc::clone(&field.terraform),
         None => key.as_str().into(),
     };
 
-    Ok(PreviewStep {
+    let mut step = PreviewStep { requires_replace: change.keys.iter().map(attribute).collect(), ..bare_step(change) };
+    let prior = change.old.as_ref().map(|old| convert(preview_states::stored(old))).transpose()?;
+    step.prior = prior.as_ref().map(PreviewState::from).unwrap_or_default();
+
+    if let Some(new) = &change.new {
+        let planned = convert(preview_states::previewed(new))?;
+        let planned = preview_states::complete_planned(planned, change, names, defaults);
+
+        let inputs = convert(preview_states::inputs(new))?;
+        let proposed = preview_states::complete_proposed(inputs, prior.as_ref(), &planned, names);
+
+        step.proposed = PreviewState::from(&proposed);
+        step.planned = PreviewState::from(&planned);
+    }
+    Ok(step)
+}
+
+/// Converts a change of another plugin, whose properties keep their Pulumi names.
+fn convert_native_change(change: &ResourceChange) -> PreviewStep {
+    let convert = |properties: Option<Properties>| {
+        properties.map(|properties| PreviewState::from(&to_dynamic_value(&properties.into()))).unwrap_or_default()
+    };
+
+    PreviewStep {
+        prior: convert(change.old.as_ref().map(preview_states::stored)),
+        proposed: convert(change.new.as_ref().map(preview_states::inputs)),
+        planned: convert(change.new.as_ref().map(|new| preview_states::native_planned(change.old.as_ref(), new))),
+        ..bare_step(change)
+    }
+}
+
+/// Returns the step of a change, with Pulumi's names and without states.
+fn bare_step(change: &ResourceChange) -> PreviewStep {
+    PreviewStep {
         urn: change.urn.as_str().into(),
         action: change.action,
         provider: change.package().into(),
         type_name: change.token().into(),
-        prior: convert(change.old.as_ref(), StateKind::Prior)?,
-        proposed: convert(change.new.as_ref(), StateKind::Proposed)?,
-        planned: convert(change.new.as_ref(), StateKind::Planned)?,
-        requires_replace: change.keys.iter().map(attribute).collect(),
+        prior: PreviewState::default(),
+        proposed: PreviewState::default(),
+        planned: PreviewState::default(),
+        requires_replace: change.keys.iter().map(|key| key.as_str().into()).collect(),
         typed_attributes: Vec::new(),
         previous_urn: change.old.as_ref().map(|old| old.urn.clone()).filter(|urn| *urn != change.urn),
         is_import: change.is_import,
         is_removal: change.is_removal,
         provider_settings: convert_settings(change, None),
         is_guarded: false,
-    })
-}
-
-fn merge_properties(state: &ResourceState, kind: StateKind) -> Properties {
-    let inputs = state.inputs.clone().unwrap_or_default();
-    let outputs = state.outputs.as_ref().map(|outputs| filter_secret_outputs(outputs, state)).unwrap_or_default();
-
-    let mut properties = Properties::new();
-    if !state.id.is_empty() && kind != StateKind::Proposed {
-        properties.insert("id".to_owned(), state.id.as_str().into());
     }
-
-    // Later entries win: outputs take precedence in the prior state, and inputs in the planned state.
-    match kind {
-        StateKind::Prior => properties.extend(inputs.into_iter().chain(outputs)),
-        StateKind::Proposed => properties.extend(inputs),
-        StateKind::Planned => properties.extend(outputs.into_iter().chain(inputs)),
-    }
-
-    // Drop Pulumi's internal properties.
-    properties.retain(|name, _| !name.starts_with("__"));
-    properties
 }
 
 /// Converts a change's provider settings. As in a Terraform plan, only settings that the user specified are included.
@@ -196,7 +197,7 @@ fn convert_settings(change: &ResourceChange, names: Option<&ObjectNames>) -> Pre
     }
 
     let Some(names) = names else { return PreviewState::from(&to_dynamic_value(&inputs.into())) };
-    let Some(settings) = to_terraform_value(&inputs, names, false) else { return unknown() };
+    let Some(settings) = to_terraform_value(&inputs, names) else { return unknown() };
 
     // The converted object has every attribute of the schema, so select those that were in the inputs.
     let attributes = inputs.keys().filter_map(|name| {
@@ -207,37 +208,8 @@ fn convert_settings(change: &ResourceChange, names: Option<&ObjectNames>) -> Pre
     PreviewState::from(&Value::object(attributes))
 }
 
-/// Omits each hidden output whose input contains a secret.
-///
-/// The engine hides a whole output if one of its entries is secret, whereas the input still shows the other entries.
-fn filter_secret_outputs(outputs: &Properties, state: &ResourceState) -> Properties {
-    let mut filtered = Properties::new();
-    for (name, output) in outputs {
-        let input = state.inputs.as_ref().and_then(|inputs| inputs.get(name));
-        if is_hidden(output) && input.is_some_and(has_secret) {
-            continue;
-        }
-        filtered.insert(name.clone(), output.clone());
-    }
-    filtered
-}
-
-/// Returns `true` if Pulumi has replaced the value because it is a secret.
-fn is_hidden(json: &Json) -> bool {
-    json == MASKED_SECRET || json.as_object().is_some_and(is_secret)
-}
-
-fn has_secret(json: &Json) -> bool {
-    match json {
-        _ if is_hidden(json) => true,
-        Json::Object(fields) => fields.values().any(has_secret),
-        Json::Array(items) => items.iter().any(has_secret),
-        _ => false,
-    }
-}
-
-/// Converts Pulumi properties to a Terraform object. If `is_plan` is set, missing computed attributes become unknown.
-fn to_terraform_value(properties: &Properties, names: &ObjectNames, is_plan: bool) -> Option<Value> {
+/// Converts Pulumi properties to a Terraform object.
+fn to_terraform_value(properties: &Properties, names: &ObjectNames) -> Option<Value> {
     let redacted = properties.iter().map(|(name, value)| (name.clone(), secrets_to_unknown(value))).collect();
     let properties = decode(&redacted).ok()?;
     let (value, problems) = inputs::root(&properties, names, Origin::State);
@@ -245,12 +217,11 @@ fn to_terraform_value(properties: &Properties, names: &ObjectNames, is_plan: boo
     // Convert to Pulumi outputs and back, which marks the attributes that the schema declares sensitive.
     let (mut value, _) = inputs::root(&outputs::root(&value, names), names, Origin::State);
 
-    // An attribute is unknown if the provider may still compute it, or if its value could not be converted.
+    // An attribute is unknown if its value could not be converted.
     let invalid_paths: Vec<_> = problems.iter().map(|problem| problem.path().to_string()).collect();
     for field in names.fields() {
-        let may_be_computed = is_plan && field.computed && value.attribute(&field.terraform).is_none_or(Value::is_null);
         let is_invalid = invalid_paths.iter().any(|path| path.split(['.', '[']).next() == Some(&field.pulumi));
-        if may_be_computed || is_invalid {
+        if is_invalid {
             value = value.with_attribute(Arc::clone(&field.terraform), Value::unknown(field.ty.clone()));
         }
     }
@@ -296,8 +267,24 @@ mod tests {
         let old = json!({"inputs": {"tags": {"env": "production", "key": secret}}, "outputs": {"tags": secret}});
         let old = serde_json::from_value(old).ok();
         let change = ResourceChange { old, ..ResourceChange::new(String::new(), Action::Delete) };
-        let prior = serde_json::to_value(convert_change(&change, None).unwrap().prior).unwrap();
+        let prior = serde_json::to_value(convert_native_change(&change).prior).unwrap();
         assert_eq!(prior["known"]["tags"]["env"], "production");
         assert_eq!(prior["sensitive"]["tags"], json!({"env": null, "key": true}));
+    }
+
+    #[test]
+    fn missing_outputs_of_other_plugins_are_unknown() {
+        let old = json!({
+            "inputs": {"acl": "private", "disk": {"size": 1}, "tags": {"env": "dev"}},
+            "outputs": {"acl": "private", "arn": "a", "disk": {"size": 1, "encrypted": true}, "tags": {"env": "dev"}},
+        });
+        let new = json!({"inputs": {"disk": {"size": 2}, "tags": {}}});
+        let [old, new] = [old, new].map(|state| serde_json::from_value(state).ok());
+
+        let change = ResourceChange { old, new, ..ResourceChange::new(String::new(), Action::Replace) };
+        let planned = serde_json::to_value(convert_native_change(&change).planned).unwrap();
+        let disk = json!({"size": null, "encrypted": true});
+        assert_eq!(planned["unknown"], json!({"acl": true, "arn": true, "id": true, "disk": disk, "tags": {}}));
+        assert_eq!(planned["known"]["disk"]["size"], 2);
     }
 }

@@ -28,6 +28,7 @@ const INTEGRATION_KEYS: &[&str] = &[
     "timeout",
     "give_up_after",
     "fail_mode",
+    "blind_spots",
     "scope",
     "env",
     "inherit_env",
@@ -35,6 +36,7 @@ const INTEGRATION_KEYS: &[&str] = &[
     "attributes",
     "dynamic",
     "include",
+    "pulumi_names",
     "replan_events",
     "settings",
 ];
@@ -141,6 +143,12 @@ fn decode_integration(
     }
     integration.program = decoder.decode_program(table, line)?;
 
+    // A repeated plan has the values that were unknown, so a strict policy can check them instead of blocking.
+    let is_strict = integration.fail_mode == FailMode::Hard && inclusions.strict.contains(&integration.name);
+    if is_strict && !table.entries.iter().any(|entry| entry.key == "replan_events") {
+        integration.replan_events = true;
+    }
+
     name.is_some().then_some(integration)
 }
 
@@ -193,6 +201,12 @@ impl Decoder<'_> {
                 let choices = &[("soft", FailMode::Soft), ("hard", FailMode::Hard)];
                 integration.fail_mode = decode_choice(entry, label, choices, &["soft", "hard"], self.errors);
             }
+            "blind_spots" => {
+                let choices = &[("warn", false), ("undecided", true)];
+                if decode_choice(entry, label, choices, &["warn", "undecided"], self.errors) {
+                    self.inclusions.strict.insert(Arc::clone(&integration.name));
+                }
+            }
             "values" => {
                 let choices =
                     &[("none", ValueMode::None), ("redacted", ValueMode::Redacted), ("full", ValueMode::Full)];
@@ -207,6 +221,11 @@ impl Decoder<'_> {
             "inherit_env" => integration.environment.only = expect_strings(entry, &label, self.errors),
             "attributes" => integration.attributes = expect_strings(entry, &label, self.errors),
             "include" => self.decode_inclusions(entry, &label, &integration.name),
+            "pulumi_names" => {
+                if self.decode_bool(entry, &label) {
+                    self.inclusions.insert(Arc::clone(&integration.name), Inclusion::PulumiNames);
+                }
+            }
             "replan_events" => integration.replan_events = self.decode_bool(entry, &label),
             "settings" => integration.settings = self.decode_settings(entry, &label),
             _ => report_unknown_key(entry, &self.subject, INTEGRATION_KEYS, self.errors),

@@ -11,6 +11,8 @@ pub(crate) enum Inclusion {
     ProviderSettings,
     /// Plan events for resources that leave the state without being destroyed.
     Removals,
+    /// No warning about resources that have Pulumi's names. Set by `pulumi_names`, not by `include`.
+    PulumiNames,
 }
 
 impl Inclusion {
@@ -26,22 +28,31 @@ impl Inclusion {
     }
 }
 
-/// The inclusions of each integration, keyed by its name.
+/// The `include` and `blind_spots` settings of each integration, keyed by its name.
 ///
 /// These are stored separately because a new field in `Integration` would break existing struct literals.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct Inclusions(pub(super) BTreeMap<Arc<str>, BTreeSet<Inclusion>>);
+pub(crate) struct Inclusions {
+    included: BTreeMap<Arc<str>, BTreeSet<Inclusion>>,
+    /// The integrations that set `blind_spots = "undecided"`.
+    pub(crate) strict: BTreeSet<Arc<str>>,
+}
 
 impl Inclusions {
+    /// Returns the settings that apply without a checked plan.
+    pub(crate) fn without_plan_data(self) -> Self {
+        Self { included: BTreeMap::new(), ..self }
+    }
+
     pub(super) fn insert(&mut self, integration: Arc<str>, inclusion: Inclusion) {
-        self.0.entry(integration).or_default().insert(inclusion);
+        self.included.entry(integration).or_default().insert(inclusion);
     }
 
     pub(crate) fn has(&self, integration: &str, inclusion: Inclusion) -> bool {
-        self.0.get(integration).is_some_and(|included| included.contains(&inclusion))
+        self.included.get(integration).is_some_and(|included| included.contains(&inclusion))
     }
 
     pub(crate) fn any_has(&self, inclusion: Inclusion) -> bool {
-        self.0.values().any(|included| included.contains(&inclusion))
+        self.included.values().any(|included| included.contains(&inclusion))
     }
 }

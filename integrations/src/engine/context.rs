@@ -22,6 +22,17 @@ pub(crate) struct CallContext<'a> {
     pub(crate) plan: Option<&'a SavedPlan>,
     /// Whether the call checks a finished plan. A check continues after a denial, to report every violation.
     pub(crate) is_check: bool,
+    /// The source of the events that this command sends for `change` once its inputs are known, if any.
+    pub(crate) recheck: Option<Recheck>,
+}
+
+/// The source of a second check of a change, which precedes the change itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Recheck {
+    /// A participating provider, which sends `pre-apply` and repeats its plan events.
+    Provider,
+    /// The policy pack of `denobridge run`, which sends the plan events and `pre-apply` again.
+    Analyzer,
 }
 
 impl CallContext<'_> {
@@ -65,7 +76,9 @@ impl CallContext<'_> {
         // The caller sets `plan` only for recipients with `include = ["plan"]`.
         if let Some(plan) = self.plan {
             let mut event = event();
-            event["plan"] = plan.visible_document(integration, includes_settings, known);
+            let document = plan.visible_document(integration, includes_settings, known);
+            event["plan"] = document.value;
+            event["redacted"]["plan"] = document.redacted.into();
             return Some(event);
         }
         if !includes_settings {

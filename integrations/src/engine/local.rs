@@ -14,26 +14,28 @@ use serde_json::{Map, Value as Json};
 use tokio_util::sync::CancellationToken;
 
 use super::apply_gate::{ApplyGate, record_hard_response};
+use super::blind_spots::{BlindSpot, BlindSpots};
 use super::deferred_log::DeferredLog;
 use super::effect::{HookPosition, ResponseEffect, response_effect};
 use super::label::{Label, ResponseFormatter, ResponseText};
 use super::metadata::MetadataBudget;
 use super::withheld::WithheldValues;
 use super::{CheckOptions, EngineOptions, HookCall, Outcome, Recipients, halt_error};
-use crate::Hook;
 use crate::configuration::{Configuration, FailMode, Integration, ValueMode};
 use crate::process::{Client, Failure, Launcher, Limits};
 use crate::protocol::{Action, HookResult, Initialize, PROTOCOL_VERSION, ShutdownReason, Status};
-use crate::redaction::{KnownSecrets, View};
+use crate::redaction::{self, KnownSecrets, View};
 use crate::report::{self, ReportWriter, ResponseRecord};
 use crate::review::{Finding, Level};
 use crate::run_state::{RunFolder, Verdict};
+use crate::{Hook, ci_commands};
 
 /// The integrations that this process starts on demand.
 pub(super) struct LocalEngine {
     configuration: Arc<Configuration>,
-    checks: CheckOptions,
+    pub(super) checks: CheckOptions,
     pub(super) withheld: WithheldValues,
+    blind_spots: BlindSpots,
     launcher: Arc<dyn Launcher>,
     limits: Limits,
     version: String,
@@ -71,6 +73,7 @@ impl LocalEngine {
 
         Self {
             configuration,
+            blind_spots: BlindSpots::new(checks.inclusions.strict.clone()),
             checks,
             withheld: WithheldValues::default(),
             launcher,
@@ -138,9 +141,11 @@ impl LocalEngine {
             && let Some(view) = report_view
         {
             let params = (cache.params)(&view);
-            subject = call.context.qualify(&report::event_subject(call.label.as_str(), &view, &params));
-            report.append_event(call.hook, call.number, &subject, &params);
             cache.payloads.push((view, params.to_string().into()));
+
+            let event = redaction::for_report(params, &view, call.secrets.unwrap_or(&self.known));
+            subject = call.context.qualify(&report::event_subject(call.label.as_str(), &view, &event));
+            report.append_event(call.hook, call.number, &subject, &event);
         }
 
         if let Some(log) = call.log {
@@ -167,13 +172,21 @@ impl LocalEngine {
         // Call the subscribers concurrently. After an interrupt, wait for them only until the grace period expires.
         let calls = subscribers.iter().map(|(client, payload)| async {
             let started = Instant::now();
-            let result = client.call(call.hook, payload).await;
+            let response = client.request(call.hook, payload).await;
+
+            let known = call.secrets.unwrap_or(&self.known);
+            let blind_spots = match &response {
+                Ok(response) => self.blind_spots.assess(call, client.integration(), response, payload, known),
+                Err(_) => Vec::new(),
+            };
+            let result = response.map(|response| response.result);
 
             // A denial must not release the gate until it has been saved.
-            if response_effect(client.integration(), position, &result) != ResponseEffect::ApplyDenied {
+            let is_denied = response_effect(client.integration(), position, &result) == ResponseEffect::ApplyDenied;
+            if !is_denied && !blind_spots.iter().any(BlindSpot::is_undecided) {
                 record_hard_response(gate.as_ref(), client.integration());
             }
-            (result, started.elapsed())
+            (result, blind_spots, started.elapsed())
         });
         let results = tokio::select! {
             results = join_all(calls) => results,
@@ -185,8 +198,11 @@ impl LocalEngine {
 
         // A check can warn even at the end of a stage, because its diagnostics do not go through a host.
         let warning_position = if call.context.is_check { HookPosition::Before } else { position };
-        for ((client, _), (result, elapsed)) in subscribers.iter().zip(results) {
+        for ((client, _), (result, blind_spots, elapsed)) in subscribers.iter().zip(results) {
             self.apply_response(call, &subject, client.integration(), result, elapsed, &mut outcome);
+            for spot in &blind_spots {
+                self.report_blind_spot(call, &subject, client.integration(), spot, &mut outcome);
+            }
             self.emit_warnings(client, warning_position, &mut outcome);
         }
 
@@ -456,13 +472,12 @@ impl LocalEngine {
         }
 
         // A review collects each response as a finding, instead of emitting diagnostics or halting the run.
+        let level = Level::of_response(integration.fail_mode, &response);
         if let Some(findings) = &self.checks.findings {
-            let level = Level::of_response(integration.fail_mode, &response);
             outcome.denied |= level >= Level::Error;
 
-            let lines = text.to_lines();
-            if level != Level::Note || !lines.is_empty() {
-                findings.add(Finding::for_call(call, integration, level, lines));
+            if let Some(finding) = Finding::for_response(call, integration, level, text.to_lines()) {
+                findings.add(finding);
             }
             return;
         }
@@ -481,6 +496,7 @@ impl LocalEngine {
         }
 
         outcome.denied |= effect.denies() || effect == ResponseEffect::ApplyDenied;
+        let earlier_diagnostics = outcome.diagnostics.len();
         self.emit_response(call, integration, effect, &text, &mut outcome.diagnostics);
 
         // The host ignores diagnostics at the end of a stage, but `denobridge run` prints them.
@@ -488,6 +504,61 @@ impl LocalEngine {
         if position.is_end_of_stage() && !is_plain_pass {
             outcome.diagnostics.push(stage_end_diagnostic(call, integration, effect, &text.to_lines()));
         }
+
+        if let Some(observer) = &self.checks.observer
+            && let Some(finding) = Finding::for_response(call, integration, level, text.to_lines())
+        {
+            observer.add_finding(finding, outcome.diagnostics.iter().skip(earlier_diagnostics));
+        }
+    }
+
+    /// Warns about a blind spot, or blocks the operation if the check is undecided.
+    fn report_blind_spot(
+        &self,
+        call: &HookCall<'_>,
+        subject: &str,
+        integration: &Integration,
+        spot: &BlindSpot,
+        outcome: &mut Outcome,
+    ) {
+        if let Some(report) = &self.report {
+            report.append_response(&ResponseRecord {
+                run: call.run,
+                hook: call.hook,
+                request: call.number,
+                subject,
+                integration: &integration.name,
+                status: if spot.is_undecided() { None } else { Some(Status::Warn) },
+                effect: spot.effect.name(),
+                messages: &spot.to_lines(),
+                metadata: None,
+                duration: Duration::ZERO,
+            });
+        }
+
+        let level = if spot.is_undecided() { Level::Error } else { Level::Warning };
+        let finding = Finding::for_call(call, integration, level, spot.to_lines()).into_blind_spot();
+        if let Some(findings) = &self.checks.findings {
+            findings.add(finding);
+            outcome.denied |= spot.is_undecided();
+            return;
+        }
+
+        // The host ignores diagnostics at the end of a stage, so the saved verdict blocks the apply.
+        if spot.effect == ResponseEffect::ApplyDenied {
+            let verdict = Verdict { integration: Arc::clone(&integration.name), message: spot.to_hinted().to_string() };
+            self.save_verdict(&verdict, RunFolder::deny_apply);
+        }
+        outcome.denied |= spot.effect.denies() || spot.effect == ResponseEffect::ApplyDenied;
+
+        let summary = format!("[{}] {}", integration.name, spot.message);
+        let diagnostic = if spot.is_undecided() { Diagnostic::error } else { Diagnostic::warning };
+        let diagnostic = diagnostic(summary, spot.hint_line());
+
+        if let Some(observer) = &self.checks.observer {
+            observer.add_finding(finding, [&diagnostic]);
+        }
+        outcome.diagnostics.push(diagnostic);
     }
 
     /// Emits a response as a diagnostic or a log message.
@@ -515,7 +586,8 @@ impl LocalEngine {
                     Some(log) => log.as_ref(),
                     None => self.log.as_ref(),
                 };
-                log.log(level, &integration.name, &format!("{label}: {}", text.to_log_entry()), &[]);
+                let message = ci_commands::escape(&format!("{label}: {}", text.to_log_entry()));
+                log.log(level, &integration.name, &message, &[]);
             }
             ResponseEffect::Warning | ResponseEffect::WarningAndHalt => {
                 let mut summary = format!("[{}] {label}: {first}", integration.name);

@@ -2,6 +2,7 @@
 //! request to that process instead.
 
 mod apply_gate;
+mod blind_spots;
 mod context;
 mod deferred_log;
 mod effect;
@@ -9,6 +10,7 @@ mod in_flight;
 mod label;
 mod local;
 mod metadata;
+mod pulumi_names;
 #[cfg(test)]
 mod tests;
 mod withheld;
@@ -23,21 +25,25 @@ use denobridge_core::{Call, Diagnostic, Diagnostics};
 use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
-use crate::configuration::{Configuration, FailMode, Inclusions, Integration, ReportOptions, ValueMode};
+use crate::configuration::{
+    Configuration, ConfigurationFile, FailMode, Inclusions, Integration, ReportOptions, ValueMode,
+};
 use crate::process::{Launcher, Limits};
 use crate::protocol::{Action, Host, HostKind, Run, ShutdownReason, StageEvent};
 use crate::redaction::{KnownSecrets, View};
 use crate::report::{RequestKind, ValueLimits};
-use crate::review::Findings;
+use crate::review::{Findings, Observer};
 use crate::run_state::{HostProcess, RunFolder, Verdict};
+use crate::saved_plan::OpenSchemaEntry;
 use crate::supervisor::{Endpoint, RemoteEngine};
 use crate::{Hook, HookSubject, HookTiming};
 
-pub(crate) use context::CallContext;
+pub(crate) use context::{CallContext, Recheck};
 use effect::HookPosition;
 use in_flight::{CallGuard, InFlightCalls};
 pub(crate) use label::Label;
 use local::LocalEngine;
+use pulumi_names::ReportedPackages;
 
 /// Options for an engine that starts its own integrations.
 pub struct EngineOptions {
@@ -73,6 +79,8 @@ pub(crate) struct CheckOptions {
     pub(crate) inclusions: Inclusions,
     /// Receives the integrations' responses, in place of diagnostics.
     pub(crate) findings: Option<Arc<Findings>>,
+    /// Receives the integrations' responses, in addition to diagnostics.
+    pub(crate) observer: Option<Arc<Observer>>,
 }
 
 /// The integrations of one provider process, or of a whole run.
@@ -85,6 +93,8 @@ pub struct Engine {
     /// The token that is cancelled on an interrupt. Pending calls then have only the shutdown grace period to finish.
     interruption: CancellationToken,
     in_flight: InFlightCalls,
+    reported_packages: ReportedPackages,
+    schema_cache: Option<OpenSchemaEntry>,
     dispatcher: Dispatcher,
 }
 
@@ -198,12 +208,21 @@ impl Engine {
         Self::for_checks(options, report, CheckOptions::default())
     }
 
+    /// Like [`new`](Self::new), with the settings of `file` that [`Configuration`] has no field for.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_file_settings(options: EngineOptions, file: ConfigurationFile) -> Arc<Self> {
+        let checks = CheckOptions { inclusions: file.inclusions.without_plan_data(), ..CheckOptions::default() };
+        Self::for_checks(options, file.report, checks)
+    }
+
     pub(crate) fn for_checks(options: EngineOptions, report: ReportOptions, checks: CheckOptions) -> Arc<Self> {
         let run = options.run.clone();
         let known = KnownSecrets::default();
         let interruption = CancellationToken::new();
         let configuration = Arc::new(options.configuration.clone());
         let inclusions = checks.inclusions.clone();
+        let schema_cache = options.launcher.schema_cache();
         let local = LocalEngine::new(options, checks, Arc::clone(&configuration), known.clone(), interruption.clone());
 
         Arc::new(Self {
@@ -214,6 +233,8 @@ impl Engine {
             known,
             interruption,
             in_flight: InFlightCalls::default(),
+            reported_packages: ReportedPackages::default(),
+            schema_cache,
             dispatcher: Dispatcher::Local(Box::new(local)),
         })
     }
@@ -241,6 +262,8 @@ impl Engine {
             known,
             interruption: CancellationToken::new(),
             in_flight: InFlightCalls::default(),
+            reported_packages: ReportedPackages::default(),
+            schema_cache: None,
             dispatcher: Dispatcher::Remote(Box::new(remote)),
         })
     }
@@ -270,6 +293,10 @@ impl Engine {
         &self.configuration
     }
 
+    pub(crate) fn schema_cache(&self) -> Option<OpenSchemaEntry> {
+        self.schema_cache
+    }
+
     pub(crate) fn inclusions(&self) -> &Inclusions {
         &self.inclusions
     }
@@ -291,6 +318,12 @@ impl Engine {
         self.configuration.report.as_ref()?;
         let in_scope = self.configuration.integrations.iter().any(|integration| call.is_in_scope(integration));
         Some(self.report_limits.view(in_scope))
+    }
+
+    /// Returns the collector of `denobridge run --format`, if there is one.
+    pub(crate) fn observer(&self) -> Option<&Observer> {
+        let Dispatcher::Local(local) = &self.dispatcher else { return None };
+        local.checks.observer.as_deref()
     }
 
     /// Returns a warning if this process could not write the report.

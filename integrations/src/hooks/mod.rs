@@ -32,7 +32,8 @@ use parking_lot::Mutex;
 
 use crate::Hook;
 use crate::backend::StateSource;
-use crate::engine::{CallContext, Engine, HookCall, Outcome, Recipients};
+use crate::ci_commands::escape_diagnostics;
+use crate::engine::{CallContext, Engine, HookCall, Outcome, Recheck, Recipients};
 use crate::protocol::{
     Action, DiagnosticMessage, Event, Host, HostKind, InstanceEvent, Operation, Phase, Provider, Run,
 };
@@ -198,6 +199,7 @@ impl Hooks {
     ) -> Outcome {
         let run = self.run_snapshot();
         let host = self.host();
+        let recheck = subject.is_provisional.then_some(Recheck::Provider);
         let hook_call = HookCall {
             hook,
             run: &run,
@@ -208,7 +210,7 @@ impl Hooks {
             id: subject.resource.id.as_deref(),
             action,
             label: subject.label.clone(),
-            context: self.call_context(),
+            context: CallContext { recheck, ..self.call_context() },
             secrets: Some(subject.known_secrets()),
             repeated: subject.repeated,
             log: Some(call.log_sink()),
@@ -232,7 +234,7 @@ impl Hooks {
         {
             outcome.diagnostics.push(warning);
         }
-        outcome
+        Outcome { diagnostics: escape_diagnostics(outcome.diagnostics), ..outcome }
     }
 
     fn call_context(&self) -> CallContext<'_> {
@@ -264,6 +266,7 @@ impl Hooks {
     fn handle_unsendable(&self, hook: Hook, type_name: &str, reason: &Hinted) -> Result<Diagnostics, Diagnostics> {
         let Outcome { diagnostics, denied } =
             self.engine.handle_unsendable(hook, &self.provider.address, type_name, reason);
+        let diagnostics = escape_diagnostics(diagnostics);
         if denied { Err(diagnostics) } else { Ok(diagnostics) }
     }
 

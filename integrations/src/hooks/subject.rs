@@ -25,6 +25,8 @@ pub(super) struct RequestSubject {
     pub(super) scope: SecretScope,
     /// Whether the request repeats one from the plan stage.
     pub(super) repeated: bool,
+    /// Whether the request previews unknown inputs, which Pulumi plans again before it applies them.
+    pub(super) is_provisional: bool,
 }
 
 impl RequestSubject {
@@ -115,7 +117,7 @@ impl Hooks {
             None => Label::for_instance(type_name, resource.id.as_deref(), values, known),
         };
         let number = crate::report::next_request_number();
-        RequestSubject { resource, label, number, scope, repeated: false }
+        RequestSubject { resource, label, number, scope, repeated: false, is_provisional: false }
     }
 
     fn infer_address(&self, type_name: &str, id: &str) -> Option<ResourceAddress> {

@@ -23,7 +23,7 @@ use super::session::{Session, SessionError};
 use super::subscription::{self, HookSet, Subscription};
 use crate::Hook;
 use crate::configuration::{FailMode, Integration};
-use crate::protocol::{Action, HookResult, Initialize, ShutdownReason, Status};
+use crate::protocol::{Action, HookResponse, HookResult, Initialize, ShutdownReason, Status};
 use crate::redaction::KnownSecrets;
 
 /// A client for one integration.
@@ -181,6 +181,11 @@ impl Client {
         }
     }
 
+    /// Returns the types in the integration's filter, or `None` if it has not declared any.
+    pub(crate) fn filter_types(&self) -> Option<Vec<String>> {
+        self.lifecycle.lock().subscription.as_ref()?.filter.types.clone()
+    }
+
     /// Returns `true` if the integration has started and is called at this hook.
     pub(crate) fn subscribes(&self, hook: Hook) -> bool {
         self.lifecycle.lock().usable_hooks().any(|usable| usable == hook)
@@ -225,6 +230,11 @@ impl Client {
     /// # Errors
     /// Returns an error if the integration returns no valid result. See [`Failure`].
     pub async fn call(&self, hook: Hook, params: &Arc<str>) -> Result<HookResult, Failure> {
+        self.request(hook, params).await.map(|response| response.result)
+    }
+
+    /// Like [`call`](Self::call), but returns the whole response.
+    pub(crate) async fn request(&self, hook: Hook, params: &Arc<str>) -> Result<HookResponse, Failure> {
         let method = hook.method();
         let max_bytes = self.setup.limits.line;
 
@@ -249,9 +259,9 @@ impl Client {
             self.track_timeouts(&reply);
 
             match reply {
-                Ok(Ok(result)) => return parse_hook_result(method, result, known),
+                Ok(Ok(result)) => return parse_hook_response(method, &result, known),
                 Ok(Err(error)) if error.code == METHOD_NOT_FOUND && self.drop_hook(hook) => {
-                    return Ok(default_hook_result());
+                    return Ok(HookResponse { result: default_hook_result(), blind_spots: Vec::new() });
                 }
                 Ok(Err(error)) => return Err(Failure::Error { method, error: error.describe(known).into() }),
                 Err(SessionError::TimedOut) => return Err(Failure::Timeout { method, limit: timeout }),
@@ -502,8 +512,8 @@ impl LaunchSettings {
     }
 }
 
-fn parse_hook_result(method: &str, result: Json, known: &KnownSecrets) -> Result<HookResult, Failure> {
-    serde_json::from_value(result).map_err(|error| {
+fn parse_hook_response(method: &str, response: &Json, known: &KnownSecrets) -> Result<HookResponse, Failure> {
+    HookResponse::from_json(response).map_err(|error| {
         let reason = excerpt(error.to_string().as_bytes(), known);
         Failure::Protocol { what: format!("invalid response to `{method}`: {reason}").into() }
     })

@@ -23,7 +23,7 @@ pub use failure::{Exit, Failure};
 pub use launcher::Launcher;
 pub use limits::Limits;
 pub use sanitize::lines;
-pub(crate) use sanitize::{all_redacted_lines, redacted_lines};
+pub(crate) use sanitize::{all_redacted_lines, redacted_line, redacted_lines};
 
 // Aliases for the names that earlier releases exported.
 #[doc(hidden)]

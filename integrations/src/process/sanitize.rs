@@ -46,7 +46,7 @@ pub(crate) fn all_redacted_lines(result: &HookResult, known: &KnownSecrets) -> V
 }
 
 /// Redacts `text`, then formats it with [`to_single_line`].
-pub(super) fn redacted_line(text: &str, max_chars: usize, known: &KnownSecrets) -> String {
+pub(crate) fn redacted_line(text: &str, max_chars: usize, known: &KnownSecrets) -> String {
     let redacted = known.scrub(text);
     let line = to_single_line(&redacted, redacted.len());
 

@@ -1,5 +1,6 @@
 //! Reads a plan file in any supported format, and finds its root module.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
@@ -183,7 +184,7 @@ impl PlanReader<'_> {
             };
 
             let command = PlanCommand::for_file(program, working_dir, &path);
-            match command.read(self.engine.inclusions().any_has(Inclusion::Plan)).await {
+            match command.read(self.engine.inclusions().any_has(Inclusion::Plan), self.engine.schema_cache()).await {
                 Ok(plan) => return Ok(self.terraform_input(plan, command.program_name(), dir)),
                 Err(reason) => failures.push(reason),
             }
@@ -205,6 +206,7 @@ impl PlanReader<'_> {
             purpose: Purpose::Review,
             location,
             participants: Vec::new(),
+            reanalyzed: BTreeSet::new(),
             is_new: true,
         };
         Input { plan, origin, omits_unchanged: false }
@@ -216,6 +218,8 @@ impl PlanReader<'_> {
                            hint: run `pulumi preview --json --show-sames --show-replacement-steps`";
             self.findings.add(Finding::new(Level::Error, Some(file), message));
         }
+
+        self.findings.add_call_stacks(file, &digest.steps);
 
         let omits_unchanged = digest.omits_unchanged();
         let preview = Preview::from_digest(digest)?;

@@ -2,6 +2,7 @@
 //!
 //! The command begins with the handshake and ends when the connection closes. Each request has one response.
 
+use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::io;
 
@@ -39,6 +40,9 @@ pub(crate) struct CheckedPreview {
     pub(crate) urn_prefix: String,
     pub(crate) steps: Vec<PreviewStep>,
     pub(crate) document: Json,
+    /// The URNs of the resources that the analyzer will check again during the update.
+    #[serde(default)]
+    pub(crate) reanalyzed: BTreeSet<String>,
 }
 
 /// The result of a check.

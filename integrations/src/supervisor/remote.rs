@@ -104,6 +104,7 @@ impl RemoteEngine {
                 label: call.label.as_str().to_owned(),
                 secrets: call.secrets.map(KnownSecrets::export_scope).unwrap_or_default(),
                 repeated: call.repeated,
+                is_provisional: call.context.recheck.is_some(),
                 messages,
                 views,
                 report,

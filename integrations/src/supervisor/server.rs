@@ -27,7 +27,7 @@ use super::wire::{
     PolicySettings, ProviderHello, ServerMessage, StageRequest, encode_line, secret_batches,
 };
 use crate::configuration::ReportOptions;
-use crate::engine::{CallContext, CheckOptions, Engine, EngineOptions, Outcome};
+use crate::engine::{CallContext, CheckOptions, Engine, EngineOptions, Outcome, Recheck};
 use crate::hooks::denial_error;
 use crate::process::{Framing, Segment};
 use crate::protocol::{Action, ShutdownReason};
@@ -293,7 +293,7 @@ async fn serve_connection(shared: Arc<ServerState>, mut reader: BoxedReader, mut
             }
             ClientMessage::Types { id, types } => {
                 let diagnostics = shared.engine.check_filters(types).await;
-                send_response(&lines, id, Ok(Outcome { diagnostics, denied: false }));
+                send_response(&lines, id, Ok(shared.observe(Outcome { diagnostics, denied: false })));
             }
             ClientMessage::Interrupt => shared.engine.interrupt(),
             ClientMessage::Cancel { id } => {
@@ -451,7 +451,7 @@ impl ServerState {
         if stage.hook == Hook::PlanStageStart && self.reviews.is_applying(&peer.host) {
             return Outcome::default();
         }
-        self.operation.handle_stage(peer, stage, log).await
+        self.observe(self.operation.handle_stage(peer, stage, log).await)
     }
 
     async fn call_hook(&self, peer: &Peer, request: HookRequest, log: &Arc<dyn LogSink>) -> Result<Outcome, String> {
@@ -466,9 +466,25 @@ impl ServerState {
         if let Some((plan, change)) = &planned_change {
             context.unit = Some(&plan.unit);
             context.change = Some(change);
+
+            // `pulumi up` makes a preview of its own after the checked one.
+            context.recheck = request.is_provisional.then_some(Recheck::Provider);
         }
 
-        dispatch_event(&self.engine, &self.operation, request, &secrets, address.as_ref(), Some(log), context).await
+        let address = address.as_ref();
+        let outcome =
+            dispatch_event(&self.engine, &self.operation, request, &secrets, address, Some(log), context).await?;
+        Ok(self.observe(outcome))
+    }
+
+    /// Adds the diagnostics that a provider will return to the review of the run.
+    fn observe(&self, outcome: Outcome) -> Outcome {
+        if let Some(observer) = self.engine.observer() {
+            for diagnostic in outcome.diagnostics.iter() {
+                observer.add_diagnostic(diagnostic);
+            }
+        }
+        outcome
     }
 
     /// Looks up the resource's address in Terraform's JSON output.

@@ -124,6 +124,9 @@ pub(super) struct HookRequest {
     /// The secrets that apply only to this request.
     pub(super) secrets: Vec<SecretEntry>,
     pub(super) repeated: bool,
+    /// Whether the provider will plan the change again with known inputs. Older providers omit this field.
+    #[serde(default)]
+    pub(super) is_provisional: bool,
     /// The payloads, one per view.
     pub(super) messages: Vec<Json>,
     /// The payload index for each integration.

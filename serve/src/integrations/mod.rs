@@ -88,8 +88,8 @@ impl Integrations {
         let host = HostProcess::of_process();
 
         let load_engine = |file: PathBuf| -> Result<_, String> {
-            let ConfigurationFile { configuration, report, .. } =
-                ConfigurationFile::read(&file).map_err(|errors| errors.to_string())?;
+            let file = ConfigurationFile::read(&file).map_err(|errors| errors.to_string())?;
+            let configuration = file.configuration.clone();
             let run =
                 RunFolder::of_process(&host).map_err(|error| format!("failed to set up the run directory: {error}"))?;
 
@@ -97,12 +97,12 @@ impl Integrations {
             let endpoint = Endpoint::of(&run)
                 .map_err(|error| format!("failed to read the address of `denobridge run`: {error}"))?;
             let Some(endpoint) = endpoint else {
-                return Ok(Engine::with_report(engine_options(configuration, run), report));
+                return Ok(Engine::with_file_settings(engine_options(configuration, run), file));
             };
 
             let timeout = parse_heartbeat_timeout(std::env::var(PATIENCE).ok().as_deref())?;
             let options = RemoteEngineOptions { configuration, run, host: host.clone(), kind, patience: timeout };
-            Ok(Engine::within_with_report(endpoint, options, report))
+            Ok(Engine::within_with_report(endpoint, options, file.report))
         };
 
         let engine = file.and_then(load_engine).map_err(Into::into);

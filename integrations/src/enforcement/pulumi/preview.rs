@@ -1,5 +1,6 @@
 //! Runs and reads the preview that integrations check.
 
+use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::{self, BufReader, IsTerminal as _};
 use std::path::Path;
@@ -144,5 +145,6 @@ pub(super) fn to_subject(line: &CommandLine, preview: &Preview, steps: Vec<Previ
         urn_prefix: preview.urn_prefix.clone(),
         steps,
         document: Json::Null,
+        reanalyzed: BTreeSet::new(),
     }
 }

@@ -68,7 +68,7 @@ async fn preview_and_update(
         preview::run_private(runner, &session, line, command).await?;
     }
 
-    let (preview, subject) = match preview::read(runner, &session, line).await? {
+    let (preview, mut subject) = match preview::read(runner, &session, line).await? {
         Ok(preview) => preview,
         Err(reason) => return runner.reject_unchecked(&reason).await.map(UpdateResult::from),
     };
@@ -77,6 +77,10 @@ async fn preview_and_update(
     let plan_reason = if may_use_plan { update_plan::reason(&subject.steps, analyzer.is_some()) } else { None };
     if plan_reason.is_some() {
         update_plan::relax(&plan, &preview, &subject.steps, analyzer.is_some()).map_err(RunError::Folder)?;
+    }
+
+    if let Some(analyzer) = &analyzer {
+        subject.reanalyzed = analyzer.pending_urns(&subject.steps);
     }
 
     // Submit the preview to the integrations, then restrict the update to the steps that they accepted.

@@ -32,7 +32,7 @@ pub(in crate::supervisor) async fn complete_plans(
     for (audience, names) in group_recipients(engine, plans, recipients) {
         let event = event();
         let plan = if audience.includes_plan { only_plan } else { None };
-        let context = CallContext { unit: Some(unit), plan, settings: None, is_check: true, change: None };
+        let context = CallContext { unit: Some(unit), plan, is_check: true, ..CallContext::default() };
         let call = HookCall::for_stage(Hook::PlanStageComplete, &event.run, host, &names, context);
 
         let params = summarize(plans, &audience.providers, &event);

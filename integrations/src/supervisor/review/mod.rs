@@ -10,7 +10,7 @@ mod offline;
 mod rejected_plan;
 mod replay;
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
 use denobridge_core::{Diagnostic, Diagnostics};
@@ -215,6 +215,7 @@ impl PlanReviewer {
                     purpose: if applies { Purpose::Apply } else { Purpose::Preview },
                     location: command.location(),
                     participants: dir.map(CommandDir::participants).unwrap_or_default(),
+                    reanalyzed: BTreeSet::new(),
                     // If this run already accepted the plan, sending its events again would count them twice.
                     is_new: !(applies && was_accepted),
                 };
@@ -261,6 +262,7 @@ impl PlanReviewer {
         let purpose = if preview.applies { Purpose::Apply } else { Purpose::Preview };
         let mut origin = PlanOrigin::for_pulumi(&preview.urn_prefix, preview.operation, purpose);
         origin.participants = dir.participants();
+        origin.reanalyzed.clone_from(&preview.reanalyzed);
         let plan = Arc::new(self.decode_preview(preview));
 
         // Take the events that providers sent during the preview, and stop buffering further events.
@@ -313,6 +315,12 @@ impl PlanReviewer {
         let replay = PlanReplay::new(&self.engine, &self.operation, origin, plan);
         let mut printed = HashSet::new();
 
+        if origin.is_new
+            && let Some(observer) = self.engine.observer()
+        {
+            observer.add_plan(plan, origin);
+        }
+
         // Once the stages have started, continue after a denial so that every violation is reported.
         let start = async { replay.start_stages(host).await.diagnostics };
         let has_started = self.report_events(start, &mut printed).await;
@@ -337,7 +345,8 @@ impl PlanReviewer {
     /// Reads the plan and registers its secrets for redaction.
     async fn read_plan(&self, command: &PlanCommand) -> Result<Arc<SavedPlan>, Diagnostics> {
         let keeps_document = self.engine.inclusions().any_has(Inclusion::Plan);
-        let mut plan = match self.interruption.run_until_cancelled(command.read(keeps_document)).await {
+        let read = command.read(keeps_document, self.engine.schema_cache());
+        let mut plan = match self.interruption.run_until_cancelled(read).await {
             Some(Ok(plan)) => plan,
             Some(Err(reason)) => return Err(self.unreadable_plan_diagnostics(command, &reason)),
             None => return Err(interrupted_diagnostics()),

@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use crate::Hook;
 use crate::configuration::{FailMode, Inclusion, Integration, names_provider};
-use crate::engine::{CallContext, Engine, HookCall, Label, Outcome, Recipients};
+use crate::engine::{CallContext, Engine, HookCall, Label, Outcome, Recheck, Recipients};
 use crate::protocol::{
     Action, Event, Host, HostKind, InstanceEvent, Operation, Phase, Provider, Resource, Run, Stage, StageEvent, State,
 };
@@ -45,6 +45,8 @@ pub(crate) struct PlanOrigin {
     pub(crate) location: RunLocation,
     /// The source addresses of the providers that send their own events.
     pub(crate) participants: Vec<String>,
+    /// The URNs of the resources that the analyzer will check again during the update.
+    pub(crate) reanalyzed: BTreeSet<String>,
     /// Whether integrations have yet to receive the plan events.
     pub(crate) is_new: bool,
 }
@@ -60,6 +62,7 @@ impl PlanOrigin {
             purpose,
             location: RunLocation { workspace: names.next(), project: names.next(), state_file: None },
             participants: Vec::new(),
+            reanalyzed: BTreeSet::new(),
             is_new: true,
         }
     }
@@ -230,6 +233,12 @@ impl<'a> PlanReplay<'a> {
         }
 
         diagnostics.extend(run_concurrently(checks).await);
+
+        // An integration declares its hooks and filter when it starts, which can be as late as these events.
+        let resources = self.plan.changes.iter().map(|change| &change.resource);
+        for warning in self.engine.pulumi_name_warnings(resources) {
+            diagnostics.push(warning);
+        }
         diagnostics
     }
 
@@ -266,8 +275,7 @@ impl<'a> PlanReplay<'a> {
 
     /// Returns the integrations that must receive an apply hook during the plan check, before anything is applied.
     fn early_recipients(&self, hook: Hook, action: Option<Action>, change: &InstanceChange) -> BTreeSet<Arc<str>> {
-        let provider_sends_events = self.origin.purpose == Purpose::Apply
-            && self.origin.participants.iter().any(|address| names_provider(address, &change.resource.provider));
+        let provider_sends_events = self.provider_sends_events(change);
 
         self.select(change, |integration| {
             // A soft integration cannot block the apply, so it receives early events only in a review.
@@ -280,6 +288,20 @@ impl<'a> PlanReplay<'a> {
 
             is_needed && self.engine.may_subscribe(&integration.name, hook)
         })
+    }
+
+    /// Returns `true` if this command applies `change` through a provider that sends its own events.
+    fn provider_sends_events(&self, change: &InstanceChange) -> bool {
+        self.origin.purpose == Purpose::Apply
+            && self.origin.participants.iter().any(|address| names_provider(address, &change.resource.provider))
+    }
+
+    /// Returns the source of the events that this command sends for `change` once its inputs are known.
+    fn recheck(&self, change: &InstanceChange) -> Option<Recheck> {
+        if self.origin.reanalyzed.contains(change.key()) {
+            return Some(Recheck::Analyzer);
+        }
+        self.provider_sends_events(change).then_some(Recheck::Provider)
     }
 
     /// Returns `true` if the provider's own `pre-apply` event would come too late, or could lack facts from the plan.
@@ -317,7 +339,8 @@ impl<'a> PlanReplay<'a> {
     }
 
     fn context<'c>(&'c self, change: Option<&'c InstanceChange>) -> CallContext<'c> {
-        CallContext { unit: Some(&self.plan.unit), change, plan: None, settings: None, is_check: true }
+        let recheck = change.and_then(|change| self.recheck(change));
+        CallContext { unit: Some(&self.plan.unit), change, recheck, is_check: true, ..CallContext::default() }
     }
 
     async fn call_hook(

@@ -1,0 +1,60 @@
+"""A policy with `blind_spots = "undecided"` allows only the values that it has seen."""
+
+import pytest
+
+POLICY = """
+import { integration } from "@denobridge/script-sdk/integration";
+
+export default integration({
+  name: "content",
+  hooks: { postPlan: ({ planned_state }) => void planned_state?.content },
+});
+"""
+
+UNDECIDED = "cannot decide without `content` of local_file.copy: the value is unknown"
+
+
+def open_with_unknown_content(open_project, program, sends_events):
+    project = open_project(program, sends_events)
+    reference = "${source.id}" if program == "pulumi" else "${local_file.source.id}"
+    project.write(source="text", copy=reference)
+
+    (project.directory / "content.ts").write_text(POLICY)
+    project.configure({"script": "content.ts", "blind_spots": "undecided"})
+    return project
+
+
+def test_blocks_a_value_that_is_never_checked(open_project):
+    project = open_with_unknown_content(open_project, "terraform", sends_events=False)
+
+    result = project.run("terraform", *project.apply)
+    assert (result.returncode, project.objects()) == (1, {}), result
+    assert result.stderr.count(UNDECIDED) == 1
+
+    project.host("plan", "-out=tfplan")
+    result = project.review("tfplan")
+    assert result.returncode == 2
+    assert UNDECIDED in result.stdout + result.stderr
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("program", "sends_events"), [("terraform", True), ("pulumi", True), ("pulumi", False)])
+def test_allows_a_value_that_is_checked_later(open_project, program, sends_events):
+    project = open_with_unknown_content(open_project, program, sends_events)
+
+    result = project.run(program, *project.apply)
+    assert (result.returncode, len(project.objects())) == (0, 2), result
+    assert "`content`" not in result.stdout + result.stderr
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize(("program", "sends_events"), [("terraform", True), ("pulumi", True), ("pulumi", False)])
+def test_blocks_a_value_that_stays_unknown(open_project, program, sends_events):
+    project = open_with_unknown_content(open_project, program, sends_events)
+    read_id = '(planned_state?.filename === "copy.object" && planned_state.id)'
+    (project.directory / "content.ts").write_text(POLICY.replace("planned_state?.content", read_id))
+
+    result = project.run(program, *project.apply)
+    assert "cannot decide without `id`" in result.stdout + result.stderr, result
+    assert result.returncode != 0
+    assert "copy.object" not in project.objects()

@@ -145,7 +145,7 @@ Deno.test("an error names the hidden value", async () => {
   });
 });
 
-Deno.test("reports reads of stored events when the stage ends", async () => {
+Deno.test("reports reads of stored events", async () => {
   let stored: Values;
   await using policy = await start({
     postPlan: (event) => void (stored = event.planned_state),

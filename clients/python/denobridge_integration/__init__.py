@@ -22,22 +22,25 @@ from __future__ import annotations
 
 import json
 import os
+import re
 import sys
 import threading
 import traceback
 from concurrent.futures import ThreadPoolExecutor
-from typing import Any, BinaryIO, Callable, Dict, List, Optional, TypedDict, Union
+from typing import Any, BinaryIO, Callable, Dict, List, NamedTuple, Optional, Sequence, TypedDict, Union
 
 __all__ = [
     "HOOKS",
     "Context",
     "Filter",
     "HookFunction",
+    "Inspection",
     "Integration",
     "MAXIMUM_LINE",
     "PROTOCOL_VERSION",
     "Result",
     "fail",
+    "inspect",
     "passed",
     "warn",
 ]
@@ -81,6 +84,8 @@ class Result(TypedDict, total=False):
     messages: List[str]
     metadata: Dict[str, Any]
     action: str
+    #: The unknown or redacted values that the check needed, such as ``planned_state.tags``.
+    blind_spots: List[str]
 
 
 class Filter(TypedDict, total=False):
@@ -90,22 +95,26 @@ class Filter(TypedDict, total=False):
     actions: List[str]
 
 
-def passed(metadata: Optional[Dict[str, Any]] = None) -> Result:
+def passed(metadata: Optional[Dict[str, Any]] = None, *, blind_spots: Sequence[str] = ()) -> Result:
     """Nothing against it."""
-    return _result("pass", [], metadata, False)
+    return _result("pass", [], metadata, False, blind_spots)
 
 
-def warn(*messages: str, metadata: Optional[Dict[str, Any]] = None) -> Result:
+def warn(*messages: str, metadata: Optional[Dict[str, Any]] = None, blind_spots: Sequence[str] = ()) -> Result:
     """Worth a warning, of one line or several."""
-    return _result("warn", list(messages), metadata, False)
+    return _result("warn", list(messages), metadata, False, blind_spots)
 
 
-def fail(*messages: str, metadata: Optional[Dict[str, Any]] = None, halt: bool = False) -> Result:
+def fail(
+    *messages: str, metadata: Optional[Dict[str, Any]] = None, halt: bool = False, blind_spots: Sequence[str] = ()
+) -> Result:
     """It must not be; says why. ``halt`` asks that the operation ends, which counts where ``fail_mode`` is ``hard``."""
-    return _result("fail", list(messages), metadata, halt)
+    return _result("fail", list(messages), metadata, halt, blind_spots)
 
 
-def _result(status: str, messages: List[str], metadata: Optional[Dict[str, Any]], halt: bool) -> Result:
+def _result(
+    status: str, messages: List[str], metadata: Optional[Dict[str, Any]], halt: bool, blind_spots: Sequence[str]
+) -> Result:
     result: Result = {"status": status}
     if messages:
         result["messages"] = messages
@@ -113,7 +122,65 @@ def _result(status: str, messages: List[str], metadata: Optional[Dict[str, Any]]
         result["metadata"] = metadata
     if halt:
         result["action"] = "halt"
+    if blind_spots:
+        result["blind_spots"] = list(blind_spots)
     return result
+
+
+class Inspection(NamedTuple):
+    """A value in an event. ``status`` is ``known``, ``unknown``, ``redacted`` or ``unset``."""
+
+    status: str
+    value: Any = None
+
+
+#: The fields of an event that hold attribute values.
+_STATES = ("prior_state", "proposed_state", "planned_state", "new_state", "config", "provider_config", "plan")
+
+#: Matches ``["key"]``, ``[0]``, ``[]`` or a name.
+_STEP = re.compile(r'\[("(?:[^"\\]|\\.)*")\]|\[(\d*)\]|([^.\[\]]+)')
+
+
+def inspect(event: Dict[str, Any], path: str) -> Inspection:
+    """Reads a path such as ``planned_state.tags.team``.
+
+    A collection is ``known`` only if all of its contents are. A value that is null or absent is ``unset``.
+    """
+    steps = _parse_path(path)
+    if not steps or steps[0] not in _STATES:
+        raise ValueError(f"invalid path {path!r}; start it with one of: {', '.join(_STATES)}")
+
+    # Follow the path as far as the event has it.
+    value: Any = event
+    depth = 0
+    for step in steps:
+        children = {str(index): item for index, item in enumerate(value)} if isinstance(value, list) else value
+        if not isinstance(children, dict) or step not in children:
+            break
+        value = children[step]
+        depth += 1
+    is_present = depth == len(steps)
+
+    # Redaction takes precedence, because it outlasts the plan.
+    for reason in ("redacted", "unknown"):
+        for listed in event.get(reason, {}).get(steps[0], []):
+            hidden = [steps[0], *_parse_path(listed)]
+
+            # An event lists a map or a set that lacks elements, but the elements that it has are real.
+            is_inside = hidden[: len(steps)] == steps
+            is_ancestor = steps[: len(hidden)] == hidden and len(hidden) >= depth
+            lacks_element = not is_present and hidden == [*steps[:depth], None]
+            if is_inside or is_ancestor or lacks_element:
+                return Inspection(reason)
+
+    if not is_present or value is None:
+        return Inspection("unset")
+    return Inspection("known", value)
+
+
+def _parse_path(path: str) -> List[Optional[str]]:
+    """Splits a path into its steps. ``None`` stands for an omitted set element."""
+    return [json.loads(key) if key else (index or name or None) for key, index, name in _STEP.findall(path)]
 
 
 class Context:

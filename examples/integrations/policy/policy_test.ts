@@ -68,6 +68,21 @@ Deno.test("unknown and redacted values are checked at apply time", async () => {
   equal((await under.ask("preApply", nothing)).status, "pass");
 });
 
+Deno.test("a rule that needs a hidden value is undecided", async () => {
+  const options = { blind_spots: "undecided" } as const;
+  await using under = await startIntegration(policy, {}, {}, options);
+
+  const ask = (state: Record<string, unknown>, path: string) =>
+    under.ask("prePlan", {
+      proposed_state: state,
+      unknown: { proposed_state: [path] },
+    });
+
+  const { name: _, ...unnamed } = server;
+  equal((await ask(unnamed, "name")).status, "undecided");
+  equal((await ask(server, "id")).status, "pass");
+});
+
 Deno.test("rules can be in the configuration file, and are checked", async () => {
   const own = [{ name: "none", forbid: true, message: "nothing at all" }];
   await using under = await startIntegration(policy, { rules: own });

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { InstanceEvent } from "./messages.ts";
+import type { InstanceEvent, StageComplete } from "./messages.ts";
 import {
   findUnnamedElements,
   type Hidden,
@@ -40,7 +40,7 @@ export type Inspection =
  * @throws if the path does not start with the name of a state.
  */
 export function inspect(
-  event: Pick<InstanceEvent, "unknown" | "redacted">,
+  event: InstanceEvent | StageComplete,
   path: string,
 ): Inspection {
   const steps = parsePath(path);
@@ -83,6 +83,7 @@ const STATES = [
   "new_state",
   "config",
   "provider_config",
+  "plan",
 ];
 
 /** Returns why a value is incomplete. Redaction takes precedence. */

@@ -76,7 +76,7 @@ export class Integration {
   readonly #options: IntegrationOptions;
   readonly #hooks: ReadonlyMap<string, Hook>;
   #initializeParams: Initialize | undefined;
-  /** Blind spots in events that the script has stored and read afterwards. */
+  /** Blind spots in events that the script has stored. The next result has them. */
   readonly #lateBlindSpots = new Set<string>();
 
   /** Starts handling requests once the script has finished loading. */
@@ -132,12 +132,8 @@ export class Integration {
     };
 
     const [result, blindSpots] = await this.#watchHook(handler, event, context);
-
-    // Stored events are typically totaled at the end of a stage.
-    if (hook.endsWith("StageComplete")) {
-      blindSpots.push(...this.#lateBlindSpots);
-      this.#lateBlindSpots.clear();
-    }
+    blindSpots.push(...this.#lateBlindSpots);
+    this.#lateBlindSpots.clear();
 
     return addBlindSpots(result, blindSpots);
   }

@@ -249,6 +249,8 @@ export interface StageComplete extends StageStart {
   removals?: { address: string; root_module: string | null }[];
   /** With `include = ["plan"]`: the host's JSON document for the plan. */
   plan?: Record<string, unknown>;
+  /** The paths of the redacted values in `plan`. */
+  redacted?: { plan?: string[] };
 }
 
 /** A planned change, as reported by Terraform. */

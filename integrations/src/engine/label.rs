@@ -37,10 +37,8 @@ impl Label {
     }
 
     /// Creates a label from an instance's type and ID, falling back to the first name attribute in `values`.
-    ///
-    /// `id` must not contain a secret.
     pub(crate) fn for_instance(type_name: &str, id: Option<&str>, values: &[&Value], known: &KnownSecrets) -> Self {
-        if let Some(id) = id {
+        if let Some(id) = id.filter(|id| !known.would_redact(id)) {
             return Self(format!("{type_name} {id}").into());
         }
 

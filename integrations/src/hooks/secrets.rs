@@ -13,14 +13,14 @@ use denobridge_core::mask::carry_marks;
 use super::Hooks;
 use super::subject::{ComponentSchema, RequestSubject};
 use crate::engine::Label;
-use crate::redaction::{KnownSecrets, ShortSecrets};
+use crate::redaction::{KnownSecrets, StateMarks};
 
 /// The number of attempts to read the state file. It can be invalid while Terraform rewrites it during an apply.
 const READ_ATTEMPTS: usize = 3;
 const READ_RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// The result of reading Terraform's state for one graph walk.
-pub(super) type StoredSecrets = tokio::sync::OnceCell<Result<ShortSecrets, Hinted>>;
+pub(super) type StoredSecrets = tokio::sync::OnceCell<Result<StateMarks, Hinted>>;
 
 /// Everything that determines which parts of one request and its response are secret.
 pub(super) struct SecretScope {
@@ -52,9 +52,9 @@ impl Hooks {
 
         // Add the secrets that only Terraform's state marks as sensitive, then exchange secrets with other providers.
         let stored = self.stored_secrets();
-        let short_secrets = stored.get_or_init(|| self.load_state()).await.as_ref().map_err(Hinted::clone)?;
+        let state_marks = stored.get_or_init(|| self.load_state()).await.as_ref().map_err(Hinted::clone)?;
         if let Some(prior) = values.first() {
-            short_secrets.add_to(&known, prior);
+            state_marks.add_to(&known, prior);
         }
         self.engine.sync_secrets().await;
 
@@ -90,9 +90,11 @@ impl Hooks {
 
         // The response may be the first to show that the ID is a secret.
         let RequestSubject { resource, label, scope, .. } = subject;
-        if resource.id.take_if(|id| scope.known.would_redact(id)).is_some() {
-            resource.identity = None;
+        if resource.id.as_ref().is_some_and(|id| scope.known.would_redact(id)) {
             *label = Label::from_address(resource.address.as_ref().unwrap_or(&resource.type_name));
+        }
+        if resource.id.take_if(|id| scope.known.hides(id)).is_some() {
+            resource.identity = None;
         }
 
         state
@@ -120,10 +122,10 @@ impl Hooks {
     }
 
     /// Registers the secrets in the local state file. Returns `None` if the state is remote, encrypted or unreadable.
-    fn read_state_file(&self) -> Option<ShortSecrets> {
+    fn read_state_file(&self) -> Option<StateMarks> {
         match std::fs::read(self.state_file()?) {
             Ok(state) => self.engine.known_secrets().register_state(&state),
-            Err(error) if error.kind() == ErrorKind::NotFound => Some(ShortSecrets::default()),
+            Err(error) if error.kind() == ErrorKind::NotFound => Some(StateMarks::default()),
             Err(_) => None,
         }
     }
@@ -131,12 +133,12 @@ impl Hooks {
     /// Registers the secrets in Terraform's state, from the local file or through `state pull`.
     ///
     /// An error blocks every event that has values, because an event could leak a secret without the state's marks.
-    async fn load_state(&self) -> Result<ShortSecrets, Hinted> {
+    async fn load_state(&self) -> Result<StateMarks, Hinted> {
         const CONTEXT: &str = "cannot find the sensitive values in the state";
 
-        let Some(source) = &self.state_source else { return Ok(ShortSecrets::default()) };
+        let Some(source) = &self.state_source else { return Ok(StateMarks::default()) };
         if !self.engine.shares_secrets() {
-            return Ok(ShortSecrets::default());
+            return Ok(StateMarks::default());
         }
 
         // Retry a local file, which Terraform may be rewriting. Fall back to `state pull`, which also reads remote and

@@ -26,11 +26,14 @@ const LARGE_SECRET_BYTES: usize = 64 << 10;
 /// A set of secrets. Clones share their contents.
 ///
 /// A secret of at least [`SHORTEST`] bytes that a schema or a mark declares applies everywhere. Shorter secrets, and
-/// values that are only named like secrets, are stored only by a [scoped](Self::scoped) set.
+/// values that are only named like secrets, are stored only by a [scoped](Self::scoped) set. The parts of a secret
+/// are redacted from all free text, but a scoped set hides them in attribute values only if it has learned them itself.
 #[derive(Clone, Default)]
 pub struct KnownSecrets {
     shared: Arc<RwLock<SecretStore>>,
     scope: Option<Arc<RwLock<SecretStore>>>,
+    /// The shared secrets that this scoped set has learned.
+    own: Option<Arc<RwLock<SecretStore>>>,
     is_interrupted: Arc<AtomicBool>,
 }
 
@@ -38,7 +41,7 @@ impl KnownSecrets {
     /// Creates a set for a single request. Long, declared secrets are shared with `self`; all others stay in the scope.
     #[must_use]
     pub fn scoped(&self) -> Self {
-        Self { scope: Some(Arc::default()), ..self.clone() }
+        Self { scope: Some(Arc::default()), own: Some(Arc::default()), ..self.clone() }
     }
 
     /// Stores the sensitive, write-only and marked parts of a value.
@@ -75,12 +78,17 @@ impl KnownSecrets {
             arguments.insert(leaf_text(leaf));
         });
 
-        for_each_leaf(result, &mut |leaf| {
-            let text = leaf_text(leaf);
-            if !arguments.contains(&text) {
-                self.learn_text(&text);
-            }
-        });
+        for attribute in result.children() {
+            let is_scalar = attribute.children().next().is_none();
+            let origin = if is_scalar { SecretOrigin::Declared } else { SecretOrigin::Part };
+
+            for_each_leaf(attribute, &mut |leaf| {
+                let text = leaf_text(leaf);
+                if !arguments.contains(&text) {
+                    self.insert(text, SecrecyLevel::Nobody, origin);
+                }
+            });
+        }
     }
 
     /// Stores a secret that is never sent.
@@ -106,7 +114,17 @@ impl KnownSecrets {
         self.lookup().scrub_json(json)
     }
 
-    /// Returns `true` if a string value would be redacted.
+    /// Redacts the strings and keys of a JSON value that would be hidden from an integration.
+    pub(crate) fn scrub_hidden(&self, json: Json) -> Json {
+        self.lookup().scrub_hidden(json)
+    }
+
+    /// Returns `true` if a string attribute would be hidden from an integration.
+    pub(crate) fn hides(&self, text: &str) -> bool {
+        self.lookup().hides_string(text, SecrecyLevel::Full)
+    }
+
+    /// Returns `true` if `text` contains a secret or a part of one, and therefore must not appear in a message.
     pub(crate) fn would_redact(&self, text: &str) -> bool {
         self.lookup().contains_secret(text, SecrecyLevel::Full)
     }
@@ -139,26 +157,41 @@ impl KnownSecrets {
         for secret in secrets {
             self.add(&scope, secret);
         }
-        Self { scope: Some(scope), ..self.clone() }
+        Self { scope: Some(scope), ..self.scoped() }
     }
 
     pub(super) fn lookup(&self) -> SecretLookup<'_> {
-        SecretLookup { shared: read_lock(&self.shared), scope: self.scope.as_deref().map(read_lock) }
+        SecretLookup {
+            shared: read_lock(&self.shared),
+            scope: self.scope.as_deref().map(read_lock),
+            own: self.own.as_deref().map(read_lock),
+        }
     }
 
     pub(super) fn insert(&self, text: Arc<str>, reach: SecrecyLevel, origin: SecretOrigin) {
-        // Only long, declared secrets apply to every request. The others could match unrelated values by chance.
-        let store = match (origin, mask::is_long(&text)) {
-            (SecretOrigin::Declared, true) => Some(&self.shared),
-            (SecretOrigin::Declared, false) | (SecretOrigin::Guessed, true) => self.scope.as_ref(),
-            // Ignore short guesses: `max_tokens = 1` does not make every other `1` a secret.
-            (SecretOrigin::Guessed, false) => None,
-        };
+        if text.is_empty() {
+            return;
+        }
 
-        if let Some(store) = store
-            && !text.is_empty()
-        {
-            self.add(store, SecretEntry { text, reach });
+        // Only long, declared secrets are shared. The others could match unrelated values by chance.
+        let is_long = mask::is_long(&text);
+        let local = SecretEntry { text, reach, is_local: true };
+        match (origin, is_long) {
+            (SecretOrigin::Declared | SecretOrigin::Part, true) => {
+                let is_local = matches!(origin, SecretOrigin::Part);
+                self.add(&self.shared, SecretEntry { is_local, ..local.clone() });
+
+                if let Some(own) = &self.own {
+                    own.write().insert(local);
+                }
+            }
+            (SecretOrigin::Declared | SecretOrigin::Part, false) | (SecretOrigin::Guessed, true) => {
+                if let Some(scope) = &self.scope {
+                    self.add(scope, local);
+                }
+            }
+            // Ignore short guesses: `max_tokens = 1` does not make every other `1` a secret.
+            (SecretOrigin::Guessed, false) => {}
         }
     }
 

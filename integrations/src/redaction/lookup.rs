@@ -13,6 +13,8 @@ use super::store::SecretStore;
 pub(super) struct SecretLookup<'k> {
     pub(super) shared: RwLockReadGuard<'k, SecretStore>,
     pub(super) scope: Option<RwLockReadGuard<'k, SecretStore>>,
+    /// The shared secrets that came from the request's own resource.
+    pub(super) own: Option<RwLockReadGuard<'k, SecretStore>>,
 }
 
 impl SecretLookup<'_> {
@@ -33,6 +35,51 @@ impl SecretLookup<'_> {
     /// Returns `true` if `text` equals a secret that is at least as restricted as `level`.
     pub(super) fn is_secret(&self, text: &str, level: SecrecyLevel) -> bool {
         self.is_full() || self.stores().any(|store| store.is_secret(text, level))
+    }
+
+    /// Returns `true` if a string attribute must be hidden from an integration.
+    ///
+    /// Unlike [`contains_secret`](Self::contains_secret), this ignores the parts of other resources' secrets. A set
+    /// without a scope belongs to no resource, so it ignores nothing.
+    pub(super) fn hides_string(&self, text: &str, level: SecrecyLevel) -> bool {
+        // Most values match nothing, so the other indexes are rarely built.
+        if !self.contains_secret(text, level) {
+            return false;
+        }
+
+        let (Some(scope), Some(own)) = (&self.scope, &self.own) else { return true };
+        self.is_full()
+            || scope.contains_secret(text, level)
+            || self.shared.contains_global_secret(text, level)
+            || own.contains_secret(text, level)
+    }
+
+    /// Like [`hides_string`](Self::hides_string), for a number, which must equal a secret.
+    pub(super) fn hides_number(&self, text: &str, level: SecrecyLevel) -> bool {
+        let (Some(scope), Some(own)) = (&self.scope, &self.own) else { return self.is_secret(text, level) };
+        self.is_full()
+            || scope.is_secret(text, level)
+            || self.shared.is_global_secret(text, level)
+            || own.is_secret(text, level)
+    }
+
+    /// Redacts the strings and keys that [`hides_string`](Self::hides_string) selects.
+    pub(super) fn scrub_hidden(&self, json: Json) -> Json {
+        let is_hidden = |text: &str| self.hides_string(text, SecrecyLevel::Full);
+
+        match json {
+            Json::String(text) if is_hidden(&text) => self.scrub(&text).into(),
+            Json::Array(items) => items.into_iter().map(|item| self.scrub_hidden(item)).collect(),
+            Json::Object(fields) => {
+                let mut scrubbed = Map::new();
+                for (name, field) in fields {
+                    let name = if is_hidden(&name) { self.scrub_name(&name).into_owned() } else { name };
+                    scrubbed.insert(unique_name(&scrubbed, name), self.scrub_hidden(field));
+                }
+                Json::Object(scrubbed)
+            }
+            other => other,
+        }
     }
 
     /// Redacts free text.

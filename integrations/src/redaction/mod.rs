@@ -4,6 +4,12 @@
 //! secret elsewhere, so [`KnownSecrets`] collects the secrets and redacts their copies with [`denobridge_core::mask`]. Redaction
 //! can miss secrets that are not marked sensitive; only [`ValueMode::None`] excludes those from states.
 //!
+//! # Parts of secrets
+//!
+//! A marked collection or document also holds ordinary values, such as `0.0.0.0/0` beside a sensitive address. Such a part
+//! hides attribute values only in its own resource, so that policies can check the others. Free text and reports are
+//! searched for every part.
+//!
 //! # Paths
 //!
 //! Paths use HCL syntax: `rules[0].ports["http"]`. Map keys, and attribute names that are not identifiers, are quoted in
@@ -18,12 +24,15 @@ mod lookup;
 mod paths;
 mod project;
 mod projection;
+mod report;
 mod secrets;
 mod state_secrets;
 mod store;
 #[cfg(test)]
 mod tests;
+mod whole_secrets;
 
+use self::secrets::SecrecyLevel;
 use crate::configuration::{DynamicMode, Integration, ValueMode};
 
 pub use diagnostics::diagnostics;
@@ -31,7 +40,8 @@ pub use drift::drift;
 pub use known_secrets::{KnownSecrets, SHORTEST};
 pub use paths::{path_text, scrubbed_path};
 pub use project::{id, identity, project};
-pub(crate) use state_secrets::ShortSecrets;
+pub(crate) use report::for_report;
+pub(crate) use state_secrets::StateMarks;
 pub(crate) use store::SecretEntry;
 pub use store::{MAXIMUM_BYTES, MAXIMUM_SECRETS};
 
@@ -55,6 +65,11 @@ impl View<'_> {
     /// Returns `true` if the view shows a resource's ID and identity, which are subject to the same limits as values.
     pub(crate) fn shows_id(&self) -> bool {
         self.values != ValueMode::None && self.attributes.is_none_or(|names| names.iter().any(|name| name == "id"))
+    }
+
+    /// Returns the least restricted secrets that the view hides.
+    fn min_hidden_level(&self) -> SecrecyLevel {
+        if self.values == ValueMode::Full { SecrecyLevel::Nobody } else { SecrecyLevel::Full }
     }
 }
 

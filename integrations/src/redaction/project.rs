@@ -8,7 +8,7 @@ use super::View;
 use super::allowlist::Allowlist;
 use super::known_secrets::KnownSecrets;
 use super::projection::{ProjectedValue, Projection};
-use super::secrets::{SecrecyLevel, attribute_secrecy};
+use super::secrets::attribute_secrecy;
 use crate::configuration::{DynamicMode, ValueMode};
 use crate::protocol::State;
 
@@ -19,7 +19,7 @@ use crate::protocol::State;
 /// |---|---|
 /// | sensitive or write-only (even if null), marked, or hidden by the view | omitted and listed in `redacted` |
 /// | a string that contains a known secret | `(sensitive)`, listed in `redacted` |
-/// | a map key that contains a known secret | `(sensitive)`, numbered if there are several |
+/// | a map key that contains a known secret | `(sensitive)`, numbered if there are several; the map is listed in `redacted` |
 /// | unknown | omitted and listed in `unknown` |
 /// | an omitted list or tuple element | null, to preserve indices |
 /// | an integer beyond 2^53, or a number that a double cannot represent | a decimal string |
@@ -54,7 +54,7 @@ pub fn id(block: &Block, state: &Value, known: &KnownSecrets) -> Option<String> 
         ValueKind::Number(number) => number.to_string(),
         _ => return None,
     };
-    if known.lookup().contains_secret(&text, SecrecyLevel::Full) {
+    if known.hides(&text) {
         return None;
     }
 

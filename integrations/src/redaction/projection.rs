@@ -54,7 +54,7 @@ impl<'p> Projection<'p> {
 
     /// Returns `true` if secrets at this level are hidden from the integration.
     pub(super) fn hides(&self, level: SecrecyLevel) -> bool {
-        level >= self.min_hidden_level()
+        level >= self.view.min_hidden_level()
     }
 
     /// Returns `true` if dynamically typed values are hidden.
@@ -191,8 +191,7 @@ impl<'p> Projection<'p> {
         }
 
         if has_hidden_elements {
-            // Record the map's path, because the keys of hidden elements are hidden too.
-            self.redacted.push(self.path.text());
+            self.record_hidden_keys();
         }
         ProjectedValue::Visible(Json::Object(fields))
     }
@@ -234,8 +233,11 @@ impl<'p> Projection<'p> {
     ) {
         // Mask the name itself if it contains a secret that is hidden from this integration.
         let scrubbed_name = if is_schemaless { self.known.scrub_name(name) } else { self.known.scrub_key(name) };
-        let name_contains_secret = scrubbed_name != name && self.known.contains_secret(name, self.min_hidden_level());
+        let name_contains_secret = scrubbed_name != name && self.known.hides_string(name, self.view.min_hidden_level());
         let visible_name = if name_contains_secret { unique_name(fields, MASK.to_owned()) } else { name.to_owned() };
+        if name_contains_secret {
+            self.record_hidden_keys();
+        }
 
         // Without a schema, a name such as `password` suggests that the value is a secret.
         let projected = self.with_segment(to_segment(&visible_name), |projection| {
@@ -256,11 +258,11 @@ impl<'p> Projection<'p> {
 
         match value.kind() {
             ValueKind::Bool(value) => ProjectedValue::Visible(Json::Bool(*value)),
-            ValueKind::Number(number) if self.known.is_secret(&number.to_string(), self.min_hidden_level()) => {
+            ValueKind::Number(number) if self.known.hides_number(&number.to_string(), self.view.min_hidden_level()) => {
                 self.redact()
             }
             ValueKind::Number(number) => ProjectedValue::Visible(number_to_json(number)),
-            ValueKind::String(text) if self.known.contains_secret(text, self.min_hidden_level()) => {
+            ValueKind::String(text) if self.known.hides_string(text, self.view.min_hidden_level()) => {
                 self.redacted.push(self.path.text());
                 ProjectedValue::Visible(MASK.into())
             }
@@ -270,8 +272,12 @@ impl<'p> Projection<'p> {
         }
     }
 
-    fn min_hidden_level(&self) -> SecrecyLevel {
-        if self.view.values == ValueMode::Full { SecrecyLevel::Nobody } else { SecrecyLevel::Full }
+    /// Records the path of a map or object that is sent without some of its keys.
+    fn record_hidden_keys(&mut self) {
+        let path = self.path.text();
+        if !self.redacted.contains(&path) {
+            self.redacted.push(path);
+        }
     }
 
     fn with_segment<T>(&mut self, segment: PathSegment<'_>, visit: impl FnOnce(&mut Self) -> T) -> T {

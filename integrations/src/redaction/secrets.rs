@@ -23,8 +23,10 @@ pub(super) enum SecrecyLevel {
 /// Why a value is treated as a secret.
 #[derive(Clone, Copy)]
 pub(super) enum SecretOrigin {
-    /// A schema or a mark declares the value sensitive.
+    /// A schema or a mark declares the value itself sensitive.
     Declared,
+    /// The value is inside a collection or an object that is declared sensitive.
+    Part,
     /// The value's name suggests a secret, or the value was stored together with a secret.
     Guessed,
 }
@@ -90,10 +92,6 @@ struct SecretFinder<'f, 'v> {
 
 impl<'v> SecretFinder<'_, 'v> {
     fn visit_block(&mut self, block: &Block, value: &'v Value) {
-        if self.collect_if_marked(value) {
-            return;
-        }
-
         self.visit_attributes(&block.attributes, value);
         for nested in &block.blocks {
             let Some(content) = value.attribute(&nested.name) else { continue };
@@ -102,14 +100,12 @@ impl<'v> SecretFinder<'_, 'v> {
     }
 
     fn visit_attributes(&mut self, attributes: &[Attribute], object: &'v Value) {
-        if self.collect_if_marked(object) {
-            return;
-        }
+        self.collect_if_marked(object);
 
         for attribute in attributes {
             let Some(value) = object.attribute(&attribute.name) else { continue };
             if let Some(level) = attribute_secrecy(attribute) {
-                self.collect(value, level);
+                self.collect(value, level, SecretOrigin::Declared);
             }
 
             // A sensitive attribute can contain a write-only one, which is more restricted.
@@ -129,10 +125,9 @@ impl<'v> SecretFinder<'_, 'v> {
         match nesting {
             Nesting::Single | Nesting::Group => visit(self, value),
             Nesting::List | Nesting::Set | Nesting::Map => {
-                if !self.collect_if_marked(value) {
-                    for object in value.children() {
-                        visit(self, object);
-                    }
+                self.collect_if_marked(value);
+                for object in value.children() {
+                    visit(self, object);
                 }
             }
         }
@@ -165,7 +160,9 @@ impl<'v> SecretFinder<'_, 'v> {
         }
     }
 
-    /// Collects the whole value if it is marked or is a Pulumi secret. Returns `true` if its children need no visit.
+    /// Collects the whole value if it is marked or is a Pulumi secret. Returns `true` if it did.
+    ///
+    /// A schema can declare an attribute inside the value sensitive, so callers that have a schema continue regardless.
     fn collect_if_marked(&mut self, value: &'v Value) -> bool {
         // A withheld value was only stored together with a secret, so its contents count as guessed secrets.
         if value.marks() == Marks::WITHHELD {
@@ -185,12 +182,19 @@ impl<'v> SecretFinder<'_, 'v> {
             None if is_pulumi_secret(value) => SecrecyLevel::Nobody,
             None => return false,
         };
-        self.collect(value, level);
+        self.collect(value, level, SecretOrigin::Declared);
         true
     }
 
     /// Collects every string and number in `value`. Nested marks can raise the secrecy level.
-    fn collect(&mut self, value: &'v Value, level: SecrecyLevel) {
+    ///
+    /// `origin` applies if `value` is a scalar without marks. The scalars inside a collection are parts.
+    fn collect(&mut self, value: &'v Value, level: SecrecyLevel, origin: SecretOrigin) {
+        let origin = match value.marks() {
+            Marks::NONE => origin,
+            marks if marks.contains(Marks::WITHHELD) => SecretOrigin::Part,
+            _ => SecretOrigin::Declared,
+        };
         let level = match marks_secrecy(value.marks()) {
             Some(marked_level) => marked_level.max(level),
             None => level,
@@ -199,10 +203,12 @@ impl<'v> SecretFinder<'_, 'v> {
         match value.kind() {
             // The tags that identify a Pulumi secret are not secret themselves.
             ValueKind::String(text) if matches!(&**text, PULUMI_SIGNATURE_KEY | SECRET_SIGNATURE) => {}
-            ValueKind::String(_) | ValueKind::Number(_) => (self.on_secret)(value, level, SecretOrigin::Declared),
+            ValueKind::String(_) | ValueKind::Number(_) => (self.on_secret)(value, level, origin),
             _ => {
+                // An encoded Pulumi secret is only a wrapper that marks its content.
+                let origin = if is_pulumi_secret(value) { SecretOrigin::Declared } else { SecretOrigin::Part };
                 for child in value.children() {
-                    self.collect(child, level);
+                    self.collect(child, level, origin);
                 }
             }
         }

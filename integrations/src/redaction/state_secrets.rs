@@ -3,7 +3,7 @@
 //! Terraform does not always visit the source of a secret before the resources that hold a copy: resources that were
 //! removed from the configuration are refreshed in any order. The state records which attributes are sensitive.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use denobridge_core::cty::Value;
@@ -35,60 +35,83 @@ fn resolve_step<'j>(step: &Json, parent: &'j Json) -> Option<&'j Json> {
     }
 }
 
-/// The sensitive values that are too short to redact from other resources.
-///
-/// Maps each object's ID to pairs of an attribute name and a secret within that attribute.
+/// The values that the state marks as sensitive, keyed by the ID of their object.
 #[derive(Default)]
-pub(crate) struct ShortSecrets(HashMap<String, Vec<(String, Arc<str>)>>);
+pub(crate) struct StateMarks(HashMap<String, Vec<MarkedValue>>);
 
-impl ShortSecrets {
-    fn insert(&mut self, id: &str, attribute: &str, secret: Arc<str>) {
-        self.0.entry(id.to_owned()).or_default().push((attribute.to_owned(), secret));
-    }
+#[derive(Clone)]
+struct MarkedValue {
+    /// The top-level attribute that contains the value.
+    attribute: String,
+    scalars: Vec<Arc<str>>,
+    origin: SecretOrigin,
+}
 
-    /// Adds the short secrets that the `prior` state contains to `known`, the scoped set of its request.
+impl StateMarks {
+    /// Adds the secrets that the `prior` state contains to `known`, the scoped set of its request.
     pub(crate) fn add_to(&self, known: &KnownSecrets, prior: &Value) {
         let id = prior.attribute("id").and_then(Value::as_str).unwrap_or_default();
-        let Some(secrets) = self.0.get(id) else { return };
 
-        for (name, secret) in secrets {
-            let Some(attribute) = prior.attribute(name) else { continue };
+        for marked in self.0.get(id).into_iter().flatten() {
+            let Some(attribute) = prior.attribute(&marked.attribute) else { continue };
+            let mut present = HashSet::new();
             for_each_leaf(attribute, &mut |leaf| {
-                if leaf_text(leaf) == *secret {
-                    known.insert(Arc::clone(secret), SecrecyLevel::Full, SecretOrigin::Declared);
-                }
+                present.insert(leaf_text(leaf));
             });
+
+            // Without an ID, only the complete value shows that this is the marked object.
+            if id.is_empty() && !marked.scalars.iter().all(|text| present.contains(text)) {
+                continue;
+            }
+
+            for text in marked.scalars.iter().filter(|text| present.contains(*text)) {
+                known.insert(Arc::clone(text), SecrecyLevel::Full, marked.origin);
+            }
         }
     }
 }
 
 impl KnownSecrets {
-    /// Stores the long values that a state file marks as sensitive, and returns the short ones. Returns `None` if the
-    /// state is encrypted or invalid.
-    pub(crate) fn register_state(&self, state: &[u8]) -> Option<ShortSecrets> {
-        let mut short_secrets = ShortSecrets::default();
+    /// Stores the long values that a state file marks as sensitive, and returns all marks. Returns `None` if the state is
+    /// encrypted or invalid.
+    pub(crate) fn register_state(&self, state: &[u8]) -> Option<StateMarks> {
+        let mut marks = StateMarks::default();
         let state = State::<Json>::from_slice(state).ok()?;
 
-        for instance in state.resources.iter().flat_map(|resource| &resource.instances) {
-            let Some(attributes) = &instance.attributes else { continue };
-            let id = attributes["id"].as_str().unwrap_or_default();
+        for resource in &state.resources {
+            for instance in &resource.instances {
+                let Some(attributes) = &instance.attributes else { continue };
 
-            for path in instance.sensitive_attributes.iter().filter_map(Json::as_array) {
-                let name = path.first().and_then(|step| step["value"].as_str()).unwrap_or_default();
-                let Some(value) = resolve_path(path, attributes) else { continue };
+                // The request to read a data source has only its configuration, which usually lacks the ID.
+                let id = attributes["id"].as_str().unwrap_or_default();
+                let ids: &[&str] = if resource.mode == "data" && !id.is_empty() { &[id, ""] } else { &[id] };
 
-                // A short value could match unrelated text, so it is redacted only from the object that contains it.
-                for text in collect_scalars(value) {
-                    if is_long(&text) {
-                        self.insert(text, SecrecyLevel::Full, SecretOrigin::Declared);
-                    } else {
-                        short_secrets.insert(id, name, text);
+                for path in instance.sensitive_attributes.iter().filter_map(Json::as_array) {
+                    let Some(marked) = MarkedValue::at(path, attributes) else { continue };
+                    for text in marked.scalars.iter().filter(|text| is_long(text)) {
+                        self.insert(Arc::clone(text), SecrecyLevel::Full, marked.origin);
+                    }
+                    for id in ids {
+                        marks.0.entry((*id).to_owned()).or_default().push(marked.clone());
                     }
                 }
             }
         }
 
-        Some(short_secrets)
+        Some(marks)
+    }
+}
+
+impl MarkedValue {
+    fn at(path: &[Json], attributes: &Json) -> Option<Self> {
+        let attribute = path.first().and_then(|step| step["value"].as_str()).unwrap_or_default();
+        let value = resolve_path(path, attributes)?;
+        let origin = match unwrap_dynamic(value) {
+            Json::Array(_) | Json::Object(_) => SecretOrigin::Part,
+            _ => SecretOrigin::Declared,
+        };
+
+        Some(Self { attribute: attribute.to_owned(), scalars: collect_scalars(value), origin })
     }
 }
 

@@ -1,6 +1,6 @@
 //! A bounded set of secrets, indexed by secrecy level.
 
-use std::collections::HashMap;
+use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
@@ -10,6 +10,7 @@ use denobridge_core::mask::{Secrets, is_long};
 use serde::{Deserialize, Serialize};
 
 use super::secrets::SecrecyLevel;
+use super::whole_secrets::WholeSecrets;
 
 /// The maximum number of secrets. Beyond it, events have no values and every message is `(sensitive)`.
 pub const MAXIMUM_SECRETS: usize = 50_000;
@@ -33,6 +34,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 pub(crate) struct SecretEntry {
     pub(crate) text: Arc<str>,
     pub(super) reach: SecrecyLevel,
+    /// Whether the secret hides attribute values only in the resource that it came from.
+    #[serde(default)]
+    pub(super) is_local: bool,
 }
 
 impl std::fmt::Debug for SecretEntry {
@@ -52,6 +56,10 @@ pub(super) struct SecretStore {
     /// The `substrings` that are also hidden from `values = "full"`.
     never_sent: Secrets,
     levels: HashMap<Arc<str>, SecrecyLevel>,
+    /// The secrets that hide attribute values in every resource.
+    global_levels: HashMap<Arc<str>, SecrecyLevel>,
+    /// The index of `global_levels`, by secrecy level.
+    global: BTreeMap<SecrecyLevel, WholeSecrets>,
     bytes: usize,
 }
 
@@ -61,13 +69,16 @@ impl SecretStore {
     }
 
     pub(super) fn insert(&mut self, secret: SecretEntry) {
-        if self.is_full() || self.is_secret(&secret.text, secret.reach) {
+        if self.is_full() || self.has_entry(&secret) {
             return;
         }
 
-        if self.levels.insert(Arc::clone(&secret.text), secret.reach).is_none() {
+        if !self.levels.contains_key(&secret.text) {
             self.bytes += secret.text.len() * ENCODING_FACTOR;
         }
+        let level = self.levels.entry(Arc::clone(&secret.text)).or_insert(secret.reach);
+        *level = secret.reach.max(*level);
+
         if !self.is_full() {
             self.index(&secret);
         }
@@ -80,7 +91,7 @@ impl SecretStore {
     ///
     /// On an interrupt, abandons that thread and marks the store as full, so that every value is redacted.
     pub(super) fn insert_large(&mut self, secret: SecretEntry, is_interrupted: &AtomicBool) {
-        if self.is_full() || self.is_secret(&secret.text, secret.reach) {
+        if self.is_full() || self.has_entry(&secret) {
             return;
         }
 
@@ -109,7 +120,21 @@ impl SecretStore {
         }
     }
 
-    fn index(&mut self, SecretEntry { text, reach }: &SecretEntry) {
+    /// Returns `true` if inserting `secret` would hide nothing more.
+    fn has_entry(&self, secret: &SecretEntry) -> bool {
+        if secret.is_local {
+            self.is_secret(&secret.text, secret.reach)
+        } else {
+            self.is_global_secret(&secret.text, secret.reach)
+        }
+    }
+
+    fn index(&mut self, SecretEntry { text, reach, is_local }: &SecretEntry) {
+        if !is_local {
+            self.global_levels.insert(Arc::clone(text), *reach);
+            self.global.entry(*reach).or_default().insert(text);
+        }
+
         if text.trim().len() < MIN_SUBSTRING_LEN {
             self.words.add_text(text);
             return;
@@ -140,5 +165,15 @@ impl SecretStore {
             SecrecyLevel::Nobody => &self.never_sent,
         };
         self.is_secret(text, level) || secrets.contains(text)
+    }
+
+    /// Like [`is_secret`](Self::is_secret), for the secrets that hide attribute values in every resource.
+    pub(super) fn is_global_secret(&self, text: &str, level: SecrecyLevel) -> bool {
+        self.global_levels.get(text).is_some_and(|known| *known >= level)
+    }
+
+    /// Returns `true` if `text` contains the whole of such a secret.
+    pub(super) fn contains_global_secret(&self, text: &str, level: SecrecyLevel) -> bool {
+        self.is_global_secret(text, level) || self.global.range(level..).any(|(_, secrets)| secrets.contains(text))
     }
 }

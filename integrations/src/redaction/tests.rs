@@ -8,6 +8,7 @@ use serde_json::json;
 use super::*;
 use crate::protocol::State;
 
+mod parts;
 mod properties;
 
 const REDACTED_VIEW: View<'static> = View { values: ValueMode::Redacted, attributes: None, dynamic: DynamicMode::Walk };

@@ -61,6 +61,18 @@ impl InstanceChange {
         }
     }
 
+    /// Lists the values that an event's `proposed_state` inherited from the old object as unknown, and removes them.
+    pub(crate) fn forget_inherited_values(&self, params: &mut Json) {
+        let Some(state) = params.get_mut("proposed_state") else { return };
+
+        let mut removed = Vec::new();
+        remove_unset(state, &self.proposed, &Path::root(), &mut removed);
+
+        if let Some(unknown_paths) = params["unknown"]["proposed_state"].as_array_mut() {
+            unknown_paths.extend(removed);
+        }
+    }
+
     /// Returns the states that an event can have, each with its counterpart in the plan.
     fn states(&self) -> [(&'static str, &Value); 5] {
         [
@@ -91,6 +103,36 @@ fn is_compatible(sent: &Json, planned: &Value) -> bool {
             })
         }
         _ => true,
+    }
+}
+
+/// Removes the fields of `sent` that have a value although `inputs` does not set them.
+fn remove_unset(sent: &mut Json, inputs: &Value, path: &Path, removed: &mut Vec<Json>) {
+    match sent {
+        Json::Array(items) => {
+            let elements = inputs.as_elements().unwrap_or_default();
+            for (index, item) in items.iter_mut().enumerate() {
+                // The elements of a set can be in another order.
+                let mut candidates = elements.get(index).into_iter().chain(elements);
+                let Some(element) = candidates.find(|element| is_compatible(item, element)) else { continue };
+
+                let position = i64::try_from(index).unwrap_or(i64::MAX);
+                remove_unset(item, element, &path.clone().index(position), removed);
+            }
+        }
+        Json::Object(fields) => fields.retain(|name, field| {
+            let Some(input) = inputs.as_entries().and_then(|entries| entries.get(name.as_str())) else { return true };
+            let field_path = path.clone().attribute(name.as_str());
+
+            if input.is_null() && !field.is_null() {
+                removed.push(path_text(&field_path).into());
+                return false;
+            }
+
+            remove_unset(field, input, &field_path, removed);
+            true
+        }),
+        _ => {}
     }
 }
 
@@ -126,7 +168,7 @@ fn redact_marked(sent: &mut Json, planned: &Value, path: &Path, removed: &mut Ve
 /// Replaces the strings in `sent` that repeat a known secret.
 fn redact_copies(sent: &mut Json, known: &KnownSecrets, path: &Path, replaced: &mut Vec<Json>) {
     match sent {
-        Json::String(text) if known.would_redact(text) => {
+        Json::String(text) if known.hides(text) => {
             *sent = MASK.into();
             replaced.push(path_text(path).into());
         }

@@ -2,19 +2,22 @@
 //!
 //! The result keeps the host's structure. Only known fields are copied, because a future field could hold a secret.
 
+use std::cell::RefCell;
 use std::collections::HashMap;
 
-use denobridge_core::cty::Type;
+use denobridge_core::cty::{Path, Type};
 use denobridge_core::schema::Block;
 use denobridge_core::url::redact_urls;
 use denobridge_hosts::pulumi_preview::is_provider;
+use denobridge_hosts::pulumi_state::MASKED_SECRET;
 use serde_json::{Map, Value as Json, json};
 
 use super::schemas::dynamic_block;
 use super::values::EncodedValue;
 use super::{InstanceChange, SavedPlan};
 use crate::configuration::{DynamicMode, Integration, ValueMode};
-use crate::redaction::{self, KnownSecrets, View};
+use crate::protocol::State;
+use crate::redaction::{self, KnownSecrets, View, path_text};
 
 const PLAN_FIELDS: &[&str] =
     &["format_version", "terraform_version", "timestamp", "applyable", "complete", "errored", "changeSummary"];
@@ -43,26 +46,29 @@ const STEP_FIELDS: &[&str] = &["op", "urn", "provider", "diffReasons", "replaceR
 const STEP_STATE_FIELDS: &[&str] = &["urn", "type", "custom", "parent", "provider", "protect", "retainOnDelete"];
 
 impl SavedPlan {
+    /// Returns the filtered document, with the paths of the values that were redacted from it.
     pub(crate) fn visible_document(
         &self,
         integration: &Integration,
         includes_settings: bool,
         known: &KnownSecrets,
-    ) -> Json {
+    ) -> State {
         let view = View::from(integration);
         let changes = self.changes.iter().map(|change| (change.key(), &**change)).collect();
-        let filter = DocumentFilter { integration, includes_settings, view, known, changes };
+        let redacted = RefCell::default();
+        let filter = DocumentFilter { integration, includes_settings, view, known, changes, redacted };
 
         // Only a Pulumi preview has `steps`.
-        if self.document.get("steps").is_some() {
-            return filter.preview(&self.document);
-        }
+        let value = if self.document.get("steps").is_some() {
+            filter.preview(&self.document)
+        } else if view.values == ValueMode::Full && filter.shows_structure() && integration.providers.is_empty() {
+            // An integration that may see every value of every provider receives the plan unfiltered.
+            self.document.clone()
+        } else {
+            filter.plan(&self.document)
+        };
 
-        // An integration that may see every value of every provider receives the plan unfiltered.
-        if view.values == ValueMode::Full && filter.shows_structure() && integration.providers.is_empty() {
-            return self.document.clone();
-        }
-        filter.plan(&self.document)
+        State { value, redacted: filter.redacted.into_inner(), unknown: Vec::new() }
     }
 }
 
@@ -79,6 +85,8 @@ struct DocumentFilter<'a> {
     known: &'a KnownSecrets,
     /// The plan's changes, keyed by address or URN.
     changes: HashMap<&'a str, &'a InstanceChange>,
+    /// The paths of the redacted values in the filtered document.
+    redacted: RefCell<Vec<String>>,
 }
 
 impl DocumentFilter<'_> {
@@ -86,97 +94,129 @@ impl DocumentFilter<'_> {
         let declarations = &document["configuration"]["root_module"]["variables"];
 
         filter_fields(document, |name, field| match name {
-            "resource_changes" | "resource_drift" => Some(self.resources(field, |resource| self.change(resource))),
-            "planned_values" => Some(self.values(field, StateKind::Planned)),
-            "prior_state" => Some(json!({"values": self.values(&field["values"], StateKind::Prior)})),
+            "resource_changes" | "resource_drift" => {
+                Some(self.resources(field, name, |resource, path| self.change(resource, path)))
+            }
+            "planned_values" => Some(self.values(field, name, StateKind::Planned)),
+            "prior_state" => {
+                Some(json!({"values": self.values(&field["values"], "prior_state.values", StateKind::Prior)}))
+            }
             "configuration" => Some(without_literals(field)),
-            "output_changes" => Some(filter_fields(field, |_, change| Some(copy_fields(change, &["actions"])))),
+            "output_changes" => Some(filter_fields(field, |output, change| {
+                let path = field_path(name, output);
+                self.record(&path, &["before", "after"]);
+                Some(copy_fields(change, &["actions"]))
+            })),
             "variables" => Some(filter_fields(field, |name, variable| {
-                Some(self.named_value(name, variable, &declarations[name]["sensitive"]))
+                Some(self.named_value("variables", name, variable, &declarations[name]["sensitive"]))
             })),
             _ if PLAN_FIELDS.contains(&name) => Some(field.clone()),
             _ => None,
         })
     }
 
-    fn resources(&self, resources: &Json, filter: impl Fn(&Json) -> Json) -> Json {
+    fn resources(&self, resources: &Json, path: &str, filter: impl Fn(&Json, &str) -> Json) -> Json {
         items(resources)
             .filter(|resource| self.integration.is_for(text(&resource["provider_name"])))
-            .map(filter)
+            .enumerate()
+            .map(|(index, resource)| filter(resource, &format!("{path}[{index}]")))
             .collect()
     }
 
-    fn change(&self, resource: &Json) -> Json {
+    fn change(&self, resource: &Json, path: &str) -> Json {
         let change = &resource["change"];
         let sensitive = [&change["before_sensitive"], &change["after_sensitive"]];
+        let known = self.scoped_secrets(text(&resource["address"]));
 
         let mut visible = copy_fields(resource, RESOURCE_FIELDS);
         visible["change"] = filter_fields(change, |name, field| match name {
             "actions" => Some(field.clone()),
-            "before" | "after" => Some(self.attributes(resource, field, sensitive)),
+            "before" | "after" => {
+                let state = self.attributes(resource, field, sensitive, &known);
+                Some(self.record_state(&format!("{path}.change.{name}"), state))
+            }
             // An import ID can contain credentials.
             "importing" => Some(json!({})),
-            _ => self.flags(name, field),
+            _ => self.flags(name, field, &known),
         });
         visible
     }
 
-    fn values(&self, values: &Json, kind: StateKind) -> Json {
+    fn values(&self, values: &Json, path: &str, kind: StateKind) -> Json {
         filter_fields(values, |name, field| match name {
-            "root_module" => Some(self.module(field, kind)),
-            "outputs" => {
-                Some(filter_fields(field, |name, output| Some(self.named_value(name, output, &output["sensitive"]))))
+            "root_module" => Some(self.module(field, &format!("{path}.root_module"), kind)),
+            "outputs" => Some(filter_fields(field, |name, output| {
+                Some(self.named_value(&format!("{path}.outputs"), name, output, &output["sensitive"]))
+            })),
+            _ => None,
+        })
+    }
+
+    fn module(&self, module: &Json, path: &str, kind: StateKind) -> Json {
+        filter_fields(module, |name, field| match name {
+            "address" => Some(field.clone()),
+            "child_modules" => {
+                let child = |(index, child)| self.module(child, &format!("{path}.child_modules[{index}]"), kind);
+                Some(items(field).enumerate().map(child).collect())
+            }
+            "resources" => {
+                let instance = |resource: &Json, path: &str| self.instance(resource, path, kind);
+                Some(self.resources(field, &format!("{path}.resources"), instance))
             }
             _ => None,
         })
     }
 
-    fn module(&self, module: &Json, kind: StateKind) -> Json {
-        filter_fields(module, |name, field| match name {
-            "address" => Some(field.clone()),
-            "child_modules" => Some(items(field).map(|child| self.module(child, kind)).collect()),
-            "resources" => Some(self.resources(field, |resource| self.instance(resource, kind))),
-            _ => None,
-        })
-    }
+    fn instance(&self, resource: &Json, path: &str, kind: StateKind) -> Json {
+        let address = text(&resource["address"]);
+        let known = self.scoped_secrets(address);
 
-    fn instance(&self, resource: &Json, kind: StateKind) -> Json {
         // Prefer the values of the change, because `sensitive_values` can lack some of its marks.
-        let values = match self.changes.get(text(&resource["address"])) {
+        let state = match self.changes.get(address) {
             Some(change) => {
                 let value = match kind {
                     StateKind::Prior => &change.prior,
                     StateKind::Planned => &change.planned,
                 };
-                redaction::project(&change.block, value, &self.view, &change.scoped_secrets(self.known)).value
+                redaction::project(&change.block, value, &self.view, &known)
             }
-            None => self.attributes(resource, &resource["values"], [&resource["sensitive_values"]; 2]),
+            None => self.attributes(resource, &resource["values"], [&resource["sensitive_values"]; 2], &known),
         };
 
         let mut visible = filter_fields(resource, |name, field| {
-            if RESOURCE_FIELDS.contains(&name) { Some(field.clone()) } else { self.flags(name, field) }
+            if RESOURCE_FIELDS.contains(&name) { Some(field.clone()) } else { self.flags(name, field, &known) }
         });
-        visible["values"] = values;
+        visible["values"] = self.record_state(&format!("{path}.values"), state);
         visible
     }
 
-    fn attributes(&self, resource: &Json, values: &Json, sensitive: [&Json; 2]) -> Json {
-        match self.changes.get(text(&resource["address"])) {
-            Some(change) => self.project(&change.block, values, sensitive, &change.scoped_secrets(self.known)),
-            None => self.project(&dynamic_block(&[values]), values, sensitive, &self.known.scoped()),
+    /// Returns the secrets that apply to the resource with this address or URN.
+    fn scoped_secrets(&self, key: &str) -> KnownSecrets {
+        match self.changes.get(key) {
+            Some(change) => change.scoped_secrets(self.known),
+            None => self.known.scoped(),
         }
     }
 
-    fn project(&self, block: &Block, values: &Json, sensitive: [&Json; 2], known: &KnownSecrets) -> Json {
+    fn attributes(&self, resource: &Json, values: &Json, sensitive: [&Json; 2], known: &KnownSecrets) -> State {
+        match self.changes.get(text(&resource["address"])) {
+            Some(change) => self.project(&change.block, values, sensitive, known),
+            None => self.project(&dynamic_block(&[values]), values, sensitive, known),
+        }
+    }
+
+    fn project(&self, block: &Block, values: &Json, sensitive: [&Json; 2], known: &KnownSecrets) -> State {
         let value = EncodedValue { known: values, unknown: &Json::Null, sensitive }.decode(&Type::Dynamic);
         known.learn(block, &value);
 
-        redaction::project(block, &value, &self.view, known).value
+        redaction::project(block, &value, &self.view, known)
     }
 
     /// Filters a variable or an output. The value is omitted if it is sensitive or its name suggests a secret.
-    fn named_value(&self, name: &str, entry: &Json, sensitive: &Json) -> Json {
+    fn named_value(&self, parent: &str, name: &str, entry: &Json, sensitive: &Json) -> Json {
+        let path = field_path(parent, name);
         if sensitive == true && self.view.values != ValueMode::Full {
+            self.record(&path, &["value"]);
             return copy_fields(entry, &["sensitive"]);
         }
 
@@ -184,24 +224,59 @@ impl DocumentFilter<'_> {
         let values = json!({"value": {name: entry["value"]}});
         let projected = self.project_unmarked(&values, &self.known.scoped());
 
+        let nested_path = field_path("value", name);
+        for redacted in &projected.redacted {
+            let rest = redacted.strip_prefix(&nested_path).unwrap_or_default();
+            self.record(&path, &[format!("value{rest}")]);
+        }
+
         filter_fields(entry, |field_name, field| match field_name {
             "sensitive" => Some(field.clone()),
-            "value" => projected["value"].get(name).cloned(),
+            "value" => projected.value["value"].get(name).cloned(),
             _ => None,
         })
     }
 
     /// Redacts an object that has neither a schema nor sensitivity flags.
-    fn project_unmarked(&self, object: &Json, known: &KnownSecrets) -> Json {
+    fn project_unmarked(&self, object: &Json, known: &KnownSecrets) -> State {
         let block = dynamic_block(&[object]);
         self.project(&block, object, [&Json::Null; 2], known)
     }
 
-    fn flags(&self, name: &str, field: &Json) -> Option<Json> {
+    /// Records the redacted paths of the state at `path`, and returns its value.
+    fn record_state(&self, path: &str, state: State) -> Json {
+        self.record(path, &state.redacted);
+        state.value
+    }
+
+    /// Records the secrets that Pulumi itself has masked in `value`.
+    fn record_pulumi_masks(&self, path: &str, value: &Json) {
+        match value {
+            Json::String(text) if text == MASKED_SECRET => self.redacted.borrow_mut().push(path.to_owned()),
+            Json::Array(items) => {
+                for (index, item) in items.iter().enumerate() {
+                    self.record_pulumi_masks(&format!("{path}[{index}]"), item);
+                }
+            }
+            Json::Object(fields) => {
+                for (name, field) in fields {
+                    self.record_pulumi_masks(&field_path(path, name), field);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// Records paths that are relative to `parent` as redacted.
+    fn record(&self, parent: &str, paths: &[impl AsRef<str>]) {
+        self.redacted.borrow_mut().extend(paths.iter().map(|path| join_paths(parent, path.as_ref())));
+    }
+
+    fn flags(&self, name: &str, field: &Json, known: &KnownSecrets) -> Option<Json> {
         if !FLAG_FIELDS.contains(&name) || !self.shows_structure() {
             return None;
         }
-        Some(self.known.scrub_json(field.clone()))
+        Some(known.scrub_hidden(field.clone()))
     }
 
     fn shows_structure(&self) -> bool {
@@ -213,39 +288,61 @@ impl DocumentFilter<'_> {
             Some(change) => self.integration.is_for(&change.resource.provider),
             None => self.integration.providers.is_empty(),
         };
+        let steps = items(&document["steps"]).filter(is_in_scope).enumerate();
 
         let mut visible = copy_fields(document, PLAN_FIELDS);
-        visible["steps"] = items(&document["steps"]).filter(is_in_scope).map(|step| self.step(step)).collect();
+        visible["steps"] = steps.map(|(index, step)| self.step(step, &format!("steps[{index}]"))).collect();
         visible
     }
 
-    fn step(&self, step: &Json) -> Json {
+    fn step(&self, step: &Json, path: &str) -> Json {
+        let urn = text(&step["urn"]);
+        let known = self.scoped_secrets(urn);
+
         filter_fields(step, |name, field| match name {
-            "oldState" | "newState" => Some(self.step_state(text(&step["urn"]), field)),
+            "oldState" | "newState" => Some(self.step_state(urn, field, &format!("{path}.{name}"), &known)),
             _ if STEP_FIELDS.contains(&name) => Some(field.clone()),
-            _ => self.flags(name, field),
+            _ => self.flags(name, field, &known),
         })
     }
 
-    fn step_state(&self, urn: &str, state: &Json) -> Json {
-        let known = match self.changes.get(urn) {
-            Some(change) => change.scoped_secrets(self.known),
-            None => self.known.scoped(),
-        };
-
+    fn step_state(&self, urn: &str, state: &Json, path: &str, known: &KnownSecrets) -> Json {
         filter_fields(state, |name, field| match name {
-            "inputs" | "outputs" if is_provider(urn) && !self.includes_settings => None,
+            "inputs" | "outputs" if is_provider(urn) && !self.includes_settings => {
+                self.record(path, &[name]);
+                None
+            }
             "inputs" | "outputs" => {
                 // Plugins store their private data under names that start with `__`.
                 let mut properties = field.as_object().cloned().unwrap_or_default();
                 properties.retain(|name, _| !name.starts_with("__"));
-                Some(self.project_unmarked(&Json::Object(properties), &known))
+
+                let path = field_path(path, name);
+                let state = self.project_unmarked(&Json::Object(properties), known);
+                self.record_pulumi_masks(&path, &state.value);
+                Some(self.record_state(&path, state))
             }
-            "id" if self.view.shows_id() => Some(known.scrub_json(field.clone())),
+            "id" => {
+                let id = self.view.shows_id().then(|| known.scrub_hidden(field.clone()));
+                if id.as_ref() != Some(field) {
+                    self.record(path, &[name]);
+                }
+                id
+            }
             _ if STEP_STATE_FIELDS.contains(&name) => Some(field.clone()),
             _ => None,
         })
     }
+}
+
+/// Returns the path of a field whose name need not be an identifier.
+fn field_path(parent: &str, name: &str) -> String {
+    join_paths(parent, &path_text(&Path::root().attribute(name)))
+}
+
+fn join_paths(parent: &str, child: &str) -> String {
+    let separator = if child.is_empty() || child.starts_with('[') { "" } else { "." };
+    format!("{parent}{separator}{child}")
 }
 
 /// Removes literals and defaults from the configuration, where Terraform marks no secrets.
@@ -289,4 +386,49 @@ fn items(array: &Json) -> impl Iterator<Item = &Json> {
 
 fn text(json: &Json) -> &str {
     json.as_str().unwrap_or_default()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::configuration::ConfigurationFile;
+
+    fn filter(document: Json) -> State {
+        let text = "[[integration]]\nname = 'policy'\ncommand = ['policy']";
+        let file = ConfigurationFile::parse("integrations.toml".as_ref(), text).unwrap();
+        let plan = SavedPlan { document, ..SavedPlan::default() };
+        plan.visible_document(&file.configuration.integrations[0], false, &KnownSecrets::default())
+    }
+
+    #[test]
+    fn marked_set_hides_only_its_resource() {
+        let state = filter(json!({"resource_changes": [
+            {"change": {"after": {"rules": ["0.0.0.0/0"]}, "after_sensitive": {"rules": true}}},
+            {"change": {"after": {"rules": ["0.0.0.0/0"]}}},
+        ]}));
+
+        assert_eq!(state.value["resource_changes"][0]["change"]["after"], json!({}));
+        assert_eq!(state.value["resource_changes"][1]["change"]["after"], json!({"rules": ["0.0.0.0/0"]}));
+        assert_eq!(state.redacted, ["resource_changes[0].change.after.rules"]);
+    }
+
+    #[test]
+    fn lists_redacted_variables_and_outputs() {
+        let outputs = json!({"key": {"sensitive": true, "value": "canary"}, "name": {"value": "web"}});
+        let mut state = filter(json!({
+            "planned_values": {"outputs": outputs},
+            "variables": {"db": {"value": {"password": "canary", "port": 5432}}},
+        }));
+
+        state.redacted.sort();
+        assert_eq!(state.redacted, ["planned_values.outputs.key.value", "variables.db.value.password"]);
+    }
+
+    #[test]
+    fn lists_secrets_that_pulumi_masked() {
+        let inputs = json!({"tags": {"owner": MASKED_SECRET, "team": "web"}});
+        let state = filter(json!({"steps": [{"newState": {"inputs": inputs}}]}));
+
+        assert_eq!(state.redacted, ["steps[0].newState.inputs.tags.owner"]);
+    }
 }

@@ -4,11 +4,15 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use denobridge_core::cty::{Marks, Value, ValueKind};
-use denobridge_core::mask::Secrets;
+use denobridge_core::mask::{Secrets, is_long};
 use denobridge_core::planning::{mark_sensitive, same_value, with_elements};
 
 use super::ResourceSecrets;
 use crate::translate::align;
+
+/// The marks of a scalar that is secret only as a part of a secret collection. Pulumi encrypts it and logs redact it, but
+/// it hides no values of other resources from policies.
+pub(super) const SECRET_PART: Marks = Marks::SECRET.union(Marks::WITHHELD);
 
 /// The secret values of a configuration, indexed for finding copies of them.
 #[derive(Default)]
@@ -19,6 +23,8 @@ pub(crate) struct SecretInputs {
     by_field_name: BTreeSet<(String, String)>,
     /// Secret strings. An equal value is a copy, regardless of its field name.
     exact_strings: BTreeSet<String>,
+    /// The secrets that have a mark of their own, unlike the parts of a secret collection.
+    marked_scalars: BTreeSet<String>,
 }
 
 impl SecretInputs {
@@ -38,6 +44,9 @@ impl SecretInputs {
     fn collect(&mut self, name: &str, value: &Value, inside_secret: bool) {
         let is_secret = inside_secret || !value.marks().is_empty();
         if is_secret && let Some(text) = scalar_to_string(value) {
+            if !value.marks().is_empty() && !value.marks().contains(Marks::WITHHELD) {
+                self.marked_scalars.insert(text.clone());
+            }
             if value.as_str().is_some() {
                 self.exact_strings.insert(text.clone());
             }
@@ -70,6 +79,11 @@ impl SecretInputs {
         named_children(name, value).any(|(name, child)| self.has_copy_in(name, child))
     }
 
+    fn contains_marked_scalar(&self, value: &Value) -> bool {
+        let text = scalar_to_string(value).unwrap_or_default();
+        self.marked_scalars.iter().any(|secret| text == *secret || (is_long(secret) && text.contains(secret)))
+    }
+
     /// Marks the copies of secrets inside `value`, and leaves the rest of the value unmarked.
     pub(crate) fn mark_copies(&self, name: &str, value: &Value) -> Value {
         if !self.has_copy_in(name, value) {
@@ -80,7 +94,11 @@ impl SecretInputs {
             // Withhold a JSON document instead of marking it secret, which would make every string inside it a secret.
             let is_container =
                 value.as_str().is_some_and(|text| text.starts_with(['{', '[']) && !self.exact_strings.contains(text));
-            let marks = if is_container { Marks::WITHHELD } else { Marks::SECRET };
+            if is_container {
+                return value.clone().with_marks(Marks::WITHHELD);
+            }
+
+            let marks = if self.contains_marked_scalar(value) { Marks::SECRET } else { SECRET_PART };
             return value.clone().with_marks(marks);
         }
 
@@ -174,6 +192,16 @@ impl ResourceSecrets<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn copies_of_parts_stay_parts() {
+        let tags = Value::object([("cidr", Value::string("0.0.0.0/0"))]).with_marks(Marks::SECRET);
+        let config = Value::object([("tags", tags), ("key", Value::string("canary").with_marks(Marks::SECRET))]);
+        let output = Value::tuple(["0.0.0.0/0", "a canary", "other"].map(Value::string));
+
+        let marked = SecretInputs::from_resource_config(&config).mark_copies("all", &output);
+        assert_eq!(marked.children().map(Value::marks).collect::<Vec<_>>(), [SECRET_PART, Marks::SECRET, Marks::NONE]);
+    }
 
     #[test]
     fn only_long_secrets_match_substrings() {

@@ -11,7 +11,7 @@ use denobridge_core::mask::carry_marks;
 use denobridge_core::planning::{mark_sensitive, with_elements};
 
 use super::ResourceSecrets;
-use super::copies::{SecretInputs, named_children, scalar_to_string};
+use super::copies::{SECRET_PART, SecretInputs, named_children, scalar_to_string};
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::translate::inputs;
 
@@ -104,7 +104,7 @@ impl PlaintextInputs {
             self.mark_non_inputs(name, output, Marks::WITHHELD)
         } else {
             // The program may have marked the output with `additionalSecretOutputs`, which providers do not see.
-            self.mark_non_inputs(name, output, Marks::SECRET).with_marks(Marks::WITHHELD)
+            self.mark_non_inputs(name, output, SECRET_PART).with_marks(Marks::WITHHELD)
         }
     }
 }
@@ -214,6 +214,6 @@ mod tests {
     #[test]
     fn unexplained_outputs_stay_secret() {
         let marks = output_marks(&[("key", "generated"), ("subnet", "public")]);
-        assert_eq!(marks, (Marks::WITHHELD, vec![Marks::SECRET, Marks::NONE]));
+        assert_eq!(marks, (Marks::WITHHELD, vec![SECRET_PART, Marks::NONE]));
     }
 }

@@ -1,6 +1,7 @@
 //! The output of `providers schema -json`. Schemas give events from a plan file the same shape as events from a provider.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::ops::Not;
 use std::sync::Arc;
 
 use denobridge_core::cty::{Type, type_json};
@@ -36,6 +37,7 @@ struct ProviderJson {
 #[serde(default)]
 struct SchemaJson {
     block: BlockJson,
+    #[serde(skip_serializing_if = "String::is_empty")]
     nesting_mode: String,
 }
 
@@ -44,7 +46,9 @@ struct SchemaJson {
 #[serde(default)]
 struct BlockJson {
     attributes: BTreeMap<Arc<str>, AttributeJson>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     block_types: BTreeMap<Arc<str>, SchemaJson>,
+    #[serde(skip_serializing_if = "String::is_empty")]
     nesting_mode: String,
 }
 
@@ -53,9 +57,13 @@ struct BlockJson {
 struct AttributeJson {
     #[serde(rename = "type")]
     ty: Json,
+    #[serde(skip_serializing_if = "Option::is_none")]
     nested_type: Option<Box<BlockJson>>,
+    #[serde(skip_serializing_if = "Not::not")]
     computed: bool,
+    #[serde(skip_serializing_if = "Not::not")]
     sensitive: bool,
+    #[serde(skip_serializing_if = "Not::not")]
     write_only: bool,
 }
 

@@ -106,7 +106,7 @@ fn is_compatible(sent: &Json, planned: &Value) -> bool {
     }
 }
 
-/// Removes the fields of `sent` that have a value although `inputs` does not set them.
+/// Removes the fields of `sent` that have a value although they are null or unknown in `inputs`.
 fn remove_unset(sent: &mut Json, inputs: &Value, path: &Path, removed: &mut Vec<Json>) {
     match sent {
         Json::Array(items) => {
@@ -124,7 +124,9 @@ fn remove_unset(sent: &mut Json, inputs: &Value, path: &Path, removed: &mut Vec<
             let Some(input) = inputs.as_entries().and_then(|entries| entries.get(name.as_str())) else { return true };
             let field_path = path.clone().attribute(name.as_str());
 
-            if input.is_null() && !field.is_null() {
+            // A preview has no value for a secret either, but marks it.
+            let is_unset = input.is_null() || (!input.is_known() && input.marks().is_empty());
+            if is_unset && !field.is_null() {
                 removed.push(path_text(&field_path).into());
                 return false;
             }

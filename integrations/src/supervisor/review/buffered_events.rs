@@ -27,7 +27,7 @@ impl BufferedEvents {
         }
     }
 
-    /// Takes the provider's events for `change`. Returns an empty list if the provider planned a different action.
+    /// Takes the provider's events for `change`. Returns an empty list if the provider planned a different change.
     pub(super) fn take(&mut self, change: &InstanceChange, previewed: &mut PreviewedEvents) -> Vec<HookRequest> {
         // A deletion can share its URN with a current resource, so it must not take that resource's events.
         let mut requests = match change.resource.urn.as_deref() {
@@ -41,6 +41,13 @@ impl BufferedEvents {
             previewed.insert(request);
         }
 
+        // The provider reports a creation after a replacement if the new object has other inputs than the diff had, such
+        // as a new auto-generated name. Only the engine's step then describes the whole change.
+        let is_replacement = change.action == Some(Action::Replace);
+        if is_replacement && post_plans.last().is_some_and(|request| request.action == Some(Action::Create)) {
+            return Vec::new();
+        }
+
         // Keep only the last pair of events whose action matches the engine's.
         if !post_plans.is_empty() {
             let matching_number =
@@ -50,6 +57,13 @@ impl BufferedEvents {
 
         for request in &requests {
             previewed.insert(request);
+        }
+
+        // The provider sent `pre-plan` before it knew of the replacement.
+        if is_replacement {
+            for params in requests.iter_mut().flat_map(|request| &mut request.messages) {
+                change.forget_inherited_values(params);
+            }
         }
         requests
     }

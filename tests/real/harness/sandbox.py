@@ -19,6 +19,8 @@ from isolation import write_script as write_script
 
 ROOT = isolation.REPOSITORY
 TOOLS = ROOT / ".tools"
+# The providers that are built from `tests/providers`.
+_TEST_PROVIDERS = ("classic", "everything")
 
 
 class SetupError(Exception):
@@ -33,7 +35,8 @@ def tool(relative: str) -> Path:
 
 
 def provider_binary(name: str) -> Path:
-    return tool(f"providers/terraform-provider-{name}")
+    folder = "bin" if name in _TEST_PROVIDERS else "providers"
+    return tool(f"{folder}/terraform-provider-{name}")
 
 
 def denobridge_binary() -> Path:

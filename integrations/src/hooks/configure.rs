@@ -112,7 +112,7 @@ impl Hooks {
     fn register_config_secrets(&self, request: &ConfigureProviderRequest) {
         let Some(schema) = self.schema.get() else { return };
         if let Ok(config) = request.config.decode(&schema.provider().implied_type()) {
-            self.engine.known_secrets().learn_unseen(&schema.provider().block, &config);
+            self.engine.known_secrets().learn_provider_config(&schema.provider().block, &config);
         }
     }
 

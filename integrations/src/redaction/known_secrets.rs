@@ -62,6 +62,19 @@ impl KnownSecrets {
         });
     }
 
+    /// Stores the secrets of a provider's configuration.
+    ///
+    /// A setting that the schema declares sensitive holds credentials, so each value in it is a secret everywhere.
+    pub(crate) fn learn_provider_config(&self, block: &Block, config: &Value) {
+        self.learn_unseen(block, config);
+
+        for_each_secret(block, &config.clone().without_marks_deep(), &mut |leaf, _, origin| {
+            if matches!(origin, SecretOrigin::Part) {
+                self.learn_text(&leaf_text(leaf));
+            }
+        });
+    }
+
     /// Stores every string and number of a value as a secret that is never sent.
     pub fn learn_all(&self, value: &Value) {
         for_each_leaf(value, &mut |leaf| self.learn_text(&leaf_text(leaf)));

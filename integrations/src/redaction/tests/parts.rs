@@ -60,6 +60,19 @@ fn parts_are_visible_in_other_resources() {
 }
 
 #[test]
+fn sensitive_provider_settings_are_hidden_everywhere() {
+    let credentials = Attribute { sensitive: true, ..optional_attribute("credentials", Type::Dynamic) };
+    let block = block_with([credentials, optional_attribute("allowed", Type::Dynamic)]);
+    let token = Value::object([("token", Value::string("canary-token"))]);
+
+    let run = KnownSecrets::default();
+    run.learn_provider_config(&block, &Value::object([("credentials", token), ("allowed", marked_set())]));
+
+    assert!(!is_visible(&run, "canary-token"));
+    assert!(is_visible(&run, OPEN));
+}
+
+#[test]
 fn parts_are_hidden_in_their_own_resource() {
     for secret in [marked_set(), marked(Value::string(json!([OPEN]).to_string()))] {
         // Another resource has made the secret known before.

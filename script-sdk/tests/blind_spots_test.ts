@@ -1,5 +1,6 @@
 // Blind spots, `inspect`, and the verdicts of the test helper.
 import { deepEqual, equal, ok, rejects, throws } from "node:assert/strict";
+import { format } from "node:util";
 import { startIntegration } from "../testing.ts";
 import {
   fail,
@@ -22,13 +23,27 @@ const STATE = {
   cidrs: ["10.0.0.0/8"],
   tags: { team: "a" },
   disks: [{ size: 1 }],
+  env: { MODE: "test", TOKEN: "(sensitive)" },
+  labels: {},
 };
 
 const EVENT = {
   prior_state: null,
   planned_state: STATE,
-  unknown: { planned_state: ["acl", "ports[1]", "cidrs[]", 'disks[0]["a.b"]'] },
-  redacted: { planned_state: ["url", "login", "tags"], prior_state: [""] },
+  unknown: {
+    planned_state: [
+      "acl",
+      "ports[1]",
+      "cidrs[]",
+      'disks[0]["a.b"]',
+      "env.HOST",
+      "labels.owner",
+    ],
+  },
+  redacted: {
+    planned_state: ["url", "login", "tags", "env.TOKEN"],
+    prior_state: [""],
+  },
 };
 
 const UNDECIDED = { blind_spots: "undecided" } as const;
@@ -80,6 +95,87 @@ Deno.test("reports reads of hidden values", async () => {
   deepEqual(wholeState, ["prior_state"]);
 });
 
+/** Lists keys with `for…in`. */
+function listKeys(map: Values): string[] {
+  const keys = [];
+  for (const key in map) keys.push(key);
+  return keys;
+}
+
+Deno.test("reports the hidden entries of an iterated map", async () => {
+  const missing = ["env.HOST"];
+  const all = ["env.HOST", "env.TOKEN"];
+
+  const reads: [string[], (state: Values) => unknown][] = [
+    [all, ({ env }) => Object.values(env)],
+    [all, ({ env }) => Object.entries(env)],
+    [all, ({ env }) => [env].flatMap(Object.values)],
+    [all, ({ env }) => Object.keys(env).map((key) => env[key])],
+    [all, ({ env }) => listKeys(env).map((key) => env[key])],
+    [all, ({ env }) => {
+      for (const key in env) ok(env[key]);
+    }],
+    [missing, ({ env }) => Object.keys(env)],
+    [missing, ({ env }) => listKeys(env)],
+    [["labels.owner"], ({ labels }) => Object.keys(labels)],
+    [["labels.owner"], ({ labels }) => listKeys(labels)],
+    [["tags"], ({ tags }) => Object.keys(tags)],
+    [["ports[1]"], ({ ports }) => Object.values(ports)],
+    [["cidrs[]"], ({ cidrs }) => listKeys(cidrs)],
+    [['disks[0]["a.b"]'], ({ disks }) => Object.entries(disks[0])],
+    [[], ({ ports }) => Object.keys(ports)],
+    [[], ({ env }) => {
+      env.HOST = "localhost";
+      delete env.TOKEN;
+      return Object.entries(env);
+    }],
+  ];
+
+  for (const [paths, read] of reads) {
+    const blindSpots = await findBlindSpots(read);
+    const expected = paths.map((path) => `planned_state.${path}`);
+    deepEqual(blindSpots.toSorted(), expected, `${read}`);
+  }
+});
+
+Deno.test("ignores every sequence of two copies", async () => {
+  const copies: ((value: Values) => unknown)[] = [
+    (value) => ({ ...value }),
+    (value) => Object.assign({}, value),
+    (value) => JSON.stringify(value),
+    (value) => structuredClone(value),
+    (value) => Deno.inspect(value),
+    (value) => format("%O", value),
+  ];
+
+  for (const first of copies) {
+    for (const second of copies) {
+      const blindSpots = await findBlindSpots((state, event) => {
+        const { env, labels, tags, disks } = state;
+
+        for (const value of [event, state, env, labels, tags, disks[0]]) {
+          first(value);
+          second(value);
+        }
+      });
+      deepEqual(blindSpots, [], `${first}, ${second}`);
+    }
+  }
+});
+
+Deno.test("ignores maps that a hook returns as metadata", async () => {
+  await using policy = await start({
+    postPlan({ planned_state }: Values) {
+      const { env, labels } = planned_state;
+      return pass({ metadata: { env, labels } });
+    },
+  });
+
+  const verdict = await policy.ask("postPlan", EVENT);
+  equal(verdict.status, "pass");
+  deepEqual(verdict.metadata, { env: STATE.env, labels: {} });
+});
+
 Deno.test("ignores copies and visible values", async () => {
   const reads: ((state: Values, event: PostPlan) => unknown)[] = [
     (state) => [state.name, state.note, state.other, state.ports[0]],
@@ -87,7 +183,10 @@ Deno.test("ignores copies and visible values", async () => {
     (state) => Promise.resolve(state.tags),
     (state, event) => [{ ...state }, { ...event }],
     ({ name: _, ...rest }) => rest,
-    (state) => [Object.entries(state), Object.values(state.ports)],
+    (state) => [Object.keys(state), Object.values(state), listKeys(state)],
+    (state) => Object.keys(state).map((key) => state[key]),
+    (state, event) => [Object.entries(state), Object.entries(event)],
+    (_, event) => [Object.keys(event), listKeys(event)],
     (_, event) => JSON.stringify(event, null, 2),
     (_, event) => structuredClone(event),
     (_, event) => Deno.inspect(event),
@@ -104,6 +203,11 @@ Deno.test("hooks observe unchanged values", async () => {
     equal(Object.getPrototypeOf(state), Object.prototype);
     equal("acl" in state, false);
     ok(Array.isArray(state.ports));
+
+    deepEqual(Object.entries(state.env), Object.entries(STATE.env));
+    deepEqual(listKeys(state.env), ["MODE", "TOKEN"]);
+    deepEqual([Object.keys.name, Object.keys.length], ["keys", 1]);
+    throws(() => Object.keys(null as Values), TypeError);
 
     equal(JSON.stringify(state), JSON.stringify(STATE));
     equal(Deno.inspect(state), Deno.inspect(STATE));

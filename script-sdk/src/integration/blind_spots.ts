@@ -7,6 +7,7 @@
  * @module
  */
 
+import { type Iteration, onIteration } from "./iteration.ts";
 import {
   findUnnamedElements,
   type Hidden,
@@ -24,6 +25,9 @@ type Report = (hidden: Hidden) => void;
 /** Keys that the runtime reads from any object that it awaits or serializes. */
 const RUNTIME_KEYS = ["then", "toJSON"];
 
+/** The depth of an attribute's value, below the event and a state. */
+const ATTRIBUTE_DEPTH = 2;
+
 /** An event whose blind spots are reported. */
 export class WatchedEvent {
   /** The event to pass to the hook. */
@@ -34,7 +38,7 @@ export class WatchedEvent {
   /** Starts watching `event`, which is modified in place. */
   constructor(event: unknown, report: Report) {
     this.#report = report;
-    this.event = this.#watch(event, indexHiddenPaths(event));
+    this.event = this.#watch(event, indexHiddenPaths(event), 0);
   }
 
   /** Reports the reads that looked like the start of a copy, but were not. */
@@ -42,7 +46,7 @@ export class WatchedEvent {
     for (const watcher of this.#watchers) watcher.abandonCopy();
   }
 
-  #watch(value: unknown, node: PathNode): unknown {
+  #watch(value: unknown, node: PathNode, depth: number): unknown {
     if (!isCollection(value)) return value;
 
     // Descend into the children that the event has, and watch for the others.
@@ -51,7 +55,7 @@ export class WatchedEvent {
       if (typeof key !== "string") continue;
 
       if (Object.hasOwn(value, key) && isCollection(value[key])) {
-        value[key] = this.#watch(value[key], child);
+        value[key] = this.#watch(value[key], child, depth + 1);
       } else if (child.hidden) {
         hidden.set(key, child.hidden);
       }
@@ -60,9 +64,13 @@ export class WatchedEvent {
     const unnamed = findUnnamedElements(node);
     if (hidden.size === 0 && unnamed === undefined) return value;
 
-    const watcher = new Watcher(hidden, unnamed, this.#report);
+    const isAttribute = depth >= ATTRIBUTE_DEPTH;
+    const watcher = new Watcher(hidden, unnamed, isAttribute, this.#report);
     this.#watchers.push(watcher);
-    return createProxy(value, watcher);
+
+    const proxy = createProxy(value, watcher);
+    onIteration(proxy, (kind) => watcher.reportIteration(value, kind));
+    return proxy;
   }
 }
 
@@ -76,8 +84,11 @@ export class WatchedEvent {
 class Watcher implements ProxyHandler<Collection> {
   readonly #hidden: Map<string, Hidden>;
   readonly #unnamed: Hidden | undefined;
+  readonly #isAttribute: boolean;
   readonly #report: Report;
 
+  /** Whether the latest operation listed the keys. */
+  #hasJustListed = false;
   /** The listed keys whose descriptors the current copy has yet to request. */
   #listed = new Set<string | symbol>();
   /** The keys that the current copy has yet to read, in order. */
@@ -88,14 +99,18 @@ class Watcher implements ProxyHandler<Collection> {
   constructor(
     hidden: Map<string, Hidden>,
     unnamed: Hidden | undefined,
+    isAttribute: boolean,
     report: Report,
   ) {
     this.#hidden = hidden;
     this.#unnamed = unnamed;
+    this.#isAttribute = isAttribute;
     this.#report = report;
   }
 
   get(target: Collection, key: string | symbol): unknown {
+    this.#hasJustListed = false;
+
     const hidden = this.#findHidden(target, key);
     const [nextKey] = this.#expected;
 
@@ -120,6 +135,11 @@ class Watcher implements ProxyHandler<Collection> {
     return Reflect.set(target, key, value);
   }
 
+  deleteProperty(target: Collection, key: string | symbol): boolean {
+    if (typeof key === "string") this.#hidden.delete(key);
+    return Reflect.deleteProperty(target, key);
+  }
+
   has(target: Collection, key: string | symbol): boolean {
     this.#checkPresence(target, key);
     return Reflect.has(target, key);
@@ -130,13 +150,21 @@ class Watcher implements ProxyHandler<Collection> {
 
     this.abandonCopy();
     this.#listed = new Set(keys);
+    this.#hasJustListed = true;
     return keys;
+  }
+
+  getPrototypeOf(target: Collection): object | null {
+    // Unlike a copy, `for…in` lists the keys and then the inherited keys.
+    if (this.#hasJustListed) this.reportIteration(target, "keys");
+    return Reflect.getPrototypeOf(target);
   }
 
   getOwnPropertyDescriptor(
     target: Collection,
     key: string | symbol,
   ): PropertyDescriptor | undefined {
+    this.#hasJustListed = false;
     this.#checkPresence(target, key);
 
     const descriptor = Reflect.getOwnPropertyDescriptor(target, key);
@@ -146,12 +174,30 @@ class Watcher implements ProxyHandler<Collection> {
     return descriptor;
   }
 
+  /** Reports the hidden entries that an iteration skips or masks. */
+  reportIteration(target: Collection, iteration: Iteration): void {
+    // Events and states are exempt, because a state has unknown outputs.
+    if (!this.#isAttribute) return;
+
+    // The listing was no copy, so the reads that follow it are reads by name.
+    this.abandonCopy();
+
+    for (const [key, hidden] of this.#hidden) {
+      const isMissing = !Object.hasOwn(target, key);
+      if (isMissing || iteration !== "keys") this.#report(hidden);
+    }
+
+    if (this.#unnamed) this.#report(this.#unnamed);
+  }
+
   /** Reports the reads of an unfinished copy as reads by name. */
   abandonCopy(): void {
     for (const hidden of this.#copied) this.#report(hidden);
 
     this.#copied = [];
     this.#expected.clear();
+    this.#listed.clear();
+    this.#hasJustListed = false;
   }
 
   /** Reports a test for a key that is missing only because it is hidden. */

@@ -48,6 +48,16 @@ impl<P> Step<P> {
     }
 }
 
+/// An extension of a Diff call whose inputs differ from those that the new object of a replacement would get.
+#[doc(hidden)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DiffInputs {
+    /// The properties in `ignoreChanges` have their old values. A replacement's second Check has the program's values.
+    PartlyIgnored,
+    /// The engine probes a dependent. If the result is a replacement, the engine deletes it without another Diff.
+    Probe,
+}
+
 /// The output of `pulumi preview --json`.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase", bound(deserialize = "P: Default + Deserialize<'de>"))]

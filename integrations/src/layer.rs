@@ -151,7 +151,7 @@ impl Layer for HookLayer {
         let _call_guard = self.hooks.engine().track_call(call);
         let plans_deletions = self.ensure_schema(call).await;
 
-        let pending = match self.hooks.before_plan(call, &request).await {
+        let pending = match self.hooks.before_plan(call, &*self.inner, &request).await {
             Ok(pending) => pending,
             Err(diagnostics) => return Ok(PlanResourceChangeResponse { diagnostics, ..Default::default() }),
         };

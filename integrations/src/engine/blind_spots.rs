@@ -14,6 +14,7 @@ use crate::configuration::{FailMode, Integration};
 use crate::process::redacted_line;
 use crate::protocol::{Action, HookResponse, RequestedAction, Status};
 use crate::redaction::KnownSecrets;
+use crate::saved_plan::DeletionOrder;
 
 /// The maximum number of blind spots that are reported for one response.
 const MAX_REPORTED: usize = 20;
@@ -183,14 +184,19 @@ impl BlindSpots {
 ///
 /// Another hook does not count, because it may check other values.
 fn is_rechecked(call: &HookCall<'_>, integration: &Integration) -> bool {
-    match (call.context.recheck, call.hook) {
-        (Some(Recheck::Analyzer), Hook::PrePlan | Hook::PostPlan | Hook::PreApply)
-        | (Some(Recheck::Provider), Hook::PreApply) => true,
+    let change = call.context.change;
+    let order = change.map(|change| change.deletion_order).unwrap_or_default();
 
-        // A replacement is planned again as a creation, possibly after the old object has been deleted.
+    // A check that follows the deletion of a replaced object comes too late.
+    match (call.context.recheck, call.hook) {
+        (Some(Recheck::Analyzer), Hook::PrePlan | Hook::PostPlan | Hook::PreApply) => {
+            order != DeletionOrder::BeforePlan
+        }
+        (Some(Recheck::Provider), Hook::PreApply) => order == DeletionOrder::AfterCreation,
         (Some(Recheck::Provider), Hook::PrePlan | Hook::PostPlan) => {
-            let action = call.context.change.and_then(|change| change.action);
-            integration.replan_events && matches!(action, Some(Action::Create | Action::Update))
+            let action = change.and_then(|change| change.action);
+            let is_planned_again = matches!(action, Some(Action::Create | Action::Update | Action::Replace));
+            integration.replan_events && is_planned_again && order != DeletionOrder::BeforePlan
         }
         _ => false,
     }

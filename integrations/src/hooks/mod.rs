@@ -8,6 +8,7 @@ mod actions;
 mod apply;
 mod configure;
 mod counts;
+mod deferred_replacements;
 mod plan;
 mod previews;
 mod reads;
@@ -92,6 +93,7 @@ pub struct Hooks {
     /// Held while a stage starts, so that its start event precedes all others.
     start_lock: tokio::sync::Mutex<()>,
     repeats: RepeatTracker,
+    deferred: deferred_replacements::DeferredReplacements,
     /// Imported states that have not been refreshed yet.
     imported: Mutex<Vec<(Arc<str>, DynamicValue)>>,
     addresses: OnceLock<AddressIndex>,
@@ -157,6 +159,7 @@ impl Hooks {
             stages: Mutex::default(),
             start_lock: tokio::sync::Mutex::default(),
             repeats: RepeatTracker::default(),
+            deferred: Default::default(),
             imported: Mutex::default(),
             addresses: OnceLock::new(),
             state_source,

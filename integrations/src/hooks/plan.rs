@@ -3,12 +3,14 @@
 use std::sync::Arc;
 
 use denobridge_core::call::{PulumiMethod, Speculative};
-use denobridge_core::cty::Value;
+use denobridge_core::cty::{Path, Value};
 use denobridge_core::planning::{self, decide_action};
 use denobridge_core::provider::{PlanResourceChangeRequest, PlanResourceChangeResponse};
 use denobridge_core::schema::SchemaKind;
 use denobridge_core::{Call, CallError, Diagnostics, Provider};
+use denobridge_hosts::pulumi_preview::DiffInputs;
 
+use super::deferred_replacements::DeferredReplacement;
 use super::repeated_plans::RepeatKind;
 use super::{Hooks, PendingRequest, PostHook, RequestSubject, previews};
 use crate::Hook;
@@ -24,6 +26,8 @@ struct PlanContext {
     config: Value,
     /// The plan's hash, used to detect repeats under Pulumi.
     plan: Option<String>,
+    /// The causes of a deferred replacement, if this request plans its new object.
+    deferred_causes: Option<Vec<Path>>,
 }
 
 impl Hooks {
@@ -35,6 +39,7 @@ impl Hooks {
     pub(crate) async fn before_plan(
         &self,
         call: &Call,
+        provider: &dyn Provider,
         request: &PlanResourceChangeRequest,
     ) -> Result<PendingPlan, Diagnostics> {
         let name = &request.type_name;
@@ -56,8 +61,13 @@ impl Hooks {
             return Ok(PendingPlan(PostHook::Skip(warnings)));
         };
 
+        // The next creation after a deferred replacement is its new object. Any other plan supersedes the replacement.
+        let urn = self.pulumi_urn(call);
+        let deferred = urn.and_then(|urn| self.deferred.take(urn)).filter(|_| request.prior_state.is_null());
+        let old_object = deferred.as_ref().map_or(request, |deferred| &deferred.request);
+
         // The event omits the configuration, but decoding it registers its secrets.
-        let values = [&request.prior_state, &request.proposed_new_state, &request.config];
+        let values = [&old_object.prior_state, &request.proposed_new_state, &request.config];
         let (scope, [prior, proposed, config]) = match self.decode_request(component, values).await {
             Ok(values) => values,
             Err(reason) => {
@@ -66,13 +76,33 @@ impl Hooks {
             }
         };
 
-        let identity = request.prior_identity.as_ref();
+        let identity = old_object.prior_identity.as_ref();
         let mut subject = self.describe_subject(call, name, scope, &[&prior, &proposed], identity);
+
+        // The inputs of some Pulumi diffs are valid only if the object is kept.
+        let mut is_deleted_next = false;
+        match (call.extension::<DiffInputs>().map(|inputs| *inputs), urn) {
+            (Some(DiffInputs::PartlyIgnored), _) if request.prior_state.is_null() => {
+                return Ok(PendingPlan(PostHook::Skip(Diagnostics::new())));
+            }
+            (Some(DiffInputs::PartlyIgnored), Some(urn)) => {
+                let causes = self.predict_replacement(call, provider, request, &mut subject, &prior).await;
+                if let Some(requires_replace) = causes {
+                    self.deferred.insert(urn, DeferredReplacement { request: request.clone(), requires_replace });
+                    return Ok(PendingPlan(PostHook::Skip(Diagnostics::new())));
+                }
+            }
+            (Some(DiffInputs::Probe), _) => {
+                let causes = self.predict_replacement(call, provider, request, &mut subject, &prior).await;
+                is_deleted_next = causes.is_some();
+            }
+            _ => {}
+        }
 
         // During an apply, Terraform repeats every plan. A Pulumi plan is a repeat only if the preview contained it.
         subject.repeated = self.phase() == Phase::Apply
             && (self.kind == HostKind::Terraform || self.previews.was_previewed(plan.as_ref()));
-        subject.is_provisional = self.kind == HostKind::Pulumi && !config.is_wholly_known();
+        subject.is_provisional = self.kind == HostKind::Pulumi && !config.is_wholly_known() && !is_deleted_next;
 
         let event = |subject: &RequestSubject, view: &View<'_>| InstanceEvent {
             prior_state: Some(self.redact_state(subject, &prior, view)),
@@ -81,7 +111,8 @@ impl Hooks {
         };
 
         let pending = self.call_pre_hook(call, Hook::PrePlan, subject, None, Diagnostics::new(), event).await?;
-        Ok(PendingPlan(PostHook::Call(PlanContext { pending, prior, config, plan })))
+        let deferred_causes = deferred.map(|deferred| deferred.requires_replace);
+        Ok(PendingPlan(PostHook::Call(PlanContext { pending, prior, config, plan, deferred_causes })))
     }
 
     /// Runs after PlanResourceChange. Returns additional diagnostics.
@@ -93,7 +124,7 @@ impl Hooks {
         pending_plan: PendingPlan,
         result: Result<&PlanResourceChangeResponse, &CallError>,
     ) -> Diagnostics {
-        let PlanContext { pending, prior, config, plan } = match pending_plan.0 {
+        let PlanContext { pending, prior, config, plan, deferred_causes } = match pending_plan.0 {
             PostHook::Call(context) => context,
             PostHook::Skip(warnings) => return warnings,
         };
@@ -114,11 +145,15 @@ impl Hooks {
             let paths = result.map(|response| response.requires_replace.as_slice()).unwrap_or_default();
             decide_action(subject.block(), &prior, planned, paths)
         });
-        let action = decision.as_ref().map(|decision| Action::from(decision.action));
+        let (action, causes) = match (decision, deferred_causes) {
+            (Some(_), Some(causes)) => (Some(Action::Replace), causes),
+            (Some(decision), None) => (Some(Action::from(decision.action)), decision.requires_replace),
+            (None, _) => (None, Vec::new()),
+        };
 
         // The provider planned a replacement as an update, so that plan can still hold values of the old object.
         let mut covers_creation = action == Some(Action::Create);
-        if action == Some(Action::Replace) && !failed {
+        if action == Some(Action::Replace) && !failed && !request.prior_state.is_null() {
             let proposed = planning::proposed_new_state(subject.block(), &Value::null(subject.ty().clone()), &config);
             let created = self.plan_new_object(call, provider, request, &mut subject, proposed.clone()).await;
 
@@ -143,11 +178,8 @@ impl Hooks {
             self.repeats.expect(RepeatKind::Preview, &request.type_name, self.pulumi_urn(call), &request.config);
         }
 
-        let requires_replace: Vec<String> = decision
-            .iter()
-            .flat_map(|decision| &decision.requires_replace)
-            .map(|path| scrubbed_path(path, subject.known_secrets()))
-            .collect();
+        let requires_replace: Vec<String> =
+            causes.iter().map(|path| scrubbed_path(path, subject.known_secrets())).collect();
         let diagnostics = self.redacted_diagnostics(&subject, result, |response| &response.diagnostics);
         let event = |view: &View<'_>| InstanceEvent {
             action,
@@ -171,6 +203,26 @@ impl Hooks {
         }
 
         hook_diagnostics
+    }
+
+    /// Plans `request` without events. Returns the paths that force a replacement, if the plan is one.
+    async fn predict_replacement(
+        &self,
+        call: &Call,
+        provider: &dyn Provider,
+        request: &PlanResourceChangeRequest,
+        subject: &mut RequestSubject,
+        prior: &Value,
+    ) -> Option<Vec<Path>> {
+        let call = call.clone().with_extension(Arc::new(Speculative));
+        let response = provider.plan_resource_change(&call, request.clone()).await.ok()?;
+        if response.diagnostics.has_errors() {
+            return None;
+        }
+
+        let planned = self.decode_response(subject, Some(&response.planned_state)).await?;
+        let decision = decide_action(subject.block(), prior, &planned, &response.requires_replace);
+        (decision.action == planning::Action::Replace).then_some(decision.requires_replace)
     }
 
     /// Plans the new object of a replacement, as the host will. Returns `None` if the provider fails.

@@ -11,7 +11,7 @@ use serde_json::Value as Json;
 
 use super::schemas::{ProviderSchemas, dynamic_block, inferred_block};
 use super::values::{self, EncodedValue};
-use super::{InstanceChange, PreviousAddress, ProviderSettings, SavedPlan};
+use super::{DeletionOrder, InstanceChange, PreviousAddress, ProviderSettings, SavedPlan};
 use crate::enforcement::is_at_least;
 use crate::protocol::{Action, AddressSource, Resource};
 
@@ -190,6 +190,10 @@ fn decode_resource(
         EncodedValue { known: &diff.after, unknown: &diff.after_unknown, sensitive }.decode(&ty)
     };
 
+    // Terraform plans a replacement again just before it creates the new object.
+    let deletes_first = diff.actions == ["delete", "create"];
+    let deletion_order = if deletes_first { DeletionOrder::BeforePlan } else { DeletionOrder::AfterCreation };
+
     Ok(InstanceChange {
         resource: Resource {
             type_name: Arc::clone(&resource.type_name),
@@ -214,6 +218,7 @@ fn decode_resource(
         }),
         is_import: diff.importing.is_some(),
         is_removal,
+        deletion_order,
         // `decode_changes` fills in the settings if it finds the provider block.
         provider_settings: Arc::new(ProviderSettings::unknown()),
         block,

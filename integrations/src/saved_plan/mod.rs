@@ -81,6 +81,18 @@ pub(crate) struct PreviousAddress {
     pub(crate) name: Arc<str>,
 }
 
+/// When a replacement deletes its old object, relative to the provider's events about the new object.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub(crate) enum DeletionOrder {
+    /// After the creation. A change that replaces nothing has this order too.
+    #[default]
+    AfterCreation,
+    /// After the plan with the final inputs, but before `pre-apply` for the creation.
+    AfterPlan,
+    /// Possibly before any event with the final inputs.
+    BeforePlan,
+}
+
 /// The planned change of one instance. Values carry Terraform's sensitivity marks.
 pub(crate) struct InstanceChange {
     /// The resource instance. Its ID is left unset, because not every integration may see the ID.
@@ -94,6 +106,7 @@ pub(crate) struct InstanceChange {
     pub(crate) proposed: Value,
     pub(crate) planned: Value,
     pub(crate) requires_replace: Vec<Path>,
+    pub(crate) deletion_order: DeletionOrder,
     pub(crate) previous: Option<PreviousAddress>,
     pub(crate) is_import: bool,
     /// Whether the object leaves the state without being destroyed. The action is then `no-op`.

@@ -9,7 +9,7 @@ use serde_json::Value as Json;
 
 use super::schemas::inferred_block;
 use super::values::EncodedValue;
-use super::{InstanceChange, PreviousAddress, ProviderSettings, SavedPlan};
+use super::{DeletionOrder, InstanceChange, PreviousAddress, ProviderSettings, SavedPlan};
 use crate::protocol::{Action, AddressSource, Resource};
 
 /// The Pulumi engine's planned step for one resource.
@@ -138,6 +138,7 @@ impl From<PreviewStep> for InstanceChange {
             },
             action: Some(step.action),
             reason: None,
+            deletion_order: DeletionOrder::default(),
             block: Arc::new(block),
             prior: step.prior.decode(&ty),
             proposed: step.proposed.decode(&ty),

@@ -2,7 +2,7 @@
 //!
 //! The command begins with the handshake and ends when the connection closes. Each request has one response.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::io;
 
@@ -16,7 +16,7 @@ use super::wire::{ClientMessage, CommandHello, MAX_LINE_BYTES, encode_line};
 use crate::process::{Framing, Segment};
 use crate::protocol::Operation;
 use crate::run_state::{CommandDir, RunFolder};
-use crate::saved_plan::{Invocation, PlanCommand, PreviewStep};
+use crate::saved_plan::{DeletionOrder, Invocation, PlanCommand, PreviewStep};
 
 /// A plan for the integrations to check.
 #[derive(Debug, Serialize, Deserialize)]
@@ -43,6 +43,9 @@ pub(crate) struct CheckedPreview {
     /// The URNs of the resources that the analyzer will check again during the update.
     #[serde(default)]
     pub(crate) reanalyzed: BTreeSet<String>,
+    /// The order of each replacement that deletes first, by URN.
+    #[serde(default)]
+    pub(crate) deletion_orders: BTreeMap<String, DeletionOrder>,
 }
 
 /// The result of a check.

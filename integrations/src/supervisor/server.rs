@@ -457,6 +457,11 @@ impl ServerState {
     async fn call_hook(&self, peer: &Peer, request: HookRequest, log: &Arc<dyn LogSink>) -> Result<Outcome, String> {
         let Some(mut request) = self.reviews.intercept(&peer.host, request) else { return Ok(Outcome::default()) };
 
+        let diagnostics = self.reviews.check_reordered_deletion(&peer.host, &request).await;
+        if diagnostics.has_errors() {
+            return Ok(self.observe(Outcome { diagnostics, denied: true }));
+        }
+
         let secrets = self.engine.known_secrets().with_scope(std::mem::take(&mut request.secrets));
         let plan_match = self.reviews.apply_plan_marks(peer, &mut request, &secrets);
         let address = self.resolve_address(peer, &request).await.or(plan_match.address);
@@ -472,8 +477,9 @@ impl ServerState {
         }
 
         let address = address.as_ref();
-        let outcome =
+        let mut outcome =
             dispatch_event(&self.engine, &self.operation, request, &secrets, address, Some(log), context).await?;
+        outcome.diagnostics.extend(diagnostics);
         Ok(self.observe(outcome))
     }
 

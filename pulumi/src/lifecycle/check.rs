@@ -91,8 +91,11 @@ impl EngineRequest {
 
     /// Starts a replacement, before the engine deletes anything. Fails if the new object cannot be planned.
     async fn begin_replacement(&self, old_outputs: &PropertyMap, inputs: PropertyMap) -> Result<(), RequestError> {
-        let mut outputs = self.replaced_outputs(old_outputs, inputs).await?;
         let progress = self.progress();
+
+        // Diff did not receive the program's values of ignored properties, so policies must check this plan.
+        let request = if progress.ignored.is_empty() { self.speculative() } else { self.clone().with_preview(true) };
+        let mut outputs = request.replaced_outputs(old_outputs, inputs).await?;
         let parent = self.as_parent(progress.deletes_first.as_ref());
 
         // A dependent can only block the deletion of an object that exists on a server.
@@ -138,7 +141,7 @@ impl EngineRequest {
         old_outputs: &PropertyMap,
         inputs: PropertyMap,
     ) -> Result<ReplacedOutputs, RequestError> {
-        let plan = self.speculative().plan_creation(inputs).await?;
+        let plan = self.plan_creation(inputs).await?;
         let (old, _) = inputs::root(old_outputs, self.fields(), inputs::Origin::State);
         let id = self.id_attribute(&old);
         Ok(ConflictDetector::new(self.fields(), &old, id.as_deref(), &plan).replaced_outputs())

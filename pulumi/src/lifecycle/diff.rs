@@ -7,6 +7,7 @@ use denobridge_core::cty::Value;
 use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::{Action, same_value};
 use denobridge_core::well_known::NOT_IN_SAVED_PLAN;
+use denobridge_hosts::pulumi_preview::DiffInputs;
 use denobridge_hosts::pulumi_state::urn_name;
 use denobridge_sdk_gen::ObjectNames;
 
@@ -46,7 +47,7 @@ impl EngineRequest {
         // that dependent must be replaced too.
         let progress = self.progress();
         if let Some(properties) = probed_properties(edit, &progress.unknown_inputs) {
-            return self.diff_probe(edit, properties).await;
+            return self.with_diff_inputs(DiffInputs::Probe).diff_probe(edit, properties).await;
         }
 
         // A Diff that follows Read without a Check belongs to a refresh. The engine only displays its result.
@@ -63,7 +64,9 @@ impl EngineRequest {
         // The object may have been lost with a replaced dependency. If recreating that dependency changed the inputs,
         // fail rather than apply a change that the preview may not have shown.
         let exposure = Exposure::find(&self.deployment, self.keys(), edit);
-        let mut diff = self.diff_edit(edit, exposure.as_ref()).await?;
+        let has_ignored_inputs = progress.checked && !edit.ignored.is_empty();
+        let request = if has_ignored_inputs { &self.with_diff_inputs(DiffInputs::PartlyIgnored) } else { self };
+        let mut diff = request.diff_edit(edit, exposure.as_ref()).await?;
         if diff.has_changes()
             && edit.has_changed_inputs()
             && let Some(parent) = exposure.and_then(|exposure| exposure.unpreviewed_parent)
@@ -390,7 +393,7 @@ impl EngineRequest {
         let diff = self.diff_edit(edit, None).await?;
         if diff.is_replacement() {
             // If the new object cannot be planned, record the replacement without a forecast of its outputs.
-            let outputs = self.replaced_outputs(edit.outputs, edit.inputs.clone()).await.ok();
+            let outputs = self.speculative().replaced_outputs(edit.outputs, edit.inputs.clone()).await.ok();
             self.cascades().replace_dependent(self.keys().stored(edit.outputs), !self.is_state_only(), outputs);
         }
         Ok(diff.response)

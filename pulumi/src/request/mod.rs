@@ -30,6 +30,7 @@ use denobridge_core::provider::ClientCapabilities;
 use denobridge_core::schema::Schema;
 use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
 use denobridge_core::{Call, Diagnostics, DynamicValue, Severity};
+use denobridge_hosts::pulumi_preview::DiffInputs;
 use denobridge_hosts::pulumi_state::{is_default_provider, parse_urn};
 use denobridge_sdk_gen::{ComponentKind, ComponentNames, ObjectNames};
 use tokio_util::sync::CancellationToken;
@@ -277,6 +278,12 @@ impl EngineRequest {
     /// Returns a copy of this request for calls whose results are never applied. The copy logs no warnings.
     pub(crate) fn speculative(&self) -> Self {
         let call = self.call.clone().with_preview(true).with_extension(Arc::new(Speculative));
+        Self { call, ..self.clone() }
+    }
+
+    /// Returns a copy of this Diff request that declares the kind of its inputs to the provider's layers.
+    pub(crate) fn with_diff_inputs(&self, inputs: DiffInputs) -> Self {
+        let call = self.call.clone().with_extension(Arc::new(inputs));
         Self { call, ..self.clone() }
     }
 

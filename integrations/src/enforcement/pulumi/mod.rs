@@ -2,6 +2,7 @@
 
 mod analyzer;
 mod args;
+mod deletion_order;
 mod preview;
 mod support;
 mod update;

@@ -1,6 +1,6 @@
 //! Runs and reads the preview that integrations check.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
 use std::io::{self, BufReader, IsTerminal as _};
 use std::path::Path;
@@ -146,5 +146,6 @@ pub(super) fn to_subject(line: &CommandLine, preview: &Preview, steps: Vec<Previ
         steps,
         document: Json::Null,
         reanalyzed: BTreeSet::new(),
+        deletion_orders: BTreeMap::new(),
     }
 }

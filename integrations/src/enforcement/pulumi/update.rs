@@ -13,7 +13,7 @@ use denobridge_hosts::pulumi_command::CommandLine;
 use super::analyzer::{Analyzer, current_change};
 use super::support::AnalyzedResource;
 use super::update_plan::{self, UpdateResult};
-use super::{path_flag, preview};
+use super::{deletion_order, path_flag, preview};
 use crate::enforcement::child::Termination;
 use crate::enforcement::runner::{CommandRunner, EarlyExit, Session};
 use crate::enforcement::shim::original_env_var;
@@ -79,6 +79,7 @@ async fn preview_and_update(
         update_plan::relax(&plan, &preview, &subject.steps, analyzer.is_some()).map_err(RunError::Folder)?;
     }
 
+    subject.deletion_orders = deletion_order::from_steps(&preview.steps);
     if let Some(analyzer) = &analyzer {
         subject.reanalyzed = analyzer.pending_urns(&subject.steps);
     }

@@ -25,10 +25,10 @@ use super::wire::HookRequest;
 use crate::Hook;
 use crate::configuration::{FailMode, Inclusion};
 use crate::engine::Engine;
-use crate::protocol::{Host, HostKind, Operation};
+use crate::protocol::{Action, Host, HostKind, Operation};
 use crate::redaction::KnownSecrets;
 use crate::run_state::CommandDir;
-use crate::saved_plan::{InstanceChange, PlanCommand, PlanUsage, SavedPlan};
+use crate::saved_plan::{DeletionOrder, InstanceChange, PlanCommand, PlanUsage, SavedPlan};
 use crate::unit::Unit;
 
 use active_plans::{ActivePlans, set_apply_phase};
@@ -65,12 +65,14 @@ struct AppliedPlan {
     /// The plan's changes, keyed by URN or address.
     changes: HashMap<String, Arc<InstanceChange>>,
     previewed: PreviewedEvents,
+    /// The URNs whose creation has reached `pre-apply`.
+    created: HashSet<String>,
 }
 
 impl AppliedPlan {
     fn new(plan: &Arc<SavedPlan>, previewed: PreviewedEvents) -> Self {
         let changes = plan.changes.iter().map(|change| (change.key().to_owned(), Arc::clone(change)));
-        Self { plan: Arc::clone(plan), changes: changes.collect(), previewed }
+        Self { plan: Arc::clone(plan), changes: changes.collect(), previewed, created: HashSet::new() }
     }
 }
 
@@ -192,6 +194,41 @@ impl PlanReviewer {
         Some((Arc::clone(&applied.plan), Arc::clone(change)))
     }
 
+    /// Checks the new object of a Pulumi replacement if `request` deletes the old one earlier than the preview did.
+    ///
+    /// An unknown input can resolve to the old object's name, which makes the replacement delete first.
+    pub(super) async fn check_reordered_deletion(&self, host: &str, request: &HookRequest) -> Diagnostics {
+        let Some((plan, change)) = self.track_replacement_order(host, request) else { return Diagnostics::new() };
+
+        let urn_prefix: String = change.key().split_inclusive("::").take(2).collect();
+        let origin = PlanOrigin::for_pulumi(&urn_prefix, Operation::Apply, Purpose::Update);
+        let replay = PlanReplay::new(&self.engine, &self.operation, &origin, &plan);
+        replay.send_early_event(Hook::PreApply, Some(Action::Create), &change).await
+    }
+
+    /// Records a creation. Returns the replacement, if `request` is a deletion that should have followed its creation.
+    fn track_replacement_order(
+        &self,
+        host: &str,
+        request: &HookRequest,
+    ) -> Option<(Arc<SavedPlan>, Arc<InstanceChange>)> {
+        let urn = request.urn().filter(|_| request.hook == Hook::PreApply)?;
+        let mut commands = self.commands.lock();
+        let CommandState::Applying(applied) = commands.get_mut(host)? else { return None };
+
+        if request.action == Some(Action::Create) {
+            applied.created.insert(urn.to_owned());
+        }
+        if request.action != Some(Action::Delete) || applied.created.contains(urn) {
+            return None;
+        }
+
+        let change = applied.changes.get(urn)?;
+        let is_reordered =
+            change.action == Some(Action::Replace) && change.deletion_order == DeletionOrder::AfterCreation;
+        is_reordered.then(|| (Arc::clone(&applied.plan), Arc::clone(change)))
+    }
+
     /// Reviews the plan file that `command` has written, or is about to apply.
     pub(super) async fn check_plan_file(
         &self,
@@ -294,11 +331,16 @@ impl PlanReviewer {
     }
 
     fn decode_preview(&self, preview: CheckedPreview) -> SavedPlan {
-        let plan = SavedPlan {
+        let mut plan = SavedPlan {
             unit: Unit::locate(HostKind::Pulumi, preview.directory.as_ref(), self.engine.configuration()),
             document: preview.document,
             ..SavedPlan::from(preview.steps)
         };
+
+        // The plan is new, so none of its changes is shared yet.
+        for change in plan.changes.iter_mut().filter_map(Arc::get_mut) {
+            change.deletion_order = preview.deletion_orders.get(change.key()).copied().unwrap_or_default();
+        }
 
         plan.register_secrets(self.engine.known_secrets());
         plan

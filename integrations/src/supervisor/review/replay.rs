@@ -16,7 +16,7 @@ use crate::protocol::{
 use crate::redaction::{self, KnownSecrets, View};
 use crate::report::next_request_number;
 use crate::run_state::RunLocation;
-use crate::saved_plan::{InstanceChange, SavedPlan};
+use crate::saved_plan::{DeletionOrder, InstanceChange, SavedPlan};
 use crate::supervisor::dispatch::dispatch_event;
 use crate::supervisor::stages::{Peer, StageTracker};
 use crate::supervisor::wire::{HookRequest, StageRequest};
@@ -262,7 +262,12 @@ impl<'a> PlanReplay<'a> {
         self.engine.call_stage_hook(&call, &event).await.diagnostics
     }
 
-    async fn send_early_event(&self, hook: Hook, action: Option<Action>, change: &InstanceChange) -> Diagnostics {
+    pub(super) async fn send_early_event(
+        &self,
+        hook: Hook,
+        action: Option<Action>,
+        change: &InstanceChange,
+    ) -> Diagnostics {
         let recipients = self.early_recipients(hook, action, change);
         if recipients.is_empty() {
             return Diagnostics::new();
@@ -311,10 +316,17 @@ impl<'a> PlanReplay<'a> {
             return true;
         }
 
+        // The provider's event for the creation would follow the deletion of the old object. That is too late for
+        // values that the integration has not seen in `post-plan`.
+        let checks_plan = self.engine.subscribes(&integration.name, Hook::PostPlan);
+        if action == Action::Create && change.deletion_order != DeletionOrder::AfterCreation {
+            return !checks_plan || !change.proposed.is_wholly_known();
+        }
+
         // Under Pulumi, a replacement may overwrite its object, and the provider then sends no deletion event. An
         // integration that skips `post-plan` would learn of a deletion only after the apply has started.
         let may_overwrite = self.origin.host.kind == HostKind::Pulumi && change.action == Some(Action::Replace);
-        action == Action::Delete && (may_overwrite || !self.engine.subscribes(&integration.name, Hook::PostPlan))
+        action == Action::Delete && (may_overwrite || !checks_plan)
     }
 
     /// Returns the integrations in the scope of `change` that satisfy `condition`.

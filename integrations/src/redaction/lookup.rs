@@ -6,6 +6,7 @@ use denobridge_core::mask::MASK;
 use parking_lot::RwLockReadGuard;
 use serde_json::{Map, Value as Json};
 
+use super::public_keys::without_public_keys;
 use super::secrets::SecrecyLevel;
 use super::store::SecretStore;
 
@@ -48,10 +49,17 @@ impl SecretLookup<'_> {
         }
 
         let (Some(scope), Some(own)) = (&self.scope, &self.own) else { return true };
-        self.is_full()
-            || scope.contains_secret(text, level)
-            || self.shared.contains_global_secret(text, level)
+        let is_own_secret = scope.is_secret(text, level) || own.is_secret(text, level);
+        if self.is_full() || is_own_secret || self.shared.contains_global_secret(text, level) {
+            return true;
+        }
+
+        // A public key shares lines with its private key, so look for parts only in the remaining text.
+        let rest = without_public_keys(text);
+        let text = rest.as_deref().unwrap_or(text);
+        scope.contains_secret(text, level)
             || own.contains_secret(text, level)
+            || self.shared.contains_key_line(text, level)
     }
 
     /// Like [`hides_string`](Self::hides_string), for a number, which must equal a secret.

@@ -24,6 +24,7 @@ mod lookup;
 mod paths;
 mod project;
 mod projection;
+mod public_keys;
 mod report;
 mod secrets;
 mod state_secrets;

@@ -176,4 +176,9 @@ impl SecretStore {
     pub(super) fn contains_global_secret(&self, text: &str, level: SecrecyLevel) -> bool {
         self.is_global_secret(text, level) || self.global.range(level..).any(|(_, secrets)| secrets.contains(text))
     }
+
+    /// Returns `true` if `text` contains a line of key material from such a secret.
+    pub(super) fn contains_key_line(&self, text: &str, level: SecrecyLevel) -> bool {
+        self.global.range(level..).any(|(_, secrets)| secrets.contains_key_line(text))
+    }
 }

@@ -20,8 +20,10 @@ type Anchor = [u8; ANCHOR_LEN];
 /// A set of secrets whose parts do not match.
 #[derive(Default)]
 pub(super) struct WholeSecrets {
-    /// Secrets and lines that are a single token. A token has no ordinary parts, so a truncated copy matches too.
+    /// Secrets that are a single token. A token has no ordinary parts, so a truncated copy matches too.
     tokens: Secrets,
+    /// The lines of secrets that are key material.
+    key_lines: Secrets,
     /// The spellings of all other secrets, keyed by the bytes in their middle.
     spellings: HashMap<Anchor, Vec<String>>,
 }
@@ -36,7 +38,7 @@ impl WholeSecrets {
 
         for line in secret.lines().map(str::trim) {
             if line.len() >= MIN_KEY_LINE_LEN && is_token(line) {
-                self.tokens.add_text(line);
+                self.key_lines.add_text(line);
             }
         }
 
@@ -48,6 +50,11 @@ impl WholeSecrets {
                 self.spellings.entry(*anchor).or_default().push(spelling);
             }
         }
+    }
+
+    /// Returns `true` if `text` contains a line of key material.
+    pub(super) fn contains_key_line(&self, text: &str) -> bool {
+        self.key_lines.contains(text)
     }
 
     /// Returns `true` if `text` contains one of the secrets.

@@ -137,6 +137,51 @@ fn key_material_matches_in_pieces() {
     assert!(is_visible(&run, "https://hooks.example.com"));
 }
 
+/// Encodes a DER sequence as a PEM block.
+fn pem(label: &str, content: &[u8]) -> String {
+    let header = [0x30, 0x81, u8::try_from(content.len()).unwrap()];
+    let lines: Vec<_> = [&header, content].concat().chunks(48).map(|line| STANDARD.encode(line)).collect();
+    format!("-----BEGIN {label}-----\n{}\n-----END {label}-----\n", lines.join("\n"))
+}
+
+#[test]
+fn public_keys_are_visible() {
+    let point: Vec<u8> = (100..233).collect();
+    let key_content = [&[2, 1, 1], &(0..66).collect::<Vec<u8>>()[..], &point].concat();
+    let key = pem("EC PRIVATE KEY", &key_content);
+    let private_line = key.lines().nth(1).unwrap();
+
+    let run = KnownSecrets::default();
+    let own = run.scoped();
+    own.learn(&block(), &resource(marked(Value::string(key.as_str()))));
+
+    // The offset determines which lines of the private key reappear, and where they wrap.
+    for offset in 1..=48 {
+        let content = [&vec![0x30; offset][..], &point].concat();
+        let certificate = pem("CERTIFICATE", &content);
+        let openssh = format!("ssh-rsa {}", STANDARD.encode([b"\0\0\0\x07ssh-rsa", &content[..]].concat()));
+
+        for public in [pem("PUBLIC KEY", &content), format!("ca: |\n{certificate}{certificate}"), openssh] {
+            for known in [&own, &run.scoped()] {
+                assert!(!known.hides(&public), "{public}");
+                assert!(known.hides(&format!("{public} {private_line}")));
+                assert!(known.hides(&format!("{public}\n{key}")));
+            }
+        }
+    }
+
+    assert!(!is_visible(&run, &pem("CERTIFICATE", &key_content)));
+    assert!(!is_visible(&run, &format!("ssh-rsa {private_line}")));
+}
+
+#[test]
+fn declared_certificate_stays_hidden() {
+    let certificate = pem("CERTIFICATE", &[0x30; 140]);
+    let run = run_with(marked(Value::string(certificate.as_str())));
+
+    assert!(!is_visible(&run, &format!("ca = {certificate}")));
+}
+
 #[test]
 fn stored_parts_are_hidden_in_their_own_resource() {
     let instance = json!({

@@ -10,9 +10,9 @@ use serde_json::Value as Json;
 use super::effect::{HookPosition, ResponseEffect};
 use super::{HookCall, Recheck};
 use crate::Hook;
-use crate::configuration::{FailMode, Integration};
+use crate::configuration::{DynamicMode, FailMode, Integration, ValueMode};
 use crate::process::redacted_line;
-use crate::protocol::{Action, HookResponse, RequestedAction, Status};
+use crate::protocol::{Action, HookResponse, HostKind, RequestedAction, Status};
 use crate::redaction::KnownSecrets;
 use crate::saved_plan::DeletionOrder;
 
@@ -31,6 +31,8 @@ pub(super) struct BlindSpot {
     pub(super) effect: ResponseEffect,
     /// A message that names the resource and the attribute. It omits the hook, so that duplicates are equal.
     pub(super) message: String,
+    /// The message of a finding, which already has the resource's address.
+    finding_message: String,
     hint: &'static str,
 }
 
@@ -45,6 +47,10 @@ impl BlindSpot {
 
     pub(super) fn to_lines(&self) -> Vec<String> {
         vec![self.message.clone(), self.hint_line()]
+    }
+
+    pub(super) fn to_finding_lines(&self) -> Vec<String> {
+        vec![self.finding_message.clone(), self.hint_line()]
     }
 
     pub(super) fn to_hinted(&self) -> Hinted {
@@ -80,17 +86,45 @@ impl Reason {
             Self::Unlisted => "unknown or redacted",
         }
     }
+}
 
-    fn hint(self) -> &'static str {
-        match self {
-            Self::Unknown => {
-                "set the attribute to a known value, apply its dependencies first, or handle it in the policy with `inspect`"
-            }
-            Self::Redacted => {
-                "check the integration's `values`, `attributes` and `dynamic` settings, or handle it in the policy with `inspect`"
-            }
-            Self::Unlisted => "handle unknown and redacted values in the policy with `inspect`",
-        }
+/// Returns the fix for an unknown value.
+fn unknown_hint(is_preview_file: bool) -> &'static str {
+    if is_preview_file {
+        "a preview's JSON also omits defaults; set the attribute to a known value, use `denobridge run -- pulumi up`, \
+         or handle it in the policy with `inspect`"
+    } else {
+        "set the attribute to a known value, apply its dependencies first, or handle it in the policy with `inspect`"
+    }
+}
+
+/// Returns the fix for a redacted value. It names only the settings that could reveal the value.
+fn redacted_hint(integration: &Integration, host: HostKind) -> &'static str {
+    let is_restricted = integration.values == ValueMode::None
+        || integration.attributes.is_some()
+        || integration.dynamic == DynamicMode::Omit;
+
+    if is_restricted {
+        "handle it in the policy with `inspect`; if it is not a secret, check the integration's `values`, \
+         `attributes` and `dynamic` settings"
+    } else if integration.values == ValueMode::Full {
+        "handle it in the policy with `inspect`; no setting reveals this secret"
+    } else if host == HostKind::Pulumi {
+        "handle it in the policy with `inspect`; `values = \"full\"` reveals sensitive attributes and fields that are \
+         redacted by name, but never a Pulumi secret"
+    } else {
+        "handle it in the policy with `inspect`; `values = \"full\"` reveals sensitive values and fields that are \
+         redacted by name, such as `*_token`"
+    }
+}
+
+fn hint(call: &HookCall<'_>, integration: &Integration, reason: Reason) -> &'static str {
+    let has_plan_file = call.context.unit.is_some_and(|unit| unit.plan_file.is_some());
+
+    match reason {
+        Reason::Unknown => unknown_hint(has_plan_file && call.host.kind == HostKind::Pulumi),
+        Reason::Redacted => redacted_hint(integration, call.host.kind),
+        Reason::Unlisted => "handle unknown and redacted values in the policy with `inspect`",
     }
 }
 
@@ -142,8 +176,7 @@ impl BlindSpots {
 
             let attribute = planned_attribute.filter(|attribute| !attribute.is_empty()).unwrap_or(path);
             let attribute = redacted_line(attribute, MAX_PATH_CHARS, known);
-            let message = describe(call, effect, &attribute, reason);
-            spots.push(BlindSpot { effect, message, hint: reason.hint() });
+            spots.push(describe(call, effect, &attribute, reason, hint(call, integration, reason)));
         }
 
         // An undecided check is reported every time, because each one must block its operation.
@@ -202,7 +235,13 @@ fn is_rechecked(call: &HookCall<'_>, integration: &Integration) -> bool {
     }
 }
 
-fn describe(call: &HookCall<'_>, effect: ResponseEffect, attribute: &str, reason: Reason) -> String {
+fn describe(
+    call: &HookCall<'_>,
+    effect: ResponseEffect,
+    attribute: &str,
+    reason: Reason,
+    hint: &'static str,
+) -> BlindSpot {
     // A provider's own event may lack the address that the checked plan has.
     let subject = match call.context.change {
         Some(change) => call.context.qualify(&change.address()),
@@ -211,7 +250,12 @@ fn describe(call: &HookCall<'_>, effect: ResponseEffect, attribute: &str, reason
 
     let problem = if effect == ResponseEffect::Warning { "could not check" } else { "cannot decide without" };
     let preposition = if call.type_name.is_some() { "of" } else { "at" };
-    format!("{problem} `{attribute}` {preposition} {subject}: the value is {}", reason.description())
+    let cause = format!("the value is {}", reason.description());
+    let message = format!("{problem} `{attribute}` {preposition} {subject}: {cause}");
+
+    let finding_message =
+        if call.type_name.is_some() { format!("{problem} `{attribute}`: {cause}") } else { message.clone() };
+    BlindSpot { effect, message, finding_message, hint }
 }
 
 /// Returns `true` if `lists`, an event's `unknown` or `redacted` field, has `path` or one of its ancestors.
@@ -237,7 +281,7 @@ mod tests {
     use super::*;
     use crate::configuration::Program;
     use crate::engine::{CallContext, Label};
-    use crate::protocol::{Host, HostKind, Operation, Phase, Run, Stage};
+    use crate::protocol::{Host, Operation, Phase, Run, Stage};
 
     fn policy(fail_mode: FailMode) -> Integration {
         Integration { fail_mode, ..Integration::new("policy", Program::Command(Vec::new()), "") }
@@ -306,6 +350,23 @@ mod tests {
             messages(Hook::PostPlan, "planned_state.acls\u{1b}[0m"),
             ["could not check `acls` of bucket.logs: the value is unknown or redacted"]
         );
+    }
+
+    #[test]
+    fn finding_omits_the_resource() {
+        let found = assess(&strict(), &policy(FailMode::Hard), (Hook::PostPlan, None), "pass", "planned_state.acl");
+        assert_eq!(found[0].to_finding_lines()[0], "cannot decide without `acl`: the value is unknown");
+    }
+
+    #[test]
+    fn hints_match_the_cause() {
+        let hint = |values, host| redacted_hint(&Integration { values, ..policy(FailMode::Hard) }, host);
+
+        assert!(hint(ValueMode::Redacted, HostKind::Terraform).contains("redacted by name"));
+        assert!(hint(ValueMode::Redacted, HostKind::Pulumi).contains("never a Pulumi secret"));
+        assert!(hint(ValueMode::Full, HostKind::Pulumi).contains("no setting reveals"));
+        assert!(hint(ValueMode::None, HostKind::Terraform).contains("`attributes`"));
+        assert!(unknown_hint(true).contains("omits defaults"));
     }
 
     #[test]

@@ -112,13 +112,18 @@ impl ResponseText {
 }
 
 /// Formats integration responses.
-#[derive(Default)]
 pub(super) struct ResponseFormatter {
+    /// Whether the responses belong to a review, which has no operations to block.
+    is_review: bool,
     /// The use count of each warning summary. Hosts collapse warnings that have the same summary.
     used: Mutex<HashMap<String, u32>>,
 }
 
 impl ResponseFormatter {
+    pub(super) fn new(is_review: bool) -> Self {
+        Self { is_review, used: Mutex::default() }
+    }
+
     /// Returns the messages in a response, or a description of the failure.
     pub(super) fn format_response(
         &self,
@@ -139,14 +144,21 @@ impl ResponseFormatter {
             }
             Err(failure) => {
                 let Hinted { message, hint, .. } = failure.to_hinted();
-                let summary = format!("{} hook failed: {}", call.hook, known.scrub(&message));
-                let consequence = describe_consequence(integration.fail_mode, call.hook.moment());
+                let messages = self.describe_failure(integration.fail_mode, call.hook, &known.scrub(&message));
 
                 // Drop the hint once the secret limit is reached, because all of it would be redacted.
                 let hint = if known.is_full() { None } else { hint.map(|hint| known.scrub(&hint).into_owned()) };
-                ResponseText { messages: vec![summary, consequence.to_owned()], hint }
+                ResponseText { messages, hint }
             }
         }
+    }
+
+    fn describe_failure(&self, fail_mode: FailMode, hook: Hook, reason: &str) -> Vec<String> {
+        let mut messages = vec![format!("{hook} hook failed: {reason}")];
+        if !self.is_review {
+            messages.push(describe_consequence(fail_mode, hook.moment()).to_owned());
+        }
+        messages
     }
 
     /// Appends a counter to a summary that has been used before.
@@ -156,5 +168,19 @@ impl ResponseFormatter {
         *count += 1;
 
         if *count == 1 { summary } else { format!("{summary} ({count})") }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn review_blocks_no_operations() {
+        let describe =
+            |is_review| ResponseFormatter::new(is_review).describe_failure(FailMode::Hard, Hook::PostPlan, "boom");
+
+        assert_eq!(describe(true), ["post-plan hook failed: boom"]);
+        assert!(describe(false)[1].starts_with("Further operations are blocked"));
     }
 }

@@ -74,6 +74,7 @@ impl LocalEngine {
         Self {
             configuration,
             blind_spots: BlindSpots::new(checks.inclusions.strict.clone()),
+            lines: ResponseFormatter::new(checks.findings.is_some()),
             checks,
             withheld: WithheldValues::default(),
             launcher,
@@ -85,7 +86,6 @@ impl LocalEngine {
             known,
             log,
             metadata: MetadataBudget::default(),
-            lines: ResponseFormatter::default(),
             warned: Mutex::default(),
             disabled: Mutex::default(),
             interruption,
@@ -307,7 +307,7 @@ impl LocalEngine {
         // Track the masked values only if they could have affected a decision, so that the user can be warned.
         let can_deny = integration.fail_mode == FailMode::Hard || self.checks.findings.is_some();
         if can_deny && HookPosition::from_hook(call.hook) != HookPosition::AfterChange {
-            self.withheld.record(|| call.subject(), &payload);
+            self.withheld.record(call, &payload);
         }
         payload
     }
@@ -537,7 +537,7 @@ impl LocalEngine {
         }
 
         let level = if spot.is_undecided() { Level::Error } else { Level::Warning };
-        let finding = Finding::for_call(call, integration, level, spot.to_lines()).into_blind_spot();
+        let finding = Finding::for_call(call, integration, level, spot.to_finding_lines()).into_blind_spot();
         if let Some(findings) = &self.checks.findings {
             findings.add(finding);
             outcome.denied |= spot.is_undecided();

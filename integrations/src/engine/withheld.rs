@@ -9,6 +9,9 @@ use denobridge_core::mask::MASK;
 use parking_lot::Mutex;
 use serde_json::Value as Json;
 
+use super::HookCall;
+use crate::protocol::Action;
+
 const MAX_LISTED_PATHS: usize = 20;
 
 /// The fields of an event that describe a change before it is applied.
@@ -23,28 +26,55 @@ struct Paths {
     reported: BTreeSet<String>,
 }
 
+impl Paths {
+    fn add(&mut self, subject: &str, states: &[&Json]) {
+        let mut paths = Vec::new();
+        for state in states {
+            find_masks(state, "", &mut paths);
+        }
+
+        self.pending.extend(paths.iter().map(|path| format!("{subject}: {}", path.trim_start_matches('.'))));
+    }
+
+    fn has_subject(&self, subject: &str) -> bool {
+        let prefix = format!("{subject}: ");
+        [&self.pending, &self.reported]
+            .into_iter()
+            .any(|lines| lines.range(prefix.clone()..).next().is_some_and(|line| line.starts_with(&prefix)))
+    }
+}
+
 impl WithheldValues {
-    /// Records the paths of the masked strings in a serialized event.
+    /// Records the paths of the masked strings in a serialized event. Unchanged resources are skipped.
     ///
     /// Sensitive attributes are omitted entirely, so a mask always replaces another value that contains a secret.
-    pub(super) fn record(&self, subject: impl FnOnce() -> String, payload: &str) {
-        if !payload.contains(MASK) {
+    pub(super) fn record(&self, call: &HookCall<'_>, payload: &str) {
+        let is_unchanged =
+            call.context.change.is_some_and(|change| change.action == Some(Action::NoOp) && !change.is_import);
+        if is_unchanged || !payload.contains(MASK) {
             return;
         }
 
         let event: Json = serde_json::from_str(payload).unwrap_or_default();
-        let subject = subject();
+        self.record_event(&call.subject(), &event);
 
-        let mut paths = Vec::new();
-        for field in STATE_FIELDS {
-            find_masks(&event[field], "", &mut paths);
+        for (address, states) in changed_resources(&event["plan"]) {
+            self.record_plan_entry(&call.context.qualify(&address), &states);
         }
-        for changes in ["resource_changes", "steps"] {
-            find_masks(&event["plan"][changes], &format!("plan.{changes}"), &mut paths);
-        }
+    }
 
-        let paths = paths.iter().map(|path| format!("{subject}: {}", path.trim_start_matches('.')));
-        self.0.lock().pending.extend(paths);
+    fn record_event(&self, subject: &str, event: &Json) {
+        if event["action"] != "no-op" || event["import"] == true {
+            self.0.lock().add(subject, &STATE_FIELDS.map(|field| &event[field]));
+        }
+    }
+
+    /// Records a resource of a plan document, unless its own events have listed it.
+    fn record_plan_entry(&self, subject: &str, states: &[&Json]) {
+        let mut paths = self.0.lock();
+        if !paths.has_subject(subject) {
+            paths.add(subject, states);
+        }
     }
 
     /// Returns a single warning that lists the paths that have not been reported yet.
@@ -66,6 +96,36 @@ impl WithheldValues {
     }
 }
 
+/// Returns the address and the states of each resource that a plan document changes or imports.
+fn changed_resources(plan: &Json) -> Vec<(String, Vec<&Json>)> {
+    let mut resources = Vec::new();
+
+    for entry in plan["resource_changes"].as_array().into_iter().flatten() {
+        let change = &entry["change"];
+        if change["actions"][0] != "no-op" || !change["importing"].is_null() {
+            let address = entry["address"].as_str().unwrap_or_default();
+            resources.push((address.to_owned(), vec![&change["before"], &change["after"]]));
+        }
+    }
+
+    for step in plan["steps"].as_array().into_iter().flatten().filter(|step| step["op"] != "same") {
+        let (old, new) = (&step["oldState"], &step["newState"]);
+        let states = vec![&old["inputs"], &old["outputs"], &new["inputs"], &new["outputs"]];
+        resources.push((urn_address(step["urn"].as_str().unwrap_or_default()), states));
+    }
+
+    resources
+}
+
+/// Returns the type and name in a URN, which label the resource's own events.
+fn urn_address(urn: &str) -> String {
+    let parts: Vec<_> = urn.splitn(4, "::").collect();
+    let [_, _, types, name] = parts[..] else { return urn.to_owned() };
+
+    let type_name = types.rsplit('$').next().unwrap_or(types);
+    format!("{type_name} {name}")
+}
+
 fn find_masks(value: &Json, path: &str, paths: &mut Vec<String>) {
     match value {
         Json::String(text) if text == MASK => paths.push(path.to_owned()),
@@ -80,5 +140,32 @@ fn find_masks(value: &Json, path: &str, paths: &mut Vec<String>) {
             }
         }
         _ => {}
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn lists_changed_resources_once() {
+        let state = json!({"input": MASK});
+        let entry = |address, action| json!({"address": address, "change": {"actions": [action], "after": state}});
+        let step = |name, op| json!({"urn": format!("urn:pulumi:dev::app::a:b:Parent$a:b:Box::{name}"), "op": op, "newState": {"inputs": state}});
+        let plan = json!({
+            "resource_changes": [entry("box.a", "update"), entry("box.b", "create"), entry("box.same", "no-op")],
+            "steps": [step("c", "create"), step("same", "same")],
+        });
+
+        let withheld = WithheldValues::default();
+        withheld.record_event("box.a", &json!({"action": "update", "planned_state": {"props": state}}));
+        withheld.record_event("box.same", &json!({"action": "no-op", "planned_state": state}));
+        for (address, states) in changed_resources(&plan) {
+            withheld.record_plan_entry(&address, &states);
+        }
+
+        assert_eq!(withheld.take_warning().unwrap().detail, "a:b:Box c: input\nbox.a: props.input\nbox.b: input");
     }
 }

@@ -34,7 +34,7 @@ def test_blocks_a_value_that_is_never_checked(open_project):
     project.host("plan", "-out=tfplan")
     result = project.review("tfplan")
     assert result.returncode == 2
-    assert UNDECIDED in result.stdout + result.stderr
+    assert "local_file.copy: cannot decide without `content`: the value is unknown" in result.stdout + result.stderr
 
 
 @pytest.mark.slow

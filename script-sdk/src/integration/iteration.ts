@@ -1,5 +1,5 @@
 /**
- * Detects calls of `Object.keys`, `Object.values` and `Object.entries`.
+ * Detects calls of the functions that list an object, such as `Object.keys`.
  *
  * A proxy cannot tell these calls from a spread, so this module wraps the
  * functions. It does so on import, before a policy can store a reference to one.
@@ -19,8 +19,9 @@ export function onIteration(collection: object, listener: Listener): void {
   listeners.set(collection, listener);
 }
 
-for (const iteration of ["keys", "values", "entries"] as const) {
-  const wrapper = new Proxy(Object[iteration], {
+/** Wraps the function `owner[name]`, which yields `iteration`. */
+function watch(owner: object, name: string, iteration: Iteration): void {
+  const wrapper = new Proxy(Reflect.get(owner, name), {
     apply(iterate, receiver, args) {
       const result = Reflect.apply(iterate, receiver, args);
       listeners.get(args[0])?.(iteration);
@@ -28,5 +29,11 @@ for (const iteration of ["keys", "values", "entries"] as const) {
     },
   });
 
-  Reflect.set(Object, iteration, wrapper);
+  Reflect.set(owner, name, wrapper);
 }
+
+watch(Object, "keys", "keys");
+watch(Object, "values", "values");
+watch(Object, "entries", "entries");
+watch(Object, "getOwnPropertyNames", "keys");
+watch(Reflect, "ownKeys", "keys");

@@ -25,6 +25,9 @@ const PLANNING_FLAGS: [&str; 11] = [
     "var-file",
 ];
 
+/// Stands for a value that differs in every invocation.
+const VARYING: &str = "…";
+
 const HELP_FLAG: &str = "-help";
 
 /// Precedes the arguments in the log. They include those from `TF_CLI_ARGS` variables.
@@ -54,7 +57,7 @@ impl FlagProbe {
     }
 
     /// Returns `None` if the tool does not report its flags, for example because the wrapper redirects the log.
-    async fn run(mut self) -> Option<Vec<Flag>> {
+    async fn run(&mut self) -> Option<Vec<Flag>> {
         let output = self.command.output().await.ok()?;
 
         // A wrapper may merge the two streams.
@@ -64,17 +67,42 @@ impl FlagProbe {
 }
 
 /// Fails if the tool reports other planning flags for the user's command than for the plan that replaces it.
-pub(super) async fn ensure_same_flags(original: FlagProbe, plan: FlagProbe) -> Result<(), Hinted> {
+pub(super) async fn ensure_same_flags(mut original: FlagProbe, mut plan: FlagProbe) -> Result<(), Hinted> {
     let subcommand = original.subcommand.clone();
-    let (Some(original), Some(plan)) = tokio::join!(original.run(), plan.run()) else { return Ok(()) };
+    let (Some(mut original_flags), Some(mut plan_flags)) = tokio::join!(original.run(), plan.run()) else {
+        return Ok(());
+    };
+    if describe_difference(&original_flags, &plan_flags, &subcommand).is_none() {
+        return Ok(());
+    }
 
-    let Some(difference) = describe_difference(&original, &plan, &subcommand) else { return Ok(()) };
+    // A value that changes between two plans, such as the name of a temporary file, cannot be compared.
+    let Some(repeated) = plan.run().await else { return Ok(()) };
+    let is_repeated = |flag: &&Flag| repeated.iter().any(|other| is_same(flag, other));
+    let varying: Vec<_> = plan_flags.iter().filter(|flag| !is_repeated(flag)).map(|flag| flag.name.clone()).collect();
+    for name in &varying {
+        forget_value(&mut original_flags, name, &repeated);
+        forget_value(&mut plan_flags, name, &repeated);
+    }
+
+    let Some(difference) = describe_difference(&original_flags, &plan_flags, &subcommand) else { return Ok(()) };
     let message = format!("the plan was not applied, because a wrapper or shim passes {difference}");
     let hint = format!(
         "`denobridge run` splits `{subcommand}` into a plan and an apply, so make the wrapper pass the same flags to both, \
          or move the flags to the command line"
     );
     Err(Hinted::new(message).or_hint(hint))
+}
+
+/// Replaces the value of the first flag with this `name` that is not among the `stable` flags.
+fn forget_value(flags: &mut [Flag], name: &str, stable: &[Flag]) {
+    let is_varying = |flag: &&mut Flag| {
+        flag.name == name && flag.value.as_deref() != Some(VARYING) && !stable.iter().any(|other| is_same(flag, other))
+    };
+
+    if let Some(flag) = flags.iter_mut().find(is_varying) {
+        flag.value = Some(VARYING.to_owned());
+    }
 }
 
 /// Returns the planning flags of the last `subcommand` in a log. A wrapper may also run other commands.

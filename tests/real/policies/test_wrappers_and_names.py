@@ -28,6 +28,24 @@ def test_shim_must_pass_variables_to_plan_and_apply(terraform):
     assert "large" in state.read_text()
 
 
+def test_shim_may_pass_a_temporary_variable_file(terraform):
+    terraform.record(hooks=["post-plan"])
+    (terraform.directory / "main.tf").write_text(SIZED)
+
+    shim = terraform.directory / "terraform"
+    shim.write_text(
+        "#!/bin/sh\n"
+        """echo 'size = "large"' > "$$.tfvars"\n"""
+        'export TF_CLI_ARGS_plan="-var-file=$$.tfvars" TF_CLI_ARGS_apply="-var-file=$$.tfvars"\n'
+        f'exec "{tool("bin/terraform")}" "$@"\n'
+    )
+    shim.chmod(0o755)
+
+    applied = terraform.run(shim, *terraform.apply)
+    assert applied.returncode == 0, applied
+    assert "large" in (terraform.directory / "terraform.tfstate").read_text()
+
+
 def test_cached_schemas_give_the_same_events(terraform):
     mirror = terraform.workspace.session.mkdir("mirror")
     package = mirror / "registry.terraform.io/hashicorp/local/1.0.0/linux_amd64"

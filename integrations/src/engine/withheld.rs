@@ -10,7 +10,6 @@ use parking_lot::Mutex;
 use serde_json::Value as Json;
 
 use super::HookCall;
-use crate::protocol::Action;
 
 const MAX_LISTED_PATHS: usize = 20;
 
@@ -45,28 +44,24 @@ impl Paths {
 }
 
 impl WithheldValues {
-    /// Records the paths of the masked strings in a serialized event. Unchanged resources are skipped.
+    /// Records the paths of the masked strings in a serialized event.
     ///
     /// Sensitive attributes are omitted entirely, so a mask always replaces another value that contains a secret.
     pub(super) fn record(&self, call: &HookCall<'_>, payload: &str) {
-        let is_unchanged =
-            call.context.change.is_some_and(|change| change.action == Some(Action::NoOp) && !change.is_import);
-        if is_unchanged || !payload.contains(MASK) {
+        if !payload.contains(MASK) {
             return;
         }
 
         let event: Json = serde_json::from_str(payload).unwrap_or_default();
         self.record_event(&call.subject(), &event);
 
-        for (address, states) in changed_resources(&event["plan"]) {
+        for (address, states) in plan_resources(&event["plan"]) {
             self.record_plan_entry(&call.context.qualify(&address), &states);
         }
     }
 
     fn record_event(&self, subject: &str, event: &Json) {
-        if event["action"] != "no-op" || event["import"] == true {
-            self.0.lock().add(subject, &STATE_FIELDS.map(|field| &event[field]));
-        }
+        self.0.lock().add(subject, &STATE_FIELDS.map(|field| &event[field]));
     }
 
     /// Records a resource of a plan document, unless its own events have listed it.
@@ -96,19 +91,17 @@ impl WithheldValues {
     }
 }
 
-/// Returns the address and the states of each resource that a plan document changes or imports.
-fn changed_resources(plan: &Json) -> Vec<(String, Vec<&Json>)> {
+/// Returns the address and the states of each resource in a plan document.
+fn plan_resources(plan: &Json) -> Vec<(String, Vec<&Json>)> {
     let mut resources = Vec::new();
 
     for entry in plan["resource_changes"].as_array().into_iter().flatten() {
         let change = &entry["change"];
-        if change["actions"][0] != "no-op" || !change["importing"].is_null() {
-            let address = entry["address"].as_str().unwrap_or_default();
-            resources.push((address.to_owned(), vec![&change["before"], &change["after"]]));
-        }
+        let address = entry["address"].as_str().unwrap_or_default();
+        resources.push((address.to_owned(), vec![&change["before"], &change["after"]]));
     }
 
-    for step in plan["steps"].as_array().into_iter().flatten().filter(|step| step["op"] != "same") {
+    for step in plan["steps"].as_array().into_iter().flatten() {
         let (old, new) = (&step["oldState"], &step["newState"]);
         let states = vec![&old["inputs"], &old["outputs"], &new["inputs"], &new["outputs"]];
         resources.push((urn_address(step["urn"].as_str().unwrap_or_default()), states));
@@ -150,22 +143,25 @@ mod tests {
     use super::*;
 
     #[test]
-    fn lists_changed_resources_once() {
+    fn lists_each_resource_once() {
         let state = json!({"input": MASK});
         let entry = |address, action| json!({"address": address, "change": {"actions": [action], "after": state}});
         let step = |name, op| json!({"urn": format!("urn:pulumi:dev::app::a:b:Parent$a:b:Box::{name}"), "op": op, "newState": {"inputs": state}});
         let plan = json!({
             "resource_changes": [entry("box.a", "update"), entry("box.b", "create"), entry("box.same", "no-op")],
-            "steps": [step("c", "create"), step("same", "same")],
+            "steps": [step("c", "create")],
         });
 
         let withheld = WithheldValues::default();
         withheld.record_event("box.a", &json!({"action": "update", "planned_state": {"props": state}}));
         withheld.record_event("box.same", &json!({"action": "no-op", "planned_state": state}));
-        for (address, states) in changed_resources(&plan) {
+        for (address, states) in plan_resources(&plan) {
             withheld.record_plan_entry(&address, &states);
         }
 
-        assert_eq!(withheld.take_warning().unwrap().detail, "a:b:Box c: input\nbox.a: props.input\nbox.b: input");
+        assert_eq!(
+            withheld.take_warning().unwrap().detail,
+            "a:b:Box c: input\nbox.a: props.input\nbox.b: input\nbox.same: input"
+        );
     }
 }

@@ -77,12 +77,14 @@ pub(super) async fn ensure_same_flags(mut original: FlagProbe, mut plan: FlagPro
     }
 
     // A value that changes between two plans, such as the name of a temporary file, cannot be compared.
-    let Some(repeated) = plan.run().await else { return Ok(()) };
-    let is_repeated = |flag: &&Flag| repeated.iter().any(|other| is_same(flag, other));
-    let varying: Vec<_> = plan_flags.iter().filter(|flag| !is_repeated(flag)).map(|flag| flag.name.clone()).collect();
-    for name in &varying {
-        forget_value(&mut original_flags, name, &repeated);
-        forget_value(&mut plan_flags, name, &repeated);
+    if let Some(repeated) = plan.run().await {
+        let is_repeated = |flag: &&Flag| repeated.iter().any(|other| is_same(flag, other));
+        let varying = plan_flags.iter().filter(|flag| !is_repeated(flag)).map(|flag| flag.name.clone());
+
+        for name in varying.collect::<Vec<_>>() {
+            forget_value(&mut original_flags, &name, &repeated);
+            forget_value(&mut plan_flags, &name, &repeated);
+        }
     }
 
     let Some(difference) = describe_difference(&original_flags, &plan_flags, &subcommand) else { return Ok(()) };
@@ -221,6 +223,22 @@ mod tests {
         ] {
             assert_eq!(difference(apply, plan).as_deref(), Some(expected));
         }
+    }
+
+    #[cfg(unix)]
+    #[tokio::test]
+    async fn silent_repetition_keeps_the_difference() {
+        let dir = tempfile::tempdir().unwrap();
+        let probe = |subcommand: &str, flag: &str| {
+            let script = format!("mkdir {subcommand} && echo '{LOG_PREFIX}\"{subcommand}\", \"{flag}\"}}'");
+            let mut shell = Command::new("sh");
+            shell.current_dir(dir.path()).args(["-c", &script, "tool"]);
+            FlagProbe::new(shell, &[], subcommand)
+        };
+
+        let result = ensure_same_flags(probe("apply", "-target=a.b"), probe("plan", "-lock=false")).await;
+
+        assert!(result.unwrap_err().to_string().contains("`-target=a.b` to `apply`"));
     }
 
     #[test]

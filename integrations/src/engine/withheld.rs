@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 
 use denobridge_core::Diagnostic;
 use denobridge_core::mask::MASK;
+use denobridge_hosts::pulumi_state::parse_urn;
 use parking_lot::Mutex;
 use serde_json::Value as Json;
 
@@ -112,11 +113,7 @@ fn plan_resources(plan: &Json) -> Vec<(String, Vec<&Json>)> {
 
 /// Returns the type and name in a URN, which label the resource's own events.
 fn urn_address(urn: &str) -> String {
-    let parts: Vec<_> = urn.splitn(4, "::").collect();
-    let [_, _, types, name] = parts[..] else { return urn.to_owned() };
-
-    let type_name = types.rsplit('$').next().unwrap_or(types);
-    format!("{type_name} {name}")
+    parse_urn(urn).map_or_else(|| urn.to_owned(), |(type_name, name)| format!("{type_name} {name}"))
 }
 
 fn find_masks(value: &Json, path: &str, paths: &mut Vec<String>) {

@@ -13,6 +13,7 @@ use serde_json::Value as Json;
 use tokio::sync::mpsc;
 
 use super::support::{AnalyzedResource, AnalyzerRequest};
+use super::update_plan::UNKNOWN;
 use crate::enforcement::runner::{CommandRunner, Session};
 use crate::enforcement::{is_at_least, print_line, shim};
 use crate::protocol::Action;
@@ -21,9 +22,6 @@ use crate::saved_plan::mute_step_outputs;
 
 const EXECUTABLE_NAME: &str = "pulumi-analyzer-denobridge";
 const PORT_ENV_VAR: &str = "DENOBRIDGE_RUN_ANALYZER";
-
-/// The string that stands for an unknown value in Pulumi's JSON.
-const UNKNOWN_SENTINEL: &str = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
 
 /// The first version that accepts an executable as a policy pack.
 const MIN_PULUMI_VERSION: [u32; 2] = [3, 255];
@@ -111,7 +109,7 @@ fn contains_unknown(value: &Json) -> bool {
     match value {
         Json::Array(items) => items.iter().any(contains_unknown),
         Json::Object(fields) => fields.values().any(contains_unknown),
-        _ => value == UNKNOWN_SENTINEL,
+        _ => value == UNKNOWN,
     }
 }
 

@@ -17,7 +17,7 @@ use crate::protocol::Action;
 use crate::pulumi_preview::{Preview, PreviewStep, Properties};
 
 /// Pulumi's encoding of an unknown value. In a plan, it matches every value.
-const ANY_VALUE: &str = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
+pub(super) const UNKNOWN: &str = "04da6b54-80e4-46f7-96ec-b56ff0331ba9";
 
 /// The result of one preview and its update.
 pub(super) struct UpdateResult {
@@ -75,7 +75,7 @@ fn allow_any_values(diff: &mut Json, old: Option<&Properties>) {
     let mut adds = Map::new();
     if let Json::Object(added) = &diff["adds"] {
         for name in added.keys() {
-            adds.insert(name.clone(), ANY_VALUE.into());
+            adds.insert(name.clone(), UNKNOWN.into());
         }
     }
 
@@ -86,7 +86,7 @@ fn allow_any_values(diff: &mut Json, old: Option<&Properties>) {
     let mut updates = Map::new();
     for name in updated.chain(deleted).chain(stored) {
         if !adds.contains_key(name) {
-            updates.insert(name.to_owned(), ANY_VALUE.into());
+            updates.insert(name.to_owned(), UNKNOWN.into());
         }
     }
 

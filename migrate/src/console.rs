@@ -10,6 +10,13 @@ use crate::Error;
 
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(1);
 
+/// Formats a titled list. Returns `None` if it is empty.
+pub(crate) fn format_list(title: &str, items: impl IntoIterator<Item = impl AsRef<str>>) -> Option<String> {
+    let items: String =
+        items.into_iter().map(|item| format!("\n  {}", item.as_ref().replace('\n', "\n    "))).collect();
+    if items.is_empty() { None } else { Some(format!("{title}{items}")) }
+}
+
 pub(crate) struct Console {
     /// Every secret that the migration has read.
     pub secrets: Secrets,
@@ -38,10 +45,8 @@ impl Console {
 
     /// Prints a titled list, unless it is empty.
     pub(crate) fn print_list(&self, title: &str, items: impl IntoIterator<Item = impl AsRef<str>>) {
-        let items: String =
-            items.into_iter().map(|item| format!("\n  {}", item.as_ref().replace('\n', "\n    "))).collect();
-        if !items.is_empty() {
-            self.print(&format!("\n{title}{items}"));
+        if let Some(list) = format_list(title, items) {
+            self.print(&format!("\n{list}"));
         }
     }
 

@@ -5,6 +5,8 @@
 use denobridge_core::mask::{Secrets, names_a_secret};
 use serde_json::Value as Json;
 
+use crate::terraform::origins::Selector;
+
 /// A name that ends with one of these is a credential, even without a word boundary, as in `PGPASSWORD`.
 const SECRET_SUFFIXES: [&str; 8] =
     ["apikey", "passphrase", "passwd", "password", "privatekey", "pwd", "secret", "token"];
@@ -59,28 +61,43 @@ pub(crate) fn contains_secret(value: &Json, secrets: &Secrets) -> bool {
 
 /// Returns the parts of a value that look like credentials.
 pub(crate) fn find_credentials(value: &Json) -> Vec<String> {
-    match value {
-        Json::String(text) => find_in_text(text),
-        Json::Array(items) => items.iter().flat_map(find_credentials).collect(),
+    locate_credentials(value).into_iter().map(|(_, text)| text).collect()
+}
+
+/// Like [`find_credentials`], with the path of the string that holds each credential.
+pub(crate) fn locate_credentials(value: &Json) -> Vec<(Vec<Selector>, String)> {
+    let mut credentials = Vec::new();
+    collect_credentials(value, false, &mut Vec::new(), &mut credentials);
+    credentials
+}
+
+/// `is_named` is set if the field that holds `value` has the name of a credential.
+fn collect_credentials(
+    value: &Json,
+    is_named: bool,
+    path: &mut Vec<Selector>,
+    credentials: &mut Vec<(Vec<Selector>, String)>,
+) {
+    let children: Vec<_> = match value {
+        Json::String(text) => {
+            let whole = (is_named && can_be_credential(text)).then(|| text.clone());
+            let found = whole.into_iter().chain(find_in_text(text));
+            return credentials.extend(found.map(|credential| (path.clone(), credential)));
+        }
+        Json::Array(items) => (0..).zip(items).map(|(index, item)| (Selector::Index(index), item, is_named)).collect(),
         Json::Object(entries) => {
             // In `{ name = "API_TOKEN", value = "..." }`, one field marks the other as a credential.
             let is_pair = entries.iter().any(|(name, label)| is_credential_label(name, label.as_str()));
-
-            let mut credentials = Vec::new();
-            for (name, entry) in entries {
-                if is_credential_key(name) || (is_pair && is_pair_value(name)) {
-                    let items = entry.as_array().map_or(std::slice::from_ref(entry), Vec::as_slice);
-                    for text in items.iter().filter_map(Json::as_str) {
-                        if can_be_credential(text) {
-                            credentials.push(text.to_owned());
-                        }
-                    }
-                }
-                credentials.extend(find_credentials(entry));
-            }
-            credentials
+            let is_named = |name: &str| is_credential_key(name) || (is_pair && is_pair_value(name));
+            entries.iter().map(|(name, entry)| (Selector::Name(name.clone()), entry, is_named(name))).collect()
         }
-        _ => Vec::new(),
+        _ => return,
+    };
+
+    for (selector, child, is_named) in children {
+        path.push(selector);
+        collect_credentials(child, is_named, path, credentials);
+        path.pop();
     }
 }
 
@@ -118,7 +135,7 @@ pub(crate) fn can_be_credential(text: &str) -> bool {
 }
 
 /// Returns `true` if `key` names a credential, ignoring the namespace of a key such as `token.example.com:sub`.
-fn is_credential_key(key: &str) -> bool {
+pub(crate) fn is_credential_key(key: &str) -> bool {
     key.rsplit(':').next().is_some_and(is_credential_name)
 }
 

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::console::Console;
+use crate::console::{Console, format_list};
 use crate::{Error, Options, Result};
 
 /// A resource that can move.
@@ -38,6 +38,10 @@ pub(crate) struct MigrationReport {
     pub skipped: Vec<String>,
     /// The variables of the generated code, with descriptions.
     pub variables: Vec<String>,
+    /// Paragraphs that explain the variables.
+    pub notes: Vec<String>,
+    /// The parts of the source that the generated code lacks, by their kind.
+    dropped: BTreeMap<String, BTreeSet<String>>,
     /// The arguments that the generated code replaces with their current values, each with the inputs (such as
     /// variables) whose changes no longer affect it.
     frozen: BTreeMap<String, BTreeSet<Arc<str>>>,
@@ -56,6 +60,17 @@ impl MigrationReport {
         self.frozen.entry(argument).or_default().extend(inputs.iter().cloned());
     }
 
+    pub(crate) fn add_dropped(&mut self, kind: &str, subject: impl ToString) {
+        self.dropped.entry(kind.to_owned()).or_default().insert(subject.to_string());
+    }
+
+    /// Adds the findings of code generation from another report.
+    pub(crate) fn add_findings(&mut self, other: Self) {
+        self.frozen.extend(other.frozen);
+        self.dropped.extend(other.dropped);
+        self.affected.extend(other.affected);
+    }
+
     fn frozen_lines(&self, console: &Console) -> impl Iterator<Item = String> {
         self.frozen.iter().map(|(argument, inputs)| {
             let names = inputs.iter().cloned().collect::<Vec<_>>().join(", ");
@@ -72,33 +87,35 @@ impl MigrationReport {
         self.affected.entry(warning).or_default().insert(resource.to_string());
     }
 
-    /// Prints the report, and returns whether the migration should go on to write.
-    pub(crate) fn print_summary(&self, options: &Options, console: &Console) -> Result<bool> {
-        if !self.rows.is_empty() {
-            console.print(&self.render_table());
-        }
-
-        console.print_list("Cannot move:", self.grouped_reasons(console));
-        console.print_list("Skipped:", &self.skipped);
-        console.print_list("Variables in generated code:", &self.variables);
-        console.print_list("Frozen arguments, with the inputs that they no longer follow:", self.frozen_lines(console));
-
-        let shared = self
-            .affected
-            .iter()
-            .map(|(warning, subjects)| format!("{warning}: {}", Vec::from_iter(subjects.clone()).join(", ")));
-        console.print_list("Warnings:", self.warnings.iter().cloned().chain(shared));
-
+    pub(crate) fn render(&self, console: &Console) -> String {
         let moved = self.rows.iter().filter(|row| row.is_moved).count();
         let pending = self.rows.len() - moved;
-        let blocked = self.blocked.len();
-        console.print(&format!("\n{pending} to move, {moved} already moved, {blocked} cannot move."));
+        let totals = format!("{pending} to move, {moved} already moved, {} cannot move.", self.blocked.len());
+
+        let sections = [
+            (!self.rows.is_empty()).then(|| self.render_table()),
+            format_list("Cannot move:", self.grouped_reasons(console)),
+            format_list("Skipped:", &self.skipped),
+            format_list("Variables in generated code:", &self.variables),
+            (!self.notes.is_empty()).then(|| self.notes.join("\n")),
+            format_list("Frozen arguments, with the inputs that they no longer follow:", self.frozen_lines(console)),
+            format_list("Not carried over:", grouped_lines(&self.dropped)),
+            format_list("Warnings:", self.warnings.iter().cloned().chain(grouped_lines(&self.affected))),
+            Some(totals),
+        ];
+        sections.into_iter().flatten().collect::<Vec<_>>().join("\n\n")
+    }
+
+    /// Prints the report, and returns whether the migration should go on to write.
+    pub(crate) fn print_summary(&self, options: &Options, console: &Console) -> Result<bool> {
+        console.print(&self.render(console));
 
         if !options.write {
             console.print("Nothing was written. Pass --write to move the resources.");
             return Ok(false);
         }
 
+        let blocked = self.blocked.len();
         if blocked > 0 && !options.partial {
             let error = Error::new("nothing was written, because some resources cannot move");
             return Err(error.hint("resolve the problems above, or pass --partial to move only the other resources"));
@@ -130,6 +147,10 @@ impl MigrationReport {
         }
         format_table(&table)
     }
+}
+
+fn grouped_lines(groups: &BTreeMap<String, BTreeSet<String>>) -> impl Iterator<Item = String> {
+    groups.iter().map(|(label, subjects)| format!("{label}: {}", Vec::from_iter(subjects.clone()).join(", ")))
 }
 
 /// Formats `rows` as a table with aligned columns.

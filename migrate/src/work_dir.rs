@@ -11,6 +11,9 @@ const NAME: &str = ".denobridge-migrate";
 /// A copy of a generated program, which exists until a stack has received its resources.
 pub(crate) const DRAFT: &str = "draft";
 
+/// This file exists from the generation of a project until its dependencies are installed.
+pub(crate) const UNFINISHED_MARKER: &str = "unfinished";
+
 pub(crate) struct WorkDir {
     path: PathBuf,
 }
@@ -22,6 +25,11 @@ impl WorkDir {
         std::fs::create_dir_all(&path).map_err(Error::io("create", &path))?;
         std::fs::write(path.join(".gitignore"), "*\n").map_err(Error::io("write to", &path))?;
         Ok(Self { path })
+    }
+
+    /// Returns `true` if a command generated the destination's project, but stopped before it wrote the state.
+    pub(crate) fn has_unfinished_project(destination: &Path) -> bool {
+        [UNFINISHED_MARKER, DRAFT].iter().any(|name| destination.join(NAME).join(name).exists())
     }
 
     /// Returns `true` if an unfinished migration generated this file of the destination, and nobody has edited it.

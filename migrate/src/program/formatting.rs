@@ -61,6 +61,17 @@ pub(super) fn format_bracketed(open: &str, items: impl IntoIterator<Item = Strin
     }
 }
 
+/// Returns the comments, each after `marker` and on a line of its own.
+pub(super) fn comment_lines(comments: &[String], marker: &str) -> String {
+    let lines = comments.iter().map(|comment| format!("{marker} {}", comment.replace(needs_escape, " ")));
+    lines.map(|line| format!("{}\n", line.trim_end())).collect()
+}
+
+pub(crate) fn is_identifier(text: &str) -> bool {
+    text.starts_with(|first: char| !first.is_ascii_digit())
+        && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
+}
+
 /// Returns `true` if code has `text` outside the lines that start with the `comment` marker.
 pub(super) fn uses(code: &str, comment: &str, text: &str) -> bool {
     code.lines().any(|line| !line.starts_with(comment) && line.contains(text))

@@ -12,9 +12,11 @@ mod yaml;
 
 use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
 use denobridge_sdk_gen::{PropertyPath, python_name};
+use serde_json::Value as Json;
 
 use crate::names::camel_case;
 
+pub(crate) use formatting::is_identifier;
 pub(crate) use pcl::render_program as pcl_source;
 
 /// The language of a project.
@@ -40,6 +42,30 @@ impl Language {
 
     pub(crate) fn supports(&self, function: FileFunction) -> bool {
         matches!(self, Self::Python | Self::TypeScript) || !matches!(function, FileFunction::Md5 | FileFunction::Sha256)
+    }
+
+    /// Returns `true` if a program can stop with a message before it declares any resource.
+    pub(crate) fn can_stop(&self) -> bool {
+        matches!(self, Self::Python | Self::TypeScript)
+    }
+
+    /// Returns `true` if a program can declare `default` for a key whose current value is `current`.
+    pub(crate) fn supports_default(&self, default: &Json, current: &Json, is_secret: bool) -> bool {
+        match self {
+            _ if !default.is_array() && !default.is_object() => true,
+            Self::Python | Self::TypeScript => true,
+            Self::Yaml => !is_secret && yaml::can_declare(default, current),
+            Self::Other(_) => false,
+        }
+    }
+
+    /// Returns the edit that makes a program read a key as plaintext.
+    pub(crate) fn plaintext_edit(&self) -> &'static str {
+        match self {
+            Self::Yaml => "remove `secret: true` from its declaration",
+            Self::Python => "remove `_secret` from the method that reads it",
+            Self::TypeScript | Self::Other(_) => "remove `Secret` from the method that reads it",
+        }
     }
 
     pub(crate) fn program_file(&self) -> Option<&'static str> {
@@ -70,8 +96,11 @@ impl Language {
 pub(crate) struct Program {
     pub imports: Vec<Import>,
     pub inputs: Vec<ConfigInput>,
+    /// Only languages that [can stop](Language::can_stop) have guards.
+    pub guards: Vec<Guard>,
     /// The declarations, in dependency order.
     pub declarations: Vec<Declaration>,
+    pub outputs: Vec<StackOutput>,
 }
 
 impl Program {
@@ -116,6 +145,36 @@ pub(crate) struct ConfigInput {
     pub key: String,
     pub kind: ConfigType,
     pub is_secret: bool,
+    pub default: Option<Expression>,
+    pub comments: Vec<String>,
+}
+
+/// Stops the program if a key differs from the value that the frozen places were computed from.
+pub(crate) struct Guard {
+    pub key: String,
+    /// The key that holds that value.
+    pub frozen_key: String,
+    pub is_secret: bool,
+    pub places: Vec<String>,
+}
+
+impl Guard {
+    /// Returns the arguments of the function that checks the key.
+    fn arguments(&self) -> [Expression; 4] {
+        let flag = if self.is_secret { "--secret" } else { "--plaintext" };
+        let places = self.places.iter().cloned().map(Expression::String).collect();
+
+        let string = |text: &str| Expression::String(text.to_owned());
+        [string(&self.key), string(&self.frozen_key), string(flag), Expression::List(places)]
+    }
+}
+
+pub(crate) struct StackOutput {
+    pub name: String,
+    /// An unused identifier, which equals `name` if possible.
+    pub identifier: String,
+    pub comments: Vec<String>,
+    pub value: Expression,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -151,14 +210,6 @@ pub(crate) struct Declaration {
 }
 
 impl Declaration {
-    /// Returns the comments, each after `marker` and on a line of its own.
-    fn comment_lines(&self, marker: &str) -> String {
-        self.comments
-            .iter()
-            .map(|comment| format!("{marker} {}\n", comment.replace(formatting::needs_escape, " ")))
-            .collect()
-    }
-
     /// Returns the path of the class or function in the package's SDK. `spell` converts the name of a module or
     /// function.
     fn class_path(&self, spell: fn(&str) -> String) -> String {
@@ -236,6 +287,34 @@ pub(crate) enum Expression {
     /// The Base64 encoding of a string.
     Base64(Box<Expression>),
     Secret(Box<Expression>),
+}
+
+impl Expression {
+    pub(crate) fn from_json(value: Json) -> Self {
+        match value {
+            Json::Array(items) => Self::List(items.into_iter().map(Self::from_json).collect()),
+            Json::Object(entries) => {
+                Self::Map(entries.into_iter().map(|(key, entry)| (key, Self::from_json(entry))).collect())
+            }
+            Json::String(text) => Self::String(text),
+            Json::Number(number) => Self::Number(number.as_f64().unwrap_or_default()),
+            Json::Bool(flag) => Self::Bool(flag),
+            Json::Null => Self::Null,
+        }
+    }
+
+    /// Returns `true` if `matches` accepts this expression or any nested one.
+    pub(crate) fn contains(&self, matches: &impl Fn(&Self) -> bool) -> bool {
+        let has_nested_match = || match self {
+            Self::List(items) | Self::Template(items) => items.iter().any(|item| item.contains(matches)),
+            Self::Object(entries) | Self::Map(entries) => entries.iter().any(|(_, entry)| entry.contains(matches)),
+            Self::Digits(inner) | Self::Json(inner) | Self::Base64(inner) | Self::Secret(inner) => {
+                inner.contains(matches)
+            }
+            _ => false,
+        };
+        matches(self) || has_nested_match()
+    }
 }
 
 /// A part of a resource's outputs.

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use denobridge_core::cty::Path;
 use denobridge_sdk_gen::{PropertyPath, PropertyStep};
 
-use super::formatting::number_literal;
+use super::formatting::{comment_lines, number_literal};
 use super::{Accessor, ConfigType, Declaration, Expression, OutputReference, Program};
 use crate::hcl_writer::{self, Body, TemplatePart, format_traversal, quoted};
 use crate::package::Plugin;
@@ -28,6 +28,12 @@ pub(crate) fn render_program(program: &Program, plugins: &[Plugin]) -> String {
         let mut body = string_attributes([("__logicalName", &input.key)]);
         if input.is_secret {
             body.add_attribute("secret", &hcl_writer::Expression::code(true));
+        }
+        if let Some(default) = &input.default {
+            body.add_attribute("default", &convert_expression(default));
+        }
+        if !input.comments.is_empty() {
+            body.add_attribute("description", &hcl_writer::Expression::string(&input.comments.join("\n")));
         }
 
         let kind = match input.kind {
@@ -52,8 +58,17 @@ pub(crate) fn render_program(program: &Program, plugins: &[Plugin]) -> String {
         if let Some(heading) = heading {
             let _ = writeln!(text, "// {heading}");
         }
-        text.push_str(&declaration.comment_lines("//"));
+        text.push_str(&comment_lines(&declaration.comments, "//"));
         text.push_str(&block.into_string());
+    }
+
+    for output in &program.outputs {
+        let mut body = string_attributes([("__logicalName", &output.name)]);
+        body.add_attribute("value", &convert_expression(&output.value));
+
+        let mut block = Body::default();
+        block.add_block("output", &[&output.identifier], &body);
+        let _ = write!(text, "\n{}{}", comment_lines(&output.comments, "//"), block.into_string());
     }
 
     text

@@ -4,8 +4,12 @@ use std::fmt::Write as _;
 
 use denobridge_sdk_gen::python_name;
 
-use super::formatting::{format_bracketed, format_multiline, is_multiline, number_literal, string_literal, uses};
-use super::{Accessor, ConfigType, Declaration, Expression, FileFunction, Import, OutputReference, Program};
+use super::formatting::{
+    comment_lines, format_bracketed, format_multiline, is_multiline, number_literal, string_literal, uses,
+};
+use super::{
+    Accessor, ConfigInput, ConfigType, Declaration, Expression, FileFunction, Import, OutputReference, Program,
+};
 
 /// The `runtime` of a new project. Without a virtual environment, Pulumi would install into the Python on `PATH`.
 pub(super) const RUNTIME_CONFIG: &str = "\n  name: python\n  options:\n    toolchain: pip\n    virtualenv: venv";
@@ -33,6 +37,24 @@ def base64encode(value: pulumi.Input[str]) -> pulumi.Output[str]:
 
 ";
 
+const GUARD_HELPER: &str = r#"
+
+def ensure_unchanged(key: str, frozen_key: str, flag: str, places: list[str]) -> None:
+    """Stops if a key differs from the value that frozen values were computed from."""
+    if config.get(frozen_key) is not None and config.get(key) == config.get(frozen_key):
+        return
+
+    stack = pulumi.get_stack()
+    lines = [
+        f"`{key}` must have the same value as `{frozen_key}`, because these frozen values do not follow it:",
+        *(f"  {place}" for place in places),
+        "Update them in the program or its configuration. Then accept the new value:",
+        f"  pulumi config get -s {stack} {key} | pulumi config set -s {stack} {flag} {frozen_key}",
+    ]
+    raise pulumi.RunError("\n".join(lines))
+
+"#;
+
 pub(super) fn project_files(program: &Program) -> Vec<(&'static str, String)> {
     vec![
         ("__main__.py", render_program(program)),
@@ -48,15 +70,15 @@ fn render_program(program: &Program) -> String {
         body.push_str("\nconfig = pulumi.Config()\n");
     }
     for input in &program.inputs {
-        let kind = match input.kind {
-            ConfigType::String => "",
-            ConfigType::Integer => "_int",
-            ConfigType::Number => "_float",
-            ConfigType::Bool => "_bool",
-            ConfigType::Json => "_object",
-        };
-        let secret = if input.is_secret { "_secret" } else { "" };
-        let _ = writeln!(body, "{} = config.require{secret}{kind}({})", input.identifier, string_literal(&input.key));
+        let _ = writeln!(body, "{}{}", comment_lines(&input.comments, "#"), render_input(input));
+    }
+
+    if !program.guards.is_empty() {
+        let _ = writeln!(body, "{GUARD_HELPER}");
+    }
+    for guard in &program.guards {
+        let arguments = guard.arguments().map(|argument| render_expression(&argument));
+        let _ = writeln!(body, "{}", format_bracketed("ensure_unchanged(", arguments, ")"));
     }
 
     for (heading, declaration) in program.sections() {
@@ -65,7 +87,13 @@ fn render_program(program: &Program) -> String {
         }
         let module = &program.imports[declaration.package].identifier;
         let statement = render_declaration(declaration, module);
-        let _ = writeln!(body, "\n{}{statement}", declaration.comment_lines("#"));
+        let _ = writeln!(body, "\n{}{statement}", comment_lines(&declaration.comments, "#"));
+    }
+
+    for output in &program.outputs {
+        let arguments = [string_literal(&output.name), render_expression(&output.value)];
+        let statement = format_bracketed("pulumi.export(", arguments, ")");
+        let _ = writeln!(body, "\n{}{statement}", comment_lines(&output.comments, "#"));
     }
 
     // Add only the helpers and imports that the body uses. Helpers come first, since they need imports too.
@@ -93,6 +121,22 @@ fn render_program(program: &Program) -> String {
     }
 
     imports + &body
+}
+
+fn render_input(input: &ConfigInput) -> String {
+    let kind = match input.kind {
+        ConfigType::String => "",
+        ConfigType::Integer => "_int",
+        ConfigType::Number => "_float",
+        ConfigType::Bool => "_bool",
+        ConfigType::Json => "_object",
+    };
+    let secret = if input.is_secret { "_secret" } else { "" };
+    let method = if input.default.is_some() { "get" } else { "require" };
+
+    let mut arguments = vec![string_literal(&input.key)];
+    arguments.extend(input.default.as_ref().map(render_expression));
+    format_bracketed(&format!("{} = config.{method}{secret}{kind}(", input.identifier), arguments, ")")
 }
 
 fn render_declaration(declaration: &Declaration, module: &str) -> String {

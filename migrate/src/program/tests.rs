@@ -3,7 +3,7 @@ use super::*;
 /// Checks that the program has a fragment in YAML, Python, TypeScript and PCL. Line breaks count as spaces.
 fn assert_prints(declaration: Declaration, fragments: [&str; 4]) {
     let import = Import { package: "cloud".into(), identifier: "cloud".into() };
-    let program = Program { imports: vec![import], inputs: Vec::new(), declarations: vec![declaration] };
+    let program = Program { imports: vec![import], declarations: vec![declaration], ..Program::default() };
 
     let languages = [Language::Yaml, Language::Python, Language::TypeScript];
     let sources = languages.map(|language| language.project_files("app", &program).unwrap().remove(0).1);

@@ -5,9 +5,12 @@ use std::fmt::Write as _;
 use serde_json::json;
 
 use super::formatting::{
-    escape_string, format_bracketed, format_multiline, is_multiline, number_literal, string_literal, uses,
+    comment_lines, escape_string, format_bracketed, format_multiline, is_identifier, is_multiline, number_literal,
+    string_literal, uses,
 };
-use super::{Accessor, ConfigType, Declaration, Expression, FileFunction, Import, OutputReference, Program};
+use super::{
+    Accessor, ConfigInput, ConfigType, Declaration, Expression, FileFunction, Import, OutputReference, Program,
+};
 
 const STANDARD_IMPORTS: [(&str, &str); 3] = [
     ("crypto.createHash(", "import * as crypto from \"crypto\";\n"),
@@ -26,6 +29,24 @@ function jsonencode(value: unknown): pulumi.Output<string> {
 const BASE64_ENCODE_HELPER: &str = r#"
 function base64encode(value: pulumi.Input<string>): pulumi.Output<string> {
     return pulumi.output(value).apply((text) => Buffer.from(text).toString("base64"));
+}
+"#;
+
+const GUARD_HELPER: &str = r#"
+/** Stops if a key differs from the value that frozen values were computed from. */
+function ensureUnchanged(key: string, frozenKey: string, flag: string, places: string[]): void {
+    if (config.get(frozenKey) !== undefined && config.get(key) === config.get(frozenKey)) {
+        return;
+    }
+
+    const stack = pulumi.getStack();
+    const lines = [
+        `\`${key}\` must have the same value as \`${frozenKey}\`, because these frozen values do not follow it:`,
+        ...places.map((place) => `  ${place}`),
+        "Update them in the program or its configuration. Then accept the new value:",
+        `  pulumi config get -s ${stack} ${key} | pulumi config set -s ${stack} ${flag} ${frozenKey}`,
+    ];
+    throw new pulumi.RunError(lines.join("\n"));
 }
 "#;
 
@@ -61,19 +82,15 @@ fn render_program(program: &Program) -> String {
         body.push_str("\nconst config = new pulumi.Config();\n");
     }
     for input in &program.inputs {
-        let kind = match input.kind {
-            ConfigType::String => "",
-            ConfigType::Integer | ConfigType::Number => "Number",
-            ConfigType::Bool => "Boolean",
-            ConfigType::Json => "Object<any>",
-        };
-        let secret = if input.is_secret { "Secret" } else { "" };
-        let _ = writeln!(
-            body,
-            "const {} = config.require{secret}{kind}({});",
-            input.identifier,
-            string_literal(&input.key)
-        );
+        let _ = writeln!(body, "{}{}", comment_lines(&input.comments, "//"), render_input(input));
+    }
+
+    if !program.guards.is_empty() {
+        let _ = writeln!(body, "{GUARD_HELPER}");
+    }
+    for guard in &program.guards {
+        let arguments = guard.arguments().map(|argument| render_expression(&argument));
+        let _ = writeln!(body, "{};", format_bracketed("ensureUnchanged(", arguments, ")"));
     }
 
     for (heading, declaration) in program.sections() {
@@ -82,7 +99,18 @@ fn render_program(program: &Program) -> String {
         }
         let module = &program.imports[declaration.package].identifier;
         let statement = render_declaration(declaration, module);
-        let _ = writeln!(body, "\n{}{statement}", declaration.comment_lines("//"));
+        let _ = writeln!(body, "\n{}{statement}", comment_lines(&declaration.comments, "//"));
+    }
+
+    for output in &program.outputs {
+        // Other stacks read an output by its name, which need not be an available identifier.
+        let target = if output.identifier == output.name {
+            format!("export const {}", output.name)
+        } else {
+            format!("exports[{}]", string_literal(&output.name))
+        };
+        let value = render_expression(&output.value);
+        let _ = writeln!(body, "\n{}{target} = {value};", comment_lines(&output.comments, "//"));
     }
 
     // Add only the helpers and imports that the body uses. Helpers come first, since they need imports too.
@@ -103,6 +131,24 @@ fn render_program(program: &Program) -> String {
     }
 
     imports + &body
+}
+
+fn render_input(input: &ConfigInput) -> String {
+    let kind = match input.kind {
+        ConfigType::String => "",
+        ConfigType::Integer | ConfigType::Number => "Number",
+        ConfigType::Bool => "Boolean",
+        ConfigType::Json => "Object<any>",
+    };
+    let secret = if input.is_secret { "Secret" } else { "" };
+    let key = string_literal(&input.key);
+
+    let value = match input.default.as_ref().map(render_expression) {
+        None => format!("config.require{secret}{kind}({key})"),
+        Some(default) if input.is_secret => format!("config.getSecret{kind}({key}) ?? pulumi.secret<any>({default})"),
+        Some(default) => format!("config.get{kind}({key}) ?? {default}"),
+    };
+    format!("const {} = {value};", input.identifier)
 }
 
 fn render_declaration(declaration: &Declaration, module: &str) -> String {
@@ -139,11 +185,6 @@ fn render_file(function: FileFunction, path: &str) -> String {
         FileFunction::Sha256 => hash("sha256", "hex"),
         FileFunction::Md5 => hash("md5", "hex"),
     }
-}
-
-fn is_identifier(text: &str) -> bool {
-    text.starts_with(|first: char| !first.is_ascii_digit())
-        && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '_')
 }
 
 fn render_entries(entries: &[(String, Expression)]) -> Vec<String> {

@@ -2,7 +2,9 @@
 
 use std::fmt::Write as _;
 
-use super::formatting::{escape_string, needs_escape, number_literal};
+use serde_json::Value as Json;
+
+use super::formatting::{comment_lines, escape_string, needs_escape, number_literal};
 use super::{Accessor, ConfigInput, ConfigType, Declaration, Expression, OutputReference, Program};
 
 /// The longest key that YAML allows before a colon.
@@ -13,20 +15,24 @@ pub(super) fn render_program(program: &Program) -> String {
 
     // Declare each scalar input under an identifier that differs from its key. Otherwise, the YAML runtime would parse
     // strings that look like numbers or JSON.
-    let declared: Vec<_> = program
-        .inputs
-        .iter()
-        .filter_map(|input| Some((input.identifier.clone(), config_declaration(input)?)))
-        .collect();
+    let mut declared = Vec::new();
+    let mut aliases = Vec::new();
+    for input in &program.inputs {
+        let comments = comment_lines(&input.comments, "#");
+        match config_declaration(input) {
+            Some(declaration) => declared.push(comments + &render_entry(&input.identifier, &declaration)),
+            None => {
+                aliases.push(comments + &render_entry(&input.identifier, &Expression::Identifier(input.key.clone())));
+            }
+        }
+    }
     if !declared.is_empty() {
-        let _ = writeln!(text, "{}\n", render_entry("config", &Expression::Map(declared)));
+        let _ = writeln!(text, "config:\n  {}\n", indent_continuation(&declared.join("\n")));
     }
 
-    // Lists, objects and function calls go in the `variables` section.
-    let structured = program.inputs.iter().filter(|input| input.kind == ConfigType::Json);
-    let aliases = structured.map(|input| render_entry(&input.identifier, &Expression::Identifier(input.key.clone())));
+    // Undeclared inputs and function calls go in the `variables` section.
     let calls = program.declarations.iter().filter(|declaration| declaration.is_call).map(render_declaration);
-    let variables: Vec<_> = aliases.chain(calls).collect();
+    let variables: Vec<_> = aliases.into_iter().chain(calls).collect();
     if !variables.is_empty() {
         let _ = writeln!(text, "variables:\n  {}\n", indent_continuation(&variables.join("\n\n")));
     }
@@ -40,6 +46,14 @@ pub(super) fn render_program(program: &Program) -> String {
             let _ = writeln!(text, "\n  {}", indent_continuation(&render_declaration(declaration)));
         }
     }
+
+    if !program.outputs.is_empty() {
+        text.push_str("\noutputs:\n");
+    }
+    for output in &program.outputs {
+        let entry = comment_lines(&output.comments, "#") + &render_entry(&output.name, &output.value);
+        let _ = writeln!(text, "  {}", indent_continuation(&entry));
+    }
     text
 }
 
@@ -50,11 +64,17 @@ fn render_declaration(declaration: &Declaration) -> String {
     if !declaration.is_call && declaration.name != declaration.identifier {
         fields.push(("name", Expression::String(declaration.name.clone())));
     }
-    if !declaration.properties.is_empty() {
-        fields.push((inputs_key, Expression::Map(declaration.properties.clone())));
+
+    let mut inputs = declaration.properties.clone();
+    let mut options = declaration.options();
+    if declaration.is_call && !declaration.depends_on.is_empty() {
+        delay_arguments(&mut inputs, &declaration.depends_on);
+        options.retain(|(name, _)| name != "dependsOn");
     }
 
-    let options = declaration.options();
+    if !inputs.is_empty() {
+        fields.push((inputs_key, Expression::Map(inputs)));
+    }
     if !options.is_empty() {
         fields.push(("options", Expression::Map(options)));
     }
@@ -63,24 +83,58 @@ fn render_declaration(declaration: &Declaration) -> String {
         fields = vec![("fn::invoke", map_expression(fields))];
     }
 
-    declaration.comment_lines("#") + &render_entry(&declaration.identifier, &map_expression(fields))
+    comment_lines(&declaration.comments, "#") + &render_entry(&declaration.identifier, &map_expression(fields))
 }
 
-/// Returns the `config` declaration for a scalar input. Declarations cannot describe every list and object, but the
-/// runtime parses those correctly when they are undeclared.
+/// Makes one argument depend on the IDs of `resources`, since the runtime does not wait for a call's `dependsOn`.
+fn delay_arguments(arguments: &mut Vec<(String, Expression)>, resources: &[String]) {
+    // The provider never sees a null argument.
+    if arguments.is_empty() {
+        arguments.push(("waitFor".to_owned(), Expression::Null));
+    }
+    let (_, value) = &mut arguments[0];
+
+    let mut choices = vec![value.clone()];
+    choices.extend(resources.iter().map(|resource| Expression::Identifier(format!("{resource}.id"))));
+
+    let selection = Expression::List(vec![Expression::Number(0.0), Expression::List(choices)]);
+    *value = map_expression(vec![("fn::select", selection)]);
+}
+
+/// Returns the `config` declaration of an input. Declarations cannot describe every list and object, so those are only
+/// declared for the sake of a default. The runtime parses them correctly when they are undeclared.
 fn config_declaration(input: &ConfigInput) -> Option<Expression> {
     let kind = match input.kind {
         ConfigType::String => "string",
         ConfigType::Integer | ConfigType::Number => "number",
         ConfigType::Bool => "boolean",
-        ConfigType::Json => return None,
+        ConfigType::Json if matches!(input.default.as_ref()?, Expression::List(_)) => "List<String>",
+        ConfigType::Json => "object",
     };
 
     let mut fields = vec![("name", Expression::String(input.key.clone())), ("type", Expression::String(kind.into()))];
     if input.is_secret {
         fields.push(("secret", Expression::Bool(true)));
     }
+    if let Some(default) = &input.default {
+        fields.push(("default", default.clone()));
+    }
     Some(map_expression(fields))
+}
+
+/// Returns `true` if a declaration can have this collection as its default, and also accept the `current` value. The
+/// runtime rejects an empty list and a list of objects.
+pub(super) fn can_declare(default: &Json, current: &Json) -> bool {
+    match (default, current) {
+        (Json::Array(default), Json::Array(current)) => {
+            !default.is_empty() && default.iter().chain(current).all(Json::is_string)
+        }
+        (Json::Object(entries), Json::Object(_)) => {
+            let is_function = |key: &str| key.to_lowercase().starts_with("fn::");
+            entries.iter().all(|(key, entry)| !is_function(key) && entry.is_string())
+        }
+        _ => false,
+    }
 }
 
 fn map_expression(fields: Vec<(&str, Expression)>) -> Expression {

@@ -2,14 +2,18 @@
 
 use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
+use std::sync::{Arc, OnceLock};
 
-use denobridge_process::files::without_dots;
+use denobridge_process::files::{relative, without_dots};
+use denobridge_process::user_file;
 use hcl_edit::expr::Expression;
 use serde_json::{Map, Value as Json, json};
 
+use super::location::{Definition, SourceFile};
 use super::state::{ProviderAddress, provider_type};
-use super::syntax::{argument_names, argument_source, dynamic_blocks, iter_blocks, labeled_entries, parse, parse_file};
+use super::syntax::{
+    argument_names, argument_source, dynamic_blocks, iter_blocks, labeled_entries, literal_string, parse, parse_content,
+};
 use super::{Flavor, data_dir};
 use crate::address::{Address, InstanceKey, ModulePath};
 use crate::{Error, Result};
@@ -32,7 +36,9 @@ struct ModuleConfig {
     /// The blocks, keyed by `TYPE.NAME`, `data.TYPE.NAME`, `module.NAME`, `var.NAME`, `output.NAME` or `local`.
     blocks: HashMap<String, Block>,
     /// The `provider` blocks, keyed by `LOCAL_NAME` or `LOCAL_NAME.ALIAS`.
-    providers: Map<String, Json>,
+    providers: HashMap<String, Block>,
+    /// The names of the `check` blocks.
+    checks: Vec<String>,
     required_providers: Option<Map<String, Json>>,
     imports: Vec<Json>,
     has_encryption: bool,
@@ -42,8 +48,14 @@ struct ModuleConfig {
 #[derive(Default)]
 pub(crate) struct Block {
     pub body: Json,
-    /// The parsed expression of each argument, which is cached on first use.
-    arguments: HashMap<String, OnceLock<Option<Expression>>>,
+    arguments: HashMap<String, Argument>,
+}
+
+struct Argument {
+    /// The parsed expression, which is cached on first use.
+    expression: OnceLock<Option<Expression>>,
+    /// `None` for generated code.
+    definition: Option<Arc<Definition>>,
 }
 
 impl Block {
@@ -57,10 +69,17 @@ impl Block {
 
     /// Returns an argument, or the blocks of one type. Returns `None` if it is absent or cannot be parsed.
     pub(crate) fn argument(&self, name: &str) -> Option<&Expression> {
-        self.arguments
-            .get(name)?
-            .get_or_init(|| hcl_edit::parser::parse_expr(&argument_source(&self.body, name)).ok())
-            .as_ref()
+        let parse = || hcl_edit::parser::parse_expr(&argument_source(&self.body, name)).ok();
+        self.arguments.get(name)?.expression.get_or_init(parse).as_ref()
+    }
+
+    pub(crate) fn definition(&self, name: &str) -> Option<&Arc<Definition>> {
+        self.arguments.get(name)?.definition.as_ref()
+    }
+
+    /// Returns the description of a variable or an output.
+    pub(crate) fn description(&self) -> Option<String> {
+        literal_string(self.body["description"].as_str()?)
     }
 
     /// Returns `true` if a variable or an output is declared as sensitive.
@@ -73,10 +92,14 @@ impl Block {
         self.has_argument("count") || self.has_argument("for_each")
     }
 
-    fn merge(&mut self, body: &Json) {
+    /// Adds the arguments of a block that `file` has under `labels`.
+    fn merge(&mut self, body: &Json, file: Option<&Arc<SourceFile>>, labels: &[&str]) {
         merge(&mut self.body, body);
+
         for name in iter_blocks(body).flat_map(argument_names) {
-            self.arguments.insert(name.clone(), OnceLock::new());
+            let path = labels.iter().copied().chain([name.as_str()]).map(str::to_owned).collect();
+            let definition = file.map(|file| Arc::new(Definition { file: Arc::clone(file), path }));
+            self.arguments.insert(name.clone(), Argument { expression: OnceLock::new(), definition });
         }
     }
 }
@@ -89,14 +112,14 @@ pub(crate) struct ProviderRequirement {
 }
 
 impl Configuration {
-    /// Reads the root module in `dir`, which need not exist. Remote modules that are not installed are skipped.
-    pub(crate) fn read(dir: &Path, flavor: Flavor) -> Result<Self> {
-        let installed = installed_modules(dir);
+    /// Reads the module in `root`, which need not exist. Remote modules that are not installed are skipped.
+    pub(crate) fn read(root: &Path, flavor: Flavor) -> Result<Self> {
+        let installed = installed_modules(root);
 
         let mut configuration = Self::default();
-        let mut pending = vec![(ModulePath::default(), dir.to_owned())];
+        let mut pending = vec![(ModulePath::default(), root.to_owned())];
         while let Some((module, dir)) = pending.pop() {
-            let files = ModuleConfig::read(&dir, flavor)?;
+            let files = ModuleConfig::read(&dir, root, flavor)?;
 
             // Limit the depth, since local modules can call each other in a cycle.
             if module.0.len() < MAX_MODULE_DEPTH {
@@ -127,7 +150,7 @@ impl Configuration {
         let file = parse(code).map_err(|line| Error::new(format!("the generated code is invalid on line {line}")))?;
 
         let mut root = ModuleConfig::default();
-        root.add_file(&file);
+        root.add_file(&file, None);
         Ok(Self { modules: vec![(ModulePath::default(), root)], positions: [(ModulePath::default(), 0)].into() })
     }
 
@@ -147,6 +170,16 @@ impl Configuration {
     /// Returns `true` if a file belongs to a module that `init` has downloaded.
     pub(crate) fn is_downloaded(&self, file: &Path) -> bool {
         self.root().is_some_and(|root| without_dots(file).starts_with(data_dir(&root.dir)))
+    }
+
+    /// Returns the path of each module, without instance keys.
+    pub(crate) fn module_paths(&self) -> impl Iterator<Item = &ModulePath> {
+        self.modules.iter().map(|(path, _)| path)
+    }
+
+    /// Returns the names of a module's `check` blocks.
+    pub(crate) fn checks(&self, module: &ModulePath) -> &[String] {
+        self.module(module).map_or(&[], |module| &module.checks)
     }
 
     /// Returns the blocks of a module, with the names that [`Self::block`] takes.
@@ -188,6 +221,10 @@ impl Configuration {
 
     /// Returns the body of a `provider` block.
     pub(crate) fn provider_body(&self, block: &ProviderAddress) -> Option<&Json> {
+        self.provider_block(block).map(|block| &block.body)
+    }
+
+    pub(crate) fn provider_block(&self, block: &ProviderAddress) -> Option<&Block> {
         let module = self.module(&block.module)?;
         let type_name = provider_type(&block.source);
         let name = module.required_provider(type_name).map_or(type_name, |(name, _)| name);
@@ -280,33 +317,40 @@ fn installed_modules(root: &Path) -> HashMap<String, PathBuf> {
 }
 
 impl ModuleConfig {
-    fn read(dir: &Path, flavor: Flavor) -> Result<Self> {
+    fn read(dir: &Path, root: &Path, flavor: Flavor) -> Result<Self> {
         let mut module = Self { dir: dir.to_owned(), ..Self::default() };
         for path in configuration_files(dir, flavor) {
-            module.add_file(&parse_file(&path)?);
+            let text = user_file::read_text(&path).map_err(Error::io("read", &path))?;
+            let content = parse_content(&path, &text)?;
+
+            let name = relative(&path, root).unwrap_or_else(|| path.display().to_string());
+            let source = SourceFile::new(name.trim_start_matches("./").to_owned(), text);
+            module.add_file(&content, Some(&Arc::new(source)));
         }
         Ok(module)
     }
 
-    fn add_file(&mut self, file: &Json) {
+    fn add_file(&mut self, file: &Json, source: Option<&Arc<SourceFile>>) {
         // Index each block by the name that expressions use for it. Blocks with the same name are merged, as override
         // files and multiple `locals` blocks require.
-        let mut add = |name: String, body| self.blocks.entry(name).or_default().merge(body);
+        let mut add = |name: String, body, labels: &[&str]| {
+            self.blocks.entry(name).or_default().merge(body, source, labels);
+        };
         for (kind, prefix) in [("resource", ""), ("data", "data.")] {
             for (type_name, blocks) in labeled_entries(&file[kind]) {
                 for (name, body) in labeled_entries(blocks) {
-                    add(format!("{prefix}{type_name}.{name}"), body);
+                    add(format!("{prefix}{type_name}.{name}"), body, &[kind, type_name, name]);
                 }
             }
         }
 
         for (kind, prefix) in [("module", "module"), ("variable", "var"), ("output", "output")] {
             for (name, body) in labeled_entries(&file[kind]) {
-                add(format!("{prefix}.{name}"), body);
+                add(format!("{prefix}.{name}"), body, &[kind, name]);
             }
         }
         for body in iter_blocks(&file["locals"]) {
-            add("local".to_owned(), body);
+            add("local".to_owned(), body, &["locals"]);
         }
 
         for (name, blocks) in labeled_entries(&file["provider"]) {
@@ -315,7 +359,7 @@ impl ModuleConfig {
                     Some(alias) => format!("{name}.{alias}"),
                     None => name.clone(),
                 };
-                merge(self.providers.entry(key).or_insert(Json::Null), body);
+                self.providers.entry(key).or_default().merge(body, None, &[]);
             }
         }
 
@@ -327,6 +371,7 @@ impl ModuleConfig {
             self.has_encryption |= settings.get("encryption").is_some();
         }
 
+        self.checks.extend(labeled_entries(&file["check"]).map(|(name, _)| name.clone()));
         self.imports.extend(iter_blocks(&file["import"]).cloned());
     }
 

@@ -3,6 +3,7 @@
 pub(crate) mod configuration;
 pub(crate) mod evaluation;
 pub(crate) mod lifecycle;
+pub(crate) mod location;
 pub(crate) mod origins;
 mod plan;
 pub(crate) mod scratch;
@@ -103,7 +104,7 @@ impl<'a> Workspace<'a> {
         Ok(self.command("workspace show").run().await?.trim().to_owned())
     }
 
-    fn backend(&self) -> Backend {
+    pub(crate) fn backend(&self) -> Backend {
         Backend::read(&data_dir(self.dir))
     }
 

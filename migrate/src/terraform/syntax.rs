@@ -11,16 +11,20 @@ use hcl_edit::template::{Element, StringTemplate};
 use serde_json::Value as Json;
 
 use self::scanner::literal_text;
-pub(crate) use self::scanner::{expression_source, parse};
+pub(crate) use self::scanner::{expression_source, find_spans, parse};
 use crate::hcl_writer::quoted;
 use crate::{Error, Result};
 
 /// Parses a file in native or JSON syntax. Errors do not quote the file, which may contain secrets.
 pub(crate) fn parse_file(path: &Path) -> Result<Json> {
     let text = user_file::read_text(path).map_err(Error::io("read", path))?;
+    parse_content(path, &text)
+}
 
+/// Like [`parse_file`], for a file that has been read.
+pub(crate) fn parse_content(path: &Path, text: &str) -> Result<Json> {
     let is_json = path.extension().is_some_and(|extension| extension == "json");
-    let parsed = if is_json { serde_json::from_str(&text).map_err(|error| error.line()) } else { parse(&text) };
+    let parsed = if is_json { serde_json::from_str(text).map_err(|error| error.line()) } else { parse(text) };
     parsed.map_err(|line| Error::io("parse", path)(format!("invalid syntax on line {line}")))
 }
 

@@ -4,11 +4,11 @@ use denobridge_core::mask::Secrets;
 use denobridge_pulumi::conversion::is_zero;
 use denobridge_pulumi::property_value::{PropertyMap, PropertyValue, json};
 use denobridge_sdk_gen::{Field, ObjectNames, Shape};
-use serde_json::{Value as Json, json};
+use serde_json::Value as Json;
 
 use super::matching::{agrees, element_shape, field_term, pair_elements, scalar_value};
 use super::variables::field_shape;
-use crate::credentials::{contains_credential, contains_secret, is_credential_label, is_credential_name};
+use crate::credentials::contains_secret;
 use crate::terraform::evaluation::Term;
 
 #[derive(Default)]
@@ -21,6 +21,8 @@ pub(super) struct ArgumentResolver {
     pub keeps_zeros: bool,
     /// Whether a stored value was kept although an uncertain argument differs from it.
     pub has_doubts: bool,
+    /// Whether a stored value was kept because an uncertain argument could not be evaluated.
+    pub has_assumptions: bool,
     /// Whether some value is known neither from the configuration nor from the state.
     pub has_gaps: bool,
 }
@@ -32,18 +34,12 @@ impl ArgumentResolver {
         stored: &PropertyMap,
         names: &ObjectNames,
     ) -> PropertyMap {
-        let has_secret_label = names.fields().any(|field| match stored.get(&*field.pulumi) {
-            Some(PropertyValue::String(label)) => is_credential_label(&field.terraform, Some(label)),
-            _ => false,
-        });
-
         let mut inputs = PropertyMap::new();
         for field in names.fields().filter(|field| field.is_input()) {
             let term = field_term(arguments, field);
             let Some(value) = self.resolve_field(&term, stored.get(&*field.pulumi), field) else { continue };
 
-            let is_credential = has_secret_label && &*field.terraform == "value" && is_outside_code(&term);
-            let value = secret_if(value, field.sensitive || field.write_only || is_credential);
+            let value = secret_if(value, field.sensitive || field.write_only);
             inputs.insert(field.pulumi.to_string(), value);
         }
         inputs
@@ -54,7 +50,9 @@ impl ArgumentResolver {
         if term.is_null() {
             // Omit a null argument, unless the field is required or the null may be due to a wrong assumption.
             let stored = stored?;
-            return if field.required || term.inputs().is_uncertain { Some(stored.clone()) } else { None };
+            let is_uncertain = term.inputs().is_uncertain;
+            self.has_assumptions |= is_uncertain;
+            return if field.required || is_uncertain { Some(stored.clone()) } else { None };
         }
 
         if field.write_only {
@@ -89,6 +87,7 @@ impl ArgumentResolver {
             // Fall back to the stored value.
             let has_blocks = matches!(shape.element().unwrap_or(shape), Shape::Object(_));
             self.has_gaps |= stored.is_none() || has_blocks;
+            self.has_assumptions |= stored.is_some() && term.inputs().is_uncertain;
             mark_secrets(plain?.clone(), term, &self.secrets)
         };
         Some(secret_if(value, stored.is_some_and(PropertyValue::is_secret)))
@@ -150,10 +149,7 @@ impl ArgumentResolver {
                 continue;
             }
             let Some(value) = self.resolve(&entry, entries.get(&key), element_shape(shape)) else { continue };
-
-            // A credential that the Terraform code does not spell out must not become plaintext in the program.
-            let is_credential = is_outside_code(&entry) && is_named_credential(&key, &value);
-            resolved.insert(key, secret_if(value, is_credential));
+            resolved.insert(key, value);
         }
         Some(PropertyValue::Object(resolved))
     }
@@ -221,18 +217,8 @@ fn secret_if(value: PropertyValue, is_secret: bool) -> PropertyValue {
     if is_secret { value.into_secret() } else { value }
 }
 
-/// Returns `true` if the value is computed or read from a variable, rather than written in the Terraform code.
-fn is_outside_code(term: &Term) -> bool {
-    term.is_computed() || (term.has_reads() && term.inputs().has_variable())
-}
-
-fn is_named_credential(name: &str, value: &PropertyValue) -> bool {
-    let PropertyValue::String(text) = value else { return false };
-    is_credential_name(name) && contains_credential(&json!({name: text}))
-}
-
-/// Marks `value` as secret if it comes from a secret or looks like a credential. Terraform's own marks are lost in
-/// `nonsensitive` and in data sources.
+/// Marks `value` as secret if it comes from a secret. Terraform's own marks are lost in `nonsensitive` and in data
+/// sources.
 fn mark_secrets(value: PropertyValue, term: &Term, secrets: &Secrets) -> PropertyValue {
     let encoded = json::encode_value(&value.without_secrets());
     if matches!(encoded, Json::Null | Json::Bool(_)) || encoded == "" {
@@ -242,7 +228,6 @@ fn mark_secrets(value: PropertyValue, term: &Term, secrets: &Secrets) -> Propert
     // If the term fully accounts for the value, check the sources that it reads. Otherwise, search the value itself.
     let is_evaluated = term.value().as_ref() == Some(&encoded) && !term.is_computed();
     let is_copy = if is_evaluated { term.reads_secret(secrets) } else { contains_secret(&encoded, secrets) };
-    let is_credential = (!is_evaluated || is_outside_code(term)) && contains_credential(&encoded);
 
-    secret_if(value, term.inputs().is_secret || is_copy || is_credential)
+    secret_if(value, term.inputs().is_secret || is_copy)
 }

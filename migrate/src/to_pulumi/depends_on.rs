@@ -2,9 +2,11 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
+use super::data_sources::block_name;
 use super::expressions::DeclarationContext;
 use super::plan::Resource;
-use crate::address::{ModulePath, Target};
+use super::program::ProgramSource;
+use crate::address::{Address, ModulePath, Target};
 use crate::terraform::configuration::Configuration;
 use crate::terraform::syntax::{iter_blocks, strip_interpolation};
 
@@ -19,7 +21,7 @@ pub(super) fn is_hidden_dependency(resource: &Resource, context: &DeclarationCon
     }
 
     let block = resource.address.block_address();
-    context.frozen.values().any(|argument| argument.inputs.contains(block.as_str()))
+    context.frozen.values().any(|argument| argument.inputs.names.contains(block.as_str()))
 }
 
 /// Returns the `depends_on` entries of a block and of the module calls around it.
@@ -43,6 +45,22 @@ pub(super) fn declared_dependencies(module: &ModulePath, block: &str, configurat
     add_targets(module, block);
 
     targets
+}
+
+/// Returns the `depends_on` entries of a data source, and of the data sources that its frozen arguments have read.
+pub(super) fn call_dependencies(
+    address: &Address,
+    call: &DeclarationContext,
+    source: ProgramSource<'_>,
+) -> Vec<Target> {
+    let was_read = |other: &&Address| {
+        let name = format!("{}{}", other.module.without_keys(), block_name(other));
+        call.frozen.values().any(|argument| argument.inputs.names.contains(name.as_str()))
+    };
+
+    let data_sources = source.evaluation.data.keys().filter(was_read).chain([address]);
+    let configuration = source.tracer.configuration;
+    data_sources.flat_map(|data| declared_dependencies(&data.module, &block_name(data), configuration)).collect()
 }
 
 /// Chooses the dependencies that each resource lists.

@@ -76,7 +76,10 @@ impl<'d> Destination<'d> {
         }
 
         if let Some(entry) = existing {
-            if !entry.external && json::decode(&entry.outputs).is_ok_and(|outputs| outputs == resource.pulumi.outputs) {
+            if !entry.external
+                && json::decode(&entry.outputs)
+                    .is_ok_and(|outputs| reveal(&outputs) == reveal(&resource.pulumi.outputs))
+            {
                 return Ok(Resource { is_moved: true, ..resource });
             }
             return Err(Error::new(format!("the stack already has {}, with a different state", entry.urn))
@@ -94,5 +97,10 @@ impl<'d> Destination<'d> {
 
 /// Serializes `outputs` so that equal outputs produce the same map key.
 fn canonical_key(outputs: &PropertyMap) -> String {
-    serde_json::Value::Object(json::encode(outputs)).to_string()
+    serde_json::Value::Object(json::encode(&reveal(outputs))).to_string()
+}
+
+/// Removes the secret marks, which depend on the program and not on the object.
+fn reveal(outputs: &PropertyMap) -> PropertyMap {
+    outputs.iter().map(|(name, value)| (name.clone(), value.without_secrets())).collect()
 }

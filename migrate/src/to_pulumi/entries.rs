@@ -26,6 +26,8 @@ pub(super) struct EntryBuilder<'a> {
     pub stack: &'a str,
     pub settings: &'a StackConfig,
     pub variables: &'a [ConfigVariable],
+    /// Whether the program is known to export the plan's outputs.
+    pub exports_outputs: bool,
     /// The resources that the program declares. Without a preview, all resources are children of the stack.
     pub declared: Vec<ResourceEntry>,
 }
@@ -113,9 +115,22 @@ impl EntryBuilder<'_> {
 
         // A stack that was never deployed lacks the root resource, which is the default parent.
         let root = self.urn(STACK_TYPE, &format!("{}-{}", self.project, self.stack));
+        let mut outputs: PropertyMap =
+            self.plan.outputs.iter().map(|output| (output.name.clone(), output.value.clone())).collect();
         if additions.get(&root).is_none() {
-            let entry = ResourceEntry { urn: root.clone(), token: STACK_TYPE.to_owned(), ..ResourceEntry::default() };
+            let mut entry =
+                ResourceEntry { urn: root.clone(), token: STACK_TYPE.to_owned(), ..ResourceEntry::default() };
+            if self.exports_outputs {
+                entry.outputs = json::encode(&std::mem::take(&mut outputs));
+            }
             additions.add(entry);
+        }
+
+        if !outputs.is_empty() {
+            let names = outputs.keys().cloned().collect::<Vec<_>>().join(", ");
+            additions.warnings.insert(format!(
+                "other stacks cannot read these outputs until the program exports them and you run `pulumi up`: {names}"
+            ));
         }
 
         let existing = index_by_name(live());

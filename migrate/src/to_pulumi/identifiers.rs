@@ -16,7 +16,7 @@ const RESERVED_WORDS: &str = "abstract and any arguments as assert async await b
                         lambda let map module namespace new nonlocal not null number object or package pass print \
                         private process protected public pulumi raise range require return select static str string \
                         struct super switch this throw true try type typeof undefined value var void while with yield \
-                        crypto fs hashlib pathlib";
+                        crypto fs hashlib pathlib ensureUnchanged ensure_unchanged Buffer String";
 
 /// The maximum length of an instance key in an identifier. Longer keys, such as URLs, keep their more distinctive end.
 const MAX_KEY_LENGTH: usize = 24;

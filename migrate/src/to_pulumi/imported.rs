@@ -126,14 +126,14 @@ pub(crate) async fn write_imported(
         packages: PackageCache::from_package(package),
         providers: vec![Provider { package: 0, block: provider.clone(), settings }],
         resources: converted,
-        data_sources: HashMap::new(),
+        ..MigrationPlan::default()
     };
 
     let addresses: Vec<_> = plan.resources.iter().map(|resource| resource.address.clone()).collect();
     let source = ProgramSource {
         tracer,
         addresses: &addresses,
-        variables: &std::collections::BTreeMap::new(),
+        evaluation: &Evaluation::default(),
         root: &options.pulumi_folder,
         replaces_draft: false,
         project: &options.pulumi_folder,
@@ -142,7 +142,7 @@ pub(crate) async fn write_imported(
 
     let dir = &WorkDir::create(&options.pulumi_folder)?;
     let plugins = &plan.packages.plugins()?;
-    let setup = ProjectSetup { options, stack, dir, plan: &plan, plugins, generated, language };
+    let setup = ProjectSetup { options, stack, dir, plan: &plan, plugins, generated, language, summary: None };
 
     // There is no Terraform plan to compare with, so the preview may only show the updates that verification found.
     let updates: HashMap<_, _> =
@@ -169,6 +169,7 @@ fn evaluate_code(
     let objects = resources.iter().zip(&states).map(|(resource, attributes)| StoredObject {
         address: resource.address.clone(),
         is_data: false,
+        provider: None,
         attributes,
         sensitive_attributes: &[],
     });
@@ -215,7 +216,9 @@ async fn convert_resource(
         converter,
         provider: 0,
         arguments: Term::unknown(),
+        has_clean_plan: false,
         is_confirmed: false,
+        sensitive_attributes: Vec::new(),
         comments: Vec::new(),
         terraform,
         lifecycle,

@@ -1,20 +1,25 @@
 //! Moves a Terraform workspace into a Pulumi stack.
 
 mod arguments;
+mod config_inputs;
 mod confirmation;
 mod data_sources;
+mod declarations;
 mod defaults;
 mod dependencies;
 mod depends_on;
 mod destination;
+mod dropped;
 mod entries;
 mod existing_program;
 mod expressions;
+mod frozen_uses;
 mod identifiers;
 mod imported;
 mod inputs;
 mod matching;
 mod null_arguments;
+mod outputs;
 mod packages;
 mod plan;
 mod program;
@@ -24,6 +29,7 @@ pub(crate) mod settings;
 mod setup;
 mod source;
 mod stack_config;
+mod summary;
 mod variables;
 
 use std::collections::HashSet;
@@ -109,27 +115,15 @@ async fn migrate(
         replaces_draft: options.partial && is_empty && has_draft,
         tracer: source.tracer(),
         addresses: &source.addresses,
-        variables: &source.evaluation.variables,
+        evaluation: &source.evaluation,
         root: &options.terraform_folder,
         project: &options.pulumi_folder,
     };
     let generated = &program::generate(&mut plan, code, language, &mut report, console);
-
-    // The program declares each instance separately, so it no longer follows the inputs of `count` and `for_each`.
-    for (argument, inputs) in source.evaluation.repetitions.iter().filter(|(_, inputs)| !inputs.names.is_empty()) {
-        report.add_frozen(argument.clone(), &inputs.names);
+    for resource in &mut plan.resources {
+        resource.store_sensitive_paths()?;
     }
-    for (name, file) in &source.variables.undecided {
-        let warning = format!(
-            "{} may override these variables, so their uses may be frozen; name the files that you use with --var-file",
-            file.file_name().unwrap_or_default().display()
-        );
-        report.warn_for_resource(format!("var.{name}"), warning);
-    }
-    report.variables = generated.variables.iter().map(ToString::to_string).collect();
-    if let Language::Other(name) = language {
-        report.warn(format!("code generation for {name} is untested; only the rehearsal checks the result"));
-    }
+    summary::complete_report(&mut report, &source, generated, language);
 
     // Stop after the report if this is a dry run or there are no resources.
     if !report.print_summary(options, console)? {
@@ -141,7 +135,9 @@ async fn migrate(
         host.require_plugin()?;
         let dir = &WorkDir::create(&options.pulumi_folder)?;
         let plugins = &plan.packages.plugins()?;
-        let setup = ProjectSetup { options, stack, dir, plan: &plan, plugins, generated, language };
+        let summary = format!("Migration to the stack {}\n\n{}", stack.name, report.render(console));
+        let setup =
+            ProjectSetup { options, stack, dir, plan: &plan, plugins, generated, language, summary: Some(&summary) };
         write_stack(&setup, existing, Baseline::Plan(&workspace), overrides.accept_changes, console).await?
     } else if options.verify {
         console.print_step("Running `pulumi preview`");
@@ -181,6 +177,7 @@ async fn write_stack(
     let mut deployment = stack.ensure_secrets_provider(deployment).await?;
     let settings = &setup.apply_configuration(&project, &deployment, &mut rollback, console).await?;
 
+    let is_draft = setup.language.program_file().is_some_and(|file| WorkDir::is_draft(&options.pulumi_folder, file));
     let mut builder = EntryBuilder {
         plan,
         plugins,
@@ -189,6 +186,7 @@ async fn write_stack(
         stack: stack.short_name(),
         settings,
         variables: &setup.generated.variables,
+        exports_outputs: is_new || is_draft,
         declared: Vec::new(),
     };
 
@@ -243,6 +241,10 @@ async fn write_stack(
     setup.import_state(&deployment, rollback).await?;
 
     console.print(&format!("\nWrote the stack {}. Its previous state is in {}.", stack.name, backup.display()));
+    if setup.summary.is_some() {
+        console
+            .print(&format!("Saved the summary in {}.", options.pulumi_folder.join(summary::SUMMARY_FILE).display()));
+    }
     Ok(changes)
 }
 

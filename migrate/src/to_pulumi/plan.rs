@@ -11,6 +11,7 @@ use denobridge_pulumi::property_value::PropertyMap;
 use denobridge_pulumi::state::StateMetadata;
 use denobridge_pulumi::translate::inputs::{Origin, root};
 use denobridge_sdk_gen::{ComponentKind, PropertyPath};
+use serde_json::Value as Json;
 
 use super::arguments::ArgumentResolver;
 use super::confirmation::confirm_arguments;
@@ -18,14 +19,15 @@ use super::data_sources::DataSource;
 use super::dependencies::{self, InstanceNode};
 use super::destination::Destination;
 use super::inputs;
+use super::outputs::{RootOutput, confirm_outputs, read_outputs};
 use super::packages::PackageCache;
-use super::settings::{ProviderSettings, SettingsEvaluator};
+use super::settings::{ProviderSettings, SettingsEvaluator, external_settings};
 use super::source::SourceWorkspace;
 use crate::address::Address;
 use crate::console::Console;
 use crate::portability::{describe_inexact_number, describe_unreachable_path};
 use crate::report::{MigrationReport, ReportRow};
-use crate::terraform::evaluation::Term;
+use crate::terraform::evaluation::{RootVariable, Term};
 use crate::terraform::lifecycle::Lifecycle;
 use crate::terraform::origins::Tracer;
 use crate::terraform::sensitivity;
@@ -44,6 +46,7 @@ pub(super) struct MigrationPlan {
     pub resources: Vec<Resource>,
     /// The data sources. Once the program is generated, only the ones that it calls remain.
     pub data_sources: HashMap<Address, DataSource>,
+    pub outputs: Vec<RootOutput>,
 }
 
 pub(super) struct Provider {
@@ -61,8 +64,12 @@ pub(super) struct Resource {
     pub provider: usize,
     /// The evaluated block, which is unknown if there is none.
     pub arguments: Term,
-    /// Whether Terraform plans no change for the resource.
+    /// Whether Terraform plans no change with the variables that the migration has read.
+    pub has_clean_plan: bool,
+    /// Whether Terraform plans no change, and ignores none.
     pub is_confirmed: bool,
+    /// The paths that the Terraform state marks.
+    pub sensitive_attributes: Vec<Json>,
     pub comments: Vec<String>,
     pub terraform: TerraformObject,
     pub pulumi: PulumiObject,
@@ -102,8 +109,8 @@ impl Resource {
         options
     }
 
-    /// Returns the inputs that the block sets, and whether a stored value contradicts an uncertain argument.
-    pub(super) fn configured_inputs(&self, tracer: Tracer<'_>, secrets: Secrets) -> (PropertyMap, bool) {
+    /// Returns the inputs that the block sets, and the resolver with its findings.
+    pub(super) fn configured_inputs(&self, tracer: Tracer<'_>, secrets: Secrets) -> (PropertyMap, ArgumentResolver) {
         let names = self.converter.names();
         let mut settable = self.converter.settable(&self.terraform.value);
         settable.retain(|name, _| !self.unset.contains(name));
@@ -111,14 +118,13 @@ impl Resource {
 
         let mut resolver = ArgumentResolver { secrets, is_confirmed: self.is_confirmed, ..ArgumentResolver::default() };
         let inputs = resolver.resolve_object(&self.arguments, &stored, names);
-        (inputs, resolver.has_doubts)
+        (inputs, resolver)
     }
 
     /// Derives the Pulumi state, in which copies of `secrets` are encrypted too.
     async fn convert(
         &mut self,
         source: &SourceWorkspace<'_>,
-        instance: &Instance,
         secrets: &Secrets,
         report: &mut MigrationReport,
         console: &mut Console,
@@ -138,14 +144,8 @@ impl Resource {
         *pulumi = converted;
         encrypt_outputs_of_secret_inputs(pulumi);
 
-        // Store Terraform's sensitive paths if the secret inputs do not imply them, so that migrating back can restore
-        // them.
         let (config, _) = root(&pulumi.inputs, names, Origin::Program);
         console.secrets.add_marked(&config);
-        let implied = sensitivity::sensitive_paths(converter.block()?, &terraform.value, &config);
-        if let Some((name, paths)) = sensitivity::encode_sensitive_paths(&instance.sensitive_attributes, &implied) {
-            pulumi.inputs.insert(name, paths);
-        }
 
         // Warn about everything that the conversion could not preserve.
         let block = address.block_address();
@@ -191,6 +191,15 @@ impl Resource {
         Ok(())
     }
 
+    /// Stores Terraform's sensitive paths if the secret inputs do not imply them, so that migrating back can restore them.
+    pub(super) fn store_sensitive_paths(&mut self) -> Result<()> {
+        let (config, _) = root(&self.pulumi.inputs, self.converter.names(), Origin::Program);
+        let implied = sensitivity::sensitive_paths(self.converter.block()?, &self.terraform.value, &config);
+
+        self.pulumi.inputs.extend(sensitivity::encode_sensitive_paths(&self.sensitive_attributes, &implied));
+        Ok(())
+    }
+
     /// Finds the entry for this resource in `entries`. Returns an error if several entries match.
     pub(super) fn find_entry<'e>(&self, entries: &EntriesByName<'e>) -> Result<Option<&'e ResourceEntry>> {
         let Some(candidates) = entries.get(&(&*self.token, self.name())) else { return Ok(None) };
@@ -228,9 +237,6 @@ impl MigrationPlan {
     ) -> Result<Self> {
         let selected = source.selected_instances()?;
         report.warnings.extend(source.names.unused_entry_notes(selected.iter().map(|(address, ..)| address)));
-        if !source.state.outputs.is_empty() {
-            report.warn("the outputs of the root module are not moved");
-        }
 
         let mut destination = Destination::new(existing)?;
         let mut plan = Self::default();
@@ -243,30 +249,41 @@ impl MigrationPlan {
         }
 
         // Register the values of secret variables. Short ones would match unrelated text by chance.
-        for secret in source.evaluation.secrets.iter().filter(|secret| is_long(secret)) {
+        for secret in
+            source.evaluation.variables.values().flat_map(RootVariable::secrets).filter(|secret| is_long(secret))
+        {
             console.secrets.add_text(secret);
         }
 
-        let arguments = decoded.iter().map(|(resource, _)| resource.arguments.clone()).collect();
-        plan.add_data_sources(arguments, source, report, console).await;
+        // An output moves once all of its resources have.
+        let addresses: HashSet<_> = decoded.iter().map(|(resource, _)| &resource.address).collect();
+        let has_moved = |address: &Address| destination.has_name(urn_name(&source.destination_name(address)));
+        plan.outputs = read_outputs(source, existing, report);
+        plan.retain_outputs(|address| addresses.contains(address) || has_moved(address), report);
+        confirm_outputs(&mut plan.outputs, source).await;
+
+        let arguments = decoded.iter().map(|(resource, _)| &resource.arguments);
+        let terms = arguments.chain(plan.outputs.iter().map(|output| &output.term)).cloned().collect();
+        plan.add_data_sources(terms, source, report, console).await;
         plan.evaluate_settings(source, report, console).await;
         if source.options.write {
             super::null_arguments::mark_unset(&mut decoded, source, report, console).await;
         }
 
-        // Register the secrets in the inputs, and confirm the uncertain arguments that differ from their stored values.
+        // Register the secrets in the inputs, and confirm the uncertain arguments that do not explain their values.
         let mut unconfirmed = Vec::new();
         for (resource, _) in &mut decoded {
-            let (inputs, has_doubts) = resource.configured_inputs(source.tracer(), Secrets::default());
+            let (inputs, resolver) = resource.configured_inputs(source.tracer(), Secrets::default());
             let (config, _) = root(&inputs, resource.converter.names(), Origin::Program);
             console.secrets.add_marked(&config);
-            if has_doubts {
-                unconfirmed.push(resource);
+            if resolver.has_doubts || resolver.has_assumptions {
+                unconfirmed.push((resource, resolver.has_doubts));
             }
         }
         confirm_arguments(unconfirmed, source, report, console).await;
 
         let dependencies: HashSet<_> = selected.iter().flat_map(|(.., instance)| &instance.dependencies).collect();
+        let exported: HashSet<_> = plan.outputs.iter().flat_map(RootOutput::resources).collect();
         let selected: HashSet<_> = selected.iter().map(|(address, ..)| address).collect();
         let unselected = source.instances.iter().filter(|(address, ..)| !selected.contains(address));
         for (address, resource, instance) in unselected {
@@ -275,8 +292,8 @@ impl MigrationPlan {
 
             // Include the dependencies that an earlier run has moved, so that the new code can refer to them. They are
             // not part of this migration, so their problems are not reported.
-            let is_dependency = dependencies.contains(&address.block_address());
-            if is_dependency && destination.has_name(urn_name(&source.destination_name(address))) {
+            let is_dependency = dependencies.contains(&address.block_address()) || exported.contains(address);
+            if is_dependency && has_moved(address) {
                 let ignored = &mut MigrationReport::default();
                 if let Ok(moved) = plan.decode_instance(source, address, resource, instance, ignored, console).await {
                     decoded.push((Resource { is_selected: false, ..moved }, *instance));
@@ -299,7 +316,7 @@ impl MigrationPlan {
             let address = resource.address.clone();
             let mut ignored = MigrationReport::default();
             let report = if resource.is_selected { &mut *report } else { &mut ignored };
-            let converted = resource.convert(source, instance, &secrets, report, console).await;
+            let converted = resource.convert(source, &secrets, report, console).await;
 
             let package = &plan.packages.all[plan.providers[resource.provider].package];
             match converted.and_then(|()| destination.claim(resource, package.names())) {
@@ -312,6 +329,9 @@ impl MigrationPlan {
         }
 
         plan.sort_resources(source, &recorded, report);
+        let converted: HashSet<_> = plan.resources.iter().map(|resource| resource.address.clone()).collect();
+        plan.retain_outputs(|address| converted.contains(address), report);
+
         report.rows = plan.selected_resources().map(report_row).collect();
         Ok(plan)
     }
@@ -322,6 +342,13 @@ impl MigrationPlan {
 
     pub(super) fn new_resources(&self) -> impl Iterator<Item = &Resource> {
         self.resources.iter().filter(|resource| !resource.is_moved)
+    }
+
+    /// Drops the outputs that read a resource which the program does not have.
+    fn retain_outputs(&mut self, is_available: impl Fn(&Address) -> bool, report: &mut MigrationReport) {
+        for output in self.outputs.extract_if(.., |output| !output.resources().iter().all(&is_available)) {
+            report.add_dropped("outputs that read resources which stay in Terraform", output.name);
+        }
     }
 
     async fn evaluate_settings(
@@ -345,10 +372,6 @@ impl MigrationPlan {
             let (config, _) = root(&settings.values, names, Origin::Program);
             console.secrets.add_marked(&config);
 
-            if settings.uses_variables {
-                let warning = "these providers have their own keys, which do not follow those of the variables";
-                report.warn_for_resource(block.display_name(), warning.to_owned());
-            }
             for (name, value) in config.as_entries().into_iter().flatten() {
                 if let Some(problem) = describe_unreachable_path(name, value, workspace.dir, &options.pulumi_folder) {
                     report.warn(format!("`{name}` of the provider {} {problem}", block.display_name()));
@@ -356,7 +379,9 @@ impl MigrationPlan {
             }
         }
 
-        for (provider, settings) in self.providers.iter_mut().zip(evaluated) {
+        for (provider, mut settings) in self.providers.iter_mut().zip(evaluated) {
+            let names = &self.packages.all[provider.package].names().provider;
+            settings.external = external_settings(&provider.block, names, &source.evaluation);
             provider.settings = settings;
         }
     }
@@ -424,7 +449,9 @@ impl MigrationPlan {
 
         Ok(Resource {
             arguments: source.evaluation.resources.get(address).cloned().unwrap_or_else(Term::unknown),
+            has_clean_plan: false,
             is_confirmed: false,
+            sensitive_attributes: instance.sensitive_attributes.clone(),
             comments: Vec::new(),
             address: address.clone(),
             destination,
@@ -486,7 +513,7 @@ impl MigrationPlan {
 
 /// Marks the output of each secret input as secret, as the engine does after an update. Searching for copies of secrets
 /// would miss short ones.
-fn encrypt_outputs_of_secret_inputs(object: &mut PulumiObject) {
+pub(super) fn encrypt_outputs_of_secret_inputs(object: &mut PulumiObject) {
     for (name, output) in &mut object.outputs {
         if !output.contains_secret() && object.inputs.get(name).is_some_and(|input| input.contains_secret()) {
             *output = output.clone().into_secret();

@@ -73,7 +73,8 @@ impl<'p> ReferenceResolver<'p> {
 
     /// Returns the link to the resource that is closest to `user`, among the resources that precede it.
     fn closest_link(resources: &[Resource], user: usize, links: &[OutputLink]) -> Option<OutputLink> {
-        let address = &resources[user].address;
+        // An output comes after all resources, and has no address.
+        let Some(Resource { address, .. }) = resources.get(user) else { return links.first().cloned() };
 
         // Prefer the same module instance, then the same instance key.
         links

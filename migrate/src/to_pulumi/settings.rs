@@ -17,6 +17,7 @@ use crate::credentials::{contains_credential, is_credential_name};
 use crate::hcl_writer::quoted;
 use crate::report::MigrationReport;
 use crate::terraform::Workspace;
+use crate::terraform::evaluation::{Evaluation, Form, SourceKind, Term};
 use crate::terraform::origins::{Selector, Tracer};
 use crate::terraform::state::ProviderAddress;
 use crate::terraform::syntax::{
@@ -34,6 +35,8 @@ pub(crate) struct ProviderSettings {
     pub values: PropertyMap,
     /// The settings that have expressions, and so may differ between workspaces.
     pub computed: BTreeSet<String>,
+    /// The computed settings whose values come from the environment, a file or a block.
+    pub external: BTreeSet<String>,
     /// Whether a value comes from an input variable, which the user's own commands may set differently.
     pub uses_variables: bool,
 }
@@ -198,6 +201,29 @@ impl SettingsEvaluator<'_> {
         let is_credential = origins.variables.iter().any(|name| is_credential_name(name));
         Some(RootExpression { source, is_credential })
     }
+}
+
+/// Returns the settings that are encrypted for their origin.
+pub(super) fn external_settings(
+    block: &ProviderAddress,
+    names: &ObjectNames,
+    evaluation: &Evaluation,
+) -> BTreeSet<String> {
+    let Some(arguments) = evaluation.providers.get(block) else { return BTreeSet::new() };
+
+    let fields = names.fields().filter(|field| needs_encryption(&arguments.attribute(&field.terraform), evaluation));
+    fields.map(|field| field.pulumi.to_string()).collect()
+}
+
+/// Returns `true` if a setting has text from outside the code, other than that of variables with plaintext keys.
+fn needs_encryption(term: &Term, evaluation: &Evaluation) -> bool {
+    if let Form::Read(read) = &term.form
+        && let SourceKind::Variable(name) = &read.source.kind
+    {
+        return evaluation.variables.get(name).is_some_and(|variable| variable.is_from_environment);
+    }
+
+    term.own_inputs().is_external || term.children().into_iter().any(|child| needs_encryption(child, evaluation))
 }
 
 fn evaluate_object(names: &ObjectNames, body: &Json, evaluate: &mut EvaluateFn<'_>) -> Value {

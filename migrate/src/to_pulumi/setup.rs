@@ -12,6 +12,7 @@ use super::plan::MigrationPlan;
 use super::program::GeneratedProgram;
 use super::rehearsal::Baseline;
 use super::stack_config::store_variables;
+use super::summary;
 use super::variables::ConfigVariable;
 use crate::console::Console;
 use crate::names::snake_case;
@@ -20,11 +21,8 @@ use crate::program::{ConfigType, Language, pcl_source};
 use crate::pulumi::project::{PackageEntry, Project};
 use crate::pulumi::{Stack, StackConfig, command};
 use crate::rollback::Rollback;
-use crate::work_dir::{DRAFT, WorkDir, private_temp_dir};
+use crate::work_dir::{DRAFT, UNFINISHED_MARKER, WorkDir, private_temp_dir};
 use crate::{Error, Options, Result};
-
-/// This file exists from the generation of a project until its dependencies are installed.
-const UNFINISHED_MARKER: &str = "unfinished";
 
 const PROJECT_FILE: &str = "Pulumi.yaml";
 
@@ -41,6 +39,8 @@ pub(super) struct ProjectSetup<'a> {
     pub plugins: &'a [Plugin],
     pub generated: &'a GeneratedProgram,
     pub language: &'a Language,
+    /// The text to save in the project.
+    pub summary: Option<&'a str>,
 }
 
 impl ProjectSetup<'_> {
@@ -107,9 +107,12 @@ impl ProjectSetup<'_> {
     /// Writes the program, along with a copy that lets a later run detect whether the user has edited the program.
     fn write_draft(&self) -> Result<()> {
         let files = self.language.project_files("", &self.generated.program).unwrap_or_default();
-        let Some((name, program)) = files.first() else { return Ok(()) };
 
-        for path in [self.options.pulumi_folder.join(name), self.dir.path(DRAFT)] {
+        // The draft of a program from `pulumi convert` is empty. It only shows that the project is unfinished.
+        let program = files.first().map_or("", |(_, program)| program);
+        let program_path = files.first().map(|(name, _)| self.options.pulumi_folder.join(name));
+
+        for path in program_path.into_iter().chain([self.dir.path(DRAFT)]) {
             write_atomically(&path, program.as_bytes()).map_err(Error::io("write", &path))?;
         }
         Ok(())
@@ -118,6 +121,10 @@ impl ProjectSetup<'_> {
     /// Writes the state. The new resources need their packages and keys, so those are only rolled back if the stack is
     /// known to be unchanged.
     pub(super) async fn import_state(&self, deployment: &Deployment, mut rollback: Rollback) -> Result<()> {
+        if let Some(text) = self.summary {
+            summary::save(text, self.generated, &self.options.pulumi_folder, &mut rollback)?;
+        }
+
         let draft = self.dir.path(DRAFT);
         if draft.exists() {
             std::fs::remove_file(&draft).map_err(Error::io("remove", &draft))?;

@@ -2,6 +2,8 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
+use denobridge_hosts::terraform_backend::Backend;
+
 use crate::address::{Address, Target};
 use crate::names::NameMap;
 use crate::partial::Exclusions;
@@ -101,6 +103,11 @@ impl<'a> SourceWorkspace<'a> {
         })
     }
 
+    /// Returns `true` if the backend can set variables, which override defaults without a trace in the configuration.
+    pub(super) fn has_remote_variables(&self) -> bool {
+        matches!(self.workspace.backend(), Backend::Cloud)
+    }
+
     pub(super) fn tracer(&self) -> Tracer<'_> {
         Tracer { configuration: &self.configuration, assigned: &self.variables.assigned }
     }
@@ -167,6 +174,7 @@ fn stored_object<'a>((address, resource, instance): &StoredInstance<'a>) -> Opti
     Some(StoredObject {
         address: address.clone(),
         is_data: !resource.is_managed(),
+        provider: instance_provider(resource, instance),
         attributes: instance.attributes.as_ref()?,
         sensitive_attributes: &instance.sensitive_attributes,
     })

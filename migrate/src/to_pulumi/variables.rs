@@ -2,6 +2,7 @@
 
 use std::fmt::{self, Display};
 
+use denobridge_core::mask::Secrets;
 use denobridge_pulumi::property_value::{PropertyValue, json};
 use denobridge_sdk_gen::{Field, Shape};
 use serde_json::{Value as Json, json};
@@ -11,11 +12,15 @@ use crate::program::ConfigType;
 /// The maximum number of optional fields in the example of an object.
 const MAX_EXAMPLE_FIELDS: usize = 8;
 
+#[derive(Clone)]
 pub(super) struct ConfigVariable {
     /// `PACKAGE:SETTING` for a default provider, or a name in the project's namespace.
     pub key: String,
     pub kind: ConfigType,
+    /// Whether the key is encrypted.
     pub is_secret: bool,
+    /// Whether the value is marked as secret or looks like a credential. Other keys are encrypted for their origin.
+    pub is_credential: bool,
     pub is_provider_setting: bool,
     /// The value: verbatim for a string, and JSON for any other type. `None` if the user must set it.
     pub value: Option<String>,
@@ -51,7 +56,23 @@ impl ConfigVariable {
             ConfigType::Json => example_value(value, shape).to_string(),
         };
 
-        Self { key, kind, is_secret: value.contains_secret(), is_provider_setting: false, value: text, example, origin }
+        let is_secret = value.contains_secret();
+        Self {
+            key,
+            kind,
+            is_secret,
+            is_credential: is_secret,
+            is_provider_setting: false,
+            value: text,
+            example,
+            origin,
+        }
+    }
+
+    /// Encrypts the key if its value contains the text of a secret.
+    pub(super) fn encrypt_if_copy(&mut self, secrets: &Secrets) {
+        self.is_credential |= self.value.as_ref().is_some_and(|text| secrets.contains(text));
+        self.is_secret |= self.is_credential;
     }
 
     /// Returns the package whose default provider this configures.
@@ -63,10 +84,10 @@ impl ConfigVariable {
         if self.package().is_some() { self.key.clone() } else { format!("{project}:{}", self.key) }
     }
 
-    /// Returns `true` if `text` differs from this variable's value. Secrets never conflict, since credentials may
-    /// differ between the tools.
+    /// Returns `true` if `text` differs from this variable's value. Credentials never conflict, since they may differ
+    /// between the tools.
     pub(super) fn conflicts_with(&self, text: &str) -> bool {
-        !self.is_secret && self.differs_from(text)
+        !self.is_credential && self.differs_from(text)
     }
 
     pub(super) fn differs_from(&self, text: &str) -> bool {

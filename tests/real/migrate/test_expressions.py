@@ -70,11 +70,16 @@ def test_next_edit_has_the_same_result(tools_for, language, file):
         "random_pet.fixed.prefix (var.stage_name)",
     ]
     comments = re.findall("Frozen: (.*)", tools.read(f"tf/{file}"))
-    assert comments == ['texts used md5("constant")', "prefix used title(var.stage_name)"]
+    assert comments == [
+        'texts used md5("constant") (main.tf:22)',
+        'count used var.stage_name == "none" ? 0 : 1 (main.tf:32)',
+        "prefix used title(var.stage_name) (main.tf:33)",
+    ]
 
     tools.write("tf/handler.py", "sécond\r\n")
     tools.write("tf/terraform.tfvars.json", json.dumps(AFTER))
-    edits = ["stage-name=live", "port-number=4430000", "team-labels.owner=b"]
+    keys = re.findall(r"(\S+): (?:var\.stage_name|the value of stage-name)", output)
+    edits = [*(f"{key}=live" for key in keys), "port-number=4430000", "team-labels.owner=b"]
     edits += ["site-settings-zone=south", "site-settings-tier=gold"]
     tools.pulumi("tf", "config", "set-all", "--path", *(f"--plaintext={edit}" for edit in edits))
     tools.pulumi_outcome("tf", "up")
@@ -119,7 +124,8 @@ def test_each_variable_has_its_own_key(tools_for):
     config = json.loads(tools.pulumi("pu", "config", "--json", "--show-secrets"))
     assert config["pu:passed-word"] == {"value": "flag", "secret": False}
     for name, value in secrets.items():
-        assert config[f"pu:{name.replace('_', '-')}"] == {"value": value, "secret": True}
+        key = "db-pass-for-everything-everything-app-texts" if name == "db_pass" else name.replace("_", "-")
+        assert config[f"pu:{key}"] == {"value": value, "secret": True}
 
     assert tools.leaks(["hidden-", "HIDDEN-", "Hidden-"], "pu") == []
     with tools.edit_program("pu") as program:
@@ -180,7 +186,7 @@ def test_warns_about_provisioners(tools_for):
     assert re.search(r"does not run provisioners.*: random_pet\.build", tools.migrate("to-pulumi", "tf", "pu"))
 
 
-def test_warns_about_a_part_that_has_two_keys(tools_for):
+def test_part_and_whole_do_not_share_a_key(tools_for):
     tools = tools_for("random_pet")
     variable = 'variable "tags" { default = { team = "a" } }\n'
     pet = 'resource "random_pet" "a" {\n keepers = var.tags\n prefix = lookup(var.tags, "team", "none")\n}\n'
@@ -188,8 +194,12 @@ def test_warns_about_a_part_that_has_two_keys(tools_for):
     tools.create("tf")
 
     output = tools.migrate("to-pulumi", "tf", "pu")
-    assert "tags-team: var.tags.team" in output
-    assert "repeat a part of tags-value, so change them together with it: tags-team" in output
+    assert "tags-for-random-pet-a-keepers: var.tags in random_pet.a.keepers" in output
+    assert "tags-team-for-random-pet-a-prefix: var.tags.team in random_pet.a.prefix" in output
+
+    output = tools.migrate("to-pulumi", "tf", "pu", "--language=python")
+    assert "tags-value-frozen: " in output
+    assert "tags-team-frozen: " in output
 
 
 def test_keys_do_not_depend_on_the_target(tools_for):

@@ -1,6 +1,7 @@
 //! Evaluates operators, traversals, loops and templates.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use hcl_edit::expr::{
     BinaryOperator, Conditional, Expression, ForExpr, Object, ObjectKey, Traversal, TraversalOperator, UnaryOperator,
@@ -9,9 +10,10 @@ use hcl_edit::template::{Directive, Element, Strip};
 use serde_json::Value as Json;
 
 use super::Evaluator;
+use super::inputs::Inputs;
 use super::names::Scope;
-use super::term::{Form, Inputs, Term};
-use crate::credentials::is_credential_name;
+use super::term::{Form, Term};
+use crate::terraform::location::Origin;
 use crate::terraform::origins::Selector;
 use crate::terraform::syntax::expression_source;
 
@@ -34,8 +36,12 @@ impl Evaluator<'_> {
         let is_alias =
             matches!(expression, Expression::Traversal(_) | Expression::Variable(_)) && term.origin.is_some();
         let may_freeze = matches!(term.form, Form::Computed(_)) || !term.own_inputs().names.is_empty();
-        if may_freeze && !is_alias {
-            term.origin = Some(expression_source(expression).into());
+        if may_freeze
+            && !is_alias
+            && let Some(definition) = self.definition.clone()
+        {
+            let origin = Origin { source: expression_source(expression), definition, inner: term.origin.take() };
+            term.origin = Some(Arc::new(origin));
         }
         term
     }
@@ -152,15 +158,11 @@ impl Evaluator<'_> {
             return Term::first_error([collection, key]).unwrap_or_else(|| Term::computed(None, [collection, key]));
         };
 
-        // Without a variable's value, only the name of its field can reveal a credential.
-        let is_credential = collection.is_unknown() && collection.inputs().has_variable() && is_credential_name(&name);
-
-        let mut selected = match (&collection.form, name.parse()) {
+        let selected = match (&collection.form, name.parse()) {
             (Form::Module(module), _) => self.output(module, &name).inside(collection),
             (_, Ok(index)) if collection.is_sequence() => collection.select(&Selector::Index(index)),
             _ => collection.select(&Selector::Name(name)),
         };
-        selected.frozen.is_secret |= is_credential;
         selected.depending_on(&selecting(key))
     }
 
@@ -171,7 +173,7 @@ impl Evaluator<'_> {
 
         // A splat treats null as an empty list, and any other single value as a list of one element.
         let (items, structure) = match value.items() {
-            Some(items) => (items, value.own_inputs()),
+            Some(items) => (items, value.shape_inputs()),
             None if value.is_null() => (Vec::new(), value.own_inputs()),
             None => (vec![value.clone()], Inputs::default()),
         };
@@ -189,7 +191,7 @@ impl Evaluator<'_> {
         // If the collection is unknown, evaluate the body once with unknown values to find its inputs.
         let elements = collection.pairs();
         let mut is_known = elements.is_some() && !iteration.grouping;
-        let mut structure = collection.own_inputs();
+        let mut structure = collection.shape_inputs();
         let mut results = Vec::new();
 
         for (key, value) in elements.unwrap_or_else(|| vec![(Term::unknown(), Term::unknown())]) {
@@ -218,17 +220,19 @@ impl Evaluator<'_> {
         }
 
         if !is_known {
-            return Term::computed(None, results.iter().flat_map(|(key, value)| [key, value])).depending_on(&structure);
+            let operands = results.iter().flat_map(|(key, value)| [key, value]);
+            let result = Term::computed(None, operands.chain([&collection])).depending_on(&structure);
+            return Term { origin: collection.origin, ..result };
         }
 
         if iteration.key_expr.is_some() {
             let mut map = collect_map(&results);
-            map.structure.add(&structure);
+            map.structure.add(&Inputs { is_external: false, ..structure });
             return map;
         }
 
         let values = results.into_iter().map(|(_, value)| value).collect();
-        Term::list(values).depending_on(&Inputs { is_secret: false, ..structure })
+        Term { origin: collection.origin, ..Term::list(values) }.depending_on(&structure.into_choice())
     }
 
     /// Evaluates a template. Directives such as `%{ if }` and `~` strip markers are not supported, so their results are
@@ -282,13 +286,13 @@ impl Evaluator<'_> {
 
 /// Returns the inputs of a term that selects between values. A secret selector does not make the selected value secret.
 pub(super) fn selecting(term: &Term) -> Inputs {
-    Inputs { is_secret: false, ..term.inputs() }
+    term.inputs().into_choice()
 }
 
 /// Returns the inputs that decide whether a value is null. For a non-null value, only the frozen inputs count, since
 /// a value that the generated program reads cannot become null.
 pub(super) fn deciding_null(term: &Term) -> Inputs {
-    if term.is_null() { selecting(term) } else { Inputs { is_secret: false, ..term.frozen.clone() } }
+    if term.is_null() { selecting(term) } else { term.frozen.clone().into_choice() }
 }
 
 /// Returns the inputs that decide whether a string is empty. An attribute such as an ID never becomes empty.

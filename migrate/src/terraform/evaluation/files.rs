@@ -9,8 +9,9 @@ use md5::Md5;
 use sha2::{Digest as _, Sha256};
 
 use super::Evaluator;
+use super::inputs::Inputs;
 use super::names::Scope;
-use super::term::{Form, Inputs, Read, SourceKind, Term};
+use super::term::{Form, Read, SourceKind, Term};
 use crate::program::FileFunction;
 use crate::terraform::origins::Selector;
 
@@ -37,7 +38,7 @@ impl Evaluator<'_> {
         // Terraform expands `~` to the home directory, so such a path cannot be resolved against the root module.
         if name == "fileexists" && !file.starts_with("~") {
             let exists = self.root.join(file).is_file();
-            return Some(Term::computed(Some(exists.into()), []).depending_on(&inputs));
+            return Some(Term::computed(Some(exists.into()), []).depending_on(&inputs.into_choice()));
         }
 
         // A file that a resource or data source writes does not exist yet when a program starts.
@@ -54,8 +55,7 @@ impl Evaluator<'_> {
         Some(Term::unknown().depending_on(&inputs))
     }
 
-    /// Evaluates `templatefile`. The generated code contains a copy of the template's text, but still reads its
-    /// variables.
+    /// Evaluates `templatefile`. The template's text is frozen, but the program still reads its variables.
     pub(super) fn template_file(&mut self, path: &Term, variables: &Term) -> Option<Term> {
         let (file, inputs) = locate(path)?;
         let source = std::fs::read_to_string(self.root.join(file)).ok()?;
@@ -65,7 +65,13 @@ impl Evaluator<'_> {
         for (name, value) in variables.entries()? {
             scope = scope.with(&name, value);
         }
-        Some(self.template(&scope, template.iter()).depending_on(&inputs))
+
+        // Comments must not quote the file, so its expressions get no origin.
+        let definition = self.definition.take();
+        let text = self.template(&scope, template.iter());
+        self.definition = definition;
+
+        Some(text.depending_on(&inputs))
     }
 }
 
@@ -94,6 +100,7 @@ fn locate(path: &Term) -> Option<(PathBuf, Inputs)> {
 
     let mut inputs = path.inputs();
     inputs.names.insert(file.into());
+    inputs.is_external = true;
     Some((file.into(), inputs))
 }
 

@@ -8,8 +8,9 @@ use serde_json::Value as Json;
 
 use super::Evaluator;
 use super::expressions::{collect_map, deciding_empty, selecting};
+use super::inputs::Inputs;
 use super::names::Scope;
-use super::term::{Form, Inputs, Term};
+use super::term::{Form, Term};
 use super::types::{distinct, to_list, to_primitive, to_set};
 use crate::terraform::origins::Selector;
 
@@ -28,7 +29,7 @@ impl Evaluator<'_> {
             && let Some(last) = arguments.pop()
         {
             let Some(items) = last.items() else { return Term::computed(None, arguments.iter().chain([&last])) };
-            expansion = last.own_inputs();
+            expansion = Inputs { is_external: false, ..last.shape_inputs() };
             arguments.extend(items);
         }
 
@@ -49,8 +50,18 @@ impl Evaluator<'_> {
                 Some(Term::computed(Some(value), &arguments))
             }),
         };
-        result.unwrap_or_else(|| Term::computed(None, &arguments)).depending_on(&expansion)
+        let result = result.unwrap_or_else(|| {
+            let mut unknown = Term::computed(None, &arguments);
+            unknown.frozen.is_external |= reads_outside(name);
+            unknown
+        });
+        result.depending_on(&expansion)
     }
+}
+
+/// Returns `true` if a function can return text that its arguments do not determine. A provider's function has no name.
+fn reads_outside(name: &str) -> bool {
+    name.contains("file") || matches!(name, "" | "abspath" | "pathexpand" | "uuid")
 }
 
 /// Evaluates the functions whose result preserves the terms of their arguments, such as `merge` and `join`.
@@ -125,7 +136,10 @@ fn build_list(name: &str, arguments: &[Term]) -> Option<Term> {
         }
         _ => return None,
     };
-    Some(Term::list(items).depending_on(&inputs))
+
+    // Dynamic blocks are joined with `concat`, which is not in the configuration, so keep the origin of their loop.
+    let origin = arguments.iter().find_map(|argument| argument.origin.clone()).filter(|_| name == "concat");
+    Some(Term { origin, ..Term::list(items) }.depending_on(&inputs))
 }
 
 /// Computes the value of the functions that are common in conditions and keys.
@@ -151,7 +165,7 @@ fn calculate(name: &str, arguments: &[Term]) -> Option<Json> {
 }
 
 fn structure(collection: &Term) -> Inputs {
-    Inputs { is_secret: false, ..collection.own_inputs() }
+    collection.shape_inputs().into_choice()
 }
 
 fn is_present(value: &Term) -> Option<bool> {
@@ -174,8 +188,7 @@ fn is_valid(value: &Term) -> Option<bool> {
 /// Returns the first candidate that is not an error, as `try` does. The result is uncertain if it has an unknown part,
 /// which may be an error that makes Terraform take the next candidate.
 fn first_valid(candidates: &[Term]) -> Option<Term> {
-    let mut value =
-        first_of(candidates, is_valid, |candidate| Inputs { is_secret: false, ..candidate.frozen.clone() })?;
+    let mut value = first_of(candidates, is_valid, |candidate| candidate.frozen.clone().into_choice())?;
     value.frozen.is_uncertain |= value.contains(&|form| matches!(form, Form::Computed(None)));
     Some(value)
 }
@@ -226,12 +239,12 @@ fn merge(maps: &[Term]) -> Option<Term> {
     for map in maps.iter().rev() {
         if !map.is_null() {
             // Each entry also depends on the later maps, since adding its key to one of them would override it.
-            let overriding_inputs = Inputs { is_secret: false, ..later_inputs.clone() };
+            let overriding_inputs = later_inputs.clone().into_choice();
             for (key, entry) in map.entries()? {
                 entries.entry(key).or_insert_with(|| entry.depending_on(&overriding_inputs));
             }
         }
-        later_inputs.add(&map.own_inputs());
+        later_inputs.add(&map.shape_inputs());
     }
 
     Some(Term { structure: later_inputs, ..Term::map(entries) })

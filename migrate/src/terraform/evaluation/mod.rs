@@ -6,6 +6,7 @@
 mod expressions;
 mod files;
 mod functions;
+mod inputs;
 mod names;
 mod root_variables;
 mod term;
@@ -15,14 +16,19 @@ mod types;
 
 use std::collections::{BTreeMap, HashMap};
 use std::path::Path;
+use std::sync::Arc;
 
 use serde_json::Value as Json;
 
+pub(crate) use self::inputs::{Inputs, Use};
 use self::names::Scope;
-pub(crate) use self::root_variables::{Assignment, read_assignments};
-pub(crate) use self::term::{Form, Inputs, Read, SourceKind, Term};
+pub(crate) use self::root_variables::{Assignment, RootVariable, read_assignments};
+pub(crate) use self::term::{Form, Read, SourceKind, Term};
 use super::configuration::{Block, Configuration};
-use crate::address::{Address, ModulePath};
+use super::location::{Definition, Origin};
+use super::state::ProviderAddress;
+use super::syntax::expression_source;
+use crate::address::{Address, InstanceKey, ModulePath};
 
 const META_ARGUMENTS: [&str; 7] =
     ["connection", "count", "depends_on", "for_each", "lifecycle", "provider", "provisioner"];
@@ -32,6 +38,7 @@ const META_ARGUMENTS: [&str; 7] =
 pub(crate) struct StoredObject<'a> {
     pub address: Address,
     pub is_data: bool,
+    pub provider: Option<ProviderAddress>,
     pub attributes: &'a Json,
     pub sensitive_attributes: &'a [Json],
 }
@@ -46,14 +53,22 @@ impl StoredObject<'_> {
 /// The result of evaluating a configuration, including the arguments of each stored instance that it declares.
 #[derive(Default)]
 pub(crate) struct Evaluation {
-    /// The value of each root variable, or null if it is unknown.
-    pub variables: BTreeMap<String, Json>,
+    pub variables: BTreeMap<String, RootVariable>,
     pub resources: HashMap<Address, Term>,
     pub data: HashMap<Address, Term>,
-    /// The inputs of each `count` and `for_each`, by `BLOCK.count` or `BLOCK.for_each`.
-    pub repetitions: BTreeMap<String, Inputs>,
-    /// The values of the secret variables that are strings.
-    pub secrets: Vec<String>,
+    /// The arguments of each `provider` block that an instance uses.
+    pub providers: HashMap<ProviderAddress, Term>,
+    /// The outputs of the root module.
+    pub outputs: BTreeMap<String, Term>,
+    /// Each `count` and `for_each` that has inputs, by `BLOCK.count` or `BLOCK.for_each`.
+    pub repetitions: BTreeMap<String, Repetition>,
+}
+
+/// A `count` or `for_each` argument.
+#[derive(Default)]
+pub(crate) struct Repetition {
+    pub inputs: Inputs,
+    pub origin: Option<Origin>,
 }
 
 struct Evaluator<'a> {
@@ -65,6 +80,8 @@ struct Evaluator<'a> {
     objects: HashMap<(ModulePath, String), Vec<&'a StoredObject<'a>>>,
     cache: HashMap<(ModulePath, String), Term>,
     depth: usize,
+    /// The argument that is being evaluated.
+    definition: Option<Arc<Definition>>,
 }
 
 impl Evaluation {
@@ -84,6 +101,7 @@ impl Evaluation {
             objects: HashMap::new(),
             cache: HashMap::new(),
             depth: 0,
+            definition: None,
         };
 
         // References to a resource or data source resolve to the stored instances of its block.
@@ -99,18 +117,21 @@ impl Evaluation {
             by_address.insert(object.address.clone(), arguments);
         }
 
+        for address in objects.iter().filter_map(|object| object.provider.as_ref()) {
+            if !evaluation.providers.contains_key(address) {
+                evaluation.providers.insert(address.clone(), evaluator.provider_arguments(address));
+            }
+        }
+
         let root_module = ModulePath::default();
         evaluator.collect_repetitions(&root_module, &mut evaluation.repetitions);
 
-        // Record the root variables. Secret strings are also listed, so that their copies can be recognized.
-        for name in configuration.variable_names() {
-            let variable = evaluator.variable(&root_module, &name);
-            if variable.inputs().is_secret
-                && let Some(Json::String(text)) = variable.value()
-            {
-                evaluation.secrets.push(text);
+        for (block_name, block) in configuration.blocks(&root_module) {
+            if let Some(name) = block_name.strip_prefix("var.") {
+                evaluation.variables.insert(name.to_owned(), evaluator.describe_variable(name, block));
+            } else if let Some(name) = block_name.strip_prefix("output.") {
+                evaluation.outputs.insert(name.to_owned(), evaluator.output(&root_module, name));
             }
-            evaluation.variables.insert(name, variable.value().unwrap_or_default());
         }
         evaluation
     }
@@ -122,32 +143,55 @@ impl Evaluator<'_> {
         let name = object.block_name();
         let block = self.configuration.block(module, &name)?;
         let scope = self.instance_scope(module, &name, resource.key.as_ref());
+        Some(self.block_arguments(&scope, block))
+    }
 
+    fn provider_arguments(&mut self, address: &ProviderAddress) -> Term {
+        let Some(block) = self.configuration.provider_block(address) else { return Term::map(BTreeMap::new()) };
+
+        let mut scope = Scope::new(&address.module);
+        if let Some(InstanceKey::Name(key)) = &address.key {
+            let collection = self.argument(&scope, block, "for_each");
+            let each = [("key".into(), Term::constant(key.as_str())), ("value".into(), collection.attribute(key))];
+            scope = scope.with("each", Term::map(each.into()));
+        }
+        self.block_arguments(&scope, block)
+    }
+
+    fn block_arguments(&mut self, scope: &Scope, block: &Block) -> Term {
         let arguments = block
             .argument_names()
             .filter(|name| !META_ARGUMENTS.contains(&name.as_str()))
-            .map(|name| (name.clone(), self.argument(&scope, block, name)))
+            .map(|name| (name.clone(), self.argument(scope, block, name)))
             .collect();
-        Some(Term::map(arguments))
+        Term::map(arguments)
     }
 
     /// Evaluates an argument of `block`. Terraform has accepted the configuration, so an error is treated as unknown.
     fn argument(&mut self, scope: &Scope, block: &Block, name: &str) -> Term {
-        let Some(expression) = block.argument(name) else { return Term::unknown() };
+        let Some(expression) = block.argument(name) else { return Term::opaque() };
 
+        let outer = std::mem::replace(&mut self.definition, block.definition(name).cloned());
         let term = self.evaluate(scope, expression);
-        if matches!(term.form, Form::Error) { term.with_form(Form::Computed(None)) } else { term }
+        self.definition = outer;
+
+        if matches!(term.form, Form::Error) { Term::opaque().inside(&term) } else { term }
     }
 
     /// Collects the inputs of each `count` and `for_each`. Blocks without instances are included, since changing a
     /// variable could add some.
-    fn collect_repetitions(&mut self, module: &ModulePath, repetitions: &mut BTreeMap<String, Inputs>) {
+    fn collect_repetitions(&mut self, module: &ModulePath, repetitions: &mut BTreeMap<String, Repetition>) {
         for (name, block) in self.configuration.blocks(module) {
             if block.is_repeated() && name != "local" && !name.starts_with("data.") {
                 let argument = repetition_argument(block);
-                let inputs = self.repetition(module, name).own_inputs();
-                let key = format!("{}{name}.{argument}", module.without_keys());
-                repetitions.entry(key).or_default().add(&inputs);
+                let inputs = self.repetition(module, name).shape_inputs();
+
+                if !inputs.names.is_empty() {
+                    let key = format!("{}{name}.{argument}", module.without_keys());
+                    let repetition = repetitions.entry(key).or_default();
+                    repetition.inputs.add(&inputs);
+                    repetition.origin = argument_origin(block, argument);
+                }
             }
 
             // Recurse into each module instance. A call evaluates to either one instance or a collection of them.
@@ -160,6 +204,11 @@ impl Evaluator<'_> {
             }
         }
     }
+}
+
+fn argument_origin(block: &Block, name: &str) -> Option<Origin> {
+    let source = expression_source(block.argument(name)?);
+    Some(Origin { source, definition: Arc::clone(block.definition(name)?), inner: None })
 }
 
 fn repetition_argument(block: &Block) -> &'static str {

@@ -5,7 +5,8 @@ use std::sync::Arc;
 use denobridge_process::files::relative;
 use serde_json::Value as Json;
 
-use super::term::{Form, Inputs, Read, Source, SourceKind, Term};
+use super::inputs::Inputs;
+use super::term::{Form, Read, Source, SourceKind, Term};
 use super::{Evaluator, StoredObject, repetition_argument};
 use crate::address::{AddressStep, InstanceKey, ModulePath};
 use crate::terraform::origins::Selector;
@@ -63,14 +64,14 @@ impl Evaluator<'_> {
         }
 
         // Insert a placeholder first, so that a cyclic reference evaluates to unknown.
-        self.cache.insert(key.clone(), Term::unknown());
+        self.cache.insert(key.clone(), Term::opaque());
         let term = evaluate(self);
         self.cache.insert(key, term.clone());
         term
     }
 
     fn cached_argument(&mut self, module: &ModulePath, block_name: &str, name: &str) -> Term {
-        let Some(block) = self.configuration.block(module, block_name) else { return Term::unknown() };
+        let Some(block) = self.configuration.block(module, block_name) else { return Term::opaque() };
         self.cached(module, &format!("{block_name}.{name}"), |this| this.argument(&Scope::new(module), block, name))
     }
 
@@ -85,7 +86,7 @@ impl Evaluator<'_> {
 
     pub(super) fn variable(&mut self, module: &ModulePath, name: &str) -> Term {
         let block_name = format!("var.{name}");
-        let Some(block) = self.configuration.block(module, &block_name) else { return Term::unknown() };
+        let Some(block) = self.configuration.block(module, &block_name) else { return Term::opaque() };
 
         self.cached(module, &block_name, |this| {
             let Some((step, parent)) = module.0.split_last() else { return this.root_variable(name, block) };
@@ -147,7 +148,7 @@ impl Evaluator<'_> {
                     value = Term::constant(key.as_str());
                 } else if matches!(value.form, Form::Error) {
                     // The state has an instance whose key the evaluated map lacks, so its value is unknown.
-                    value.form = Form::Computed(None);
+                    value = Term::opaque().inside(&value);
                 }
 
                 let each = [("key".into(), Term::constant(key.as_str())), ("value".into(), value)];
@@ -188,14 +189,15 @@ impl Evaluator<'_> {
             } else {
                 return Term::computed(None, [&repetition, &instance(None)]);
             };
-            Term { structure: repetition.own_inputs(), ..instances }
+            Term { structure: repetition.shape_inputs().into_choice(), ..instances }
         })
     }
 
     /// Returns the stored instances of a resource or data source.
     fn instances(&mut self, module: &ModulePath, block_name: &str) -> Term {
         self.cached(module, block_name, |this| {
-            let inputs = Inputs::named(&format!("{}{block_name}", module.without_keys()));
+            let name = format!("{}{block_name}", module.without_keys());
+            let inputs = Inputs { is_external: true, ..Inputs::named(&name) };
             let unknown = Term::unknown().depending_on(&inputs);
 
             let mut objects = this.objects.get(&(module.clone(), block_name.to_owned())).cloned().unwrap_or_default();
@@ -222,7 +224,7 @@ impl Evaluator<'_> {
                     .map(Term::map)
             };
 
-            let structure = this.repetition(module, block_name).own_inputs();
+            let structure = this.repetition(module, block_name).shape_inputs().into_choice();
             instances.map_or(unknown, |instances| Term { structure, ..instances })
         })
     }

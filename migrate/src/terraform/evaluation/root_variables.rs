@@ -7,12 +7,13 @@ use std::sync::Arc;
 use hcl_edit::parser::parse_expr;
 use serde_json::Value as Json;
 
+use super::inputs::Inputs;
 use super::names::{Scope, without_types};
-use super::term::{Form, Inputs, Read, Source, SourceKind, Term};
+use super::term::{Form, Read, Source, SourceKind, Term, select_path};
 use super::{Evaluator, StoredObject};
 use crate::Result;
 use crate::address::ModulePath;
-use crate::credentials::{contains_credential, find_credentials, is_credential_name};
+use crate::credentials::{is_credential_name, locate_credentials};
 use crate::terraform::configuration::Block;
 use crate::terraform::origins::Selector;
 use crate::terraform::syntax::{labeled_entries, parse_file, strip_interpolation, to_native_syntax};
@@ -29,6 +30,31 @@ pub(crate) enum Assignment {
     Inferred(Json),
     /// A file sets the variable, but the user has not said whether that file is in use.
     Undecided,
+}
+
+/// A variable of the root module.
+pub(crate) struct RootVariable {
+    /// The value, or null if it is unknown.
+    pub value: Json,
+    pub default: Option<Json>,
+    pub description: Option<String>,
+    pub is_sensitive: bool,
+    pub is_from_environment: bool,
+    /// The parts that look like credentials. A default has none, since the Terraform code spells it out.
+    pub credentials: Vec<Vec<Selector>>,
+}
+
+impl RootVariable {
+    /// Returns the strings whose copies must be encrypted too.
+    pub(crate) fn secrets(&self) -> impl Iterator<Item = &str> {
+        let whole = self.is_sensitive.then_some(&self.value);
+        let parts = self.credentials.iter().filter_map(|path| select_path(&self.value, path));
+        whole.into_iter().chain(parts).filter_map(Json::as_str)
+    }
+
+    pub(crate) fn default_at(&self, path: &[Selector]) -> Option<&Json> {
+        select_path(self.default.as_ref()?, path)
+    }
 }
 
 /// Reads the environment, the files that Terraform loads from `root`, and `files`, in Terraform's order of precedence.
@@ -66,6 +92,7 @@ impl Evaluator<'_> {
     pub(super) fn root_variable(&mut self, name: &str, block: &Block) -> Term {
         let assignment = self.assignments.get(name).cloned();
         let is_uncertain = matches!(assignment, None | Some(Assignment::Inferred(_) | Assignment::Undecided));
+        let is_external = assignment.is_some() || !block.has_argument("default");
         let passed = assignment.map(|assignment| self.assigned_value(assignment, block));
         let term = self.apply_declaration(block, passed);
 
@@ -74,18 +101,39 @@ impl Evaluator<'_> {
         let is_ephemeral = block.body["ephemeral"] == true;
         let value = term.value().filter(|value| !is_ephemeral || value.is_null());
 
-        let can_be_credential = !matches!(value, Some(Json::Bool(_) | Json::Number(_) | Json::Null));
-        let is_secret = block.is_sensitive() || is_ephemeral || (can_be_credential && is_credential_name(name));
-        let sensitive_paths = value.iter().flat_map(|value| find_paths(value, &find_credentials(value))).collect();
-
         let inputs = Inputs {
-            is_secret,
+            is_secret: block.is_sensitive() || is_ephemeral,
+            is_external,
             is_uncertain: is_uncertain || term.inputs().is_uncertain,
             ..Inputs::named(&format!("var.{name}"))
         };
-        let source = Source { kind: SourceKind::Variable(name.to_owned()), value, inputs, sensitive_paths };
+        let source = Source { kind: SourceKind::Variable(name.to_owned()), value, inputs, sensitive_paths: Vec::new() };
         let is_set = Some(matches!(term.form, Form::Set(_)));
         Form::Read(Read { source: Arc::new(source), path: Vec::new(), is_set }).into()
+    }
+
+    pub(super) fn describe_variable(&mut self, name: &str, block: &Block) -> RootVariable {
+        let term = self.variable(&ModulePath::default(), name);
+        let inputs = term.inputs();
+        let value = term.value().unwrap_or_default();
+
+        let can_be_credential = !matches!(value, Json::Bool(_) | Json::Number(_));
+        let credentials = if !inputs.is_external {
+            Vec::new()
+        } else if can_be_credential && is_credential_name(name) {
+            vec![Vec::new()]
+        } else {
+            locate_credentials(&value).into_iter().map(|(path, _)| path).collect()
+        };
+
+        RootVariable {
+            value,
+            default: self.apply_declaration(block, None).value(),
+            description: block.description(),
+            is_sensitive: inputs.is_secret,
+            is_from_environment: matches!(self.assignments.get(name), Some(Assignment::Environment(_))),
+            credentials,
+        }
     }
 
     fn assigned_value(&mut self, assignment: Assignment, block: &Block) -> Term {
@@ -129,25 +177,6 @@ impl Evaluator<'_> {
         // The cached terms were evaluated without the inferred values.
         self.cache.clear();
     }
-}
-
-/// Returns the paths of the strings with credentials, so that sibling values such as a region do not count as secrets.
-fn find_paths(value: &Json, credentials: &[String]) -> Vec<Vec<Selector>> {
-    let children: Vec<_> = match value {
-        Json::String(text) if credentials.contains(text) || contains_credential(value) => return vec![Vec::new()],
-        Json::Array(items) => (0..).map(Selector::Index).zip(items).collect(),
-        Json::Object(entries) => entries.iter().map(|(key, entry)| (Selector::Name(key.clone()), entry)).collect(),
-        _ => Vec::new(),
-    };
-
-    let mut paths = Vec::new();
-    for (selector, child) in children {
-        for mut path in find_paths(child, credentials) {
-            path.insert(0, selector.clone());
-            paths.push(path);
-        }
-    }
-    paths
 }
 
 fn collect_uses(term: &Term, stored: &Json, uses: &mut HashMap<String, Vec<Json>>) {

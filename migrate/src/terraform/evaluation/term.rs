@@ -1,6 +1,6 @@
 //! Partially evaluated expressions. The operations that a Pulumi program can perform itself stay symbolic.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
 
@@ -9,10 +9,12 @@ use base64::engine::general_purpose::STANDARD;
 use denobridge_core::mask::Secrets;
 use serde_json::Value as Json;
 
+use super::inputs::{Inputs, Use};
 use crate::address::Address;
 use crate::credentials::contains_secret;
 use crate::portability::encode_json;
 use crate::program::FileFunction;
+use crate::terraform::location::Origin;
 use crate::terraform::origins::Selector;
 
 #[derive(Clone, Debug)]
@@ -23,7 +25,7 @@ pub(crate) struct Term {
     /// The inputs that decided which elements or keys a collection has.
     pub structure: Inputs,
     /// The expression in which an input was frozen or the value was computed.
-    pub origin: Option<Arc<str>>,
+    pub origin: Option<Arc<Origin>>,
 }
 
 #[derive(Clone, Debug)]
@@ -48,32 +50,6 @@ pub(crate) enum Form {
     File(FileFunction, PathBuf, Arc<str>),
 }
 
-/// The variables, blocks and files that can change a value without an edit to the configuration.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Inputs {
-    /// `var.NAME`, the addresses of blocks, and the paths of files.
-    pub names: BTreeSet<Arc<str>>,
-    pub is_secret: bool,
-    /// Whether Terraform may get a different result, for example because the user's commands override a default.
-    pub is_uncertain: bool,
-}
-
-impl Inputs {
-    pub(crate) fn named(name: &str) -> Self {
-        Self { names: [name.into()].into(), ..Self::default() }
-    }
-
-    pub(crate) fn add(&mut self, other: &Self) {
-        self.names.extend(other.names.iter().cloned());
-        self.is_secret |= other.is_secret;
-        self.is_uncertain |= other.is_uncertain;
-    }
-
-    pub(crate) fn has_variable(&self) -> bool {
-        self.names.iter().any(|name| name.starts_with("var."))
-    }
-}
-
 /// A reference to the value at `path` in a variable, resource or data source.
 #[derive(Clone, Debug)]
 pub(crate) struct Read {
@@ -91,7 +67,7 @@ pub(crate) struct Source {
     pub sensitive_paths: Vec<Vec<Selector>>,
 }
 
-#[derive(Debug)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum SourceKind {
     Variable(String),
     Resource(Address),
@@ -100,11 +76,19 @@ pub(crate) enum SourceKind {
 
 impl Read {
     pub(crate) fn value(&self) -> Option<&Json> {
-        self.path.iter().try_fold(self.source.value.as_ref()?, select_json)
+        select_path(self.source.value.as_ref()?, &self.path)
     }
 
     pub(crate) fn inputs(&self) -> Inputs {
+        self.inputs_of_use(false)
+    }
+
+    fn inputs_of_use(&self, is_shape: bool) -> Inputs {
         let mut inputs = self.source.inputs.clone();
+        inputs.uses.insert(Arc::new(Use { source: self.source.kind.clone(), path: self.path.clone(), is_shape }));
+
+        // The keys of a map are names, which a program needs in order to read its entries.
+        inputs.is_external &= !is_shape;
 
         // The value is secret if it contains a sensitive path or lies inside one.
         inputs.is_secret |=
@@ -141,6 +125,11 @@ impl Term {
 
     pub(crate) fn unknown() -> Self {
         Form::Computed(None).into()
+    }
+
+    /// Returns an unknown value that may come from outside the Terraform code.
+    pub(super) fn opaque() -> Self {
+        Self::unknown().depending_on(&Inputs::external())
     }
 
     pub(super) fn list(items: Vec<Self>) -> Self {
@@ -251,12 +240,36 @@ impl Term {
     pub(crate) fn own_inputs(&self) -> Inputs {
         let mut inputs = match &self.form {
             Form::Read(read) => read.inputs(),
-            Form::File(_, path, _) => Inputs::named(&path.to_string_lossy()),
-            Form::Module(module) => Inputs::named(&module.without_keys().to_state_string().unwrap_or_default()),
+            Form::File(_, path, _) => Inputs { is_external: true, ..Inputs::named(&path.to_string_lossy()) },
+            Form::Module(module) => {
+                let name = module.without_keys().to_state_string().unwrap_or_default();
+                Inputs { is_external: true, ..Inputs::named(&name) }
+            }
             _ => Inputs::default(),
         };
         inputs.add(&self.frozen);
         inputs.add(&self.structure);
+        inputs
+    }
+
+    /// Returns the inputs that decide which elements or keys this collection has.
+    pub(crate) fn shape_inputs(&self) -> Inputs {
+        // The elements of a set are its keys.
+        let Form::Read(read @ Read { is_set: None | Some(false), .. }) = &self.form else { return self.own_inputs() };
+
+        let mut inputs = read.inputs_of_use(true);
+        inputs.add(&self.frozen);
+        inputs.add(&self.structure);
+        inputs
+    }
+
+    /// Returns the inputs that no program can follow, in this term or any nested term.
+    pub(crate) fn frozen_inputs(&self) -> Inputs {
+        let mut inputs = self.frozen.clone();
+        inputs.add(&self.structure);
+        for child in self.children() {
+            inputs.add(&child.frozen_inputs());
+        }
         inputs
     }
 
@@ -342,7 +355,7 @@ impl Term {
             _ => None,
         };
 
-        part.unwrap_or_else(|| Self::from(Form::Error).depending_on(&self.own_inputs())).inside(self)
+        part.unwrap_or_else(|| Self::from(Form::Error).depending_on(&self.shape_inputs())).inside(self)
     }
 
     /// Returns an argument or an entry, which is null if it does not exist.
@@ -392,7 +405,7 @@ impl Term {
     pub(super) fn pairs(&self) -> Option<Vec<(Self, Self)>> {
         let mut pairs = Vec::new();
         if let Some(entries) = self.entries() {
-            let inputs = self.own_inputs();
+            let inputs = self.shape_inputs();
             for (key, entry) in entries {
                 pairs.push((Self::constant(key).depending_on(&inputs), entry));
             }
@@ -410,6 +423,10 @@ impl Term {
         }
         Some(pairs)
     }
+}
+
+pub(super) fn select_path<'j>(json: &'j Json, path: &[Selector]) -> Option<&'j Json> {
+    path.iter().try_fold(json, select_json)
 }
 
 fn select_json<'j>(json: &'j Json, selector: &Selector) -> Option<&'j Json> {

@@ -9,7 +9,10 @@ const ROOT_MODULE: &str = r#"
     variable flag { default = true }
     variable tags { default = { team = "a" } }
     variable users { default = ["a", "b"] }
-    variable db_pass { default = "word" }
+    variable db_pass {
+      default   = "word"
+      sensitive = true
+    }
     variable site { default = { zone = "north", api_token = "word" } }
     variable unset {}
     locals { cycle = local.cycle }
@@ -45,6 +48,7 @@ fn evaluate(expression: &str, files: &[(&str, &str)]) -> (Term, Evaluation) {
     let objects = ["t.single", "t.counted[0]", "t.counted[1]", "t.found", "t.subject"].map(|address| StoredObject {
         address: Address::parse(address).unwrap(),
         is_data: address == "t.found",
+        provider: None,
         attributes: &attributes,
         sensitive_attributes: &[],
     });
@@ -125,7 +129,7 @@ fn records_every_frozen_input() {
     }
 
     let (_, evaluation) = evaluate("1", &[]);
-    assert!(evaluation.repetitions["t.absent.count"].names.contains("var.flag"));
+    assert!(evaluation.repetitions["t.absent.count"].inputs.names.contains("var.flag"));
 }
 
 #[test]
@@ -133,16 +137,92 @@ fn values_inherit_secrecy() {
     for (expression, is_secret) in [
         ("nonsensitive(md5(var.db_pass))", true),
         ("data.t.found.id", true),
-        (r#""${var.unset.a.password}@db""#, true),
-        ("var.unset.a.host", false),
-        ("var.site", true),
-        ("var.site.api_token", true),
-        ("var.site.zone", false),
+        ("var.site.api_token", false),
         (r#"sensitive("a")"#, true),
         (r#"var.db_pass == "" ? "a" : "b""#, false),
         (r#""word""#, false),
     ] {
         assert_eq!(evaluate(expression, &[]).0.inputs().is_secret, is_secret, "{expression}");
+    }
+}
+
+#[test]
+fn values_from_outside_the_code_are_external() {
+    let files = [("terraform.tfvars", "name = \"set\"\nflag = true\ntags = { team = \"b\" }")];
+
+    for (expression, is_external) in [
+        ("sha1(var.name)", true),
+        ("sha1(var.unset)", true),
+        (r#"chomp(file("child/text"))"#, true),
+        (r#"chomp(file(trimspace("child/text")))"#, true),
+        (r#"templatefile("missing", {})"#, true),
+        ("sha1(data.t.found.id)", true),
+        ("sha1(t.single.id)", true),
+        ("[for key, value in var.tags : sha1(value)]", true),
+        ("{ (var.name) = 1 }", true),
+        ("x ?? y", true),
+        ("sha1(var.site.zone)", false),
+        ("[for user in var.users : sha1(user)]", false),
+        (r#"var.flag ? sha1("a") : "b""#, false),
+        (r#"{ set = "a" }[var.name]"#, false),
+        (r#"lookup(var.tags, "other", "a")"#, false),
+        ("keys(var.tags)", false),
+        (r#"fileexists("child/text") ? "a" : "b""#, false),
+    ] {
+        assert_eq!(evaluate(expression, &files).0.inputs().is_external, is_external, "{expression}");
+    }
+}
+
+#[test]
+fn guess_applies_to_one_assigned_field() {
+    let files = [("terraform.tfvars", r#"site = { zone = "same", api_token = "same" }"#)];
+    let credentials = |files| evaluate("1", files).1.variables.remove("site").unwrap().credentials;
+
+    assert_eq!(credentials(&files), [[Selector::Name("api_token".into())]]);
+    assert!(credentials(&[]).is_empty());
+}
+
+#[test]
+fn frozen_uses_name_the_affected_part() {
+    let team = [Selector::Name("team".into())];
+
+    for (expression, affects_whole, affects_entry) in [
+        ("var.tags.team", false, false),
+        ("merge({ a = 1 }, var.tags)", true, false),
+        ("length(var.tags)", true, false),
+        ("sha1(var.tags.team)", true, true),
+        ("yamlencode(var.tags)", true, true),
+        (r#"var.tags.team == "a" ? 1 : 2"#, true, true),
+    ] {
+        let uses = evaluate(expression, &[]).0.frozen_inputs().uses;
+        let is_affected = |path| uses.iter().any(|used| used.is_affected_by(path));
+
+        assert_eq!((is_affected(&[]), is_affected(&team)), (affects_whole, affects_entry), "{expression}");
+    }
+}
+
+#[test]
+fn origins_quote_the_author() {
+    let locals =
+        "locals {\n  hashes = {\n    long  = sha1(var.names)\n    short = sha1(\n      var.name\n    )\n  }\n}";
+    let json = "{\"locals\": {\n\"other\": \"hash\",\n\"hash\": \"${md5(var.name)}\"}}";
+    let files = [("locals.tf", locals), ("more.tf.json", json)];
+    let line = ROOT_MODULE.lines().count() + 1;
+
+    let generator = "1\n}\nresource t counted {\n dynamic b {\n for_each = var.users\n content {}\n}";
+    let (_, evaluation) = evaluate(generator, &files);
+    let blocks = evaluation.resources[&Address::parse("t.counted[0]").unwrap()].attribute("b");
+
+    for (term, code, location) in [
+        (evaluate("local.hashes.short", &files).0, "sha1(var.name )", "locals.tf:4".to_owned()),
+        (evaluate("local.hash", &files).0, "md5(var.name)", "more.tf.json:3".to_owned()),
+        (blocks, "var.users", format!("main.tf:{}", line + 5)),
+    ] {
+        let origin = term.origin.unwrap();
+        let excerpt = origin.excerpt();
+        let words: Vec<_> = excerpt.code.unwrap().split_whitespace().collect();
+
+        assert_eq!((words.join(" "), excerpt.location), (code.to_owned(), location));
     }
 }
 

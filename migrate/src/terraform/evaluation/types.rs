@@ -7,6 +7,7 @@ use hcl_edit::parser::parse_expr;
 use serde_json::Value as Json;
 
 use super::Evaluator;
+use super::inputs::Inputs;
 use super::names::Scope;
 use super::term::{Form, Read, Term};
 use crate::terraform::configuration::Block;
@@ -17,7 +18,7 @@ impl Evaluator<'_> {
         // The default applies if no value is passed, or if null is passed to a variable with `nullable = false`.
         let value = match passed {
             Some(passed) if !passed.is_null() || variable.body["nullable"] != false => passed,
-            Some(null) => self.argument(&Scope::default(), variable, "default").depending_on(&null.inputs()),
+            Some(null) => self.argument(&Scope::default(), variable, "default").depending_on(&defaulting(&null)),
             None => self.argument(&Scope::default(), variable, "default"),
         };
 
@@ -63,7 +64,7 @@ impl Evaluator<'_> {
         let converted = if is_unchanged {
             value.clone()
         } else {
-            Term { structure: value.own_inputs(), ..converted }.inside(value)
+            Term { structure: value.shape_inputs(), ..converted }.inside(value)
         };
 
         match kind {
@@ -84,12 +85,17 @@ impl Evaluator<'_> {
             if attribute.is_null()
                 && let Some(default) = constraint.as_func_call().and_then(|call| call.args.get(1))
             {
-                attribute = self.evaluate(&Scope::default(), default).depending_on(&attribute.inputs());
+                attribute = self.evaluate(&Scope::default(), default).depending_on(&defaulting(&attribute));
             }
             converted.insert(name.as_str().to_owned(), self.convert(attribute, constraint));
         }
         Some(Term::map(converted))
     }
+}
+
+/// Returns the inputs of a default that replaces `null`. The code spells out the default, wherever the null came from.
+fn defaulting(null: &Term) -> Inputs {
+    Inputs { is_external: false, ..null.inputs() }
 }
 
 pub(super) fn to_primitive(value: &Term, type_name: &str) -> Option<Term> {
@@ -116,7 +122,7 @@ pub(super) fn to_list(value: &Term) -> Option<Term> {
     }
 
     let mut list = Term::list(value.items()?);
-    list.structure = value.own_inputs();
+    list.structure = value.shape_inputs();
     Some(list.inside(value))
 }
 
@@ -147,7 +153,7 @@ pub(super) fn distinct(items: Vec<Term>) -> Option<Vec<Term>> {
         if seen.insert(item.value()?.to_string()) {
             kept.push(item);
         } else {
-            kept.last_mut()?.frozen.add(&item.inputs());
+            kept.last_mut()?.frozen.add(&Inputs { is_external: false, ..item.inputs() });
         }
     }
     Some(kept)

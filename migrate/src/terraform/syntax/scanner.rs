@@ -4,6 +4,9 @@
 //! therefore finds the blocks and attributes, and passes each expression to `hcl_edit` on one line. An expression that
 //! still cannot be parsed only loses its references.
 
+use std::collections::HashMap;
+use std::ops::Range;
+
 use denobridge_core::hcl::escape_templates;
 use hcl_edit::Decorate as _;
 use hcl_edit::expr::{Expression, ObjectKey};
@@ -16,15 +19,23 @@ const MAX_DEPTH: usize = 64;
 
 /// Parses native syntax. The error is a line number.
 pub(crate) fn parse(text: &str) -> Result<Json, usize> {
-    let mut scanner = Scanner { rest: text, depth: 0 };
+    let mut scanner = Scanner::new(text);
     if let Some(body) = scanner.parse_body()
         && scanner.rest.is_empty()
     {
         return Ok(body);
     }
 
-    let consumed = &text[..text.len() - scanner.rest.len()];
+    let consumed = &text[..scanner.offset()];
     Err(consumed.matches('\n').count() + 1)
+}
+
+/// Returns the position of each argument and block, by the labels of the blocks around it and its own name. The blocks
+/// of one type share a position, whether or not they are `dynamic`.
+pub(crate) fn find_spans(text: &str) -> HashMap<Vec<String>, Range<usize>> {
+    let mut scanner = Scanner { spans: Some(HashMap::new()), ..Scanner::new(text) };
+    scanner.parse_body();
+    scanner.spans.unwrap_or_default()
 }
 
 /// The meaning of a line break in an expression.
@@ -38,10 +49,39 @@ enum LineBreakMode {
 /// A cursor over HCL source. Its methods return `None` for invalid syntax.
 struct Scanner<'t> {
     rest: &'t str,
+    length: usize,
     depth: usize,
+    /// The types and labels of the blocks around the cursor.
+    path: Vec<String>,
+    /// The result of [`find_spans`], if it is wanted.
+    spans: Option<HashMap<Vec<String>, Range<usize>>>,
 }
 
 impl<'t> Scanner<'t> {
+    fn new(text: &'t str) -> Self {
+        Self { rest: text, length: text.len(), depth: 0, path: Vec::new(), spans: None }
+    }
+
+    fn offset(&self) -> usize {
+        self.length - self.rest.len()
+    }
+
+    /// Scans the text that a name or label introduces, and records its position.
+    fn named<T>(&mut self, name: &str, scan: impl FnOnce(&mut Self) -> Option<T>) -> Option<T> {
+        if self.spans.is_none() || name == "dynamic" {
+            return scan(self);
+        }
+
+        let start = self.offset();
+        self.path.push(name.to_owned());
+        let scanned = scan(self);
+
+        let end = self.offset();
+        self.spans.as_mut()?.entry(self.path.clone()).or_insert(start..end).end = end;
+        self.path.pop();
+        scanned
+    }
+
     /// Scans a block, a bracket or an interpolation.
     fn nested<T>(&mut self, scan: impl FnOnce(&mut Self) -> Option<T>) -> Option<T> {
         if self.depth == MAX_DEPTH {
@@ -112,13 +152,13 @@ impl<'t> Scanner<'t> {
             let name = self.scan_identifier()?;
             self.skip_trivia();
             if !self.eat("=") {
-                let block = self.nested(Self::parse_block)?;
+                let block = self.named(name, |scanner| scanner.nested(Self::parse_block))?;
                 object.entry(name).or_insert_with(|| json!([])).as_array_mut()?.push(block);
                 continue;
             }
 
             let mut source = String::new();
-            self.copy_expression(&mut source, LineBreakMode::EndsAttribute)?;
+            self.named(name, |scanner| scanner.copy_expression(&mut source, LineBreakMode::EndsAttribute))?;
             let source = source.trim();
 
             let value = match parse_expr(source) {
@@ -146,7 +186,8 @@ impl<'t> Scanner<'t> {
             self.scan_identifier()?.to_owned()
         };
 
-        Some(json!({label: self.nested(Self::parse_block)?}))
+        let block = self.named(&label, |scanner| scanner.nested(Self::parse_block))?;
+        Some(json!({label: block}))
     }
 
     /// Copies an expression up to a closing bracket, without comments and line breaks.
@@ -169,7 +210,7 @@ impl<'t> Scanner<'t> {
 
                     // Line breaks separate the entries of an object, but have no meaning in `{ for ... }` or in other
                     // brackets.
-                    let mut lookahead = Self { ..*self };
+                    let mut lookahead = Self::new(self.rest);
                     let is_object = open == '{' && lookahead.scan_identifier() != Some("for");
                     let mode = if is_object { LineBreakMode::EndsEntry } else { LineBreakMode::Ignored };
                     self.nested(|scanner| scanner.copy_expression(out, mode))?;

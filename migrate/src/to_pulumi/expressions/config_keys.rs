@@ -3,7 +3,7 @@
 //! A part of a variable that the program reads on its own has its own key. Pulumi checks the presence and the type of a
 //! key, whereas a missing field of an object would be deployed as `<nil>` or `undefined`.
 
-use std::collections::{BTreeMap, HashMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet, VecDeque};
 
 use denobridge_pulumi::property_value::{Output, PropertyValue};
 use denobridge_sdk_gen::Shape;
@@ -11,33 +11,40 @@ use serde_json::Value as Json;
 
 use super::{ExpressionBuilder, InputPath};
 use crate::names::{IdentifierAllocator, kebab_case, path_suffix};
-use crate::program::{ConfigInput, Expression};
+use crate::program::Expression;
+use crate::terraform::evaluation::RootVariable;
 use crate::terraform::origins::Selector;
+use crate::to_pulumi::frozen_uses::FrozenVariables;
 use crate::to_pulumi::variables::ConfigVariable;
 
 #[derive(Default)]
 pub(in crate::to_pulumi) struct ConfigKeys {
-    entries: Vec<ConfigKey>,
-    names: IdentifierAllocator,
-    /// The position in `entries` for each variable reference, such as `var.site.zone`.
-    by_variable: HashMap<String, usize>,
+    pub entries: Vec<ConfigKey>,
+    pub names: IdentifierAllocator,
+    /// The position in `entries` for each origin of a variable's key, such as `var.site.zone`.
+    by_origin: HashMap<String, usize>,
     /// The name of the key for each possible reference.
     reserved: HashMap<String, String>,
+    /// The references that get a separate key for each argument that uses them.
+    split: HashSet<String>,
 }
 
-pub(super) struct ConfigKey {
+pub(in crate::to_pulumi) struct ConfigKey {
     pub identifier: String,
     pub variable: ConfigVariable,
+    /// The name of the root variable, and the path of the part that the key holds.
+    pub source: Option<(String, Vec<Selector>)>,
     /// Whether a non-secret argument uses the key. A variable that only secret arguments use is secret too.
-    has_public_use: bool,
+    pub has_public_use: bool,
 }
 
 impl ConfigKeys {
     /// Reserves a key for every variable and nested value. Doing so up front gives colliding names the same suffixes in
     /// each run of a staged migration.
-    pub(in crate::to_pulumi) fn new(variables: &BTreeMap<String, Json>) -> Self {
-        let mut keys = Self::default();
-        let mut pending: VecDeque<_> = variables.iter().map(|(name, value)| (format!("var.{name}"), value)).collect();
+    pub(in crate::to_pulumi) fn new(variables: &BTreeMap<String, RootVariable>, split: HashSet<String>) -> Self {
+        let mut keys = Self { split, ..Self::default() };
+        let mut pending: VecDeque<_> =
+            variables.iter().map(|(name, variable)| (format!("var.{name}"), &variable.value)).collect();
 
         while let Some((reference, value)) = pending.pop_front() {
             let children: Vec<_> = match value {
@@ -57,37 +64,29 @@ impl ConfigKeys {
         keys
     }
 
-    /// Returns the pairs of keys in which the first key's value contains the second's, as for `var.site` and
-    /// `var.site.zone`.
-    pub(in crate::to_pulumi) fn overlaps(&self) -> Vec<(&str, &str)> {
-        let key = |position: &usize| self.entries[*position].variable.key.as_str();
+    /// Returns the places that would not follow a change, for each key that stands for all uses of its value.
+    pub(in crate::to_pulumi) fn conflicts(&self, frozen: &FrozenVariables) -> BTreeMap<usize, BTreeSet<String>> {
+        let mut conflicts = BTreeMap::<_, BTreeSet<_>>::new();
+        let place = |position: usize| format!("the key {}", self.entries[position].variable.key);
 
-        let mut pairs = Vec::new();
-        for (reference, part) in &self.by_variable {
-            for (end, _) in reference.match_indices(['.', '[']) {
-                if let Some(whole) = self.by_variable.get(&reference[..end]) {
-                    pairs.push((key(whole), key(part)));
+        for (position, key) in self.entries.iter().enumerate() {
+            let Some((name, path)) = &key.source else { continue };
+            if self.split.contains(&format_reference(name, path)) {
+                continue;
+            }
+            conflicts.entry(position).or_default().extend(frozen.places(name, path));
+
+            // The keys for `var.site` and `var.site.zone` do not follow each other either.
+            for length in 0..path.len() {
+                if let Some(&whole) = self.by_origin.get(&format_reference(name, &path[..length])) {
+                    conflicts.entry(whole).or_default().insert(place(position));
+                    conflicts.entry(position).or_default().insert(place(whole));
                 }
             }
         }
-        pairs
-    }
 
-    pub(in crate::to_pulumi) fn finish(self) -> (Vec<ConfigInput>, Vec<ConfigVariable>) {
-        let mut inputs = Vec::new();
-        let mut variables = Vec::new();
-        for ConfigKey { identifier, mut variable, has_public_use } in self.entries {
-            variable.is_secret |= !has_public_use;
-            inputs.push(ConfigInput {
-                identifier,
-                key: variable.key.clone(),
-                kind: variable.kind,
-                is_secret: variable.is_secret,
-            });
-            variables.push(variable);
-        }
-
-        (inputs, variables)
+        conflicts.retain(|_, places| !places.is_empty());
+        conflicts
     }
 }
 
@@ -111,31 +110,56 @@ impl ExpressionBuilder<'_> {
         value: &PropertyValue,
         shape: &Shape,
         at: &InputPath,
-    ) -> &mut ConfigKey {
-        let steps: String = path.iter().map(format_step).collect();
-        let reference = format!("var.{name}{steps}");
+    ) -> &ConfigKey {
+        let reference = format_reference(name, path);
+        let (origin, words) = if self.configuration.split.contains(&reference) {
+            let place = format!("{}.{}", self.owner.block, at.argument);
+            (format!("{reference} in {place}"), format!("{} for {place}", &reference["var.".len()..]))
+        } else {
+            (reference.clone(), variable_words(&reference))
+        };
 
-        if !self.configuration.by_variable.contains_key(&reference) {
-            let position = self.add_key(&variable_words(&reference), value, shape, reference.clone(), at);
-            self.configuration.by_variable.insert(reference.clone(), position);
-        }
+        let position = if let Some(&position) = self.configuration.by_origin.get(&origin) {
+            position
+        } else {
+            let position = self.add_key(&words, value, shape, origin.clone(), at);
+            self.configuration.by_origin.insert(origin, position);
+            self.configuration.entries[position].source = Some((name.to_owned(), path.to_vec()));
+            position
+        };
 
-        let key = &mut self.configuration.entries[self.configuration.by_variable[&reference]];
+        let key = &mut self.configuration.entries[position];
         key.has_public_use |= !at.is_secret;
-        key
+        key.variable.is_credential |= value.contains_secret();
+
+        let variables = &self.source.evaluation.variables;
+        if key.variable.is_credential || variables.get(name).is_some_and(|variable| variable.is_from_environment) {
+            self.encrypt_key(position);
+        }
+        &self.configuration.entries[position]
     }
 
-    pub(super) fn add_secret(&mut self, value: &PropertyValue, shape: &Shape, at: &InputPath) -> Expression {
-        self.extract_to_config(&mut value.clone(), shape, &at.with_secrecy(true))
+    /// Stores `value` in a new encrypted key, and returns the expression that reads the key.
+    pub(super) fn add_encrypted(&mut self, value: &PropertyValue, shape: &Shape, at: &InputPath) -> Expression {
+        self.extract_to_config(&mut value.clone(), shape, at, true)
     }
 
     /// Moves `value` to a new configuration key, and returns the expression that reads the key.
-    pub(super) fn extract_to_config(&mut self, value: &mut PropertyValue, shape: &Shape, at: &InputPath) -> Expression {
+    pub(super) fn extract_to_config(
+        &mut self,
+        value: &mut PropertyValue,
+        shape: &Shape,
+        at: &InputPath,
+        is_encrypted: bool,
+    ) -> Expression {
         let words = format!("{} {}", self.owner.identifier, path_suffix(&at.text));
         let origin = format!("`{}` of {}", at.text, self.owner.title);
         let config_value = if at.is_secret { value.clone().into_secret() } else { value.clone() };
 
         let position = self.add_key(&words, &config_value, shape, origin, at);
+        if is_encrypted || self.configuration.entries[position].variable.is_credential {
+            self.encrypt_key(position);
+        }
         self.configuration.entries[position].supply(value)
     }
 
@@ -146,11 +170,28 @@ impl ExpressionBuilder<'_> {
 
         let mut variable = ConfigVariable::new(name, value, shape, origin);
         variable.is_provider_setting = self.owner.resource.is_none();
-        variable.is_secret |= variable.value.as_ref().is_some_and(|text| self.secrets.contains(text));
+        variable.encrypt_if_copy(&self.secrets);
 
-        self.configuration.entries.push(ConfigKey { identifier, variable, has_public_use: !at.is_secret });
+        self.configuration.entries.push(ConfigKey {
+            identifier,
+            variable,
+            source: None,
+            has_public_use: !at.is_secret,
+        });
         self.configuration.entries.len() - 1
     }
+
+    fn encrypt_key(&mut self, position: usize) {
+        let key = &mut self.configuration.entries[position];
+        key.variable.is_secret = true;
+        self.secret_results.insert(key.identifier.clone());
+    }
+}
+
+/// Formats a part of a variable, as in `var.site.zone`.
+pub(in crate::to_pulumi) fn format_reference(name: &str, path: &[Selector]) -> String {
+    let steps: String = path.iter().map(format_step).collect();
+    format!("var.{name}{steps}")
 }
 
 /// Returns the words that name a variable's configuration key. A single word gets the suffix `value`, since the key

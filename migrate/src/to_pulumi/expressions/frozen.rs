@@ -1,76 +1,92 @@
-//! Records frozen arguments: those for which the generated program has a fixed value in place of the original
-//! expression.
+//! Records frozen arguments: those that no longer follow all inputs of their original expression.
+//!
+//! The summary lists every such argument. A comment only marks a value that the program has in place of an expression.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{ExpressionBuilder, InputPath};
 use crate::terraform::evaluation::{Form, Inputs, Term};
+use crate::terraform::location::{Excerpt, Origin};
 
 const MAX_QUOTED_CHARACTERS: usize = 160;
-const MAX_QUOTED_EXPRESSIONS: usize = 3;
 
 #[derive(Default)]
 pub(in crate::to_pulumi) struct FrozenArgument {
-    pub inputs: BTreeSet<Arc<str>>,
-    expressions: BTreeSet<Arc<str>>,
-    /// Whether the value contains a secret, in which case comments must not quote the literals in `expressions`.
-    is_secret: bool,
-}
-
-impl FrozenArgument {
-    pub(super) fn inherit(&mut self, other: &Self) {
-        self.inputs.extend(other.inputs.iter().cloned());
-        self.expressions.extend(other.expressions.iter().cloned());
-        self.is_secret |= other.is_secret;
-    }
+    pub inputs: Inputs,
+    /// The expression of each frozen value, if it is known.
+    origins: Vec<Option<Arc<Origin>>>,
 }
 
 impl ExpressionBuilder<'_> {
-    pub(super) fn freeze(&mut self, term: &Term, inputs: &Inputs, at: &InputPath) {
+    fn frozen_argument(&mut self, inputs: &Inputs, at: &InputPath) -> &mut FrozenArgument {
         let argument = self.owner.frozen.entry(at.argument.clone()).or_default();
-
-        argument.inputs.extend(inputs.names.iter().cloned());
-        if let Some(origin) = first_origin(term) {
-            argument.expressions.insert(origin);
-        }
-        argument.is_secret |= at.is_secret || inputs.is_secret;
+        argument.inputs.add(inputs);
+        argument.inputs.is_secret |= at.is_secret;
+        argument
     }
 
-    /// Records the argument as frozen only if it has `inputs`, since a value without inputs cannot change.
-    pub(super) fn freeze_inputs(&mut self, term: &Term, inputs: &Inputs, at: &InputPath) {
+    /// Records that the program has a fixed value in place of `term`.
+    pub(super) fn freeze_value(&mut self, term: &Term, inputs: &Inputs, at: &InputPath) {
+        let origin = first_origin(term);
+        let origins = &mut self.frozen_argument(inputs, at).origins;
+
+        // The elements of a collection often share their origin.
+        let identity = origin.as_ref().map(Arc::as_ptr);
+        if origins.iter().all(|known| known.as_ref().map(Arc::as_ptr) != identity) {
+            origins.push(origin);
+        }
+    }
+
+    /// Records inputs that only chose a value, or chose to omit it.
+    pub(super) fn freeze_choice(&mut self, inputs: &Inputs, at: &InputPath) {
         if !inputs.names.is_empty() {
-            self.freeze(term, inputs, at);
+            self.frozen_argument(inputs, at);
         }
     }
 
-    /// Records that the program lists the elements of a collection instead of computing them.
-    pub(super) fn freeze_structure(&mut self, term: &Term, at: &InputPath) {
-        if matches!(term.form, Form::Computed(_)) {
-            self.freeze(term, &term.own_inputs(), at);
+    /// Records that the program lists the elements of a collection instead of computing them. Returns the path for
+    /// those elements.
+    pub(super) fn freeze_structure(&mut self, term: &Term, at: &InputPath) -> InputPath {
+        let inputs = term.shape_inputs();
+
+        // Merging maps only decides which keys exist, whereas a loop can compute the keys themselves.
+        let has_computed_keys =
+            matches!(term.form, Form::Map(_)) && !term.structure.is_shape_only() && at.lacks_any(&term.structure);
+
+        if matches!(term.form, Form::Computed(_)) || at.lacks_any(&term.frozen) || has_computed_keys {
+            self.freeze_value(term, &inputs, at);
         } else {
-            self.freeze_inputs(term, &term.own_inputs(), at);
+            self.freeze_choice(&inputs, at);
         }
+        at.explaining(&inputs)
     }
 
-    /// Returns the comments that show the original expressions of an argument.
+    /// Returns one comment for each frozen value of an argument.
     pub(in crate::to_pulumi) fn describe_frozen(&self, name: &str, argument: &FrozenArgument) -> Vec<String> {
-        if argument.expressions.is_empty() {
-            return vec![format!("Frozen: {name} has its stored value, which differs from the configuration")];
-        }
-
         let mut comments = Vec::new();
-        for source in argument.expressions.iter().take(MAX_QUOTED_EXPRESSIONS) {
-            let hides_literals = argument.is_secret || self.secrets.contains(source);
-            let excerpt = abbreviate(source, hides_literals);
-            comments.push(format!("Frozen: {name} used {}", self.secrets.mask(&excerpt)));
+        for origin in &argument.origins {
+            let comment = self.describe_origin(name, origin.as_deref(), argument.inputs.is_secret);
+            if !comments.contains(&comment) {
+                comments.push(comment);
+            }
         }
         comments
+    }
+
+    /// Returns the comment for a frozen value. If the value `is_secret`, its expression is quoted without literals.
+    pub(in crate::to_pulumi) fn describe_origin(&self, name: &str, origin: Option<&Origin>, is_secret: bool) -> String {
+        let Some(Excerpt { code, location }) = origin.map(Origin::excerpt) else {
+            return format!("Frozen: {name} has its stored value");
+        };
+        let Some(code) = code else { return format!("Frozen: {name} ({location})") };
+
+        let quote = abbreviate(code, is_secret || self.secrets.contains(code));
+        format!("Frozen: {name} used {} ({location})", self.secrets.mask(&quote))
     }
 }
 
 /// Returns the first source expression in `term` or its children, since a type conversion has none of its own.
-fn first_origin(term: &Term) -> Option<Arc<str>> {
+fn first_origin(term: &Term) -> Option<Arc<Origin>> {
     term.origin.clone().or_else(|| term.children().into_iter().find_map(first_origin))
 }
 

@@ -1,32 +1,39 @@
 //! Converts inputs to expressions.
 //!
 //! A Terraform subexpression is translated only if it evaluates to the value of the corresponding Pulumi input.
-//! Otherwise, the value is recorded as frozen and becomes a literal, or a configuration key if it is secret.
+//! Otherwise, the value is recorded as frozen and becomes a literal, or an encrypted configuration key
+//! if it is secret or comes from outside the Terraform code.
 
 mod config_keys;
 mod frozen;
 mod reads;
+mod secrecy;
 mod strings;
 
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
+use std::sync::Arc;
 
 use denobridge_core::mask::Secrets;
 use denobridge_pulumi::property_value::{PropertyMap, PropertyValue};
 use denobridge_sdk_gen::{ObjectNames, Shape};
 
-pub(super) use self::config_keys::ConfigKeys;
+pub(super) use self::config_keys::{ConfigKey, ConfigKeys, format_reference};
 use self::frozen::FrozenArgument;
+use self::secrecy::is_labeled_credential;
 use super::data_sources::DataSource;
 use super::inputs::element_selector;
 use super::matching::{agrees, element_shape, field_term, pair_elements};
+use super::outputs::RootOutput;
 use super::plan::Resource;
 use super::program::ProgramSource;
 use super::references::ReferenceResolver;
+use super::settings::ProviderSettings;
 use super::variables::field_shape;
-use crate::address::Address;
+use crate::address::{Address, InstanceKey};
+use crate::credentials::is_credential_key;
 use crate::names::IdentifierAllocator;
 use crate::program::{Expression, Language};
-use crate::terraform::evaluation::{Form, Term};
+use crate::terraform::evaluation::{Form, Inputs, Term};
 use crate::terraform::origins::Selector;
 
 /// Converts the inputs of one declaration after another.
@@ -43,6 +50,8 @@ pub(super) struct ExpressionBuilder<'p> {
     pub configuration: ConfigKeys,
     /// The function calls so far, in dependency order.
     pub calls: Vec<FunctionCall>,
+    /// The identifiers of the secret keys and function calls so far, and `IDENTIFIER.PROPERTY` for resources.
+    pub secret_results: HashSet<String>,
     pub owner: DeclarationContext,
 }
 
@@ -52,13 +61,20 @@ pub(super) struct FunctionCall {
     pub context: DeclarationContext,
 }
 
-/// The current resource, data source or provider.
+/// The current resource, data source, provider or output.
 #[derive(Default)]
 pub(super) struct DeclarationContext {
     pub identifier: String,
     pub title: String,
-    /// The resource, or the first one that reads the data source. `None` for a provider.
+    /// The address without instance keys.
+    pub block: String,
+    pub instance_keys: Vec<String>,
+    /// The resource, or the first one that reads the data source. An output follows the last resource, and a provider
+    /// has none.
     pub resource: Option<usize>,
+    /// Whether Terraform gets the stored values from the current variables, apart from the `ignored` properties.
+    pub is_confirmed: bool,
+    pub ignored: Vec<String>,
     pub is_call: bool,
     /// The resources that each property refers to.
     pub referenced: BTreeMap<String, BTreeSet<usize>>,
@@ -66,6 +82,14 @@ pub(super) struct DeclarationContext {
     pub frozen: BTreeMap<String, FrozenArgument>,
     /// The arguments with a constant that contains the text of a secret.
     pub exposed: BTreeSet<String>,
+}
+
+/// Returns the `for_each` keys in an address.
+pub(super) fn instance_keys(address: &Address) -> Vec<String> {
+    let steps = address.module.0.iter().chain([&address.resource]);
+    steps
+        .filter_map(|step| if let Some(InstanceKey::Name(key)) = &step.key { Some(key.clone()) } else { None })
+        .collect()
 }
 
 /// The location of a value within the inputs of the current declaration.
@@ -79,6 +103,10 @@ struct InputPath {
     is_secret: bool,
     /// Whether the value is inside a JSON document.
     is_encoded: bool,
+    /// Whether the name or the text around the value suggests a credential.
+    is_credential: bool,
+    /// The inputs that are already recorded for an enclosing value.
+    explained: Arc<BTreeSet<Arc<str>>>,
 }
 
 impl InputPath {
@@ -92,19 +120,31 @@ impl InputPath {
     fn with_secrecy(&self, is_secret: bool) -> Self {
         Self { is_secret, ..self.clone() }
     }
+
+    fn explaining(&self, inputs: &Inputs) -> Self {
+        if !self.lacks_any(inputs) {
+            return self.clone();
+        }
+        Self { explained: Arc::new(&*self.explained | &inputs.names), ..self.clone() }
+    }
+
+    /// Returns `true` if no enclosing value has one of these inputs.
+    fn lacks_any(&self, inputs: &Inputs) -> bool {
+        !inputs.names.is_subset(&self.explained)
+    }
 }
 
 impl ExpressionBuilder<'_> {
     /// Converts the inputs of the current declaration.
     ///
-    /// An input that `is_variable` accepts is read from the configuration as a whole. Such inputs and unknown inputs
-    /// are replaced with an output that depends on their configuration key.
+    /// A provider's computed `settings` are read from the configuration as a whole. Such inputs and unknown inputs are
+    /// replaced with an output that depends on their configuration key.
     pub(super) fn convert_properties(
         &mut self,
         names: &ObjectNames,
         arguments: &Term,
         inputs: &mut PropertyMap,
-        is_variable: impl Fn(&str) -> bool,
+        settings: Option<&ProviderSettings>,
     ) -> Vec<(String, Expression)> {
         let mut properties = Vec::new();
         for field in names.fields().filter(|field| field.is_input()) {
@@ -117,9 +157,13 @@ impl ExpressionBuilder<'_> {
                 at.selectors.push(Selector::Element);
             }
 
+            at.is_credential = is_labeled_credential(&name, inputs);
+
+            let is_variable = settings.is_some_and(|settings| settings.computed.contains(&name));
             let expression = match inputs.get_mut(&name) {
-                Some(value) if is_variable(&name) && !value.is_null() => {
-                    Some(self.extract_to_config(value, field_shape(field), &at))
+                Some(value) if is_variable && !value.is_null() => {
+                    let is_external = settings.is_some_and(|settings| settings.external.contains(&name));
+                    Some(self.extract_to_config(value, field_shape(field), &at, is_external))
                 }
                 value => self.convert_entry(&field_term(arguments, field), value, field_shape(field), &at),
             };
@@ -137,6 +181,22 @@ impl ExpressionBuilder<'_> {
         properties
     }
 
+    /// Converts the value of the current output. If any part is secret, so is the whole, as in every language's result.
+    pub(super) fn convert_output(&mut self, output: &RootOutput, value: &mut PropertyValue) -> Expression {
+        let name = || "value".to_owned();
+        let at = InputPath { property: name(), argument: name(), text: name(), ..InputPath::default() };
+
+        let expression = self.convert_value(&output.term, value, &Shape::Dynamic, &at);
+        if !value.contains_secret() {
+            return expression;
+        }
+
+        *value = value.without_secrets().into_secret();
+        let is_collection = matches!(expression, Expression::List(_) | Expression::Map(_));
+        let needs_mark = is_collection || (output.value.is_secret() && !self.is_secret_result(&expression));
+        secret_if(expression, needs_mark)
+    }
+
     /// Converts an object entry. Returns `None` for null, since Pulumi omits null entries and its type checks reject
     /// them.
     fn convert_entry(
@@ -147,7 +207,7 @@ impl ExpressionBuilder<'_> {
         at: &InputPath,
     ) -> Option<Expression> {
         let Some(value) = value.filter(|value| !value.is_null()) else {
-            self.freeze_inputs(term, &term.inputs(), &at.with_secrecy(true));
+            self.freeze_choice(&term.inputs(), at);
             return None;
         };
         Some(self.convert_value(term, value, shape, at))
@@ -162,23 +222,31 @@ impl ExpressionBuilder<'_> {
         let is_structure = matches!(term.form, Form::List(_) | Form::Set(_) | Form::Map(_));
         let at = &at.with_secrecy(at.is_secret || (at.is_encoded && !is_structure && term.inputs().is_secret));
 
-        // Try to translate the value as a whole, before falling back to its elements or to a literal.
+        // Try to translate the value as a whole, before falling back to its elements or to a literal. A map with a
+        // credential is read entry by entry, so that the other entries stay readable.
         let whole = at.with_secrecy(at.is_secret || value.contains_secret());
-        if let Some(expression) = self.translate(term, value, shape, &whole) {
-            self.freeze_inputs(term, &term.frozen, &whole);
+        let is_split = !at.is_secret && self.has_credential_entry(term);
+        if !is_split && let Some(expression) = self.translate(term, value, shape, &whole.explaining(&term.frozen)) {
+            self.freeze_choice(&term.frozen, &whole);
+            self.mark_if_secret(value, &expression);
             return expression;
         }
 
+        let has_literal_keys = self.has_literal_keys(term, value, shape, at);
         match value {
             PropertyValue::Array(values) => {
-                self.freeze_structure(term, &whole);
-                self.convert_list(term, values, shape, at)
+                let at = self.freeze_structure(term, &whole).with_secrecy(at.is_secret);
+                self.convert_list(term, values, shape, &at)
             }
-            PropertyValue::Object(entries) if self.has_literal_keys(term, entries, shape, at) => {
-                self.freeze_structure(term, &whole);
-                self.convert_object(term, entries, shape, at)
+            PropertyValue::Object(entries) if has_literal_keys => {
+                let at = self.freeze_structure(term, &whole).with_secrecy(at.is_secret);
+                self.convert_object(term, entries, shape, &at)
             }
-            _ => self.convert_literal(term, value, shape, at),
+            _ => {
+                let expression = self.convert_literal(term, value, shape, &whole);
+                self.mark_if_secret(value, &expression);
+                expression
+            }
         }
     }
 
@@ -211,25 +279,28 @@ impl ExpressionBuilder<'_> {
             self.owner.exposed.insert(at.argument.clone());
         }
 
-        // A literal no longer follows its expression, so report it as frozen. A constant without inputs loses nothing.
-        if is_constant {
-            self.freeze_inputs(term, &term.inputs(), at);
+        // A constant loses nothing, unless an input has chosen it or it is the text of a template file.
+        let inputs = term.inputs();
+        let is_outside_code = self.is_outside_code(term, value, shape, at);
+        if !is_constant || is_outside_code || at.lacks_any(&inputs) {
+            self.freeze_value(term, &inputs, at);
         } else {
-            self.freeze(term, &term.inputs(), at);
+            self.freeze_choice(&inputs, at);
         }
 
-        // Unknown values and secrets cannot be written in the program, so they come from the configuration.
+        // Only plaintext from the Terraform code is written in the program. The rest comes from the configuration.
+        let is_readable = !at.is_secret && !is_outside_code;
         match value {
             PropertyValue::Null => Expression::Null,
-            PropertyValue::Unknown => self.extract_to_config(value, shape, at),
-            PropertyValue::Bool(flag) if !at.is_secret => Expression::Bool(*flag),
-            PropertyValue::Number(number) if !at.is_secret => Expression::Number(*number),
-            PropertyValue::String(text) if !at.is_secret => strings::literal(text),
+            PropertyValue::Unknown => self.extract_to_config(value, shape, at, false),
+            PropertyValue::Bool(flag) if is_readable => Expression::Bool(*flag),
+            PropertyValue::Number(number) if is_readable => Expression::Number(*number),
+            PropertyValue::String(text) if is_readable => strings::literal(text),
             // A Node.js SDK drops a sensitive input that is falsy, so wrap the empty string in an explicit secret.
             PropertyValue::String(text) if text.is_empty() => {
                 Expression::Secret(Box::new(Expression::String(String::new())))
             }
-            _ => self.add_secret(value, shape, at),
+            _ => self.add_encrypted(value, shape, &at.with_secrecy(!is_outside_code || at.is_secret)),
         }
     }
 
@@ -241,7 +312,7 @@ impl ExpressionBuilder<'_> {
         for (partner, item) in pair_elements(&items, values, shape).into_iter().zip(items) {
             match partner {
                 Some(position) => terms[position] = item,
-                None => self.freeze_inputs(&item, &item.inputs(), &at.with_secrecy(true)),
+                None => self.freeze_choice(&item.inputs(), at),
             }
         }
 
@@ -253,10 +324,15 @@ impl ExpressionBuilder<'_> {
         Expression::List(elements)
     }
 
-    /// Returns `true` if the keys of `entries` can be written as literals in the generated program.
-    fn has_literal_keys(&self, term: &Term, entries: &PropertyMap, shape: &Shape, at: &InputPath) -> bool {
+    /// Returns `true` if `value` has keys that can be written as literals in the generated program.
+    fn has_literal_keys(&self, term: &Term, value: &PropertyValue, shape: &Shape, at: &InputPath) -> bool {
+        let PropertyValue::Object(entries) = value else { return false };
         if matches!(shape, Shape::Object(_)) {
             return true;
+        }
+
+        if !entries.is_empty() && !value.contains_unknown() && self.has_external_keys(term, value, shape, at) {
+            return false;
         }
 
         // The keys of a secret map are secret too, unless the configuration spells them out.
@@ -284,6 +360,7 @@ impl ExpressionBuilder<'_> {
                     // Pulumi has a single value where Terraform has a collection with one element.
                     at.selectors.push(Selector::Element);
                 }
+                at.is_credential = is_labeled_credential(&field.pulumi, entries);
 
                 let value = entries.get_mut(&*field.pulumi);
                 if let Some(expression) = self.convert_entry(&field_term(term, field), value, field_shape(field), &at) {
@@ -297,7 +374,9 @@ impl ExpressionBuilder<'_> {
         let keys: BTreeSet<_> = term.entries().unwrap_or_default().into_keys().chain(entries.keys().cloned()).collect();
         let mut converted = Vec::new();
         for key in keys {
-            let at = at.child(&format!(".{key}"), [Selector::Name(key.clone())]);
+            let mut at = at.child(&format!(".{key}"), [Selector::Name(key.clone())]);
+            at.is_credential = is_credential_key(&key) || is_labeled_credential(&key, entries);
+
             let value = entries.get_mut(&key);
             if let Some(expression) = self.convert_entry(&term.attribute(&key), value, element_shape(shape), &at) {
                 converted.push((key, expression));

@@ -4,11 +4,12 @@ use denobridge_pulumi::property_value::{PropertyValue, json};
 use denobridge_sdk_gen::Shape;
 use serde_json::Value as Json;
 
-use super::{DeclarationContext, ExpressionBuilder, FunctionCall, InputPath, secret_if};
+use super::{DeclarationContext, ExpressionBuilder, FunctionCall, InputPath, instance_keys, secret_if};
 use crate::address::Address;
 use crate::program::{Expression, OutputReference};
 use crate::terraform::evaluation::{Read, SourceKind};
 use crate::terraform::origins::Reference;
+use crate::to_pulumi::data_sources::block_name;
 use crate::to_pulumi::identifiers::call_words;
 use crate::to_pulumi::references::{OutputLink, find_in_result};
 
@@ -55,7 +56,7 @@ impl ExpressionBuilder<'_> {
     /// Returns the expression that reads a variable from the configuration, and whether its value is secret.
     fn read_variable(&mut self, name: &str, read: &Read, at: &InputPath) -> Option<(Expression, bool)> {
         let mut value = json::decode_value(read.value()?.clone()).ok()?;
-        if read.inputs().is_secret {
+        if read.inputs().is_secret || self.is_credential(name, read, at) {
             value = value.into_secret();
         } else if matches!(&value, PropertyValue::String(text) if text.starts_with('\n')) {
             // Pulumi drops a leading line break when it saves a plaintext value.
@@ -84,8 +85,8 @@ impl ExpressionBuilder<'_> {
         self.owner.referenced.entry(at.property.clone()).or_default().extend(call.referenced.values().flatten());
 
         // The frozen arguments of the call also freeze the argument that reads its result.
-        for argument in call.frozen.values().filter(|argument| !argument.inputs.is_empty()) {
-            self.owner.frozen.entry(at.argument.clone()).or_default().inherit(argument);
+        for name in call.frozen.values().flat_map(|argument| &argument.inputs.names) {
+            self.owner.frozen.entry(at.argument.clone()).or_default().inputs.names.insert(name.clone());
         }
 
         let reference = OutputReference { resource: call.identifier.clone(), path, is_optional };
@@ -97,16 +98,24 @@ impl ExpressionBuilder<'_> {
         let context = DeclarationContext {
             identifier: self.identifiers.allocate(&self.language.to_identifier(&call_words(address))),
             title: format!("{}data.{}.{}", address.module, address.type_name, address.resource),
+            block: format!("{}{}", address.module.without_keys(), block_name(address)),
+            instance_keys: instance_keys(address),
             resource: self.owner.resource,
+            is_confirmed: self.owner.is_confirmed,
             is_call: true,
             ..DeclarationContext::default()
         };
 
         // Convert the call's arguments in the call's own context, then restore the context of the reading declaration.
         let reader = std::mem::replace(&mut self.owner, context);
-        let properties =
-            self.convert_properties(&data.names.fields, &data.arguments, &mut data.inputs.clone(), |_| false);
+        let properties = self.convert_properties(&data.names.fields, &data.arguments, &mut data.inputs.clone(), None);
         let context = std::mem::replace(&mut self.owner, reader);
+
+        // The whole result of a call is secret if any of its arguments or results is.
+        let has_secret_argument = properties.iter().any(|(_, argument)| self.is_secret_result(argument));
+        if has_secret_argument || data.outputs.values().any(PropertyValue::contains_secret) {
+            self.secret_results.insert(context.identifier.clone());
+        }
 
         self.calls.push(FunctionCall { address: address.clone(), properties, context });
         self.calls.len() - 1
@@ -137,7 +146,7 @@ impl ExpressionBuilder<'_> {
         }
 
         let user = self.owner.resource?;
-        let origins = self.source.tracer.trace_resource(&self.resources[user].address, &at.selectors);
+        let origins = self.source.tracer.trace_resource(&self.resources.get(user)?.address, &at.selectors);
 
         // If a constant could have produced the value, an attribute with the same value may be a coincidence.
         let encoded = json::encode_value(&value.without_secrets());

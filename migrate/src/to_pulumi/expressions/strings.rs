@@ -8,19 +8,18 @@ use base64::engine::general_purpose::STANDARD;
 use denobridge_process::files::relative;
 use denobridge_pulumi::property_value::json;
 use denobridge_sdk_gen::Shape;
-use serde_json::Value as Json;
 
+use super::secrecy::is_separator;
 use super::{ExpressionBuilder, InputPath, secret_if};
+use crate::credentials::find_in_text;
 use crate::portability::{MAX_INLINE_JSON_LENGTH, encode_json, parse_json_document};
 use crate::program::{Expression, FileFunction};
 use crate::terraform::evaluation::{Form, Term};
 
-/// The maximum length of a punctuation-only separator, which is never treated as a secret.
-const MAX_PUNCTUATION: usize = 3;
-
 impl ExpressionBuilder<'_> {
     pub(super) fn translate_string(&mut self, term: &Term, text: &str, at: &InputPath) -> Option<Expression> {
-        if !term.has_reads() {
+        // A string with nothing to follow is still split, so that only its parts from outside the code are encrypted.
+        if !term.has_reads() && !term.inputs().is_external {
             return None;
         }
 
@@ -57,10 +56,8 @@ impl ExpressionBuilder<'_> {
     }
 
     fn convert_part(&mut self, part: &Term, text: &str, at: &InputPath) -> Expression {
-        let is_separator = matches!(part.form, Form::Constant(_))
-            && text.len() <= MAX_PUNCTUATION
-            && !text.contains(char::is_alphanumeric);
-        let at = at.with_secrecy(!is_separator && (at.is_secret || part.inputs().is_secret));
+        let is_public = matches!(part.form, Form::Constant(_)) && is_separator(text);
+        let at = at.with_secrecy(!is_public && (at.is_secret || part.inputs().is_secret));
 
         // Unwrap a secret part, since the caller marks the whole string as secret.
         match self.convert_value(part, &mut text.into(), &Shape::String, &at) {
@@ -72,7 +69,14 @@ impl ExpressionBuilder<'_> {
     fn convert_template(&mut self, template: &Term, text: &str, at: &InputPath) -> Option<Expression> {
         let parts = split_text(template, text)?;
 
-        let mut expressions: Vec<_> = parts.iter().map(|(part, text)| self.convert_part(part, text, at)).collect();
+        // A part can be a credential because of its position, as in the password of a URL.
+        let credentials = find_in_text(text);
+        let mut expressions = Vec::new();
+        for (part, text) in &parts {
+            let is_credential = at.is_credential || credentials.iter().any(|credential| credential.contains(text));
+            expressions.push(self.convert_part(part, text, &InputPath { is_credential, ..at.clone() }));
+        }
+
         expressions.retain(|expression| !matches!(expression, Expression::String(text) if text.is_empty()));
         if expressions.len() > 1 { Some(Expression::Template(expressions)) } else { expressions.pop() }
     }
@@ -159,21 +163,8 @@ pub(super) fn literal(text: &str) -> Expression {
     if text.len() > MAX_INLINE_JSON_LENGTH
         && let Some(document) = parse_json_document(text)
     {
-        return Expression::Json(Box::new(json_literal(document)));
+        return Expression::Json(Box::new(Expression::from_json(document)));
     }
 
     Expression::String(text.to_owned())
-}
-
-fn json_literal(value: Json) -> Expression {
-    match value {
-        Json::Array(items) => Expression::List(items.into_iter().map(json_literal).collect()),
-        Json::Object(entries) => {
-            Expression::Map(entries.into_iter().map(|(key, entry)| (key, json_literal(entry))).collect())
-        }
-        Json::String(text) => Expression::String(text),
-        Json::Number(number) => Expression::Number(number.as_f64().unwrap_or_default()),
-        Json::Bool(flag) => Expression::Bool(flag),
-        Json::Null => Expression::Null,
-    }
 }

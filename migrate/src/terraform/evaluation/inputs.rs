@@ -1,0 +1,70 @@
+//! Records what a value depends on.
+
+use std::collections::{BTreeSet, HashSet};
+use std::sync::Arc;
+
+use super::term::SourceKind;
+use crate::terraform::origins::Selector;
+
+/// The variables, blocks and files that can change a value without an edit to the configuration.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Inputs {
+    /// `var.NAME`, the addresses of blocks, and the paths of files.
+    pub names: BTreeSet<Arc<str>>,
+    /// The exact parts of the variables and blocks in `names`.
+    pub uses: HashSet<Arc<Use>>,
+    /// Whether the value is computed from one that Terraform marks as sensitive.
+    pub is_secret: bool,
+    /// Whether the value is computed from text that the Terraform code does not spell out, such as a file's content.
+    pub is_external: bool,
+    /// Whether Terraform may get a different result, for example because the user's commands override a default.
+    pub is_uncertain: bool,
+}
+
+/// A use of the value at `path` in a variable, resource or data source.
+#[derive(Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Use {
+    pub source: SourceKind,
+    pub path: Vec<Selector>,
+    /// Whether only the keys or the length of the value matter.
+    pub is_shape: bool,
+}
+
+impl Use {
+    /// Returns `true` if a new value at `path` in the same source can change the result of this use.
+    pub(crate) fn is_affected_by(&self, path: &[Selector]) -> bool {
+        self.path.starts_with(path) || (!self.is_shape && path.starts_with(&self.path))
+    }
+}
+
+impl Inputs {
+    pub(crate) fn named(name: &str) -> Self {
+        Self { names: [name.into()].into(), ..Self::default() }
+    }
+
+    pub(crate) fn external() -> Self {
+        Self { is_external: true, ..Self::default() }
+    }
+
+    pub(crate) fn add(&mut self, other: &Self) {
+        self.names.extend(other.names.iter().cloned());
+        self.uses.extend(other.uses.iter().cloned());
+        self.is_secret |= other.is_secret;
+        self.is_external |= other.is_external;
+        self.is_uncertain |= other.is_uncertain;
+    }
+
+    /// Returns the inputs of a value that these inputs only select. Their text does not flow into that value.
+    pub(crate) fn into_choice(self) -> Self {
+        Self { is_secret: false, is_external: false, ..self }
+    }
+
+    pub(crate) fn has_variable(&self) -> bool {
+        self.names.iter().any(|name| name.starts_with("var."))
+    }
+
+    /// Returns `true` if only the keys or lengths of collections matter.
+    pub(crate) fn is_shape_only(&self) -> bool {
+        !self.uses.is_empty() && self.uses.iter().all(|used| used.is_shape)
+    }
+}

@@ -1,0 +1,72 @@
+//! Completes the summary of a migration to Pulumi, and saves it in the project.
+
+use std::path::Path;
+
+use denobridge_core::mask::Secrets;
+use denobridge_process::files::write_atomically;
+
+use super::dropped::report_dropped_checks;
+use super::program::GeneratedProgram;
+use super::source::SourceWorkspace;
+use crate::program::Language;
+use crate::report::MigrationReport;
+use crate::rollback::Rollback;
+use crate::{Error, Result};
+
+pub(super) const SUMMARY_FILE: &str = "migration-summary.txt";
+
+/// Adds the findings that concern the whole configuration or the whole program.
+pub(super) fn complete_report(
+    report: &mut MigrationReport,
+    source: &SourceWorkspace<'_>,
+    generated: &GeneratedProgram,
+    language: &Language,
+) {
+    report_dropped_checks(&source.configuration, report);
+
+    for (name, file) in &source.variables.undecided {
+        let warning = format!(
+            "{} may override these variables, so their uses may be frozen; name the files that you use with --var-file",
+            file.file_name().unwrap_or_default().display()
+        );
+        report.warn_for_resource(format!("var.{name}"), warning);
+    }
+    if let Language::Other(name) = language {
+        report.warn(format!("code generation for {name} is untested; only the rehearsal checks the result"));
+    }
+
+    report.variables = generated.variables.iter().map(ToString::to_string).collect();
+    if generated.variables.iter().any(|variable| variable.is_secret && !variable.is_credential) {
+        report.notes.push(format!(
+            "A key is encrypted if its value comes from outside the Terraform code. To make one plaintext, run\n\
+             `pulumi config get KEY | pulumi config set --plaintext KEY`, and {}.",
+            language.plaintext_edit()
+        ));
+    }
+    if !generated.program.guards.is_empty() {
+        let note =
+            "If you change a key that has a `-frozen` copy, the program stops and names the frozen values to update.";
+        report.notes.push(note.to_owned());
+    }
+}
+
+/// Adds the summary of this run to those of earlier stages.
+pub(super) fn save(summary: &str, generated: &GeneratedProgram, project: &Path, rollback: &mut Rollback) -> Result<()> {
+    // A provider's message in a warning can quote any value.
+    let mut encrypted = Secrets::default();
+    for variable in generated.variables.iter().filter(|variable| variable.is_secret) {
+        encrypted.add_text(variable.value.as_deref().unwrap_or_default());
+    }
+    let summary = encrypted.long().mask(summary).into_owned();
+
+    let path = project.join(SUMMARY_FILE);
+    let earlier = if path.exists() { std::fs::read_to_string(&path) } else { Ok(String::new()) };
+    let earlier = earlier.map_err(Error::io("read", &path))?;
+    if earlier.contains(&summary) {
+        return Ok(());
+    }
+
+    let separator = if earlier.is_empty() { "" } else { "\n" };
+    rollback.track(&path)?;
+    write_atomically(&path, format!("{earlier}{separator}{summary}\n").as_bytes()).map_err(Error::io("write", &path))
+}

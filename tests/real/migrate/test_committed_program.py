@@ -1,0 +1,190 @@
+"""A generated program has no secret that the Terraform code lacked, and an edit works everywhere or stops."""
+
+import json
+import re
+
+import pytest
+
+from migrate.tools import CLEAN_PLAN, CLEAN_PREVIEW, EVERYTHING, has_secret, reveal
+
+PROGRAMS = {"yaml": "Main.yaml", "python": "__main__.py", "typescript": "index.ts"}
+
+ORIGINS = """
+variable "motto" {}
+variable "users" { type = list(string) }
+variable "site" {}
+variable "region" {}
+variable "overridden" { default = "" }
+variable "volumes" { default = [{ path = "/etc/tls", secret = "certificate" }] }
+variable "network" { default = "10.0.0.0/16" }
+
+data "terraform_remote_state" "other" {
+  backend = "local"
+  config  = { path = "../other/terraform.tfstate" }
+}
+resource "random_pet" "source" { prefix = var.motto }
+resource "everything_everything" "outside" {
+  text   = var.region
+  labels = { for user in var.users : user => "member" }
+  texts = [
+    "admin:${chomp(file("word"))}",
+    templatefile("template", { pet = random_pet.source.id }),
+    data.terraform_remote_state.other.outputs.word,
+    urlencode(var.motto),
+    trimspace(random_pet.source.id),
+  ]
+  anything = jsondecode(file("tokens.json"))
+}
+resource "random_pet" "overridden" { prefix = trimspace(var.overridden) }
+resource "everything_everything" "inside" {
+  text   = cidrsubnet(var.network, 8, 1)
+  texts  = flatten([for volume in var.volumes : [volume.path, volume.secret]])
+  labels = var.site
+}
+"""
+
+
+def test_origin_decides_what_is_encrypted(tools_for):
+    tools = tools_for("random_pet", EVERYTHING)
+    tools.write("other/main.tf", 'output "word" { value = "hidden-state" }')
+    tools.create("other")
+
+    site = {"zone": "north", "api_token": "hidden-field"}
+    variables = {"motto": "assigned-motto", "users": ["hidden-user"], "site": site}
+    tools.write("tf/main.tf", ORIGINS)
+    tools.write("tf/terraform.tfvars.json", json.dumps(variables))
+    tools.write("tf/word", "hidden-file\n")
+    tools.write("tf/template", 'hidden-template ${pet} ${upper("hidden-expression")}')
+    tools.write("tf/tokens.json", '{"hidden-key": "a"}')
+    tools.workspace.env["TF_VAR_region"] = "hidden-environment"
+    tools.create("tf", "-var=overridden=hidden-flag")
+
+    output = tools.migrate("to-pulumi", "tf", "pu", "--write", "--accept-changes")
+    assert CLEAN_PREVIEW in output
+    assert "pulumi config set --plaintext KEY" in output
+
+    program = tools.read("pu/Main.yaml")
+    assert "assigned-motto" not in program
+    assert [text for text in ("admin:", "10.0.1.0/24", "/etc/tls", "certificate") if text not in program] == []
+    assert [place for place in tools.leaks(["hidden-", "HIDDEN-"], "pu") if "/backend/" not in place] == []
+    assert "site-zone: north" in tools.read("pu/Pulumi.dev.yaml")
+
+    stack = tools.stack("pu")
+    assert all(has_secret(stack["outside"]["inputs"][name]) for name in ("text", "labels", "texts", "anything"))
+    assert not has_secret(stack["inside"]["inputs"]["texts"])
+    assert "0 to move, 4 already moved" in tools.migrate("to-pulumi", "tf", "pu", "--write", "--no-verify")
+
+    # The encryption is not a mark of Terraform's, so the way back adds none.
+    tools.copy_configuration("tf", "back")
+    tools.workspace.env["TF_VAR_overridden"] = "hidden-flag"
+    assert CLEAN_PLAN in tools.migrate("to-terraform", "pu", "back", "--write")
+
+
+KEYS = """
+variable "db_password" { sensitive = true }
+variable "site_name" {
+  description = "The name of the site.\\nIt must be unique."
+  default     = "shop"
+  validation {
+    condition     = var.site_name != ""
+    error_message = "Empty."
+  }
+}
+variable "team_labels" { default = { team = "web" } }
+variable "host_names" { default = ["a.test"] }
+variable "extra_labels" { default = { tier = "gold" } }
+variable "pet_prefix" { default = "pet" }
+
+resource "random_pet" "source" { prefix = var.pet_prefix }
+resource "everything_everything" "server" {
+  secret = var.db_password
+  text   = var.site_name
+  texts  = var.host_names
+  labels = var.team_labels
+}
+resource "everything_everything" "client" {
+  secret = "postgres://app:${urlencode(var.db_password)}@db"
+  text   = upper(random_pet.source.id)
+  labels = merge({ Name = var.site_name, fixed = "a" }, var.extra_labels)
+}
+
+output "site-url" {
+  description = "The address of the site."
+  value       = "https://${var.site_name}/${random_pet.source.id}"
+}
+output "summary" { value = { title = title(var.extra_labels.tier), hosts = var.host_names, absent = null } }
+output "password" {
+  value     = { current = var.db_password }
+  sensitive = true
+}
+"""
+
+
+@pytest.mark.parametrize("language", PROGRAMS)
+def test_keys_and_outputs(tools_for, language):
+    tools = tools_for("random_pet", EVERYTHING)
+    tools.write("tf/main.tf", KEYS)
+    tools.write("tf/terraform.tfvars", 'db_password = "hidden/first"')
+    tools.create("tf")
+
+    output = tools.migrate("to-pulumi", "tf", "pu", "--write", "--language", language)
+    assert CLEAN_PREVIEW in output
+    assert "`validation` of variables: var.site_name" in tools.read("pu/migration-summary.txt")
+    assert tools.leaks(["hidden/", "hidden%2F"], "pu") == []
+
+    program = tools.read(f"pu/{PROGRAMS[language]}")
+    assert "The name of the site.\n" in program
+    assert "The address of the site.\n" in program
+    assert sorted(re.findall("Frozen: (.*)", program)) == [
+        "secret used urlencode(var.db_password) (main.tf:24)",
+        "text used upper(random_pet.source.id) (main.tf:25)",
+        "value used title(var.extra_labels.tier) (main.tf:33)",
+    ]
+
+    # Other stacks can read the outputs at once, and the defaults apply without their keys.
+    outputs = tools.stack("pu")["pu-dev"]["outputs"]
+    assert [name for name, value in outputs.items() if has_secret(value)] == ["password"]
+    assert reveal(outputs) == {
+        "site-url": f"https://shop/{tools.stack('pu')['source']['id']}",
+        "summary": {"title": "Gold", "hosts": ["a.test"]},
+        "password": {"current": "hidden/first"},
+    }
+    tools.pulumi("pu", "config", "rm-all", "site-name", "team-labels", "host-names")
+    tools.pulumi("pu", "up", "--yes", "--skip-preview", "--expect-no-changes")
+    assert tools.stack("pu")["pu-dev"]["outputs"] == outputs
+
+    config = json.loads(tools.pulumi("pu", "config", "--json"))
+    if language == "yaml":
+        assert not {"pu:db-password", "pu:pet-prefix"} & config.keys()
+        assert config["pu:db-password-for-everything-everything-server-secret"]["secret"]
+        return
+
+    copies = {key: setting["secret"] for key, setting in config.items() if key.endswith("-frozen")}
+    assert copies == {
+        "pu:db-password-frozen": True,
+        "pu:pet-prefix-frozen": False,
+        "pu:extra-labels-tier-frozen": False,
+    }
+
+    tools.pulumi("pu", "config", "set", "--secret", "db-password", "hidden-second")
+    stopped = tools.run("pulumi", "-C", "pu", "-s", "dev", "up", "--yes", "--skip-preview", succeeds=False).stdout
+    assert "everything_everything.client.secret" in stopped
+    assert reveal(tools.stack("pu")["server"]["inputs"]["secret"]) == "hidden/first"
+
+    tools.run("sh", "-c", "cd pu && " + re.findall(r"pulumi config get [\w -]+\|[\w -]+", stopped)[0])
+    assert tools.pulumi_outcome("pu", "up").applied == {"server": "update"}
+
+
+def test_output_waits_for_its_stage(tools_for):
+    tools = tools_for("random_pet")
+    pets = "".join(f'resource "random_pet" "{name}" {{}}\n' for name in "ab")
+    outputs = "".join(f'output "{name}" {{ value = random_pet.{name}.id }}\n' for name in "ab")
+    tools.write("tf/main.tf", pets + outputs)
+    tools.create("tf")
+
+    output = tools.migrate("to-pulumi", "tf", "pu", "--write", "--target=random_pet.a")
+    assert "outputs that read resources which stay in Terraform: b" in output
+    assert list(tools.stack("pu")["pu-dev"]["outputs"]) == ["a"]
+
+    tools.migrate("to-pulumi", "tf", "pu", "--write", "--target=random_pet.b", succeeds=False)
+    assert tools.read("pu/.denobridge-migrate/program/Main.yaml").endswith("outputs:\n  b: ${b.id}\n")

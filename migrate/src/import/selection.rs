@@ -13,6 +13,7 @@ use crate::hcl_generator::Requirement;
 use crate::program::Language;
 use crate::pulumi::project::PackageEntry;
 use crate::terraform::state::provider_type;
+use crate::work_dir::WorkDir;
 use crate::{Error, Host, Result, package};
 
 /// The first version of Terraform with `import` blocks.
@@ -137,8 +138,9 @@ pub(super) async fn select_for_pulumi(
     states: &ProjectStates<'_>,
 ) -> Result<Selection> {
     let project = states.pulumi.as_ref();
-    if project.is_some() && states.deployment.is_none() {
-        // The project file can have provider settings too, which Pulumi only evaluates for a stack.
+
+    // The user's own project file can have provider settings too, which Pulumi only evaluates for a stack.
+    if project.is_some() && states.deployment.is_none() && !WorkDir::has_unfinished_project(&options.folder) {
         return Err(Error::new(format!("the stack {} does not exist", states.stack.name))
             .hint("specify one with --stack, or run `pulumi stack init`"));
     }

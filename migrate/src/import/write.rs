@@ -15,7 +15,7 @@ use super::{VerifiedObject, ignored};
 use crate::console::Console;
 use crate::hcl_generator::{GeneratedCode, ImportDetails, ProviderBlock, ResourceBlock};
 use crate::rollback::Rollback;
-use crate::terraform::configuration::{Configuration, configuration_files};
+use crate::terraform::configuration::Configuration;
 use crate::to_pulumi::{ImportedResources, write_imported};
 use crate::{Error, Result};
 
@@ -110,9 +110,8 @@ async fn write_terraform(
         return Err(error.hint("pass a new file to --secrets-file"));
     }
 
-    // On failure, restore an existing project but keep the code of a new one, as a migration does.
+    // On failure, remove the code. A repeated command would take its `import` blocks for the user's own.
     let mut rollback = Rollback::default();
-    rollback.keep_changes = configuration_files(workspace.dir, workspace.flavor).is_empty();
     rollback.track(&workspace.dir.join(".terraform.lock.hcl"))?;
 
     if target.installs_scripts {
@@ -137,11 +136,7 @@ async fn write_terraform(
 
     if target.needs_init {
         console.print_step(&format!("Running `{program} init`"));
-        let mut hint = if rollback.keep_changes {
-            format!("the code was written. Fix the error, then run `{program} init`")
-        } else {
-            "the code was removed. Fix the error, then run this command again".to_owned()
-        };
+        let mut hint = "the code was removed. Fix the error, then run this command again".to_owned();
         if target.installs_scripts {
             hint += ". With a `provider_installation` block, first run `denobridge dev PACKAGE --mirror FOLDER`";
         }

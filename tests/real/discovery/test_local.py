@@ -3,6 +3,8 @@
 import sqlite3
 from contextlib import closing
 
+import pytest
+
 from discovery.importer import Importer
 from harness.sandbox import ROOT, denobridge_binary, free_port
 
@@ -67,3 +69,20 @@ def test_zero_parallelism_is_a_usage_error(tools_for):
     assert result.returncode == 2
     assert "invalid value '0' for '--parallel" in result.stderr
     assert "0 is not in 1.." in result.stderr
+
+
+@pytest.mark.parametrize(
+    ("target", "step"), [("yaml", "package add"), ("yaml", "stack init"), ("terraform", "init -input=false")]
+)
+def test_failed_import_finishes_when_repeated(tools_for, target, step):
+    tools = tools_for("random_id")
+    tools.write("ids.txt", "random_id.site p-9hUg\n")
+    importer = Importer(tools, "registry.terraform.io/hashicorp/random", target)
+    program = "pulumi" if importer.is_pulumi else target
+
+    tools.stand_in(program, f'[ "$1 $2" = "{step}" ] && exit 1\nexec "$real" "$@"')
+    assert "failed" in importer.run("--ids=ids.txt", "--write", succeeds=False)
+
+    tools.stand_in(program, 'exec "$real" "$@"')
+    assert "1 to import" in importer.run("--ids=ids.txt", "--write")
+    assert importer.changes() == {}

@@ -3,6 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use denobridge_core::mask::Secrets;
+
 use crate::console::{Console, format_list};
 use crate::{Error, Options, Result};
 
@@ -66,9 +68,17 @@ impl MigrationReport {
 
     /// Adds the findings of code generation from another report.
     pub(crate) fn add_findings(&mut self, other: Self) {
+        self.notes.extend(other.notes);
         self.frozen.extend(other.frozen);
         self.dropped.extend(other.dropped);
         self.affected.extend(other.affected);
+    }
+
+    pub(crate) fn redact_messages(&mut self, secrets: &Secrets) {
+        self.warnings = self.warnings.iter().map(|warning| secrets.mask(warning).into_owned()).collect();
+        for (_, reason) in &mut self.blocked {
+            reason.message = secrets.mask(&reason.message).into_owned();
+        }
     }
 
     fn frozen_lines(&self, console: &Console) -> impl Iterator<Item = String> {

@@ -112,7 +112,8 @@ fn find_expression(text: &str, expression: &str) -> Option<usize> {
         }
 
         // `var.name` must not match the start of `var.names`.
-        let continues = wanted.len() < SEARCH_LENGTH && rest[end..].starts_with(is_in_name);
+        let ends_with_name = wanted.len() < SEARCH_LENGTH && expression.ends_with(is_in_name);
+        let continues = ends_with_name && rest[end..].starts_with(is_in_name);
         !continues && !text[..*start].ends_with(is_in_name)
     };
 

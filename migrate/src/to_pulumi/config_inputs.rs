@@ -37,10 +37,14 @@ impl KeyDeclarer<'_> {
         let ConfigKeys { entries, mut names, .. } = keys;
         let mut declared = DeclaredKeys::default();
         let mut described = HashSet::new();
+        let mut has_guesses = false;
 
         for (position, mut key) in entries.into_iter().enumerate() {
             key.variable.is_credential |= !key.has_public_use;
             key.variable.is_secret |= key.variable.is_credential;
+
+            let source = key.source.as_ref().and_then(|(name, _)| self.variables.get(name));
+            has_guesses |= !key.variable.is_secret && source.is_some_and(|variable| variable.is_external);
 
             // Only the first key of a variable has its description.
             let name = key.source.as_ref().map(|(name, _)| name).filter(|name| described.insert((*name).clone()));
@@ -70,6 +74,11 @@ impl KeyDeclarer<'_> {
             declared.variables.push(ConfigVariable { key: frozen_key, origin, ..variable });
         }
 
+        if has_guesses {
+            let note = "Keys from variable files are plaintext unless they look like credentials. Before you commit the \
+                        stack's\nconfiguration, encrypt any other secret with `pulumi config set --secret KEY`.";
+            report.notes.push(note.to_owned());
+        }
         for name in self.variables.keys().filter(|name| !described.contains(*name)) {
             report.add_dropped("variables that the program does not read", format!("var.{name}"));
         }

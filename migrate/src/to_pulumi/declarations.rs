@@ -167,7 +167,8 @@ impl ProgramBuilder<'_> {
             self.add_call(call, resources.len(), ROOT_SECTION);
         }
         if stored.is_secret() && !output.value.is_secret() {
-            let warning = "these outputs become secret, because they use an encrypted value";
+            let warning =
+                "these outputs become secret, because they use an encrypted value or contain the text of a secret";
             self.built.report.warn_for_resource(&output.name, warning.to_owned());
         }
 
@@ -311,7 +312,7 @@ fn describe_losses(
     let mut comments = Vec::new();
     for (name, argument) in &context.frozen {
         built.add_frozen(format!("{block}.{name}"), &argument.inputs);
-        comments.extend(expressions.describe_frozen(name, argument));
+        comments.extend(expressions.describe_frozen(argument));
     }
     comments
 }

@@ -3,7 +3,11 @@
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
-use crate::terraform::evaluation::{Evaluation, Inputs, SourceKind, Use};
+use super::data_sources::block_name;
+use super::depends_on::declared_dependencies;
+use super::program::ProgramSource;
+use crate::address::Address;
+use crate::terraform::evaluation::{Inputs, SourceKind, Term, Use};
 use crate::terraform::origins::Selector;
 
 /// The frozen places, such as `aws_instance.web.user_data`, by the value that they used.
@@ -12,7 +16,7 @@ pub(super) struct FrozenUses {
     places: HashMap<Arc<Use>, BTreeSet<String>>,
 }
 
-/// Like [`FrozenUses`], by the name of each variable that the places used directly or through resources.
+/// Like [`FrozenUses`], by the name of each variable that the places used directly or through other blocks.
 pub(super) struct FrozenVariables {
     by_name: HashMap<String, FrozenUses>,
 }
@@ -24,10 +28,10 @@ impl FrozenUses {
         }
     }
 
-    pub(super) fn resolve(self, evaluation: &Evaluation) -> FrozenVariables {
+    pub(super) fn resolve(self, source: ProgramSource<'_>) -> FrozenVariables {
         let mut by_name = HashMap::<_, Self>::new();
         for (start, places) in self.places {
-            for used in reachable_uses(start, evaluation) {
+            for used in reachable_uses(start, source) {
                 let SourceKind::Variable(name) = &used.source else { continue };
                 let variable = by_name.entry(name.clone()).or_default();
                 variable.places.entry(used).or_default().extend(places.iter().cloned());
@@ -45,9 +49,8 @@ impl FrozenVariables {
     }
 }
 
-/// Returns `start`, and the uses that determine the resource attributes among them. The use of a data source already
-/// comes with the uses of its arguments.
-fn reachable_uses(start: Arc<Use>, evaluation: &Evaluation) -> HashSet<Arc<Use>> {
+/// Returns `start`, and the uses that determine the attributes of the blocks among them.
+fn reachable_uses(start: Arc<Use>, source: ProgramSource<'_>) -> HashSet<Arc<Use>> {
     let mut reached = HashSet::new();
     let mut pending = vec![start];
 
@@ -55,15 +58,44 @@ fn reachable_uses(start: Arc<Use>, evaluation: &Evaluation) -> HashSet<Arc<Use>>
         if !reached.insert(Arc::clone(&used)) || (used.is_shape && used.path.is_empty()) {
             continue;
         }
-        let SourceKind::Resource(address) = &used.source else { continue };
-        let Some(arguments) = evaluation.resources.get(address) else { continue };
 
-        // An attribute that the provider computes can depend on any argument.
-        let argument = match used.path.first() {
-            Some(Selector::Name(name)) => Some(arguments.attribute(name)).filter(|argument| !argument.is_null()),
-            _ => None,
-        };
-        pending.extend(argument.as_ref().unwrap_or(arguments).inputs().uses);
+        match &used.source {
+            SourceKind::Variable(_) => {}
+            SourceKind::Resource(address) => {
+                let Some(arguments) = source.evaluation.resources.get(address) else { continue };
+                pending.extend(determining_term(arguments, &used.path).inputs().uses);
+            }
+            // The use already comes with those of the arguments. But the result can show any part of a resource.
+            SourceKind::Data(address) => {
+                let whole = |address| Use { source: SourceKind::Resource(address), path: Vec::new(), is_shape: false };
+                pending.extend(observed_resources(address, source).into_iter().map(whole).map(Arc::new));
+            }
+        }
     }
     reached
+}
+
+/// Returns the part of a block that sets an attribute. One that the provider computes can depend on any part around it.
+fn determining_term(arguments: &Term, path: &[Selector]) -> Term {
+    let mut term = arguments.clone();
+    for selector in path {
+        // The state may order elements differently.
+        let Selector::Name(name) = selector else { break };
+
+        let part = term.attribute(name);
+        if part.is_null() {
+            break;
+        }
+        term = part;
+    }
+    term
+}
+
+/// Returns the resources that a data source refers to or depends on.
+fn observed_resources(address: &Address, source: ProgramSource<'_>) -> Vec<Address> {
+    let targets = declared_dependencies(&address.module, &block_name(address), source.tracer.configuration);
+    let declared = source.addresses.iter().filter(|other| targets.iter().any(|target| target.matches(other)));
+
+    let referenced = source.evaluation.data.get(address).map(|arguments| arguments.inputs().resources());
+    declared.cloned().chain(referenced.unwrap_or_default()).collect()
 }

@@ -126,6 +126,7 @@ pub(crate) async fn write_imported(
         packages: PackageCache::from_package(package),
         providers: vec![Provider { package: 0, block: provider.clone(), settings }],
         resources: converted,
+        secrets,
         ..MigrationPlan::default()
     };
 
@@ -138,7 +139,7 @@ pub(crate) async fn write_imported(
         replaces_draft: false,
         project: &options.pulumi_folder,
     };
-    let generated = &program::generate(&mut plan, source, language, &mut MigrationReport::default(), console);
+    let generated = &program::generate(&mut plan, source, language, &mut MigrationReport::default());
 
     let dir = &WorkDir::create(&options.pulumi_folder)?;
     let plugins = &plan.packages.plugins()?;

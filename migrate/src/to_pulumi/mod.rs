@@ -119,7 +119,7 @@ async fn migrate(
         root: &options.terraform_folder,
         project: &options.pulumi_folder,
     };
-    let generated = &program::generate(&mut plan, code, language, &mut report, console);
+    let generated = &program::generate(&mut plan, code, language, &mut report);
     for resource in &mut plan.resources {
         resource.store_sensitive_paths()?;
     }
@@ -135,7 +135,7 @@ async fn migrate(
         host.require_plugin()?;
         let dir = &WorkDir::create(&options.pulumi_folder)?;
         let plugins = &plan.packages.plugins()?;
-        let summary = format!("Migration to the stack {}\n\n{}", stack.name, report.render(console));
+        let summary = summary::render(&mut report, generated, &stack.name, console);
         let setup =
             ProjectSetup { options, stack, dir, plan: &plan, plugins, generated, language, summary: Some(&summary) };
         write_stack(&setup, existing, Baseline::Plan(&workspace), overrides.accept_changes, console).await?

@@ -1,15 +1,13 @@
 //! Selects the outputs of the root module that become stack outputs.
 
-use std::collections::HashSet;
-
 use denobridge_hosts::pulumi_state::{Deployment, STACK_TYPE};
 use denobridge_pulumi::property_value::{PropertyValue, json};
 use serde_json::Value as Json;
 
 use super::source::SourceWorkspace;
-use crate::address::{Address, ModulePath};
+use crate::address::ModulePath;
 use crate::report::MigrationReport;
-use crate::terraform::evaluation::{Form, SourceKind, Term};
+use crate::terraform::evaluation::{Form, Term};
 use crate::terraform::syntax::expression_source;
 
 pub(super) struct RootOutput {
@@ -20,19 +18,6 @@ pub(super) struct RootOutput {
     pub value: PropertyValue,
     /// Whether Terraform computes the stored value from the current variables.
     pub is_confirmed: bool,
-}
-
-impl RootOutput {
-    /// Returns the resource instances that the output reads.
-    pub(super) fn resources(&self) -> HashSet<Address> {
-        let mut addresses = HashSet::new();
-        for used in self.term.inputs().uses {
-            if let SourceKind::Resource(address) = &used.source {
-                addresses.insert(address.clone());
-            }
-        }
-        addresses
-    }
 }
 
 /// Returns the stored outputs that the stack does not have yet.

@@ -47,6 +47,8 @@ pub(super) struct MigrationPlan {
     /// The data sources. Once the program is generated, only the ones that it calls remain.
     pub data_sources: HashMap<Address, DataSource>,
     pub outputs: Vec<RootOutput>,
+    /// The secrets whose copies are encrypted. A value that only contains such a copy adds none of its other text.
+    pub secrets: Secrets,
 }
 
 pub(super) struct Provider {
@@ -283,7 +285,7 @@ impl MigrationPlan {
         confirm_arguments(unconfirmed, source, report, console).await;
 
         let dependencies: HashSet<_> = selected.iter().flat_map(|(.., instance)| &instance.dependencies).collect();
-        let exported: HashSet<_> = plan.outputs.iter().flat_map(RootOutput::resources).collect();
+        let exported: HashSet<_> = plan.outputs.iter().flat_map(|output| output.term.inputs().resources()).collect();
         let selected: HashSet<_> = selected.iter().map(|(address, ..)| address).collect();
         let unselected = source.instances.iter().filter(|(address, ..)| !selected.contains(address));
         for (address, resource, instance) in unselected {
@@ -307,7 +309,7 @@ impl MigrationPlan {
         }
 
         // Now that all secrets are known, convert each resource and check it against the destination stack.
-        let secrets = console.secrets.long();
+        plan.secrets = console.secrets.long();
         let total = decoded.len();
         let mut recorded = Vec::new();
         for (done, (mut resource, instance)) in decoded.into_iter().enumerate() {
@@ -316,7 +318,7 @@ impl MigrationPlan {
             let address = resource.address.clone();
             let mut ignored = MigrationReport::default();
             let report = if resource.is_selected { &mut *report } else { &mut ignored };
-            let converted = resource.convert(source, &secrets, report, console).await;
+            let converted = resource.convert(source, &plan.secrets, report, console).await;
 
             let package = &plan.packages.all[plan.providers[resource.provider].package];
             match converted.and_then(|()| destination.claim(resource, package.names())) {
@@ -346,7 +348,8 @@ impl MigrationPlan {
 
     /// Drops the outputs that read a resource which the program does not have.
     fn retain_outputs(&mut self, is_available: impl Fn(&Address) -> bool, report: &mut MigrationReport) {
-        for output in self.outputs.extract_if(.., |output| !output.resources().iter().all(&is_available)) {
+        for output in self.outputs.extract_if(.., |output| !output.term.inputs().resources().iter().all(&is_available))
+        {
             report.add_dropped("outputs that read resources which stay in Terraform", output.name);
         }
     }

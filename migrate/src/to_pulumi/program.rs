@@ -2,7 +2,6 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 
-use denobridge_core::mask::Secrets;
 use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
 use denobridge_pulumi::property_value::{PropertyMap, PropertyValue};
 
@@ -17,7 +16,6 @@ use super::plan::{MigrationPlan, encrypt_outputs_of_secret_inputs};
 use super::references::ReferenceResolver;
 use super::variables::ConfigVariable;
 use crate::address::Address;
-use crate::console::Console;
 use crate::program::{Import, Language, Program};
 use crate::report::MigrationReport;
 use crate::terraform::evaluation::Evaluation;
@@ -66,18 +64,16 @@ pub(super) fn generate(
     source: ProgramSource<'_>,
     language: &Language,
     report: &mut MigrationReport,
-    console: &Console,
 ) -> GeneratedProgram {
     let replaces_draft = source.replaces_draft;
     let existing = if replaces_draft { ExistingProgram::default() } else { ExistingProgram::read(source.project) };
-    let secrets = console.secrets.long();
 
     // If the program cannot stop when a key changes, no key may stand for a variable that also has frozen uses.
-    let mut pass = run_pass(plan, source, language, &existing, &secrets, HashSet::new());
+    let mut pass = run_pass(plan, source, language, &existing, HashSet::new());
     if !language.can_stop() && !pass.conflicts.is_empty() {
         let sources = pass.conflicts.keys().filter_map(|position| pass.keys.entries[*position].source.as_ref());
         let split = sources.map(|(name, path)| format_reference(name, path)).collect();
-        pass = run_pass(plan, source, language, &existing, &secrets, split);
+        pass = run_pass(plan, source, language, &existing, split);
 
         let note = "A variable that also has frozen uses gets one key for each use. With Python or TypeScript, it keeps \
                     a single key.";
@@ -85,7 +81,7 @@ pub(super) fn generate(
     }
 
     let Pass { imports, mut built, keys, conflicts, resources, outputs, called } = pass;
-    let declarer = KeyDeclarer { language, variables: &source.evaluation.variables, secrets: &secrets };
+    let declarer = KeyDeclarer { language, variables: &source.evaluation.variables, secrets: &plan.secrets };
     let DeclaredKeys { inputs, guards, variables } = declarer.declare(keys, conflicts, &mut built.report);
     report.add_findings(built.report);
 
@@ -117,7 +113,6 @@ fn run_pass(
     source: ProgramSource<'_>,
     language: &Language,
     existing: &ExistingProgram,
-    secrets: &Secrets,
     split: HashSet<String>,
 ) -> Pass {
     // Reserve the identifiers of imports and existing declarations first, so that new resources do not collide.
@@ -135,7 +130,7 @@ fn run_pass(
         identifiers::resource_identifiers(&plan.resources, source.addresses, (language, existing), &mut identifiers);
     let expressions = ExpressionBuilder {
         language,
-        secrets: secrets.clone(),
+        secrets: plan.secrets.clone(),
         source,
         resources: &plan.resources,
         data_sources: &plan.data_sources,
@@ -174,7 +169,7 @@ fn run_pass(
     add_other_stages(plan, source.evaluation, &mut frozen);
 
     let keys = expressions.configuration;
-    let conflicts = keys.conflicts(&frozen.resolve(source.evaluation));
+    let conflicts = keys.conflicts(&frozen.resolve(source));
     let called = expressions.calls.into_iter().map(|call| call.address).collect();
     Pass { imports, built, keys, conflicts, resources, outputs, called }
 }

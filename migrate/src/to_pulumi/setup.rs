@@ -122,7 +122,7 @@ impl ProjectSetup<'_> {
     /// known to be unchanged.
     pub(super) async fn import_state(&self, deployment: &Deployment, mut rollback: Rollback) -> Result<()> {
         if let Some(text) = self.summary {
-            summary::save(text, self.generated, &self.options.pulumi_folder, &mut rollback)?;
+            summary::save(text, &self.options.pulumi_folder, &mut rollback)?;
         }
 
         let draft = self.dir.path(DRAFT);

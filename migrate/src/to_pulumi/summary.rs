@@ -8,6 +8,7 @@ use denobridge_process::files::write_atomically;
 use super::dropped::report_dropped_checks;
 use super::program::GeneratedProgram;
 use super::source::SourceWorkspace;
+use crate::console::Console;
 use crate::program::Language;
 use crate::report::MigrationReport;
 use crate::rollback::Rollback;
@@ -50,19 +51,29 @@ pub(super) fn complete_report(
     }
 }
 
-/// Adds the summary of this run to those of earlier stages.
-pub(super) fn save(summary: &str, generated: &GeneratedProgram, project: &Path, rollback: &mut Rollback) -> Result<()> {
-    // A provider's message in a warning can quote any value.
+/// Returns the summary for the project.
+pub(super) fn render(
+    report: &mut MigrationReport,
+    generated: &GeneratedProgram,
+    stack: &str,
+    console: &Console,
+) -> String {
+    // A provider's message can quote any value.
     let mut encrypted = Secrets::default();
     for variable in generated.variables.iter().filter(|variable| variable.is_secret) {
         encrypted.add_text(variable.value.as_deref().unwrap_or_default());
     }
-    let summary = encrypted.long().mask(summary).into_owned();
+    report.redact_messages(&encrypted.long());
 
+    format!("Migration to the stack {stack}\n\n{}", report.render(console))
+}
+
+/// Adds the summary of this run to those of earlier stages.
+pub(super) fn save(summary: &str, project: &Path, rollback: &mut Rollback) -> Result<()> {
     let path = project.join(SUMMARY_FILE);
     let earlier = if path.exists() { std::fs::read_to_string(&path) } else { Ok(String::new()) };
     let earlier = earlier.map_err(Error::io("read", &path))?;
-    if earlier.contains(&summary) {
+    if earlier.contains(summary) {
         return Ok(());
     }
 

@@ -71,16 +71,14 @@ def test_zero_parallelism_is_a_usage_error(tools_for):
     assert "0 is not in 1.." in result.stderr
 
 
-@pytest.mark.parametrize(
-    ("target", "step"), [("yaml", "package add"), ("yaml", "stack init"), ("terraform", "init -input=false")]
-)
+@pytest.mark.parametrize(("target", "step"), [("yaml", "package add"), ("yaml", "stack init"), ("terraform", "init")])
 def test_failed_import_finishes_when_repeated(tools_for, target, step):
     tools = tools_for("random_id")
     tools.write("ids.txt", "random_id.site p-9hUg\n")
     importer = Importer(tools, "registry.terraform.io/hashicorp/random", target)
     program = "pulumi" if importer.is_pulumi else target
 
-    tools.stand_in(program, f'[ "$1 $2" = "{step}" ] && exit 1\nexec "$real" "$@"')
+    tools.stand_in(program, f'case "$*" in "{step}"*) exit 1;; esac\nexec "$real" "$@"')
     assert "failed" in importer.run("--ids=ids.txt", "--write", succeeds=False)
 
     tools.stand_in(program, 'exec "$real" "$@"')

@@ -9,6 +9,11 @@ from migrate.tools import CLEAN_PLAN, CLEAN_PREVIEW, EVERYTHING, has_secret, rev
 
 PROGRAMS = {"yaml": "Main.yaml", "python": "__main__.py", "typescript": "index.ts"}
 
+OTHER = """
+output "word" { value = "hidden-state" }
+output "tokens" { value = { hidden-token = "a" } }
+"""
+
 ORIGINS = """
 variable "motto" {}
 variable "users" { type = list(string) }
@@ -33,23 +38,24 @@ resource "everything_everything" "outside" {
     urlencode(var.motto),
     trimspace(random_pet.source.id),
   ]
-  anything = jsondecode(file("tokens.json"))
+  anything = [jsondecode(file("tokens.json")), merge(data.terraform_remote_state.other.outputs.tokens, { a = "b" })]
 }
 resource "random_pet" "overridden" { prefix = trimspace(var.overridden) }
 resource "everything_everything" "inside" {
   text   = cidrsubnet(var.network, 8, 1)
   texts  = flatten([for volume in var.volumes : [volume.path, volume.secret]])
   labels = var.site
+  anything = jsonencode(var.site)
 }
 """
 
 
 def test_origin_decides_what_is_encrypted(tools_for):
     tools = tools_for("random_pet", EVERYTHING)
-    tools.write("other/main.tf", 'output "word" { value = "hidden-state" }')
+    tools.write("other/main.tf", OTHER)
     tools.create("other")
 
-    site = {"zone": "north", "api_token": "hidden-field"}
+    site = {"zone": "northern-zone", "api_token": "hidden-field"}
     variables = {"motto": "assigned-motto", "users": ["hidden-user"], "site": site}
     tools.write("tf/main.tf", ORIGINS)
     tools.write("tf/terraform.tfvars.json", json.dumps(variables))
@@ -67,7 +73,7 @@ def test_origin_decides_what_is_encrypted(tools_for):
     assert "assigned-motto" not in program
     assert [text for text in ("admin:", "10.0.1.0/24", "/etc/tls", "certificate") if text not in program] == []
     assert [place for place in tools.leaks(["hidden-", "HIDDEN-"], "pu") if "/backend/" not in place] == []
-    assert "site-zone: north" in tools.read("pu/Pulumi.dev.yaml")
+    assert "site-zone: northern-zone" in tools.read("pu/Pulumi.dev.yaml")
 
     stack = tools.stack("pu")
     assert all(has_secret(stack["outside"]["inputs"][name]) for name in ("text", "labels", "texts", "anything"))
@@ -138,7 +144,7 @@ def test_keys_and_outputs(tools_for, language):
     assert sorted(re.findall("Frozen: (.*)", program)) == [
         "secret used urlencode(var.db_password) (main.tf:24)",
         "text used upper(random_pet.source.id) (main.tf:25)",
-        "value used title(var.extra_labels.tier) (main.tf:33)",
+        "value.title used title(var.extra_labels.tier) (main.tf:33)",
     ]
 
     # Other stacks can read the outputs at once, and the defaults apply without their keys.
@@ -173,6 +179,31 @@ def test_keys_and_outputs(tools_for, language):
 
     tools.run("sh", "-c", "cd pu && " + re.findall(r"pulumi config get [\w -]+\|[\w -]+", stopped)[0])
     assert tools.pulumi_outcome("pu", "up").applied == {"server": "update"}
+
+
+OBSERVED = """
+variable "file_text" { default = "a" }
+variable "other_text" { default = "b" }
+resource "local_file" "written" {
+  filename = abspath("written")
+  content  = var.file_text
+}
+data "local_file" "read" { filename = local_file.written.filename }
+resource "random_pet" "labeled" { keepers = { used = "c", unused = var.other_text } }
+resource "random_pet" "reader" {
+  prefix = "${upper(data.local_file.read.content)}-${upper(random_pet.labeled.keepers.used)}"
+}
+"""
+
+
+def test_guards_follow_data_sources_and_attributes(tools_for):
+    tools = tools_for("random_pet", "local_file")
+    tools.write("tf/main.tf", OBSERVED)
+    tools.create("tf")
+
+    output = tools.migrate("to-pulumi", "tf", "pu", "--language=python")
+
+    assert re.findall(r"(\S+)-frozen: ", output) == ["file-text"]
 
 
 def test_output_waits_for_its_stage(tools_for):

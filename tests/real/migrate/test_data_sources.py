@@ -102,6 +102,12 @@ def stale_readers(tools, note):
     return [name for name in READERS if reveal(stack[f"read_{name}"]["outputs"]["text"]) != note]
 
 
+def set_variable(tools, name, value):
+    """Set every key of a variable, including those for single uses and its frozen copy."""
+    keys = [key for key in json.loads(tools.pulumi("pu", "config", "--json")) if key.startswith(f"pu:{name}")]
+    tools.pulumi("pu", "config", "set-all", *(f"--plaintext={key}={value}" for key in keys))
+
+
 @pytest.mark.parametrize("language", ["yaml", "python", "typescript"])
 def test_call_waits_for_dependencies(tools_for, language):
     tools = tools_for(EVERYTHING)
@@ -114,14 +120,13 @@ def test_call_waits_for_dependencies(tools_for, language):
 
     assert CLEAN_PREVIEW in tools.migrate("to-pulumi", "tf", "pu", "--write", "--language", language)
 
-    tools.pulumi("pu", "config", "set", "stored-note", "updated")
+    set_variable(tools, "stored-note", "updated")
     assert tools.pulumi_outcome("pu", "up").applied["explicit"] == "update"
     assert stale_readers(tools, "updated") == []
 
     # No object has the new prefix until the writers are replaced, so an early call fails the preview or the update.
-    keys = [key for key in json.loads(tools.pulumi("pu", "config", "--json")) if key.startswith("pu:name-prefix")]
-    edits = [*(f"{key}=south" for key in keys), "stored-note=replaced"]
-    tools.pulumi("pu", "config", "set-all", *(f"--plaintext={edit}" for edit in edits))
+    set_variable(tools, "name-prefix", "south")
+    set_variable(tools, "stored-note", "replaced")
 
     result = tools.workspace.run(["pulumi", "--non-interactive", "-C", "pu", "-s", "dev", "up", "--yes", "--json"])
     outcome = engine_events.outcome(*result, previews=True).check()

@@ -71,7 +71,7 @@ def test_next_edit_has_the_same_result(tools_for, language, file):
     ]
     comments = re.findall("Frozen: (.*)", tools.read(f"tf/{file}"))
     assert comments == [
-        'texts used md5("constant") (main.tf:22)',
+        'texts[6].hash used md5("constant") (main.tf:22)',
         'count used var.stage_name == "none" ? 0 : 1 (main.tf:32)',
         "prefix used title(var.stage_name) (main.tf:33)",
     ]
@@ -164,7 +164,7 @@ def test_configuration_decides_only_if_it_is_certain(tools_for):
 
     stack = tools.stack("pu")
     assert reveal(stack["document"]["inputs"]["dataJson"]) == '{ "a": "b" }'
-    assert stack["app"]["inputs"]["connectionLimit"] == 7
+    assert reveal(stack["app"]["inputs"]["connectionLimit"]) == 7
     assert "passwordWo" in stack["app"]["propertyDependencies"]
 
 

@@ -160,7 +160,7 @@ def test_program_evaluates_to_the_input(tools, language, seed):
     )
     for name, attributes in estate.secret.items():
         assert [key for key in attributes if not has_secret(stack[name]["inputs"][key])] == [], name
-    assert [name for name in ("strings", "templates", "ids") if has_secret(stack[name]["inputs"])] == []
+    assert [name for name in ("strings", "ids") if has_secret(stack[name]["inputs"])] == []
     assert tools.leaks(["hidden-"], "pu") == []
     if language == "python":
         assert (tools.root / "pu/venv/pyvenv.cfg").exists()

@@ -225,7 +225,7 @@ def test_computed_strings_follow_their_sources(tools_for, language, file):
     tools.create("tf")
     output = tools.migrate("to-pulumi", "tf", "pu", "--write", "--language", language)
     assert frozen(output) == ["everything_everything.client.text (random_pet.user)"]
-    assert re.findall(r"^  ([\w-]+): .*secret; copied", output, re.MULTILINE) == ["api-key"]
+    assert re.findall(r"^  ([\w-]+): .*secret; copied", output, re.MULTILINE) == ["api-key", "client-text"]
     assert tools.leaks(["hidden-"], "pu") == []
 
     # The second pet is the database, although both have the same prefix.

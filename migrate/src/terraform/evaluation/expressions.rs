@@ -35,7 +35,9 @@ impl Evaluator<'_> {
         // as `local.name` keeps the source text of the expression that it refers to.
         let is_alias =
             matches!(expression, Expression::Traversal(_) | Expression::Variable(_)) && term.origin.is_some();
-        let may_freeze = matches!(term.form, Form::Computed(_)) || !term.own_inputs().names.is_empty();
+        let is_unexplained = |part: &Term| matches!(part.form, Form::Computed(_)) && part.origin.is_none();
+        let has_directive = matches!(&term.form, Form::Template(parts) if parts.iter().any(is_unexplained));
+        let may_freeze = matches!(term.form, Form::Computed(_)) || has_directive || !term.own_inputs().names.is_empty();
         if may_freeze
             && !is_alias
             && let Some(definition) = self.definition.clone()

@@ -63,7 +63,8 @@ impl Evaluator<'_> {
 
         let mut scope = Scope::default();
         for (name, value) in variables.entries()? {
-            scope = scope.with(&name, value);
+            // The whole text is one frozen value, whose origin is this call.
+            scope = scope.with(&name, Term { origin: None, ..value });
         }
 
         // Comments must not quote the file, so its expressions get no origin.

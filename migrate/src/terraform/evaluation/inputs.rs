@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
 use super::term::SourceKind;
+use crate::address::Address;
 use crate::terraform::origins::Selector;
 
 /// The variables, blocks and files that can change a value without an edit to the configuration.
@@ -61,6 +62,17 @@ impl Inputs {
 
     pub(crate) fn has_variable(&self) -> bool {
         self.names.iter().any(|name| name.starts_with("var."))
+    }
+
+    /// Returns the resource instances that are used.
+    pub(crate) fn resources(&self) -> HashSet<Address> {
+        let mut addresses = HashSet::new();
+        for used in &self.uses {
+            if let SourceKind::Resource(address) = &used.source {
+                addresses.insert(address.clone());
+            }
+        }
+        addresses
     }
 
     /// Returns `true` if only the keys or lengths of collections matter.

@@ -242,7 +242,9 @@ impl Evaluator<'_> {
         }
 
         let sensitive_paths = object.sensitive_attributes.iter().map(decode_path).collect();
-        let source = Source { kind, value: Some(without_types(object.attributes)), inputs, sensitive_paths };
+        let has_readable_keys = object.address.type_name != "terraform_remote_state";
+        let value = Some(without_types(object.attributes));
+        let source = Source { kind, value, inputs, sensitive_paths, has_readable_keys };
         let term = Term::from(Form::Read(Read { source: Arc::new(source), path: Vec::new(), is_set: None }));
 
         if object.address.type_name == "terraform_data" { self.relay(object, &term).unwrap_or(term) } else { term }

@@ -39,6 +39,8 @@ pub(crate) struct RootVariable {
     pub default: Option<Json>,
     pub description: Option<String>,
     pub is_sensitive: bool,
+    /// Whether the value is set outside the Terraform code.
+    pub is_external: bool,
     pub is_from_environment: bool,
     /// The parts that look like credentials. A default has none, since the Terraform code spells it out.
     pub credentials: Vec<Vec<Selector>>,
@@ -107,7 +109,13 @@ impl Evaluator<'_> {
             is_uncertain: is_uncertain || term.inputs().is_uncertain,
             ..Inputs::named(&format!("var.{name}"))
         };
-        let source = Source { kind: SourceKind::Variable(name.to_owned()), value, inputs, sensitive_paths: Vec::new() };
+        let source = Source {
+            kind: SourceKind::Variable(name.to_owned()),
+            value,
+            inputs,
+            sensitive_paths: Vec::new(),
+            has_readable_keys: !self.is_from_environment(name) && !is_credential_name(name),
+        };
         let is_set = Some(matches!(term.form, Form::Set(_)));
         Form::Read(Read { source: Arc::new(source), path: Vec::new(), is_set }).into()
     }
@@ -131,9 +139,14 @@ impl Evaluator<'_> {
             default: self.apply_declaration(block, None).value(),
             description: block.description(),
             is_sensitive: inputs.is_secret,
-            is_from_environment: matches!(self.assignments.get(name), Some(Assignment::Environment(_))),
+            is_external: inputs.is_external,
+            is_from_environment: self.is_from_environment(name),
             credentials,
         }
+    }
+
+    fn is_from_environment(&self, name: &str) -> bool {
+        matches!(self.assignments.get(name), Some(Assignment::Environment(_)))
     }
 
     fn assigned_value(&mut self, assignment: Assignment, block: &Block) -> Term {

@@ -65,6 +65,8 @@ pub(crate) struct Source {
     pub value: Option<Json>,
     pub inputs: Inputs,
     pub sensitive_paths: Vec<Vec<Selector>>,
+    /// Whether the keys of its maps are names, which a program can spell out in order to read the entries.
+    pub has_readable_keys: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -87,8 +89,9 @@ impl Read {
         let mut inputs = self.source.inputs.clone();
         inputs.uses.insert(Arc::new(Use { source: self.source.kind.clone(), path: self.path.clone(), is_shape }));
 
-        // The keys of a map are names, which a program needs in order to read its entries.
-        inputs.is_external &= !is_shape;
+        if is_shape && self.source.has_readable_keys {
+            inputs.is_external = false;
+        }
 
         // The value is secret if it contains a sensitive path or lies inside one.
         inputs.is_secret |=

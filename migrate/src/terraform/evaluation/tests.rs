@@ -216,6 +216,7 @@ fn origins_quote_the_author() {
     for (term, code, location) in [
         (evaluate("local.hashes.short", &files).0, "sha1(var.name )", "locals.tf:4".to_owned()),
         (evaluate("local.hash", &files).0, "md5(var.name)", "more.tf.json:3".to_owned()),
+        (evaluate("md5(var.name).a", &files).0, "md5(var.name)", format!("main.tf:{}", line + 1)),
         (blocks, "var.users", format!("main.tf:{}", line + 5)),
     ] {
         let origin = term.origin.unwrap();

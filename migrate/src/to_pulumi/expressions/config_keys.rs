@@ -12,7 +12,7 @@ use serde_json::Value as Json;
 use super::{ExpressionBuilder, InputPath};
 use crate::names::{IdentifierAllocator, kebab_case, path_suffix};
 use crate::program::Expression;
-use crate::terraform::evaluation::RootVariable;
+use crate::terraform::evaluation::{Inputs, RootVariable};
 use crate::terraform::origins::Selector;
 use crate::to_pulumi::frozen_uses::FrozenVariables;
 use crate::to_pulumi::variables::ConfigVariable;
@@ -139,9 +139,23 @@ impl ExpressionBuilder<'_> {
         &self.configuration.entries[position]
     }
 
-    /// Stores `value` in a new encrypted key, and returns the expression that reads the key.
-    pub(super) fn add_encrypted(&mut self, value: &PropertyValue, shape: &Shape, at: &InputPath) -> Expression {
-        self.extract_to_config(&mut value.clone(), shape, at, true)
+    /// Stores a value that was computed from `inputs` in a new encrypted key, and returns the expression that reads it.
+    pub(super) fn add_encrypted(
+        &mut self,
+        value: &PropertyValue,
+        shape: &Shape,
+        inputs: &Inputs,
+        at: &InputPath,
+    ) -> Expression {
+        let expression = self.extract_to_config(&mut value.clone(), shape, at, true);
+
+        if !inputs.names.is_empty()
+            && let Some(key) = self.configuration.entries.last_mut()
+        {
+            let names = inputs.names.iter().cloned().collect::<Vec<_>>().join(", ");
+            key.variable.origin = format!("{}, frozen from {}", key.variable.origin, self.secrets.mask(&names));
+        }
+        expression
     }
 
     /// Moves `value` to a new configuration key, and returns the expression that reads the key.
@@ -201,7 +215,7 @@ fn variable_words(reference: &str) -> String {
     if kebab_case(words).contains('-') { words.to_owned() } else { format!("{words} value") }
 }
 
-fn format_step(step: &Selector) -> String {
+pub(super) fn format_step(step: &Selector) -> String {
     match step {
         Selector::Name(name) if hcl_edit::Ident::try_new(name).is_ok() => format!(".{name}"),
         Selector::Name(key) => format!("[{key:?}]"),

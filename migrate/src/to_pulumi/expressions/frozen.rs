@@ -4,17 +4,24 @@
 
 use std::sync::Arc;
 
+use super::config_keys::format_step;
 use super::{ExpressionBuilder, InputPath};
 use crate::terraform::evaluation::{Form, Inputs, Term};
 use crate::terraform::location::{Excerpt, Origin};
+use crate::terraform::origins::Selector;
 
 const MAX_QUOTED_CHARACTERS: usize = 160;
 
 #[derive(Default)]
 pub(in crate::to_pulumi) struct FrozenArgument {
     pub inputs: Inputs,
-    /// The expression of each frozen value, if it is known.
-    origins: Vec<Option<Arc<Origin>>>,
+    values: Vec<FrozenValue>,
+}
+
+struct FrozenValue {
+    /// The attribute path, which starts with the argument.
+    path: Vec<Selector>,
+    origin: Option<Arc<Origin>>,
 }
 
 impl ExpressionBuilder<'_> {
@@ -28,12 +35,15 @@ impl ExpressionBuilder<'_> {
     /// Records that the program has a fixed value in place of `term`.
     pub(super) fn freeze_value(&mut self, term: &Term, inputs: &Inputs, at: &InputPath) {
         let origin = first_origin(term);
-        let origins = &mut self.frozen_argument(inputs, at).origins;
+        let values = &mut self.frozen_argument(inputs, at).values;
 
-        // The elements of a collection often share their origin.
+        // The parts that one expression has produced count as one value, at their common path.
         let identity = origin.as_ref().map(Arc::as_ptr);
-        if origins.iter().all(|known| known.as_ref().map(Arc::as_ptr) != identity) {
-            origins.push(origin);
+        if let Some(known) = values.iter_mut().find(|known| known.origin.as_ref().map(Arc::as_ptr) == identity) {
+            let shared = known.path.iter().zip(&at.selectors).take_while(|(left, right)| left == right).count();
+            known.path.truncate(shared);
+        } else {
+            values.push(FrozenValue { path: at.selectors.clone(), origin });
         }
     }
 
@@ -62,10 +72,14 @@ impl ExpressionBuilder<'_> {
     }
 
     /// Returns one comment for each frozen value of an argument.
-    pub(in crate::to_pulumi) fn describe_frozen(&self, name: &str, argument: &FrozenArgument) -> Vec<String> {
+    pub(in crate::to_pulumi) fn describe_frozen(&self, argument: &FrozenArgument) -> Vec<String> {
         let mut comments = Vec::new();
-        for origin in &argument.origins {
-            let comment = self.describe_origin(name, origin.as_deref(), argument.inputs.is_secret);
+        for FrozenValue { path, origin } in &argument.values {
+            // The elements of a set, and a block that cannot repeat, have no index.
+            let steps: String = path.iter().filter(|step| **step != Selector::Element).map(format_step).collect();
+
+            let comment =
+                self.describe_origin(steps.trim_start_matches('.'), origin.as_deref(), argument.inputs.is_secret);
             if !comments.contains(&comment) {
                 comments.push(comment);
             }

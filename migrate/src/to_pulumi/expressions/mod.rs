@@ -183,8 +183,8 @@ impl ExpressionBuilder<'_> {
 
     /// Converts the value of the current output. If any part is secret, so is the whole, as in every language's result.
     pub(super) fn convert_output(&mut self, output: &RootOutput, value: &mut PropertyValue) -> Expression {
-        let name = || "value".to_owned();
-        let at = InputPath { property: name(), argument: name(), text: name(), ..InputPath::default() };
+        let root = InputPath { property: "value".to_owned(), argument: "value".to_owned(), ..InputPath::default() };
+        let at = root.child("value", [Selector::Name(root.argument.clone())]);
 
         let expression = self.convert_value(&output.term, value, &Shape::Dynamic, &at);
         if !value.contains_secret() {
@@ -300,7 +300,7 @@ impl ExpressionBuilder<'_> {
             PropertyValue::String(text) if text.is_empty() => {
                 Expression::Secret(Box::new(Expression::String(String::new())))
             }
-            _ => self.add_encrypted(value, shape, &at.with_secrecy(!is_outside_code || at.is_secret)),
+            _ => self.add_encrypted(value, shape, &inputs, &at.with_secrecy(!is_outside_code || at.is_secret)),
         }
     }
 

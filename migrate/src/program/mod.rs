@@ -154,18 +154,14 @@ pub(crate) struct Guard {
     pub key: String,
     /// The key that holds that value.
     pub frozen_key: String,
-    pub is_secret: bool,
     pub places: Vec<String>,
 }
 
 impl Guard {
     /// Returns the arguments of the function that checks the key.
-    fn arguments(&self) -> [Expression; 4] {
-        let flag = if self.is_secret { "--secret" } else { "--plaintext" };
+    fn arguments(&self) -> [Expression; 3] {
         let places = self.places.iter().cloned().map(Expression::String).collect();
-
-        let string = |text: &str| Expression::String(text.to_owned());
-        [string(&self.key), string(&self.frozen_key), string(flag), Expression::List(places)]
+        [Expression::String(self.key.clone()), Expression::String(self.frozen_key.clone()), Expression::List(places)]
     }
 }
 

@@ -37,9 +37,10 @@ def base64encode(value: pulumi.Input[str]) -> pulumi.Output[str]:
 
 ";
 
+/// The suggested command always encrypts the copy, since the user may have encrypted the key after the migration.
 const GUARD_HELPER: &str = r#"
 
-def ensure_unchanged(key: str, frozen_key: str, flag: str, places: list[str]) -> None:
+def ensure_unchanged(key: str, frozen_key: str, places: list[str]) -> None:
     """Stops if a key differs from the value that frozen values were computed from."""
     if config.get(frozen_key) is not None and config.get(key) == config.get(frozen_key):
         return
@@ -49,7 +50,7 @@ def ensure_unchanged(key: str, frozen_key: str, flag: str, places: list[str]) ->
         f"`{key}` must have the same value as `{frozen_key}`, because these frozen values do not follow it:",
         *(f"  {place}" for place in places),
         "Update them in the program or its configuration. Then accept the new value:",
-        f"  pulumi config get -s {stack} {key} | pulumi config set -s {stack} {flag} {frozen_key}",
+        f"  pulumi config get -s {stack} {key} | pulumi config set -s {stack} --secret {frozen_key}",
     ]
     raise pulumi.RunError("\n".join(lines))
 

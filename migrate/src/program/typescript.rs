@@ -32,9 +32,10 @@ function base64encode(value: pulumi.Input<string>): pulumi.Output<string> {
 }
 "#;
 
+/// The suggested command always encrypts the copy, since the user may have encrypted the key after the migration.
 const GUARD_HELPER: &str = r#"
 /** Stops if a key differs from the value that frozen values were computed from. */
-function ensureUnchanged(key: string, frozenKey: string, flag: string, places: string[]): void {
+function ensureUnchanged(key: string, frozenKey: string, places: string[]): void {
     if (config.get(frozenKey) !== undefined && config.get(key) === config.get(frozenKey)) {
         return;
     }
@@ -44,7 +45,7 @@ function ensureUnchanged(key: string, frozenKey: string, flag: string, places: s
         `\`${key}\` must have the same value as \`${frozenKey}\`, because these frozen values do not follow it:`,
         ...places.map((place) => `  ${place}`),
         "Update them in the program or its configuration. Then accept the new value:",
-        `  pulumi config get -s ${stack} ${key} | pulumi config set -s ${stack} ${flag} ${frozenKey}`,
+        `  pulumi config get -s ${stack} ${key} | pulumi config set -s ${stack} --secret ${frozenKey}`,
     ];
     throw new pulumi.RunError(lines.join("\n"));
 }

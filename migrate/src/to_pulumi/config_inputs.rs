@@ -66,7 +66,6 @@ impl KeyDeclarer<'_> {
             declared.guards.push(Guard {
                 key: variable.key.clone(),
                 frozen_key: frozen_key.clone(),
-                is_secret: variable.is_secret,
                 places: Vec::from_iter(places),
             });
 
@@ -76,11 +75,11 @@ impl KeyDeclarer<'_> {
 
         if has_guesses {
             let note = "Keys from variable files are plaintext unless they look like credentials. Before you commit the \
-                        stack's\nconfiguration, encrypt any other secret with `pulumi config set --secret KEY`.";
+                        stack's\nconfiguration, encrypt any other secret, and its `-frozen` copy if there is one, with\n`pulumi config set --secret KEY`.";
             report.notes.push(note.to_owned());
         }
         for name in self.variables.keys().filter(|name| !described.contains(*name)) {
-            report.add_dropped("variables that the program does not read", format!("var.{name}"));
+            report.add_dropped("variables that the generated code does not read", format!("var.{name}"));
         }
         declared
     }

@@ -37,9 +37,9 @@ pub(super) fn complete_report(
     }
 
     report.variables = generated.variables.iter().map(ToString::to_string).collect();
-    if generated.variables.iter().any(|variable| variable.is_secret && !variable.is_credential) {
+    if generated.variables.iter().any(|variable| variable.is_secret && variable.package().is_none()) {
         report.notes.push(format!(
-            "A key is encrypted if its value comes from outside the Terraform code. To make one plaintext, run\n\
+            "A key is encrypted if its value is secret or comes from outside the Terraform code. To make one plaintext, run\n\
              `pulumi config get KEY | pulumi config set --plaintext KEY`, and {}.",
             language.plaintext_edit()
         ));

@@ -20,6 +20,8 @@ variable "users" { type = list(string) }
 variable "site" {}
 variable "region" {}
 variable "overridden" { default = "" }
+variable "overridden_map" { default = {} }
+variable "roles" { type = map(string) }
 variable "volumes" { default = [{ path = "/etc/tls", secret = "certificate" }] }
 variable "network" { default = "10.0.0.0/16" }
 
@@ -36,11 +38,15 @@ resource "everything_everything" "outside" {
     templatefile("template", { pet = random_pet.source.id }),
     data.terraform_remote_state.other.outputs.word,
     urlencode(var.motto),
+    join(",", [for token, role in var.roles : "${token}=${role}"]),
     trimspace(random_pet.source.id),
   ]
   anything = [jsondecode(file("tokens.json")), merge(data.terraform_remote_state.other.outputs.tokens, { a = "b" })]
 }
-resource "random_pet" "overridden" { prefix = trimspace(var.overridden) }
+resource "random_pet" "overridden" {
+  prefix  = trimspace(var.overridden)
+  keepers = merge({ a = "b" }, var.overridden_map)
+}
 resource "everything_everything" "inside" {
   text   = cidrsubnet(var.network, 8, 1)
   texts  = flatten([for volume in var.volumes : [volume.path, volume.secret]])
@@ -63,7 +69,8 @@ def test_origin_decides_what_is_encrypted(tools_for):
     tools.write("tf/template", 'hidden-template ${pet} ${upper("hidden-expression")}')
     tools.write("tf/tokens.json", '{"hidden-key": "a"}')
     tools.workspace.env["TF_VAR_region"] = "hidden-environment"
-    tools.create("tf", "-var=overridden=hidden-flag")
+    tools.workspace.env["TF_VAR_roles"] = '{ hidden-role = "admin" }'
+    tools.create("tf", "-var=overridden=hidden-flag", '-var=overridden_map={ hidden-entry = "c" }')
 
     output = tools.migrate("to-pulumi", "tf", "pu", "--write", "--accept-changes")
     assert CLEAN_PREVIEW in output
@@ -83,6 +90,7 @@ def test_origin_decides_what_is_encrypted(tools_for):
     # The encryption is not a mark of Terraform's, so the way back adds none.
     tools.copy_configuration("tf", "back")
     tools.workspace.env["TF_VAR_overridden"] = "hidden-flag"
+    tools.write("back/overridden.auto.tfvars", 'overridden_map = { hidden-entry = "c" }')
     assert CLEAN_PLAN in tools.migrate("to-terraform", "pu", "back", "--write")
 
 

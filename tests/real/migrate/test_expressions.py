@@ -122,7 +122,7 @@ def test_each_variable_has_its_own_key(tools_for):
     assert CLEAN_PREVIEW in tools.migrate("to-pulumi", "tf", "pu", "--write")
 
     config = json.loads(tools.pulumi("pu", "config", "--json", "--show-secrets"))
-    assert config["pu:passed-word"] == {"value": "flag", "secret": False}
+    assert config["pu:passed-word"] == {"value": "flag", "secret": True}
     for name, value in secrets.items():
         key = "db-pass-for-everything-everything-app-texts" if name == "db_pass" else name.replace("_", "-")
         assert config[f"pu:{key}"] == {"value": value, "secret": True}

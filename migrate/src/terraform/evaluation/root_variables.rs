@@ -41,6 +41,7 @@ pub(crate) struct RootVariable {
     pub is_sensitive: bool,
     /// Whether the value is set outside the Terraform code.
     pub is_external: bool,
+    /// Whether the value comes from the environment, or may have come from there in the last apply.
     pub is_from_environment: bool,
     /// The parts that look like credentials. A default has none, since the Terraform code spells it out.
     pub credentials: Vec<Vec<Selector>>,
@@ -146,7 +147,7 @@ impl Evaluator<'_> {
     }
 
     fn is_from_environment(&self, name: &str) -> bool {
-        matches!(self.assignments.get(name), Some(Assignment::Environment(_)))
+        matches!(self.assignments.get(name), Some(Assignment::Environment(_) | Assignment::Inferred(_)))
     }
 
     fn assigned_value(&mut self, assignment: Assignment, block: &Block) -> Term {

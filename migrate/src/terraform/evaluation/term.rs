@@ -401,7 +401,18 @@ impl Term {
             Form::Map(entries) => entries.keys().collect(),
             _ => self.json()?.as_object()?.keys().collect(),
         };
-        Some(keys.into_iter().map(|key| (key.clone(), self.attribute(key))).collect())
+
+        // A program can only read an entry by spelling out its key.
+        let is_frozen = matches!(&self.form, Form::Read(read) if !read.source.has_readable_keys);
+        let mut entries = BTreeMap::new();
+        for key in keys {
+            let mut entry = self.attribute(key);
+            if is_frozen {
+                entry = Self::computed(entry.value(), [&entry]).inside(self);
+            }
+            entries.insert(key.clone(), entry);
+        }
+        Some(entries)
     }
 
     /// Returns the keys and values that a loop receives.
@@ -410,7 +421,8 @@ impl Term {
         if let Some(entries) = self.entries() {
             let inputs = self.shape_inputs();
             for (key, entry) in entries {
-                pairs.push((Self::constant(key).depending_on(&inputs), entry));
+                let key = Self { origin: self.origin.clone(), ..Self::constant(key) };
+                pairs.push((key.depending_on(&inputs), entry));
             }
             return Some(pairs);
         }

@@ -48,13 +48,20 @@ impl ExpressionBuilder<'_> {
 
     /// Returns `true` if the keys of a map are data from outside the Terraform code, rather than names.
     pub(super) fn has_external_keys(&self, term: &Term, map: &PropertyValue, shape: &Shape, at: &InputPath) -> bool {
-        match &term.form {
-            Form::Map(_) => term.structure.is_external,
-            Form::Read(read) => {
-                matches!(&read.source.kind, SourceKind::Data(address) if !self.data_sources.contains_key(address))
-            }
-            _ => self.is_outside_code(term, map, shape, at),
-        }
+        let is_readable = match &term.form {
+            Form::Map(_) => !term.structure.is_external,
+            Form::Read(read) => match &read.source.kind {
+                SourceKind::Data(address) => self.data_sources.contains_key(address),
+                _ => read.source.has_readable_keys,
+            },
+            _ => return self.is_outside_code(term, map, shape, at),
+        };
+
+        // A key that only the state has comes from other variables than the current ones.
+        let known = term.entries().unwrap_or_default();
+        let has_other_keys =
+            matches!(map, PropertyValue::Object(map) if map.keys().any(|key| !known.contains_key(key)));
+        !is_readable || has_other_keys
     }
 
     /// Returns `true` if a variable's value, or the place where it is used, suggests a credential.

@@ -21,7 +21,9 @@ impl Exclusions {
             return Err(console.redact_error(error).hint("to move only the other resources, pass --partial"));
         }
 
-        self.0.extend(error.resources.iter().cloned());
+        for (id, reason) in &error.resources {
+            self.0.insert(id.clone(), console.secrets.mask(reason).into_owned());
+        }
         console.print_step("Starting again without the resources that failed the rehearsal");
         Ok(())
     }

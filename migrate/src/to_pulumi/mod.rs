@@ -76,6 +76,9 @@ pub async fn to_pulumi_with(host: &dyn Host, options: &Options, language: &str, 
     // With `--partial`, retry without the resources that failed. `add` returns the error if a retry cannot help.
     while let Err(error) = migrate(host, options, language, overrides, &exclusions, &mut console).await {
         exclusions.add(&error, options, &mut console)?;
+
+        // The failed attempt has registered all encrypted keys, whose text is not secret everywhere.
+        console = Console::new();
     }
     Ok(())
 }

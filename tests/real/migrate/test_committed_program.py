@@ -20,7 +20,10 @@ variable "users" { type = list(string) }
 variable "site" {}
 variable "region" {}
 variable "overridden" { default = "" }
-variable "overridden_map" { default = {} }
+variable "overridden_map" {
+  type    = map(string)
+  default = {}
+}
 variable "roles" { type = map(string) }
 variable "volumes" { default = [{ path = "/etc/tls", secret = "certificate" }] }
 variable "network" { default = "10.0.0.0/16" }

@@ -163,6 +163,11 @@ impl Evaluator<'_> {
         let selected = match (&collection.form, name.parse()) {
             (Form::Module(module), _) => self.output(module, &name).inside(collection),
             (_, Ok(index)) if collection.is_sequence() => collection.select(&Selector::Index(index)),
+            // A reference would spell out the key.
+            (Form::Read(read), _) if key.inputs().is_external && !read.has_declared_keys() => {
+                let entry = collection.select(&Selector::Name(name));
+                Term::first_error([&entry]).unwrap_or_else(|| Term::computed(entry.value(), [&entry]))
+            }
             _ => collection.select(&Selector::Name(name)),
         };
         selected.depending_on(&selecting(key))

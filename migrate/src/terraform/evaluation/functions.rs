@@ -11,7 +11,7 @@ use super::expressions::{collect_map, deciding_empty, selecting};
 use super::inputs::Inputs;
 use super::names::Scope;
 use super::term::{Form, Term};
-use super::types::{distinct, to_list, to_primitive, to_set};
+use super::types::{comparing, distinct, to_list, to_primitive, to_set};
 use crate::terraform::origins::Selector;
 
 /// Terraform's limit on the length of a `range`.
@@ -119,7 +119,11 @@ fn build_list(name: &str, arguments: &[Term]) -> Option<Term> {
         ("concat", lists) => lists.iter().map(Term::items).collect::<Option<Vec<_>>>()?.concat(),
         ("keys", [map]) => map.pairs()?.into_iter().map(|(key, _)| key).collect(),
         ("values", [map]) => map.entries()?.into_values().collect(),
-        ("distinct", [list]) => distinct(list.items()?)?,
+        ("distinct", [list]) => {
+            let items = list.items()?;
+            inputs.add(&comparing(&items));
+            distinct(items)?
+        }
         ("slice", [list, start, end]) => list.items()?.get(start.parse()?..end.parse()?)?.to_vec(),
         ("range", [end]) => (0..end.parse::<i64>()?.min(MAX_RANGE)).map(Term::constant).collect(),
         ("flatten", [list]) => flatten(list, &mut inputs)?,

@@ -21,7 +21,7 @@ use std::sync::Arc;
 use serde_json::Value as Json;
 
 pub(crate) use self::inputs::{Inputs, Use};
-use self::names::Scope;
+use self::names::{Scope, keyed_by_element};
 pub(crate) use self::root_variables::{Assignment, RootVariable, read_assignments};
 pub(crate) use self::term::{Form, Read, SourceKind, Term};
 use super::configuration::{Block, Configuration};
@@ -130,7 +130,8 @@ impl Evaluation {
             if let Some(name) = block_name.strip_prefix("var.") {
                 evaluation.variables.insert(name.to_owned(), evaluator.describe_variable(name, block));
             } else if let Some(name) = block_name.strip_prefix("output.") {
-                evaluation.outputs.insert(name.to_owned(), evaluator.output(&root_module, name));
+                let output = evaluator.output(&root_module, name);
+                evaluation.outputs.insert(name.to_owned(), evaluator.expand_modules(&output));
             }
         }
         evaluation
@@ -151,7 +152,7 @@ impl Evaluator<'_> {
 
         let mut scope = Scope::new(&address.module);
         if let Some(InstanceKey::Name(key)) = &address.key {
-            let collection = self.argument(&scope, block, "for_each");
+            let collection = keyed_by_element(self.argument(&scope, block, "for_each"));
             let each = [("key".into(), Term::constant(key.as_str())), ("value".into(), collection.attribute(key))];
             scope = scope.with("each", Term::map(each.into()));
         }

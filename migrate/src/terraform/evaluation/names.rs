@@ -1,5 +1,6 @@
 //! Resolves the names in an expression.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use denobridge_process::files::relative;
@@ -117,19 +118,33 @@ impl Evaluator<'_> {
         value
     }
 
+    /// Replaces each module instance in a value with the map of its outputs.
+    pub(super) fn expand_modules(&mut self, term: &Term) -> Term {
+        let form = match &term.form {
+            Form::Module(module) if self.configuration.module_dir(module).is_some() => {
+                let mut outputs = BTreeMap::new();
+                for name in self.configuration.blocks(module).filter_map(|(name, _)| name.strip_prefix("output.")) {
+                    let output = self.output(module, name);
+                    outputs.insert(name.to_owned(), self.expand_modules(&output));
+                }
+                Form::Map(outputs.into())
+            }
+            Form::List(items) => Form::List(items.iter().map(|item| self.expand_modules(item)).collect()),
+            Form::Map(entries) => {
+                let entries = entries.iter().map(|(key, entry)| (key.clone(), self.expand_modules(entry)));
+                Form::Map(Arc::new(entries.collect()))
+            }
+            _ => return term.clone(),
+        };
+        Term { form, ..term.clone() }
+    }
+
     /// Returns the value of a block's `count`, or of its `for_each` as a map.
     pub(super) fn repetition(&mut self, module: &ModulePath, block_name: &str) -> Term {
         let Some(block) = self.configuration.block(module, block_name) else { return Term::unknown() };
 
         self.cached(module, &format!("{block_name}[*]"), |this| {
-            let value = this.argument(&Scope::new(module), block, repetition_argument(block));
-            let Some(items) = value.items() else { return value };
-
-            // `for_each` treats a set as a map in which each element is its own key.
-            match items.into_iter().map(|item| Some((item.text()?, item))).collect() {
-                Some(entries) => Term { structure: value.inputs(), ..Term::map(entries) },
-                None => Term::computed(None, [&value]),
-            }
+            keyed_by_element(this.argument(&Scope::new(module), block, repetition_argument(block)))
         })
     }
 
@@ -263,6 +278,16 @@ impl Evaluator<'_> {
         attributes.insert("input".to_owned(), input.clone());
         attributes.insert("output".to_owned(), input);
         Some(Term::map(attributes))
+    }
+}
+
+/// Converts a set to a map in which each element is its own key, as `for_each` does.
+pub(super) fn keyed_by_element(value: Term) -> Term {
+    let Some(items) = value.items() else { return value };
+
+    match items.into_iter().map(|item| Some((item.text()?, item))).collect() {
+        Some(entries) => Term { structure: value.inputs(), ..Term::map(entries) },
+        None => Term::computed(None, [&value]),
     }
 }
 

@@ -85,6 +85,11 @@ impl Read {
         self.inputs_of_use(false)
     }
 
+    /// Returns `true` if the code or a variable file declares the keys of this map as names.
+    pub(super) fn has_declared_keys(&self) -> bool {
+        matches!(self.source.kind, SourceKind::Variable(_)) && self.source.has_readable_keys
+    }
+
     fn inputs_of_use(&self, is_shape: bool) -> Inputs {
         let mut inputs = self.source.inputs.clone();
         inputs.uses.insert(Arc::new(Use { source: self.source.kind.clone(), path: self.path.clone(), is_shape }));

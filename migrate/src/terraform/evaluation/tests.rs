@@ -38,7 +38,9 @@ fn evaluate(expression: &str, files: &[(&str, &str)]) -> (Term, Evaluation) {
     std::fs::create_dir(dir.path().join("child")).unwrap();
     let root = format!("{ROOT_MODULE}resource t subject {{\na = {expression}\n}}");
     for (name, text) in
-        [("main.tf", root.as_str()), ("child/main.tf", CHILD_MODULE), ("child/text", "<${id}>")].iter().chain(files)
+        [("main.tf", root.as_str()), ("child/main.tf", CHILD_MODULE), ("child/text", "<${id}>"), ("key", "ID")]
+            .iter()
+            .chain(files)
     {
         std::fs::write(dir.path().join(name), text).unwrap();
     }
@@ -122,6 +124,9 @@ fn records_every_frozen_input() {
         (r#"trimspace(file("child/text"))"#, "?<child/text>"),
         (r#"templatefile("child/text", { id = var.name })"#, "'<' + var.name + '>'<child/text>"),
         (r#""%{ if var.flag }${var.name}%{ endif }""#, "?<var.flag var.name>"),
+        (r#"distinct([var.name, "b"])"#, "[var.name, 'b']<var.name>"),
+        (r#"tolist(toset([var.name, "b"]))[0]"#, "var.name<var.name>"),
+        (r#"t.single[lower(file("key"))]"#, "?<key t.single>"),
         ("terraform.workspace", "?<terraform.workspace>"),
         ("local.cycle", "?"),
     ] {
@@ -225,6 +230,13 @@ fn origins_quote_the_author() {
 
         assert_eq!((words.join(" "), excerpt.location), (code.to_owned(), location));
     }
+}
+
+#[test]
+fn root_output_follows_whole_modules() {
+    let (_, evaluation) = evaluate("1", &[("outputs.tf", "output all { value = module.m }")]);
+
+    assert_eq!(describe(&evaluation.outputs["all"]), "[[file(child/text), t.single.id + ':80']]");
 }
 
 #[test]

@@ -127,7 +127,10 @@ pub(super) fn to_list(value: &Term) -> Option<Term> {
 }
 
 pub(super) fn to_set(value: &Term) -> Option<Term> {
-    let mut items = distinct(value.items()?)?;
+    let items = value.items()?;
+    let comparison = comparing(&items);
+
+    let mut items = distinct(items)?;
     items.sort_by_cached_key(Term::text);
 
     // Sorting by text reproduces Terraform's order only for strings.
@@ -138,10 +141,23 @@ pub(super) fn to_set(value: &Term) -> Option<Term> {
         Form::Read(read) if value.length() == Some(items.len()) => {
             value.with_form(Form::Read(Read { is_set: Some(true), ..read.clone() }))
         }
-        _ => Term { structure: value.own_inputs(), ..value.with_form(Form::Set(items.into())) },
+        _ => {
+            Term { structure: value.own_inputs(), ..value.with_form(Form::Set(items.into())) }.depending_on(&comparison)
+        }
     };
     set.frozen.is_uncertain |= !has_known_order;
     Some(set)
+}
+
+/// Returns the inputs that decide which items are equal, and their order. Attributes such as IDs never become equal.
+pub(super) fn comparing(items: &[Term]) -> Inputs {
+    let mut inputs = Inputs::default();
+    if items.len() > 1 {
+        for item in items.iter().map(Term::inputs).filter(Inputs::has_variable) {
+            inputs.add(&item.into_choice());
+        }
+    }
+    inputs
 }
 
 /// Removes duplicates. The result still depends on the removed items, because their values may differ later.

@@ -32,7 +32,10 @@ data "terraform_remote_state" "other" {
   backend = "local"
   config  = { path = "../other/terraform.tfstate" }
 }
-resource "random_pet" "source" { prefix = var.motto }
+resource "random_pet" "source" {
+  prefix  = var.motto
+  keepers = { (chomp(file("word"))) = "indexed" }
+}
 resource "everything_everything" "outside" {
   text   = var.region
   labels = { for user in var.users : user => "member" }
@@ -43,6 +46,7 @@ resource "everything_everything" "outside" {
     urlencode(var.motto),
     join(",", [for token, role in var.roles : "${token}=${role}"]),
     trimspace(random_pet.source.id),
+    random_pet.source.keepers[chomp(file("word"))],
   ]
   anything = [jsondecode(file("tokens.json")), merge(data.terraform_remote_state.other.outputs.tokens, { a = "b" })]
 }

@@ -6,9 +6,9 @@ use serde_json::Value as Json;
 
 use super::{DeclarationContext, ExpressionBuilder, FunctionCall, InputPath, instance_keys, secret_if};
 use crate::address::Address;
-use crate::program::{Expression, OutputReference};
+use crate::program::{Accessor, Expression, OutputReference};
 use crate::terraform::evaluation::{Read, SourceKind};
-use crate::terraform::origins::Reference;
+use crate::terraform::origins::{Reference, Selector};
 use crate::to_pulumi::data_sources::block_name;
 use crate::to_pulumi::identifiers::call_words;
 use crate::to_pulumi::references::{OutputLink, find_in_result};
@@ -155,6 +155,15 @@ impl ExpressionBuilder<'_> {
         }
 
         let link = self.references.find_exact(user, &origins.references, &encoded)?;
+
+        // A map key that only the value reveals may come from outside the Terraform code.
+        let is_written = |key: &String| {
+            origins.references.iter().any(|reference| reference.path.contains(&Selector::Name(key.clone())))
+        };
+        if link.path.iter().any(|step| matches!(step, Accessor::Key(key) if !is_written(key))) {
+            return None;
+        }
+
         let (expression, is_secret) = self.read_output(link, at);
         Some(secret_if(expression, at.is_secret && !is_secret))
     }

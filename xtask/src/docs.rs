@@ -7,7 +7,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Result, ensure};
 use clap::Args;
 
 use crate::project::Project;
@@ -15,7 +15,7 @@ use crate::test::links;
 use crate::tools::{self, Tool};
 use crate::{files, process};
 
-const INDEX: &str = "README.md";
+const CONTENTS: &str = "SUMMARY.md";
 
 const BOOK_SETTINGS: &str = r#"
 [book]
@@ -30,6 +30,10 @@ no-section-label = true
 smart-punctuation = false
 playground.runnable = false
 search.use-boolean-and = true
+
+# mdBook renames the first page, but not the links to it.
+[output.html.redirect]
+"/README.html" = "index.html"
 "#;
 
 #[derive(Args)]
@@ -44,13 +48,13 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
         recording::record(project)?;
     }
     links::check(project)?;
+    ensure_pages_listed(&project.path("docs"))?;
 
     let book = project.path("target/docs");
     if book.exists() {
         fs::remove_dir_all(&book)?;
     }
     copy_pages(&project.path("docs"), &book.join("src"))?;
-    fs::write(book.join("src/SUMMARY.md"), table_of_contents(&project.path("docs"))?)?;
     fs::write(book.join("book.toml"), BOOK_SETTINGS)?;
 
     let tools = tools::install(project, &[Tool::MdBook])?;
@@ -92,35 +96,19 @@ fn adapt_links(page: &str, depth: usize) -> String {
         page.replace_range(start..end + ending.len(), &text);
     }
 
-    // mdBook renames the index, but not the links to it.
-    page.replace(&format!("](../{INDEX}"), "](../index.md")
+    page
 }
 
-/// mdBook's `SUMMARY.md`, from the sections and links of the index. Fails if the index omits a page.
-fn table_of_contents(docs: &Path) -> Result<String> {
-    let mut unlisted = BTreeSet::from_iter(files::find(docs, &|name| name.ends_with(".md") && name != INDEX)?);
-    let mut contents = format!("# Summary\n\n[Introduction]({INDEX})\n");
+/// Fails if the table of contents omits a page, because mdBook would leave that page out of the site.
+fn ensure_pages_listed(docs: &Path) -> Result<()> {
+    let contents = fs::read_to_string(docs.join(CONTENTS))?;
+    let listed: BTreeSet<_> = links::extract_links(&contents).iter().map(|link| docs.join(link)).collect();
 
-    for section in fs::read_to_string(docs.join(INDEX))?.split("\n## ").skip(1) {
-        contents += &format!("\n# {}\n\n", section.lines().next().unwrap_or_default());
+    let mut unlisted = files::find(docs, &|name| name.ends_with(".md"))?;
+    unlisted.retain(|page| !listed.contains(page));
 
-        for link in links::extract_links(section) {
-            let path = docs.join(&link);
-            if !unlisted.remove(&path) {
-                continue;
-            }
-
-            let page = fs::read_to_string(path)?;
-            let title = page
-                .lines()
-                .find_map(|line| line.strip_prefix("# "))
-                .with_context(|| format!("{link} has no title"))?;
-            contents += &format!("- [{title}]({link})\n");
-        }
-    }
-
-    ensure!(unlisted.is_empty(), "docs/{INDEX} does not link to these pages: {unlisted:?}");
-    Ok(contents)
+    ensure!(unlisted.is_empty(), "docs/{CONTENTS} does not link to these pages: {unlisted:?}");
+    Ok(())
 }
 
 #[cfg(test)]
@@ -128,17 +116,23 @@ mod tests {
     use super::*;
 
     #[test]
-    fn index_lists_every_page() {
-        let contents = table_of_contents(&Project::locate().path("docs")).unwrap();
-        assert!(contents.contains("# Guides\n\n- [Install denobridge](guides/install.md)\n"), "{contents}");
+    fn contents_list_every_page() {
+        ensure_pages_listed(&Project::locate().path("docs")).unwrap();
+    }
+
+    #[test]
+    fn rejects_unlisted_page() {
+        let docs = tempfile::tempdir().unwrap();
+        fs::write(docs.path().join(CONTENTS), "[All pages](SUMMARY.md)\n").unwrap();
+        fs::write(docs.path().join("orphan.md"), "# Orphan\n").unwrap();
+
+        let error = ensure_pages_listed(docs.path()).unwrap_err();
+        assert!(error.to_string().contains("orphan.md"), "{error}");
     }
 
     #[test]
     fn repository_links_become_paths() {
-        let page = "[a](../a.md), [the example](../../examples/dns), [`fuzz`](../../fuzz), [all](../README.md)";
-        assert_eq!(
-            adapt_links(page, 2),
-            "[a](../a.md), the example (`examples/dns` in the repository), `fuzz`, [all](../index.md)"
-        );
+        let page = "[a](../a.md), [the example](../../examples/dns), [`fuzz`](../../fuzz)";
+        assert_eq!(adapt_links(page, 2), "[a](../a.md), the example (`examples/dns` in the repository), `fuzz`");
     }
 }

@@ -4,9 +4,13 @@
 . "$SUPPORT/new_user.sh"
 unset PULUMI_CONFIG_PASSPHRASE PULUMI_OPTION_SECRETS_PROVIDER
 python3 extract.py "$PROJECT/README.md" > "$SANDBOX/readme.sh"
+python3 extract.py "$PROJECT/docs/README.md" > "$SANDBOX/manual.sh"
 cd "$HOME" || exit
 quiet bash -eux "$SANDBOX/readme.sh"
 grep '' terraform.txt pulumi.txt
+
+step "the manual's first page has the same example, without the commands that only test it"
+diff -B <(grep -vE '^denobridge (new|check|try) ' "$SANDBOX/readme.sh") "$SANDBOX/manual.sh"
 
 step "the example type-checks, and has the edition of a new package"
 (cd infra && quiet deno check note.ts)

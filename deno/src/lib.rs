@@ -19,6 +19,8 @@
 
 #[doc(hidden)]
 pub mod call_record;
+#[doc(hidden)]
+pub mod certificates;
 pub mod command;
 #[doc(hidden)]
 pub mod dev_tools;

@@ -9,6 +9,7 @@ mod http_server;
 mod locking;
 
 use super::call_record::CallRecord;
+use super::certificates::share_trust;
 use super::environment::InheritedEnv;
 use super::error::{ProcessExit, ScriptErrorKind, format_error_data};
 use super::http::Endpoint;
@@ -502,6 +503,7 @@ async fn spawn(
     launch.inherited.apply(&mut command);
     command.envs(launch.environment.iter().map(|(name, value)| (name, value)));
     launch.permissions.remove_denied_env(&mut command).await;
+    share_trust(&mut command);
 
     let not_started =
         |error: io::Error| ScriptErrorKind::NotStarted { program: launch.program.clone(), reason: error.to_string() };

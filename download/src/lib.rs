@@ -19,7 +19,7 @@ pub use access::{Credentials, OriginTokens, Token};
 pub use client::{Client, USER_AGENT};
 pub use downloader::{Document, Downloader, Limits};
 pub use error::{FetchError, FetchErrorKind, causes};
-pub use trust::{INVALID_CERTIFICATE, certificate_hint};
+pub use trust::{INVALID_CERTIFICATE, certificate_hint, custom_certificates};
 
 // Aliases for the names used by earlier releases.
 #[doc(hidden)]

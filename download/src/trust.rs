@@ -3,10 +3,13 @@
 //! As in Go, `SSL_CERT_FILE` replaces the system's bundle, `SSL_CERT_DIR` replaces the system's directories, and
 //! unusable files are skipped. On macOS and Windows, the variables add to the operating system's trust store.
 
+use std::collections::BTreeSet;
+use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 use std::{fmt, fs, io};
 
+use base64::prelude::{BASE64_STANDARD, Engine as _};
 use denobridge_process::user_file;
 use denobridge_tls::{Roots, provider, verify_tls12_signature, verify_tls13_signature};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
@@ -39,6 +42,9 @@ const SYSTEM_BUNDLES: [&str; 8] = [
     "/opt/etc/ssl/certs/ca-certificates.crt",
 ];
 const SYSTEM_CERT_DIRS: [&str; 2] = ["/etc/ssl/certs", "/etc/pki/tls/certs"];
+
+const PEM_BEGIN: &str = "-----BEGIN CERTIFICATE-----";
+const PEM_END: &str = "-----END CERTIFICATE-----";
 
 type Certificates = Vec<CertificateDer<'static>>;
 
@@ -74,6 +80,24 @@ impl TrustVerifier {
     }
 
     fn load_store(&self) -> TrustStore {
+        let (certificates, mut problems) = self.read_certificates();
+
+        let mut platform = None;
+        if HAS_PLATFORM_VERIFIER {
+            match Verifier::new(provider()) {
+                Ok(verifier) => platform = Some(verifier),
+                Err(error) => problems.push(format!("failed to open the system's trust store: {error}")),
+            }
+        }
+
+        if certificates.is_empty() && platform.is_none() {
+            problems.push("no trusted certificates are installed".to_owned());
+        }
+        TrustStore { roots: Roots::new(certificates), platform, problems }
+    }
+
+    /// Returns the trusted certificates that are stored in files, and a description of each unusable path.
+    fn read_certificates(&self) -> (Certificates, Vec<String>) {
         let mut certificates = Vec::new();
         let mut problems = Vec::new();
 
@@ -92,14 +116,8 @@ impl TrustVerifier {
             add(CERT_DIR_ENV_VAR, dir, read_pem_dir(dir));
         }
 
-        // Add the system's trust store: its verifier if it has one, or else the default paths that were not overridden.
-        let mut platform = None;
-        if HAS_PLATFORM_VERIFIER {
-            match Verifier::new(provider()) {
-                Ok(verifier) => platform = Some(verifier),
-                Err(error) => problems.push(format!("failed to open the system's trust store: {error}")),
-            }
-        } else {
+        // Add the system's default paths that were not overridden.
+        if !HAS_PLATFORM_VERIFIER {
             if self.file.is_none() {
                 let bundle = SYSTEM_BUNDLES.iter().find_map(|path| read_pem_file(path).ok());
                 certificates.extend(bundle.unwrap_or_default());
@@ -109,17 +127,40 @@ impl TrustVerifier {
             }
         }
 
-        if certificates.is_empty() && platform.is_none() {
-            problems.push("no trusted certificates are installed".to_owned());
-        }
-        TrustStore { roots: Roots::new(certificates), platform, problems }
+        (certificates, problems)
     }
+}
+
+/// Returns the certificates that downloads load from files, in PEM format, so that another program can trust them.
+///
+/// Returns `None` if `SSL_CERT_FILE` and `SSL_CERT_DIR` are unset or name the system's own paths.
+#[doc(hidden)]
+pub fn custom_certificates(variable: &dyn Fn(&str) -> Option<OsString>) -> Option<String> {
+    let is_default = |name, defaults: &[&str]| {
+        variable(name).is_none_or(|path| defaults.iter().any(|default| path == *default) && Path::new(&path).exists())
+    };
+    if is_default(CERT_FILE_ENV_VAR, &SYSTEM_BUNDLES) && is_default(CERT_DIR_ENV_VAR, &SYSTEM_CERT_DIRS) {
+        return None;
+    }
+
+    let lookup = |name: &str| variable(name)?.into_string().ok().filter(|value| !value.is_empty());
+    let (certificates, _) = TrustVerifier::new(&lookup, Path::new("")).read_certificates();
+
+    // The system's directories repeat its bundle, in no particular order.
+    let distinct: BTreeSet<&[u8]> = certificates.iter().map(AsRef::as_ref).collect();
+    Some(distinct.into_iter().map(encode_pem).collect())
+}
+
+fn encode_pem(certificate: &[u8]) -> String {
+    /// The number of bytes that fill a line of 64 characters.
+    const BYTES_PER_LINE: usize = 48;
+
+    let lines: Vec<String> = certificate.chunks(BYTES_PER_LINE).map(|line| BASE64_STANDARD.encode(line)).collect();
+    format!("{PEM_BEGIN}\n{}\n{PEM_END}\n", lines.join("\n"))
 }
 
 /// Reads the certificates in a PEM file, and skips keys, comments and malformed blocks.
 fn read_pem_file(path: impl AsRef<Path>) -> io::Result<Certificates> {
-    const PEM_BEGIN: &str = "-----BEGIN CERTIFICATE-----";
-
     // Decode leniently, because comments in a PEM file may use any encoding.
     let bytes = fs::read(path)?;
     let text = user_file::decode(bytes.clone()).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned());

@@ -23,6 +23,7 @@ use sha2::{Digest as _, Sha256};
 use super::collect::Collector;
 use super::folder::{FolderError, LoadOptions, LoadedPackage, MANIFEST, ManifestFile, PackageBuilder, is_glob};
 use denobridge_deno::Deno;
+use denobridge_deno::certificates::share_trust;
 use denobridge_deno::command::{ConfigurationFile, Location};
 use denobridge_deno::imports::ScriptImports;
 use denobridge_download::{Downloader, Limits, OriginTokens, progress};
@@ -146,6 +147,7 @@ impl RemoteLoader<'_> {
         command.current_dir(dir.path()).stdin(Stdio::null()).kill_on_drop(true);
         // Deno's output is shown to users, so disable colours and do not let Deno inherit our `RUST_BACKTRACE`.
         command.env("NO_COLOR", "1").env("RUST_BACKTRACE", "0");
+        share_trust(command.as_std_mut());
 
         let output = command.output().await.map_err(|error| to_error(&format!("failed to start Deno: {error}")))?;
         if !output.status.success() {

@@ -17,6 +17,7 @@ use denobridge_process::program;
 use futures::future::BoxFuture;
 use serde_json::Value as Json;
 
+use denobridge_deno::certificates::share_trust;
 use denobridge_deno::command::{ConfigurationFile, Location, RunMode};
 use denobridge_deno::imports::script_arguments;
 use denobridge_deno::{Deno, DenoSearch, Permissions, environment};
@@ -66,9 +67,10 @@ impl Launcher for ProcessLauncher {
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
             command.env_clear().envs(build_environment(&integration, std::env::vars_os().collect()));
 
-            // Older versions of Deno need denied variables removed from their environment.
             if let Program::Script { permissions, .. } = &integration.program {
+                // Older versions of Deno need denied variables removed from their environment.
                 parse_permissions(permissions).remove_denied_env(&mut command).await;
+                share_trust(&mut command);
             }
 
             let name = command.get_program().to_string_lossy().into_owned();

@@ -19,6 +19,7 @@ use tokio::task::JoinHandle;
 
 use super::fingerprint::ModuleRoots;
 use super::{CollectError, Collector, LIMIT_VARIABLE, Outcome};
+use denobridge_deno::certificates::share_trust;
 use denobridge_deno::command::{ConfigurationFile, Location};
 use denobridge_deno::error::{ProcessExit, RecentOutput};
 use denobridge_deno::imports::{Project, ScriptImports};
@@ -183,6 +184,7 @@ impl CollectorProcess {
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .stderr(Stdio::piped());
+        share_trust(&mut command);
 
         let message = format!("loading the schemas of {} scripts in {}", scripts.len(), batch.dir.display());
         call.log(LogLevel::Debug, "collect", &redact_urls(&message));

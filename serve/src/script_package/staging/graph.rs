@@ -5,6 +5,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
 
+use denobridge_deno::certificates::share_trust;
 use denobridge_deno::imports::{Project, ResolvedImport};
 use reqwest::Url;
 use serde::Deserialize;
@@ -161,6 +162,7 @@ pub fn deno_command(deno: &Path, subcommand: &str, dir: &Path) -> Command {
     command.args([subcommand, "--quiet"]).current_dir(dir).stdin(Stdio::null()).kill_on_drop(true);
     // Deno's errors are shown to users, so disable colours and do not let Deno inherit our `RUST_BACKTRACE`.
     command.envs([("NO_COLOR", "1"), ("DENO_NO_UPDATE_CHECK", "1"), ("RUST_BACKTRACE", "0")]);
+    share_trust(command.as_std_mut());
     command
 }
 

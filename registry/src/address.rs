@@ -126,6 +126,8 @@ fn normalize_type(text: &str) -> Result<String, Hinted> {
 }
 
 /// Normalizes a namespace or type, which must be a single label of letters, digits and dashes.
+///
+/// A namespace may also contain underscores, as the names of HCP Terraform organizations do.
 pub(crate) fn normalize_part(text: &str, part: &str) -> Result<String, String> {
     let invalid = |reason: &str| format!("the {part} {text:?} {reason}");
 
@@ -145,7 +147,13 @@ pub(crate) fn normalize_part(text: &str, part: &str) -> Result<String, String> {
         .map_err(|_| invalid("must contain only letters, digits and dashes"))?;
     let (normalized, _) = idna::domain_to_unicode(&ascii);
 
-    let has_valid_chars = normalized.chars().all(|c| c.is_alphanumeric() || c == '-');
+    let allows_underscores = part == "namespace";
+    if allows_underscores && normalized.trim_matches('_') != normalized {
+        return Err(invalid("must not start or end with an underscore"));
+    }
+
+    let separators: &[char] = if allows_underscores { &['-', '_'] } else { &['-'] };
+    let has_valid_chars = normalized.chars().all(|c| c.is_alphanumeric() || separators.contains(&c));
     if !has_valid_chars || normalized.starts_with('-') || normalized.ends_with('-') {
         return Err(invalid("must contain only letters, digits and dashes, and must not start or end with a dash"));
     }
@@ -210,6 +218,7 @@ mod tests {
             ("localhost:8443/a/b-c", "localhost:8443/a/b-c"),
             ("ÄPFEL/birne", "registry.opentofu.org/äpfel/birne"),
             ("-/random", "registry.opentofu.org/hashicorp/random"),
+            ("app.terraform.io/My_Org/null", "app.terraform.io/my_org/null"),
             ("1and1/x2", "registry.opentofu.org/1and1/x2"),
         ] {
             assert_eq!(ProviderAddress::parse(given).unwrap().to_string(), normal, "{given}");
@@ -227,6 +236,8 @@ mod tests {
             ("/a/b", "the hostname is empty"),
             ("a/b@1.2", "an address must not contain a version\nhint: pass \"1.2\" as a separate argument"),
             ("a.b/c", "the namespace \"a.b\" must not contain dots"),
+            ("_a/b", "the namespace \"_a\" must not start or end with an underscore"),
+            ("a_/b", "the namespace \"a_\" must not start or end with an underscore"),
             ("a/b--c", "the type \"b--c\" must not contain consecutive dashes"),
             (
                 "a/b_c",

@@ -21,7 +21,7 @@ pub(super) struct ArgumentResolver {
     pub keeps_zeros: bool,
     /// Whether a stored value was kept although an uncertain argument differs from it.
     pub has_doubts: bool,
-    /// Whether a stored value was kept because an uncertain argument could not be evaluated.
+    /// Whether a stored value was kept because its argument could not be evaluated, or is null by assumption.
     pub has_assumptions: bool,
     /// Whether some value is known neither from the configuration nor from the state.
     pub has_gaps: bool,
@@ -87,7 +87,7 @@ impl ArgumentResolver {
             // Fall back to the stored value.
             let has_blocks = matches!(shape.element().unwrap_or(shape), Shape::Object(_));
             self.has_gaps |= stored.is_none() || has_blocks;
-            self.has_assumptions |= stored.is_some() && term.inputs().is_uncertain;
+            self.has_assumptions |= stored.is_some() && (term.origin.is_some() || term.inputs().is_uncertain);
             mark_secrets(plain?.clone(), term, &self.secrets)
         };
         Some(secret_if(value, stored.is_some_and(PropertyValue::is_secret)))

@@ -221,6 +221,17 @@ def test_guards_follow_data_sources_and_attributes(tools_for):
     assert re.findall(r"(\S+)-frozen: ", output) == ["file-text"]
 
 
+def test_warns_about_a_pending_change_to_a_frozen_value(tools_for):
+    tools = tools_for("random_pet")
+    tools.write("tf/main.tf", 'resource "random_pet" "a" { prefix = title("old") }')
+    tools.create("tf")
+    tools.edit("tf/main.tf", "old", "new")
+
+    output = tools.migrate("to-pulumi", "tf", "pu", "--write")
+
+    assert re.search(r"Terraform plans to change these arguments.*: random_pet\.a\.prefix\n", output)
+
+
 def test_output_waits_for_its_stage(tools_for):
     tools = tools_for("random_pet")
     pets = "".join(f'resource "random_pet" "{name}" {{}}\n' for name in "ab")

@@ -16,6 +16,7 @@ from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
 VERSION: str = tomllib.loads((ROOT / "Cargo.toml").read_text())["workspace"]["package"]["version"]
+REPOSITORY_URL = "https://github.invalid/example/denobridge"
 
 # `dist` runs the native executable for its completions, but only reads the headers of the others.
 EXECUTABLES = {
@@ -53,7 +54,7 @@ def run_dist(out: Path, executables: dict[str, bytes], *options: str) -> subproc
 
 def build_release() -> Path:
     out = temporary_folder()
-    result = run_dist(out, EXECUTABLES, "--npm-umbrella")
+    result = run_dist(out, EXECUTABLES, "--npm-umbrella", "--repository", REPOSITORY_URL)
     assert result.returncode == 0, result.stderr
 
     return out

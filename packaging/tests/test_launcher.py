@@ -52,7 +52,7 @@ class LauncherTest(unittest.TestCase):
 
         manifest = json.dumps({"name": DENO, "version": "2.99.0"}).encode()
         publish(cls.registry, tarball({"package/package.json": manifest, "package/deno": b"Deno"}))
-        for package in shared_release().glob("npm/*.tgz"):
+        for package in shared_release().glob("npm/umbrella/*.tgz"):
             publish(cls.registry, package.read_bytes())
 
         npm = ["npm", "install", cls.install_option, "--ignore-scripts", "--no-audit", "--no-update-notifier"]

@@ -8,7 +8,16 @@ import tarfile
 import unittest
 import zipfile
 
-from fixtures import EXECUTABLES, VERSION, build_release, npm_manifest, run_dist, shared_release, temporary_folder
+from fixtures import (
+    EXECUTABLES,
+    REPOSITORY_URL,
+    VERSION,
+    build_release,
+    npm_manifest,
+    run_dist,
+    shared_release,
+    temporary_folder,
+)
 
 LICENCES = ["LICENSE-APACHE", "LICENSE-MIT", "THIRD-PARTY-LICENSES"]
 WHEEL_TAGS = {
@@ -44,6 +53,7 @@ class LayoutTest(unittest.TestCase):
 
                 metadata = email.message_from_bytes(wheel.read(f"{stem}.dist-info/METADATA"))
                 self.assertRegex(metadata["Requires-Dist"], r"^deno>=2\.")
+                self.assertEqual(metadata["Project-URL"], f"Repository, {REPOSITORY_URL}")
                 self.assertEqual(metadata.get_all("License-File"), LICENCES)
                 for licence in LICENCES:
                     self.assertTrue(wheel.read(f"{stem}.dist-info/licenses/{licence}"))
@@ -74,6 +84,19 @@ class LayoutTest(unittest.TestCase):
                     self.assertEqual(package.getmember(f"package/{name}").mode, 0o755)
                 for licence in LICENCES:
                     self.assertTrue(package.getmember(f"package/{licence}").size)
+
+    def test_only_umbrella_declares_command_in_registry(self) -> None:
+        """npm 10 removes the command when it skips a package for another platform that declares the same one."""
+        manifests = [npm_manifest(file.read_bytes()) for file in shared_release().glob("npm/umbrella/*.tgz")]
+        [umbrella] = [manifest for manifest in manifests if "bin" in manifest]
+
+        names = [manifest["name"] for manifest in manifests]
+        self.assertCountEqual(names, ["denobridge", *umbrella["optionalDependencies"]])
+
+    def test_npm_packages_name_repository(self) -> None:
+        urls = {npm_manifest(file.read_bytes())["repository"]["url"] for file in shared_release().rglob("*.tgz")}
+
+        self.assertEqual(urls, {f"git+{REPOSITORY_URL}.git"})
 
     def test_release_is_reproducible(self) -> None:
         first = shared_release()

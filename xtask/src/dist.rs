@@ -7,14 +7,15 @@
 //! | `cli` | direct downloads | the same, with the executable named `denobridge`, and shell completions |
 //! | `pypi` | pip and uv | a wheel for each platform |
 //! | `npm` | npm and pnpm | a tarball for each platform |
+//! | `npm/umbrella` | the npm registry | the `denobridge` package, and the platform packages that it depends on |
 //!
 //! The same executables always produce the same files.
 
 mod executables;
 mod notices;
-mod npm;
+pub(crate) mod npm;
 mod package;
-mod wheel;
+pub(crate) mod wheel;
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -23,12 +24,13 @@ use anyhow::{Result, ensure};
 use clap::Args;
 use denobridge_release::{Content, Entry, Packager, Platform, Target, UNSIGNED_NOTICE, require_empty};
 
-use self::executables::Executables;
+pub(crate) use self::executables::Executables;
+pub(crate) use self::package::DENO_VERSION;
 use crate::process;
 use crate::project::{Profile, Project};
 
 /// The workspace version.
-const VERSION: &str = env!("CARGO_PKG_VERSION");
+pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Each shell and the file name under which it looks for the completion script.
 const COMPLETIONS: [(&str, &str); 4] = [
@@ -43,22 +45,31 @@ const COMPLETIONS: [(&str, &str); 4] = [
 pub(crate) struct Options {
     /// The output folder. Must be empty or not exist.
     #[arg(long, value_name = "FOLDER", default_value = "dist")]
-    out: PathBuf,
+    pub(crate) out: PathBuf,
     #[command(flatten)]
-    executables: Executables,
+    pub(crate) executables: Executables,
     /// Sign the checksums with this command, such as a gpg wrapper. It receives the checksum file as its last argument
     /// and must write a detached signature to FILE.sig.
     #[arg(long, value_name = "COMMAND")]
-    sign: Option<String>,
-    /// Also write the npm package `denobridge`, which installs a platform package from the registry. Only for publication.
+    pub(crate) sign: Option<String>,
+    /// Also write the packages for the npm registry: `denobridge`, and the platform packages that it installs.
     #[arg(long)]
-    npm_umbrella: bool,
+    pub(crate) npm_umbrella: bool,
+    /// The URL of the source repository, for the metadata of the wheels and npm packages.
+    #[arg(long, value_name = "URL")]
+    pub(crate) repository: Option<String>,
 }
 
 impl Options {
     /// Builds for this platform, without a signature.
     pub(crate) fn unsigned(out: &Path) -> Self {
-        Self { out: out.to_owned(), executables: Executables::default(), sign: None, npm_umbrella: false }
+        Self {
+            out: out.to_owned(),
+            executables: Executables::default(),
+            sign: None,
+            npm_umbrella: false,
+            repository: None,
+        }
     }
 }
 
@@ -82,11 +93,12 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     let binaries = options.executables.collect(project)?;
     let extras = collect_extra_files(project, &binaries)?;
     let release = Packager { name: "denobridge", version: VERSION, targets: &binaries, files: &extras.licences };
+    let repository = options.repository.as_deref();
 
     let mut files = write_artifacts(&options.out, &binaries, &extras, options.sign.as_deref())?;
-    files.extend(write_packages(&release, &options.out)?);
+    files.extend(write_packages(&release, repository, &options.out)?);
     if options.npm_umbrella {
-        files.push(npm::write_umbrella(&release, &options.out.join("npm/umbrella"))?);
+        files.extend(npm::write_for_registry(&release, repository, &options.out.join(npm::REGISTRY_DIR))?);
     }
 
     for file in files {
@@ -100,7 +112,7 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
 }
 
 /// Writes the wheel and the npm package of each platform, and returns their paths.
-pub(crate) fn write_packages(release: &Packager<'_>, out: &Path) -> Result<Vec<PathBuf>> {
+pub(crate) fn write_packages(release: &Packager<'_>, repository: Option<&str>, out: &Path) -> Result<Vec<PathBuf>> {
     let mut files = Vec::new();
     for target in release.targets {
         let Some(platform) = Platform::from_target(target) else {
@@ -108,8 +120,8 @@ pub(crate) fn write_packages(release: &Packager<'_>, out: &Path) -> Result<Vec<P
             continue;
         };
 
-        files.push(wheel::write(release, platform, &target.program, &out.join("pypi"))?);
-        files.push(npm::write(release, platform, &target.program, &out.join("npm"))?);
+        files.push(wheel::write(release, repository, platform, &target.program, &out.join("pypi"))?);
+        files.push(npm::write_standalone(release, repository, platform, &target.program, &out.join("npm"))?);
     }
 
     Ok(files)

@@ -18,7 +18,7 @@ const DOWNLOAD_URL_ENV_VAR: &str = "DENOBRIDGE_PLUGIN_DOWNLOAD_URL";
 
 /// The options that select executables. The default is an optimized build for this platform.
 #[derive(Args, Default)]
-pub(super) struct Executables {
+pub(crate) struct Executables {
     /// Build for this platform: a name such as linux_arm64, a Rust target triple, or `all`. May be repeated.
     #[arg(long, value_name = "PLATFORM")]
     target: Vec<Selection>,
@@ -34,13 +34,23 @@ pub(super) struct Executables {
 }
 
 impl Executables {
+    /// Selects an optimized build for this platform, with the plugin's download URL.
+    pub(crate) fn native(download_url: String) -> Self {
+        Self { download_url: Some(download_url), ..Self::default() }
+    }
+
+    /// Selects existing executables.
+    pub(crate) fn prebuilt(binary: Vec<Target>) -> Self {
+        Self { binary, ..Self::default() }
+    }
+
     /// Whether the options select every platform of a release.
     pub(super) fn cover_all_platforms(&self) -> bool {
         self.prebuilt_platforms().len() + self.platforms_to_build().len() == Platform::ALL.len()
     }
 
     /// Validates the prebuilt executables, builds the others, and returns them all.
-    pub(super) fn collect(&self, project: &Project) -> Result<Vec<Target>> {
+    pub(crate) fn collect(&self, project: &Project) -> Result<Vec<Target>> {
         if self.binary.is_empty() && self.target.is_empty() {
             return Ok(vec![self.build(project, None)?]);
         }

@@ -1,7 +1,10 @@
 //! Packages a prebuilt executable for npm.
 //!
-//! A platform package has its own launcher and depends only on Deno, so installing its file never looks up a denobridge
-//! package in a registry. The umbrella package depends on the platform packages by name, so it is only for publication.
+//! A standalone package has its own launcher and depends only on Deno, so installing its file never looks up a denobridge
+//! package in a registry.
+//!
+//! In the registry, the umbrella package has the launcher and depends on a package for each platform. Those packages must
+//! not declare the command too: when npm 10 skips one for another platform, it removes the link of that name.
 
 use std::path::{Path, PathBuf};
 
@@ -14,45 +17,71 @@ use super::package::{DENO_VERSION, DESCRIPTION, LICENCE, SUMMARY, in_folder, tex
 const NODE_LAUNCHER: &str = include_str!("../../../packaging/npm/launcher.mjs");
 const SHELL_LAUNCHER: &str = include_str!("../../../packaging/npm/launcher.sh");
 
-/// Writes the package of one platform into `dir`, and returns its path.
-pub(super) fn write(release: &Packager<'_>, platform: Platform, program: &Path, dir: &Path) -> Result<PathBuf> {
-    let (os, cpu) = node_platform(platform);
-    let deno = deno_package(platform);
+/// The name of the umbrella package.
+const UMBRELLA: &str = "denobridge";
 
+/// The folder of the registry's packages, below the output folder.
+pub(crate) const REGISTRY_DIR: &str = "npm/umbrella";
+
+/// Writes the standalone package of one platform into `dir`, and returns its path.
+pub(super) fn write_standalone(
+    release: &Packager<'_>,
+    repository: Option<&str>,
+    platform: Platform,
+    program: &Path,
+    dir: &Path,
+) -> Result<PathBuf> {
     let launcher = match platform {
         Platform::WindowsAmd64 => script_entry("launcher.mjs", NODE_LAUNCHER),
-        _ => script_entry("launcher.sh", &SHELL_LAUNCHER.replace("%DENO_PACKAGE%", &deno)),
-    };
-    let executable = Entry {
-        name: format!("bin/{}", platform.executable_name("denobridge")),
-        content: Content::File(program.to_owned()),
-        is_program: true,
+        _ => script_entry("launcher.sh", &SHELL_LAUNCHER.replace("%DENO_PACKAGE%", &deno_package(platform))),
     };
 
-    let mut manifest = common_manifest(&package_name(platform), release.version, &launcher);
-    manifest["os"] = json!([os]);
-    manifest["cpu"] = json!([cpu]);
-    manifest["preferUnplugged"] = json!(true);
-    // The Node.js launcher resolves the package by name, which requires `exports` from inside the package.
-    manifest["exports"] = json!({ "./package.json": "./package.json" });
-    // Deno is optional so that the package also installs on Linux without glibc.
-    manifest["optionalDependencies"] = json!({ deno: format!("^{DENO_VERSION}") });
+    let mut manifest = platform_manifest(platform, release.version, repository);
+    manifest["bin"] = json!({ "denobridge": launcher.name });
 
-    let file = dir.join(format!("denobridge-{os}-{cpu}-{}.tgz", release.version));
-    write_tarball(&file, &manifest, &[launcher, executable], release.files)?;
+    let file = dir.join(file_name(&package_name(platform), release.version));
+    write_tarball(&file, &manifest, &[launcher, executable_entry(platform, program)], release.files)?;
 
     Ok(file)
 }
 
-/// Writes the `denobridge` package, which selects a platform package, and returns its path.
-pub(super) fn write_umbrella(release: &Packager<'_>, dir: &Path) -> Result<PathBuf> {
+/// Writes the registry's platform packages and the umbrella package into `dir`, and returns their paths.
+pub(super) fn write_for_registry(release: &Packager<'_>, repository: Option<&str>, dir: &Path) -> Result<Vec<PathBuf>> {
+    let mut files = Vec::new();
+    for target in release.targets {
+        let Some(platform) = Platform::from_target(target) else { continue };
+
+        let manifest = platform_manifest(platform, release.version, repository);
+        let file = dir.join(file_name(&package_name(platform), release.version));
+        write_tarball(&file, &manifest, &[executable_entry(platform, &target.program)], release.files)?;
+        files.push(file);
+    }
+
+    files.push(write_umbrella(release, repository, dir)?);
+    Ok(files)
+}
+
+/// The names of the registry's packages. The umbrella package comes last, because it depends on the others.
+pub(crate) fn registry_packages() -> Vec<String> {
+    Platform::ALL.into_iter().map(package_name).chain([UMBRELLA.to_owned()]).collect()
+}
+
+/// The name that `npm pack` gives to a package's tarball.
+pub(crate) fn file_name(package: &str, version: &str) -> String {
+    let stem = package.trim_start_matches('@').replace('/', "-");
+
+    format!("{stem}-{version}.tgz")
+}
+
+fn write_umbrella(release: &Packager<'_>, repository: Option<&str>, dir: &Path) -> Result<PathBuf> {
     let launcher = script_entry("launcher.mjs", NODE_LAUNCHER);
     let dependencies = Platform::ALL.map(|platform| (package_name(platform), release.version));
 
-    let mut manifest = common_manifest("denobridge", release.version, &launcher);
+    let mut manifest = common_manifest(UMBRELLA, release.version, repository);
+    manifest["bin"] = json!({ "denobridge": launcher.name });
     manifest["optionalDependencies"] = Value::from_iter(dependencies);
 
-    let file = dir.join(format!("denobridge-{}.tgz", release.version));
+    let file = dir.join(file_name(UMBRELLA, release.version));
     write_tarball(&file, &manifest, &[launcher], release.files)?;
 
     Ok(file)
@@ -87,15 +116,44 @@ fn script_entry(name: &str, source: &str) -> Entry {
     Entry { is_program: true, ..text_entry(name, source) }
 }
 
-fn common_manifest(name: &str, version: &str, launcher: &Entry) -> Value {
-    json!({
+fn executable_entry(platform: Platform, program: &Path) -> Entry {
+    Entry {
+        name: format!("bin/{}", platform.executable_name("denobridge")),
+        content: Content::File(program.to_owned()),
+        is_program: true,
+    }
+}
+
+fn common_manifest(name: &str, version: &str, repository: Option<&str>) -> Value {
+    let mut manifest = json!({
         "name": name,
         "version": version,
         "description": SUMMARY,
         "license": LICENCE,
-        "bin": { "denobridge": launcher.name },
         "engines": { "node": ">=20" },
-    })
+    });
+
+    // Trusted publishing requires this field to match the repository of the workflow.
+    if let Some(url) = repository {
+        manifest["repository"] = json!({ "type": "git", "url": format!("git+{url}.git") });
+    }
+
+    manifest
+}
+
+fn platform_manifest(platform: Platform, version: &str, repository: Option<&str>) -> Value {
+    let (os, cpu) = node_platform(platform);
+
+    let mut manifest = common_manifest(&package_name(platform), version, repository);
+    manifest["os"] = json!([os]);
+    manifest["cpu"] = json!([cpu]);
+    manifest["preferUnplugged"] = json!(true);
+    // The Node.js launcher resolves the package by name, which requires `exports` from inside the package.
+    manifest["exports"] = json!({ "./package.json": "./package.json" });
+    // Deno is optional so that the package also installs on Linux without glibc.
+    manifest["optionalDependencies"] = json!({ deno_package(platform): format!("^{DENO_VERSION}") });
+
+    manifest
 }
 
 fn write_tarball(file: &Path, manifest: &Value, programs: &[Entry], licences: &[Entry]) -> Result<()> {

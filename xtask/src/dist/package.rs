@@ -12,7 +12,7 @@ pub(super) const DESCRIPTION: &str = include_str!("../../../packaging/descriptio
 pub(super) const LICENCE: &str = env!("CARGO_PKG_LICENSE");
 
 /// The oldest Deno 2 that a package accepts as its dependency. Both PyPI and npm must have this version.
-pub(super) const DENO_VERSION: &str = "2.9.6";
+pub(crate) const DENO_VERSION: &str = "2.9.6";
 
 /// A text file, with Unix line endings even if the checkout has others.
 pub(super) fn text_entry(name: impl Into<String>, text: &str) -> Entry {

@@ -16,7 +16,13 @@ use sha2::{Digest as _, Sha256};
 use super::package::{DENO_VERSION, DESCRIPTION, LICENCE, SUMMARY, in_folder, text_entry};
 
 /// Writes the wheel of one platform into `dir`, and returns its path.
-pub(super) fn write(release: &Packager<'_>, platform: Platform, program: &Path, dir: &Path) -> Result<PathBuf> {
+pub(super) fn write(
+    release: &Packager<'_>,
+    repository: Option<&str>,
+    platform: Platform,
+    program: &Path,
+    dir: &Path,
+) -> Result<PathBuf> {
     let version = python_version(release.version)?;
     let stem = format!("denobridge-{version}");
     let info = format!("{stem}.dist-info");
@@ -28,7 +34,7 @@ pub(super) fn write(release: &Packager<'_>, platform: Platform, program: &Path, 
             content: Content::File(program.to_owned()),
             is_program: true,
         },
-        text_entry(format!("{info}/METADATA"), &core_metadata(&version, release.files)),
+        text_entry(format!("{info}/METADATA"), &core_metadata(&version, repository, release.files)),
         text_entry(format!("{info}/WHEEL"), &wheel_metadata(tags)),
     ];
     entries.extend(in_folder(&format!("{info}/licenses"), release.files));
@@ -52,7 +58,7 @@ fn platform_tags(platform: Platform) -> &'static [&'static str] {
 }
 
 /// Converts a Cargo version to the format of PEP 440.
-fn python_version(version: &str) -> Result<String> {
+pub(crate) fn python_version(version: &str) -> Result<String> {
     let Some((release, prerelease)) = version.split_once('-') else {
         return Ok(version.to_owned());
     };
@@ -68,7 +74,7 @@ fn python_version(version: &str) -> Result<String> {
     })
 }
 
-fn core_metadata(version: &str, licences: &[Entry]) -> String {
+fn core_metadata(version: &str, repository: Option<&str>, licences: &[Entry]) -> String {
     let mut fields = vec![
         "Metadata-Version: 2.4".to_owned(),
         "Name: denobridge".to_owned(),
@@ -80,6 +86,7 @@ fn core_metadata(version: &str, licences: &[Entry]) -> String {
         "Description-Content-Type: text/markdown".to_owned(),
         format!("License-Expression: {LICENCE}"),
     ];
+    fields.extend(repository.map(|url| format!("Project-URL: Repository, {url}")));
     fields.extend(licences.iter().map(|licence| format!("License-File: {}", licence.name)));
 
     format!("{}\n\n{DESCRIPTION}", fields.join("\n"))

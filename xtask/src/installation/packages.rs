@@ -27,7 +27,7 @@ pub(super) fn check(project: &Project, binary: &Path) -> Result<()> {
     let packages = tempfile::tempdir().context("failed to create a temporary folder")?;
     for (folder, version) in VERSIONS {
         let release = Packager { name: "denobridge", version, targets: &targets, files: &licences };
-        dist::write_packages(&release, &packages.path().join(folder))?;
+        dist::write_packages(&release, None, &packages.path().join(folder))?;
     }
 
     let mut test = Command::new("python3");

@@ -1,4 +1,5 @@
 # Builds a draft release from a version tag. See docs/contributing/releasing.md.
+# Keep the logic in `cargo xtask release`, so that `cargo xtask rehearse` tests it.
 name: Release
 
 on:
@@ -7,6 +8,9 @@ on:
 
 permissions:
   contents: read
+
+concurrency:
+  group: release-${{ github.ref }}
 
 env:
   CARGO_INCREMENTAL: 0
@@ -40,14 +44,14 @@ jobs:
         run: sudo rm -rf /usr/local/lib/android
       - name: Allow the user namespaces that some tests create
         run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
-      - name: Check that the tag matches the version
-        run: test "v$(cargo pkgid --package denobridge | sed 's/.*[#@]//')" = "$GITHUB_REF_NAME"
+      - run: cargo xtask release check
       - run: cargo xtask test --all
       - run: cargo xtask cross
 
   build:
     needs: test
     strategy:
+      fail-fast: false
       matrix:
         include:
           - { platform: linux_amd64, runner: ubuntu-24.04 }
@@ -62,98 +66,100 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - name: Build the executable
-        run: |
-          rustup toolchain install
-          cargo xtask dist --download-url "github://api.github.com/$GITHUB_REPOSITORY"
-          mkdir unpacked
-          tar -xzf dist/cli/*.tar.gz -C unpacked
+      - run: rustup toolchain install
+      - run: cargo xtask release build
       - uses: ./.github/actions/smoke
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v6
         with:
-          name: ${{ matrix.platform }}
-          path: unpacked/denobridge*
+          name: binary-${{ matrix.platform }}
+          path: binaries
           if-no-files-found: error
 
-  publish:
+  # Each signature differs, so signing has its own job. A repeated upload then has the same files as the first attempt.
+  package:
     needs: build
     runs-on: ubuntu-24.04
     environment: release
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v7
+        with:
+          pattern: binary-*
+          path: binaries
+          merge-multiple: true
+      - run: rustup toolchain install
+      - run: cargo xtask release package
+        env:
+          GPG_PRIVATE_KEY: ${{ secrets.GPG_PRIVATE_KEY }}
+      - uses: actions/upload-artifact@v6
+        with:
+          name: dist
+          path: dist
+          if-no-files-found: error
+
+  draft:
+    needs: package
+    runs-on: ubuntu-24.04
     permissions:
       contents: write
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/download-artifact@v5
+      - uses: actions/download-artifact@v7
         with:
-          pattern: "{darwin,linux,windows}_*"
-          path: binaries
-      - name: Import the signing key
+          name: dist
+          path: dist
+      - run: rustup toolchain install
+      - run: cargo xtask release draft
         env:
-          GPG_PRIVATE_KEY: ${{ secrets.GPG_PRIVATE_KEY }}
-        run: gpg --batch --import <<< "$GPG_PRIVATE_KEY"
-      - name: Package and sign
-        run: |
-          rustup toolchain install
-          chmod +x binaries/*/denobridge*
-          arguments=()
-          for folder in binaries/*; do
-            arguments+=(--binary "${folder#binaries/}=$(echo "$folder"/denobridge*)")
-          done
-          cargo xtask dist "${arguments[@]}" --npm-umbrella --sign 'gpg --batch --detach-sign'
-          cat dist/cli/SHA256SUMS dist/pulumi/SHA256SUMS > dist/SHA256SUMS
-          (cd dist/pypi && sha256sum -- *.whl) >> dist/SHA256SUMS
-          (cd dist/npm && sha256sum -- *.tgz) >> dist/SHA256SUMS
-      - name: Create a draft release
-        env:
+          GH_REPO: ${{ github.repository }}
           GH_TOKEN: ${{ github.token }}
-        run: |
-          awk '/^## / { section++; next } section == 1' CHANGELOG.md > notes.md
-          gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file notes.md \
-            dist/terraform/* dist/pulumi/*.tar.gz dist/cli/*.tar.gz dist/pypi/*.whl dist/npm/*.tgz dist/SHA256SUMS
-      - uses: actions/upload-artifact@v4
-        with:
-          name: packages
-          path: |
-            dist/pypi
-            dist/npm
-          if-no-files-found: error
 
   pypi:
     if: vars.PUBLISH_PYPI == 'true'
-    needs: publish
+    needs: draft
     runs-on: ubuntu-24.04
     environment: pypi
     permissions:
+      contents: read
       id-token: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/checkout@v5
         with:
-          name: packages
-      - uses: pypa/gh-action-pypi-publish@release/v1
+          persist-credentials: false
+      - uses: actions/download-artifact@v7
         with:
-          packages-dir: pypi
-          skip-existing: true
+          name: dist
+          path: dist
+      - run: rustup toolchain install
+      - run: pipx install uv==0.14.0
+      - run: cargo xtask release pypi
+        env:
+          UV_PUBLISH_CHECK_URL: https://pypi.org/simple/
+          UV_PUBLISH_URL: https://upload.pypi.org/legacy/
 
   npm:
     if: vars.PUBLISH_NPM == 'true'
-    needs: publish
+    needs: draft
     runs-on: ubuntu-24.04
     environment: npm
+    permissions:
+      contents: read
+      id-token: write
     steps:
-      - uses: actions/download-artifact@v5
+      - uses: actions/checkout@v5
         with:
-          name: packages
+          persist-credentials: false
+      - uses: actions/download-artifact@v7
+        with:
+          name: dist
+          path: dist
       - uses: actions/setup-node@v5
         with:
-          node-version: 22
-          registry-url: https://registry.npmjs.org
-      - name: Publish the platform packages, then the umbrella package that depends on them
-        env:
-          NODE_AUTH_TOKEN: ${{ secrets.NPM_TOKEN }}
-          TAG: ${{ contains(github.ref_name, '-') && 'next' || 'latest' }}
-        run: |
-          for package in ./npm/*.tgz ./npm/umbrella/*.tgz; do
-            npm publish "$package" --access public --tag "$TAG"
-          done
+          # Trusted publishing needs npm 11.5.1, which Node.js includes since 24.5.
+          node-version: ^24.5.0
+      - run: rustup toolchain install
+      - run: cargo xtask release npm

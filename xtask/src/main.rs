@@ -11,10 +11,12 @@ mod docs;
 mod installation;
 mod languages;
 mod msrv;
+mod newest;
 mod opentofu;
 mod package;
 mod peers;
 mod platforms;
+mod release;
 mod released;
 mod suite;
 mod test;
@@ -68,6 +70,11 @@ enum Task {
     Docs(docs::Options),
     /// Build the release archives, checksums and signature for each registry.
     Dist(dist::Options),
+    /// Run one step of the release workflow.
+    #[command(subcommand)]
+    Release(release::Step),
+    /// Run the release workflow's steps against local servers, and install from them. This publishes nothing.
+    Rehearse(release::rehearsal::Options),
     /// Package the public crates, and build each one from its package.
     Package(package::Options),
     /// Run the README's example with the executables from `cargo install` and `dist`. This needs two release builds.
@@ -78,6 +85,8 @@ enum Task {
     Msrv,
     /// Run the smoke suite natively, under Wine and under qemu. The first run installs the emulators and cross-builds.
     Platforms(platforms::Options),
+    /// Test with the newest Deno, Terraform, OpenTofu and Pulumi. Each new Pulumi release takes minutes to build.
+    Newest(newest::Options),
     /// Run benchmarks against the Go implementations.
     #[command(disable_help_flag = true)]
     Bench {
@@ -113,11 +122,14 @@ fn run_task(arguments: Cli) -> Result<()> {
         Task::Languages(options) => languages::run(&project, &options),
         Task::Docs(options) => docs::run(&project, &options),
         Task::Dist(options) => dist::run(&project, &options),
+        Task::Release(step) => release::run(&project, &step),
+        Task::Rehearse(options) => release::rehearsal::run(&project, &options),
         Task::Package(options) => package::run(&project, &options),
         Task::Installation(options) => installation::run(&project, &options),
         Task::Cross => cross::run(&project),
         Task::Msrv => msrv::run(&project),
         Task::Platforms(options) => platforms::run(&project, &options),
+        Task::Newest(options) => newest::run(&project, &options),
         Task::Bench { arguments } => process::run(
             project.cargo().args(["run", "--quiet", "--package", "denobridge-bench", "--"]).args(arguments),
         ),

@@ -28,13 +28,17 @@ runs:
 
         npm install --ignore-scripts --prefix npm "$dist"/npm/*.tgz
         DENOBRIDGE_CACHE=$PWD/npm-cache npm/node_modules/.bin/denobridge check demo --allow-requested --yes
+    # These are the versions that `cargo xtask tools` installs.
     - uses: denoland/setup-deno@v2
       with:
-        deno-version: v2.x
+        deno-version: 2.9.8
     - uses: opentofu/setup-opentofu@v1
       with:
+        tofu_version: 1.11.5
         tofu_wrapper: false
     - uses: pulumi/actions@v6
+      with:
+        pulumi-version: 3.274.1
     - id: denobridge
       uses: ./
       with:

@@ -49,6 +49,8 @@ export interface Incoming {
   readonly id: RequestId | undefined;
   /** Aborted when the caller cancels the request. */
   readonly signal: AbortSignal;
+  /** The JSON text that contained the request. */
+  readonly line?: string;
 }
 
 /** Handles a request. The return value or thrown error is the response. */
@@ -149,9 +151,9 @@ export class Connection {
 
     // An array is a batch. An empty one is rejected as an invalid request.
     if (Array.isArray(message) && message.length > 0) {
-      await Promise.all(message.map((item) => this.#handleMessage(item)));
+      await Promise.all(message.map((item) => this.#handleMessage(item, line)));
     } else {
-      await this.#handleMessage(message);
+      await this.#handleMessage(message, line);
     }
   }
 
@@ -205,7 +207,7 @@ export class Connection {
   }
 
   /** Handles one request, notification or response. */
-  async #handleMessage(message: unknown): Promise<void> {
+  async #handleMessage(message: unknown, line: string): Promise<void> {
     if (typeof message !== "object" || message === null) {
       await this.#sendError(null, code.invalidRequest, "Invalid request");
       return;
@@ -219,7 +221,7 @@ export class Connection {
     const isResponse = "result" in fields || "error" in fields;
 
     if (typeof fields.method === "string") {
-      await this.#handleRequest(fields.method, fields.params, id);
+      await this.#handleRequest(fields.method, fields.params, id, line);
     } else if (id !== undefined && isResponse) {
       this.#handleResponse(id, fields);
     } else {
@@ -235,6 +237,7 @@ export class Connection {
     method: string,
     params: unknown,
     id: RequestId | undefined,
+    line: string,
   ): Promise<void> {
     const cancelMethod = this.#options.cancelMethod ?? CANCEL;
     if (method === cancelMethod) {
@@ -247,7 +250,8 @@ export class Connection {
     if (id !== undefined) this.#abortControllers.set(id, controller);
 
     try {
-      const result = await this.#handler(method, params ?? {}, { id, signal });
+      const incoming = { id, signal, line };
+      const result = await this.#handler(method, params ?? {}, incoming);
       if (id !== undefined) {
         await this.send({ jsonrpc: "2.0", id, result: result ?? null });
       }

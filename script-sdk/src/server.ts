@@ -22,6 +22,7 @@ import {
   type ProviderOptions,
   withWarnings,
 } from "./provider.ts";
+import { roundingWarnings } from "./rounded_integers.ts";
 import { containUncaughtErrors, takeUncaughtErrors } from "./uncaught.ts";
 import { getChild } from "./values.ts";
 
@@ -145,7 +146,12 @@ function createHandler(
     const response = await provider[dispatch](method, params, caller);
     if (METHODS_WITHOUT_DIAGNOSTICS.includes(method)) return response;
 
-    return withWarnings(response as PlainObject, takeUncaughtErrors());
+    const warnings = takeUncaughtErrors();
+    if (!options.exactIntegers) {
+      warnings.push(...roundingWarnings(method, params, incoming.line));
+    }
+
+    return withWarnings(response as PlainObject, warnings);
   };
 }
 

@@ -135,7 +135,7 @@ impl ScriptMethod {
 
 /// Converts a script's diagnostics to provider diagnostics.
 pub(super) struct DiagnosticConverter<'r> {
-    /// The provider call in progress. A diagnostic with an unsupported severity is written to its log.
+    /// The provider call in progress. An informational diagnostic is written to its log.
     pub call: &'r Call,
     /// The script's path as configured.
     pub script: &'r str,
@@ -160,11 +160,18 @@ impl DiagnosticConverter<'_> {
         let severity = match severity.to_ascii_lowercase().as_str() {
             "error" => Severity::Error,
             "warning" => Severity::Warning,
-            // Neither the contract nor Terraform supports other severities.
-            other => {
-                let message = self.redact(format!("{}: {other}: {summary}: {detail}", redact_urls(self.script)));
+            // Terraform has no informational diagnostics.
+            level @ ("trace" | "debug" | "info") => {
+                let message = self.redact(format!("{}: {level}: {summary}: {detail}", redact_urls(self.script)));
                 self.call.log(LogLevel::Info, "script", &message);
                 return None;
+            }
+            // The script may have meant an error, so show the diagnostic. Failing the operation would be a guess.
+            _ => {
+                let note = Hinted::new("The diagnostic has no valid severity, so it did not fail the operation.")
+                    .or_hint("set `severity` to \"error\" or \"warning\" in the script");
+                detail = format!("{detail}\n\n{}", note.spaced()).trim_start().to_owned();
+                Severity::Warning
             }
         };
 

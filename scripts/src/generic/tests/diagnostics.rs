@@ -36,13 +36,27 @@ async fn maps_prop_paths_to_attributes() {
 }
 
 #[tokio::test]
-async fn ignores_unknown_severities() {
+async fn only_logs_informational_diagnostics() {
     let fixture = ProviderFixture::new().await;
     let diagnostics =
         json!([{ "severity": "info", "summary": "s", "detail": "d" }, { "severity": "ERROR", "summary": "e" }]);
     fixture.set_responses(&json!({ "modifyPlan": { "result": { "diagnostics": diagnostics } } }));
     let (_, diagnostics) = fixture.plan(&fixture.config_with_props(&json!({})), None).await;
     assert_eq!(fixture.render_diagnostics(&diagnostics), "error at []: e\n");
+}
+
+#[tokio::test]
+async fn shows_diagnostics_without_valid_severity() {
+    let fixture = ProviderFixture::new().await;
+
+    for severity in [json!("fatal"), Json::Null] {
+        let diagnostics = json!([{ "severity": severity, "summary": "No quota", "detail": "d" }]);
+        fixture.set_responses(&json!({ "modifyPlan": { "result": { "diagnostics": diagnostics } } }));
+
+        let (_, diagnostics) = fixture.plan(&fixture.config_with_props(&json!({})), None).await;
+        let text = fixture.render_diagnostics(&diagnostics);
+        assert!(text.starts_with("warning at []: No quota\nd\n\nThe diagnostic has no valid severity"), "{text}");
+    }
 }
 
 #[tokio::test]

@@ -20,6 +20,7 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 
+use denobridge_core::hinted::HintLine;
 use denobridge_core::{Diagnostic, Severity};
 use rand::Rng as _;
 use thiserror::Error;
@@ -150,6 +151,13 @@ async fn run_command(
     let ConfigurationFile { configuration, report, inclusions } = ConfigurationFile::read(&file)?;
     if let Some(observer) = observer {
         observer.set_configuration(&file);
+    }
+
+    // A file that only enables the report is useful without integrations.
+    if configuration.integrations.is_empty() && configuration.report.is_none() {
+        let summary = format!("{} declares no integrations, so no policy is enforced", file.display());
+        let hint = HintLine("declare an integration, or pass another file with `--integrations`");
+        diagnostic_reporter(observer.cloned())(&Diagnostic::warning(summary, hint.to_string()));
     }
 
     let policy = RunPolicy {

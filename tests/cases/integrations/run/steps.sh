@@ -54,6 +54,10 @@ step "nobody took part that a hard integration is for"
 printf '[[integration]]\nname = "lonely"\ncommand = ["nothing"]\nfail_mode = "hard"\nscope = { providers = ["no/body"] }\n' > lonely.toml
 denobridge run --integrations lonely.toml -- terraform plan -no-color 2>&1 > /dev/null
 
+step "a file without integrations causes a warning"
+echo '# The policies are disabled.' > empty.toml
+denobridge run --integrations empty.toml -- true 2>&1 | grep -o 'declares no integrations.*'
+
 step "each plan of a test is complete before anything is changed for it"
 printf 'run "first" {}\nrun "second" {\n  command = plan\n}\nrun "third" {}\n' > thrice.tftest.hcl
 brief terraform test -no-color

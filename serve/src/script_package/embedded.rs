@@ -20,9 +20,9 @@ use flate2::write::GzEncoder;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use super::folder::{self, LoadedPackage, PackageRoot};
+use super::folder::{self, LoadedPackage, MANIFEST, Manifest, PackageRoot};
 use super::staging::{self, NPMRC, StagingDir, StagingError, failed_to, to_slash_path};
-use super::{CollectorOptions, Release, ScriptPackage};
+use super::{CollectorOptions, Release};
 
 /// The subfolder of the cache for unpacked scripts.
 const CACHE_DIR: &str = "packages";
@@ -153,9 +153,17 @@ impl EmbeddedScripts {
 /// Returns `true` if the package at `path` is a modified copy of an unpacked package.
 ///
 /// A folder that contains none of the package's scripts does not count as a copy.
-pub(super) fn differs_from_folder(package: &ScriptPackage, path: &Path) -> bool {
+pub(super) fn differs_from_folder(loaded: &LoadedPackage, path: &Path) -> bool {
+    let LoadedPackage { package, manifest } = loaded;
+
     let dir = without_dots(&folder::root(path));
     let Some(script) = package.scripts.iter().find(|script| dir.join(&script.file).is_file()) else { return false };
+
+    // A single script has no manifest, even if its folder has one.
+    let has_manifest = path.is_dir() || path.ends_with(MANIFEST);
+    if has_manifest && Manifest::of_folder(&dir).ok().as_ref() != Some(manifest) {
+        return true;
+    }
 
     let unpacked = PackageRoot::of_script(&script.location, &script.file);
     let unpacked = unpacked.path();

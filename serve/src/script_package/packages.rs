@@ -215,7 +215,7 @@ impl ScriptPackages {
 
         if is_local(origin)
             && let Ok(path) = local(origin, &self.environment)
-            && differs_from_folder(&opened.package, &path)
+            && differs_from_folder(&opened, &path)
         {
             let message = format!("the package {name} runs embedded scripts, which differ from those in {origin}");
             let hint = format!(

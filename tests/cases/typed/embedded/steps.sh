@@ -53,6 +53,10 @@ step "an edit outside the package's folder gives a warning"
 
   echo '// After.' > shared.ts
   pu preview 2>&1 | grep -o 'runs embedded scripts, which differ' | sort -u
+
+  echo '// Before.' > shared.ts
+  echo '{ "name": "demo", "permissions": { "*": ["env=OTHER"] } }' > scripts/denobridge.json
+  pu preview 2>&1 | grep 'embedded scripts' > /dev/null || fail "an edited manifest causes no warning"
 ) || exit
 
 step "a project without the scripts"

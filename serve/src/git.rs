@@ -12,6 +12,9 @@ use tokio::process::Command;
 const REPOSITORY_VARIABLES: [&str; 5] =
     ["GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE", "GIT_OBJECT_DIRECTORY", "GIT_COMMON_DIR"];
 
+/// The number of hexadecimal digits in a SHA-256 object ID.
+const SHA256_ID_LENGTH: usize = 64;
+
 /// A folder in a repository, in the syntax of Terraform's module sources: `git::URL//FOLDER?ref=REF`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct GitSource {
@@ -105,7 +108,26 @@ impl GitSource {
 
     /// Writes the files that match the sparse-checkout `patterns` to the existing folder `dir`. Returns the commit.
     pub(crate) async fn check_out(&self, dir: &Path, patterns: &[&str]) -> Result<String, GitError> {
-        run_git(dir, &["init", "--quiet"]).await?;
+        // The local repository needs the server's hash format. Most servers use SHA-1, so query the format only after
+        // a failure. `git clone` would detect it, but cannot fetch a single commit.
+        let result = self.check_out_as("sha1", dir, patterns).await;
+        if !matches!(result, Err(GitError::Failed { .. })) || !self.uses_sha256(dir).await {
+            return result;
+        }
+
+        std::fs::remove_dir_all(dir.join(".git")).map_err(GitError::Start)?;
+        self.check_out_as("sha256", dir, patterns).await
+    }
+
+    /// Returns `true` if the server lists SHA-256 object IDs.
+    async fn uses_sha256(&self, dir: &Path) -> bool {
+        let references = run_git(dir, &["ls-remote", "--heads", "--tags", &self.url]).await.unwrap_or_default();
+        references.split_whitespace().next().is_some_and(|id| id.len() == SHA256_ID_LENGTH)
+    }
+
+    async fn check_out_as(&self, hash_format: &str, dir: &Path, patterns: &[&str]) -> Result<String, GitError> {
+        // Git 2.25 has no `--object-format`, but ignores this variable.
+        run_git_with(dir, &["init", "--quiet"], &[("GIT_DEFAULT_HASH", hash_format)]).await?;
         run_git(dir, &["remote", "add", "origin", &self.url]).await?;
 
         let sparse_file = dir.join(".git/info/sparse-checkout");
@@ -143,8 +165,14 @@ impl GitSource {
 
 /// Runs a command without prompts, hooks or changes to line endings, and returns its output.
 async fn run_git(dir: &Path, arguments: &[&str]) -> Result<String, GitError> {
+    run_git_with(dir, arguments, &[]).await
+}
+
+/// Like [`run_git`], with additional environment variables.
+async fn run_git_with(dir: &Path, arguments: &[&str], variables: &[(&str, &str)]) -> Result<String, GitError> {
     let mut git = Command::new("git");
-    git.args(["-c", "core.hooksPath=/dev/null", "-c", "core.autocrlf=false"]).args(arguments);
+    git.args(["-c", "core.hooksPath=/dev/null", "-c", "core.autocrlf=false", "-c", "core.eol=lf"]);
+    git.args(arguments).envs(variables.iter().copied());
     git.current_dir(dir).env("GIT_TERMINAL_PROMPT", "0").stdin(Stdio::null()).kill_on_drop(true);
     for variable in REPOSITORY_VARIABLES {
         git.env_remove(variable);

@@ -135,6 +135,7 @@ mod unix {
     use std::os::unix::ffi::OsStrExt as _;
     use std::os::unix::fs::{PermissionsExt as _, chown};
     use std::path::Path;
+    use std::process::Command;
 
     use tempfile::TempDir;
     use tokio::net::UnixListener;
@@ -196,12 +197,23 @@ mod unix {
             message: format!("failed to assign the socket to group {group:?} (PLUGIN_UNIX_SOCKET_GROUP): {error}"),
         };
 
-        let id = group_id(group).ok_or_else(|| listen_error(std::io::ErrorKind::NotFound.into()))?;
-
         // The group needs to read and write the socket, but only to traverse the directory.
         for (path, mode) in [(socket, 0o660), (dir.path(), 0o710)] {
-            chown(path, None, Some(id)).map_err(listen_error)?;
+            match group_id(group) {
+                Some(id) => chown(path, None, Some(id)).map_err(listen_error)?,
+                None => run_chgrp(path, group).map_err(listen_error)?,
+            }
             set_permissions(path, Permissions::from_mode(mode)).map_err(listen_error)?;
+        }
+        Ok(())
+    }
+
+    /// Changes a file's group with `chgrp`, which also knows the groups of macOS and of directory services such as
+    /// LDAP. A statically linked executable cannot look those up itself.
+    fn run_chgrp(path: &Path, group: &str) -> std::io::Result<()> {
+        let output = Command::new("chgrp").args(["--", group]).arg(path).output()?;
+        if !output.status.success() {
+            return Err(std::io::Error::other(String::from_utf8_lossy(&output.stderr).trim()));
         }
         Ok(())
     }

@@ -14,6 +14,7 @@ fn main() -> ExitCode {
     children::run_if_asked();
     #[cfg(all(target_os = "linux", target_env = "gnu", target_feature = "crt-static"))]
     name_service::use_built_in_sources();
+    denobridge_process::open_files::raise_limit();
 
     let program = std::env::args_os().next();
     match Role::of(program.as_deref(), denobridge_terraform::started_by_host()) {

@@ -12,6 +12,8 @@ pub mod children;
 pub mod files;
 pub mod inspect;
 #[doc(hidden)]
+pub mod open_files;
+#[doc(hidden)]
 pub mod program;
 pub mod rpc;
 #[doc(hidden)]

@@ -66,12 +66,15 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
 }
 
 fn install_tools(project: &Project, options: &Options) -> Result<ToolPaths> {
-    if options.all {
-        return tools::install(project, &[Tool::Terraform, Tool::Deno, Tool::PulumiYaml, Tool::Pulumi]);
-    }
+    let all = [Tool::Terraform, Tool::Deno, Tool::PulumiYaml, Tool::Pulumi];
+    let found = tools::find(project, &all)?;
 
-    tools::install(project, &[Tool::Deno])?;
-    tools::find(project, &[Tool::Terraform, Tool::Deno, Tool::PulumiYaml, Tool::Pulumi])
+    // Unlike the tests, the demo accepts the user's own programs.
+    let mut missing = if options.all { all.to_vec() } else { vec![Tool::Deno] };
+    missing.retain(|&tool| found.find(tool).is_none());
+
+    tools::install(project, &missing)?;
+    tools::find(project, &all)
 }
 
 fn run_all_hosts<'stage>(stage: &dyn Fn(&str) -> Result<HostContext<'stage>>, tools: &ToolPaths) -> Result<()> {

@@ -10,6 +10,7 @@ mod emulation;
 mod go;
 mod java;
 mod languages;
+mod newest;
 mod python;
 mod store;
 
@@ -25,6 +26,7 @@ use crate::process;
 use crate::project::Project;
 pub use catalog::Tool;
 use catalog::ToolSource;
+pub use newest::{NEWEST_PROGRAMS, install_newest};
 pub use python::system_interpreter;
 use store::{InstallSpec, ToolStore};
 
@@ -66,7 +68,6 @@ impl ToolPaths {
 
 /// How a tool was obtained.
 enum ToolOrigin {
-    OnPath,
     Cached,
     Installed { source: &'static str, elapsed: Duration },
 }
@@ -77,7 +78,9 @@ struct ResolvedTool {
     origin: ToolOrigin,
 }
 
-/// Installs the missing tools and prints the status of each.
+/// Installs the pinned versions of the missing tools and prints the status of each.
+///
+/// Programs on PATH are ignored, because expected output and benchmark results depend on exact versions.
 pub fn install(project: &Project, required: &[Tool]) -> Result<ToolPaths> {
     let store = ToolStore::open(project)?;
     let _lock = store.lock()?;
@@ -96,14 +99,16 @@ pub fn install(project: &Project, required: &[Tool]) -> Result<ToolPaths> {
     Ok(ToolPaths { bin: store.bin_dir(), paths })
 }
 
-/// Finds tools without installing them. Falls back to unpinned hosts on PATH, so tests must use [`install`].
+/// Finds tools without installing them. Falls back to unpinned programs on PATH, so tests must use [`install`].
 pub fn find(project: &Project, required: &[Tool]) -> Result<ToolPaths> {
     let store = ToolStore::open(project)?;
 
     let mut paths = BTreeMap::new();
     for &tool in required {
         let path = locate(project, &store, tool)?.map(|located| located.path).or_else(|| match tool {
+            Tool::Deno => deno::find_system_deno(),
             Tool::Terraform => terraform_on_path(),
+            Tool::Pulumi => pulumi_on_path(),
             Tool::PulumiYaml => yaml_host_on_path(),
             _ => None,
         });
@@ -116,25 +121,14 @@ pub fn find(project: &Project, required: &[Tool]) -> Result<ToolPaths> {
 
 fn print_status(tool: Tool, resolved: &ResolvedTool) {
     let status = match &resolved.origin {
-        ToolOrigin::OnPath => "found on PATH".to_owned(),
         ToolOrigin::Cached => "already there".to_owned(),
         ToolOrigin::Installed { source, elapsed } => format!("{source} in {:.0} s", elapsed.as_secs_f64()),
     };
     println!("{:<36} {:<10} {status}: {}", tool.name(), resolved.version, resolved.path.display());
 }
 
-/// Finds a recent enough version on PATH, or else an earlier installation.
+/// Finds an earlier installation of the pinned version.
 fn locate(project: &Project, store: &ToolStore, tool: Tool) -> Result<Option<ResolvedTool>> {
-    let on_path = match tool {
-        Tool::Deno => deno::find_system_deno(),
-        Tool::Pulumi => pulumi_on_path(),
-        // Expected output and benchmark results depend on the exact versions of the others.
-        _ => None,
-    };
-    if let Some((path, version)) = on_path {
-        return Ok(Some(ResolvedTool { path, version, origin: ToolOrigin::OnPath }));
-    }
-
     let spec = install_spec(project, store, tool)?;
     let Some(path) = store.cached(&spec) else { return Ok(None) };
     Ok(Some(ResolvedTool { path, version: spec.version, origin: ToolOrigin::Cached }))
@@ -197,13 +191,13 @@ fn terraform_on_path() -> Option<PathBuf> {
     is_version_at_least(&version, (1, 11)).then_some(path)
 }
 
-fn pulumi_on_path() -> Option<(PathBuf, String)> {
+fn pulumi_on_path() -> Option<PathBuf> {
     let path = process::find_on_path("pulumi")?;
     let mut command = Command::new(&path);
     command.arg("version").env("PULUMI_SKIP_UPDATE_CHECK", "1");
 
     let version = process::capture(&mut command).ok()?.into_stdout().ok()?.trim().to_owned();
-    is_version_at_least(&version, (3, 200)).then_some((path, version))
+    is_version_at_least(&version, (3, 200)).then_some(path)
 }
 
 fn yaml_host_on_path() -> Option<PathBuf> {

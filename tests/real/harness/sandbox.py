@@ -19,6 +19,8 @@ from isolation import write_script as write_script
 
 ROOT = isolation.REPOSITORY
 TOOLS = ROOT / ".tools"
+# `cargo xtask newest` selects other versions of Deno and the hosts.
+TOOLS_BIN = Path(os.environ.get("DENOBRIDGE_TEST_TOOLS_BIN", TOOLS / "bin"))
 # The providers that are built from `tests/providers`.
 _TEST_PROVIDERS = ("classic", "everything")
 
@@ -28,7 +30,8 @@ class SetupError(Exception):
 
 
 def tool(relative: str) -> Path:
-    path = TOOLS / relative
+    folder, _, name = relative.partition("/")
+    path = TOOLS_BIN / name if folder == "bin" else TOOLS / relative
     if not path.exists():
         raise SetupError(f"{path} does not exist\nhint: run `cargo xtask tools`")
     return path
@@ -61,7 +64,7 @@ class Sandbox(isolation.Sandbox, ExitStack):
     def __init__(self) -> None:
         ExitStack.__init__(self)
         self.directory = Path(self.enter_context(tempfile.TemporaryDirectory(prefix="denobridge-real-")))
-        isolation.Sandbox.__init__(self, self.directory, [TOOLS / "bin", os.defpath])
+        isolation.Sandbox.__init__(self, self.directory, [TOOLS_BIN, os.defpath])
 
         # A bound socket that does not listen refuses connections. As the proxy, it keeps all traffic on loopback.
         closed = self.enter_context(socket.socket())

@@ -9,11 +9,11 @@ from pathlib import Path
 from typing import Any
 
 from harness.outcome import Outcome
-from harness.sandbox import ROOT, TOOLS, Sandbox
+from harness.sandbox import ROOT, TOOLS_BIN, Sandbox
 from harness.workspace import Workspace
 
 _ZOD = json.loads((ROOT / "examples/deno.json").read_text())["imports"]["zod"]
-_DENO = shutil.which("deno") or str(TOOLS / "bin/deno")
+_DENO = str(TOOLS_BIN / "deno")
 
 
 @dataclass(frozen=True)

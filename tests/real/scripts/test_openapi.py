@@ -3,7 +3,7 @@
 import json
 import re
 
-from harness.sandbox import ROOT, TOOLS, denobridge_binary, write_cli_config
+from harness.sandbox import ROOT, TOOLS_BIN, denobridge_binary, write_cli_config
 from harness.servers.gitea import PASSWORD, USERNAME, Gitea
 from harness.workspace import Workspace
 from scripts.host import deno_environment
@@ -25,7 +25,7 @@ def test_guide(session):
             "GITEA": f"http://127.0.0.1:{gitea.port}",
             "FORGE_USERNAME": USERNAME,
             "FORGE_PASSWORD": PASSWORD,
-            "PATH": f"{denobridge_binary().parent}:{TOOLS / 'bin'}:{env['PATH']}",
+            "PATH": f"{denobridge_binary().parent}:{TOOLS_BIN}:{env['PATH']}",
             "PULUMI_HOME": str(root / "pulumi-home"),
             "TF_CLI_CONFIG_FILE": str(root / "terraform.rc"),
         }

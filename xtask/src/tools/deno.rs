@@ -1,4 +1,4 @@
-//! Finds Deno on PATH, or downloads it from PyPI or npm.
+//! Downloads Deno from PyPI or npm, and finds the user's own Deno for the demo.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -22,14 +22,14 @@ const SOURCES: [(&str, FetchFn); 2] =
     [("downloaded from PyPI", fetch_from_pypi), ("downloaded from npm", |work| fetch_from_npm(work, NPM_VERSION))];
 
 /// Finds Deno 2 on PATH and resolves its real path. A version manager's shim adds 0.2 s to every start.
-pub(super) fn find_system_deno() -> Option<(PathBuf, String)> {
+pub(super) fn find_system_deno() -> Option<PathBuf> {
     let shim = process::find_on_path("deno")?;
     let mut command = Command::new(shim);
     command.args(["eval", "--no-config", "console.log(Deno.execPath()); console.log(Deno.version.deno)"]);
 
     let response = process::capture(&mut command).ok()?.into_stdout().ok()?;
     let (path, version) = response.trim().split_once('\n')?;
-    is_version_at_least(version, (2, 0)).then(|| (PathBuf::from(path), version.to_owned()))
+    is_version_at_least(version, (2, 0)).then(|| PathBuf::from(path))
 }
 
 pub(super) fn install_spec() -> InstallSpec {
@@ -75,7 +75,7 @@ pub(super) fn download_foreign(store: &ToolStore, spec: &InstallSpec, platform: 
     };
 
     let work = store.temp_dir()?;
-    let scripts = unpack_wheel(work.path(), &["--platform", wheel_tag])?;
+    let scripts = unpack_wheel(work.path(), &["--platform", wheel_tag, &pinned_requirement()])?;
     let binary = ensure_exists(scripts.join(platform.executable_name("deno")))?;
 
     store.commit(spec, &binary)
@@ -92,21 +92,34 @@ pub(super) fn download(store: &ToolStore, spec: &InstallSpec) -> Result<(&'stati
         }
     }
 
-    bail!("{}\nPut Deno 2 on PATH: https://docs.deno.com/runtime/getting_started/installation/", failures.join("\n"))
+    bail!("{}", failures.join("\n"))
 }
 
 fn fetch_from_pypi(work: &Path) -> Result<PathBuf> {
-    let scripts = unpack_wheel(work, &[])?;
+    fetch_wheel(work, &pinned_requirement())
+}
+
+/// Downloads the newest release on PyPI into `work`, and returns the binary.
+pub(super) fn fetch_newest(work: &Path) -> Result<PathBuf> {
+    fetch_wheel(work, "deno")
+}
+
+fn pinned_requirement() -> String {
+    format!("deno=={PYPI_VERSION}")
+}
+
+fn fetch_wheel(work: &Path, requirement: &str) -> Result<PathBuf> {
+    let scripts = unpack_wheel(work, &[requirement])?;
 
     ensure_exists(scripts.join(format!("deno{}", std::env::consts::EXE_SUFFIX)))
 }
 
 /// Returns the wheel's folder of scripts, which contains the binary. Python unpacks it, so no other tool is needed.
-fn unpack_wheel(work: &Path, pip_options: &[&str]) -> Result<PathBuf> {
+fn unpack_wheel(work: &Path, pip_arguments: &[&str]) -> Result<PathBuf> {
     let python = python::system_interpreter()?;
     let mut download = Command::new(&python);
     download.args(["-m", "pip", "download", "--quiet", "--no-deps", "--only-binary", ":all:", "--dest"]);
-    process::capture(download.arg(work).args(pip_options).arg(format!("deno=={PYPI_VERSION}")))?.into_stdout()?;
+    process::capture(download.arg(work).args(pip_arguments))?.into_stdout()?;
 
     let wheel = list_files(work)?
         .find(|file| file.extension().is_some_and(|e| e == "whl"))
@@ -114,7 +127,10 @@ fn unpack_wheel(work: &Path, pip_options: &[&str]) -> Result<PathBuf> {
     let mut unpack = Command::new(&python);
     process::capture(unpack.args(["-m", "zipfile", "-e"]).arg(wheel).arg(work))?.into_stdout()?;
 
-    Ok(work.join(format!("deno-{PYPI_VERSION}.data")).join("scripts"))
+    let data = list_files(work)?
+        .find(|dir| dir.extension().is_some_and(|extension| extension == "data"))
+        .context("the wheel has no data folder")?;
+    Ok(data.join("scripts"))
 }
 
 /// Installs Deno from npm and returns the binary. The `deno` package is only a JavaScript shim; the binary is in an

@@ -168,6 +168,40 @@ fn read_sources(dir: &Path) -> Result<Vec<String>> {
 
 /// Builds the tool in a temporary directory and installs it atomically.
 pub(super) fn build(project: &Project, store: &ToolStore, tool: Tool, spec: &InstallSpec) -> Result<PathBuf> {
+    build_in(&project.path(go_program(tool)?.pin), store, tool, spec)
+}
+
+/// Returns the newest release of the tool's module.
+pub(super) fn newest_version(project: &Project, tool: Tool) -> Result<String> {
+    ensure_installed()?;
+    let program = go_program(tool)?;
+
+    let mut list = Command::new("go");
+    list.args(["list", "-m", "-f", "{{.Version}}"]).arg(format!("{}@latest", program.module));
+    list.current_dir(project.path(program.pin)).env("GOWORK", "off");
+
+    Ok(process::capture(&mut list)?.into_stdout()?.trim().to_owned())
+}
+
+/// Builds the version in `spec` instead of the pinned one.
+///
+/// Upgrading a copy of the pinned module keeps its `replace` directives, and reuses most of Go's build cache.
+pub(super) fn build_version(project: &Project, store: &ToolStore, tool: Tool, spec: &InstallSpec) -> Result<PathBuf> {
+    let program = go_program(tool)?;
+    let module = store.temp_dir()?;
+    for name in ["go.mod", "go.sum"] {
+        std::fs::copy(project.path(program.pin).join(name), module.path().join(name))?;
+    }
+
+    let mut upgrade = Command::new("go");
+    upgrade.arg("get").arg(format!("{}@{}", program.package, spec.version));
+    process::capture(upgrade.current_dir(&module).env("GOWORK", "off"))?.into_stdout()?;
+
+    build_in(module.path(), store, tool, spec)
+}
+
+/// Builds the tool with the `go.mod` in `module`.
+fn build_in(module: &Path, store: &ToolStore, tool: Tool, spec: &InstallSpec) -> Result<PathBuf> {
     ensure_installed()?;
     let program = go_program(tool)?;
     println!("{:<36} {:<10} building from Go modules …", tool.name(), spec.version);
@@ -182,7 +216,7 @@ pub(super) fn build(project: &Project, store: &ToolStore, tool: Tool, spec: &Ins
     }
 
     let mut build = Command::new("go");
-    build.current_dir(project.path(program.pin));
+    build.current_dir(module);
     build.arg("build").env("GOGC", "400");
     if matches!(tool, Tool::Pulumi | Tool::PulumiYaml | Tool::LanguageHosts | Tool::PulumiJava | Tool::PulumiDotnet) {
         build.args(FAST_BUILD_FLAGS);

@@ -11,9 +11,6 @@ use anyhow::{Context as _, Result};
 pub use executable::write_executable;
 pub use files::{copy_dir, link_executable};
 
-/// The tools whose version is not pinned, so that an installation on PATH is acceptable.
-const UNPINNED_TOOLS: [&str; 2] = ["deno", "pulumi"];
-
 /// The root of the repository.
 #[must_use]
 pub fn project_root() -> &'static Path {
@@ -21,8 +18,8 @@ pub fn project_root() -> &'static Path {
     manifest.ancestors().nth(3).unwrap_or(manifest)
 }
 
-/// Finds a tool: in the environment `variable`, then in `DENOBRIDGE_TEST_TOOLS_BIN`, then in `.tools/bin`. Deno and Pulumi
-/// may also be on PATH.
+/// Finds a tool: in the environment `variable`, then in `DENOBRIDGE_TEST_TOOLS_BIN`, then in `.tools/bin`. Never
+/// searches PATH, because tests depend on the pinned versions.
 ///
 /// # Errors
 /// The tool is not installed.
@@ -33,7 +30,6 @@ pub fn find_tool(name: &str, variable: &str) -> Result<PathBuf> {
     let dirs = env::var_os("DENOBRIDGE_TEST_TOOLS_BIN").map(PathBuf::from).into_iter();
     dirs.chain([project_root().join(".tools/bin")])
         .map(|dir| dir.join(name))
-        .chain(UNPINNED_TOOLS.contains(&name).then(|| name.into()))
         .find_map(|candidate| which::which(candidate).ok())
         .with_context(|| format!("`{name}` is not installed\nhint: run `cargo xtask tools`, or set {variable}"))
 }

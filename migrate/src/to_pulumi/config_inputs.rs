@@ -12,6 +12,10 @@ use crate::program::{ConfigInput, ConfigType, Expression, Guard, Language};
 use crate::report::MigrationReport;
 use crate::terraform::evaluation::RootVariable;
 
+const PLAINTEXT_NOTE: &str = "\
+Keys from variable files are plaintext unless they look like credentials. Before you commit the stack's configuration,
+encrypt any other secret with `pulumi config set --secret KEY`, and also its `-frozen` copy if there is one.";
+
 #[derive(Default)]
 pub(super) struct DeclaredKeys {
     pub inputs: Vec<ConfigInput>,
@@ -74,9 +78,7 @@ impl KeyDeclarer<'_> {
         }
 
         if has_guesses {
-            let note = "Keys from variable files are plaintext unless they look like credentials. Before you commit the \
-                        stack's\nconfiguration, encrypt any other secret, and its `-frozen` copy if there is one, with\n`pulumi config set --secret KEY`.";
-            report.notes.push(note.to_owned());
+            report.notes.push(PLAINTEXT_NOTE.to_owned());
         }
         for name in self.variables.keys().filter(|name| !described.contains(*name)) {
             report.add_dropped("variables that the generated code does not read", format!("var.{name}"));

@@ -9,6 +9,9 @@ use crate::console::Console;
 use crate::report::MigrationReport;
 use crate::terraform::evaluation::{Form, Term};
 
+const PENDING_WARNING: &str = "Terraform plans to change these arguments, but their frozen parts keep the old values. \
+    Apply the changes first, or pass the variables of the last apply";
+
 /// Runs a Terraform plan to confirm the uncertain arguments of `resources`. Each resource comes with whether a stored
 /// value is known to differ from its argument.
 ///
@@ -36,9 +39,8 @@ pub(super) async fn confirm_arguments(
 
         // The rehearsal cannot show a pending change to an argument that only Terraform can evaluate.
         for name in changed.into_iter().flatten().filter(|name| is_unevaluated(&resource.arguments, name)) {
-            let warning = "Terraform plans to change these arguments, but their frozen parts keep the old values. Apply \
-                           the changes first, or pass the variables of the last apply";
-            report.warn_for_resource(format!("{}.{name}", resource.address.block_address()), warning.to_owned());
+            report
+                .warn_for_resource(format!("{}.{name}", resource.address.block_address()), PENDING_WARNING.to_owned());
         }
 
         // A clean plan proves nothing if `ignore_changes` could be hiding a difference.

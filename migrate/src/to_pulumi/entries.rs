@@ -129,7 +129,8 @@ impl EntryBuilder<'_> {
         if !outputs.is_empty() {
             let names = outputs.keys().cloned().collect::<Vec<_>>().join(", ");
             additions.warnings.insert(format!(
-                "other stacks cannot read these outputs until you run `pulumi up` with a program that exports them: {names}"
+                "other stacks cannot read these outputs until you run `pulumi up` with a program that exports \
+                 them: {names}"
             ));
         }
 

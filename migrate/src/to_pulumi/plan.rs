@@ -193,7 +193,8 @@ impl Resource {
         Ok(())
     }
 
-    /// Stores Terraform's sensitive paths if the secret inputs do not imply them, so that migrating back can restore them.
+    /// Stores Terraform's sensitive paths if the secret inputs do not imply them, so that migrating back can restore
+    /// them.
     pub(super) fn store_sensitive_paths(&mut self) -> Result<()> {
         let (config, _) = root(&self.pulumi.inputs, self.converter.names(), Origin::Program);
         let implied = sensitivity::sensitive_paths(self.converter.block()?, &self.terraform.value, &config);

@@ -21,6 +21,9 @@ use crate::report::MigrationReport;
 use crate::terraform::evaluation::Evaluation;
 use crate::terraform::origins::Tracer;
 
+const SPLIT_NOTE: &str =
+    "A variable that also has frozen uses gets one key for each use. With Python or TypeScript, it keeps a single key.";
+
 /// The Terraform configuration that a program is generated from.
 #[derive(Clone, Copy)]
 pub(super) struct ProgramSource<'a> {
@@ -75,9 +78,7 @@ pub(super) fn generate(
         let split = sources.map(|(name, path)| format_reference(name, path)).collect();
         pass = run_pass(plan, source, language, &existing, split);
 
-        let note = "A variable that also has frozen uses gets one key for each use. With Python or TypeScript, it keeps \
-                    a single key.";
-        report.notes.push(note.to_owned());
+        report.notes.push(SPLIT_NOTE.to_owned());
     }
 
     let Pass { imports, mut built, keys, conflicts, resources, outputs, called } = pass;

@@ -45,8 +45,7 @@ pub(super) fn complete_report(
         ));
     }
     if !generated.program.guards.is_empty() {
-        let note =
-            "If you change a key that has a `-frozen` copy, the program stops and names the frozen values to update.";
+        let note = "If you change a key that has a `-frozen` copy, the program stops and names the values to update.";
         report.notes.push(note.to_owned());
     }
 }

@@ -110,6 +110,11 @@ struct InputPath {
 }
 
 impl InputPath {
+    fn new(property: &str, argument: &str) -> Self {
+        let root = Self { property: property.to_owned(), argument: argument.to_owned(), ..Self::default() };
+        root.child(property, [Selector::Name(argument.to_owned())])
+    }
+
     fn child(&self, text: &str, selectors: impl IntoIterator<Item = Selector>) -> Self {
         let mut next = self.clone();
         next.text.push_str(text);
@@ -149,14 +154,11 @@ impl ExpressionBuilder<'_> {
         let mut properties = Vec::new();
         for field in names.fields().filter(|field| field.is_input()) {
             let name = field.pulumi.to_string();
-            let root =
-                InputPath { property: name.clone(), argument: field.terraform.to_string(), ..InputPath::default() };
-            let mut at = root.child(&name, [Selector::Name(root.argument.clone())]);
+            let mut at = InputPath::new(&name, &field.terraform);
             if field.flattened {
                 // Pulumi has a single value where Terraform has a collection with one element.
                 at.selectors.push(Selector::Element);
             }
-
             at.is_credential = is_labeled_credential(&name, inputs);
 
             let is_variable = settings.is_some_and(|settings| settings.computed.contains(&name));
@@ -183,9 +185,7 @@ impl ExpressionBuilder<'_> {
 
     /// Converts the value of the current output. If any part is secret, so is the whole, as in every language's result.
     pub(super) fn convert_output(&mut self, output: &RootOutput, value: &mut PropertyValue) -> Expression {
-        let root = InputPath { property: "value".to_owned(), argument: "value".to_owned(), ..InputPath::default() };
-        let at = root.child("value", [Selector::Name(root.argument.clone())]);
-
+        let at = InputPath::new("value", "value");
         let expression = self.convert_value(&output.term, value, &Shape::Dynamic, &at);
         if !value.contains_secret() {
             return expression;
@@ -270,10 +270,11 @@ impl ExpressionBuilder<'_> {
 
     fn convert_literal(&mut self, term: &Term, value: &mut PropertyValue, shape: &Shape, at: &InputPath) -> Expression {
         let is_constant = !term.has_reads() && !term.is_computed() && agrees(term, Some(value), shape);
+        let is_outside_code = self.is_outside_code(term, value, shape, at);
         let has_secret = matches!(value, PropertyValue::String(text) if self.secrets.contains(text));
 
         // Treat a copy of a secret as secret too. If the Terraform code already has it in plaintext, only report it.
-        let is_literal_in_source = is_constant && !term.is_null();
+        let is_literal_in_source = is_constant && !term.is_null() && !is_outside_code;
         let at = &at.with_secrecy(at.is_secret || (has_secret && !is_literal_in_source));
         if has_secret && !at.is_secret {
             self.owner.exposed.insert(at.argument.clone());
@@ -281,7 +282,6 @@ impl ExpressionBuilder<'_> {
 
         // A constant loses nothing, unless an input has chosen it or it is the text of a template file.
         let inputs = term.inputs();
-        let is_outside_code = self.is_outside_code(term, value, shape, at);
         if !is_constant || is_outside_code || at.lacks_any(&inputs) {
             self.freeze_value(term, &inputs, at);
         } else {
@@ -300,7 +300,7 @@ impl ExpressionBuilder<'_> {
             PropertyValue::String(text) if text.is_empty() => {
                 Expression::Secret(Box::new(Expression::String(String::new())))
             }
-            _ => self.add_encrypted(value, shape, &inputs, &at.with_secrecy(!is_outside_code || at.is_secret)),
+            _ => self.add_encrypted(value, shape, &inputs, at),
         }
     }
 

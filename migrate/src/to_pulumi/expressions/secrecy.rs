@@ -38,7 +38,7 @@ impl ExpressionBuilder<'_> {
             return (at.is_credential && can_be_credential(text)) || !find_in_text(text).is_empty();
         }
 
-        // The last apply may have overridden a default. If the value cannot be computed here, a plan must rule that out.
+        // The last apply may have overridden a default. Without a value to compare, a plan must rule that out.
         if term.is_null() || term.value().is_none() {
             let is_confirmed = self.owner.is_confirmed && !self.owner.ignored.contains(&at.property);
             return inputs.is_uncertain && !is_confirmed;

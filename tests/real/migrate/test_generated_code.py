@@ -39,7 +39,8 @@ class Estate:
     def __init__(self, seed, omitted=()):
         """`omitted` lists the keys and secrets to leave out."""
         random = Random(seed)
-        self.texts = awkward.strings(random, 24, "text")
+        # A variable that starts with a line break would be frozen and encrypted.
+        self.texts = [text.lstrip("\n") for text in awkward.strings(random, 24, "text")]
         # These surround a secret, which makes their lines secret wherever they occur.
         self.wrappers = awkward.strings(random, 4, "wrapper")
         secrets = awkward.strings(random, 6, "hidden-")
@@ -51,7 +52,8 @@ class Estate:
         instances = ["blue", "", "007", "a::b", *(key.replace("\0", "") for key in awkward.strings(random, 6))]
         self.instances = {key: f"instance{index}" for index, key in enumerate(instances)}
         self.modules = sorted({"pulumi", "my-name", "gr\xf6\xdfe", *random.sample(awkward.NAMES, 2)})
-        self.keys = keys
+        # A reference cannot have a backslash in a key, so that entry would be frozen and encrypted.
+        self.keys = [key for key in keys if "\\" not in key]
         self.plain = {
             "strings": {"text": self.texts[0], "texts": self.texts},
             "fragments": {"texts": list(awkward.FRAGMENTS)},
@@ -70,7 +72,7 @@ class Estate:
             self.secret[f"secret_{index}"] = {"secret": text}
 
     def write(self, tools):
-        variables = {"plain": self.plain, "secret": self.secret, "instances": self.instances, "keys": self.keys}
+        variables = {"plain": self.plain, "secret": self.secret, "instances": self.instances}
         variables |= {"texts": self.texts, "wrappers": self.wrappers, "instance_keys": list(self.instances)}
         resources = {
             name: {attribute: f"${{var.{group}.{name}.{attribute}}}" for attribute in attributes}
@@ -92,7 +94,7 @@ class Estate:
 
         resources |= {
             "ids": {"labels": ids},
-            "entries": {"texts": [f"${{{EVERYTHING}.maps.labels[var.keys[{i}]]}}" for i in range(len(self.keys))]},
+            "entries": {"texts": [f"${{{EVERYTHING}.maps.labels[{hcl_string(key)}]}}" for key in self.keys]},
             "templates": {"texts": templates("texts", "random_pet.source.id")},
             "dollar": {"text": '${"$"}${random_pet.source.id}${"$"}'},
             "secret_templates": {"texts": templates("wrappers", "random_password.password.result")},
@@ -128,6 +130,10 @@ class Estate:
                 assert canonical(actual[name].get(attribute)) == canonical(value), f"{name}.{attribute}"
 
 
+def hcl_string(text):
+    return '"' + "".join(f"\\U{ord(character):08x}" for character in text) + '"'
+
+
 def surround(texts, middle):
     return [before + middle + after for before, after in pairwise(texts)]
 
@@ -160,7 +166,7 @@ def test_program_evaluates_to_the_input(tools, language, seed):
     )
     for name, attributes in estate.secret.items():
         assert [key for key in attributes if not has_secret(stack[name]["inputs"][key])] == [], name
-    assert [name for name in ("strings", "ids") if has_secret(stack[name]["inputs"])] == []
+    assert [name for name in ("strings", "templates", "ids") if has_secret(stack[name]["inputs"])] == []
     assert tools.leaks(["hidden-"], "pu") == []
     if language == "python":
         assert (tools.root / "pu/venv/pyvenv.cfg").exists()

@@ -85,7 +85,12 @@ export function createSchemaMethods(
 
   const describe = (functions: SchemaFunctions): PlainObject => {
     const description = describeComponent(kind, schemas, options, functions);
-    addComponentMetadata(description, kind, options, metadata);
+
+    // Only a resource stores its props.
+    const warnings = [...metadata.warnings ?? []];
+    if (kind === "resource") warnings.push(...functions.getDefaultWarnings());
+
+    addComponentMetadata(description, kind, options, { ...metadata, warnings });
     return description;
   };
 

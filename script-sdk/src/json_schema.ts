@@ -182,6 +182,8 @@ interface ExportableSchema {
 interface ZodNode {
   zodSchema: Schema;
   jsonSchema: JsonObject;
+  /** The location of the keywords in the whole export. */
+  path: (string | number)[];
 }
 
 /** Returns a function that exports `schema`, if its library can. */
@@ -247,6 +249,10 @@ function completeZodNode(
   // Zod drops functions from the export, so replace each one with a name.
   if ("x-equality" in keywords) {
     keywords["x-equality"] = functions.nameEquality(keywords["x-equality"]);
+  }
+
+  if (direction === "input") {
+    functions.checkDefault(node.zodSchema, keywords, node.path);
   }
 }
 

@@ -34,6 +34,8 @@ const DEFAULT_FUNCTION = "x-default-function";
 export class SchemaFunctions {
   readonly #functions: Callback[] = [];
   readonly #comparisons = new Map<unknown, string>();
+  /** The dotted names of the props whose default functions the export lacks. */
+  readonly #droppedDefaults = new Set<string>();
 
   /** Calls functions by name. */
   evaluate(calls: readonly FunctionCall[]): Promise<unknown[]> {
@@ -78,6 +80,34 @@ export class SchemaFunctions {
     const second = exportSchema();
     this.#nameVaryingDefaults(first, second, exportSchema);
     return first;
+  }
+
+  /**
+   * Records the default function of a Zod subschema if its exported `keywords`
+   * lack it. Zod omits a default that follows a transform, because the value is
+   * not an input. Only works during {@linkcode SchemaFunctions.extract}.
+   */
+  checkDefault(schema: unknown, keywords: JsonObject, path: unknown[]): void {
+    const placeholder = getDefinition(schema)?.defaultValue;
+    const name = getChild(placeholder, DEFAULT_FUNCTION);
+    if (name === undefined) return;
+
+    const exportedName = getChild(keywords.default, DEFAULT_FUNCTION);
+    if (exportedName === name) return;
+
+    // Write-only props are never stored, and the root is not a prop.
+    const fields = getFieldNames(path);
+    if (fields.length === 0 || fields[0] === "writeOnly") return;
+
+    this.#droppedDefaults.add(fields.join("."));
+  }
+
+  /** Returns a warning for each default that a resource cannot store. */
+  getDefaultWarnings(): string[] {
+    return [...this.#droppedDefaults].map((name) =>
+      `the default of \`${name}\` follows a transform, so it is not stored and its function runs again in every call\n` +
+      "hint: use `.prefault(fn)` instead of `.default(fn)`, and return the value before the transform"
+    );
   }
 
   /** Calls one function. Throws if its name is not registered. */
@@ -185,6 +215,15 @@ export class SchemaFunctions {
     this.#functions.push(callback);
     return name;
   }
+}
+
+/** Returns the field names in a path such as `["properties", "a", "items"]`. */
+function getFieldNames(path: unknown[]): unknown[] {
+  const index = path.indexOf("properties");
+  if (index === -1) return [];
+
+  const [name, ...rest] = path.slice(index + 1);
+  return [name, ...getFieldNames(rest)];
 }
 
 /** Calls a script's equality function. An error counts as a difference. */

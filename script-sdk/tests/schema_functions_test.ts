@@ -1,10 +1,16 @@
 // Default and equality functions: named in the schema, called by `evaluate`.
-import { deepEqual, equal, notEqual } from "node:assert/strict";
+import { deepEqual, equal, match, notEqual } from "node:assert/strict";
 import { toStandardJsonSchema } from "@valibot/to-json-schema";
 import { z } from "@zod/zod";
 import * as v from "valibot";
-import { type Schema, ZodDatasourceProvider } from "../mod.ts";
+import {
+  type Schema,
+  ZodDatasourceProvider,
+  ZodResourceProvider,
+} from "../mod.ts";
+import { defineApi, type Json, RestResource } from "../rest.ts";
 import { call } from "../testing.ts";
+import { sequence } from "./rest_support.ts";
 
 /** The JSON Schema of `value`, and a way to call functions in another instance. */
 async function described(props: Schema) {
@@ -39,6 +45,38 @@ Deno.test("the result of a default function is never part of the schema", async 
     equal(value.default, undefined);
     const name = value["x-default-function"];
     notEqual(await evaluate(name), await evaluate(name));
+  }
+});
+
+Deno.test("warns about a default function after a transform", async () => {
+  const random = () => crypto.randomUUID();
+  const text = () => z.string().transform(String);
+  const props = z.object({
+    token: text().default(random).meta({ title: "Token" }).optional(),
+    rules: z.array(z.object({ properties: text().default(random) })),
+    group: z.object({ name: text() }).default(() => ({ name: random() })),
+
+    plain: z.string().default(random).meta({ title: "Plain" }),
+    constant: text().default("a"),
+    prefault: text().prefault(random),
+    before: z.string().default(random).transform(String),
+    writeOnly: z.object({ password: text().default(random) }),
+  });
+  const state = z.object({ etag: text().default(random) });
+
+  await using server = sequence(500);
+  const api = defineApi(() => ({ baseUrl: server.url }));
+  const resources = [
+    new ZodResourceProvider(props, { create: () => ({ id: "a" }) }),
+    new RestResource(api, { path: "/things/{id}", props, state }),
+  ];
+  for (const resource of resources) {
+    const description: Json = await call(resource, "schema", {});
+    const warnings: string[] = description.props["x-component"].warnings ?? [];
+
+    const names = warnings.map((warning) => warning.split("`")[1]);
+    deepEqual(names.sort(), ["group", "rules.properties", "token"]);
+    match(warnings[0], /hint: use `.prefault/);
   }
 });
 

@@ -35,6 +35,7 @@ export function describeResource(
 
   const options = tryGetDefaultOptions(api);
   const warnings = getDefinitionWarnings(layout);
+  warnings.push(...layout.functions.getDefaultWarnings());
   if (options) warnings.push(...getApiWarnings(options));
 
   addFacts(response, {

@@ -104,12 +104,12 @@ pub(super) fn reset_to_default_warning(paths: &[Path], file: &str) -> Option<Dia
     Some(Diagnostic::warning("Props reset to their defaults", detail))
 }
 
-/// Warns about a server-chosen attribute that was removed from the configuration, and that has no value to return to.
+/// Warns about a server-chosen attribute that was removed from the configuration, and that the plan does not reset.
 pub(super) fn kept_value_warning(name: &str) -> Diagnostic {
     let detail = format!(
-        "`{name}` was removed from the configuration, but the provider knows no default for it, so the server may keep \
-         its current value. Set it to the value that you want. Otherwise, this warning ends after the next update of \
-         the resource."
+        "`{name}` was removed from the configuration, but the provider cannot reset it, so the server may keep its \
+         current value. Set it to the value that you want. Otherwise, this warning ends after the next update of the \
+         resource."
     );
     Diagnostic::warning("Removed attribute is not reset", detail)
 }

@@ -1,4 +1,4 @@
-//! Finds the server-chosen props that the user removed from the configuration, and that have no `x-reset` value.
+//! Finds the server-chosen props that the user removed from the configuration, and that the plan does not reset.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +9,7 @@ use super::defaults::with_static_defaults;
 use super::resets::Position;
 use super::{Comparator, SchemaNode};
 
-/// The positions of the props without a reset that the last create or update had in its configuration.
+/// The positions of the server-chosen props that the last create or update had in its configuration.
 #[derive(Debug, Default, Deserialize, Serialize)]
 pub(in crate::package) struct KeptRecord(BTreeSet<String>);
 
@@ -40,7 +40,7 @@ impl KeptRecord {
     }
 }
 
-/// A server-chosen prop that has a value in the state, and no reset.
+/// A server-chosen prop that has a value in the state, other than its `x-reset` value.
 struct KeptProp {
     position: String,
     name: String,
@@ -66,15 +66,22 @@ impl<'c> Walker<'c> {
             return;
         }
 
-        let has_reset = node.reset_value().is_some();
-        if node.is_prop && node.is_server_chosen() && !has_reset {
+        // A planned reset is part of `config`. It is missing there if it would replace the object.
+        let reset_value = node.reset_value();
+        let is_reset = reset_value.is_some_and(|value| self.comparator.satisfies(node, state, value));
+        if node.is_prop && node.is_server_chosen() && !is_reset {
             let name = self.names.join(".");
             self.props.push(KeptProp { position: position.path.clone(), name, is_configured: !config.is_null() });
         }
 
-        // The reset of an omitted object leaves its server-chosen fields as they are.
+        // Skip values without keywords, because matching the elements of a large array is slow.
         let has_attributes = node.shape.is_some_and(|shape| shape.properties().is_some());
-        if has_attributes && config.is_known() && (has_reset || !config.is_null()) {
+        if !has_attributes || !node.has_rules() {
+            return;
+        }
+
+        // The reset of an omitted object leaves its server-chosen fields as they are.
+        if config.is_known() && (reset_value.is_some() || !config.is_null()) {
             self.visit_children(node, position, state, config);
         }
     }

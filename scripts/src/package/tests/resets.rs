@@ -78,7 +78,8 @@ async fn resets_fields_of_removed_computed_object() {
 async fn plans_reset_from_stored_record() {
     let fixture = resource_fixture(bits(), json!({})).await;
     let mut state = fixture.apply_ok(&json!({ "value": 1 }), None).await;
-    assert_eq!(state.private, private_data("configured_resets", r#"{".value":true}"#));
+    let private: Json = serde_json::from_slice(&state.private).unwrap();
+    assert_eq!(private["configured_resets"], STANDARD.encode(r#"{".value":true}"#));
     assert_eq!(fixture.planned_action(&json!({}), &state).await, Action::Update);
 
     let unknown = fixture.config(&json!({})).with_attribute("value", Value::unknown(Type::Number));
@@ -115,7 +116,7 @@ async fn warns_about_removed_prop_without_reset() {
     let computed = json!({ "type": "integer", "x-computed": true });
 
     for (nest_schema, nest) in &NESTING_CASES[..3] {
-        for (edition, expected) in [(Edition::V2, 0), (Edition::V3, 1)] {
+        for edition in [Edition::V1, Edition::V3] {
             let value = nest_schema(object(json!({ "name": { "type": "string" }, "bits": computed })));
             let description = json!({ "kind": "resource", "props": object(json!({ "value": value })) });
             let fixture = edition_fixture(description, edition).await;
@@ -124,7 +125,7 @@ async fn warns_about_removed_prop_without_reset() {
             fixture.set_remote_object(&configured, &json!({}));
 
             for (before, after, expected) in
-                [(&configured, &omitted, expected), (&configured, &configured, 0), (&omitted, &omitted, 0)]
+                [(&configured, &omitted, 1), (&configured, &configured, 0), (&omitted, &omitted, 0)]
             {
                 let state = fixture.apply_ok(before, None).await;
                 let (_, diagnostics) = fixture.plan(&fixture.config(after), Some(&state)).await;
@@ -133,6 +134,31 @@ async fn warns_about_removed_prop_without_reset() {
                 assert!(diagnostics.iter().all(|warning| warning.detail.contains(".bits` was removed")));
             }
         }
+    }
+}
+
+#[tokio::test]
+async fn warns_only_about_skipped_reset() {
+    for (missing_methods, replaces, configured, expected) in [
+        (json!([]), false, 1, 0),
+        (json!([]), true, 1, 1),
+        (json!([]), true, 2048, 0),
+        (json!(["update"]), false, 1, 1),
+        (json!(["update"]), false, 2048, 0),
+    ] {
+        let mut props = object(json!({ "bits": bits() }));
+        props["x-component"] = json!({ "missingMethods": missing_methods });
+        let fixture = edition_fixture(json!({ "kind": "resource", "props": props }), Edition::V3).await;
+        fixture.set_responses(&json!({
+            "create": { "result": { "id": "x" } },
+            "modifyPlan": { "result": { "requiresReplacement": replaces } },
+        }));
+        let state = fixture.apply_ok(&json!({ "bits": configured }), None).await;
+
+        let (_, diagnostics) = fixture.plan(&fixture.config(&json!({})), Some(&state)).await;
+
+        assert_eq!(diagnostics.len(), expected, "{missing_methods} {replaces} {configured}: {diagnostics:#?}");
+        assert!(diagnostics.iter().all(|warning| warning.detail.contains("`bits` was removed")));
     }
 }
 

@@ -1,11 +1,10 @@
 //! Plans and applies `x-reset`, by treating a removed prop as if it were configured with the keyword's value.
 //!
-//! In edition 3, the removal of a server-chosen prop without that keyword gets a warning.
+//! The removal of a server-chosen prop that cannot be reset gets a warning.
 
 use denobridge_core::cty::Value;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::{Context, PlanEdit, PlanKind, PrivateData};
-use denobridge_sdk_gen::Edition;
 
 use super::super::diagnostics;
 use super::{TypedResource, private_data};
@@ -101,17 +100,10 @@ impl TypedResource {
         private: &mut PrivateData,
     ) -> Result<(), Diagnostic> {
         let layout = &self.component.layout;
-        let warns = layout.edition >= Edition::V3;
-        if !layout.has_resets() && !warns {
-            private_data::store_kept_record(private, &KeptRecord::default())?;
-            return private_data::store_reset_record(private, &ResetRecord::default());
-        }
-
         let configured = layout.to_fields(config);
         let build = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
             let resets = layout.has_resets().then(|| ResetRecord::new(comparator, root, fields, &configured));
-            let kept = warns.then(|| KeptRecord::new(comparator, root, fields, &configured));
-            (resets.unwrap_or_default(), kept.unwrap_or_default())
+            (resets.unwrap_or_default(), KeptRecord::new(comparator, root, fields, &configured))
         };
         let object = layout.with_fields(config, fields);
         let (record, kept) = self.evaluate_with_fallback(context, &[config, &object], build).await;

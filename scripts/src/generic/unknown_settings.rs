@@ -9,7 +9,14 @@ use denobridge_core::hinted::Hinted;
 const CAUSE: &str = "The provider configuration depends on values that are unknown until apply";
 
 pub(super) fn refresh_warning() -> Diagnostic {
-    Diagnostic::warning("Refresh skipped", format!("{CAUSE}, so this plan uses the stored state."))
+    unknown_settings_warning("Refresh skipped", "this plan uses the stored state and may miss outside changes")
+}
+
+pub(super) fn always_plan_warning() -> Diagnostic {
+    unknown_settings_warning(
+        "Check for outside changes skipped",
+        "no change is planned for this resource, although it may need one",
+    )
 }
 
 pub(super) fn import_error() -> Diagnostic {
@@ -24,6 +31,11 @@ pub(super) fn data_source_error() -> Diagnostic {
         "the data source cannot be read",
         "to read it during apply, add the resources that the provider depends on to the data source's `depends_on`",
     )
+}
+
+fn unknown_settings_warning(summary: &str, consequence: &str) -> Diagnostic {
+    let message = format!("{CAUSE}, so {consequence}.");
+    Diagnostic::warning(summary, Hinted::new(message).or_hint("plan again after the apply").spaced())
 }
 
 fn unknown_settings_error(consequence: &str, hint: &str) -> Diagnostic {

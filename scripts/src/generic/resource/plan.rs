@@ -12,7 +12,7 @@ use super::super::diagnostics::ScriptMethod;
 use super::super::response::Response;
 use super::super::runtime::file_version;
 use super::super::write_only::{self, ChangeStatus};
-use super::super::{ExtraFields, values};
+use super::super::{ExtraFields, unknown_settings, values};
 use super::apply::next_version;
 use super::{
     STATE_ATTRIBUTES, WRITE_ONLY_VERSION, defaults, has_same_script_inputs, outside_changes, partial_create,
@@ -105,6 +105,9 @@ async fn try_plan(context: &Context, plan: &mut PlanEdit) -> Result<PlanResponse
             .map(|call| call.with_prior(&prior))
     };
 
+    // Only a typed resource declares its lifecycle without running its script.
+    let mut lifecycle = context.call().extension::<Lifecycle>().map(|declared| *declared).unwrap_or_default();
+
     // If the script would see no difference, its outputs keep their values.
     let needs_write = write_only_change != ChangeStatus::Unchanged || is_partially_created;
     let is_equivalent = || {
@@ -118,13 +121,13 @@ async fn try_plan(context: &Context, plan: &mut PlanEdit) -> Result<PlanResponse
 
         // With unknown settings, the script could look at the wrong server.
         if scripts.has_unknown_settings() {
-            return Ok(PlanResponse::default());
+            let warning = lifecycle.always_plans.then(unknown_settings::always_plan_warning);
+            return Ok(PlanResponse { diagnostics: warning.into_iter().collect(), ..PlanResponse::default() });
         }
         return Ok(plan_unchanged(&new_call()?, plan).await);
     }
 
     // If the script cannot run yet, it is called during apply, when Terraform plans again with known values.
-    let mut lifecycle = context.call().extension::<Lifecycle>().map(|declared| *declared).unwrap_or_default();
     let mut response = PlanResponse::default();
     if can_run {
         let call = new_call()?;

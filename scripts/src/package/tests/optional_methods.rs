@@ -4,7 +4,7 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::Action;
 use serde_json::{Value as Json, json};
 
-use super::{PackageFixture, state_json};
+use super::{PackageFixture, state_json, value};
 
 fn description(facts: &Json) -> Json {
     json!({
@@ -154,6 +154,26 @@ async fn failed_check_warns_unless_a_prop_changed() {
 
     let (_, diagnostics) = fixture.plan(&fixture.config(&json!({ "name": "b" })), Some(&created)).await;
     assert!(diagnostics.has_errors());
+}
+
+#[tokio::test]
+async fn skipped_check_warns() {
+    let unknown = Value::object([("allow", Value::unknown(Type::list(Type::String)))]);
+    let settings = value(&json!({})).with_attribute("permissions", unknown);
+
+    for always_plan in [false, true] {
+        let fixture = PackageFixture::new(description(&json!({ "alwaysPlan": always_plan }))).await;
+        let created = fixture.apply_ok(&json!({ "name": "a" }), None).await;
+        assert!(!fixture.host.configure(&settings).await.report.failed());
+        fixture.take_calls();
+
+        let (plan, diagnostics) = fixture.plan(&fixture.config(&json!({ "name": "a" })), Some(&created)).await;
+        assert_eq!(plan.unwrap().action, Action::NoOp);
+        assert!(fixture.take_calls().is_empty());
+
+        let text = fixture.render_diagnostics(&diagnostics);
+        assert_eq!(text.starts_with("warning at []: Check for outside changes skipped"), always_plan, "{text}");
+    }
 }
 
 #[tokio::test]

@@ -16,6 +16,7 @@ use crate::deployment::shared_state::{DependentRisk, Parent};
 use crate::errors::{RequestError, format_diagnostic};
 use crate::inputs::unknowns;
 use crate::naming::autoname::AutonamingOptions;
+use crate::naming::legacy_names;
 use crate::property_value::{Output, PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::CheckFailure;
 use crate::replacement::conflict::ConflictDetector;
@@ -40,6 +41,11 @@ impl EngineRequest {
     ) -> Result<(PropertyMap, Vec<CheckFailure>), RequestError> {
         self.register_secrets(&[&inputs]);
         self.cascades().end_probes();
+
+        // Diff warns for an existing resource, because only that request has its `ignoreChanges`.
+        if naming.is_new() {
+            self.warn_about_name_conflicts(&inputs, &[]);
+        }
 
         let original_inputs = inputs.clone();
         let mut inputs = inputs;
@@ -87,6 +93,18 @@ impl EngineRequest {
         }
 
         Ok((mark_secret_inputs(inputs, self.fields()), failures))
+    }
+
+    /// Warns about properties that are set under both their old and their repaired name.
+    ///
+    /// The engine copies the `ignored` properties from the stored inputs, so their old names are not the program's.
+    pub(crate) fn warn_about_name_conflicts(&self, inputs: &PropertyMap, ignored: &[PropertyPath]) {
+        for conflict in legacy_names::find_conflicts(self.fields(), inputs) {
+            let path = self.fields().current_path(&conflict.path);
+            if !ignored.iter().any(|pattern| pattern.contains(&path)) {
+                self.warn_once(&conflict.warning());
+            }
+        }
     }
 
     /// Starts a replacement, before the engine deletes anything. Fails if the new object cannot be planned.

@@ -248,6 +248,7 @@ impl EngineRequest {
 
         // Secrets inside JSON strings are only visible after decoding.
         self.register_secrets(&[&settings]);
+        self.warn_about_name_conflicts(&settings, &[]);
         assets::load(&mut settings).await?;
 
         let (config, config_errors) = self.inputs_to_config(&settings);

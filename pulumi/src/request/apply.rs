@@ -121,6 +121,7 @@ impl EngineRequest {
             state
         });
         self.register_value_secrets(&actual);
+        self.warn_about_invalid_utf8(&response.new_state, &actual);
 
         // An apply without changes must still return an object.
         let expected = if plan.action == Action::NoOp { Action::Update } else { plan.action };

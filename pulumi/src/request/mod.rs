@@ -10,6 +10,7 @@ mod hidden_replacement;
 mod identity;
 mod identity_id;
 mod inexact_types;
+mod invalid_utf8;
 pub(crate) mod plan;
 pub(crate) mod prior_state;
 mod provider_call;
@@ -534,9 +535,12 @@ impl EngineRequest {
 
     /// Decodes an object that the provider returned.
     pub(crate) fn decode(&self, value: &DynamicValue, ty: &Type) -> Result<Value, RequestError> {
-        value
+        let decoded = value
             .decode(ty)
-            .map_err(|error| self.provider_error(&[format!("the provider returned an invalid object: {error}")]))
+            .map_err(|error| self.provider_error(&[format!("the provider returned an invalid object: {error}")]))?;
+
+        self.warn_about_invalid_utf8(value, &decoded);
+        Ok(decoded)
     }
 }
 

@@ -53,7 +53,13 @@ pub(super) async fn diff(
     let ignored = legacy_names::migrate_paths(operation.fields(), &parse_paths(&request.ignore_changes)?);
     let outputs = wire::decode(request.olds)?;
     let old_inputs = legacy_names::migrate_input_names(operation.fields(), wire::decode(request.old_inputs)?);
-    let inputs = legacy_names::migrate_input_names(operation.fields(), wire::decode(request.news)?);
+
+    // Without a Check, the inputs come from the state and not from the program.
+    let inputs = wire::decode(request.news)?;
+    if operation.progress().checked {
+        operation.warn_about_name_conflicts(&inputs, &ignored);
+    }
+    let inputs = legacy_names::migrate_input_names(operation.fields(), inputs);
 
     let edit = ResourceEdit { outputs: &outputs, old_inputs: &old_inputs, inputs: &inputs, ignored: &ignored };
     operation.diff(&edit).await

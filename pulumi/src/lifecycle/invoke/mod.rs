@@ -37,6 +37,7 @@ impl EngineRequest {
     ) -> Result<InvokeOutcome, RequestError> {
         self.register_secrets(&[arguments]);
         let arguments = &*self.with_pulumi_names(arguments);
+        self.warn_about_name_conflicts(arguments, &[]);
 
         // Provider functions have no validation RPC and do not need a configured provider.
         if self.kind() == Some(ComponentKind::Function) {

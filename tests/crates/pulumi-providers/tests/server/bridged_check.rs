@@ -199,3 +199,32 @@ async fn unknown_settings_skip_provider() {
     acme.configure(json!({ "endPoint": "e" })).await;
     acme.create(json!({ "name": "a" })).await;
 }
+
+#[tokio::test]
+async fn warns_if_old_and_new_name_differ() {
+    let mut table = BridgedServer::start("table:Table").await;
+    let conflict = json!({ "next-hop": "a", "nextHop": "b" });
+
+    // Equal values lose nothing, so the first warning is about the last element.
+    let routes = json!([{ "next-hop": "a" }, { "next-hop": "a", "nextHop": "a" }, conflict]);
+    assert_eq!(table.check(json!({ "routes": routes })).await.1, []);
+    let warning = table.server.wait_for_log("ignoring").await.message;
+    assert!(warning.contains("routes[2]") && warning.contains("its new name `nextHop`"), "{warning}");
+
+    // The engine adds the old name of a property in `ignoreChanges` by itself.
+    let mut table = BridgedServer::start("table:Table").await;
+    let olds = json!({ "routes": [{ "next-hop": "a" }, { "next-hop": "a" }] });
+    let news = json!({ "routes": [conflict, conflict] });
+    let outputs = table.create(olds.clone()).await;
+
+    let request = CheckRequest {
+        olds: Some(json_to_struct(olds.clone())),
+        news: Some(json_to_struct(news.clone())),
+        ..CheckRequest::default()
+    };
+    table.check_with(request).await;
+    table.diff(&outputs, olds, news, &["routes[0].next-hop"]).await;
+
+    let warning = table.server.wait_for_log("ignoring").await.message;
+    assert!(warning.contains("routes[1]"), "{warning}");
+}

@@ -76,3 +76,17 @@ async fn invokes_functions_and_data_sources() {
     let failures = acme.invoke("join:join", json!({}), false).await.expect("answers").failures;
     assert_eq!(failures[0].reason, "missing required argument");
 }
+
+#[tokio::test]
+async fn warns_about_invalid_utf8() {
+    let mut acme = BridgedServer::start_default().await;
+
+    // A replacement character that the provider sends is valid, so the first warning is about the data source.
+    acme.create(json!({ "name": "a", "note": "\u{fffd}" })).await;
+    acme.invoke("getZone:getZone", json!({ "zoneName": "BIN" }), false).await.expect("answers");
+    let warning = acme.server.wait_for_log("invalid UTF-8").await.message;
+    assert!(warning.contains("in `zoneName` of getZone, so each invalid byte became U+FFFD"), "{warning}");
+
+    acme.create(json!({ "name": "a", "tags": ["BIN"] })).await;
+    acme.server.wait_for_log("invalid UTF-8 in `tags` of \"t\"").await;
+}

@@ -11,7 +11,7 @@ use denobridge_core::planning::{computed_unknown, same_value, unknowns_as_null, 
 use denobridge_core::provider::*;
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, DynamicValue, Provider};
 use denobridge_pulumi::{Conventions, PackageError, PackageSource, Parameter, ServedPackage};
-use denobridge_sdk_gen::{BridgedOptions, generate_bridged};
+use denobridge_sdk_gen::{BridgedOptions, Repairs, generate_bridged};
 use futures::StreamExt as _;
 use serde_json::Value as Json;
 
@@ -87,6 +87,15 @@ fn get_str<'v>(value: &'v Value, name: &str) -> &'v str {
 
 fn resource_type(name: &str) -> Type {
     schema().resources[name].implied_type()
+}
+
+/// Encodes a value, and turns each `BIN` in it into bytes that a Go string can hold but that are not UTF-8.
+fn encode_as_go(value: Value, ty: &Type) -> DynamicValue {
+    let mut bytes = DynamicValue::from(value).to_msgpack(ty).expect("encodes").to_vec();
+    while let Some(start) = bytes.windows(3).position(|window| window == b"BIN") {
+        bytes[start..start + 3].copy_from_slice(b"\xff\xfe\xfd");
+    }
+    DynamicValue::MessagePack(bytes.into())
 }
 
 fn inject_diagnostics(value: &Value, diagnostics: &mut Diagnostics) {
@@ -239,7 +248,7 @@ impl Provider for AcmeProvider {
         call.progress_sink().progress(&format!("sending {}", get_str(&config, "password")));
         let new_identity = identities::object_identity(&request.type_name, &state);
         Ok(ApplyResourceChangeResponse {
-            new_state: unknowns_as_null(&state).into(),
+            new_state: encode_as_go(unknowns_as_null(&state), &ty),
             new_identity,
             private: Bytes::from_static(b"kept"),
             diagnostics,
@@ -326,7 +335,7 @@ impl Provider for AcmeProvider {
         let config = request.config.decode(&ty).expect("conforms");
         let records = Value::list(Type::String, ["a", "b"].map(Value::string));
         let state = config.with_attribute("record", records).with_attribute("api_key", Value::string("canary"));
-        Ok(ReadDataSourceResponse { state: state.into(), ..Default::default() })
+        Ok(ReadDataSourceResponse { state: encode_as_go(state, &ty), ..Default::default() })
     }
 
     async fn validate_ephemeral_resource_config(
@@ -411,7 +420,8 @@ pub(crate) struct BridgedSource(pub Arc<AcmeProvider>);
 #[async_trait]
 impl PackageSource for BridgedSource {
     async fn resolve(&self, _: &Call, _: Parameter) -> Result<ServedPackage, PackageError> {
-        let package = generate_bridged(&schema(), &BridgedOptions::new("acme", "1.2.3"));
+        let repairs = Repairs::all().with_identifiers(true);
+        let package = generate_bridged(&schema(), &BridgedOptions { repairs, ..BridgedOptions::new("acme", "1.2.3") });
         let package = package.map_err(|error| PackageError::Unavailable(error.to_string()))?;
         let provider: Arc<dyn Provider> = Arc::new(Layered(reencode::Reencode::new(Arc::clone(&self.0) as _)));
         let (name, version) = ("acme".to_owned(), "1.2.3".to_owned());

@@ -91,6 +91,7 @@ pub(crate) fn schema() -> ProviderSchema {
     };
     let identity =
         IdentitySchema { version: 1, attributes: vec![identity_of("zone_name", true), identity_of("key", false)] };
+    let route = Type::object([("next-hop", Type::String)]);
     let strings = |name: &str| parameter(name, Type::String, false);
     ProviderSchema {
         provider: build_schema(settings, vec![secrets]),
@@ -101,6 +102,7 @@ pub(crate) fn schema() -> ProviderSchema {
                 build_schema(vec![attribute("id", Type::Number, "c"), attribute("key", Type::String, "r")], vec![]),
             ),
             ("acme_label".into(), build_schema(vec![attribute("text", Type::String, "o")], vec![])),
+            ("acme_table".into(), build_schema(vec![attribute("routes", Type::list(route), "o")], vec![])),
         ]
         .into(),
         identities: [("acme_record".into(), identity)].into(),

@@ -7,15 +7,19 @@ use super::provider::Provider;
 use crate::{Error, Result};
 
 /// The size of the first request. Providers may forward it, and S3 lists at most this many directory buckets.
-pub(super) const FIRST_REQUEST_SIZE: u32 = 1_000;
+const FIRST_REQUEST_SIZE: u32 = 1_000;
 
 /// Lists up to `limit + 1` objects. The protocol has no pagination, so a request that returns a full response is
 /// repeated with a larger size.
+///
+/// A short response does not prove that the list is complete: a list of bucket policies applies the size to the
+/// buckets. The size therefore also grows until it covers `base_count`, the number of those buckets.
 pub(super) async fn list(
     provider: &Provider<'_>,
     type_name: &str,
     arguments: &PropertyMap,
     limit: u32,
+    base_count: usize,
 ) -> Result<Listing> {
     let max_size = limit.saturating_add(1);
     let mut size = FIRST_REQUEST_SIZE.min(max_size);
@@ -36,10 +40,28 @@ pub(super) async fn list(
             }
         }
 
-        if listing.objects.len() < size as usize || size == max_size {
+        if is_complete(size, listing.objects.len(), base_count) || size == max_size {
             return Ok(listing);
         }
         previous = listing.objects;
         size = size.saturating_mul(10).min(max_size);
+    }
+}
+
+/// Returns `true` if a request of this `size` would not return more objects if it were larger.
+fn is_complete(size: u32, returned: usize, base_count: usize) -> bool {
+    let size = size as usize;
+    returned < size && base_count <= size
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn short_list_must_cover_its_base() {
+        assert!(is_complete(1_000, 3, 1_000));
+        assert!(!is_complete(1_000, 3, 1_001));
+        assert!(!is_complete(1_000, 1_000, 0));
     }
 }

@@ -8,7 +8,7 @@ use denobridge_pulumi::conversion::{Converter, ImportKey, Listing};
 use denobridge_sdk_gen::{ObjectNames, matches_filter};
 
 use super::arguments::{find_input, parse_value, to_properties, with_suggestion};
-use super::listing::{self, FIRST_REQUEST_SIZE};
+use super::listing;
 use super::parents::{parent_attribute, parent_type};
 use super::provider::Provider;
 use super::report::{ImportReport, TypeStatus, format_key, key_text};
@@ -25,7 +25,7 @@ type Arguments = BTreeMap<Arc<str>, Value>;
 /// The searches for the selected types and their parents.
 #[derive(Default)]
 pub(super) struct SearchPlan {
-    /// The searches, ordered so that each type follows its parent.
+    /// The searches, ordered so that each type follows its parent or base.
     searches: Vec<Search>,
     selected: BTreeSet<Arc<str>>,
     skipped: BTreeMap<Arc<str>, TypeStatus>,
@@ -37,6 +37,8 @@ struct Search {
     /// Each combination of the user's arguments.
     variants: Vec<Arguments>,
     parent: Option<Parent>,
+    /// The type whose objects the provider may go through for this list, as `aws_s3_bucket` for `aws_s3_bucket_policy`.
+    base: Option<Arc<str>>,
     depth: usize,
 }
 
@@ -107,13 +109,23 @@ impl<'a> Planner<'a> {
             values.entry(Arc::clone(&argument.terraform)).or_default().push(parse_value(argument, text)?);
         }
 
-        let (parent, depth) = match self.find_parent(type_name, &names, |name| values.contains_key(name))? {
+        let (parent, mut depth) = match self.find_parent(type_name, &names, |name| values.contains_key(name))? {
             Ok(ancestry) => ancestry,
             Err(reason) => {
                 self.plan.skipped.insert(Arc::clone(type_name), TypeStatus::NotSearched(reason));
                 return Ok(None);
             }
         };
+
+        // The number of the base's objects determines the size of this list's request, so search the base first.
+        let mut base = None;
+        if parent.is_none()
+            && let Some(base_type) = self.find_base(type_name)
+            && let Some(base_depth) = self.add(&base_type)?
+        {
+            base = Some(base_type);
+            depth = base_depth + 1;
+        }
 
         // An argument can be given several times, so search with every combination of the values.
         let mut variants = vec![Arguments::new()];
@@ -128,8 +140,19 @@ impl<'a> Planner<'a> {
         }
 
         self.plan.skipped.remove(type_name);
-        self.plan.searches.push(Search { type_name: Arc::clone(type_name), names, variants, parent, depth });
+        self.plan.searches.push(Search { type_name: Arc::clone(type_name), names, variants, parent, base, depth });
         Ok(Some(depth))
+    }
+
+    /// Returns the shortest prefix of a type's name that is a type whose list needs no arguments.
+    fn find_base(&self, type_name: &str) -> Option<Arc<str>> {
+        let needs_no_arguments = |name: &&str| match self.converter.list_arguments(name) {
+            Ok(Some(names)) => names.fields().all(|field| !field.required),
+            Ok(None) | Err(_) => false,
+        };
+
+        let mut prefixes = type_name.match_indices('_').map(|(end, _)| &type_name[..end]);
+        prefixes.find(needs_no_arguments).map(Arc::from)
     }
 
     /// Returns the flags of the form `TYPE.ARGUMENT=VALUE` that apply to a type.
@@ -223,6 +246,8 @@ impl<'a> Planner<'a> {
 #[derive(Default)]
 struct TypeResults {
     objects: Vec<Candidate>,
+    /// The most objects that one request returned.
+    longest_list: usize,
     errors: BTreeSet<String>,
 }
 
@@ -253,7 +278,8 @@ pub(super) async fn run(
 
         let list = async |provider: &Provider<'_>, (search, arguments): &(&Search, Arguments)| {
             let arguments = to_properties(arguments.clone(), &search.names);
-            listing::list(provider, &search.type_name, &arguments, limit).await
+            let base_count = search.base.as_ref().map_or(0, |base| by_type[base].longest_list);
+            listing::list(provider, &search.type_name, &arguments, limit, base_count).await
         };
         let listings = provider.run_all(&calls, ("Finished", "searches"), console, list).await?;
         for ((search, _), listing) in calls.iter().zip(listings) {
@@ -269,12 +295,12 @@ pub(super) async fn run(
         }
     }
 
-    report.warnings.extend(partial_coverage_warnings(&searches, &by_type, limit));
+    report.warnings.extend(partial_coverage_warnings(&searches, &by_type));
     report.types.extend(skipped.into_iter().filter(|(type_name, _)| selected.contains(type_name)));
 
     let mut candidates = explicit;
-    for (type_name, TypeResults { objects, errors }) in by_type {
-        // An unselected type was searched only to supply the list arguments of its children.
+    for (type_name, TypeResults { objects, errors, .. }) in by_type {
+        // An unselected type was searched only as the parent or base of another type.
         if !selected.contains(type_name) {
             continue;
         }
@@ -295,26 +321,20 @@ pub(super) async fn run(
     Ok(candidates)
 }
 
-/// Returns warnings for lists that may be incomplete despite a short result. For example, a list of bucket policies
-/// applies the request size to the buckets rather than the policies.
-fn partial_coverage_warnings(
-    searches: &[Search],
-    by_type: &BTreeMap<&Arc<str>, TypeResults>,
-    limit: u32,
-) -> Vec<String> {
-    let size = FIRST_REQUEST_SIZE.min(limit) as usize;
+/// Returns warnings for lists that ended without an error, but whose base's objects could not be counted.
+fn partial_coverage_warnings(searches: &[Search], by_type: &BTreeMap<&Arc<str>, TypeResults>) -> Vec<String> {
     let mut warnings = Vec::new();
 
-    for (type_name, results) in by_type {
-        if results.objects.len() < size {
-            continue;
-        }
-
-        let prefix = format!("{type_name}_");
-        if searches.iter().any(|search| search.parent.is_none() && search.type_name.starts_with(&prefix)) {
-            warnings.push(format!("the lists of {prefix}* may only cover the first {size} objects of {type_name}"));
+    for search in searches {
+        if let Some(base) = &search.base
+            && let Some(error) = by_type[base].errors.first()
+            && by_type[&search.type_name].errors.is_empty()
+        {
+            warnings
+                .push(format!("the lists of {base}_* may miss objects, because the search for {base} failed: {error}"));
         }
     }
+
     warnings
 }
 
@@ -327,6 +347,8 @@ impl TypeResults {
                 return;
             }
         };
+
+        self.longest_list = self.longest_list.max(objects.len());
 
         // A list requests one object more than the limit, to detect that the limit cuts it short.
         if objects.len() > limit as usize {

@@ -176,11 +176,17 @@ def test_filters_and_unsearched_types(tools):
 def test_failed_type_is_not_empty(tools):
     # The first request is for the account's ID, and the second is the first list.
     tools.workspace.gate = RequestHook(lambda count: count != 2)
-    types = "--type=aws_iam_role,aws_iam_role_policy,aws_vpc"
+    types = "--type=aws_iam_role,aws_iam_role_policy,aws_iam_role_policy_attachment,aws_vpc"
     with start_import(tools, types, "--parallel=1", "--json", "--config=skip_credentials_validation=true") as process:
         report = json.loads(process.communicate(timeout=TIMEOUT_SECONDS)[0])
-    assert type_statuses(report) == {"aws_iam_role": "failed", "aws_iam_role_policy": "failed", "aws_vpc": "searched"}
-    assert [found["name"] for found in report["objects"]] == ["main"]
+    assert type_statuses(report) == {
+        "aws_iam_role": "failed",
+        "aws_iam_role_policy": "failed",
+        "aws_iam_role_policy_attachment": "searched",
+        "aws_vpc": "searched",
+    }
+    assert [found["type"] for found in report["objects"]] == ["aws_iam_role_policy_attachment", "aws_vpc"]
+    assert any("aws_iam_role_* may miss objects" in warning for warning in report["warnings"])
 
 
 def test_explicit_parent_and_timeout(tools):

@@ -33,7 +33,7 @@ use crate::private::{PARTIAL_CREATE_KEY, PrivateData};
 pub enum PlanModifier {
     /// Plans the prior value of a computed attribute instead of an unknown value. Use it for stable values such as IDs.
     KeepState(Path),
-    /// Forces replacement when the attribute changes.
+    /// Forces replacement when the attribute changes. It has no effect on a write-only attribute.
     RequiresReplace(Path),
 }
 

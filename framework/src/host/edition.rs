@@ -1,4 +1,4 @@
-//! Warns a provider's author about the rules that apply before edition 3.
+//! Warns a provider's author about the rules that apply before edition 3, and about ineffective plan modifiers.
 
 use std::collections::BTreeSet;
 use std::io::Write as _;
@@ -28,6 +28,18 @@ impl EditionWarnings {
         }
         for path in find_pinned_fields(rules, type_name, false) {
             warnings.push(pinned_field_warning(&path));
+        }
+    }
+
+    /// Records the `RequiresReplace` modifiers that name a write-only value. The equivalent field option fails the
+    /// build, but released providers may have such a modifier.
+    pub(crate) fn check_modifiers(&self, type_name: &str, rules: &FieldRules) {
+        if rules.kind != FieldKind::Model {
+            return;
+        }
+
+        for path in find_write_only_modifiers(rules, type_name, false) {
+            self.0.lock().push(write_only_modifier_warning(&path));
         }
     }
 
@@ -67,6 +79,28 @@ fn find_pinned_fields(rules: &FieldRules, path: &str, is_in_set: bool) -> Vec<St
         paths.extend(find_pinned_fields(field, &format!("{path}.{name}"), is_in_set));
     }
     paths
+}
+
+/// Returns the paths of the write-only values that a `RequiresReplace` modifier names.
+fn find_write_only_modifiers(rules: &FieldRules, path: &str, is_in_write_only: bool) -> Vec<String> {
+    let is_write_only = is_in_write_only || rules.schema.is_write_only;
+    if is_write_only && rules.has_replace_modifier {
+        return vec![path.to_owned()];
+    }
+
+    let object = rules.element.as_deref().unwrap_or(rules);
+
+    let mut paths = Vec::new();
+    for (name, field) in &object.fields {
+        paths.extend(find_write_only_modifiers(field, &format!("{path}.{name}"), is_write_only));
+    }
+    paths
+}
+
+fn write_only_modifier_warning(path: &str) -> Diagnostic {
+    let detail = "A write-only value is not stored, so `PlanModifier::RequiresReplace` cannot see its changes. Add a \
+                  version attribute with `requires_replace`.";
+    Diagnostic::warning(format!("a change to {path} does not force replacement"), detail)
 }
 
 fn pinned_field_warning(path: &str) -> Diagnostic {

@@ -170,8 +170,8 @@ impl Host {
         host
     }
 
-    /// Returns the warnings about resources that edition 3 would plan or identify differently. [`Host::start`] also
-    /// prints them. They are never part of a [`Report`].
+    /// Returns the warnings about resources that edition 3 would plan or identify differently, and about plan
+    /// modifiers that have no effect. [`Host::start`] also prints them. They are never part of a [`Report`].
     #[must_use]
     pub fn edition_warnings(&self) -> &Diagnostics {
         &self.edition_warnings

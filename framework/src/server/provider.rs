@@ -58,11 +58,12 @@ pub(super) async fn metadata(server: &Server, call: &Call, _: GetMetadataRequest
 
 pub(super) async fn schema(server: &Server, call: &Call, _: GetProviderSchemaRequest) -> GetProviderSchemaResponse {
     // Only the test host asks for these warnings, because only the author can act on them.
-    if let Some(warnings) = call.extension::<EditionWarnings>()
-        && !server.0.is_edition_3
-    {
+    if let Some(warnings) = call.extension::<EditionWarnings>() {
         for (type_name, entry) in &server.catalog().resources {
-            warnings.check_resource(type_name, &entry.rules.fields, entry.identity.is_some());
+            if !server.0.is_edition_3 {
+                warnings.check_resource(type_name, &entry.rules.fields, entry.identity.is_some());
+            }
+            warnings.check_modifiers(type_name, &entry.rules.fields);
         }
     }
 

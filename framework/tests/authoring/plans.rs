@@ -1,6 +1,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use denobridge_core::planning::Action::{Create, NoOp, Replace, Update};
+use denobridge_framework::PlanModifier;
 use denobridge_framework::model::{CaseInsensitive, DurationString, JsonString};
 use denobridge_framework::prelude::*;
 use serde_json::{Value as Json, json};
@@ -316,4 +317,41 @@ fn secrets_stay_sensitive_in_every_nesting() {
     let block = Thing::schema(0).block;
     assert!(block.attributes[0].sensitive);
     assert!(block.blocks[0].block.attributes.iter().all(|attribute| attribute.sensitive));
+}
+
+#[tokio::test]
+async fn warns_about_write_only_replace_modifier() {
+    #[derive(Model)]
+    struct User {
+        name: Option<String>,
+        #[tf(write_only)]
+        password: Option<String>,
+    }
+    struct Users;
+
+    #[resource]
+    impl Resource for Users {
+        type Model = User;
+
+        fn plan_modifiers(&self) -> Vec<PlanModifier> {
+            ["name", "password"].map(|name| PlanModifier::RequiresReplace(Path::root().attribute(name))).into()
+        }
+
+        async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<User> {
+            Ok(request.plan)
+        }
+
+        async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<User>, Failure> {
+            Ok(Some(request.state))
+        }
+
+        async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
+            Ok(())
+        }
+    }
+
+    let host = start_host(provider(Users).edition_3()).await;
+
+    let summaries: Vec<&str> = host.edition_warnings().iter().map(|warning| warning.summary.as_str()).collect();
+    assert_eq!(summaries, ["a change to test_thing.password does not force replacement"]);
 }

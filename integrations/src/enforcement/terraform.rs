@@ -39,6 +39,9 @@ const SHARED_FLAGS: [&str; 13] = [
 /// The flags of `plan` that `apply` rejects.
 const PLAN_FLAGS: [&str; 3] = ["detailed-exitcode", "generate-config-out", "out"];
 
+/// The name of the plan file in a session's folder.
+const PRIVATE_PLAN: &str = "tfplan";
+
 const REMOTE_REASON: &str = "the backend may run it remotely, and did not return a plan file";
 
 pub(super) async fn run(runner: &mut CommandRunner<'_>) -> Result<Termination, EarlyExit> {
@@ -144,9 +147,37 @@ async fn plan_file_command(
     Ok(command)
 }
 
+/// Like [`plan_file_command`], but the command applies `copy` in place of the user's plan file.
+async fn plan_copy_command(
+    runner: &mut CommandRunner<'_>,
+    session: &Session,
+    mut line: CommandLine,
+    copy: &Path,
+) -> Result<Command, EarlyExit> {
+    let has_new_flags = copy_piped_var_files(runner, session, &mut line).await?;
+    let position = runner.arguments().iter().rposition(|word| Some(word) == line.operand.as_ref());
+
+    // Keep the rest of the command as it was typed, because a shim may read or extend `TF_CLI_ARGS`.
+    if let Some(position) = position
+        && !has_new_flags
+    {
+        let mut arguments = runner.arguments.to_vec();
+        arguments[position] = copy.into();
+
+        let mut command = runner.command(Some(session));
+        command.args(arguments);
+        return Ok(command);
+    }
+
+    // A flag has changed, or the plan file comes from a `TF_CLI_ARGS` variable.
+    let mut command = build_subcommand(runner, session, &line, &line.subcommand, |_| true);
+    command.arg(copy);
+    Ok(command)
+}
+
 /// Makes a `plan` command write to the session's folder. Returns the file.
 fn save_privately(plan: &mut Command, session: &Session) -> PathBuf {
-    let file = session.dir.path().join("tfplan");
+    let file = session.dir.path().join(PRIVATE_PLAN);
     // `TF_IN_AUTOMATION` suppresses Terraform's advice on how to apply the file.
     plan.arg("-out").arg(&file).env("TF_IN_AUTOMATION", "1");
     file
@@ -173,9 +204,17 @@ async fn write_plan(runner: &mut CommandRunner<'_>, line: CommandLine) -> Result
 
 async fn apply_saved_plan(runner: &mut CommandRunner<'_>, line: CommandLine) -> Result<Termination, EarlyExit> {
     let mut session = runner.start_session().await?;
-    let command = plan_file_command(runner, &session, line).await?;
 
-    let subject = CheckSubject::PlanFile(Invocation::from(&command));
+    // Another job can replace the file at any time, so check and apply one private copy.
+    let original = line.operand.clone().filter(|_| runner.policy.enforces);
+    let command = if original.is_some() {
+        let copy = session.dir.path().join(PRIVATE_PLAN);
+        plan_copy_command(runner, &session, line, &copy).await?
+    } else {
+        plan_file_command(runner, &session, line).await?
+    };
+
+    let subject = CheckSubject::PlanFile(Invocation::from(&command).with_original_plan(original));
     runner.enforce_plan(&mut session, &subject).await?;
 
     Ok(runner.run_final_step(command, runner.pipe).await?)

@@ -34,6 +34,8 @@ pub(crate) struct PlanCommand {
     dir: PathBuf,
     environment: Environment,
     arguments: PlanArgs,
+    /// The user's plan file, if the arguments name a private copy of it.
+    original_plan: Option<String>,
 }
 
 /// The program, arguments, directory and environment of a process that is about to start.
@@ -43,6 +45,14 @@ pub(crate) struct Invocation {
     arguments: Vec<String>,
     directory: OsString,
     environment: Vec<(OsString, OsString)>,
+    original_plan: Option<String>,
+}
+
+impl Invocation {
+    /// Declares that the plan file in the arguments is a copy of `original_plan`. The check creates the copy.
+    pub(crate) fn with_original_plan(self, original_plan: Option<String>) -> Self {
+        Self { original_plan, ..self }
+    }
 }
 
 impl From<&std::process::Command> for Invocation {
@@ -60,6 +70,7 @@ impl From<&std::process::Command> for Invocation {
             arguments: command.get_args().map(|word| word.to_string_lossy().into_owned()).collect(),
             directory: std::env::current_dir().unwrap_or_else(|_| ".".into()).into(),
             environment: environment.into_iter().collect(),
+            original_plan: None,
         }
     }
 }
@@ -67,22 +78,24 @@ impl From<&std::process::Command> for Invocation {
 impl PlanCommand {
     /// Returns `None` if the command neither writes nor applies a plan file.
     pub(crate) fn from_invocation(
-        Invocation { program, arguments, directory, environment }: Invocation,
+        Invocation { program, arguments, directory, environment, original_plan }: Invocation,
     ) -> Option<Self> {
-        Self::new(program.into(), &arguments, directory.into(), environment.into_iter().collect())
+        let command = Self::new(program.into(), &arguments, directory.into(), environment.into_iter().collect())?;
+        Some(Self { original_plan, ..command })
     }
 
     /// Creates a command for reading a standalone plan file. `file` must be absolute.
     pub(crate) fn for_file(program: PathBuf, root_module: &Path, file: &Path) -> Self {
         let file = file.display().to_string();
         let arguments = PlanArgs { usage: PlanUsage::Writes, file, chdir: None, variables: Vec::new() };
+        let environment = std::env::vars_os().collect();
 
-        Self { program, dir: root_module.to_owned(), environment: std::env::vars_os().collect(), arguments }
+        Self { program, dir: root_module.to_owned(), environment, arguments, original_plan: None }
     }
 
     fn new(program: PathBuf, arguments: &[String], dir: PathBuf, environment: Environment) -> Option<Self> {
         let arguments = PlanArgs::parse(arguments, |name| env_var(&environment, name))?;
-        let command = Self { program, dir, environment, arguments };
+        let command = Self { program, dir, environment, arguments, original_plan: None };
 
         // A plan cannot be read back from a special file, as in `-out=/dev/null`.
         if command.usage() == PlanUsage::Writes
@@ -101,12 +114,35 @@ impl PlanCommand {
 
     /// Returns the plan file as the user spelled it.
     pub(crate) fn file(&self) -> &str {
-        &self.arguments.file
+        self.original_plan.as_deref().unwrap_or(&self.arguments.file)
     }
 
-    /// Returns the absolute path of the plan file.
+    /// Returns the absolute path of the user's plan file.
     pub(crate) fn path(&self) -> PathBuf {
         self.root_module_dir().join(self.file())
+    }
+
+    /// Returns the absolute path of the file that the command receives: the private copy, or else the user's file.
+    fn argument_path(&self) -> PathBuf {
+        self.root_module_dir().join(&self.arguments.file)
+    }
+
+    /// Creates the private copy, if the command applies one.
+    pub(crate) async fn copy_original(&self) -> Result<(), String> {
+        if self.original_plan.is_none() {
+            return Ok(());
+        }
+
+        let contents = tokio::fs::read(self.path()).await.map_err(|error| error.to_string())?;
+
+        let copy = self.argument_path();
+        let result = tokio::fs::write(&copy, contents).await;
+        result.map_err(|error| format!("failed to copy the file to {}: {error}", copy.display()))
+    }
+
+    /// Returns the current contents of the file that the command receives, or `None` if it is unreadable.
+    pub(crate) async fn contents(&self) -> Option<Vec<u8>> {
+        tokio::fs::read(self.argument_path()).await.ok()
     }
 
     pub(crate) fn program_name(&self) -> String {
@@ -132,8 +168,8 @@ impl PlanCommand {
         // The plan names the schemas to load from the cache. Without cached schemas, run both commands at once.
         let is_cached = entry.is_some_and(SchemaEntry::exists);
         let early_query = async { if is_cached { None } else { self.query_schemas().await } };
-        let (document, queried) = tokio::join!(self.query(&["show"], Some(self.file())), early_query);
-        let document = document?;
+        let (document, queried) = tokio::join!(self.query(&["show"], Some(&self.arguments.file)), early_query);
+        let document = document.map_err(|reason| self.explain_copy(reason))?;
         let parsed: Plan = document.parse()?;
 
         let schemas = if let Some(schemas) = entry.and_then(|entry| ProviderSchemas::load(entry, &parsed)) {
@@ -156,6 +192,15 @@ impl PlanCommand {
             plan.document = document.parse()?;
         }
         Ok(plan)
+    }
+
+    /// Explains the path of the private copy, if a message from the tool contains it.
+    fn explain_copy(&self, message: String) -> String {
+        let copy = &self.arguments.file;
+        match &self.original_plan {
+            Some(original) if message.contains(copy) => format!("{message}\n{copy} is a private copy of {original}."),
+            _ => message,
+        }
     }
 
     async fn query_schemas(&self) -> Option<ProviderSchemas> {

@@ -13,6 +13,7 @@ mod replay;
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
+use denobridge_core::hinted::HintLine;
 use denobridge_core::{Diagnostic, Diagnostics};
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
@@ -237,10 +238,10 @@ impl PlanReviewer {
         dir: Option<&CommandDir>,
     ) -> CheckResult {
         let applies = command.usage() == PlanUsage::Applies;
-        let contents = tokio::fs::read(command.path()).await.ok();
+        let mut checked_contents = None;
 
         let (plan, verdict) = match self.read_plan(command).await {
-            Ok(plan) => {
+            Ok((plan, contents)) => {
                 let was_accepted = contents.as_ref().is_some_and(|contents| self.accepted.lock().contains(contents));
                 let origin = PlanOrigin {
                     host: Host {
@@ -256,7 +257,15 @@ impl PlanReviewer {
                     // If this run already accepted the plan, sending its events again would count them twice.
                     is_new: !(applies && was_accepted),
                 };
-                let verdict = self.check(host, &plan, &origin, Vec::new()).await;
+                let mut verdict = self.check(host, &plan, &origin, Vec::new()).await;
+
+                // The verdict does not apply to a file that another job has replaced in the meantime.
+                if command.contents().await == contents {
+                    checked_contents = contents;
+                } else {
+                    let diagnostics = self.changed_plan_diagnostics(command);
+                    verdict.is_accepted &= self.print_diagnostics(&diagnostics, &mut HashSet::new()).await;
+                }
                 (plan, verdict)
             }
             Err(diagnostics) => {
@@ -274,7 +283,7 @@ impl PlanReviewer {
             self.commands.lock().insert(Arc::clone(host), CommandState::Applying(applied));
         } else if verdict.is_accepted {
             // Store the file's contents, to recognize the plan if a later command in this run applies it.
-            if let Some(contents) = contents {
+            if let Some(contents) = checked_contents {
                 self.accepted.lock().push(contents);
             }
         } else if !verdict.has_accepted_resources
@@ -384,24 +393,28 @@ impl PlanReviewer {
         self.print_diagnostics(&diagnostics, printed).await
     }
 
-    /// Reads the plan and registers its secrets for redaction.
-    async fn read_plan(&self, command: &PlanCommand) -> Result<Arc<SavedPlan>, Diagnostics> {
+    /// Reads the plan and registers its secrets for redaction. Also returns the contents that the file had beforehand.
+    async fn read_plan(&self, command: &PlanCommand) -> Result<(Arc<SavedPlan>, Option<Vec<u8>>), Diagnostics> {
         let keeps_document = self.engine.inclusions().any_has(Inclusion::Plan);
-        let read = command.read(keeps_document, self.engine.schema_cache());
-        let mut plan = match self.interruption.run_until_cancelled(read).await {
-            Some(Ok(plan)) => plan,
+        let read = async {
+            command.copy_original().await?;
+            let contents = command.contents().await;
+            let plan = command.read(keeps_document, self.engine.schema_cache()).await?;
+            Ok::<_, String>((plan, contents))
+        };
+
+        let (mut plan, contents) = match self.interruption.run_until_cancelled(read).await {
+            Some(Ok(result)) => result,
             Some(Err(reason)) => return Err(self.unreadable_plan_diagnostics(command, &reason)),
             None => return Err(interrupted_diagnostics()),
         };
 
         plan.unit = Unit::locate(HostKind::Terraform, &command.root_module_dir(), self.engine.configuration());
         plan.register_secrets(self.engine.known_secrets());
-        Ok(Arc::new(plan))
+        Ok((Arc::new(plan), contents))
     }
 
     /// Describes a plan that cannot be read.
-    ///
-    /// This is an error if any integration is hard, whatever its scope, because the plan's providers are unknown.
     fn unreadable_plan_diagnostics(&self, command: &PlanCommand, reason: &str) -> Diagnostics {
         let summary = format!("cannot read the saved plan {}", command.file());
         let detail = format!(
@@ -409,7 +422,20 @@ impl PlanReviewer {
             self.engine.known_secrets().scrub(reason),
             command.program_name()
         );
+        self.unchecked_plan_diagnostics(&summary, detail)
+    }
 
+    /// Describes a plan file that was replaced or removed during its check.
+    fn changed_plan_diagnostics(&self, command: &PlanCommand) -> Diagnostics {
+        let summary = format!("the saved plan {} changed during its check", command.file());
+        let hint = HintLine("give each job its own plan file, and create the plan again");
+        self.unchecked_plan_diagnostics(&summary, hint.to_string())
+    }
+
+    /// Describes a plan that integrations have not seen.
+    ///
+    /// This is an error if any integration is hard, whatever its scope, because the plan's providers are unknown.
+    fn unchecked_plan_diagnostics(&self, summary: &str, detail: String) -> Diagnostics {
         let integrations = &self.engine.configuration().integrations;
         let hard_names: Vec<&str> = integrations
             .iter()

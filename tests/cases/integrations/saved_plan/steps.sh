@@ -37,9 +37,13 @@ on_disk root/terraform.tfstate
 step "an unreadable plan is refused"
 head -c 100 root/copy > root/truncated
 guarded 1 "$host" -chdir=root apply truncated
+guarded 1 "$host" -chdir=root apply missing
 
-step "an accepted plan is counted once, and its marks cover the apply"
-guarded 0 "$host" -chdir=root apply copy
+step "a plan that is replaced during its check is refused"
+OVERWRITE=root/shared guarded 1 "$host" -chdir=root plan -no-color -out=shared
+
+step "an accepted plan is applied even if its file is replaced, is counted once, and its marks cover the apply"
+OVERWRITE=root/copy guarded 0 "$host" -chdir=root apply copy
 python3 events.py < gate.jsonl
 no_secrets
 same "$(grep -c 'q7z.*correct-horse' trusted.jsonl)" 2 'events with values = "full"'
@@ -60,6 +64,6 @@ DENY="pre_plan day[1]" guarded 1 env "$host" -chdir=root apply replace.refused
 nowhere pre_apply gate.jsonl
 
 step "a script that plans and applies counts nothing twice"
-guarded 0 sh -c "cd root && $host plan -destroy -out=destroy && $host apply destroy"
+guarded 0 sh -c "cd root && $host plan -destroy -out=destroy && TF_CLI_ARGS_apply=destroy $host apply"
 same "$(grep -c 'post_plan.*"action":"delete"' gate.jsonl)" 3 "planned deletions"
 python3 events.py < gate.jsonl | grep -E '^(plan|apply)_stage_complete . '

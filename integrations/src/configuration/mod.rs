@@ -93,6 +93,8 @@ pub struct ConfigurationFile {
     /// The report's other settings.
     pub report: ReportOptions,
     pub(crate) inclusions: Inclusions,
+    /// The warning for a file that has no effect.
+    pub(crate) empty_warning: Option<String>,
 }
 
 impl ConfigurationFile {
@@ -128,11 +130,16 @@ impl ConfigurationFile {
 
         // Some Windows editors write a byte order mark.
         let text = text.strip_prefix('\u{feff}').unwrap_or(text);
-        let configuration = match format.parse(text, &mut errors) {
+        let mut file = match format.parse(text, &mut errors) {
             Some(table) => decode::decode(&table, dir, &mut errors),
             None => Self::default(),
         };
-        errors.into_result(path, configuration)
+
+        // A file that only enables the report is useful without integrations.
+        if file.configuration.integrations.is_empty() && file.configuration.report.is_none() {
+            file.empty_warning = Some(format!("{} declares no integrations, so no policy is enforced", path.display()));
+        }
+        errors.into_result(path, file)
     }
 }
 

@@ -148,14 +148,12 @@ async fn run_command(
     let words: Vec<String> = options.command.iter().map(|word| word.to_string_lossy().into_owned()).collect();
 
     let file = find_config(options.integrations.as_deref(), &words)?;
-    let ConfigurationFile { configuration, report, inclusions } = ConfigurationFile::read(&file)?;
+    let ConfigurationFile { configuration, report, inclusions, empty_warning } = ConfigurationFile::read(&file)?;
     if let Some(observer) = observer {
         observer.set_configuration(&file);
     }
 
-    // A file that only enables the report is useful without integrations.
-    if configuration.integrations.is_empty() && configuration.report.is_none() {
-        let summary = format!("{} declares no integrations, so no policy is enforced", file.display());
+    if let Some(summary) = empty_warning {
         let hint = HintLine("declare an integration, or pass another file with `--integrations`");
         diagnostic_reporter(observer.cloned())(&Diagnostic::warning(summary, hint.to_string()));
     }
@@ -183,7 +181,7 @@ async fn run_command(
         tell: diagnostic_reporter(observer.cloned()),
         stream: pipe.as_ref().map(Pipe::source),
     };
-    let checks = CheckOptions { inclusions, findings: None, observer: observer.cloned() };
+    let checks = CheckOptions { inclusions, observer: observer.cloned(), ..CheckOptions::default() };
     let supervisor = Supervisor::start_with_checks(supervisor_options, report, checks)
         .await
         .inspect_err(|_| dir.remove())

@@ -20,13 +20,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use denobridge_core::call::LogSink;
-use denobridge_core::hinted::Hinted;
+use denobridge_core::hinted::{HintLine, Hinted};
 use denobridge_core::{Call, Diagnostic, Diagnostics};
 use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
 use crate::configuration::{
-    Configuration, ConfigurationFile, FailMode, Inclusions, Integration, ReportOptions, ValueMode,
+    Configuration, ConfigurationFile, FailMode, Inclusions, Integration, ReportOptions, VARIABLE, ValueMode,
 };
 use crate::process::{Launcher, Limits};
 use crate::protocol::{Action, Host, HostKind, Run, ShutdownReason, StageEvent};
@@ -81,6 +81,8 @@ pub(crate) struct CheckOptions {
     pub(crate) findings: Option<Arc<Findings>>,
     /// Receives the integrations' responses, in addition to diagnostics.
     pub(crate) observer: Option<Arc<Observer>>,
+    /// The warning that a provider returns for a configuration file that has no effect.
+    pub(crate) empty_warning: Option<String>,
 }
 
 /// The integrations of one provider process, or of a whole run.
@@ -212,7 +214,8 @@ impl Engine {
     #[doc(hidden)]
     #[must_use]
     pub fn with_file_settings(options: EngineOptions, file: ConfigurationFile) -> Arc<Self> {
-        let checks = CheckOptions { inclusions: file.inclusions.without_plan_data(), ..CheckOptions::default() };
+        let inclusions = file.inclusions.without_plan_data();
+        let checks = CheckOptions { inclusions, empty_warning: file.empty_warning, ..CheckOptions::default() };
         Self::for_checks(options, file.report, checks)
     }
 
@@ -311,6 +314,37 @@ impl Engine {
     pub(crate) fn take_withheld_warning(&self) -> Option<Diagnostic> {
         let Dispatcher::Local(local) = &self.dispatcher else { return None };
         local.withheld.take_warning()
+    }
+
+    /// Returns a warning if the configuration file has no effect. Only one provider process of a run receives it.
+    pub(crate) fn take_empty_warning(&self) -> Option<Diagnostic> {
+        let Dispatcher::Local(local) = &self.dispatcher else { return None };
+        let summary = local.checks.empty_warning.as_deref()?;
+        if !self.run.claim_warning("empty-configuration") {
+            return None;
+        }
+
+        let hint = format!("declare an integration, or set {VARIABLE} to an empty string to disable integrations");
+        Some(Diagnostic::warning(summary, HintLine(&hint).to_string()))
+    }
+
+    /// Returns the hard integrations of this process that would check a deletion in `post-plan`, but not in `pre-apply`.
+    pub(crate) async fn plan_only_deletion_checks(&self, provider: &str, type_name: &str) -> Vec<&str> {
+        let Dispatcher::Local(local) = &self.dispatcher else { return Vec::new() };
+
+        let mut names = Vec::new();
+        for integration in &self.configuration.integrations {
+            if integration.fail_mode != FailMode::Hard || !integration.is_for(provider) {
+                continue;
+            }
+            let Some(client) = local.client(&integration.name) else { continue };
+
+            let wants = |hook| client.wants(hook, Some(type_name), Some(Action::Delete));
+            if matches!(wants(Hook::PostPlan).await, Ok(true)) && matches!(wants(Hook::PreApply).await, Ok(false)) {
+                names.push(&*integration.name);
+            }
+        }
+        names
     }
 
     /// Returns the values of an event that the report may contain, or `None` if there is no report.

@@ -71,7 +71,12 @@ impl Hooks {
             ..InstanceEvent::default()
         };
 
-        let pending = self.call_pre_hook(call, Hook::PreApply, subject, Some(action), diagnostics, event).await?;
+        let mut pending = self.call_pre_hook(call, Hook::PreApply, subject, Some(action), diagnostics, event).await?;
+        if action == Action::Delete {
+            let warnings = self.unplanned_deletion_warnings(call, &pending.subject).await;
+            pending.diagnostics.extend(warnings);
+        }
+
         Ok(PendingApply(PostHook::Call(ApplyContext { pending, prior, action })))
     }
 

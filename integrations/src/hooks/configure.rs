@@ -70,6 +70,7 @@ impl Hooks {
         let stage = if self.is_apply(request) { Stage::Apply } else { Stage::Plan };
         let (Ok(stage_diagnostics) | Err(stage_diagnostics)) = self.begin_stage(call, stage).await;
         diagnostics.extend(stage_diagnostics);
+        diagnostics.extend(self.engine.take_empty_warning());
 
         // Warn about filters that name a type which this provider does not have.
         if stage == Stage::Plan

@@ -17,6 +17,7 @@ mod repeated_plans;
 mod secrets;
 mod stages;
 mod subject;
+mod unplanned_deletions;
 
 use std::collections::HashSet;
 use std::io;
@@ -94,6 +95,8 @@ pub struct Hooks {
     start_lock: tokio::sync::Mutex<()>,
     repeats: RepeatTracker,
     deferred: deferred_replacements::DeferredReplacements,
+    /// The URNs that Pulumi has planned. Their deletions belong to replacements.
+    planned_urns: Mutex<HashSet<String>>,
     /// Imported states that have not been refreshed yet.
     imported: Mutex<Vec<(Arc<str>, DynamicValue)>>,
     addresses: OnceLock<AddressIndex>,
@@ -160,6 +163,7 @@ impl Hooks {
             start_lock: tokio::sync::Mutex::default(),
             repeats: RepeatTracker::default(),
             deferred: Default::default(),
+            planned_urns: Mutex::default(),
             imported: Mutex::default(),
             addresses: OnceLock::new(),
             state_source,

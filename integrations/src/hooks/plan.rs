@@ -44,6 +44,7 @@ impl Hooks {
     ) -> Result<PendingPlan, Diagnostics> {
         let name = &request.type_name;
         let component = self.component_schema(SchemaKind::Resource, name);
+        self.record_planned_urn(call);
 
         // Hosts plan the same change several times, so skip a plan that another event covers. For Pulumi, a hash
         // identifies the plan across requests.
@@ -279,7 +280,7 @@ impl Hooks {
 }
 
 /// Returns the Pulumi request that a call serves, or `None` under Terraform.
-fn pulumi_method(call: &Call) -> Option<PulumiMethod> {
+pub(super) fn pulumi_method(call: &Call) -> Option<PulumiMethod> {
     call.extension::<PulumiMethod>().map(|method| *method)
 }
 

@@ -10,6 +10,8 @@ use super::rows::{self, Row};
 
 const STYLE: &str = include_str!("page.css");
 
+const PAGE_END: &str = "</body>\n</html>\n";
+
 const INITIAL_PAGE_CAPACITY: usize = 64 << 10;
 
 /// The last second of the year 9999, after which humantime cannot format dates.
@@ -23,6 +25,31 @@ pub(super) fn render(lines: impl BufRead) -> io::Result<String> {
     let history = RunHistory::read(lines)?;
     let title = history.properties.iter().find(|(name, _)| *name == "id").map_or("", |(_, id)| id);
 
+    let mut page = start_page(title);
+    let rows = rows::group_requests(&history.requests);
+    write_header(&mut page, &history, &rows);
+    write_stages(&mut page, &history);
+    write_resources(&mut page, &rows);
+    write_integrations(&mut page, &history);
+
+    page.push_str(PAGE_END);
+    Ok(page)
+}
+
+/// Renders the page of a report that is not finished. `reason` is a sentence.
+pub(super) fn render_incomplete(run_id: &str, reason: &str) -> String {
+    let mut page = start_page(run_id);
+    let _ = write!(
+        page,
+        "<h1>Run report</h1>\n<p class=\"verdict\"><span class=\"warned\">incomplete</span></p>\n<p>{}</p>\n\
+         <p>The recorded events are in <code>{}.jsonl</code>.</p>\n{PAGE_END}",
+        escape_html(reason),
+        escape_html(run_id)
+    );
+    page
+}
+
+fn start_page(title: &str) -> String {
     // Writing to a `String` cannot fail.
     let mut page = String::with_capacity(INITIAL_PAGE_CAPACITY);
     let _ = write!(
@@ -32,15 +59,7 @@ pub(super) fn render(lines: impl BufRead) -> io::Result<String> {
          'unsafe-inline'\">\n<title>Run {}</title>\n<style>\n{STYLE}</style>\n</head>\n<body>\n",
         escape_html(title)
     );
-
-    let rows = rows::group_requests(&history.requests);
-    write_header(&mut page, &history, &rows);
-    write_stages(&mut page, &history);
-    write_resources(&mut page, &rows);
-    write_integrations(&mut page, &history);
-
-    page.push_str("</body>\n</html>\n");
-    Ok(page)
+    page
 }
 
 fn write_header(page: &mut String, history: &RunHistory, rows: &[Row<'_>]) {

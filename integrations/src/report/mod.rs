@@ -16,7 +16,7 @@ use std::fs::{self, File, OpenOptions};
 use std::io::{self, BufReader, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Once, OnceLock};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use denobridge_core::Diagnostic;
@@ -36,6 +36,9 @@ pub(crate) use html::escape_html;
 pub(crate) use limits::ValueLimits;
 use request::request_id;
 pub(crate) use request::{RequestKind, next_request_number};
+
+/// The text of the page until a process exits and renders the report.
+const UNFINISHED_REASON: &str = "The run is in progress, or a process ended before it could write this page.";
 
 /// An integration's response and its effect.
 #[derive(Debug)]
@@ -57,8 +60,11 @@ pub(crate) struct ResponseRecord<'a> {
 
 /// This process's writer for the run report.
 pub(crate) struct ReportWriter {
+    run_id: Arc<str>,
     path: PathBuf,
     file: Mutex<Option<File>>,
+    /// Guards [`Self::begin_page`], which must not run again for a line that arrives after [`Self::close`].
+    page_start: Once,
     /// The first write error.
     error: OnceLock<Diagnostic>,
     has_warned: AtomicBool,
@@ -68,8 +74,15 @@ pub(crate) struct ReportWriter {
 impl ReportWriter {
     /// Prepares the report of `run` in `dir`. The first write creates the file.
     pub(crate) fn new(dir: &Path, run: &RunFolder, log: Arc<dyn LogSink>) -> Self {
-        let path = dir.join(format!("{}.jsonl", run.id()));
-        Self { path, file: Mutex::default(), error: OnceLock::new(), has_warned: AtomicBool::new(false), log }
+        Self {
+            run_id: Arc::clone(run.id()),
+            path: dir.join(format!("{}.jsonl", run.id())),
+            file: Mutex::default(),
+            page_start: Once::new(),
+            error: OnceLock::new(),
+            has_warned: AtomicBool::new(false),
+            log,
+        }
     }
 
     pub(crate) fn append_event(&self, hook: Hook, request: u64, subject: &str, params: &impl Serialize) {
@@ -128,7 +141,12 @@ impl ReportWriter {
     pub(crate) fn close(&self) {
         let was_open = self.file.lock().take().is_some();
         if was_open && let Err(error) = self.write_page() {
-            self.record_error(&self.path.with_extension("html"), &error);
+            self.record_error(&self.page_path(), &error);
+
+            // The page of a process that exited earlier would look complete, but lack the last events.
+            if self.write_incomplete_page(&format!("denobridge failed to write this page: {error}.")).is_err() {
+                let _ = fs::remove_file(self.page_path());
+            }
         }
 
         // The host accepts no diagnostics at this point.
@@ -155,7 +173,25 @@ impl ReportWriter {
     fn write_page(&self) -> io::Result<()> {
         let file = File::open(&self.path)?;
         let page = html::render(BufReader::new(file))?;
-        write_atomically(&self.path.with_extension("html"), page.as_bytes())
+        write_atomically(&self.page_path(), page.as_bytes())
+    }
+
+    /// Marks the page as incomplete, in case this process is killed.
+    ///
+    /// This also detects an unwritable page while the host still accepts diagnostics.
+    fn begin_page(&self) {
+        if let Err(error) = self.write_incomplete_page(UNFINISHED_REASON) {
+            self.record_error(&self.page_path(), &error);
+        }
+    }
+
+    fn write_incomplete_page(&self, reason: &str) -> io::Result<()> {
+        let page = html::render_incomplete(&self.run_id, reason);
+        write_atomically(&self.page_path(), page.as_bytes())
+    }
+
+    fn page_path(&self) -> PathBuf {
+        self.path.with_extension("html")
     }
 
     fn record_error(&self, path: &Path, error: &io::Error) {
@@ -183,6 +219,8 @@ impl ReportWriter {
             Some(file) => file,
             None => guard.insert(open_private(&self.path)?),
         };
+
+        self.page_start.call_once(|| self.begin_page());
         file.write_all(&bytes)
     }
 }

@@ -140,7 +140,7 @@ async fn run(
     findings: &Arc<Findings>,
 ) -> Result<Vec<ReviewedPlan>, Box<dyn std::error::Error>> {
     let file = find_config(options.integrations.as_deref(), &[])?;
-    let ConfigurationFile { configuration, report, inclusions } = ConfigurationFile::read(&file)?;
+    let ConfigurationFile { configuration, report, inclusions, .. } = ConfigurationFile::read(&file)?;
     if configuration.integrations.is_empty() {
         return Err(format!("{} declares no integrations", file.display()).into());
     }
@@ -148,7 +148,7 @@ async fn run(
     let mut signals = Signals::interrupts_and_termination()?;
     let dir = RunFolder::begin(&HostProcess::this_process())
         .map_err(|error| format!("failed to create a temporary directory: {error}"))?;
-    let checks = CheckOptions { inclusions, findings: Some(Arc::clone(findings)), observer: None };
+    let checks = CheckOptions { inclusions, findings: Some(Arc::clone(findings)), ..CheckOptions::default() };
     let engine = Engine::for_checks(engine_options(configuration, dir.clone()), report, checks);
 
     let reader = PlanReader { options, packages, engine: &engine, findings };

@@ -220,6 +220,14 @@ impl RunFolder {
         Ok(names)
     }
 
+    /// Returns `true` unless a process of the run has already claimed the warning with this name.
+    pub(crate) fn claim_warning(&self, name: &str) -> bool {
+        match File::create_new(self.path.join(format!("warned-{name}"))) {
+            Ok(_) => true,
+            Err(error) => error.kind() != io::ErrorKind::AlreadyExists,
+        }
+    }
+
     /// Returns the one-based number of the provider's next plan. `terraform destroy` plans twice, in separate
     /// processes.
     #[must_use]

@@ -5,6 +5,7 @@ mod fixture;
 mod lazy_schema;
 mod secrets;
 mod supervisor;
+mod warnings;
 
 use std::sync::Arc;
 

@@ -153,7 +153,7 @@ impl EmbeddedScripts {
 /// Returns `true` if the package at `path` is a modified copy of an unpacked package.
 ///
 /// A folder that contains none of the package's scripts does not count as a copy.
-pub(super) fn differs_from_folder(loaded: &LoadedPackage, path: &Path) -> bool {
+pub(super) async fn differs_from_folder(call: &Call, loaded: &LoadedPackage, path: &Path) -> bool {
     let LoadedPackage { package, manifest } = loaded;
 
     let dir = without_dots(&folder::root(path));
@@ -173,9 +173,15 @@ pub(super) fn differs_from_folder(loaded: &LoadedPackage, path: &Path) -> bool {
         return true;
     }
 
+    has_edited_file(&package.name, unpacked, &dir)
+        || folder::has_new_edition_or_script(call, path, package, unpacked).await
+}
+
+/// Returns `true` if a file of the package `name` differs between its `unpacked` folder and its original in `dir`.
+fn has_edited_file(name: &str, unpacked: &Path, dir: &Path) -> bool {
     // The scripts may import modules from outside `dir`, which have the same relative paths in both copies. Walk up
     // both trees together until the root of the unpacked sources.
-    let source_root = Path::new(&Release::folder_name(&package.name)).join(SOURCE_DIR);
+    let source_root = Path::new(&Release::folder_name(name)).join(SOURCE_DIR);
     let Some((unpacked_root, local_root)) =
         unpacked.ancestors().zip(dir.ancestors()).find(|(unpacked, _)| unpacked.ends_with(&source_root))
     else {

@@ -141,7 +141,7 @@ impl ScriptPackages {
         let command = self.regenerate_command(&origin, &metadata);
 
         let loaded = match metadata.embedded() {
-            Some(scripts) => self.load_embedded(call, scripts, &script, &metadata.name),
+            Some(scripts) => self.load_embedded(call, scripts, &script, &metadata.name).await,
             None => self.load_referenced(call, &script, &metadata, &command).await,
         };
         let PinnedPackage { mut opened, skipped, .. } =
@@ -204,7 +204,7 @@ impl ScriptPackages {
     }
 
     /// Loads the scripts embedded in an SDK, and warns if their source at `origin` has changed since.
-    fn load_embedded(
+    async fn load_embedded(
         &self,
         call: &Call,
         scripts: &EmbeddedScripts,
@@ -215,7 +215,7 @@ impl ScriptPackages {
 
         if is_local(origin)
             && let Ok(path) = local(origin, &self.environment)
-            && differs_from_folder(&opened, &path)
+            && differs_from_folder(call, &opened, &path).await
         {
             let message = format!("the package {name} runs embedded scripts, which differ from those in {origin}");
             let hint = format!(

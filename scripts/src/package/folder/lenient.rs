@@ -11,7 +11,7 @@ use super::{FolderError, LoadOptions, LoadedPackage, OnMissing, PackageDir};
 use crate::package::collect::{CollectError, CollectedScript, Collector, CollectorOptions, Outcome};
 
 /// Divides the timeout of the first attempt, so that an unrelated file that hangs causes only a short delay.
-const FIRST_ATTEMPT_DIVISOR: u32 = 6;
+pub(super) const FIRST_ATTEMPT_DIVISOR: u32 = 6;
 
 /// The files that were left out of a package, with an error message for each.
 pub type SkippedFiles = BTreeMap<String, String>;

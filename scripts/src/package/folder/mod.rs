@@ -1,6 +1,7 @@
 //! Loads a package directory: discovers its scripts, collects their schemas and reads `denobridge.json`. See
 //! `docs/reference/packages.md` for the rules.
 
+mod additions;
 mod builder;
 mod data;
 mod data_entry;
@@ -21,6 +22,8 @@ use denobridge_core::call::LogLevel;
 use denobridge_sdk_gen::Edition;
 
 pub use crate::generic::permission::check_permission;
+#[doc(hidden)]
+pub use additions::has_new_edition_or_script;
 pub(crate) use builder::PackageBuilder;
 #[doc(hidden)]
 pub use data::data_files;

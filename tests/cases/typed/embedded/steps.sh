@@ -46,6 +46,7 @@ step "an edit outside the package's folder gives a warning"
   greeter scripts edited
   echo 'import "../shared.ts";' >> scripts/thing.ts
   echo '// Before.' > shared.ts
+  echo 'export const unused = true;' > scripts/helper.ts
   printf 'name: edited\nruntime: yaml\nresources: { thing: { type: "demo:Thing" } }\n' > Pulumi.yaml
   stack
   quiet pulumi package add denobridge -- ./scripts --embed-scripts
@@ -55,6 +56,13 @@ step "an edit outside the package's folder gives a warning"
   pu preview 2>&1 | grep -o 'runs embedded scripts, which differ' | sort -u
 
   echo '// Before.' > shared.ts
+  cp scripts/thing.ts scripts/other.ts
+  pu preview 2>&1 | grep 'embedded scripts' > /dev/null || fail "a new script causes no warning"
+
+  rm scripts/other.ts
+  sed -i '1s/{/{ "edition": 2,/' scripts/denobridge.json
+  pu preview 2>&1 | grep 'embedded scripts' > /dev/null || fail "a new edition causes no warning"
+
   echo '{ "name": "demo", "permissions": { "*": ["env=OTHER"] } }' > scripts/denobridge.json
   pu preview 2>&1 | grep 'embedded scripts' > /dev/null || fail "an edited manifest causes no warning"
 ) || exit

@@ -1,0 +1,44 @@
+//! Detects the changes of a package folder that leave every file of an earlier copy of the package intact.
+
+use std::path::Path;
+
+use denobridge_core::Call;
+use denobridge_sdk_gen::Edition;
+
+use super::{OnMissing, PackageDir};
+use crate::package::collect::{Collector, CollectorOptions, Outcome};
+use crate::package::{ScriptPackage, edition};
+
+/// Returns `true` if the package at `path` has another edition than `package`, or a script that is missing from the
+/// folder `copy`, which holds the files of `package`.
+pub async fn has_new_edition_or_script(call: &Call, path: &Path, package: &ScriptPackage, copy: &Path) -> bool {
+    let Ok(dir) = PackageDir::discover(path, OnMissing::Skip) else { return false };
+    if changes_edition(package, dir.edition) {
+        return true;
+    }
+
+    let new_files: Vec<String> = dir.files().into_iter().filter(|file| !copy.join(file).is_file()).collect();
+    if new_files.is_empty() {
+        return false;
+    }
+
+    // A copy also lacks the helper modules that no script imports. Only loading a file shows whether it is a script.
+    let Ok(options) = CollectorOptions::from_environment() else { return false };
+    let limit = options.limit / super::lenient::FIRST_ATTEMPT_DIVISOR;
+    let collector = Collector::new(CollectorOptions { limit, ..options });
+
+    let collected = collector.collect(call, &dir.root, None, &new_files).await.unwrap_or_default();
+    collected.iter().any(|script| matches!(script.outcome, Outcome::Described(_)))
+}
+
+fn changes_edition(package: &ScriptPackage, current: Edition) -> bool {
+    let stored = edition::of_package(package);
+    if stored != Edition::V1 || current == Edition::V1 {
+        return stored != current;
+    }
+
+    // A package only stores its edition in the schemas that the edition affects, and it may have none.
+    let mut upgraded = package.clone();
+    edition::store(&mut upgraded, current);
+    upgraded != *package
+}

@@ -1,10 +1,11 @@
-//! Warns about output values that the types of an edition 1 SDK cannot represent.
+//! Warns about output values that Pulumi's protocol or the types of an edition 1 SDK cannot represent.
 
-use denobridge_core::cty::{Value, ValueKind};
+use denobridge_core::cty::{Number, Value, ValueKind};
 use denobridge_core::hinted::Hinted;
 use denobridge_sdk_gen::{Field, ObjectNames, SdkLanguage, Shape};
 
 use super::EngineRequest;
+use crate::translate::inputs;
 
 /// The counter that denobridge adds to a script's resource. An import leaves it null, and programs have no use for it.
 const WRITE_ONLY_VERSION: &str = "write_only_props_version";
@@ -36,6 +37,8 @@ impl Loss {
 impl EngineRequest {
     /// Warns about values in a resource's state or a function's result that the program's SDK cannot represent.
     pub(crate) fn warn_about_inexact_types(&self, value: &Value) {
+        self.warn_about_rounded_outputs(value);
+
         let Some(hint) = self.package.served.package.names.edition_hint() else { return };
 
         let mut losses = Vec::new();
@@ -50,6 +53,42 @@ impl EngineRequest {
             }
         }
     }
+
+    /// Warns about each computed field of a state or a result that has a rounded integer.
+    fn warn_about_rounded_outputs(&self, object: &Value) {
+        for field in self.fields().fields().filter(|field| field.computed) {
+            if let Some(value) = object.attribute(&field.terraform) {
+                self.warn_if_rounded(format_args!("the output `{}`", field.pulumi), value);
+            }
+        }
+    }
+
+    /// Warns if `value` has an integer that loses digits in Pulumi's protocol, which only has doubles.
+    pub(crate) fn warn_if_rounded(&self, subject: impl std::fmt::Display, value: &Value) {
+        // The user cannot change the types of a bridged provider, and many of them return unused 64-bit IDs.
+        if self.is_bridged() || !has_rounded_integer(value) {
+            return;
+        }
+
+        // Quote no number, because it may be secret.
+        let token = &self.subject.token;
+        let message =
+            format!("{subject} of {token} has an integer above 2^53, so the program receives a rounded value");
+        self.warn_once(&Hinted::new(message).or_hint("make the script or provider return the value as a string"));
+    }
+}
+
+fn has_rounded_integer(value: &Value) -> bool {
+    match value.as_number() {
+        Some(number) => number.is_integer() && is_rounded(number),
+        None => value.children().any(has_rounded_integer),
+    }
+}
+
+fn is_rounded(number: &Number) -> bool {
+    // A number beyond the range of a double becomes an exact string. 1e30 is no double either, but prints the same.
+    let prints_differently = inputs::exact(number.to_f64()).is_some_and(|printed| printed != *number);
+    prints_differently && number.to_f64_exact().is_none()
 }
 
 /// Returns `true` if the field is an enum. Enums cannot overflow, because the SDK declares an enum with large values

@@ -112,6 +112,8 @@ impl EngineRequest {
     }
 
     fn convert_return_value(&self, result: Value) -> Result<PropertyMap, RequestError> {
+        self.warn_if_rounded("the result", &result);
+
         match self.component().map(|component| &component.returns) {
             Some(ReturnKind::Object(names)) => Ok(outputs::root(&result, names)),
             Some(ReturnKind::Value(field)) => Ok(PropertyMap::from([outputs::only(field, &result)])),

@@ -122,6 +122,8 @@ impl EngineRequest {
                 return Err(self.provider_error(&[reason]));
             }
 
+            self.warn_if_rounded("a result", &value);
+
             let object = Value::object([(Arc::clone(&field.terraform), value)]);
             if let Some(property) = outputs::field_property(field, &object) {
                 result.insert(field.pulumi.to_string(), property);

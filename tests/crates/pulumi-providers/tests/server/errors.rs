@@ -38,6 +38,16 @@ async fn check_failures_use_pulumi_property_names() {
 }
 
 #[tokio::test]
+async fn warns_about_rounded_outputs() {
+    let mut server = TestServer::start().await;
+    server.create(json!({ "thingName": "a" })).await.expect("creates");
+
+    let line = server.wait_for_log("receives a rounded value").await;
+    assert!(line.message.starts_with("the output `state` of "), "{}", line.message);
+    assert_eq!(line.severity(), LogSeverity::Warning);
+}
+
+#[tokio::test]
 async fn logs_warnings_with_resource_urn() {
     let mut server = TestServer::start().await;
     let checked = server.check(json!({ "thingName": "old" })).await;

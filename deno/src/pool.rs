@@ -93,6 +93,12 @@ impl ScriptSpec {
             remote: None,
         }
     }
+
+    /// Returns `true` if a server runs the script.
+    #[doc(hidden)]
+    pub fn is_remote(&self) -> bool {
+        self.remote.as_ref().is_some_and(|remote| remote.endpoint(&self.script).is_some())
+    }
 }
 
 /// The settings of a pool.
@@ -218,7 +224,7 @@ impl Pool {
     /// Returns the methods and options that a resource script declares. Starts the script if necessary.
     #[doc(hidden)]
     pub async fn lifecycle(&self, spec: &ScriptSpec, options: &CallOptions) -> Result<Lifecycle, ScriptError> {
-        if is_remote(spec) {
+        if spec.is_remote() {
             return Ok(Lifecycle::default());
         }
 
@@ -239,7 +245,7 @@ impl Pool {
     /// Returns `false` if the script fails before it can request the configuration. A later call reports that error.
     #[doc(hidden)]
     pub async fn requests_configuration(&self, spec: &ScriptSpec) -> bool {
-        if is_remote(spec) {
+        if spec.is_remote() {
             return false;
         }
 
@@ -342,11 +348,6 @@ impl Pool {
         self.shared.tasks.close();
         self.shared.tasks.wait().await;
     }
-}
-
-/// Returns `true` if a server runs the script.
-fn is_remote(spec: &ScriptSpec) -> bool {
-    spec.remote.as_ref().is_some_and(|remote| remote.endpoint(&spec.script).is_some())
 }
 
 impl Drop for Pool {

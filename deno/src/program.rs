@@ -151,6 +151,19 @@ impl DenoInner {
 }
 
 impl DenoSearch {
+    /// Returns the version of the configured executable if that executable overrides a version request that excludes it.
+    ///
+    /// Returns `None` for an unusable executable, which [`Deno::locate`] reports.
+    #[doc(hidden)]
+    pub async fn conflicting_version(&self) -> Option<Version> {
+        if self.source.configured.is_none() || !matches!(self.version, VersionRequest::Matching(..)) {
+            return None;
+        }
+
+        let version = query_version(&self.source.find().ok()?).await.ok()?;
+        (!self.version.accepts(&version)).then_some(version)
+    }
+
     async fn find(&self) -> Result<ResolvedDeno, FindError> {
         if self.source.explicit_path().is_some() {
             return self.find_explicit().await;

@@ -7,6 +7,7 @@
 //!   in `node_modules`, so a flag selects its global cache.
 
 mod import_map;
+mod local_modules;
 mod node_modules;
 mod project;
 mod relocate;
@@ -23,6 +24,7 @@ use sha2::{Digest as _, Sha256};
 
 use self::import_map::ImportMap;
 pub use self::import_map::relative_url;
+pub use self::local_modules::local_modules;
 pub use self::project::Project;
 pub use self::relocate::{ModuleRelocator, ResolvedImport};
 use self::scan::ImportScan;

@@ -23,8 +23,8 @@ impl ErasedAction for ScriptAction {
         schema::action()
     }
 
-    async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        super::call::validate(config)
+    async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
+        super::call::validate(context, config)
     }
 
     async fn invoke(&self, context: &Context, config: Value, progress: &Progress) -> Diagnostics {

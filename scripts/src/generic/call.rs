@@ -13,7 +13,7 @@ use serde_json::{Value as Json, json};
 use super::diagnostics::{DiagnosticConverter, ScriptMethod, append_note};
 use super::response::{InvalidResponse, Response};
 use super::runtime::{ScriptRunner, parse_permissions};
-use super::values;
+use super::{remote_options, values};
 use denobridge_deno::call_record::CallRecord;
 use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_deno::object_id::ReportedId;
@@ -23,7 +23,7 @@ use denobridge_deno::{CallOptions, ProgressSink, ScriptError, ScriptErrorKind, S
 pub(super) const SCRIPT_ATTRIBUTES: [&str; 4] = ["path", "config_file", "permissions", "transport"];
 
 /// Validates a configuration without calling the script.
-pub(super) fn validate(config: &Value) -> Diagnostics {
+pub(super) fn validate(context: &Context, config: &Value) -> Diagnostics {
     let attribute_error = |name: &str, kind| {
         let error = ScriptError { script: String::new(), method: None, kind };
         let detail = Hinted::new(error.detail()).or_optional_hint(error.advice()).spaced();
@@ -44,6 +44,8 @@ pub(super) fn validate(config: &Value) -> Diagnostics {
     if let Some(warning) = unrestricted_permissions_warning(config) {
         diagnostics.push(warning);
     }
+
+    diagnostics.extend(remote_options::warnings(context, config));
     diagnostics
 }
 

@@ -31,6 +31,11 @@ pub(super) fn script_configuration(provider: &Value) -> Configuration {
     Configuration { params, secrets }
 }
 
+/// Returns `true` if the user set `config` or `sensitive_config`.
+pub(super) fn is_set(configuration: &Configuration) -> bool {
+    configuration.params != Configuration::default().params
+}
+
 /// Returns `true` if part of the configuration is unknown until apply.
 pub(super) fn has_unknowns(configuration: &Configuration) -> bool {
     configuration.params.get("unknownPaths").is_some()

@@ -22,8 +22,8 @@ impl ErasedDataSource for ScriptDataSource {
         schema::data_source()
     }
 
-    async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        super::call::validate(config)
+    async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
+        super::call::validate(context, config)
     }
 
     async fn read(&self, context: &Context, config: Value) -> ReadResult {

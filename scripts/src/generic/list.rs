@@ -15,7 +15,7 @@ use serde_json::{Value as Json, json};
 use super::call::{ScriptCall, attribute, props_json};
 use super::diagnostics::ScriptMethod;
 use super::response::{Response, type_mismatch};
-use super::{resource, schema};
+use super::{remote_options, resource, schema};
 
 /// The generic list resource.
 pub(crate) struct ScriptListResource;
@@ -37,7 +37,7 @@ async fn list(context: &Context, query: ListQuery, sink: &ListSink) -> Result<Di
 
     // A limit that is not positive means that there is no limit.
     let mut remaining = usize::try_from(query.limit).ok().filter(|limit| *limit > 0);
-    let mut reported = Diagnostics::new();
+    let mut reported: Diagnostics = remote_options::warnings(context, &query.config).into_iter().collect();
     let mut cursor = Json::Null;
     loop {
         let params = json!({

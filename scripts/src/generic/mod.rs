@@ -29,6 +29,7 @@ mod import_id;
 mod list;
 mod package_methods;
 pub(crate) mod permission;
+mod remote_options;
 mod resource;
 mod response;
 pub(crate) mod revision;
@@ -72,7 +73,7 @@ pub(crate) use resource::{
 };
 pub(crate) use runtime::ScriptRunner;
 pub(crate) use schema::{permission_attributes as permissions_schema, provider as provider_schema};
-pub(crate) use settings::Settings;
+pub(crate) use settings::{Settings, version_conflict_warning};
 pub(crate) use write_only::{DETECT_WRITE_ONLY_CHANGES, copy_hashes};
 
 // Names from earlier releases, kept for compatibility.
@@ -120,7 +121,7 @@ pub fn provider(options: GenericOptions) -> Result<Arc<dyn Provider>, BuildError
         })
         .configure(move |context| {
             let runtime = runtime.clone();
-            async move { configure(&runtime, &context) }
+            async move { configure(&runtime, &context).await }
         })
         .resource(RESOURCE, Box::new(resource::ScriptResource))
         .data_source(DATA_SOURCE, Box::new(data_source::ScriptDataSource))
@@ -132,12 +133,13 @@ pub fn provider(options: GenericOptions) -> Result<Arc<dyn Provider>, BuildError
     Ok(Arc::new(provider))
 }
 
-fn configure(runtime: &Runtime, context: &ConfigureContext) -> Configured {
+async fn configure(runtime: &Runtime, context: &ConfigureContext) -> Configured {
     let settings = match settings::Settings::from_config(&context.config) {
         Ok(settings) => settings,
         Err(diagnostic) => return Configured { data: None, diagnostics: diagnostic.into() },
     };
 
     let scripts = runtime.create_runner(settings, context.call.log_sink());
-    Configured { data: Some(Arc::new(scripts)), diagnostics: Diagnostics::new() }
+    let diagnostics = version_conflict_warning(&context.config).await.into_iter().collect();
+    Configured { data: Some(Arc::new(scripts)), diagnostics }
 }

@@ -15,6 +15,7 @@ use parking_lot::Mutex;
 use serde_json::Value as Json;
 
 use super::ephemeral::LeaseTable;
+use super::resource::imported_modules::ModuleCache;
 use super::sensitive_fields::SensitiveFields;
 use super::settings::Settings;
 use super::write_only::ChangeDetection;
@@ -88,6 +89,7 @@ impl Runtime {
     pub(crate) fn create_runner(&self, settings: Settings, log: &Arc<dyn LogSink>) -> ScriptRunner {
         let stop_limit = settings.limits.stop;
         let config_is_unknown = configuration::has_unknowns(&settings.configuration);
+        let has_config = configuration::is_set(&settings.configuration);
         let configuration_digest = configuration::digest(&settings.configuration);
         let script = ScriptSpec { configuration_digest, ..settings.script };
         let secrets = settings.configuration.secrets.clone();
@@ -114,10 +116,12 @@ impl Runtime {
             script,
             is_unknown: settings.is_unknown,
             config_is_unknown,
+            has_config,
             secrets,
             detect_write_only_changes: settings.detect_write_only_changes,
             owner: self.owner.clone(),
             leases: LeaseTable::default(),
+            imported_modules: ModuleCache::default(),
             without_modify_plan: Mutex::default(),
         }
     }
@@ -142,6 +146,8 @@ pub(crate) struct ScriptRunner {
     script: ScriptSpec,
     is_unknown: bool,
     config_is_unknown: bool,
+    /// Whether `config` or `sensitive_config` is set.
+    pub(super) has_config: bool,
     /// The secrets in the provider's configuration.
     secrets: Secrets,
     /// The provider-wide default for detecting changes to write-only props. A resource may override it.
@@ -150,6 +156,8 @@ pub(crate) struct ScriptRunner {
     pub owner: Option<Arc<dyn HintProvider>>,
     /// The ephemeral resources that are open.
     pub leases: LeaseTable,
+    /// The local modules of the scripts that use `detect_script_changes`.
+    pub(super) imported_modules: ModuleCache,
     /// Scripts without `modifyPlan`, and the file version that was checked.
     without_modify_plan: Mutex<HashMap<ScriptSpec, Option<FileVersion>>>,
 }
@@ -168,7 +176,7 @@ impl Drop for ScriptRunner {
 const MUTATING_METHODS: [&str; 7] = ["create", "update", "delete", "open", "renew", "close", "invoke"];
 
 /// A file's modification time and size.
-type FileVersion = (SystemTime, u64);
+pub(super) type FileVersion = (SystemTime, u64);
 
 impl ScriptRunner {
     /// Returns `true` if the Deno settings are unknown, so that no script can run.

@@ -216,8 +216,8 @@ pub(super) fn resource() -> Schema {
         computed(Attribute::new("id", Type::String), "The ID that the script assigned to the object."),
         optional(
             Attribute::new("detect_script_changes", Type::Bool),
-            "Whether to call `update` when the contents of the file at `path` change. Changes to imported modules \
-             are not detected. Defaults to `false`.",
+            "Whether to call `update` when the contents of the file at `path` change. A change of an imported \
+             local module only causes a warning. Defaults to `false`.",
         ),
         computed(
             Attribute::new("script_digest", Type::String),

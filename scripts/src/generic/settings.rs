@@ -74,6 +74,21 @@ impl Settings {
     }
 }
 
+/// Returns a warning if `deno_binary_path` selects a Deno that `deno_version` excludes.
+pub(crate) async fn version_conflict_warning(config: &Value) -> Option<Diagnostic> {
+    string_setting(config, "deno_version")?;
+    let search = read_deno_search(config, &Limits::default()).ok()?;
+    let version = search.conflicting_version().await?;
+
+    let message = format!(
+        "`deno_version` requires {}, but scripts run in Deno {version} from `deno_binary_path`.",
+        search.version
+    );
+    let hint = "remove `deno_binary_path` to use the required version, or change `deno_version`";
+    let warning = Diagnostic::warning("Deno version does not match", Hinted::new(message).or_hint(hint).spaced());
+    Some(warning.at(cty::Path::root().attribute("deno_version")))
+}
+
 fn string_setting<'v>(object: &'v Value, name: &str) -> Option<&'v str> {
     object.attribute(name).and_then(Value::as_str).filter(|text| !text.is_empty())
 }

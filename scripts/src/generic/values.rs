@@ -270,6 +270,23 @@ fn numbers_equal(value: &Number, json: &serde_json::Number) -> bool {
     Number::from_str(&rounded).is_ok_and(|rounded| rounded == number)
 }
 
+/// Returns `true` if a script's JSON has a rounded copy of an integer in `value`, which [`equals_json`] accepts.
+pub(super) fn has_rounded_integer(value: &Value, json: &Json) -> bool {
+    match (value.kind(), json) {
+        (ValueKind::Number(exact), Json::Number(returned)) => {
+            let differs = number_from_json(returned).is_ok_and(|returned| returned != *exact);
+            differs && exact.is_integer() && exact.to_f64_exact().is_none() && numbers_equal(exact, returned)
+        }
+        (ValueKind::List(_, items) | ValueKind::Set(_, items) | ValueKind::Tuple(items), Json::Array(returned)) => {
+            items.iter().zip(returned).any(|(item, returned)| has_rounded_integer(item, returned))
+        }
+        (ValueKind::Map(_, entries) | ValueKind::Object(entries), Json::Object(returned)) => entries
+            .iter()
+            .any(|(name, entry)| returned.get(&**name).is_some_and(|returned| has_rounded_integer(entry, returned))),
+        _ => false,
+    }
+}
+
 /// Returns `true` if a set and a JSON array have the same elements, ignoring order and duplicates.
 fn sets_equal(elements: &[Value], items: &[Json]) -> bool {
     let mut matched = vec![false; elements.len()];

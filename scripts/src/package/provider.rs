@@ -94,7 +94,7 @@ fn prepare(
         .configure(move |context| {
             let configuration = Arc::clone(&configuration);
             let runtime = runtime.clone();
-            async move { configuration.configure(&runtime, &context) }
+            async move { configuration.configure(&runtime, &context).await }
         });
 
     let edition = edition::of_package(package);

@@ -27,7 +27,7 @@ use super::schema::{
 };
 use super::validation::ObjectValidator;
 use super::{ProviderError, ScriptPackage, edition, net_placeholders};
-use crate::generic::{Runtime, Settings, permissions_schema, provider_schema};
+use crate::generic::{Runtime, Settings, permissions_schema, provider_schema, version_conflict_warning};
 use denobridge_deno::Permissions;
 
 /// The attribute that grants permissions.
@@ -165,8 +165,15 @@ impl ProviderConfig {
     }
 
     /// Creates the script pool for a configuration.
-    pub(super) fn configure(&self, runtime: &Runtime, context: &ConfigureContext) -> Configured {
-        self.try_configure(runtime, context).unwrap_or_else(|diagnostics| Configured { data: None, diagnostics })
+    pub(super) async fn configure(&self, runtime: &Runtime, context: &ConfigureContext) -> Configured {
+        let mut configured = match self.try_configure(runtime, context) {
+            Ok(configured) => configured,
+            Err(diagnostics) => return Configured { data: None, diagnostics },
+        };
+
+        let conflict = version_conflict_warning(&self.to_generic(&context.config)).await;
+        configured.diagnostics.extend(conflict.map(nest_under_deno));
+        configured
     }
 
     fn try_configure(&self, runtime: &Runtime, context: &ConfigureContext) -> Result<Configured, Diagnostics> {

@@ -35,8 +35,8 @@ impl ErasedEphemeralResource for ScriptEphemeralResource {
         schema::ephemeral_resource()
     }
 
-    async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        super::call::validate(config)
+    async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
+        super::call::validate(context, config)
     }
 
     async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> OpenResult {

@@ -13,6 +13,7 @@ use super::super::diagnostics::{ScriptMethod, append_note};
 use super::super::response::{InvalidResponse, Response};
 use super::super::values;
 use super::super::write_only::{self, ChangeStatus};
+use super::imported_modules::ImportedModules;
 use super::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION, has_same_script_inputs, partial_create, script_digest};
 use denobridge_deno::ScriptError;
 use denobridge_deno::object_id::ReportedId;
@@ -22,6 +23,7 @@ pub(super) async fn create(context: &Context, request: Create<'_>) -> Result<Out
     let reported = ReportedId::default();
     let call = ScriptCall::new(context, ScriptMethod::Create, &planned, &[&config])?.with_reported_id(&reported);
     let lifecycle = call.lifecycle().await?;
+    let modules = ImportedModules::current(context, &planned).await;
 
     let mut params = json!({ "props": props_json(&planned) });
     add_write_only_props(&mut params, "writeOnlyProps", &config);
@@ -44,6 +46,8 @@ pub(super) async fn create(context: &Context, request: Create<'_>) -> Result<Out
     if !attribute(&object, WRITE_ONLY_VERSION).is_known() {
         object = object.with_attribute(WRITE_ONLY_VERSION, Value::number(1));
     }
+
+    modules.store(private);
 
     // Write-only props are never stored, so later plans detect changes by their hash.
     if let Err(error) = write_only::store_hash(private, attribute(&config, "write_only_props")) {
@@ -116,11 +120,13 @@ pub(super) async fn update(context: &Context, request: Update<'_>) -> Result<Out
     let same_script =
         has_same_script_inputs(&call.scripts, &prior, &planned) && !script_digest::has_changed(&prior, &planned);
     if same_states && is_unchanged(WRITE_ONLY_VERSION) && same_script && !partial_create::is_marked(private) {
+        ImportedModules::store_if_missing(context, &planned, private).await;
         return Ok(Outcome::of(script_digest::resolve_unknown(planned)));
     }
 
     // Without `update`, only a change that does not affect the object is planned as an update.
     if !call.lifecycle().await?.updates {
+        ImportedModules::default().store(private);
         return store_without_update(&call, planned, &prior);
     }
 
@@ -133,11 +139,13 @@ pub(super) async fn update(context: &Context, request: Update<'_>) -> Result<Out
     });
     add_write_only_props(&mut params, "nextWriteOnlyProps", &config);
 
+    let modules = ImportedModules::current(context, &planned).await;
     let (response, mut diagnostics) = call.request(&params).await?;
     if diagnostics.has_errors() {
         return Ok(Outcome { state: None, diagnostics });
     }
 
+    modules.store(private);
     partial_create::clear(private);
     reject_changed_id(&call, &response, &prior, &mut diagnostics);
 

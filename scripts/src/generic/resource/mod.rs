@@ -3,6 +3,7 @@
 mod apply;
 mod defaults;
 pub(super) mod identity;
+pub(super) mod imported_modules;
 mod outside_changes;
 mod partial_create;
 mod plan;
@@ -50,13 +51,19 @@ impl ErasedResource for ScriptResource {
         vec![PlanModifier::KeepState(Path::root().attribute("id"))]
     }
 
-    async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        super::call::validate(config)
+    async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
+        let mut diagnostics = super::call::validate(context, config);
+        diagnostics.extend(script_digest::ineffective_warning(config));
+        diagnostics
     }
 
     async fn modify_plan(&self, context: &Context, plan: &mut PlanEdit) -> Diagnostics {
         match takeover::pending_id(plan.prior(), &plan.private) {
-            None => plan::modify(context, plan).await,
+            None => {
+                let mut diagnostics = plan::modify(context, plan).await;
+                diagnostics.extend(imported_modules::edit_warning(plan));
+                diagnostics
+            }
             Some(_) if plan.kind() == PlanKind::Delete => takeover::deletion_warning().into(),
             Some(id) => takeover::plan(context, plan, id).await.unwrap_or_else(|errors| errors),
         }

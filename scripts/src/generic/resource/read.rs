@@ -1,7 +1,7 @@
 //! Refreshes an object with the script's `read`.
 
 use denobridge_core::Diagnostic;
-use denobridge_core::cty::Value;
+use denobridge_core::cty::{Path, Value};
 use denobridge_core::hinted::Hinted;
 use denobridge_framework::erased::Read;
 use denobridge_framework::{Context, Outcome};
@@ -51,7 +51,7 @@ pub(super) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome
         params["revision"] = json!(revision::current());
     }
 
-    let (response, diagnostics) = call.request(&params).await?;
+    let (response, mut diagnostics) = call.request(&params).await?;
     if diagnostics.has_errors() {
         return Ok(Outcome { state: None, diagnostics });
     }
@@ -69,11 +69,25 @@ pub(super) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome
     }
 
     let refreshed = refreshed_state(&call, &response, &state, imported_without_props)?;
+    diagnostics.extend(rounding_warning(props, &response));
 
     // A successful read completes an import, and shows that a partially created object is readable.
     private.remove(IMPORTED_KEY);
     partial_create::clear(private);
     Ok(Outcome { state: Some(refreshed), diagnostics })
+}
+
+/// Returns a warning if the script rounded an integer in `props`. Reporting drift instead would plan an update forever.
+fn rounding_warning(props: &Value, response: &Response) -> Option<Diagnostic> {
+    if !values::has_rounded_integer(props, response.get("props")?) {
+        return None;
+    }
+
+    let message = "The script returned a prop with a rounded copy of an integer above 2^53, so the object may have the \
+                   wrong value. The plan ignores this difference.";
+    let hint = "pass the value as a string, or set `exactIntegers: true` if the script uses @denobridge/script-sdk";
+    let warning = Diagnostic::warning("The script rounded an integer", Hinted::new(message).or_hint(hint).spaced());
+    Some(warning.at(Path::root().attribute("props")))
 }
 
 fn refreshed_state(

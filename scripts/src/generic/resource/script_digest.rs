@@ -1,6 +1,10 @@
 //! Opt-in detection of script changes. `script_digest` holds a digest of the file at `path`, excluding its imports.
 
-use denobridge_core::cty::{Type, Value};
+use std::path::PathBuf;
+
+use denobridge_core::Diagnostic;
+use denobridge_core::cty::{Path, Type, Value};
+use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::same_value;
 use denobridge_framework::{PlanEdit, PlanKind};
 use sha2::{Digest as _, Sha256};
@@ -9,9 +13,27 @@ use super::super::call::attribute;
 use denobridge_deno::command::Location;
 
 /// The attribute that enables detection.
-const DETECT_SCRIPT_CHANGES: &str = "detect_script_changes";
+pub(super) const DETECT_SCRIPT_CHANGES: &str = "detect_script_changes";
 /// The attribute that holds the digest.
 const SCRIPT_DIGEST: &str = "script_digest";
+
+pub(super) fn is_enabled(object: &Value) -> bool {
+    attribute(object, DETECT_SCRIPT_CHANGES).as_bool() == Some(true)
+}
+
+/// Returns a warning if detection is enabled for a script that is not a local file.
+pub(super) fn ineffective_warning(config: &Value) -> Option<Diagnostic> {
+    let script = attribute(config, "path").as_str().filter(|_| is_enabled(config))?;
+    if !matches!(Location::parse(script, ".".as_ref()), Ok(Location::Remote(_))) {
+        return None;
+    }
+
+    let message = "`detect_script_changes` has no effect, because `path` is not a local file.";
+    let hint =
+        "remove `detect_script_changes`. To update the object for a new script, put a version in `path` or `props`.";
+    let warning = Diagnostic::warning("Script changes are not detected", Hinted::new(message).or_hint(hint).spaced());
+    Some(warning.at(Path::root().attribute(DETECT_SCRIPT_CHANGES)))
+}
 
 /// Returns the digest to plan, if it is known. A changed digest alone causes an update.
 ///
@@ -65,7 +87,7 @@ fn current_digest(object: &Value, prior: &Value) -> Option<Value> {
     if !enabled.is_known() || !attribute(object, "path").is_known() {
         return None;
     }
-    if enabled.as_bool() != Some(true) {
+    if !is_enabled(object) {
         return Some(Value::null(Type::String));
     }
 
@@ -77,10 +99,15 @@ fn current_digest(object: &Value, prior: &Value) -> Option<Value> {
     }
 }
 
-fn file_digest(script: &str) -> Option<String> {
+/// Returns the absolute path of a script, if it is a local file.
+pub(super) fn local_file(script: &str) -> Option<PathBuf> {
     let current_dir = std::env::current_dir().ok()?;
     let location = Location::parse(script, &current_dir).ok()?;
-    let contents = std::fs::read(location.file()?).ok()?;
+    location.file().map(std::path::Path::to_owned)
+}
+
+fn file_digest(script: &str) -> Option<String> {
+    let contents = std::fs::read(local_file(script)?).ok()?;
 
     let hash = Sha256::digest(contents);
     Some(format!("sha256:{}", hex::encode(hash)))

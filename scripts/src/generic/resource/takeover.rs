@@ -18,6 +18,7 @@ use denobridge_framework::{Context, Outcome, PlanEdit, PrivateData, PrivateDataE
 use super::super::call::{SCRIPT_ATTRIBUTES, ScriptCall, attribute, script_runner};
 use super::super::diagnostics::ScriptMethod;
 use super::super::{schema, values, write_only};
+use super::imported_modules::ImportedModules;
 use super::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION, read, script_digest};
 
 pub(crate) use triggers::changed_triggers_warning;
@@ -198,5 +199,6 @@ pub(super) async fn apply(context: &Context, request: Update<'_>) -> Result<Outc
     }
 
     finish(private, attribute(&config, "write_only_props"))?;
+    ImportedModules::current(context, &object).await.store(private);
     Ok(Outcome { state: Some(object), diagnostics })
 }

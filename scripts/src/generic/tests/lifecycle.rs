@@ -109,7 +109,9 @@ async fn assert_second_plan_empty(fixture: ProviderFixture) {
         let config = fixture.config_with_props(&json!({ "extra": extra }));
         let state = fixture.apply_ok(&config, None).await;
         let (state, diagnostics) = fixture.refresh(&state).await;
-        assert!(diagnostics.is_empty(), "{diagnostics:?}");
+        let summaries: Vec<&str> = diagnostics.iter().map(|diagnostic| diagnostic.summary.as_str()).collect();
+        let is_rounded = extra.as_f64().is_some_and(|number| number > 1e15);
+        assert_eq!(summaries, Vec::from_iter(is_rounded.then_some("The script rounded an integer")), "{extra}");
         assert_eq!(fixture.plan_ok(&config, state.as_ref()).await.action, Action::NoOp, "{extra}");
     }
 }

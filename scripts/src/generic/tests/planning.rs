@@ -267,3 +267,36 @@ async fn script_change_detection_is_opt_in() {
     assert_eq!(attribute(&state, "write_only_props_version"), &Value::number(1));
     assert_eq!(fixture.plan_ok(&requested, Some(&state)).await.action, Action::NoOp);
 }
+
+#[tokio::test]
+async fn warns_about_edited_imports() {
+    let fixture = ProviderFixture::new().await;
+    let write = |name: &str, text: &str| std::fs::write(fixture.dir.path().join(name), text).unwrap();
+    let script = std::fs::read_to_string(fixture.script_path()).unwrap() + "import 'client';\n";
+    write("played.ts", &script);
+    write("deno.json", r#"{ "imports": { "client": "./client.ts" } }"#);
+    write("client.ts", "import './deep.ts'; import type { Size } from './types.ts'; export type { Size };");
+    write("deep.ts", "export {};");
+    write("types.ts", "export type Size = number;");
+
+    let config = fixture.config(&[("detect_script_changes", Value::bool(true))]);
+    let state = fixture.apply_ok(&config, None).await;
+
+    // Types do not affect the object.
+    write("types.ts", "export type Size = string;");
+    assert!(fixture.plan(&config, Some(&state)).await.1.is_empty());
+
+    // An update that does not call the script keeps the warning.
+    write("deep.ts", "export const edited = true;");
+    let config = config.with_attribute("detect_write_only_changes", Value::bool(false));
+    let state = fixture.apply_ok(&config, Some(&state)).await;
+
+    let (plan, diagnostics) = fixture.plan(&config, Some(&state)).await;
+    assert_eq!(plan.unwrap().action, Action::NoOp);
+    let text = fixture.render_diagnostics(&diagnostics);
+    assert!(text.contains("FOLDER/played.ts imports ./deep.ts, which changed"), "{text}");
+
+    write("played.ts", &(script + "// edited\n"));
+    let state = fixture.apply_ok(&config, Some(&state)).await;
+    assert!(fixture.plan(&config, Some(&state)).await.1.is_empty());
+}

@@ -41,6 +41,49 @@ async fn rejects_invalid_limits() {
 }
 
 #[tokio::test]
+async fn warns_about_overridden_deno_version() {
+    let text = |version: &'static str| async move {
+        configure_diagnostics(&json!({ "deno_binary_path": deno(), "deno_version": version })).await
+    };
+
+    let conflict = text("^99").await;
+    assert!(conflict.contains("`deno_version` requires ^99, but scripts run in Deno 2."), "{conflict}");
+    assert_eq!(text(">=2").await, "");
+    assert_eq!(text("latest").await, "");
+}
+
+#[tokio::test]
+async fn warns_about_ignored_remote_options() {
+    let remote = json!({ "url": "http://127.0.0.1:1/scripts/" });
+    let warned_attributes = |provider: Json, config: Json| async move {
+        let fixture = ProviderFixture::with_config(&provider).await;
+        let config = fixture.resource().config(&value(&config)).unwrap();
+        let diagnostics = fixture.resource().validate(&config).await.report.diagnostics;
+
+        assert!(!diagnostics.has_errors(), "{diagnostics:?}");
+        diagnostics.iter().map(|diagnostic| diagnostic.attribute.to_string()).collect::<Vec<_>>()
+    };
+
+    let path = "http://127.0.0.1:1/scripts/note";
+    let mut options = json!({
+        "path": path,
+        "permissions": { "deny": ["net"] },
+        "config_file": "deno.json",
+        "transport": "jsonrpc",
+        "detect_script_changes": true,
+    });
+    let configured = json!({ "remote": remote, "config": { "region": "eu" } });
+    let expected = ["permissions", "config_file", "transport", "path", "detect_script_changes"];
+    assert_eq!(warned_attributes(configured.clone(), options.clone()).await, expected);
+
+    options["path"] = json!("note.ts");
+    assert!(warned_attributes(configured, options).await.is_empty());
+
+    let with_default_transport = json!({ "remote": remote, "transport": "jsonrpc" });
+    assert!(warned_attributes(with_default_transport, json!({ "path": path })).await.is_empty());
+}
+
+#[tokio::test]
 async fn validate_reports_invalid_configuration() {
     use denobridge_core::provider::ValidateProviderConfigRequest;
     let provider = super::generic_provider();

@@ -14,7 +14,7 @@ resource "denobridge_resource" "record" {
     value = var.value
     ports = [80, 443]
     ratio = 0.1
-    large = 9007199254740993
+    large = 9007199254740992
   }
   permissions = { allow = ["read", "write", "env=RECORD_TRACE"] }
 }

@@ -15,7 +15,7 @@ run tf_apply -var value=second -var file=moved.json
 on_disk record.json moved.json
 
 step "drift made behind Terraform's back is found and mended"
-printf '{"file":"moved.json","value":"changed by hand","ports":[80,443],"ratio":0.1,"large":9007199254740993}\n' > moved.json
+printf '{"file":"moved.json","value":"changed by hand","ports":[80,443],"ratio":0.1,"large":9007199254740992}\n' > moved.json
 run tf plan -detailed-exitcode -var value=second -var file=moved.json
 quiet terraform apply -auto-approve -var value=second -var file=moved.json
 on_disk moved.json

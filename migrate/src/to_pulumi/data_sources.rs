@@ -35,6 +35,11 @@ pub(super) fn block_name(address: &Address) -> String {
     format!("data.{}.{}", address.type_name, address.resource.name)
 }
 
+/// Returns the address of a data source's block, without instance keys.
+pub(super) fn block_address(address: &Address) -> String {
+    format!("{}{}", address.module.without_keys(), block_name(address))
+}
+
 impl MigrationPlan {
     /// Adds the data sources that these arguments read, directly or through each other.
     pub(super) async fn add_data_sources(
@@ -61,7 +66,7 @@ impl MigrationPlan {
                     self.data_sources.insert(address.clone(), data);
                 }
                 Err(reason) => {
-                    let block = format!("{}{}", address.module.without_keys(), block_name(address));
+                    let block = block_address(address);
                     let reason = reason.message.lines().next().unwrap_or_default();
                     report.warn(format!("the program does not call {block}: {reason}"));
                 }

@@ -134,12 +134,12 @@ impl ProgramBuilder<'_> {
             for argument in ["count", "for_each"] {
                 let place = format!("{block}.{argument}");
                 let Some(repetition) = self.expressions.source.evaluation.repetitions.get(&place) else { continue };
+                if !self.built.commented.insert(place.clone()) {
+                    continue;
+                }
 
                 let name = if block == address.block_address() { argument } else { &place };
-                let comment = self.expressions.describe_origin(name, repetition.origin.as_ref(), false);
-                if self.built.commented.insert(place) {
-                    comments.push(comment);
-                }
+                comments.push(self.expressions.describe_origin(name, repetition.origin.as_ref(), false));
             }
         }
         comments

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
-use super::data_sources::block_name;
+use super::data_sources::{block_address, block_name};
 use super::expressions::DeclarationContext;
 use super::plan::Resource;
 use super::program::ProgramSource;
@@ -54,8 +54,7 @@ pub(super) fn call_dependencies(
     source: ProgramSource<'_>,
 ) -> Vec<Target> {
     let was_read = |other: &&Address| {
-        let name = format!("{}{}", other.module.without_keys(), block_name(other));
-        call.frozen.values().any(|argument| argument.inputs.names.contains(name.as_str()))
+        call.frozen.values().any(|argument| argument.inputs.names.contains(block_address(other).as_str()))
     };
 
     let data_sources = source.evaluation.data.keys().filter(was_read).chain([address]);

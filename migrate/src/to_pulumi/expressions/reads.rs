@@ -9,7 +9,7 @@ use crate::address::Address;
 use crate::program::{Accessor, Expression, OutputReference};
 use crate::terraform::evaluation::{Read, SourceKind};
 use crate::terraform::origins::{Reference, Selector};
-use crate::to_pulumi::data_sources::block_name;
+use crate::to_pulumi::data_sources::block_address;
 use crate::to_pulumi::identifiers::call_words;
 use crate::to_pulumi::references::{OutputLink, find_in_result};
 
@@ -98,7 +98,7 @@ impl ExpressionBuilder<'_> {
         let context = DeclarationContext {
             identifier: self.identifiers.allocate(&self.language.to_identifier(&call_words(address))),
             title: format!("{}data.{}.{}", address.module, address.type_name, address.resource),
-            block: format!("{}{}", address.module.without_keys(), block_name(address)),
+            block: block_address(address),
             instance_keys: instance_keys(address),
             resource: self.owner.resource,
             is_confirmed: self.owner.is_confirmed,

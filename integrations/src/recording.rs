@@ -1,12 +1,12 @@
 //! Under `denobridge run`, keeps the secrets of other providers out of this provider's recording.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
 
 use async_trait::async_trait;
 use denobridge_core::provider::*;
 use denobridge_core::recording::Recorder;
-use denobridge_core::{Call, CallError, Provider};
+use denobridge_core::{Call, CallError, Diagnostic, Provider};
 use parking_lot::Mutex;
 
 use crate::hooks::Hooks;
@@ -22,6 +22,8 @@ pub struct RunSecrets {
     cursor: Mutex<usize>,
     /// Whether the provider has been configured. A provider that only validates must not join the run.
     has_joined: AtomicBool,
+    /// Reports that the recorder was stopped.
+    warning: OnceLock<Diagnostic>,
 }
 
 impl RunSecrets {
@@ -33,13 +35,27 @@ impl RunSecrets {
         }
 
         hooks.collect_state_file_secrets();
-        let layer = Self { inner, hooks, recorder, cursor: Mutex::default(), has_joined: AtomicBool::new(false) };
+        let layer = Self {
+            inner,
+            hooks,
+            recorder,
+            cursor: Mutex::default(),
+            has_joined: AtomicBool::new(false),
+            warning: OnceLock::new(),
+        };
         Arc::new(Layered(layer))
     }
 
+    /// Passes new secrets to the recorder. Stops the recorder if the state's secrets are unknown.
     async fn update_recorder(&self) {
+        if let Err(error) = self.hooks.collect_stored_secrets().await {
+            self.recorder.stop(&error.message);
+            self.warning
+                .get_or_init(|| Diagnostic::warning("DENOBRIDGE_RECORD: stopped recording this provider", error));
+            return;
+        }
+
         let engine = self.hooks.engine();
-        self.hooks.collect_stored_secrets().await;
         if self.has_joined.load(Ordering::Relaxed) {
             engine.sync_secrets().await;
         }
@@ -67,7 +83,10 @@ macro_rules! update_before {
             ) -> Result<ConfigureProviderResponse, CallError> {
                 self.has_joined.store(true, Ordering::Relaxed);
                 self.update_recorder().await;
-                self.inner.configure_provider(call, request).await
+
+                let mut response = self.inner.configure_provider(call, request).await?;
+                response.diagnostics.extend(self.warning.get().cloned());
+                Ok(response)
             }
 
             $(async fn $method(&self, call: &Call, request: $request) -> Result<$response, CallError> {

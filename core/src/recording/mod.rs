@@ -8,7 +8,7 @@ mod placeholders;
 mod substitution;
 mod values;
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Instant;
 
 use serde_json::{Map, Value as Json, json};
@@ -87,6 +87,7 @@ pub struct Recorder {
     started_at: Instant,
     calls: AtomicU64,
     placeholders: Placeholders,
+    is_stopped: AtomicBool,
     write: Box<dyn Fn(&str) + Send + Sync>,
 }
 
@@ -106,6 +107,7 @@ impl Recorder {
             started_at: Instant::now(),
             calls: AtomicU64::new(0),
             placeholders: Placeholders::default(),
+            is_stopped: AtomicBool::new(false),
             write: Box::new(write),
         }
     }
@@ -176,6 +178,13 @@ impl Recorder {
         self.write_line(line);
     }
 
+    /// Records why the calls of this process cannot be redacted, and writes nothing more.
+    #[doc(hidden)]
+    pub fn stop(&self, reason: &str) {
+        self.note("stopped", Map::from_iter([("reason".to_owned(), reason.into())]));
+        self.is_stopped.store(true, Ordering::Relaxed);
+    }
+
     fn new_line(&self, kind: &str) -> Map<String, Json> {
         let mut line = Map::new();
         line.insert("format".to_owned(), FORMAT.into());
@@ -185,6 +194,10 @@ impl Recorder {
     }
 
     fn write_line(&self, line: Map<String, Json>) {
+        if self.is_stopped.load(Ordering::Relaxed) {
+            return;
+        }
+
         let mut text = Json::Object(line).to_string();
         text.push('\n');
         (self.write)(&text);

@@ -56,6 +56,7 @@ impl Hooks {
         if let Some(prior) = values.first() {
             state_marks.add_to(&known, prior);
         }
+        state_marks.mark_booleans(&mut values);
         self.engine.sync_secrets().await;
 
         // A new configuration overrides the prior state's marks: policies must see a value that is no longer secret.
@@ -112,9 +113,10 @@ impl Hooks {
         *self.stored_secrets.lock() = Arc::new(StoredSecrets::new_with(secrets.map(Ok)));
     }
 
-    /// Collects the secrets in the state if it has not been read yet. A failure is reported by the next resource request.
-    pub(crate) async fn collect_stored_secrets(&self) {
-        self.stored_secrets().get_or_init(|| self.load_state()).await;
+    /// Collects the secrets in the state if it has not been read yet.
+    pub(crate) async fn collect_stored_secrets(&self) -> Result<(), Hinted> {
+        let stored = self.stored_secrets();
+        stored.get_or_init(|| self.load_state()).await.as_ref().map(drop).map_err(Hinted::clone)
     }
 
     fn stored_secrets(&self) -> Arc<StoredSecrets> {

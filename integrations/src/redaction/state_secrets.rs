@@ -6,8 +6,9 @@
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
-use denobridge_core::cty::Value;
+use denobridge_core::cty::{Marks, Value, ValueKind};
 use denobridge_core::mask::is_long;
+use denobridge_core::planning::with_elements;
 use denobridge_hosts::terraform_state::State;
 use serde_json::Value as Json;
 
@@ -45,9 +46,35 @@ struct MarkedValue {
     attribute: String,
     scalars: Vec<Arc<str>>,
     origin: SecretOrigin,
+    booleans: Option<MarkedBooleans>,
+}
+
+/// The location of sensitive booleans, which cannot be recognized by their value.
+#[derive(Clone)]
+struct MarkedBooleans {
+    /// The names and indices that lead to the marked value.
+    path: Vec<Json>,
+    /// The strings and numbers of the whole object, which identify it if a request has no ID.
+    object_scalars: HashSet<Arc<str>>,
 }
 
 impl StateMarks {
+    /// Marks the sensitive booleans in the `values` of a request. The first value identifies the object.
+    pub(crate) fn mark_booleans(&self, values: &mut [Value]) {
+        let Some(prior) = values.first().filter(|prior| !prior.is_null()).cloned() else { return };
+        let id = prior.attribute("id").and_then(Value::as_str).unwrap_or_default();
+
+        for booleans in self.0.get(id).into_iter().flatten().filter_map(|marked| marked.booleans.as_ref()) {
+            if id.is_empty() && !booleans.belongs_to(&prior) {
+                continue;
+            }
+
+            for value in values.iter_mut() {
+                *value = mark_booleans_at(&booleans.path, value);
+            }
+        }
+    }
+
     /// Adds the secrets that the `prior` state contains to `known`, the scoped set of its request.
     pub(crate) fn add_to(&self, known: &KnownSecrets, prior: &Value) {
         let id = prior.attribute("id").and_then(Value::as_str).unwrap_or_default();
@@ -111,7 +138,51 @@ impl MarkedValue {
             _ => SecretOrigin::Declared,
         };
 
-        Some(Self { attribute: attribute.to_owned(), scalars: collect_scalars(value), origin })
+        let booleans = contains_boolean(value).then(|| MarkedBooleans {
+            path: path.iter().map(|step| unwrap_dynamic(&step["value"]).clone()).collect(),
+            object_scalars: collect_scalars(attributes).into_iter().collect(),
+        });
+
+        Some(Self { attribute: attribute.to_owned(), scalars: collect_scalars(value), origin, booleans })
+    }
+}
+
+impl MarkedBooleans {
+    /// Returns `true` if the stored object has every string and number of `object`.
+    fn belongs_to(&self, object: &Value) -> bool {
+        let mut is_match = true;
+        for_each_leaf(object, &mut |leaf| is_match &= self.object_scalars.contains(&leaf_text(leaf)));
+        is_match
+    }
+}
+
+/// Marks the booleans at and below `path`.
+fn mark_booleans_at(path: &[Json], value: &Value) -> Value {
+    let Some((step, rest)) = path.split_first() else {
+        return match value.kind() {
+            ValueKind::Bool(_) => value.clone().with_marks(Marks::SENSITIVE),
+            _ => with_elements(value, value.children().map(|child| mark_booleans_at(&[], child)).collect()),
+        };
+    };
+
+    let position = match value.as_entries() {
+        Some(entries) => entries.keys().position(|key| step.as_str() == Some(key)),
+        None => step.as_u64().and_then(|index| usize::try_from(index).ok()),
+    };
+
+    let mut children: Vec<Value> = value.children().cloned().collect();
+    if let Some(child) = position.and_then(|position| children.get_mut(position)) {
+        *child = mark_booleans_at(rest, child);
+    }
+    with_elements(value, children)
+}
+
+fn contains_boolean(value: &Json) -> bool {
+    match unwrap_dynamic(value) {
+        Json::Bool(_) => true,
+        Json::Array(items) => items.iter().any(contains_boolean),
+        Json::Object(fields) => fields.values().any(contains_boolean),
+        Json::Null | Json::Number(_) | Json::String(_) => false,
     }
 }
 

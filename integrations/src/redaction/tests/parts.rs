@@ -201,6 +201,41 @@ fn stored_parts_are_hidden_in_their_own_resource() {
 }
 
 #[test]
+fn stored_booleans_are_hidden_in_their_own_resource() {
+    let instance = |id: Option<&str>| {
+        json!({
+            "attributes": {"id": id, "input": {"name": "web", "flags": [true, true]}},
+            "sensitive_attributes": [[
+                {"type": "get_attr", "value": "input"},
+                {"type": "index", "value": {"value": "flags", "type": "string"}},
+                {"type": "index", "value": {"value": 1, "type": "number"}},
+            ]],
+        })
+    };
+    let state = json!({"version": 4, "resources": [{"instances": [instance(Some("i-1")), instance(None)]}]});
+    let run = KnownSecrets::default();
+    let marks = run.register_state(state.to_string().as_bytes()).unwrap();
+
+    for (id, name, expected) in [
+        (Some("i-1"), "renamed", json!([true, null])),
+        (Some("i-2"), "web", json!([true, true])),
+        (None, "web", json!([true, null])),
+        (None, "ssh", json!([true, true])),
+    ] {
+        let flags = Value::tuple([true, true].map(Value::bool));
+        let input = Value::object([("name", Value::string(name)), ("flags", flags)]);
+        let prior = resource(input).with_attribute("id", id.map_or(Value::null(Type::String), Value::string));
+
+        let mut values = [prior.clone(), prior];
+        marks.mark_booleans(&mut values);
+        for value in &values {
+            let state = project(&block(), value, &REDACTED_VIEW, &run.scoped());
+            assert_eq!(state.value["input"]["flags"], expected, "{id:?} {name}");
+        }
+    }
+}
+
+#[test]
 fn reports_mask_parts() {
     let event = json!({
         "resource": {"id": OFFICE, "identity": {"cidr": OFFICE}},

@@ -57,6 +57,8 @@ rm requests.txt
 quiet "$host" plan
 wc -l < requests.txt > limit.txt
 rm requests.txt
-guarded_plan -input=false > output.txt 2>&1 && fail "the plan succeeded"
+DENOBRIDGE_RECORD=$PWD/recording.jsonl guarded_plan -input=false > output.txt 2>&1 && fail "the plan succeeded"
 tr '\n' ' ' < output.txt | grep -q 'state pull` failed' || fail "$(cat output.txt)"
 nowhere canary-licence gate.jsonl report
+nowhere ConfigureProvider recording.jsonl
+grep -q 'stopped recording' output.txt || fail "$(cat output.txt)"

@@ -167,7 +167,8 @@ impl EngineLog {
     /// Returns a log and status line for calls about one resource.
     #[must_use]
     pub fn about(&self, urn: &str) -> Arc<ResourceLog> {
-        Arc::new(ResourceLog { engine: self.clone(), urn: urn.into() })
+        let engine = Self { inner: Arc::clone(&self.inner), redactor: self.redactor.for_provider_log() };
+        Arc::new(ResourceLog { engine, urn: urn.into() })
     }
 }
 

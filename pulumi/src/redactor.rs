@@ -1,7 +1,8 @@
 //! The secrets to redact from messages for the engine.
 //!
 //! A provider may repeat one resource's secret in its log or in another resource's error, so long secrets are stored
-//! for the life of the process. Short ones apply only to the operation that received them.
+//! for the life of the process. Short ones apply only to the operation that received them, and to log lines that belong
+//! to no operation.
 
 use std::sync::Arc;
 
@@ -22,13 +23,21 @@ const METADATA_KEYS: [&str; 3] = [META, SENSITIVE_META, DELTA];
 #[derive(Clone, Default)]
 pub(crate) struct Redactor {
     process: Arc<RwLock<Secrets>>,
+    /// The short secrets of all operations.
+    all_short: Arc<RwLock<Secrets>>,
     operation: Option<Arc<RwLock<Secrets>>>,
 }
 
 impl Redactor {
     /// Returns a redactor that also stores the short secrets of one operation.
     pub(crate) fn for_operation(&self) -> Self {
-        Self { process: Arc::clone(&self.process), operation: Some(Arc::default()) }
+        Self { operation: Some(Arc::default()), ..self.clone() }
+    }
+
+    /// Returns a redactor for a provider's log. Outside an operation, a line can quote the short secrets of any of them.
+    pub(crate) fn for_provider_log(&self) -> Self {
+        let short = self.operation.as_ref().unwrap_or(&self.all_short);
+        Self { operation: Some(Arc::clone(short)), ..self.clone() }
     }
 
     pub(crate) fn add_properties(&self, properties: &PropertyMap) {
@@ -41,8 +50,11 @@ impl Redactor {
 
     pub(crate) fn add(&self, secrets: &Secrets) {
         self.process.write().extend(&secrets.long());
+
+        let short = secrets.short();
+        self.all_short.write().extend(&short);
         if let Some(operation) = &self.operation {
-            operation.write().extend(&secrets.short());
+            operation.write().extend(&short);
         }
     }
 
@@ -71,7 +83,7 @@ impl Redactor {
 }
 
 /// Collects the strings and numbers in secrets, at any depth.
-fn collect_secrets(value: &PropertyValue, inside_secret: bool, secrets: &mut Secrets) {
+pub(crate) fn collect_secrets(value: &PropertyValue, inside_secret: bool, secrets: &mut Secrets) {
     let secret = inside_secret || value.is_secret();
     match value.plain() {
         PropertyValue::String(text) if secret => secrets.add_text(text),
@@ -99,5 +111,17 @@ mod tests {
         let message = "object 42 admin password (property `admin[42].password`)";
         assert_eq!(own.redact(message), "object (sensitive) (sensitive) (sensitive) (property `admin[42].password`)");
         assert_eq!(other.redact(message), "object 42 admin (sensitive) (property `admin[42].password`)");
+    }
+
+    #[test]
+    fn provider_log_redacts_short_secrets() {
+        let process = Redactor::default();
+        let log = process.for_provider_log();
+
+        let pin = PropertyValue::from("4711").into_secret();
+        process.for_operation().add_properties(&PropertyMap::from([("pin".to_owned(), pin)]));
+
+        assert_eq!(log.redact("pin=4711"), "pin=(sensitive)");
+        assert_eq!(process.for_operation().for_provider_log().redact("port=4711"), "port=4711");
     }
 }

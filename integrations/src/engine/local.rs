@@ -258,6 +258,13 @@ impl LocalEngine {
         for client in self.clients(call).await {
             let integration = client.integration();
 
+            // An integration that receives secrets can log them at any later time.
+            if integration.values == ValueMode::Full
+                && let Some(secrets) = call.secrets
+            {
+                client.add_secrets(secrets);
+            }
+
             // A hard integration that cannot enforce its policy blocks the operation. Check this regardless of the
             // `hooks` setting, since the listed hooks may fire only after the first change, or never.
             if position == HookPosition::Before

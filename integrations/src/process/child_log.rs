@@ -29,6 +29,7 @@ const MAX_RECENT_LINE_CHARS: usize = 300;
 pub(super) struct ChildLog {
     sink: Arc<dyn LogSink>,
     module: String,
+    /// The shared secrets, and the short and guessed secrets that the integration may have received.
     known: KnownSecrets,
     rate_limit: Mutex<TokenBucket>,
     stderr: OutputTail,
@@ -39,7 +40,7 @@ impl ChildLog {
         Self {
             sink,
             module: format!("integration.{integration}"),
-            known,
+            known: known.scoped(),
             rate_limit: Mutex::new(TokenBucket::new(limits)),
             stderr: OutputTail::default(),
         }

@@ -135,6 +135,11 @@ impl Client {
         &self.setup.integration
     }
 
+    /// Redacts the short and guessed secrets of a request from the integration's later log lines and failures.
+    pub(crate) fn add_secrets(&self, request: &KnownSecrets) {
+        self.setup.log.known_secrets().import_scope(request);
+    }
+
     /// Starts the integration unless it is running.
     ///
     /// # Errors

@@ -164,6 +164,15 @@ impl KnownSecrets {
         }
     }
 
+    /// Adds the secrets that apply only to `request` to the scope of this set.
+    pub(crate) fn import_scope(&self, request: &Self) {
+        let Some(scope) = &self.scope else { return };
+
+        for secret in request.export_scope() {
+            self.add(scope, secret);
+        }
+    }
+
     /// Creates a scoped set from the `secrets` of a request in another process.
     pub(crate) fn with_scope(&self, secrets: Vec<SecretEntry>) -> Self {
         let scope = Arc::default();

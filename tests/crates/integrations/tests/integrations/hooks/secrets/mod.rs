@@ -3,6 +3,8 @@
 mod echo;
 mod properties;
 
+use std::sync::Arc;
+
 use denobridge_core::Call;
 use denobridge_core::cty::{Marks, Value};
 use denobridge_integrations::configuration::ValueMode;
@@ -11,7 +13,7 @@ use serde_json::{Value as Json, json};
 
 use crate::hooks::fixture::{Fixture, PROVIDER_ADDRESS, new};
 use crate::hooks::supervisor::{OTHER_PROVIDER, SupervisedRun};
-use crate::support::FakeIntegration;
+use crate::support::{CapturedLog, FakeIntegration};
 use echo::{Procedure, object_with};
 
 const PRIVATE_KEY: &str = "-----BEGIN KEY-----\nMIIcanary0123456789\n-----END KEY-----\n";
@@ -71,7 +73,11 @@ async fn loads_state_secrets_before_provider_starts() {
             {"type": "index", "value": {"value": 1, "type": "number"}},
         ]],
     });
-    let state = json!({"version": 4, "resources": [{"instances": [instance]}]});
+    let flagged = json!({
+        "attributes": {"id": "flagged", "props": {"value": {"flag": true}, "type": ["object", {"flag": "bool"}]}},
+        "sensitive_attributes": [[{"type": "get_attr", "value": "props"}, {"type": "get_attr", "value": "flag"}]],
+    });
+    let state = json!({"version": 4, "resources": [{"instances": [instance, flagged]}]});
     std::fs::write(run.dir.path().join("terraform.tfstate"), state.to_string()).unwrap();
     let fixture = run.connect_provider(PROVIDER_ADDRESS, HostKind::Terraform);
     fixture.configure(false).await;
@@ -80,6 +86,13 @@ async fn loads_state_secrets_before_provider_starts() {
         assert_eq!(last_event(&fake, "pre_refresh_resource")["prior_state"]["name"], shown);
     }
     fixture.finish().await;
+
+    let other = run.connect_provider(OTHER_PROVIDER, HostKind::Terraform);
+    let value = object_with_prop("flag", Value::bool(true)).with_attribute("id", Value::string("flagged"));
+    Procedure::Refresh.call(&echo::hooked_provider(&other, "flagged"), &Call::new(), &value).await;
+    assert_eq!(last_event(&fake, "post_refresh_resource")["new_state"]["props"], json!({}));
+    other.finish().await;
+
     run.wrapper.finish().await;
 }
 
@@ -124,6 +137,25 @@ async fn short_and_guessed_secrets_stay_scoped() {
     assert_eq!(event["planned_state"]["props"]["acl"], "public-read");
     assert_eq!(event["diagnostics"][0]["summary"], "echo public-read");
     assert!(collect_outputs(&fake, &fixture).contains("no public-read"));
+}
+
+#[tokio::test]
+async fn log_redacts_short_and_guessed_secrets() {
+    let mut fake = FakeIntegration::new(json!({"pre_plan_resource": {
+        "log": {"level": "warn", "message": "saw q7z and canary-guess"},
+        "result": {"status": "pass"},
+    }}));
+    fake.integration.values = ValueMode::Full;
+    let fixture = Fixture::new(&[&fake]);
+
+    let pin = Value::string("q7z").with_marks(Marks::SENSITIVE);
+    let value = object_with("props", Value::object([("pin", pin), ("token", Value::string("canary-guess"))]));
+    let log = Arc::new(CapturedLog::default());
+    let call = Call::new().with_log(Arc::clone(&log) as _);
+    Procedure::Plan.call(&echo::hooked_provider(&fixture, "id-1"), &call, &value).await;
+    fixture.finish().await;
+
+    assert!(log.contains("saw (sensitive) and (sensitive)"), "{:?}", log.lines());
 }
 
 #[tokio::test]

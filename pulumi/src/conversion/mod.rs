@@ -247,8 +247,9 @@ impl ResourceConverter {
         let private_is_secret = has_write_only(self.block()?, &config);
 
         let metadata = StateMetadata { private_is_secret, ..object.kept.clone() };
+        let settings = request.secrets().settings.read().long().clone();
         let state::EncodedState { mut outputs, left_out } =
-            state::write(request.conventions(), &value, self.names(), &metadata);
+            state::write_with_settings(request.conventions(), &value, self.names(), &metadata, &settings);
         if let Some(name) = left_out.first() {
             return Err(ConversionError(format!("`{name}` is nested too deeply for Pulumi")));
         }

@@ -39,6 +39,24 @@ impl MetadataRedactor<'_> {
         true
     }
 
+    /// Redacts a `__meta` record.
+    ///
+    /// A bridged resource's record is encrypted for its private data and for copies of secrets in its identity. Both
+    /// are redacted from a plaintext record too, and a replay needs the other fields.
+    pub(super) fn redact_meta(&self, record: &mut Json) -> bool {
+        if let Json::Object(fields) = record
+            && has_secret_signature(fields)
+            && let Some(Json::String(text)) = fields.get_mut("value")
+            && parse_object(text)
+                .is_some_and(|meta| meta.contains_key("private_state") || meta.contains_key("identity"))
+        {
+            self.redact_plaintext(text);
+            return true;
+        }
+
+        self.redact(record)
+    }
+
     fn redact_plaintext(&self, text: &mut String) {
         let Some(mut record) = parse_object(text) else { return };
         if self.redact_private_data(&mut record) {
@@ -224,5 +242,18 @@ mod tests {
         let beside = json!({"numbers": {"/props/size": "0.2000000000000000055"}});
         let hidden = json!({"numbers": {"/props/size": {"$hidden": true}}});
         assert_eq!(redact_record(&placeholders, true, &beside), Some(hidden));
+    }
+
+    #[test]
+    fn encrypted_meta_keeps_its_versions() {
+        let placeholders = Placeholders::default();
+        let record = |private: &str| {
+            let meta = json!({"private_state": STANDARD.encode(private), "schema_version": "3"});
+            json!({SIGNATURE_KEY: SECRET_SIGNATURE, "value": meta.to_string()})
+        };
+
+        let mut redacted = record("canary");
+        assert!(MetadataRedactor { placeholders: &placeholders, is_response: false }.redact_meta(&mut redacted));
+        assert_eq!(redacted, record("denobridge-secret-1"));
     }
 }

@@ -11,6 +11,7 @@ use super::messages::CallTarget;
 use super::metadata::MetadataRedactor;
 use crate::package::LoadedPackage;
 use crate::property_value::wire::{SIGNATURE_KEY, has_secret_signature, is_unknown};
+use crate::state::META;
 
 /// The response field that maps property paths to kinds of change.
 const DETAILED_DIFF: &str = "detailedDiff";
@@ -87,6 +88,7 @@ impl<'a> MessageRedactor<'a> {
                     // Configuration keys can have a package prefix.
                     match name.rsplit(':').next() {
                         Some(name) if self.names.contains(name) => self.redact_secret(field),
+                        _ if name == META => return records.redact_meta(field),
                         // Drop a metadata record that redaction leaves empty, because a replay writes no empty records.
                         _ if name.starts_with("__") => return records.redact(field),
                         _ => self.redact_value(field),

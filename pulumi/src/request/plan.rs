@@ -207,7 +207,8 @@ impl EngineRequest {
         };
         self.warn_about_inexact_types(&state.value);
 
-        let encoded = state::write(self.conventions(), &state.value, self.fields(), &metadata);
+        let settings = self.secrets().settings.read().long().clone();
+        let encoded = state::write_with_settings(self.conventions(), &state.value, self.fields(), &metadata, &settings);
         let omitted = encoded.left_out.iter().map(|name| {
             format!(
                 "output `{name}` was omitted from the state because it exceeds the maximum nesting depth of {} levels",

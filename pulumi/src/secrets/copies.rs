@@ -41,6 +41,11 @@ impl SecretInputs {
         Self { exact_strings: BTreeSet::new(), ..Self::from_resource_config(config) }
     }
 
+    /// Returns the secrets that are long enough to recognise inside other strings.
+    pub(crate) fn long(&self) -> &Secrets {
+        &self.long
+    }
+
     fn collect(&mut self, name: &str, value: &Value, inside_secret: bool) {
         let is_secret = inside_secret || !value.marks().is_empty();
         if is_secret && let Some(text) = scalar_to_string(value) {

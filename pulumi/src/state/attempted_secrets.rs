@@ -3,9 +3,9 @@
 //! The engine keeps the old inputs after a failure. Without this record, the next read would return the new secret in
 //! plaintext.
 
-use serde_json::{Value as Json, json};
+use serde_json::json;
 
-use super::{META, StateError, parse_metadata};
+use super::{META, StateError, parse_metadata, set_meta_field};
 use crate::property_value::{PropertyMap, PropertyValue};
 
 const FIELD: &str = "unconfirmedSecrets";
@@ -21,10 +21,8 @@ pub(crate) fn write(outputs: &mut PropertyMap, inputs: &PropertyMap) -> Result<(
         return Ok(());
     }
 
-    let mut meta = parse_metadata(outputs, META)?.unwrap_or_default();
-    meta.insert(FIELD.to_owned(), json!(names));
-    outputs.insert(META.to_owned(), PropertyValue::String(Json::Object(meta).to_string()));
-    Ok(())
+    let names = json!(names);
+    set_meta_field(outputs, FIELD, names)
 }
 
 /// Returns the Pulumi names of the recorded properties.

@@ -13,15 +13,18 @@ pub mod go_bridge;
 mod names;
 pub mod own;
 mod raw;
+mod secrets;
 mod status;
 
 use bytes::Bytes;
 use denobridge_core::cty::{Value, json};
 use denobridge_core::hinted::HintLine;
+use denobridge_core::mask::Secrets;
 use denobridge_sdk_gen::ObjectNames;
 use serde_json::{Map, Value as Json};
 use thiserror::Error;
 
+use self::secrets::StateSecrets;
 pub(crate) use self::status::{AttemptedChanges, ResourceStatus};
 use crate::Conventions;
 use crate::property_value::{PropertyMap, PropertyValue, wire};
@@ -46,7 +49,7 @@ pub struct StateMetadata {
     pub private: Bytes,
     /// The private data may reveal a secret that is not in the state itself.
     pub private_is_secret: bool,
-    /// The resource identity, if any. Identities never contain secrets.
+    /// The resource identity, if any.
     pub identity: Option<StoredIdentity>,
 }
 
@@ -116,6 +119,17 @@ pub struct EncodedState {
 /// Encodes a state as Pulumi outputs and metadata records.
 #[must_use]
 pub fn write(conventions: Conventions, value: &Value, names: &ObjectNames, metadata: &StateMetadata) -> EncodedState {
+    write_with_settings(conventions, value, names, metadata, &Secrets::default())
+}
+
+/// Like [`write()`], but also encrypts metadata that contains one of the provider's secret `settings`.
+pub(crate) fn write_with_settings(
+    conventions: Conventions,
+    value: &Value,
+    names: &ObjectNames,
+    metadata: &StateMetadata,
+    settings: &Secrets,
+) -> EncodedState {
     let mut outputs = outputs::for_programs(outputs::root(value, names));
 
     let mut left_out = Vec::new();
@@ -127,9 +141,10 @@ pub fn write(conventions: Conventions, value: &Value, names: &ObjectNames, metad
         !is_too_deep
     });
 
+    let secrets = StateSecrets::new(&outputs, settings);
     let records = match conventions {
-        Conventions::Own => own::encode_metadata(value, &outputs, names, metadata),
-        Conventions::GoBridge => go_bridge::encode_metadata(value, &outputs, names, metadata),
+        Conventions::Own => own::encode_metadata(value, &outputs, names, metadata, &secrets),
+        Conventions::GoBridge => go_bridge::encode_metadata(value, &outputs, names, metadata, &secrets),
     };
     outputs.extend(records);
 
@@ -176,4 +191,19 @@ fn parse_metadata(properties: &PropertyMap, name: &str) -> Result<Option<Map<Str
         },
         Some(_) => Err(StateError::Meta("expected a string")),
     }
+}
+
+/// Returns `true` if the [`META`] record is encrypted.
+fn is_meta_secret(properties: &PropertyMap) -> bool {
+    properties.get(META).is_some_and(PropertyValue::is_secret)
+}
+
+/// Sets a field of the [`META`] record. An encrypted record stays encrypted.
+fn set_meta_field(outputs: &mut PropertyMap, field: &str, value: Json) -> Result<(), StateError> {
+    let mut meta = parse_metadata(outputs, META)?.unwrap_or_default();
+    meta.insert(field.to_owned(), value);
+
+    let record = PropertyValue::String(Json::Object(meta).to_string()).into_secret_if(is_meta_secret(outputs));
+    outputs.insert(META.to_owned(), record);
+    Ok(())
 }

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value as Json, json};
 
-use super::{META, StateError, parse_metadata};
-use crate::property_value::{PropertyMap, PropertyValue};
+use super::{META, StateError, parse_metadata, set_meta_field};
+use crate::property_value::PropertyMap;
 
 const TAINTED: &str = "tainted";
 const UNCONFIRMED: &str = "unconfirmed";
@@ -49,9 +49,6 @@ impl ResourceStatus {
             Self::Unconfirmed(attempted) => (UNCONFIRMED, json!(attempted)),
         };
 
-        let mut meta = parse_metadata(outputs, META)?.unwrap_or_default();
-        meta.insert(field.to_owned(), value);
-        outputs.insert(META.to_owned(), PropertyValue::String(Json::Object(meta).to_string()));
-        Ok(())
+        set_meta_field(outputs, field, value)
     }
 }

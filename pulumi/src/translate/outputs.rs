@@ -128,7 +128,7 @@ fn convert_number(number: &Number) -> PropertyValue {
 }
 
 impl PropertyValue {
-    fn into_secret_if(self, secret: bool) -> Self {
+    pub(crate) fn into_secret_if(self, secret: bool) -> Self {
         if secret { self.into_secret() } else { self }
     }
 }

@@ -6,6 +6,7 @@ use async_trait::async_trait;
 use denobridge_core::provider::{GetProviderSchemaRequest, GetProviderSchemaResponse};
 use denobridge_core::recording::{Difference, differences};
 use denobridge_core::{Call, Provider};
+use denobridge_pulumi::state::META;
 use denobridge_pulumi::{
     LifecycleOptions, Options, PackageError, PackageSource, Parameter, Player, ReplacementOrder, ServedPackage,
 };
@@ -162,9 +163,31 @@ fn compare_responses(recorded: &Result<Json, Json>, replayed: &Result<Json, Json
         Err(error) => json!({"error": error}),
     };
 
-    let mut changes = differences(&to_json(recorded), &to_json(replayed));
+    let mut recorded = to_json(recorded);
+    let mut replayed = to_json(replayed);
+    unwrap_meta(&mut recorded);
+    unwrap_meta(&mut replayed);
+
+    let mut changes = differences(&recorded, &replayed);
     changes.retain(|difference| !is_compatible_schema_change(difference));
     changes
+}
+
+/// Removes the secret wrapper from each `__meta` output.
+///
+/// The output is secret if it contains a copy of a secret, and placeholders do not preserve every copy.
+fn unwrap_meta(json: &mut Json) {
+    if let Some(meta) = json.get_mut(META)
+        && let Some(text) = meta.get_mut("value")
+    {
+        *meta = text.take();
+    }
+
+    match json {
+        Json::Object(fields) => fields.values_mut().for_each(unwrap_meta),
+        Json::Array(items) => items.iter_mut().for_each(unwrap_meta),
+        _ => {}
+    }
 }
 
 /// Returns `true` if `difference` is a schema change that cannot break programs.

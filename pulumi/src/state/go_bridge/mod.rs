@@ -11,8 +11,8 @@
 //!   the resource has been created.
 //! - Numbers beyond double precision are also stored exactly (`delta::RAW_TEXT_KEY`).
 //!
-//! Private data is stored in plaintext, because the Go bridge expects a plain string. Terraform's state file does the
-//! same.
+//! [`META`] is encrypted if its private data or identity may reveal a secret. The Go bridge only reads a plain string
+//! there, but it does not accept secrets, so the engine unwraps the record for it.
 
 mod compute;
 mod delta;
@@ -28,7 +28,8 @@ use serde_json::{Map, Value as Json};
 
 use self::delta::Delta;
 pub use self::delta::{DeltaError, DeltaErrorKind};
-use super::{DecodedState, META, StateError, StateMetadata, parse_metadata, raw};
+use super::secrets::StateSecrets;
+use super::{DecodedState, META, StateError, StateMetadata, is_meta_secret, parse_metadata, raw};
 use crate::property_value::{PropertyMap, PropertyValue, wire};
 use crate::translate::inputs;
 
@@ -51,15 +52,26 @@ pub(super) fn encode_metadata(
     outputs: &PropertyMap,
     names: &ObjectNames,
     metadata: &StateMetadata,
+    secrets: &StateSecrets<'_>,
 ) -> PropertyMap {
     let mut records = PropertyMap::new();
     if let Some(text) = meta::encode(metadata) {
-        records.insert(META.to_owned(), PropertyValue::String(text));
+        let record = PropertyValue::String(text).into_secret_if(reveals_secret(metadata, secrets));
+        records.insert(META.to_owned(), record);
     }
     if let Some(delta) = select_delta(value, outputs, names) {
         records.insert(DELTA.to_owned(), delta);
     }
     records
+}
+
+/// Returns `true` if the identity or the private data must be encrypted.
+fn reveals_secret(metadata: &StateMetadata, secrets: &StateSecrets<'_>) -> bool {
+    if metadata.identity.as_ref().is_some_and(|identity| secrets.are_in_identity(&identity.raw)) {
+        return true;
+    }
+
+    !metadata.private.is_empty() && (metadata.private_is_secret || secrets.are_in_private_data(&metadata.private))
 }
 
 /// Returns a delta that rebuilds the state exactly, preferring a computed delta to one that embeds the entire state.
@@ -108,7 +120,9 @@ fn delta_round_trips(delta: &PropertyValue, outputs: &PropertyMap, raw: &Map<Str
 /// Reads a stored state. Falls back to the current schema if there is no delta, as in state from older Go bridge
 /// versions or state that was edited manually.
 pub(super) fn read(properties: &PropertyMap, names: &ObjectNames) -> Result<DecodedState, StateError> {
-    let kept = meta::decode(parse_metadata(properties, META)?)?;
+    let mut kept = meta::decode(parse_metadata(properties, META)?)?;
+    kept.private_is_secret = is_meta_secret(properties) && !kept.private.is_empty();
+
     let (value, problems) = inputs::root(properties, names, inputs::Origin::State);
 
     // A delta rebuilds the raw state without the schema, so schema mismatches only matter if there is no delta.

@@ -22,6 +22,7 @@ use serde_json::{Map, Value as Json};
 
 pub use value_metadata::ValueMetadata;
 
+use super::secrets::StateSecrets;
 use super::{DecodedState, META, StateError, StateMetadata, StoredIdentity, parse_metadata, raw};
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::translate::inputs;
@@ -41,6 +42,7 @@ pub(super) fn encode_metadata(
     outputs: &PropertyMap,
     names: &ObjectNames,
     metadata: &StateMetadata,
+    secrets: &StateSecrets<'_>,
 ) -> PropertyMap {
     let mut meta = Map::new();
     meta.insert("form".to_owned(), Json::from(FORMAT_VERSION));
@@ -48,14 +50,16 @@ pub(super) fn encode_metadata(
 
     let mut sensitive_meta = Map::new();
     if let Some(identity) = &metadata.identity {
-        let record = if reveals_secret(&identity.raw, outputs) { &mut sensitive_meta } else { &mut meta };
+        let record = if secrets.are_in_identity(&identity.raw) { &mut sensitive_meta } else { &mut meta };
         record.insert("identity".to_owned(), identity.raw.clone());
         record.insert("identitySchemaVersion".to_owned(), Json::from(identity.schema_version));
     }
 
     // Private data can be derived from a secret, so encrypt it whenever the resource has one.
     if !metadata.private.is_empty() {
-        let is_secret = metadata.private_is_secret || outputs.values().any(PropertyValue::contains_secret);
+        let is_secret = metadata.private_is_secret
+            || outputs.values().any(PropertyValue::contains_secret)
+            || secrets.are_in_private_data(&metadata.private);
         let record = if is_secret { &mut sensitive_meta } else { &mut meta };
         record.insert("private".to_owned(), Json::from(STANDARD.encode(&metadata.private)));
     }
@@ -71,21 +75,6 @@ pub(super) fn encode_metadata(
         records.insert(SENSITIVE_META.to_owned(), record.into_secret());
     }
     records
-}
-
-/// Returns `true` if `identity` contains an output that is a secret string or number.
-fn reveals_secret(identity: &Json, outputs: &PropertyMap) -> bool {
-    match identity {
-        Json::Object(fields) => fields.values().any(|field| reveals_secret(field, outputs)),
-        Json::Array(items) => items.iter().any(|item| reveals_secret(item, outputs)),
-        _ => outputs.values().filter(|output| output.is_secret()).any(|output| match output.plain() {
-            PropertyValue::String(secret) => {
-                !secret.is_empty() && identity.as_str().is_some_and(|text| text.contains(secret))
-            }
-            PropertyValue::Number(secret) => identity.as_f64() == Some(*secret),
-            _ => false,
-        }),
-    }
 }
 
 /// Serializes a record. The text is the same whether or not `serde_json` preserves the order of insertion.

@@ -80,6 +80,17 @@ fn sensitive_private_data_is_secret() {
 }
 
 #[test]
+fn identity_with_nested_secret_is_secret() {
+    let props = Value::object([("user", Value::string("canary").with_marks(Marks::SECRET))]);
+    let identity = StoredIdentity { schema_version: 0, raw: serde_json::json!({ "name": "users/canary" }) };
+    let metadata = StateMetadata { identity: Some(identity), ..StateMetadata::default() };
+
+    let written = write(&state_value(props), &object_names(), &metadata);
+    assert!(!string_property(&written, META).contains("canary"));
+    assert_eq!(read(&written, &object_names()).expect("reads").kept, metadata);
+}
+
+#[test]
 fn handles_manually_edited_state() {
     let with = |meta: &str| PropertyMap::from([(META.to_owned(), PropertyValue::from(meta))]);
     let error = |meta: &str| read(&with(meta), &object_names()).expect_err("refused").to_string();

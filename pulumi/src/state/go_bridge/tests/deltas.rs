@@ -1,6 +1,7 @@
 //! Tests of each kind of delta, and of invalid deltas.
 
 use denobridge_core::cty::{Marks, Number, Type};
+use denobridge_core::mask::Secrets;
 use denobridge_core::schema::{Attribute, NestedBlock, Nesting};
 
 use super::*;
@@ -9,7 +10,7 @@ use prost::Message as _;
 use crate::Conventions;
 use crate::property_value::wire;
 use crate::proto::Struct;
-use crate::state::StoredIdentity;
+use crate::state::{ResourceStatus, StoredIdentity, write_with_settings};
 
 fn attribute(name: &str, ty: Type) -> Attribute {
     Attribute { optional: true, ..Attribute::new(name, ty) }
@@ -217,6 +218,41 @@ fn writes_metadata_only_when_present() {
         let outputs = write(GoBridge, &value, &names, &metadata).outputs;
         assert_eq!(outputs.get(META), expected.map(PropertyValue::from).as_ref());
         assert_eq!(read(GoBridge, &outputs, &names).expect("reads").kept, metadata);
+    }
+}
+
+#[test]
+fn encrypts_metadata_that_contains_a_secret() {
+    let names = single_attribute_names("x", Type::list(Type::String));
+    let value = Value::object([("x", Value::list(Type::String, [Value::string("canary").with_marks(Marks::SECRET)]))]);
+
+    let mut settings = Secrets::default();
+    settings.add_text("provider-token");
+
+    let private = |text: &'static str| StateMetadata { private: text.into(), ..StateMetadata::default() };
+    let identity = |text: &str| StateMetadata {
+        identity: Some(StoredIdentity { schema_version: 0, raw: json!({ "key": text }) }),
+        ..StateMetadata::default()
+    };
+
+    for (metadata, is_secret) in [
+        (private(r#"{"etag":"public"}"#), false),
+        (private(r#"{"etag":"canary"}"#), true),
+        // terraform-plugin-framework encodes each value in base64.
+        (private(r#"{"etag":"ImNhbmFyeSI="}"#), true),
+        (private(r#"{"etag":"provider-token"}"#), true),
+        (StateMetadata { private_is_secret: true, ..private("digest") }, true),
+        (identity("public"), false),
+        (identity("users/canary"), true),
+        (identity("provider-token"), true),
+    ] {
+        let mut outputs = write_with_settings(GoBridge, &value, &names, &metadata, &settings).outputs;
+        ResourceStatus::Tainted.write_to(&mut outputs).expect("marks");
+        assert_eq!(outputs[META].is_secret(), is_secret, "{metadata:?}");
+
+        let private_is_secret = is_secret && !metadata.private.is_empty();
+        let stored = read(GoBridge, &outputs, &names).expect("reads").kept;
+        assert_eq!(stored, StateMetadata { private_is_secret, ..metadata });
     }
 }
 

@@ -219,7 +219,9 @@ proptest! {
         prop_assert!(matches!(Delta::from_property(&written.outputs[DELTA]), Ok(Delta::Object(_))));
         let outputs = wire::decode(Some(wire::encode(&written.outputs))).expect("decodes");
         let stored = read(GoBridge, &outputs, &names).expect("reads");
-        prop_assert_eq!(&stored.kept, &metadata);
+        // Random private data can contain a short secret.
+        let private_is_secret = outputs.get(META).is_some_and(PropertyValue::is_secret);
+        prop_assert_eq!(&stored.kept, &StateMetadata { private_is_secret, ..metadata });
         let read = decode_state(&stored, &names);
         prop_assert!(read == value, "{:?} is not {:?}", read, value);
         // The round trip does not depend on secret marks.

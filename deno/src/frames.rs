@@ -12,7 +12,7 @@ use serde_json::Value;
 
 pub(crate) use recovery::find_object_id;
 
-/// The size above which a stray line is emitted in chunks.
+/// The size above which the rest of a stray line is discarded, because it could start inside a secret.
 const STRAY_CHUNK_SIZE: usize = super::stderr::MAX_LINE_LENGTH;
 /// The prefix that identifies a response after other text on the same line. JSON-RPC libraries write this field first.
 const RESPONSE_PREFIX: &[u8] = b"{\"jsonrpc\"";
@@ -65,6 +65,8 @@ enum DecoderState {
     Idle,
     /// In a line that is not JSON.
     Stray,
+    /// In a stray line whose start has been emitted.
+    StrayRemainder,
     /// In a value.
     Value,
     /// Waiting for the end of the line that has a syntax error at this offset. Holds the parser's message if the brackets
@@ -135,7 +137,7 @@ impl FrameDecoder {
     fn step(&mut self, frames: &mut Vec<Frame>, ended: bool) -> bool {
         match &mut self.state {
             DecoderState::Idle => self.start_frame(),
-            DecoderState::Stray => self.scan_stray(frames, ended),
+            DecoderState::Stray | DecoderState::StrayRemainder => self.scan_stray(frames, ended),
             DecoderState::Value => self.scan_value(frames, ended),
             DecoderState::Malformed(at, reason) => {
                 let at = *at;
@@ -178,14 +180,14 @@ impl FrameDecoder {
         let end = line_end.unwrap_or(self.buffer.len());
         if let Some(index) = find_bytes(&self.buffer[start..end], RESPONSE_PREFIX) {
             let response_start = start + index;
-            frames.push(Frame::Stray(decode_lossy(&self.buffer[..response_start])));
+            self.emit_stray(response_start, frames);
             self.consume(response_start);
             self.state = DecoderState::Idle;
             return true;
         }
 
         if let Some(line_end) = line_end {
-            frames.push(Frame::Stray(decode_lossy(&self.buffer[..line_end])));
+            self.emit_stray(line_end, frames);
             self.consume(line_end + 1);
             self.state = DecoderState::Idle;
             return true;
@@ -195,14 +197,22 @@ impl FrameDecoder {
         if ended || self.buffer.len() > STRAY_CHUNK_SIZE {
             // Retain the last bytes, which may start a response.
             let length = if ended { end } else { end - RESPONSE_PREFIX.len() };
-            frames.push(Frame::Stray(decode_lossy(&self.buffer[..length])));
+            self.emit_stray(length, frames);
             self.consume(length);
+            self.state = DecoderState::StrayRemainder;
             return ended && !self.buffer.is_empty();
         }
 
         // Wait for more input, and resume the scan from here.
         self.seen = self.buffer.len();
         false
+    }
+
+    /// Emits the first `length` bytes, unless they continue an overlong line.
+    fn emit_stray(&self, length: usize, frames: &mut Vec<Frame>) {
+        if matches!(self.state, DecoderState::Stray) {
+            frames.push(Frame::Stray(decode_lossy(&self.buffer[..length])));
+        }
     }
 
     fn scan_value(&mut self, frames: &mut Vec<Frame>, ended: bool) -> bool {

@@ -1,30 +1,52 @@
 //! Converts Deno's stderr to plain log lines.
 
-use denobridge_process::rpc::Framing;
 pub use denobridge_process::rpc::OutputTail;
+use denobridge_process::rpc::{Framing, Segment};
 
 /// The maximum size of a logged line. Longer lines are logged in chunks.
 const CHUNK_SIZE: usize = 16 << 10;
-/// The maximum size of a buffered line, in bytes. Longer lines are split before they are redacted, to bound memory use.
+/// The maximum size of a buffered line, in bytes. The rest of a longer line is discarded, because it could start
+/// inside a secret and evade redaction.
 pub(super) const MAX_LINE_LENGTH: usize = 1 << 20;
 
 /// Splits output into non-empty lines without ANSI escape sequences.
-pub struct LineDecoder(Framing);
+pub struct LineDecoder {
+    framing: Framing,
+    /// Whether the next segment continues an overlong line.
+    is_remainder: bool,
+}
+
+/// A decoded line.
+pub(crate) struct LogLine {
+    pub(crate) text: String,
+    /// Whether the line exceeded [`MAX_LINE_LENGTH`], so that `text` can end inside a secret.
+    pub(crate) is_truncated: bool,
+}
 
 impl Default for LineDecoder {
     fn default() -> Self {
-        Self(Framing::new(MAX_LINE_LENGTH))
+        Self { framing: Framing::new(MAX_LINE_LENGTH), is_remainder: false }
     }
 }
 
 impl LineDecoder {
     /// Returns the lines that `bytes` completes. An empty slice means EOF.
     pub fn push(&mut self, bytes: &[u8]) -> Vec<String> {
+        self.decode(bytes).into_iter().map(|line| line.text).collect()
+    }
+
+    /// Like [`push`](Self::push), but also reports which lines are truncated.
+    pub(crate) fn decode(&mut self, bytes: &[u8]) -> Vec<LogLine> {
         let mut lines = Vec::new();
-        self.0.feed(bytes, |piece| {
-            let line = strip_ansi(&String::from_utf8_lossy(piece.bytes()));
-            if !line.is_empty() {
-                lines.push(line);
+        self.framing.feed(bytes, |segment| {
+            let is_truncated = matches!(segment, Segment::Cut(_));
+            if std::mem::replace(&mut self.is_remainder, is_truncated) {
+                return;
+            }
+
+            let text = strip_ansi(&String::from_utf8_lossy(segment.bytes()));
+            if !text.is_empty() {
+                lines.push(LogLine { text, is_truncated });
             }
         });
         lines
@@ -81,7 +103,7 @@ mod tests {
             split_chunks(&long[0]).into_iter().map(str::len).collect::<Vec<_>>(),
             [CHUNK_SIZE; MAX_LINE_LENGTH / CHUNK_SIZE]
         );
-        assert_eq!(lines.push(b"\n"), ["xx"]);
+        assert_eq!(lines.push(b"\ne\n"), ["e"]);
     }
 
     #[test]

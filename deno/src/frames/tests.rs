@@ -177,7 +177,7 @@ fn recovers_id_from_malformed_response() {
 }
 
 #[test]
-fn chunks_long_stray_lines() {
+fn truncates_long_stray_lines() {
     let mut decoder = FrameDecoder::new(1 << 20);
     let output = format!("{}{}\n", "x".repeat(2 * STRAY_CHUNK_SIZE), json!({"jsonrpc": "2.0", "id": 1}));
     let mut frames = Vec::new();
@@ -186,8 +186,7 @@ fn chunks_long_stray_lines() {
         assert!(decoder.buffer.len() <= STRAY_CHUNK_SIZE + 2000);
     }
     assert_eq!(frames.pop(), Some(Frame::Value(json!({"jsonrpc": "2.0", "id": 1}))));
-    let length: usize = frames.iter().map(|frame| if let Frame::Stray(text) = frame { text.len() } else { 0 }).sum();
-    assert_eq!(length, 2 * STRAY_CHUNK_SIZE);
+    assert!(matches!(frames[..], [Frame::Stray(_)]), "{} frames", frames.len());
 }
 
 #[test]

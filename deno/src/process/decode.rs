@@ -6,6 +6,7 @@ use crate::frames::{Frame, FrameDecoder};
 use crate::log::{LevelParser, LogLevel};
 use crate::message;
 use crate::stderr::LineDecoder;
+use std::borrow::Cow;
 use std::sync::Arc;
 
 /// Returns a decoder for JSON-RPC messages of at most `limit` bytes.
@@ -65,11 +66,12 @@ pub(super) fn log_decoder() -> impl FnMut(&Connection, &[u8]) {
     let mut levels = LevelParser::default();
 
     move |shared, bytes| {
-        for line in lines.push(bytes) {
-            let (level, text) = levels.parse_line(&line);
+        for line in lines.decode(bytes) {
+            let (level, text) = levels.parse_line(&line.text);
+            let text = loggable_text(shared, text, line.is_truncated);
 
             // Scripts often pass a command's stdout to `console.log`, so errors do not quote that either.
-            shared.handle_log_line(level, text, !levels.is_informational());
+            shared.handle_log_line(level, &text, !levels.is_informational());
         }
     }
 }
@@ -80,9 +82,15 @@ pub(super) fn command_output_decoder() -> impl FnMut(&Connection, &[u8]) {
     let mut lines = LineDecoder::default();
 
     move |shared, bytes| {
-        for line in lines.push(bytes) {
+        for line in lines.decode(bytes) {
+            let text = loggable_text(shared, &line.text, line.is_truncated);
             let is_quotable = false;
-            shared.handle_log_line(LogLevel::Debug, &line, is_quotable);
+            shared.handle_log_line(LogLevel::Debug, &text, is_quotable);
         }
     }
+}
+
+/// Keeps only the start of a truncated line, because its end can hold a part of a secret that is too short to recognize.
+fn loggable_text<'t>(shared: &Connection, text: &'t str, is_truncated: bool) -> Cow<'t, str> {
+    if is_truncated { shared.excerpt(text).into() } else { text.into() }
 }

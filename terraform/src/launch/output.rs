@@ -18,7 +18,7 @@ use crate::proto::plugin::grpc_stdio_client::GrpcStdioClient;
 /// The number of recent lines to store, which is about one goroutine's panic trace.
 const MAX_RECENT_LINES: usize = 60;
 
-/// The length at which a line is split. Each piece is redacted separately, so the limit must exceed any ordinary line.
+/// The length after which the rest of a line is discarded, because it could start inside a secret and evade redaction.
 const MAX_LINE_LEN: usize = 1 << 20;
 
 /// The maximum length of a line in an error. Longer lines are omitted, because truncating a line before it is redacted
@@ -86,8 +86,11 @@ impl OutputCollector {
             let mut line = Vec::new();
             while let Ok(Some(chunk)) = stream.message().await {
                 for part in chunk.data.split_inclusive(|byte| *byte == b'\n') {
-                    line.extend_from_slice(part);
-                    if line.ends_with(b"\n") || line.len() > MAX_LINE_LEN {
+                    if line.len() < MAX_LINE_LEN {
+                        line.extend_from_slice(part);
+                    }
+
+                    if part.ends_with(b"\n") {
                         output.handle_line(String::from_utf8_lossy(&line).trim_end());
                         line.clear();
                     }
@@ -172,7 +175,21 @@ async fn next_line(pipe: &mut (impl AsyncBufRead + Unpin)) -> Option<String> {
         return None;
     }
 
+    if !line.ends_with(b"\n") {
+        skip_line(pipe).await;
+    }
+
     Some(String::from_utf8_lossy(&line).trim_end().to_owned())
+}
+
+/// Discards the rest of the current line.
+async fn skip_line(pipe: &mut (impl AsyncBufRead + Unpin)) {
+    let mut rest = Vec::new();
+    while let Ok(1..) = pipe.take(MAX_LINE_LEN as u64).read_until(b'\n', &mut rest).await
+        && !rest.ends_with(b"\n")
+    {
+        rest.clear();
+    }
 }
 
 /// An hclog entry, without its level.
@@ -254,6 +271,16 @@ mod tests {
         });
         output.drain().await;
         assert_eq!(output.recent_output(), "\nRecent output:\n  panic: late");
+    }
+
+    #[tokio::test]
+    async fn discards_rest_of_overlong_line() {
+        let output = format!("{}canary\nnext", "x".repeat(2 * MAX_LINE_LEN));
+        let mut pipe = output.as_bytes();
+
+        assert_eq!(next_line(&mut pipe).await.map(|line| line.len()), Some(MAX_LINE_LEN));
+        assert_eq!(next_line(&mut pipe).await.as_deref(), Some("next"));
+        assert_eq!(next_line(&mut pipe).await, None);
     }
 
     #[test]

@@ -10,11 +10,6 @@ const MAX_LINE_WIDTH: usize = 100;
 /// JSON is truncated after this many lines.
 const MAX_LINES: usize = 40;
 
-/// Formats a value on one line, truncated if necessary.
-pub(crate) fn format_value(value: &Value) -> String {
-    truncate(&format_untruncated(value))
-}
-
 /// Formats a value on one line without truncation.
 pub(crate) fn format_untruncated(value: &Value) -> String {
     let mut text = String::new();
@@ -138,14 +133,14 @@ mod tests {
             ("text", Value::string("a\"b\n")),
         ]);
         assert_eq!(
-            format_value(&object),
+            format_untruncated(&object),
             r#"{"list": [1, true, null], "open": (known after apply), "pin": (sensitive), "text": "a\"b\n"}"#
         );
     }
 
     #[test]
     fn truncates_long_strings() {
-        let shown = format_value(&Value::string("x".repeat(1000)));
+        let shown = truncate(&format_untruncated(&Value::string("x".repeat(1000))));
         assert!(shown.ends_with("… (842 more characters)"), "{shown}");
     }
 

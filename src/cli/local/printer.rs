@@ -58,7 +58,7 @@ impl Printer {
 
     /// Redacts text before truncating it, because a truncated secret is no longer recognized.
     fn shorten(&self, text: &str) -> String {
-        display::truncate(&self.redact(text))
+        display::truncate(&self.redactor().redact_value(text))
     }
 
     /// Also writes requests and responses to `record`, in the format of `TF_LOG=JSON`.
@@ -142,7 +142,8 @@ impl Printer {
             let forces_replacement = replacing.iter().any(|path| change.path.steps().starts_with(path.steps()));
             let comment = if forces_replacement { "  # forces replacement" } else { "" };
             let values = change.render(|value| self.shorten(value));
-            let text = format!("  {} {} = {values}{comment}", change.sign, change.path);
+            let path = self.redactor().format_path(&change.path);
+            let text = format!("  {} {path} = {values}{comment}", change.sign);
 
             let styled = match change.sign {
                 '+' => self.style.green(&text),
@@ -157,7 +158,8 @@ impl Printer {
     pub(crate) fn print_computed(&self, planned: &Value, actual: &Value) {
         for change in diff::attribute_changes(planned, actual) {
             if change.sign != '-' {
-                self.write_line(&format!("    {} = {}", change.path, self.shorten(&change.after)));
+                let path = self.redactor().format_path(&change.path);
+                self.write_line(&format!("    {path} = {}", self.shorten(&change.after)));
             }
         }
     }

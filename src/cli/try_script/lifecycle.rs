@@ -9,7 +9,6 @@ use super::ScriptTarget;
 use super::args::TryArgs;
 use super::session::ResourceSession;
 use super::state_file::StateFile;
-use crate::cli::local::display;
 use crate::cli::local::printer::Printer;
 
 /// Creates the object and applies each update. Returns the state, even after a failure, so that [`clean_up`] can delete
@@ -58,7 +57,7 @@ pub(super) async fn run_lifecycle(
 pub(super) async fn clean_up(session: &mut ResourceSession<'_>, printer: &Printer, state: &ResourceState) {
     printer.heading("delete");
     if let Some(remaining) = session.destroy(state).await {
-        let id = remaining.value.attribute("id").map(display::format_value).unwrap_or_default();
+        let id = remaining.value.attribute("id").map(|id| printer.format_value(id)).unwrap_or_default();
         printer.note(&format!("the object {id} may still exist and is not tracked in any state; delete it manually"));
     }
 }

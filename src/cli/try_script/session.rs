@@ -8,7 +8,6 @@ use denobridge_framework::host::{Plan, Report, ResourceHost, ResourceState};
 use denobridge_scripts::generic::Runtime;
 
 use super::ScriptTarget;
-use crate::cli::local::display;
 use crate::cli::local::printer::Printer;
 use crate::cli::local::summary::RunSummary;
 
@@ -38,7 +37,7 @@ impl<'s> ResourceSession<'s> {
 
     /// Reports an object that a delete or a replacement has left in place.
     fn note_retained(&self, state: &ResourceState) {
-        let id = state.value.attribute("id").map(display::format_value).unwrap_or_default();
+        let id = state.value.attribute("id").map(|id| self.printer.format_value(id)).unwrap_or_default();
         self.printer.note(&format!("the script has no `delete`, so the object {id} remains and only left the state"));
     }
 
@@ -157,7 +156,7 @@ impl<'s> ResourceSession<'s> {
         if let Some(state) = &step.value
             && state.tainted
         {
-            let id = state.value.attribute("id").map(display::format_value).unwrap_or_default();
+            let id = state.value.attribute("id").map(|id| self.printer.format_value(id)).unwrap_or_default();
             self.printer.note(&format!("the object {id} was only partially created; the next apply will replace it"));
         }
         step.value

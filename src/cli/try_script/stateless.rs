@@ -6,7 +6,6 @@ use denobridge_framework::host::{Host, ListedObject};
 
 use super::ScriptTarget;
 use super::args::ScriptKind;
-use crate::cli::local::display;
 use crate::cli::local::summary::RunSummary;
 
 /// Terraform's default limit for list results.
@@ -132,17 +131,19 @@ async fn list_resources(
     let step = list.list(&config, include_resource, LIST_LIMIT).await;
 
     for ListedObject { identity, display_name, object } in &step.value {
-        summary.printer.note(&format!("{display_name}: {}", display::format_value(identity)));
+        let display_name = summary.printer.redactor().redact_value(display_name);
+        summary.printer.note(&format!("{display_name}: {}", summary.printer.format_value(identity)));
 
         let Some(object) = object else { continue };
 
         // The resource's schema marks the sensitive values, so that they are not printed.
         let object = resource.marked(object);
         if target.is_typed {
-            summary.printer.note(&format!("  {}", display::format_value(&object)));
+            summary.printer.note(&format!("  {}", summary.printer.format_value(&object)));
         } else {
             // The generic resource nests the script's data under `props` and `state`.
-            let attribute = |name: &str| object.attribute(name).map(display::format_value).unwrap_or_default();
+            let format = |value: &Value| summary.printer.format_value(value);
+            let attribute = |name: &str| object.attribute(name).map(format).unwrap_or_default();
             summary.printer.note(&format!("  props = {}, state = {}", attribute("props"), attribute("state")));
         }
     }
@@ -159,7 +160,7 @@ async fn call_function(target: &ScriptTarget, summary: &mut RunSummary<'_>) -> R
     summary.printer.heading("call");
     if let Some(result) = summary.record_outcome("call", function.call(&target.call).await) {
         let result = result.unwrap_or_else(|| Value::null(Type::Dynamic));
-        summary.printer.success(&format!("returned {}", display::format_value(&result)));
+        summary.printer.success(&format!("returned {}", summary.printer.format_value(&result)));
     }
     Ok(())
 }

@@ -2,6 +2,9 @@
 step "data source"
 run denobridge try ../scripts/lookup.ts --kind datasource --props '{"answer": "{\"result\":{\"n\":1},\"sensitiveResult\":\"hidden\"}"}'
 
+step "copies of a secret in a value and in a key"
+run denobridge try ../scripts/lookup.ts --kind datasource --props '{"answer": "{\"result\":{\"url\":\"/?key=canary-1\",\"canary-1\":true},\"sensitiveResult\":\"canary-1\"}"}' | grep '^    result'
+
 step "ephemeral resource"
 run denobridge try ../scripts/lease.ts --kind ephemeral --allow env --props '{"secret": "hidden", "renewIn": 60}' | sed 's/"renewAt": [0-9]*/"renewAt": …/'
 

@@ -5,6 +5,7 @@
 
 use std::collections::HashMap;
 use std::ops::Range;
+use std::sync::Arc;
 
 use denobridge_core::cty::Value;
 use denobridge_pulumi::conversion::Converter;
@@ -139,7 +140,7 @@ fn generated_ids<'r>(resources: &[ReferenceTarget<'r>]) -> HashMap<&'r str, Vec<
                 && !resource.arguments.contains(text)
         };
 
-        for attribute in ["arn", "self_link", &own_id, "id"] {
+        for attribute in ["arn", "self_link", "id", &own_id] {
             let Some(text) = resource.stable_text(attribute).filter(is_generated) else { continue };
 
             // If several attributes of a resource hold the same ID, link only to the first.
@@ -170,7 +171,7 @@ fn possible_ids(text: &str) -> impl Iterator<Item = Range<usize>> {
 }
 
 /// The objects of one type, indexed by the value of an attribute, along with the attribute's name.
-type ParentIndex<'r> = (HashMap<&'r str, Vec<usize>>, std::sync::Arc<str>);
+type ParentIndex<'r> = (HashMap<&'r str, Vec<usize>>, Arc<str>);
 
 /// Resolves the arguments that are named after a type.
 struct ArgumentResolver<'r> {
@@ -214,12 +215,34 @@ impl<'r> ArgumentResolver<'r> {
             if let Some(&parent) = candidates.next()
                 && candidates.next().is_none()
             {
-                links.insert(path, link(parent, &resources[parent].address, attribute));
+                let target = &resources[parent];
+                let attribute = lasting_attribute(target, attribute, converter);
+                links.insert(path, link(parent, &target.address, &attribute));
             }
         }
 
         links
     }
+}
+
+/// Returns the attribute to refer to for the value of `attribute`.
+///
+/// An update can plan an output as unknown, which would replace the resources that refer to it. The ID or a required
+/// input stays known, so either one is preferred if it has the same value.
+fn lasting_attribute(target: &ReferenceTarget<'_>, attribute: &Arc<str>, converter: &Converter) -> Arc<str> {
+    let Ok(resource) = converter.resource_type(target.type_name()) else { return Arc::clone(attribute) };
+    let names = resource.names();
+
+    // Providers keep an ARN as they keep the ID.
+    if &**attribute == "arn" || names.by_terraform(attribute).is_some_and(|field| field.is_input()) {
+        return Arc::clone(attribute);
+    }
+
+    let inputs = names.fields().filter(|field| field.required).map(|field| Arc::clone(&field.terraform));
+    let mut alternatives = std::iter::once(Arc::from("id")).chain(inputs);
+
+    let text = target.text(attribute);
+    alternatives.find(|name| target.stable_text(name) == text).unwrap_or_else(|| Arc::clone(attribute))
 }
 
 /// Returns the path, the name and the value of each top-level string. The elements of `groups` have the name `group`.

@@ -13,6 +13,7 @@ mod survey;
 use denobridge_core::Severity;
 use denobridge_core::cty::Value;
 use denobridge_framework::host::{Report, ResourceHost, ResourceState};
+use denobridge_scripts::package::KEPT_VALUE_SUMMARY;
 
 use self::ownership::Inventory;
 pub(crate) use self::survey::Sample;
@@ -254,6 +255,11 @@ impl<'r, 'e> Run<'r, 'e> {
     /// Records the warnings in `report`. If the report contains errors, also records `failure` and returns `None`.
     fn expect_success(&mut self, report: &Report, failure: Problem) -> Option<()> {
         for warning in report.diagnostics.iter().filter(|diagnostic| diagnostic.severity == Severity::Warning) {
+            // This warning advises the package's users, whereas a probe removes props on purpose.
+            if warning.summary == KEPT_VALUE_SUMMARY {
+                continue;
+            }
+
             // Such a prop warns about each removal by design.
             let path = self.field_path(&warning.attribute);
             if path.as_ref().is_some_and(|path| self.target.has_keyword(path, "x-keep-when-removed", true)) {

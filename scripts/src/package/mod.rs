@@ -47,6 +47,8 @@ pub mod unavailable;
 mod validation;
 
 pub use collect::{CollectError, CollectedScript, Collector, CollectorOptions, LIMIT_VARIABLE, Outcome};
+#[doc(hidden)]
+pub use component::KEPT_VALUE_SUMMARY;
 pub use definition::{PackageScript, ScriptPackage};
 pub use description::{Deprecation, Description, FunctionDescription, Kind, ParameterDescription};
 pub use error::{ProviderError, SchemaErrorKind};

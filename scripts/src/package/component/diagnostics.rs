@@ -104,6 +104,9 @@ pub(super) fn reset_to_default_warning(paths: &[Path], file: &str) -> Option<Dia
     Some(Diagnostic::warning("Props reset to their defaults", detail))
 }
 
+/// The summary of the warning about a removed attribute that the plan does not reset.
+pub const KEPT_VALUE_SUMMARY: &str = "Removed attribute is not reset";
+
 /// Warns about a server-chosen attribute that was removed from the configuration, and that the plan does not reset.
 pub(super) fn kept_value_warning(name: &str) -> Diagnostic {
     let detail = format!(
@@ -111,7 +114,7 @@ pub(super) fn kept_value_warning(name: &str) -> Diagnostic {
          current value. Set it to the value that you want. Otherwise, this warning ends after the next update of the \
          resource."
     );
-    Diagnostic::warning("Removed attribute is not reset", detail)
+    Diagnostic::warning(KEPT_VALUE_SUMMARY, detail)
 }
 
 fn format_paths(paths: &[Path]) -> String {

@@ -22,6 +22,7 @@ mod script;
 
 pub(super) use action::TypedAction;
 pub(super) use data_source::TypedDataSource;
+pub use diagnostics::KEPT_VALUE_SUMMARY;
 pub(super) use ephemeral::TypedEphemeral;
 pub(super) use function::TypedFunction;
 pub(super) use layout::{AttributeLayout, ComponentSchemas};

@@ -26,7 +26,8 @@ import {
   warnAboutStoredOnly,
 } from "./replacement.ts";
 
-const RESTORE_HINT = `hint: restore the previous value, or ${REPLACE_ADVICE}`;
+const RESTORE_HINT =
+  `hint: restore the previous value. To delete the object and create a new one, ${REPLACE_ADVICE}`;
 
 /**
  * Warns about each changed `createOnly` prop, unless the object is replaced
@@ -53,7 +54,9 @@ export function warnAboutCreateOnlyProps(
 
     context.warn(
       "The value cannot be changed",
-      `The API sets \`${name}\` only when it creates the object, so an update in place would fail.\n\n${RESTORE_HINT}`,
+      `The API sets \`${name}\` only when it creates the object, so an update in place would fail. ` +
+        "Do not apply such an update: resources that are replaced because of the new value can be deleted " +
+        `before it fails.\n\n${RESTORE_HINT}`,
       ["props", name],
     );
   }

@@ -284,6 +284,9 @@ async function confirmUpdate(
         "\n\nhint: the server kept a removed map key. If it merges maps, set `update: { mergePatch: true }` in the script";
     } else if (remote.props?.[name] == null) {
       detail += "\n\nhint: configure the value that the server should have";
+    } else {
+      detail +=
+        "\n\nhint: if the server normalizes this value, configure the value that it returns";
     }
 
     context.warn("The server ignored a change", detail, ["props", name]);

@@ -46,12 +46,16 @@ def test_guide(session):
         output = run("".join(steps))
         assert blocks("text")[0] in output
         assert "unverified" not in output
+        assert "Removed attribute is not reset" not in output
+        assert "provider_installation" not in output
         assert gitea.call("GET", "/api/v1/orgs/web/labels")[0]["color"] == "ee0701"
         assert gitea.call("GET", "/api/v1/orgs/mobile")["visibility"] == "public"
 
         imported = "".join(file.read_text() for file in (root / "imported").glob("*.tf"))
         assert '"Managed by Terraform"' in imported
         assert '"ee0701"' in imported
+        # An update of the organization makes its `name` output unknown, which would replace the label.
+        assert re.search(r"org += forge_org\.web\.id\n", imported), imported
 
         assert "updated" not in run(generate)
         fixes = json.loads((root / "forge/org.fixes.json").read_text())

@@ -3,6 +3,8 @@
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 
+use denobridge_core::Diagnostic;
+use denobridge_core::hinted::HintLine;
 use denobridge_hosts::tool::{Tool, is_terraform};
 use denobridge_hosts::{pulumi_command, terraform_command};
 use thiserror::Error;
@@ -42,6 +44,20 @@ pub(crate) enum DiscoveryError {
 pub(crate) fn find_config(explicit_path: Option<&Path>, words: &[String]) -> Result<PathBuf, DiscoveryError> {
     let current_dir = std::env::current_dir().unwrap_or_default();
     find_config_from(&current_dir, explicit_path, words, &|name| std::env::var_os(name))
+}
+
+/// Returns a warning if `--integrations` replaces another file that the environment selects.
+pub(crate) fn override_warning(explicit_path: Option<&Path>) -> Option<Diagnostic> {
+    let explicit_path = explicit_path?;
+    let replaced = PathBuf::from(std::env::var_os(VARIABLE)?);
+    if replaced.canonicalize().ok()? == explicit_path.canonicalize().ok()? {
+        return None;
+    }
+
+    let summary =
+        format!("the integrations in {} do not run, because `--integrations` overrides {VARIABLE}", replaced.display());
+    let hint = format!("to enforce both files, merge them. To use only {}, unset {VARIABLE}", explicit_path.display());
+    Some(Diagnostic::warning(summary, HintLine(&hint).to_string()))
 }
 
 fn find_config_from(

@@ -41,7 +41,7 @@ use runner::{CommandRunner, RunPolicy, detect_tool};
 #[doc(hidden)]
 pub use child::is_signal_ignored;
 pub(crate) use ci_wrapper::CiWrapper;
-pub(crate) use discovery::find_config;
+pub(crate) use discovery::{find_config, override_warning};
 pub use pulumi::{AnalyzedResource, AnalyzerRequest, PulumiSupport, run_as_policy_pack};
 pub use shim::Shim;
 
@@ -153,9 +153,13 @@ async fn run_command(
         observer.set_configuration(&file);
     }
 
+    let report_warning = diagnostic_reporter(observer.cloned());
+    if let Some(warning) = override_warning(options.integrations.as_deref()) {
+        report_warning(&warning);
+    }
     if let Some(summary) = empty_warning {
         let hint = HintLine("declare an integration, or pass another file with `--integrations`");
-        diagnostic_reporter(observer.cloned())(&Diagnostic::warning(summary, hint.to_string()));
+        report_warning(&Diagnostic::warning(summary, hint.to_string()));
     }
 
     let policy = RunPolicy {

@@ -17,7 +17,7 @@ use serde::Serialize;
 
 use crate::Hook;
 use crate::configuration::{ConfigurationFile, FailMode};
-use crate::enforcement::{EngineFactory, find_config};
+use crate::enforcement::{EngineFactory, find_config, override_warning};
 use crate::engine::{CheckOptions, Engine};
 use crate::protocol::{Action, ShutdownReason};
 use crate::pulumi_preview::{PreviewStep, ResourceChange};
@@ -143,6 +143,9 @@ async fn run(
     let ConfigurationFile { configuration, report, inclusions, .. } = ConfigurationFile::read(&file)?;
     if configuration.integrations.is_empty() {
         return Err(format!("{} declares no integrations", file.display()).into());
+    }
+    if let Some(warning) = override_warning(options.integrations.as_deref()) {
+        findings.add((&warning).into());
     }
 
     let mut signals = Signals::interrupts_and_termination()?;

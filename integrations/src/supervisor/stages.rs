@@ -12,6 +12,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Instant;
 
 use denobridge_core::call::LogSink;
+use denobridge_core::hinted::HintLine;
 use denobridge_core::{Diagnostic, Diagnostics};
 use tokio::sync::Mutex;
 
@@ -426,6 +427,7 @@ impl StageTracker {
         }
 
         self.warn_unmatched_integrations(&hosts);
+        self.warn_about_unseen_plan(&hosts);
         hosts.denied
     }
 
@@ -454,6 +456,24 @@ impl StageTracker {
                  does not clear environment variables",
             ));
         }
+    }
+
+    /// Warns if soft integrations saw nothing of a plan or an apply. Their silence would look like approval.
+    fn warn_about_unseen_plan(&self, hosts: &RunProgress) {
+        if self.operation == Operation::Unknown || hosts.has_reviewed || !hosts.by_process.is_empty() {
+            return;
+        }
+
+        let integrations = &self.engine.configuration().integrations;
+        if integrations.is_empty() || integrations.iter().any(|integration| integration.fail_mode == FailMode::Hard) {
+            return;
+        }
+
+        let summary =
+            "integrations did not see this command, because all of them are soft and no provider participated";
+        let hint =
+            HintLine("to try a soft policy on every provider, check a plan with `denobridge integrations review`");
+        (self.report)(&Diagnostic::warning(summary, hint.to_string()));
     }
 
     /// Completes the open stages of the command's earlier hosts.

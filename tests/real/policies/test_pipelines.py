@@ -64,13 +64,13 @@ def test_guide(guided):
 
 
 def test_guide_checks_values_and_totals(guided):
+    assert follow(guided, "Check values and totals").returncode == 0
+
     result = follow(guided, "Unknown and redacted values")
     assert (result.returncode, "Undecided: 0 violations, 1 error" in result.stdout) == (1, True), result
 
     (guided.directory / "token.tf").write_text('resource "terraform_data" "open" { input = "public" }')
-    result = guided.execute(
-        "denobridge", "run", "--integrations=limits.toml", "--format=github", "--", "terraform", "plan"
-    )
+    result = guided.execute("denobridge", "run", "--format=github", "--", "terraform", "plan")
     assert "\n::error title=limits,file=token.tf,line=1::" in result.stdout, result
 
 

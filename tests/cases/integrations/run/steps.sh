@@ -54,6 +54,16 @@ step "nobody took part that a hard integration is for"
 printf '[[integration]]\nname = "lonely"\ncommand = ["nothing"]\nfail_mode = "hard"\nscope = { providers = ["no/body"] }\n' > lonely.toml
 denobridge run --integrations lonely.toml -- terraform plan -no-color 2>&1 > /dev/null
 
+step "soft integrations that see nothing cause a warning"
+mkdir builtin
+echo 'resource "terraform_data" "unseen" {}' > builtin/main.tf
+sed '/fail_mode/d; /scope/d' lonely.toml > soft.toml
+env -u DENOBRIDGE_INTEGRATIONS denobridge run --integrations soft.toml -- terraform -chdir=builtin plan 2>&1 > /dev/null
+
+step "a review warns if the flag overrides the variable"
+quiet terraform -chdir=builtin plan -out=tfplan
+denobridge integrations review --integrations soft.toml builtin/tfplan | grep -o 'do not run, because.*'
+
 step "a file without integrations causes a warning"
 echo '# The policies are disabled.' > empty.toml
 denobridge run --integrations empty.toml -- true 2>&1 | grep -o 'declares no integrations.*'

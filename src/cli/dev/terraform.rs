@@ -6,14 +6,16 @@ use std::path::{Path, PathBuf};
 use denobridge_core::hinted::Hinted;
 use denobridge_packager::{BuildError, PackageOptions, SourceAddress, ensure_no_conflicts, installable_version};
 use denobridge_process::files::{relative, write_if_changed};
-use denobridge_registry::Platform;
+use denobridge_registry::{Platform, ProviderAddress};
 use denobridge_release::writing;
 
 use crate::cli::format_warning;
 use crate::cli::hosts::lock_file::{LockFile, LockedProvider};
-use crate::cli::hosts::terraform::{data_dir, load_provider_search, package_dir, package_hash, provider_dir};
+use crate::cli::hosts::terraform::{
+    data_dir, hidden_mirror_hint, load_provider_search, package_dir, package_hash, provider_dir,
+};
 use crate::cli::hosts::{HostError, SystemEnv, Tool};
-use crate::cli::plugin_files::{SharedCopies, provider_path};
+use crate::cli::plugin_files::{OPENTOFU_REGISTRY, SharedCopies, TERRAFORM_REGISTRY, provider_path};
 use crate::script_package::DevPackage;
 use crate::script_package::folder::{LoadedPackage, SkippedFiles};
 use crate::sidecar::Sidecar;
@@ -73,14 +75,37 @@ pub(super) fn install(
             format_warning(&Hinted::new(error.to_string()).or_hint("fix that file, and run this command again"))
         });
 
+    let mirror_report = hidden_mirror_report(&address, &absolute(&mirror)?, project);
+
     Ok(format!(
         "Installed {source} {version} in {mirror}. Every run loads the current scripts from {path}.\n\n  \
          terraform {{\n    required_providers {{\n      {name} = {{ source = \"{source}\" }}\n    }}\n  }}\n\n\
-         {lock_report}Next, run `terraform init` or `tofu init`.\n",
+         {lock_report}{mirror_report}Next, run `terraform init` or `tofu init`.\n",
         source = address.recommended(),
         mirror = mirror.display(),
         path = package.path.display(),
     ))
+}
+
+/// Returns a warning for each CLI configuration whose `provider_installation` block hides the mirror.
+fn hidden_mirror_report(source: &SourceAddress, mirror: &Path, project: &Path) -> String {
+    let mut system = SystemEnv::current();
+    system.working_dir.push(project);
+
+    let hint_for = |tool: Tool, default_host: &str| {
+        let recommended = source.recommended();
+        let has_host = recommended.split('/').count() == 3;
+        let qualified = if has_host { recommended } else { format!("{default_host}/{recommended}") };
+
+        // The tools report an invalid configuration themselves.
+        let search = load_provider_search(&system, tool).ok()?;
+        hidden_mirror_hint(&search, mirror, &ProviderAddress::parse(&qualified).ok()?)
+    };
+
+    // OpenTofu usually reads the same file as Terraform.
+    let hints = [hint_for(Tool::Terraform, TERRAFORM_REGISTRY), hint_for(Tool::OpenTofu, OPENTOFU_REGISTRY)];
+    let hints: BTreeSet<String> = hints.into_iter().flatten().collect();
+    hints.into_iter().map(|hint| format_warning(&Hinted::new(hint))).collect()
 }
 
 /// The package with paths that are valid in every checkout, or `None` if the mirror is outside `project`.

@@ -43,7 +43,7 @@ fn check_terraform(system: &SystemEnv, tool: Tool) -> Result<CheckResult, HostEr
 
     // A valid installation is still unusable if a `provider_installation` block hides the mirror.
     if finding.verdict == CheckStatus::Passed
-        && let Some(hint) = hidden_mirror_hint(&search, &mirror)
+        && let Some(hint) = hidden_mirror_hint(&search, &mirror, &local_address())
     {
         return Ok(CheckResult { verdict: CheckStatus::Limited, ..finding }.with_hint(hint));
     }

@@ -55,17 +55,27 @@ pub(in crate::cli) fn load_provider_search(system: &SystemEnv, tool: Tool) -> Re
     search.map_err(|error| HostError::Configuration(error.into()))
 }
 
-/// The fix for a `provider_installation` block that hides the user's mirror, or `None` if the tool searches the mirror.
-pub(in crate::cli) fn hidden_mirror_hint(search: &ProviderSearch, mirror: &Path) -> Option<String> {
+/// The fix for a `provider_installation` block that hides a mirror, or `None` if the tool searches the mirror.
+pub(in crate::cli) fn hidden_mirror_hint(
+    search: &ProviderSearch,
+    mirror: &Path,
+    address: &ProviderAddress,
+) -> Option<String> {
     let file = search.installation_file()?;
-    if search.searches(mirror, &local_address()) {
+    if search.searches(mirror, address) {
         return None;
     }
+
+    let pattern = if address.hostname == LOCAL_REGISTRY_HOST {
+        format!("{LOCAL_REGISTRY_HOST}/*/*")
+    } else {
+        address.to_string()
+    };
 
     Some(format!(
         "The provider_installation block in {file} does not search this folder. Add the following method to the block, \
          and add the same pattern to `exclude` in its other methods:\n  \
-         filesystem_mirror {{\n    path    = {}\n    include = [\"{LOCAL_REGISTRY_HOST}/*/*\"]\n  }}",
+         filesystem_mirror {{\n    path    = {}\n    include = [\"{pattern}\"]\n  }}",
         hcl::quote_for_cli_config(&mirror.to_string_lossy())
     ))
 }

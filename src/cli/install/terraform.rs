@@ -41,7 +41,7 @@ pub(super) fn install(arguments: &InstallArgs, system: &SystemEnv, version: &Ver
 
     // A `provider_installation` block can hide the mirror. The provider is already installed, so only warn.
     let warning = match load_provider_search(system, tool) {
-        Ok(search) => hidden_mirror_hint(&search, &system.working_dir.join(mirror)),
+        Ok(search) => hidden_mirror_hint(&search, &system.working_dir.join(mirror), &local_address()),
         Err(error) => Some(error.to_string()),
     };
     if let Some(warning) = warning {

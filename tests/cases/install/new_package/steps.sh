@@ -13,6 +13,10 @@ quiet terraform -chdir=examples/terraform plan -detailed-exitcode
 quiet deno fmt --check ./*.ts ./*.json README.md denobridge-sdk
 quiet deno lint
 
+step "a CLI configuration that hides the mirror is reported"
+printf 'provider_installation {\n  filesystem_mirror { path = "company" }\n}\n' > "$SANDBOX/company.tfrc"
+(cd examples/terraform && TF_CLI_CONFIG_FILE=$SANDBOX/company.tfrc denobridge dev ../..) | sed -n '/^warning/,/}/p'
+
 step "an outdated config type is reported"
 sed -i 's/"default": "data"/"minLength": 1/' denobridge.json
 denobridge dev . 2>&1 | grep -A1 context.config

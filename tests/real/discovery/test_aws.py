@@ -186,6 +186,7 @@ def test_failed_type_is_not_empty(tools):
         "aws_vpc": "searched",
     }
     assert [found["type"] for found in report["objects"]] == ["aws_iam_role_policy_attachment", "aws_vpc"]
+    assert report["objects"][-1]["name"] == "main"
     assert any("aws_iam_role_* may miss objects" in warning for warning in report["warnings"])
 
 

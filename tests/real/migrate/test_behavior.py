@@ -267,6 +267,7 @@ def test_aws_network_keeps_its_rules(tools_for):
 
 MODULE = """
 variable "destroys" { default = false }
+variable "is_shared" { default = false }
 variable "tags" { default = {} }
 resource "aws_iam_role" "this" {
   name                  = "@_role"
@@ -274,7 +275,7 @@ resource "aws_iam_role" "this" {
   force_detach_policies = var.destroys
   max_session_duration  = 60 * 60
   path                  = "/"
-  description           = "${var.destroys}"
+  description           = "${var.is_shared}"
   tags                  = var.tags
 }
 """

@@ -7,15 +7,14 @@ import shutil
 import signal
 import socket
 import tempfile
-import threading
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 from pathlib import Path
 from socketserver import StreamRequestHandler
 from typing import Any
 
 from harness.sandbox import Command, Sandbox, free_port, tool
-from harness.servers.relay import Admit, LogWrite, listen
+from harness.servers.relay import Admit, LogWrite, connect_upstream, listen
 
 _WRITE = re.compile(rb"\s*(ALTER|CREATE|DROP|GRANT|REASSIGN|REVOKE)\b", re.IGNORECASE)
 _DATABASE_PARAMETER = re.compile(rb"\0database\0([^\0]*)")
@@ -61,14 +60,8 @@ class PostgreSQL:
 
         class Handler(StreamRequestHandler):
             def handle(self) -> None:
-                with socket.create_connection(address) as server:
-                    server.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-                    threading.Thread(target=_pipe, args=(server, self.connection), daemon=True).start()
-                    try:
-                        self.forward(server)
-                    finally:
-                        with suppress(OSError):
-                            server.shutdown(socket.SHUT_RDWR)
+                with connect_upstream(address, self.connection) as server:
+                    self.forward(server)
 
             def forward(self, server: socket.socket) -> None:
                 kind = b""  # The startup message has no type byte.
@@ -99,13 +92,6 @@ class PostgreSQL:
 
 def _client_env(port: int) -> dict[str, str]:
     return {"PGHOST": "127.0.0.1", "PGPORT": str(port), "PGUSER": "postgres", "PGSSLMODE": "disable"}
-
-
-def _pipe(source: socket.socket, target: socket.socket) -> None:
-    with suppress(OSError):
-        while data := source.recv(65536):
-            target.sendall(data)
-        target.shutdown(socket.SHUT_RDWR)
 
 
 def _copy_installation(sandbox: Sandbox, source: Path, target: Path) -> None:

@@ -1,4 +1,4 @@
-"""The listener that all relays share."""
+"""The socket handling of the relays."""
 
 import socket
 import socketserver
@@ -33,3 +33,34 @@ def listen(handler: type[socketserver.BaseRequestHandler]) -> Iterator[int]:
             yield listener.server_address[1]
         finally:
             listener.shutdown()
+
+
+@contextmanager
+def connect_upstream(address: tuple[str, int], client: socket.socket) -> Iterator[socket.socket]:
+    """Yield a connection to the server, and copy its responses to `client` in the background."""
+    with socket.create_connection(address) as server:
+        server.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+        copier = threading.Thread(target=_copy_responses, args=(server, client), daemon=True)
+        copier.start()
+
+        try:
+            yield server
+        finally:
+            _disconnect(server)
+
+            # Wait before either socket is closed. The next connection reuses their descriptors, so a late read would
+            # take its data.
+            copier.join()
+
+
+def _copy_responses(server: socket.socket, client: socket.socket) -> None:
+    with suppress(OSError):
+        while data := server.recv(65536):
+            client.sendall(data)
+
+    _disconnect(client)
+
+
+def _disconnect(connection: socket.socket) -> None:
+    with suppress(OSError):  # The peer may have disconnected first.
+        connection.shutdown(socket.SHUT_RDWR)

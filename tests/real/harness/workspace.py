@@ -22,6 +22,9 @@ _SERVERS: dict[str, Any] = {"aws": Moto, "kubernetes": Kubernetes, "postgresql":
 # The tools and providers are short-lived Go programs that otherwise spend much of their time collecting garbage.
 GO_TUNING = {"GOGC": "400", "GOMAXPROCS": "1"}
 _numbers = itertools.count()
+# The output that a timeout reports. The start of an event names its operation and resource.
+_REPORTED_LINES = 10
+_REPORTED_LINE_LENGTH = 300
 
 
 class Workspace(ExitStack):
@@ -63,6 +66,10 @@ class Workspace(ExitStack):
             self.gate = Gate(fault, lambda: process.send_signal(signal.SIGINT))
             try:
                 stdout, stderr = process.communicate(timeout=TIMEOUT_SECONDS)
+            except subprocess.TimeoutExpired as timeout:
+                timeout.add_note(f"Last lines of stdout:\n{_last_lines(timeout.stdout)}")
+                timeout.add_note(f"Last lines of stderr:\n{_last_lines(timeout.stderr)}")
+                raise
             finally:
                 process.kill()
         events = [json.loads(line) for line in stdout.split("\n") if line.startswith('{"')]
@@ -74,3 +81,8 @@ class Workspace(ExitStack):
     def _admit(self, is_write: bool, client: socket.socket, credentials: str) -> bool:
         expired = any(credential in credentials for credential in self.expired_credentials)
         return not expired and self.gate.admit(is_write, client)
+
+
+def _last_lines(output: bytes | None) -> str:
+    lines = (output or b"").decode(errors="replace").splitlines()
+    return "\n".join(line[:_REPORTED_LINE_LENGTH] for line in lines[-_REPORTED_LINES:])

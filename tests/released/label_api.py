@@ -14,12 +14,13 @@ from sandbox import Sandbox
 
 
 class _Handler(BaseHTTPRequestHandler):
-    def __init__(self, folder: Path, *arguments: Any) -> None:
+    def __init__(self, folder: Path, defaults: dict[str, Any], *arguments: Any) -> None:
         self._folder = folder
+        self._defaults = defaults
         super().__init__(*arguments)
 
     def do_POST(self) -> None:
-        self._store({"id": uuid.uuid4().hex})
+        self._store(self._defaults | {"id": uuid.uuid4().hex})
 
     def do_GET(self) -> None:
         self._respond(self._load())
@@ -61,9 +62,9 @@ class _Handler(BaseHTTPRequestHandler):
 
 
 @contextmanager
-def label_api(box: Sandbox) -> Iterator[None]:
+def label_api(box: Sandbox, **defaults: Any) -> Iterator[None]:
     """Serves the API on loopback. The labels are files in the working directory, so a fixture includes them."""
-    with HTTPServer(("127.0.0.1", 0), partial(_Handler, box.work)) as server:
+    with HTTPServer(("127.0.0.1", 0), partial(_Handler, box.work, defaults)) as server:
         box.env["FORGE_URL"] = f"http://127.0.0.1:{server.server_port}"
         Thread(target=server.serve_forever).start()
         try:

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from isolation import write_script
 from label_api import label_api
-from sandbox import BINARY, REPOSITORY, Sandbox, tool
+from sandbox import BINARY, HERE, REPOSITORY, Sandbox, tool
 
 PACKAGES = {
     "infra": "../examples/infra",
@@ -25,6 +25,7 @@ GO_BRIDGE_PLUGIN = "../bin/pulumi-resource-terraform-provider"
 GO_PROVIDER = "registry.terraform.io/brad-jones/denobridge"
 GENERATE = "denobridge new package forge --openapi openapi.json"
 AUTHOR_EDIT = "// The author added this line.\n"
+DEFAULT_PRIORITY = 3
 IMPORT = "denobridge import localhost/acme/everything 1.0.0 --ids ids.txt"
 MIGRATE = "denobridge migrate {} --names names.json --tool terraform --write"
 TRY = "denobridge try ../tests/scripts/record.ts --allow read,write --allow env=RECORD_TRACE --state state.json"
@@ -172,10 +173,7 @@ def switch(box: Sandbox) -> None:
     plugin.mkdir(parents=True)
     shutil.copy(original, plugin / "pulumi-resource-terraform-provider")
     box.run("denobridge switch pulumi --as-version 0.9.0")
-    for file in filter(Path.is_file, box.work.rglob("*")):
-        if filecmp.cmp(file, box.binary):
-            file.unlink()
-            file.write_bytes(BINARY)
+    _replace_executables(box)
 
 
 def options(box: Sandbox) -> None:
@@ -214,13 +212,7 @@ def openapi(box: Sandbox) -> None:
     """A generated package with its settings, base copies, fixes and an author's edit, and a stack that uses it."""
     box.run(GENERATE)
     box.edit("forge/tag.ts", "export default", f"{AUTHOR_EDIT}export default")
-
-    with label_api(box):
-        box.run("denobridge check forge --probe --fix --allow-requested --yes")
-        _init(box)
-        _generate_sdk(box, "forge", "./forge")
-        box.up()
-    _export(box)
+    _check_and_deploy(box)
 
 
 def sdks(box: Sandbox) -> None:
@@ -251,6 +243,50 @@ def sdks(box: Sandbox) -> None:
     _export(box)
 
 
+def reset(box: Sandbox) -> None:
+    """A generated package of edition 3 with an `x-reset` fix, and a stack that sets that prop."""
+    document = json.loads((HERE / "projects/openapi/openapi.json").read_text())
+    properties = document["components"]["schemas"]["LabelInput"]["properties"]
+    del properties["legacy"]
+    properties["priority"] = {"type": "integer"}
+
+    (box.work / "openapi.json").write_text(json.dumps(document))
+    box.run(GENERATE)
+    _check_and_deploy(box, priority=DEFAULT_PRIORITY)
+
+
+def takeover(box: Sandbox) -> None:
+    """Terraform state before and after a script adopts a `terraform_data`, with the digests of its imported modules."""
+    (box.work / "job.ts.txt").rename(box.work / "job.ts")
+    configuration = box.read("main.tf")
+
+    (box.work / "main.tf").write_text('resource "terraform_data" "job" { triggers_replace = "nightly" }')
+    box.run("terraform apply -auto-approve")
+    shutil.copy(box.work / "terraform.tfstate", box.work / "original.tfstate")
+
+    (box.work / "main.tf").write_text(configuration)
+    box.run("terraform apply -auto-approve -refresh-only")
+    shutil.copy(box.work / "terraform.tfstate", box.work / "pending.tfstate")
+
+    box.run("terraform apply -auto-approve")
+
+
+def dev(box: Sandbox) -> None:
+    """A project that `dev` set up for both tools: the mirror, the lock file, the SDK and the copy of the library."""
+    (box.work / "site/page.ts.txt").rename(box.work / "site/page.ts")
+    box.use_only_mirror(box.work / "terraform.d/plugins")
+    box.run("denobridge dev ./site")
+
+    box.run("terraform init")
+    box.run("terraform apply -auto-approve")
+    shutil.rmtree(box.work / ".terraform")
+
+    _init(box)
+    box.up()
+    _export(box)
+    _replace_executables(box)
+
+
 SCENARIOS = {
     "terraform": terraform,
     "scripts": scripts,
@@ -265,6 +301,9 @@ SCENARIOS = {
     "import": import_files,
     "openapi": openapi,
     "sdks": sdks,
+    "reset": reset,
+    "takeover": takeover,
+    "dev": dev,
 }
 
 
@@ -276,6 +315,23 @@ def _init(box: Sandbox, *packages: str, plugin: str = PLUGIN) -> None:
 
 def _generate_sdk(box: Sandbox, name: str, arguments: str, *, plugin: str = PLUGIN, language: str = "yaml") -> None:
     box.run(f"pulumi package gen-sdk {plugin} --language {language} --out sdks/{name} -- {arguments}")
+
+
+def _check_and_deploy(box: Sandbox, **server_defaults: int) -> None:
+    with label_api(box, **server_defaults):
+        box.run("denobridge check forge --probe --fix --allow-requested --yes")
+        _init(box)
+        _generate_sdk(box, "forge", "./forge")
+        box.up()
+    _export(box)
+
+
+def _replace_executables(box: Sandbox) -> None:
+    """Replaces each copy of denobridge with a placeholder."""
+    for file in filter(Path.is_file, box.work.rglob("*")):
+        if filecmp.cmp(file, box.binary):
+            file.unlink()
+            file.write_bytes(BINARY)
 
 
 def _unpack_release(box: Sandbox) -> None:

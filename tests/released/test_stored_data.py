@@ -6,21 +6,25 @@ import re
 from collections import Counter
 
 import pytest
+from isolation import write_cli_config
 from label_api import label_api
 from sandbox import RELEASES
-from scenarios import AUTHOR_EDIT, GENERATE, GO_PROVIDER, IMPORT, MIGRATE, TRY
+from scenarios import AUTHOR_EDIT, DEFAULT_PRIORITY, GENERATE, GO_PROVIDER, IMPORT, MIGRATE, TRY
 from stack_keys import use_key_service
 
-# Selects the releases that have the formats that were added after the first release.
-later_releases = pytest.mark.parametrize(
-    "box", sorted(path.name for path in RELEASES.iterdir() if path.name != "59e89c7"), indirect=True
-)
-since_0_2 = pytest.mark.parametrize(
-    "box", sorted(path.name for path in RELEASES.iterdir() if path.name not in ("59e89c7", "7206604")), indirect=True
-)
-since_0_3 = pytest.mark.parametrize(
-    "box", sorted(path.parent.name for path in RELEASES.glob("*/sdks.tar.gz")), indirect=True
-)
+
+def releases_with(scenario):
+    """Selects the releases that have a scenario. A release has none for the formats that came after it."""
+    names = sorted(path.parent.name for path in RELEASES.glob(f"*/{scenario}.tar.gz"))
+    assert names
+
+    return pytest.mark.parametrize("box", names, indirect=True)
+
+
+later_releases = releases_with("switch")
+since_0_2 = releases_with("options")
+since_0_3 = releases_with("sdks")
+since_0_4 = releases_with("dev")
 
 
 def json_lines(text):
@@ -313,7 +317,8 @@ def test_regeneration_keeps_edits_settings_and_fixes(box):
     box.restore("openapi")
     settings = json.loads(box.read("forge/generator.json"))
     fixes = json.loads(box.read("forge/tag.fixes.json"))
-    assert fixes["verified"]
+    # Since 0.4.0, a prop with only one example counts as untested.
+    assert fixes["verified"] or fixes["untested"] == ["color"]
 
     box.edit("openapi.json", '"legacy": {', '"priority": { "type": "integer" }, "legacy": {')
     box.run(GENERATE)
@@ -323,7 +328,7 @@ def test_regeneration_keeps_edits_settings_and_fixes(box):
     assert "priority" in script
     assert "legacy" not in script
     assert_contains(json.loads(box.read("forge/generator.json")), settings)
-    assert json.loads(box.read("forge/tag.fixes.json")) == fixes | {"verified": False}
+    assert json.loads(box.read("forge/tag.fixes.json")) == {"verified": False, "keywords": fixes["keywords"]}
 
 
 @since_0_3
@@ -342,6 +347,82 @@ def test_embedded_git_and_language_sdks(box):
     box.edit("Pulumi.yaml", "high", "low")
     box.up()
     assert sorted(box.read("journal").splitlines()) == [f"update {name} low" for name in ("cloned", "embedded", "farm")]
+
+
+@since_0_4
+def test_encrypted_metadata_stays_encrypted(box):
+    def metadata():
+        stack = box.json("pulumi stack export")["deployment"]["resources"]
+        return next(one["outputs"]["__meta"] for one in stack if one["urn"].endswith("::life"))
+
+    open_stack(box, "bridged")
+    assert metadata()["ciphertext"]
+
+    box.run("pulumi refresh --yes --skip-preview")
+    assert metadata()["ciphertext"]
+
+
+@since_0_4
+def test_removed_prop_is_reset(box):
+    open_stack(box, "reset")
+    assert json.loads(box.read("forge/denobridge.json"))["edition"] == 3
+    assert "x-reset" in box.read("forge/label.fixes.json")
+
+    # Only the stored state records that the configuration set the prop.
+    with label_api(box):
+        box.run("pulumi preview --refresh --expect-no-changes")
+        box.edit("Pulumi.yaml", ", priority: 7", "")
+        box.up()
+
+    (label,) = box.work.glob("label-*.json")
+    assert json.loads(label.read_text())["priority"] == DEFAULT_PRIORITY
+
+
+@since_0_4
+@pytest.mark.parametrize(("state", "changes"), [("pending", 1), ("terraform", 0)], ids=["pending", "adopted"])
+def test_takeover_keeps_the_object(box, state, changes):
+    box.restore("takeover")
+    (box.work / f"{state}.tfstate").replace(box.work / "terraform.tfstate")
+    (original,) = json.loads(box.read("original.tfstate"))["resources"][0]["instances"]
+
+    assert f"0 added, {changes} changed, 0 destroyed" in box.run("terraform apply -auto-approve -no-color")
+
+    box.run("terraform destroy -auto-approve")
+    assert box.read("journal") == f"delete {original['attributes']['id']}\n"
+
+
+@since_0_4
+def test_imported_modules_detect_an_edit(box):
+    box.restore("takeover")
+    assert "Imported module changed" not in box.run("terraform plan -detailed-exitcode")
+
+    box.append("log.ts", AUTHOR_EDIT)
+    assert "Imported module changed" in box.run("terraform plan -detailed-exitcode")
+
+
+@since_0_4
+def test_dev_sidecar_serves_the_package(box):
+    box.restore("dev")
+    (sidecar,) = box.work.glob("terraform.d/plugins/denobridge.invalid/**/site.denobridge.json")
+
+    # The lock file has the checksum of the released executable, which the fixture omits.
+    (box.work / ".terraform.lock.hcl").unlink()
+    write_cli_config(box.root / "cli.tfrc", overrides={"denobridge.invalid/local/site": sidecar.parent})
+
+    assert "No changes" in box.run("terraform plan")
+
+
+@since_0_4
+def test_dev_upgrades_a_project_without_changes(box):
+    open_stack(box, "dev")
+    box.run("pulumi preview --refresh --expect-no-changes")
+
+    box.use_only_mirror(box.work / "terraform.d/plugins")
+    box.run("denobridge dev ./site")
+    box.run("terraform init")
+
+    assert "No changes" in box.run("terraform plan")
+    box.run("pulumi preview --refresh --expect-no-changes")
 
 
 def test_try_state(box):

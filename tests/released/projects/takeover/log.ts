@@ -1,0 +1,3 @@
+export function log(line: string): void {
+  Deno.writeTextFileSync("journal", `${line}\n`, { append: true });
+}

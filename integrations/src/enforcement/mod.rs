@@ -208,6 +208,9 @@ async fn run_command(
         Some(tool) => runner.run_tool(tool).await,
         None => runner.run_script().await,
     };
+    if termination.is_err() {
+        supervisor.mark_failed().await;
+    }
 
     // Clean up before propagating an error. A denial fails the run even if the command itself succeeded.
     let is_refused = supervisor.finish().await;

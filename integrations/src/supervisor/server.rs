@@ -189,6 +189,11 @@ impl Supervisor {
         }
     }
 
+    /// Records that the command was refused or could not run, which explains why no provider connected.
+    pub(crate) async fn mark_failed(&self) {
+        self.shared.operation.mark_failed().await;
+    }
+
     /// Handles a user interrupt.
     pub fn interrupt(&self) {
         self.shared.reviews.interrupt();

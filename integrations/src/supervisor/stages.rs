@@ -33,6 +33,16 @@ type NameSet = BTreeSet<Arc<str>>;
 /// Passes through a stage are numbered from 1.
 const FIRST_PASS: u32 = 1;
 
+/// The hooks that can deny a saved plan's changes, without the participation of a provider.
+const PLAN_CHECK_HOOKS: [Hook; 6] = [
+    Hook::PrePlan,
+    Hook::PostPlan,
+    Hook::PlanStageComplete,
+    Hook::ApplyStageStart,
+    Hook::PreApply,
+    Hook::PreInvokeAction,
+];
+
 /// A provider process: its connection, and the host that it belongs to.
 #[derive(Clone, Debug)]
 pub(super) struct Peer {
@@ -364,9 +374,8 @@ impl StageTracker {
             progress.saved = Some(plan);
 
             // An integration that checks the plan is enforced even if no provider in its scope is wrapped.
-            let hooks = [Hook::PrePlan, Hook::PostPlan, Hook::PlanStageComplete, Hook::PreApply];
             for name in &progress.started.notified {
-                if hooks.iter().any(|hook| self.engine.subscribes(name, *hook)) {
+                if PLAN_CHECK_HOOKS.iter().any(|hook| self.engine.subscribes(name, *hook)) {
                     host.matched.insert(Arc::clone(name));
                 }
             }

@@ -62,6 +62,16 @@ def test_secret_above_the_limit_blocks_the_plan(open_project):
     assert "too many secrets to redact" in result.stderr
 
 
+def test_apply_stage_policy_counts_as_enforced(terraform):
+    terraform.record(hooks=["apply-stage-start"])
+    (terraform.directory / "main.tf").write_text('resource "terraform_data" "a" {}')
+
+    result = terraform.run("terraform", "apply", "-auto-approve")
+
+    assert (result.returncode, result.stderr) == (0, "")
+    assert terraform.events()
+
+
 def test_action_is_checked_before_the_apply(open_project):
     project = open_project("terraform", False)
     project.use_policy("test", hook="pre-invoke-action")

@@ -3,12 +3,13 @@ from contextlib import ExitStack
 
 import pytest
 
+from harness import printed_warnings
 from harness.pulumi import Pulumi
 from harness.servers.kubernetes import Kubernetes
 from harness.session import Session
 from harness.workspace import Workspace
 
-# Prefixes of the tests for lost data and leaked secrets, which `cargo xtask test` runs first.
+# Prefixes of the tests for lost data and leaked secrets, which `cargo xtask test --extended` runs first.
 CRITICAL = (
     "discovery/",
     "migrate/test_behavior.py",
@@ -136,6 +137,19 @@ def pytest_collection_modifyitems(items):
             item.add_marker(pytest.mark.critical)
         if item.get_closest_marker("languages"):
             item.add_marker(pytest.mark.timeout(LANGUAGES_TIMEOUT_SECONDS))
+
+
+@pytest.fixture(autouse=True)
+def reject_unexpected_warnings(request):
+    """Covers the commands of the test and of the fixtures that were set up for it."""
+    yield
+
+    expected = [pattern for marker in request.node.iter_markers("warns") for pattern in marker.args]
+    unexpected = printed_warnings.take_unexpected(expected)
+
+    if unexpected:
+        hint = "hint: fix a false warning, or expect a true one with `@pytest.mark.warns(PATTERN)`"
+        pytest.fail("\n".join(["unexpected warnings:", *unexpected, hint]), pytrace=False)
 
 
 @pytest.fixture(scope="session")

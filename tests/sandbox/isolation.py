@@ -58,10 +58,13 @@ class Sandbox:
         cwd: Path | None = None,
         env: Mapping[str, str] | None = None,
         stdin: str = "",
-        succeeds: bool = True,
+        succeeds: bool | None = True,
         **options: Any,
     ) -> subprocess.CompletedProcess[str]:
-        """Run a command with the additional variables in `env`. Pass `options` to `subprocess.run`."""
+        """Run a command with the additional variables in `env`. Pass `options` to `subprocess.run`.
+
+        If `succeeds` is `None`, any exit status is accepted.
+        """
         result = subprocess.run(
             command,
             cwd=cwd or self.home,
@@ -74,7 +77,7 @@ class Sandbox:
             **options,
         )
 
-        if (result.returncode == 0) != succeeds:
+        if succeeds is not None and (result.returncode == 0) != succeeds:
             command_line = " ".join(map(str, command))
             raise CommandError(f"`{command_line}` exited with {result.returncode}:\n{result.stdout}{result.stderr}")
 

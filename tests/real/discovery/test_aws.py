@@ -138,6 +138,7 @@ def test_inline_rules_have_one_owner(tools, ids):
     assert "ingress" not in tools.read("other/imported_2.tf")
 
 
+@pytest.mark.warns("differs from the project's setting")
 def test_existing_project_keeps_its_files_and_names(tools, ids):
     own = 'resource "aws_iam_user" "app" {\nname = "other"\n}\nresource "aws_vpc" "all" {\nfor_each = local.ids\n}\n'
     own += f'locals {{\nids = {{ a = "{ids["vpc"]}" }}\n}}\n'

@@ -74,6 +74,7 @@ def test_skips_objects_that_another_type_manages(tools, moto):
     assert len(report["objects"]) == 6
 
 
+@pytest.mark.warns("omits a value in `primary_network_interface`")
 def test_instance_owns_its_root_volume(tools, moto):
     (instance,) = moto.aws("ec2", "run_instances", ImageId="ami-12345678", MinCount=1, MaxCount=1)["Instances"]
     volume = moto.aws("ec2", "create_volume", AvailabilityZone="us-east-1a", Size=3)["VolumeId"]

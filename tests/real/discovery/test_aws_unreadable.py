@@ -55,6 +55,7 @@ def tools(tools_for, moto):
 
 
 @pytest.mark.parametrize("target", ["terraform", pytest.param("yaml", marks=pytest.mark.slow)])
+@pytest.mark.warns("has a placeholder")
 def test_ignores_unreadable_arguments(tools, target):
     tools.write("ids.txt", IDS)
     importer = Importer(tools, "aws", target)

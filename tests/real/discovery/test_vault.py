@@ -94,6 +94,7 @@ def test_second_import_respects_managed_objects(tools, vault):
 
 
 @pytest.mark.parametrize("target", ["terraform", "yaml"])
+@pytest.mark.warns("no value for a secret")
 def test_imports_versioned_secret(tools, vault, target):
     vault.call("POST", f"/v1/sys/mounts/{target}", {"type": "kv-v2"})
     importer = Importer(tools, "vault", target)
@@ -127,6 +128,7 @@ def test_refers_to_managed_objects(tools, vault, target):
 
 
 @pytest.mark.parametrize("target", ["terraform", "yaml"])
+@pytest.mark.warns("has a placeholder")
 def test_placeholder_never_reaches_the_server(tools, vault, target, monkeypatch):
     mount = f"atlas-{target}"
     vault.call("POST", f"/v1/sys/mounts/{mount}", {"type": "mongodbatlas"})

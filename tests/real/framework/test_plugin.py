@@ -61,6 +61,7 @@ def pulumi(workspace, providers):
     return pulumi
 
 
+@pytest.mark.warns("is tainted")
 def test_pulumi_replaces_a_failed_create_without_an_update(pulumi, workspace):
     blocker = workspace.directory / "blocker"
     resource, resources = {"type": "parity:Fixed", "properties": {"file": str(blocker)}}, {}
@@ -138,6 +139,7 @@ def test_pulumi_reverts_a_failed_update(pulumi, workspace):
         assert file.read_text() == text
 
 
+@pytest.mark.warns("receives a rounded value")
 def test_numbers_stay_exact_under_pulumi(pulumi):
     # A program cannot write more digits than a double has, so those come from the default.
     doubles = list(map(float, DIGITS[2:]))

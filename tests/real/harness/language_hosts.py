@@ -10,6 +10,9 @@ class LanguageHosts:
     """Provides `bin`, a folder for PATH with the hosts and Node.js."""
 
     def __init__(self, sandbox: Sandbox) -> None:
+        # The hosts install packages from this folder.
+        tool("languages")
+
         self.bin = sandbox.mkdir("language-hosts")
         for language in ("go", "nodejs", "python"):
             (self.bin / f"pulumi-language-{language}").symlink_to(tool("peers/pulumi-language-hosts"))

@@ -1,5 +1,6 @@
 """Tool locations, and a sandbox that runs servers and keeps all traffic on loopback."""
 
+import functools
 import os
 import signal
 import socket
@@ -9,6 +10,7 @@ import time
 from collections.abc import Callable
 from contextlib import ExitStack, suppress
 from pathlib import Path
+from typing import Any
 
 import isolation
 from isolation import TIMEOUT_SECONDS as TIMEOUT_SECONDS
@@ -16,6 +18,8 @@ from isolation import Command as Command
 from isolation import CommandError
 from isolation import write_cli_config as write_cli_config
 from isolation import write_script as write_script
+
+from harness import printed_warnings
 
 ROOT = isolation.REPOSITORY
 TOOLS = ROOT / ".tools"
@@ -30,11 +34,20 @@ class SetupError(Exception):
 
 
 def tool(relative: str) -> Path:
+    """Return a path below `.tools`. Under `cargo xtask test --real`, the first use installs its tool."""
+    if xtask := os.environ.get("DENOBRIDGE_TEST_INSTALLER"):
+        _install(xtask, relative)
+
     folder, _, name = relative.partition("/")
     path = TOOLS_BIN / name if folder == "bin" else TOOLS / relative
     if not path.exists():
         raise SetupError(f"{path} does not exist\nhint: run `cargo xtask tools`")
     return path
+
+
+@functools.cache
+def _install(xtask: str, relative: str) -> None:
+    subprocess.run([xtask, "tools", "--path", relative], check=True)
 
 
 def provider_binary(name: str) -> Path:
@@ -81,6 +94,12 @@ class Sandbox(isolation.Sandbox, ExitStack):
 
     def mkdir(self, name: str) -> Path:
         return Path(tempfile.mkdtemp(prefix=f"{name}-", dir=self.directory))
+
+    def execute(self, command: Command, **options: Any) -> subprocess.CompletedProcess[str]:
+        result = super().execute(command, **options)
+        printed_warnings.collect(result.stdout, result.stderr)
+
+        return result
 
     def run(
         self, command: Command, *, cwd: Path | None = None, env: dict[str, str] | None = None, user: str | None = None

@@ -9,6 +9,7 @@ from collections.abc import Iterable
 from contextlib import ExitStack
 from typing import Any
 
+from harness import printed_warnings
 from harness.config import PREFIX, PROVIDER_SETTINGS, provider_of
 from harness.faults import Fault, Gate
 from harness.sandbox import TIMEOUT_SECONDS, Command
@@ -72,6 +73,8 @@ class Workspace(ExitStack):
                 raise
             finally:
                 process.kill()
+
+        printed_warnings.collect(stdout, stderr)
         events = [json.loads(line) for line in stdout.split("\n") if line.startswith('{"')]
         return process.returncode == 0, events, stderr
 

@@ -28,6 +28,7 @@ resource "postgresql_schema" "stock" {
 """
 
 
+@pytest.mark.warns("may be lost")
 def test_first_replacement_recreates_dependents(tools_for):
     tools = tools_for("postgresql_database")
     tools.write("tf/main.tf", tools.workspace.expand(DATABASE))
@@ -170,6 +171,7 @@ resource "random_id" "server" {
 """
 
 
+@pytest.mark.warns("not part of this migration")
 def test_ignores_blocks_without_instances(tools_for):
     tools = tools_for("random_pet")
     tools.write("tf/main.tf", OPTIONAL)
@@ -343,6 +345,7 @@ resource "aws_vpc_security_group_ingress_rule" "rule" {
 """
 
 
+@pytest.mark.warns("null with the variables' defaults")
 def test_null_arguments_stay_unset(tools_for):
     tools = tools_for("aws_security_group")
     tools.write("tf/main.tf", NETWORK.partition("resource")[0] + CONDITIONAL)

@@ -63,6 +63,12 @@ resource "everything_everything" "inside" {
 """
 
 
+@pytest.mark.warns(
+    "does not call data",
+    "frozen parts keep the old values",
+    "keep stored values",
+    "secrets will be written to the Terraform state",
+)
 def test_origin_decides_what_is_encrypted(tools_for):
     tools = tools_for("random_pet", EVERYTHING)
     tools.write("other/main.tf", OTHER)
@@ -221,6 +227,7 @@ def test_guards_follow_data_sources_and_attributes(tools_for):
     assert re.findall(r"(\S+)-frozen: ", output) == ["file-text"]
 
 
+@pytest.mark.warns("frozen parts keep the old values")
 def test_warns_about_a_pending_change_to_a_frozen_value(tools_for):
     tools = tools_for("random_pet")
     tools.write("tf/main.tf", 'resource "random_pet" "a" { prefix = title("old") }')

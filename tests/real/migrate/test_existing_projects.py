@@ -111,6 +111,7 @@ def test_import_uses_the_esc_environment(vault_tools, cloud, production):
     assert "defines ESC variables inline" in importer.run(*flags, succeeds=False)
 
 
+@pytest.mark.warns("differs from the project's setting")
 def test_overridden_setting_is_verified(vault_tools, production):
     create_project(vault_tools)
     vault_tools.pulumi("pu", "config", "set", "vault:address", production)
@@ -122,6 +123,7 @@ def test_overridden_setting_is_verified(vault_tools, production):
     assert "would show changes" in importer.run(*flags, succeeds=False)
 
 
+@pytest.mark.warns("belongs to another provider instance")
 def test_object_belongs_to_one_instance(vault_tools, production):
     code = "".join(f'provider "vault" {{\nalias = "{name}"\naddress = "{production}"\n}}\n' for name in ("a", "b"))
     code += 'resource "vault_policy" "own" {\nprovider = vault.a\nname = "namesake"\npolicy = "# production"\n}\n'
@@ -198,6 +200,7 @@ def test_relative_cli_configuration(tools):
 
 @pytest.mark.parametrize("executable", ["terraform", "tofu"])
 @pytest.mark.parametrize("backend", ["http", "cloud"])
+@pytest.mark.warns("setting was not evaluated")
 def test_reading_takes_no_lock(tools_for, executable, backend):
     tools = tools_for(EVERYTHING, executable=executable)
     code = f'provider "everything" {{ endpoint = lower("A") }}\nresource "{EVERYTHING}" "one" {{ text = "a" }}\n'
@@ -267,6 +270,7 @@ resource "everything_everything" "one" { text = "a" }
 """
 
 
+@pytest.mark.warns("only its current value is copied")
 def test_console_reads_encrypted_workspace(tools_for):
     tools = tools_for(EVERYTHING, "random_pet", executable="tofu")
     tools.write("tf/main.tf", ENCRYPTED)

@@ -112,6 +112,7 @@ resource "everything_everything" "computed" { secret = title("hidden-literal") }
 """
 
 
+@pytest.mark.warns("constants stay in plaintext")
 def test_each_variable_has_its_own_key(tools_for):
     tools = tools_for(EVERYTHING)
     secrets = {name: f"hidden-{name}" for name in ("db_pass", "only_secret", "mapped_word")}
@@ -153,6 +154,7 @@ resource "vault_generic_secret" "document" {
 """
 
 
+@pytest.mark.warns("keep stored values")
 def test_configuration_decides_only_if_it_is_certain(tools_for):
     tools = tools_for("random_pet", "postgresql_role", "vault_mount")
     tools.write("tf/main.tf", tools.workspace.expand(NORMALIZED))
@@ -178,6 +180,7 @@ def test_pending_change_may_affect_a_derived_attribute(tools_for):
     assert "news (tags, tagsAll)" in tools.migrate("to-pulumi", "tf", "pu", "--write")
 
 
+@pytest.mark.warns("does not run provisioners")
 def test_warns_about_provisioners(tools_for):
     tools = tools_for("random_pet")
     tools.write("tf/main.tf", 'resource "random_pet" "build" {\n provisioner "local-exec" { command = "true" }\n}\n')

@@ -180,6 +180,7 @@ def terraform_type(resource):
     return f"{resource['type'].partition(':')[0]}_{resource['type'].rpartition(':')[2].lower()}"
 
 
+@pytest.mark.warns("code has their current values", "secrets will be written to the Terraform state")
 def test_hcl_evaluates_to_the_input(tools, seed):
     # A plain string that equals this secret may become a variable.
     estate = Estate(seed, omitted=["null"])

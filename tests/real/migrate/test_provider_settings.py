@@ -3,6 +3,8 @@
 import json
 import re
 
+import pytest
+
 from migrate.tools import CLEAN_PREVIEW, EVERYTHING, has_secret, reveal
 
 TO_PULUMI = ("to-pulumi", "tf", "pu", "--write")
@@ -131,6 +133,7 @@ resource "tls_private_key" "key" {
 """
 
 
+@pytest.mark.warns("secrets will be written to the Terraform state")
 def test_opentofu_keeps_explicit_registry_host(tools_for):
     tools = tools_for("random_pet", "tls_private_key", executable="tofu")
     tools.write("tf/main.tf", HOSTS)
@@ -154,6 +157,7 @@ resource "postgresql_role" "app" {
 """
 
 
+@pytest.mark.warns("may override these variables", "select your files with --var-file")
 def test_settings_from_variables_must_find_the_objects(tools_for):
     tools = tools_for("postgresql_role")
     tools.write("tf/main.tf", tools.workspace.expand(ROLE))
@@ -216,6 +220,7 @@ resource "tls_private_key" "key" {
 """
 
 
+@pytest.mark.warns("only its current value is copied")
 def test_settings_come_from_the_selected_workspace(tools_for):
     tools = tools_for("random_pet", "tls_private_key", executable="tofu")
     tools.write("tf/main.tf", PROXY)
@@ -227,6 +232,7 @@ def test_settings_come_from_the_selected_workspace(tools_for):
     tools.pulumi("pu", "preview", "--expect-no-changes")
 
 
+@pytest.mark.warns("setting was not evaluated")
 def test_console_crash_affects_one_setting(tools_for):
     tools = tools_for(EVERYTHING)
     settings = 'provider "everything" {\n  endpoint = lower("FINE")\n  tags = [lower("CRASH")]\n}\n'

@@ -233,6 +233,7 @@ def test_another_value_in_the_source_is_no_excuse(tools):
     assert changed(tools.migrate(*TO_PULUMI)) == {"second"}
 
 
+@pytest.mark.warns("secrets will be written to the Terraform state")
 def test_repeated_runs_name_the_secrets(tools):
     tools.write("tf/main.tf", 'resource "random_pet" "first" {\n  keepers = { a = sensitive("hidden-first") }\n}\n')
     tools.create("tf")
@@ -258,6 +259,7 @@ def test_partial_warns_about_declared_resource(tools):
     assert list(tools.instances("out")) == ["random_pet.first"]
 
 
+@pytest.mark.warns("not part of this migration")
 def test_partial_leaves_failing_resource_behind(tools):
     broken = 'resource "random_id" "broken" { byte_length = abs(4) }\n'
     tools.write("tf/main.tf", PETS + broken + 'resource "random_pet" "user" { prefix = random_id.broken.hex }\n')

@@ -68,6 +68,12 @@ def full_cycle(tools, name, edits, *flags, variables=None):
 @pytest.mark.parametrize(
     ("executable", "passphrase"), [("terraform", True), ("tofu", False)], ids=["terraform", "tofu"]
 )
+@pytest.mark.warns(
+    "Terraform will display it",
+    "code has their current values",
+    "has more digits",
+    "secrets will be written to the Terraform state",
+)
 def test_secrets_modules_and_lifecycle(tools_for, executable, passphrase):
     tools = tools_for("random_pet", "tls_private_key", executable=executable)
     if passphrase:
@@ -110,6 +116,7 @@ def test_secrets_modules_and_lifecycle(tools_for, executable, passphrase):
     assert tools.leaks(secrets, "pu", "generated") == []
 
 
+@pytest.mark.warns("secrets will be written to the Terraform state")
 def test_postgresql(tools_for):
     config = {
         "owner": resource("postgresql_role", name="@_owner", login=True, password="hidden-role", connection_limit=17),
@@ -131,6 +138,7 @@ def test_postgresql(tools_for):
     assert tools.leaks(["hidden-"], "pu", "generated") == []
 
 
+@pytest.mark.warns("secrets will be written to the Terraform state")
 def test_random_and_tls_update_and_destroy(tools_for):
     config = {
         "password": resource("random_password", length=20),
@@ -151,6 +159,7 @@ def test_random_and_tls_update_and_destroy(tools_for):
 
 
 @pytest.mark.slow
+@pytest.mark.warns("destination folder lacks", "secrets will be written to the Terraform state")
 def test_aws(tools_for):
     tools = tools_for(*aws_stack.TYPES)
     config = aws_stack.prepare(tools.workspace)
@@ -225,6 +234,7 @@ resource "denobridge_resource" "file" {
 """
 
 
+@pytest.mark.warns("destination folder lacks", "secrets will be written to the Terraform state")
 def test_typed_package_and_generic_script(tools_for):
     tools = tools_for()
     write_package(tools.workspace, tools.root / "infra")

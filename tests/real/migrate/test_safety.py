@@ -116,6 +116,7 @@ resources:
 """
 
 
+@pytest.mark.warns("becomes `prevent_destroy`", "does not set `prevent_destroy`")
 def test_name_map_targets_an_existing_program(tools):
     tools.write("tf/main.tf", PETS)
     tools.create("tf")
@@ -147,6 +148,7 @@ def test_name_map_targets_an_existing_program(tools):
     assert "first" not in tools.stack("pu")
 
 
+@pytest.mark.warns("only one of them moves")
 def test_unmovable_pulumi_resources_are_listed(tools):
     tools.write("tf/main.tf", PETS + PASSWORD + 'resource "random_pet" "d" {}\n')
     tools.create("tf")

@@ -3,14 +3,13 @@
 import json
 import re
 import shlex
-import subprocess
 import sys
 from pathlib import Path
 
 import pytest
 
 from harness.pulumi import GoBridge, Pulumi
-from harness.sandbox import ROOT, TIMEOUT_SECONDS, denobridge_binary, provider_binary, write_cli_config
+from harness.sandbox import ROOT, denobridge_binary, provider_binary, write_cli_config
 from harness.workspace import Workspace
 
 
@@ -58,16 +57,8 @@ class Project:
 
     def execute(self, *command, stdin="", env=None):
         (self.directory / "events.jsonl").write_text("")
-        result = subprocess.run(
-            command,
-            cwd=self.directory,
-            env=self.workspace.env | (env or {}),
-            input=stdin,
-            capture_output=True,
-            text=True,
-            timeout=TIMEOUT_SECONDS,
-            check=False,
-        )
+        variables = self.workspace.env | (env or {})
+        result = self.workspace.session.execute(command, cwd=self.directory, env=variables, stdin=stdin, succeeds=None)
         assert not list(self.temporary.glob("denobridge-runs-*/*")), "the run directory was not removed"
         return result
 

@@ -39,6 +39,7 @@ def test_blocks_a_value_that_is_never_checked(open_project):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("program", "sends_events"), [("terraform", True), ("pulumi", True), ("pulumi", False)])
+@pytest.mark.warns("may not recognize the resources")
 def test_allows_a_value_that_is_checked_later(open_project, program, sends_events):
     project = open_with_unknown_content(open_project, program, sends_events)
 
@@ -49,6 +50,7 @@ def test_allows_a_value_that_is_checked_later(open_project, program, sends_event
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("program", "sends_events"), [("terraform", True), ("pulumi", True), ("pulumi", False)])
+@pytest.mark.warns("may not recognize the resources")
 def test_blocks_a_value_that_stays_unknown(open_project, program, sends_events):
     project = open_with_unknown_content(open_project, program, sends_events)
     read_id = '(planned_state?.filename === "copy.object" && planned_state.id)'

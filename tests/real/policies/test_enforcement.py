@@ -29,6 +29,7 @@ def prepare(project, change):
 
 
 @pytest.mark.parametrize(("host", "sends_events"), list(itertools.product(HOSTS, (True, False))))
+@pytest.mark.warns("may not recognize the resources")
 def test_denied_change_applies_nothing(open_project, host, sends_events):
     project, random = open_project(host, sends_events), Random(f"{host} {sends_events}")
     create(project)
@@ -53,6 +54,7 @@ def test_denied_change_applies_nothing(open_project, host, sends_events):
 
 
 @pytest.mark.parametrize(("host", "sends_events"), list(itertools.product(HOSTS, (True, False))))
+@pytest.mark.warns("may not recognize the resources")
 def test_each_change_is_reported_once(open_project, host, sends_events):
     project = open_project(host, sends_events)
     project.use_policy("test", hook="post-plan")
@@ -77,6 +79,7 @@ def test_each_change_is_reported_once(open_project, host, sends_events):
 
 
 @pytest.mark.parametrize("host", HOSTS)
+@pytest.mark.warns("did not check the command", "may not recognize the resources")
 def test_command_that_avoids_the_check_is_refused(open_project, host):
     project = open_project(host, False)
     create(project)
@@ -151,6 +154,7 @@ def test_soft_policy_leaves_the_command_unchanged(open_project):
 
 
 @pytest.mark.parametrize("sends_events", [True, False])
+@pytest.mark.warns("may not recognize the resources")
 def test_update_may_skip_a_previewed_replacement(open_project, sends_events):
     project = open_project("pulumi", sends_events)
     project.use_policy("test", hook="post-plan")

@@ -11,6 +11,7 @@ def review_run(project, *command, flags=()):
     return result, json.loads((project.directory / "review.json").read_text())
 
 
+@pytest.mark.warns("cannot check the plan")
 def test_only_checked_success_is_allowed(terraform):
     terraform.record(hooks=["post-plan"])
     (terraform.directory / "main.tf").write_text('resource "terraform_data" "a" {}')
@@ -42,6 +43,7 @@ def test_invalid_output_applies_nothing(terraform):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("is_bridged", [True, False], ids=["denobridge", "other"])
+@pytest.mark.warns("may not recognize the resources")
 def test_reports_denial_during_update(open_project, is_bridged):
     project = open_project("pulumi", is_bridged)
     project.write(source="text", copy="${source.id}")

@@ -90,6 +90,7 @@ def test_guide_reports_pulumi_deployment(open_project):
     assert result["locations"][0]["physicalLocation"]["artifactLocation"]["uri"].endswith("Pulumi.yaml")
 
 
+@pytest.mark.warns("overrides DENOBRIDGE_INTEGRATIONS")
 def test_terragrunt_applies_all_units_or_none(guided):
     def write_unit(unit, name):
         (guided.directory / unit).mkdir(parents=True, exist_ok=True)
@@ -116,6 +117,7 @@ def test_terragrunt_applies_all_units_or_none(guided):
     assert "[policy] prod/db: terraform_data.database" in guided.run("terragrunt", "run", "--all", "plan").stderr
 
 
+@pytest.mark.warns("overrides DENOBRIDGE_INTEGRATIONS")
 def test_mise(guided):
     pinned = guided.workspace.session.mkdir("pinned")
     (pinned / "bin").mkdir()
@@ -128,6 +130,7 @@ def test_mise(guided):
     assert_denied(guided.run("mise", "exec", "--", "terraform", "plan", "-destroy"))
 
 
+@pytest.mark.warns("receives sensitive values in plaintext")
 def test_conftest_example(guided):
     guided.workspace.env["DENOBRIDGE_INTEGRATIONS"] = str(ROOT / "examples/integrations/conftest/integrations.toml")
     assert guided.execute("denobridge", "run", "--", "terraform", "plan").returncode == 0

@@ -88,6 +88,7 @@ def test_events_have_moves_imports_and_removals(terraform):
     assert terraform.review("plan.json").returncode == 1
 
 
+@pytest.mark.warns("has no events for these hooks")
 def test_provider_settings_are_opt_in(terraform):
     config = terraform.directory / "terraformrc"
     config.write_text(config.read_text().replace("hashicorp/local", "hashicorp/tls"))
@@ -120,6 +121,9 @@ def test_provider_settings_are_opt_in(terraform):
         assert event["redacted"]["provider_config"] == ["proxy[0].password"]
 
 
+@pytest.mark.warns(
+    "did not receive these values", "has no events for these hooks", "receives sensitive values in plaintext"
+)
 def test_plan_document_is_redacted_by_default(terraform):
     source = """
         variable "word" {
@@ -158,6 +162,7 @@ def test_plan_document_is_redacted_by_default(terraform):
     assert "terraform_data.b: input" in result.stdout
 
 
+@pytest.mark.warns("has no events for these hooks")
 def test_bad_input_is_undecided(terraform):
     plan = (terraform.directory / terraform.plan(DATABASE)).read_text()
     terraform.record()
@@ -202,6 +207,7 @@ def test_junit_keeps_text(terraform):
 
 
 @pytest.mark.parametrize(("is_bridged", "type_name"), [(True, "local_file"), (False, "local:index/file:File")])
+@pytest.mark.warns("may not recognize the resources")
 def test_preview_has_the_names_of_a_deployment(open_project, is_bridged, type_name):
     project = open_project("pulumi", is_bridged)
     project.write(database={"fn::secret": "hidden-value"}, other="kept")
@@ -219,6 +225,7 @@ def test_preview_has_the_names_of_a_deployment(open_project, is_bridged, type_na
         assert [step["op"] for step in totals["plan"]["steps"]] == ["same", "same", "delete"]
 
 
+@pytest.mark.warns("has no events for these hooks", "omits the defaults")
 def test_incomplete_preview_is_undecided(open_project):
     project = open_project("pulumi")
     project.options = {"parent": {"deleteBeforeReplace": True}}
@@ -240,6 +247,7 @@ def test_incomplete_preview_is_undecided(open_project):
     assert_undecided("preview.json", "Terraform names of the package local are unknown")
 
 
+@pytest.mark.warns("did not receive these values", "has no events for these hooks")
 def test_copies_of_sensitive_outputs(terraform):
     terraform.plan("""
         variable "word" { default = "marmalade" }
@@ -262,6 +270,7 @@ def test_copies_of_sensitive_outputs(terraform):
     assert plan["resource_changes"][0]["change"]["after"]["input"] == ["(sensitive)", "visible-name"]
 
 
+@pytest.mark.warns("omits the defaults")
 def test_replacement_has_unknown_results(open_project):
     project = open_project("pulumi")
     project.write(database="1")
@@ -275,6 +284,7 @@ def test_replacement_has_unknown_results(open_project):
 
 
 @pytest.mark.parametrize("host", ["terraform", "tofu"])
+@pytest.mark.warns("does not name its workspace")
 def test_saved_plan_names_its_workspace(open_project, host):
     project = open_project(host, False)
     project.host("workspace", "new", "prod")

@@ -36,6 +36,7 @@ def update_with_late_edit(project, previewed, deployed, *, hooks=("post-plan",),
 
 
 @both_plugins
+@pytest.mark.warns("may not recognize the resources")
 def test_denies_a_value_that_was_unknown(open_project, is_bridged):
     project = open_project("pulumi", is_bridged)
     project.write(source="text", copy="${source.id}")
@@ -47,6 +48,7 @@ def test_denies_a_value_that_was_unknown(open_project, is_bridged):
 
 
 @both_plugins
+@pytest.mark.warns("may not recognize the resources")
 def test_blocks_unpreviewed_deletions(open_project, is_bridged):
     project = open_project("pulumi", is_bridged)
     previewed = {"database": "orders", "other": "kept"}
@@ -61,6 +63,7 @@ def test_blocks_unpreviewed_deletions(open_project, is_bridged):
 
 
 @both_plugins
+@pytest.mark.warns("may not recognize the resources")
 def test_checks_unpreviewed_creations(open_project, is_bridged):
     project = open_project("pulumi", is_bridged)
 
@@ -77,6 +80,7 @@ def test_checks_unpreviewed_creations(open_project, is_bridged):
 
 
 @both_plugins
+@pytest.mark.warns("may not recognize the resources")
 def test_program_may_differ_from_its_preview(open_project, is_bridged):
     project = open_project("pulumi", is_bridged)
     project.record()

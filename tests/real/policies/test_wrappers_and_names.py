@@ -74,6 +74,7 @@ def test_cached_schemas_give_the_same_events(terraform):
 
 
 @pytest.mark.slow
+@pytest.mark.warns("may not recognize the resources", "no plan has a provider", "omits the defaults")
 def test_pulumi_names_are_reported_once(open_project):
     project = open_project("pulumi", False)
     project.write(a="1", b="2")

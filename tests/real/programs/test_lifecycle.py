@@ -1,5 +1,7 @@
 """Creates, updates and destroys resources through generated SDKs."""
 
+import pytest
+
 
 def test_bridged_provider(program):
     project = program("password_file", "random_password", "local_file")
@@ -23,6 +25,7 @@ def test_bridged_provider(program):
     assert not file.exists()
 
 
+@pytest.mark.warns("specific to this machine")
 def test_script_package(program):
     project = program("note", scripts="notes")
     file = project.directory / "note.txt"
@@ -48,6 +51,7 @@ def test_script_package(program):
     assert not file.exists()
 
 
+@pytest.mark.warns("specific to this machine")
 def test_embedded_scripts(program):
     project = program("note", scripts="notes", options=["--embed-scripts"])
     file = project.directory / "note.txt"

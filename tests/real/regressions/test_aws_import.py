@@ -21,6 +21,11 @@ UNREADABLE = {
 # The unreadable inputs without which the code is invalid.
 ADDED_BY_USER = {"function": {"filename": "code.zip"}}
 
+# The first test to run receives the warnings of the shared import.
+import_warnings = pytest.mark.warns(
+    "Invalid combination of arguments", "cannot read back these inputs", "imported inputs failed to validate"
+)
+
 
 @pytest.fixture(scope="module")
 def imported(pytestconfig):
@@ -57,6 +62,7 @@ def problems(imported):
 
 
 @pytest.mark.parametrize("name", aws_stack.STACK)
+@import_warnings
 def test_generated_code_previews_clean(imported, problems, name):
     _, program, _ = imported
     generated = program["resources"][name]
@@ -65,6 +71,7 @@ def test_generated_code_previews_clean(imported, problems, name):
 
 
 @pytest.mark.parametrize("name", UNREADABLE)
+@import_warnings
 def test_unreadable_inputs_are_named_and_not_invented(imported, name):
     _, program, output = imported
     warnings = "\n".join(line for line in output.splitlines() if "warning:" in line and f'"{name}"' in line)

@@ -2,7 +2,6 @@
 
 import shlex
 import ssl
-import subprocess
 import threading
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -211,7 +210,7 @@ def connect(session, chain, *, is_trusted=True, version=ssl.TLSVersion.TLSv1_3):
         (folder / "cli.tfrc").write_text(f"provider_installation {{\n{method}\n}}\n")
         for command in [[tool("bin/tofu"), "init"], [denobridge_binary(), "wrap", PROVIDER, "--version", "1.0.0"]]:
             requests.clear()
-            result = subprocess.run(command, cwd=folder, env=env, capture_output=True, text=True, check=False)
+            result = session.execute(command, cwd=folder, env=env, succeeds=None)
             connected.append(bool(requests))
     return connected, result.stderr
 

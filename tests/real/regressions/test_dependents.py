@@ -24,6 +24,7 @@ def role_exists(pulumi):
 
 
 @pytest.mark.parametrize("change", ["none", "alias", "upgrade", "instance"])
+@pytest.mark.warns("may be lost")
 def test_lost_dependent_is_recreated_in_the_same_update(project, change):
     pulumi = project(*AUTH_TYPES)
     for step in (0, 1):
@@ -53,6 +54,7 @@ def test_lost_dependent_without_a_reference_needs_a_refresh(project):
     assert role_exists(pulumi)
 
 
+@pytest.mark.warns("may be lost", "no longer exists")
 def test_indirect_dependent_waits_for_the_next_preview(project):
     pulumi = project("vault_mount", "vault_generic_secret")
     stack = {
@@ -70,6 +72,7 @@ def test_indirect_dependent_waits_for_the_next_preview(project):
     assert vault(pulumi, "GET", "@?list=true")["data"]["keys"] == ["child", "child/"]
 
 
+@pytest.mark.warns("may be lost")
 def test_new_output_of_a_lost_dependent_waits_for_the_next_preview(project):
     pulumi = project(*AUTH_TYPES, "vault_policy")
     policy = {"policy": resource("vault_policy", name="@", policy="# ${role.role_id}")}
@@ -84,6 +87,7 @@ def test_new_output_of_a_lost_dependent_waits_for_the_next_preview(project):
     assert outcome.planned == outcome.applied == {"policy": "update"}
 
 
+@pytest.mark.warns("may be lost")
 def test_drift_is_left_alone(project):
     pulumi = project("vault_mount", "vault_policy")
     stack = {
@@ -99,6 +103,7 @@ def test_drift_is_left_alone(project):
     assert [vault(pulumi, "GET", f"sys/policies/acl/@-{name}")["data"]["policy"] for name in stack] == ["# locked"] * 2
 
 
+@pytest.mark.warns("may be lost")
 def test_preview_leaves_no_record(project):
     pulumi = project(*AUTH_TYPES)
     pulumi.up(auth_stack(False), preview=False).check()
@@ -115,6 +120,7 @@ def test_preview_leaves_no_record(project):
     [{"flags": Flags(target=("auth",))}, {"flags": Flags(saved_plan=True)}, {"fault": Reject(after_writes=1)}],
     ids=["target", "plan", "failure"],
 )
+@pytest.mark.warns("may be lost", "no longer exists")
 def test_next_update_finds_a_lost_dependent(project, interruption):
     pulumi = project(*AUTH_TYPES)
     pulumi.up(auth_stack(False), preview=False).check()
@@ -131,6 +137,7 @@ def test_next_update_finds_a_lost_dependent(project, interruption):
     assert pulumi.preview().check().planned == {}
 
 
+@pytest.mark.warns("may be lost")
 def test_saved_plan_recreates_a_dependent_that_was_lost_earlier(project):
     pulumi = project(*AUTH_TYPES)
     pulumi.up(auth_stack(False), preview=False).check()
@@ -140,6 +147,7 @@ def test_saved_plan_recreates_a_dependent_that_was_lost_earlier(project):
     assert role_exists(pulumi)
 
 
+@pytest.mark.warns("may be lost")
 def test_saved_plan_recreates_a_dependent_that_its_preview_found_missing(project):
     pulumi = project(*AUTH_TYPES)
     pulumi.up(auth_stack(False), preview=False).check()
@@ -178,6 +186,7 @@ def test_dependent_is_deleted_first_if_its_whole_input_changes(project):
 
 
 @pytest.mark.parametrize("flags", [Flags(exclude=("file",)), Flags(target=("database",))], ids=["exclude", "target"])
+@pytest.mark.warns("may be lost")
 def test_skipped_dependent_is_never_deleted(project, flags):
     pulumi = project("postgresql_database", "local_file")
     pulumi.up(database_stack("UTF8"), preview=False).check()
@@ -185,6 +194,7 @@ def test_skipped_dependent_is_never_deleted(project, flags):
     assert pulumi.up(database_stack("LATIN1"), flags=flags).check().deleted == ["database"]
 
 
+@pytest.mark.warns("changed without planning to")
 def test_unplanned_output_warns_of_replacement(project, session):
     pulumi = project("vault_generic_secret", "postgresql_database")
     session.shared(Vault).call("POST", f"/v1/sys/mounts/{pulumi.workspace.prefix}", {"type": "kv"})

@@ -30,6 +30,7 @@ def test_destroy_after_failed_rename_drops_only_the_managed_database(project, fa
 
 
 @pytest.mark.parametrize("fault", [Reject(), Reject(after_writes=1, outage=True)], ids=["rejected", "outage-midway"])
+@pytest.mark.warns("has outdated values")
 def test_retry_finishes_a_failed_update(project, fault):
     pulumi = project("postgresql_database")
     pulumi.up(database(name="@")).check()
@@ -51,6 +52,7 @@ def test_interrupted_create_is_recorded(project):
     assert pulumi.workspace.sql(DATABASES) == ""
 
 
+@pytest.mark.warns("is tainted")
 def test_failed_create_is_replaced(project, kubernetes):
     pulumi = project(CLAIM)
     path = pulumi.workspace.expand(f"{CORE}/persistentvolumeclaims/@")
@@ -63,6 +65,7 @@ def test_failed_create_is_replaced(project, kubernetes):
     assert kubernetes.call("GET", path)["metadata"]["uid"] != first
 
 
+@pytest.mark.warns("has outdated values", "is tainted")
 def test_untainted_resource_is_kept(project):
     pulumi = project(CLAIM)
     config = {"claim": resource(CLAIM, **UNBOUND_CLAIM, timeouts=[{"create": "3s"}])}
@@ -76,6 +79,7 @@ def test_untainted_resource_is_kept(project):
     assert pulumi.preview().check().planned == {}
 
 
+@pytest.mark.warns("still waiting for the provider")
 def test_create_that_exceeds_its_custom_timeout_is_recorded(project, kubernetes):
     pulumi = project(CLAIM)
     path = pulumi.workspace.expand(f"{CORE}/persistentvolumeclaims/@")

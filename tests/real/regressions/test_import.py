@@ -1,3 +1,5 @@
+import pytest
+
 from harness.servers.kubernetes import APPS, CORE
 from harness.servers.vault import Vault
 
@@ -21,6 +23,7 @@ def test_postgresql_role_without_inherit(project):
     assert import_cleanly(pulumi, "@")["inherit"] is False
 
 
+@pytest.mark.warns("cannot read back these inputs")
 def test_kubernetes_deployment(project, kubernetes):
     pulumi = project("kubernetes_deployment_v1")
     container = {"name": "web", "image": "web:1", "ports": [{"containerPort": 80}]}
@@ -33,6 +36,7 @@ def test_kubernetes_deployment(project, kubernetes):
     assert properties["spec"]["template"]["spec"]["containers"][0]["image"] == "web:1"
 
 
+@pytest.mark.warns("cannot read back these inputs")
 def test_kubernetes_service(project, kubernetes):
     pulumi = project("kubernetes_service_v1")
     spec = {"selector": {"app": "web"}, "ports": [{"port": 80}]}

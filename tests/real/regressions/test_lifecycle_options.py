@@ -112,6 +112,7 @@ def rotate_token(pulumi, token):
     pulumi.configure()
 
 
+@pytest.mark.warns("may be lost")
 def test_expired_stored_credentials_do_not_fail_a_probe(project):
     pulumi = project("postgresql_database", "vault_policy")
     policy = resource("vault_policy", name="@", policy="# ${database.encoding}")
@@ -130,6 +131,7 @@ def drift_policy(pulumi):
     return lambda: vault.call("GET", path)["data"]["policy"]
 
 
+@pytest.mark.warns("has outdated values")
 def test_refresh_option_corrects_drift_in_existing_resources(project):
     pulumi = project("vault_policy")
     pulumi.up(POLICY, preview=False).check()
@@ -145,6 +147,7 @@ def test_refresh_option_corrects_drift_in_existing_resources(project):
     assert json.loads(pulumi.export())["deployment"]["resources"][-1]["refreshBeforeUpdate"]
 
 
+@pytest.mark.warns("has outdated values")
 def test_refresh_option_survives_expired_stored_credentials(project):
     pulumi = project("vault_policy")
     add_package(pulumi, "vault", "--refresh-before-update")
@@ -173,6 +176,7 @@ def test_changed_client_setting_leaves_drift_alone(project, setting):
     assert outcome.diagnostics == ""
 
 
+@pytest.mark.warns("only a refresh finds")
 def test_removed_default_tags_suggest_one_refresh(project, session):
     pulumi = project("aws_iam_user")
     workspace = pulumi.workspace

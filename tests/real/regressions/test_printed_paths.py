@@ -2,7 +2,6 @@
 
 import json
 import re
-import subprocess
 from pathlib import Path
 
 import pytest
@@ -24,7 +23,7 @@ def folder(session, request):
 
 def denobridge(session, folder, *arguments):
     command = [denobridge_binary(), *arguments]
-    result = subprocess.run(command, cwd=folder, env=session.env, capture_output=True, text=True, check=False)
+    result = session.execute(command, cwd=folder, succeeds=None)
     return result.stdout + result.stderr
 
 
@@ -52,6 +51,7 @@ def test_wrap(session, folder, host):
     initialize(session, host, find(r"(filesystem_mirror \{\n.*\n.*\n.*)", output), WRAP[3])
 
 
+@pytest.mark.warns("does not search this folder")
 def test_install_advice(session, folder):
     output = denobridge(session, folder, "install", "terraform", "--dir", "mirror")
     method = find(r"(filesystem_mirror \{\n.*\n.*\n.*)", output)

@@ -13,6 +13,7 @@ def test_file_survives_replacement(project):
         assert (pulumi.workspace.directory / "file.txt").read_text() == content
 
 
+@pytest.mark.warns("deleting an old object also")
 def test_file_survives_replacement_that_keeps_its_id(project):
     pulumi = project("local_file")
     for mode in ("0600", "0400"):
@@ -30,6 +31,7 @@ def test_moved_file_is_deleted_although_its_id_stays(project):
 
 
 @pytest.mark.parametrize("change", ["none", "alias", "upgrade"])
+@pytest.mark.warns("deleting an old object also")
 def test_grant_survives_replacement(project, change):
     pulumi = project("postgresql_grant")
     sql = pulumi.workspace.sql
@@ -67,6 +69,7 @@ def test_file_survives_a_rename_without_an_alias(project, content):
     assert (pulumi.workspace.directory / "file.txt").read_text() == content
 
 
+@pytest.mark.warns("while another resource was deleted")
 def test_removal_of_an_overlapping_grant_only_warns(project):
     pulumi = project("postgresql_grant")
     sql = pulumi.workspace.sql
@@ -102,6 +105,7 @@ def test_retained_object_in_the_way_explains_the_recovery(project):
     assert "remove `pendingReplacement`" in outcome.diagnostics
 
 
+@pytest.mark.warns("changed the ID")
 def test_database_is_replaced_while_its_owner_is_renamed(project):
     pulumi = project("postgresql_database", "postgresql_role")
     for owner, encoding in (("@-a", "UTF8"), ("@-b", "LATIN1")):

@@ -1,5 +1,7 @@
 from http.server import BaseHTTPRequestHandler
 
+import pytest
+
 from harness.config import UNKNOWN_SOURCE, Unknown, resource
 from harness.servers.kubernetes import CORE
 from harness.servers.relay import listen
@@ -20,6 +22,7 @@ def test_manifest_accepts_an_unknown_value(project, kubernetes):
     assert created["data"] == {"host": "db", "mode": "fast"}
 
 
+@pytest.mark.warns("invalid UTF-8")
 def test_data_source_reads_a_file_that_is_not_utf8(project):
     pulumi = project("local_file")
     (pulumi.workspace.directory / "data.bin").write_bytes(b"\xff\xfe\x00")
@@ -30,6 +33,7 @@ def test_data_source_reads_a_file_that_is_not_utf8(project):
     assert pulumi.outputs() == {"content": "//4A"}
 
 
+@pytest.mark.warns("invalid UTF-8")
 def test_object_is_recorded_if_the_response_is_not_utf8(project):
     methods = []
 

@@ -3,6 +3,8 @@
 import json
 import re
 
+import pytest
+
 from harness.sandbox import ROOT, TOOLS_BIN, denobridge_binary, write_cli_config
 from harness.servers.gitea import PASSWORD, USERNAME, Gitea
 from harness.workspace import Workspace
@@ -15,6 +17,7 @@ def blocks(language):
     return re.findall(rf"^```(?:{language})\n(.*?)^```", GUIDE, re.MULTILINE | re.DOTALL)
 
 
+@pytest.mark.warns("is partly verified", "not exercised", "resources are unverified")
 def test_guide(session):
     gitea = session.shared(Gitea)
     with Workspace(session, []) as workspace:

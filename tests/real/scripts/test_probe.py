@@ -1,11 +1,10 @@
 """Runs `denobridge check` on a first draft, against a server that has one quirk at a time."""
 
 import json
-import subprocess
 
 import pytest
 
-from harness.sandbox import TIMEOUT_SECONDS, denobridge_binary
+from harness.sandbox import denobridge_binary
 from harness.workspace import Workspace
 from scripts.host import write_package
 from scripts.quirky_api import serve
@@ -132,9 +131,7 @@ def check(session, api):
                 (package / "denobridge.json").write_text(json.dumps(manifest))
             (package / "thing.ts").write_text(SCHEMA.replace("URL", api.url) + script)
             command = [denobridge_binary(), "check", package, "--yes", "--json", "--allow=net=127.0.0.1", *flags]
-            result = subprocess.run(
-                command, env=workspace.env, stdout=subprocess.PIPE, timeout=TIMEOUT_SECONDS, check=False
-            )
+            result = workspace.session.execute(command, env=workspace.env, succeeds=None)
 
             [report] = json.loads(result.stdout)["resources"]
             assert result.returncode == (report["status"] == "failed")
@@ -169,6 +166,9 @@ def test_stored_fixes_apply_after_reload(api, check):
 
 
 @pytest.mark.parametrize("quirk", quirk_cases(REPORTED))
+@pytest.mark.warns(
+    "Server-chosen values are missing", "The object still exists", "Zod Validation Issue", "does not match the schema"
+)
 def test_reports_quirk_without_safe_fix(api, check, quirk):
     api.quirks = {quirk}
     report = check("--probe", "--fix")
@@ -189,6 +189,7 @@ def test_replacement_is_only_proposed(api, check):
     assert report["stored"]["keywords"] == {"tags": {"default": []}}
 
 
+@pytest.mark.warns("list failed", "not exercised", "update failed to")
 def test_default_check_only_warns_about_list_and_removal(api, check):
     api.quirks = {"rejects_null", "lists_by_post"}
     report = check()
@@ -208,6 +209,7 @@ def test_default_check_only_warns_about_list_and_removal(api, check):
         ("one", "truncates_list", [], "takes-over"),
     ],
 )
+@pytest.mark.warns("of the existing object")
 def test_existing_object_is_untouched(api, check, name, quirk, flags, code):
     api.quirks = {"returns_existing", quirk}
     api.things["theirs"] = {"id": "theirs", "name": name, "token": "t"}
@@ -217,6 +219,7 @@ def test_existing_object_is_untouched(api, check, name, quirk, flags, code):
 
 
 @pytest.mark.critical
+@pytest.mark.warns("not exercised")
 def test_any_required_string_may_be_the_key(api, check):
     api.quirks = {"returns_existing"}
     api.key = "note"
@@ -229,6 +232,7 @@ def test_any_required_string_may_be_the_key(api, check):
     assert (codes(check(*flags, script=script)), api.writes) == (["already-exists"], [])
 
 
+@pytest.mark.warns("not exercised", "update failed to")
 def test_blanking_a_hidden_prop_is_only_proposed(api, check):
     api.quirks = {"rejects_null"}
     hidden = 'props: props.extend({ tags: props.shape.tags.meta({ "x-unreadable": true }) }).meta(props.meta()),'
@@ -236,6 +240,7 @@ def test_blanking_a_hidden_prop_is_only_proposed(api, check):
     assert (report["findings"][0]["fix"]["safe"], report["stored"]) == (False, {})
 
 
+@pytest.mark.warns("not exercised")
 def test_fixes_normalized_create_only_prop(api, check):
     api.quirks = {"uppercases_name"}
     assert (
@@ -244,6 +249,7 @@ def test_fixes_normalized_create_only_prop(api, check):
     )
 
 
+@pytest.mark.warns("not exercised")
 def test_probes_computed_prop_with_one_value(api, check):
     api.quirks = {"ignores_site"}
     examples = '--props={"name": "a", "site": "s"}'
@@ -252,6 +258,7 @@ def test_probes_computed_prop_with_one_value(api, check):
 
 
 @pytest.mark.critical
+@pytest.mark.warns("only one such object")
 def test_singleton_is_probed_only_when_named(api, check):
     original = {"id": "theirs", "name": "mine", "site": "home", "wiki": True}
     api.things["theirs"] = dict(original)
@@ -272,6 +279,7 @@ def resource(fields, options="", api="api", examples='{ name: "one" }, { name: "
 
 
 @pytest.mark.critical
+@pytest.mark.warns("not exercised")
 def test_stores_only_proved_constants_as_resets(api, check):
     api.defaults = lambda thing: {
         "admin": False,
@@ -303,6 +311,7 @@ def test_stores_only_proved_constants_as_resets(api, check):
 
 
 @pytest.mark.slow
+@pytest.mark.warns("not exercised")
 def test_create_never_sends_a_learned_value(api, check):
     creates = []
 
@@ -321,6 +330,7 @@ def test_create_never_sends_a_learned_value(api, check):
 
 
 @pytest.mark.slow
+@pytest.mark.warns("not exercised")
 def test_partly_filled_object_is_reset(api, check):
     api.defaults = lambda _: {"access": {"owner": "ann"}}
     api.rewrite_update = lambda thing, body: body | {"access": thing["access"] | body.get("access", {})}
@@ -355,6 +365,7 @@ def test_added_map_keys_store_no_mark(api, check, values):
 
 
 @pytest.mark.slow
+@pytest.mark.warns("not exercised")
 def test_obsolete_mark_is_removed(api, check):
     api.defaults = lambda thing: {"note": thing["name"], "slug": thing["name"]}
     script = resource("note: z.string().optional(), slug: z.string().optional()")
@@ -384,6 +395,7 @@ def test_ignored_removal_is_no_default(api, check):
     assert (codes(report), report["stored"]) == (["not-removed"], {"verified": False})
 
 
+@pytest.mark.warns("another value of `color` failed", "not exercised")
 def test_rejected_and_withheld_values_are_untested(api, check):
     api.quirks = {"rejects_color"}
     fields = """
@@ -413,6 +425,7 @@ def test_unanswered_example_stops_before_any_write(api, check):
         pytest.param(3, "lists_by_post", None, marks=pytest.mark.slow),
     ],
 )
+@pytest.mark.warns("with a wrong base URL")
 def test_stores_only_a_working_verify_path(api, check, edition, quirk, options):
     api.quirks = {quirk}
     script = resource("", "list: false" if quirk else "", api="bareApi")
@@ -465,6 +478,7 @@ def test_learns_that_responses_omit_empty_values(api, check, field, value):
 
 
 @pytest.mark.slow
+@pytest.mark.warns("Props reset to their defaults")
 def test_hidden_prop_does_not_prove_omits_empty(api, check):
     api.quirks = {"hides_flag"}
     script = resource("wiki: z.boolean().default(true)")
@@ -479,6 +493,7 @@ def test_resource_without_read_is_never_verified(check):
 
 
 @pytest.mark.slow
+@pytest.mark.warns("not exercised")
 def test_changes_references_and_stores_no_parent_value(api, check):
     api.defaults = lambda thing: {"zone": "north"} if "holder" in thing else {}
     parent = resource("area: z.string()", examples='{ name: "b1", area: "north" }, { name: "b2", area: "north" }')
@@ -496,6 +511,7 @@ def test_changes_references_and_stores_no_parent_value(api, check):
 
 
 @pytest.mark.slow
+@pytest.mark.warns("not exercised")
 def test_reports_child_that_changes_its_parent(api, check):
     def sign_parent(thing):
         if "holder" in thing:

@@ -107,6 +107,7 @@ class Scenario:
 
 
 @pytest.mark.parametrize("seeds", batches(), ids=lambda seeds: f"{seeds[0]}-{seeds[-1]}")
+@pytest.mark.warns(r"^\[script\] +at ", "does not match the schema", "x-equality function failed")
 def test_generated_resources(host, seeds):
     scenario = Scenario(host, seeds)
     program = scenario.program

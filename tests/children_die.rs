@@ -12,18 +12,29 @@ fn main() {
 }
 
 #[cfg(target_os = "linux")]
+#[path = "end_to_end/trial.rs"]
+mod trial;
+
+#[cfg(target_os = "linux")]
 fn main() {
+    use libtest_mimic::{Arguments, Completion};
+
     denobridge::children::run_if_asked();
-    let arguments: Vec<String> = std::env::args().collect();
-    match arguments.get(1).map(String::as_str) {
-        Some("owner") => linux::run_owner(&arguments[2], arguments[3].as_ref()),
-        // Support libtest's `--list`, which `cargo xtask test` calls.
-        Some("--list") => println!("children_die: test"),
-        _ => {
-            linux::run_tests();
-            println!("test result: ok. 1 passed");
-        }
+
+    let words: Vec<String> = std::env::args().skip(1).collect();
+    if let [role, stage, script] = words.as_slice()
+        && role == "owner"
+    {
+        return linux::run_owner(stage, script.as_ref());
     }
+
+    let arguments = Arguments::from_args();
+    let test = trial::with_needs("children_die".to_owned(), &"deno".parse().unwrap(), &arguments, || {
+        linux::run_tests();
+        Ok(Completion::Completed)
+    });
+
+    libtest_mimic::run(&arguments, vec![test]).exit()
 }
 
 #[cfg(target_os = "linux")]

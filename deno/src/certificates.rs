@@ -69,6 +69,7 @@ mod tests {
     use std::fs;
 
     use denobridge_registry_testing::{CertificateAuthority, Response, Server};
+    use denobridge_test_macros::needs;
 
     use super::*;
     use crate::tests::{deno, oldest_deno};
@@ -103,6 +104,7 @@ mod tests {
         }
     }
 
+    #[needs(deno, oldest_deno)]
     #[tokio::test]
     async fn imports_from_private_authority() {
         let authority = CertificateAuthority::new();

@@ -1,9 +1,11 @@
-//! Runs the TypeScript and Python tests of the client libraries and example integrations.
+//! Runs the Python tests of the client library and example integrations.
 // clippy does not see that helpers are part of tests.
 #![allow(clippy::panic)]
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
+
+use denobridge_test_macros::needs;
 
 fn project_root() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("..")
@@ -23,30 +25,13 @@ fn run_python_tests(dir: &str) {
     run_tests(dir, python);
 }
 
-/// The Deno of the other tests: `DENOBRIDGE_TEST_DENO`, or what `cargo xtask tools` has put into the project.
-fn run_deno_tests(dir: &str, tests: &[&str]) {
-    let installed = || project_root().join(".tools/bin").join(format!("deno{}", std::env::consts::EXE_SUFFIX));
-    let deno = std::env::var_os("DENOBRIDGE_TEST_DENO").map_or_else(installed, PathBuf::from);
-    let mut deno = Command::new(deno);
-    deno.args(["test", "--quiet", "--allow-all"]).args(tests).env("NO_COLOR", "1");
-    run_tests(dir, deno);
-}
-
-#[test]
-fn typescript_library_tests_pass() {
-    run_deno_tests("script-sdk", &["tests/integration_test.ts"]);
-}
-
+#[needs(python)]
 #[test]
 fn python_library_tests_pass() {
     run_python_tests("clients/python");
 }
 
-#[test]
-fn typescript_example_tests_pass() {
-    run_deno_tests("examples", &["integrations"]);
-}
-
+#[needs(python)]
 #[test]
 fn python_example_tests_pass() {
     run_python_tests("examples/integrations/audit");

@@ -10,6 +10,7 @@ use std::time::Duration;
 use denobridge_registry_testing::{
     CertificateAuthority, Fault, Package, Registry, Response, SigningKey, current_platform,
 };
+use denobridge_test_macros::needs;
 use denobridge_test_support::{find_tool, link_executable};
 use futures::future::join_all;
 use regex::Regex;
@@ -27,7 +28,7 @@ struct TestEnv {
 }
 
 fn time_provider_package() -> Package {
-    let binary = find_tool("terraform-provider-time", "DENOBRIDGE_TEST_TERRAFORM_PROVIDER_TIME").unwrap();
+    let binary = find_tool("bin/terraform-provider-time").unwrap();
     Package::new(PROVIDER, VERSION).with_executable_from(&binary)
 }
 
@@ -41,7 +42,7 @@ impl TestEnv {
         std::fs::create_dir(context.path("bin")).unwrap();
         let plugin = env!("CARGO_BIN_EXE_denobridge");
         link_executable(Path::new(plugin), &context.path("bin/pulumi-resource-denobridge")).unwrap();
-        let host = find_tool("pulumi-language-yaml", "DENOBRIDGE_TEST_PULUMI_LANGUAGE_YAML").unwrap();
+        let host = find_tool("bin/pulumi-language-yaml").unwrap();
         link_executable(&host, &context.path("bin/pulumi-language-yaml")).unwrap();
         context
     }
@@ -56,7 +57,7 @@ impl TestEnv {
 
     /// The Pulumi CLI, in a folder of this machine.
     fn pulumi(&self, dir: &str, words: &[&str]) -> Command {
-        let program = find_tool("pulumi", "DENOBRIDGE_TEST_PULUMI").unwrap();
+        let program = find_tool("bin/pulumi").unwrap();
         let dir = self.path(dir);
         std::fs::create_dir_all(&dir).unwrap();
         let mut path = vec![self.path("bin")];
@@ -140,6 +141,7 @@ impl TestEnv {
     }
 }
 
+#[needs(go_providers, pulumi)]
 #[tokio::test(flavor = "multi_thread")]
 async fn generated_sdk_is_reproducible_and_records_source() {
     let context = TestEnv::new().await;
@@ -161,6 +163,7 @@ async fn generated_sdk_is_reproducible_and_records_source() {
     assert!(remote["hashes"].as_array().unwrap().len() >= 2, "the archive's and the files': {remote}");
 }
 
+#[needs(go_providers, pulumi)]
 #[tokio::test(flavor = "multi_thread")]
 async fn reports_registry_failures() {
     let mut messages = Vec::new();
@@ -221,6 +224,7 @@ async fn reports_registry_failures() {
 /// A program that uses the SDK in the folder `sdks` beside it.
 const YAML_PROGRAM: &str = "name: hashes\nruntime: yaml\nresources:\n  static:\n    type: time:Static\n    properties: { rfc3339: \"2026-01-02T03:04:05Z\" }\n";
 
+#[needs(go_providers, pulumi)]
 #[tokio::test(flavor = "multi_thread")]
 async fn sdk_requires_recorded_provider() {
     let context = TestEnv::new().await;
@@ -250,6 +254,7 @@ async fn sdk_requires_recorded_provider() {
     insta::assert_snapshot!(pattern.find(&message).map_or(message.as_str(), |found| found.as_str()));
 }
 
+#[needs(go_providers, pulumi)]
 #[tokio::test(flavor = "multi_thread")]
 async fn concurrent_downloads_survive_killed_process() {
     let context = TestEnv::new().await;

@@ -5,19 +5,15 @@
 //! The responses must be equal, except for the additional fields in [`EXTRA_FIELDS`] and for secret wrappers, which the recording
 //! engine did not accept.
 
-use std::io::{BufRead as _, BufReader};
-use std::path::Path;
-use std::process::{Child, Command, Stdio};
-
 use anyhow::{Context as _, Result, ensure};
-use denobridge_pulumi::proto::Struct;
 use denobridge_pulumi::proto::pulumirpc::parameterize_request::{Parameters, ParametersArgs};
 use denobridge_pulumi::proto::pulumirpc::resource_provider_client::ResourceProviderClient;
 use denobridge_pulumi::proto::pulumirpc::*;
+use denobridge_test_macros::needs;
 use denobridge_test_support::{find_tool, link_executable};
-use prost_types::value::Kind;
-use prost_types::{ListValue, Value as WireValue};
-use serde_json::{Map, Value, json};
+use serde_json::{Value, json};
+
+use crate::plugin::{start_plugin, struct_to_json, to_struct};
 
 /// Response fields that the Go bridge omits, with the reason.
 const EXTRA_FIELDS: [(&str, &str, &str); 8] = [
@@ -33,34 +29,13 @@ const EXTRA_FIELDS: [(&str, &str, &str); 8] = [
 
 const RESOURCE_TOKEN: &str = "pfprovider:index/primitive:Primitive";
 
-/// A plugin process that is killed on drop.
-struct PluginProcess(Child);
-
-impl Drop for PluginProcess {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-fn start_plugin(dir: &Path) -> Result<(PluginProcess, String)> {
-    let program = dir.join("pulumi-resource-terraform-provider");
-    link_executable(Path::new(env!("CARGO_BIN_EXE_denobridge")), &program)?;
-    let mut command = Command::new(&program);
-    command.env("DENOBRIDGE_CACHE", dir.join("cache"));
-    command.current_dir(dir).env("PULUMI_HOME", dir).stdin(Stdio::null()).stdout(Stdio::piped());
-    let mut plugin = PluginProcess(command.stderr(Stdio::null()).spawn().context("cannot start the plugin")?);
-    let mut port = String::new();
-    BufReader::new(plugin.0.stdout.take().context("no output")?).read_line(&mut port)?;
-    Ok((plugin, format!("http://127.0.0.1:{}", port.trim())))
-}
-
+#[needs(go_providers)]
 #[tokio::test]
 async fn responses_match_go_bridge() -> Result<()> {
     let temp = tempfile::tempdir()?;
     let provider = temp.path().join("terraform-provider-pfprovider");
-    link_executable(&find_tool("terraform-provider-everything", "DENOBRIDGE_TEST_EVERYTHING")?, &provider)?;
-    let (_plugin, address) = start_plugin(temp.path())?;
+    link_executable(&find_tool("bin/terraform-provider-everything")?, &provider)?;
+    let (_plugin, address) = start_plugin(temp.path(), "terraform-provider")?;
     let mut client = ResourceProviderClient::connect(address).await?;
 
     let urn = || format!("urn:pulumi:test::test::{RESOURCE_TOKEN}::prim");
@@ -211,37 +186,4 @@ fn diff_to_json(response: DiffResponse) -> Value {
         set("detailedDiff", json!(response.detailed_diff.keys().collect::<Vec<_>>()));
     }
     diff
-}
-
-fn to_struct(json: &Value) -> Struct {
-    let fields = json.as_object().into_iter().flatten().map(|(name, value)| (name.clone(), to_wire_value(value)));
-    Struct { fields: fields.collect() }
-}
-
-fn to_wire_value(json: &Value) -> WireValue {
-    let kind = match json {
-        Value::Null => Kind::NullValue(0),
-        Value::Bool(value) => Kind::BoolValue(*value),
-        Value::Number(number) => Kind::NumberValue(number.as_f64().unwrap_or(f64::NAN)),
-        Value::String(text) => Kind::StringValue(text.clone()),
-        Value::Array(items) => Kind::ListValue(ListValue { values: items.iter().map(to_wire_value).collect() }),
-        Value::Object(_) => Kind::StructValue(to_struct(json).into()),
-    };
-    WireValue { kind: Some(kind) }
-}
-
-fn struct_to_json(object: Option<Struct>) -> Value {
-    let fields = object.unwrap_or_default().fields.into_iter().map(|(name, value)| (name, value_to_json(value)));
-    Value::Object(fields.collect::<Map<_, _>>())
-}
-
-fn value_to_json(value: WireValue) -> Value {
-    match value.kind {
-        None | Some(Kind::NullValue(_)) => Value::Null,
-        Some(Kind::BoolValue(value)) => json!(value),
-        Some(Kind::NumberValue(value)) => json!(value),
-        Some(Kind::StringValue(text)) => json!(text),
-        Some(Kind::ListValue(list)) => Value::Array(list.values.into_iter().map(value_to_json).collect()),
-        Some(Kind::StructValue(object)) => struct_to_json(Some(object.into())),
-    }
 }

@@ -12,7 +12,9 @@ use anyhow::{Context as _, Result, bail};
 use crate::rpc_traffic::{ContractValidator, ResponseValidation};
 use crate::shell;
 use crate::transcript::{self, CompareOptions, LineOrder, Step};
-use denobridge_test_support::{copy_dir, find_tool, link_executable};
+use denobridge_test_support::{copy_dir, find_tool, link_executable, project_root};
+
+const CASES_DIR: &str = "tests/compat/denobridge";
 
 /// The variable with the path of OpenTofu, to use instead of Terraform.
 const OPENTOFU_ENV_VAR: &str = "DENOBRIDGE_COMPAT_OPENTOFU";
@@ -47,15 +49,15 @@ impl CompatRunner {
         fs::write(programs.path().join("terraform.rc"), configuration)?;
         let opentofu = env::var_os(OPENTOFU_ENV_VAR).map(PathBuf::from);
         let is_opentofu = opentofu.is_some();
-        let terraform = opentofu.map_or_else(|| find_tool("terraform", "DENOBRIDGE_TEST_TERRAFORM"), Ok)?;
-        let deno = fs::canonicalize(find_tool("deno", "DENOBRIDGE_TEST_DENO")?)?;
+        let terraform = opentofu.map_or_else(|| find_tool("bin/terraform"), Ok)?;
+        let deno = fs::canonicalize(find_tool("bin/deno")?)?;
         let documents = ContractValidator::read(&project)?;
-        Ok(Self { dir: project.join("tests/compat/denobridge"), programs, deno, terraform, documents, is_opentofu })
+        Ok(Self { dir: project.join(CASES_DIR), programs, deno, terraform, documents, is_opentofu })
     }
 
     /// The cases in order of name.
-    pub(crate) fn cases(&self) -> Vec<String> {
-        let Ok(entries) = fs::read_dir(&self.dir) else { return Vec::new() };
+    pub(crate) fn cases() -> Vec<String> {
+        let Ok(entries) = fs::read_dir(project_root().join(CASES_DIR)) else { return Vec::new() };
         let with_steps = entries.flatten().filter(|entry| entry.path().join("steps.sh").is_file());
         let mut cases: Vec<String> = with_steps.map(|entry| entry.file_name().to_string_lossy().into_owned()).collect();
         cases.sort();

@@ -1,5 +1,7 @@
 //! End-to-end tests with the real tools. A case is a directory with a script, `steps.sh`, and its output, `expected.txt`.
 //!
+//! A line such as `# needs: deno, terraform` in `steps.sh` declares the tools of a case.
+//!
 //! A case runs in a copy of its directory, with the helpers in `tests/support/steps.sh`. Times, ports and paths in the output
 //! are replaced with placeholders. `UPDATE_EXPECT=1` rewrites `expected.txt`; review the diff before you commit it. Recorded
 //! script traffic and integration events are also validated against the published schemas.
@@ -16,22 +18,25 @@
 //! The `re-encoded` variant of a case encodes and decodes each value at the `Provider` trait, to check that nothing relies on
 //! data that the protocol does not carry. A few cases also run on the oldest supported Terraform (`Terraform 1.11`).
 
+mod case;
 mod compat;
 mod harness;
 mod http_traffic;
 mod integrations_report;
 mod key_service;
 mod kinds_plugin;
+mod programs;
 mod rpc_traffic;
 mod shell;
 mod transcript;
+mod trial;
 
 use std::env;
 use std::process::ExitCode;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 use std::time::{Duration, Instant};
 
-use anyhow::Result;
+use anyhow::{Result, anyhow};
 use libtest_mimic::{Arguments, Completion, Failed, Trial};
 use parking_lot::Mutex;
 
@@ -52,47 +57,60 @@ fn main() -> ExitCode {
 }
 
 fn run(arguments: &Arguments) -> Result<ExitCode> {
-    let mut trials = shell::tests::trials();
-    trials.extend(compat_trials()?);
-    trials.extend(case_trials()?);
+    let mut trials = shell::tests::trials(arguments);
+    trials.extend(compat_trials(arguments)?);
+    trials.extend(case_trials(arguments)?);
     let conclusion = libtest_mimic::run(arguments, trials);
     report_durations();
     Ok(conclusion.exit_code())
 }
 
-fn compat_trials() -> Result<Vec<Trial>> {
-    let runner = Arc::new(compat::CompatRunner::prepare()?);
-    let trials = runner.cases().into_iter().map(|case| {
-        let (runner, name) = (Arc::clone(&runner), format!("compat/{case}"));
-        Trial::test(name.clone(), move || run_timed(name, || runner.run(&case)))
+fn compat_trials(arguments: &Arguments) -> Result<Vec<Trial>> {
+    let runner = Arc::new(LazyLock::new(compat::CompatRunner::prepare));
+    let needs = "deno, python, terraform".parse()?;
+
+    let trials = compat::CompatRunner::cases().into_iter().map(|case| {
+        let runner = Arc::clone(&runner);
+        let name = format!("compat/{case}");
+
+        trial::with_needs(name.clone(), &needs, arguments, move || run_timed(name, || prepared(&runner)?.run(&case)))
     });
     Ok(trials.collect())
 }
 
-fn case_trials() -> Result<Vec<Trial>> {
-    let harness = Arc::new(harness::Harness::prepare()?);
+fn case_trials(arguments: &Arguments) -> Result<Vec<Trial>> {
+    let harness = Arc::new(LazyLock::new(harness::Harness::prepare));
+
     let mut trials = Vec::new();
-    for case in harness.cases() {
+    for case in case::find_all()? {
         for mode in case.modes() {
-            let (harness, case) = (Arc::clone(&harness), case.clone());
+            let harness = Arc::clone(&harness);
+            let case = case.clone();
             let name = format!("{}{}", case.name, mode.suffix());
-            let trial = Trial::ignorable_test(name.clone(), move || match harness.skip_reason(&case) {
-                Some(reason) => Ok(Completion::ignored_with(reason)),
-                None => run_timed(name, || harness.run(&case, mode)).map(|()| Completion::Completed),
-            });
+
+            let trial =
+                trial::with_needs(name.clone(), &case.needs(mode), arguments, move || match case.skip_reason() {
+                    Some(reason) => Ok(Completion::ignored_with(reason)),
+                    None => run_timed(name, || prepared(&harness)?.run(&case, mode)),
+                });
             trials.push(trial);
         }
     }
     Ok(trials)
 }
 
-fn run_timed(name: String, case: impl FnOnce() -> Result<()>) -> Result<(), Failed> {
+/// Returns the setup that the first case to run prepares, so that listing and ignoring cases needs no tool.
+fn prepared<T>(setup: &Result<T>) -> Result<&T> {
+    setup.as_ref().map_err(|error| anyhow!("{error:#}"))
+}
+
+fn run_timed(name: String, case: impl FnOnce() -> Result<()>) -> Result<Completion, Failed> {
     let started = Instant::now();
     let outcome = case();
     DURATIONS.lock().push((started.elapsed(), name.clone()));
 
     // The harness prints its messages only after the last case, which can be many minutes later.
-    outcome.map_err(|error| {
+    outcome.map(|()| Completion::Completed).map_err(|error| {
         println!("\n---- {name} failed ----\n{error:#}\n");
         Failed::without_message()
     })

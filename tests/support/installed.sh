@@ -30,4 +30,4 @@ guide() {
 }
 
 # The path of a Go provider that the cases use as a stand-in or as a bridged provider.
-time_provider() { PATH=$PROJECT/.tools/bin:$PATH command -v terraform-provider-time || fail "run \`cargo xtask tools\`"; }
+time_provider() { readlink -f "$PROGRAMS/terraform-provider-time"; }

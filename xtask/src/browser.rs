@@ -5,7 +5,6 @@ use anyhow::{Context, Result};
 use crate::process;
 use crate::project::Project;
 use crate::test;
-use crate::tools::{self, Tool};
 
 /// Overrides the path of the browser.
 const BROWSER_ENV_VAR: &str = "DENOBRIDGE_TEST_CHROMIUM";
@@ -28,7 +27,5 @@ pub(crate) fn run(project: &Project) -> Result<()> {
             .into(),
     };
 
-    let required: Vec<Tool> = Tool::for_tests().collect();
-    let tools = tools::install(project, &required)?;
-    test::run_end_to_end(project, &tools, "browser/", (BROWSER_ENV_VAR, browser))
+    test::run_end_to_end(project, "browser/", (BROWSER_ENV_VAR, browser))
 }

@@ -21,9 +21,8 @@ pub(crate) struct Options {
 /// Installs the tools and runs the cases.
 pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     let host = if options.opentofu { Tool::OpenTofuFromSource } else { Tool::Terraform };
-    let required: Vec<_> = Tool::for_tests().chain([host]).collect();
-    let tools = tools::install(project, &required)?;
+    let tools = tools::install(project, &[host])?;
 
     let variable = if options.opentofu { "DENOBRIDGE_COMPAT_OPENTOFU" } else { "DENOBRIDGE_TEST_TERRAFORM" };
-    test::run_end_to_end(project, &tools, &format!("compat/{}", options.case), (variable, tools.get(host)?))
+    test::run_end_to_end(project, &format!("compat/{}", options.case), (variable, tools.get(host)?))
 }

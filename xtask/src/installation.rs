@@ -9,7 +9,6 @@ use anyhow::{Context, Result, ensure};
 use clap::Args;
 
 use crate::project::Project;
-use crate::tools::{self, Tool};
 use crate::{dist, files, process, test};
 
 /// The end-to-end cases that run with each installed executable. They include a download of Deno.
@@ -31,7 +30,6 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
         return Ok(());
     }
 
-    let tools = tools::install(project, &Tool::for_tests().collect::<Vec<_>>())?;
     let outside = tempfile::tempdir().context("failed to create a temporary folder")?;
 
     let archived = install_from_archive(project, &outside.path().join("archive"))?;
@@ -40,7 +38,7 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
 
     for binary in [archived, install_from_git(project, outside.path())?] {
         for case in CASES {
-            test::run_end_to_end(project, &tools, case, ("DENOBRIDGE_TEST_EXECUTABLE", &binary))?;
+            test::run_end_to_end(project, case, ("DENOBRIDGE_TEST_EXECUTABLE", &binary))?;
         }
     }
     Ok(())

@@ -45,10 +45,13 @@ enum Task {
         /// Has no effect: the Go bridge is always installed.
         #[arg(long, hide = true)]
         peers: bool,
+        /// Install only the tool that provides this path below .tools/, such as `bin/terraform`.
+        #[arg(long)]
+        path: Option<String>,
     },
     /// Run an example script with `denobridge try`, then with Terraform and Pulumi if installed.
     Demo(demo::Options),
-    /// Install the tools, check style and licences, build, and run the tests.
+    /// Run the unit tests, the TypeScript tests and the main end-to-end tests. This installs Deno and Terraform.
     Test(test::Options),
     /// Check compatibility with earlier releases, or add a release.
     Released(released::Options),
@@ -110,7 +113,12 @@ fn main() -> ExitCode {
 fn run_task(arguments: Cli) -> Result<()> {
     let project = Project::locate();
     match arguments.task {
-        Task::Tools { peers: _ } => tools::install(&project, &Tool::for_all_suites().collect::<Vec<_>>()).map(drop),
+        Task::Tools { path: Some(path), .. } => {
+            tools::install(&project, &[tools::owner_of(&project, &path)?]).map(drop)
+        }
+        Task::Tools { path: None, .. } => {
+            tools::install(&project, &Tool::for_all_suites().collect::<Vec<_>>()).map(drop)
+        }
         Task::Demo(options) => demo::run(&project, &options),
         Task::Test(options) => test::run(&project, &options),
         Task::Released(options) => released::run(&project, &options),

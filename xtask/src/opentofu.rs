@@ -17,7 +17,6 @@ pub(crate) struct Options {
 
 /// Installs the tools, builds OpenTofu if necessary, and runs the cases.
 pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
-    let required: Vec<Tool> = Tool::for_tests().chain([Tool::OpenTofuFromSource]).collect();
-    let tools = tools::install(project, &required)?;
-    test::run_end_to_end(project, &tools, &options.filter, ("DENOBRIDGE_TEST_OPENTOFU", tools.get(Tool::OpenTofu)?))
+    let tools = tools::install(project, &[Tool::OpenTofuFromSource])?;
+    test::run_end_to_end(project, &options.filter, ("DENOBRIDGE_TEST_OPENTOFU", tools.get(Tool::OpenTofuFromSource)?))
 }

@@ -17,9 +17,7 @@ pub(crate) struct Options {
 
 /// Installs the tools, the Go bridge and the AWS provider, and runs the cases.
 pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
-    let required: Vec<Tool> =
-        Tool::for_tests().chain([Tool::GoBridge, Tool::AwsProviderV2, Tool::AwsProviderV3]).collect();
-    let tools = tools::install(project, &required)?;
+    let tools = tools::install(project, &[Tool::GoBridge, Tool::AwsProviderV2, Tool::AwsProviderV3])?;
     let peers = tools.get(Tool::GoBridge)?.parent().context("the Go bridge has no folder")?;
-    test::run_end_to_end(project, &tools, &options.filter, ("DENOBRIDGE_TEST_PEERS", peers))
+    test::run_end_to_end(project, &options.filter, ("DENOBRIDGE_TEST_PEERS", peers))
 }

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, bail};
+use denobridge_test_support::REPORT_NEEDS_ENV_VAR;
 
 use crate::process;
 
@@ -43,6 +44,7 @@ impl Project {
     /// Makes every Cargo process that `command` starts reuse this project's build.
     pub fn share_build(&self, command: &mut Command) {
         process::remove_cargo_env_vars(command);
+        command.env(REPORT_NEEDS_ENV_VAR, "1");
 
         if let Some(wrapper) = self.compiler_wrapper {
             command.env("RUSTC_WORKSPACE_WRAPPER", wrapper);

@@ -119,6 +119,19 @@ pub fn find(project: &Project, required: &[Tool]) -> Result<ToolPaths> {
     Ok(ToolPaths { bin: store.bin_dir(), paths })
 }
 
+/// Returns the tool that provides a path below `.tools/`, such as `bin/deno` or `conda/bin/vault`.
+pub fn owner_of(project: &Project, relative: &str) -> Result<Tool> {
+    let store = ToolStore::open(project)?;
+
+    for tool in Tool::for_languages() {
+        if Path::new(relative).starts_with(install_spec(project, &store, tool)?.path) {
+            return Ok(tool);
+        }
+    }
+
+    Err(anyhow!("no tool provides .tools/{relative}"))
+}
+
 fn print_status(tool: Tool, resolved: &ResolvedTool) {
     let status = match &resolved.origin {
         ToolOrigin::Cached => "already there".to_owned(),
@@ -217,7 +230,22 @@ fn is_version_at_least(version: &str, (major, minor): (u64, u64)) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::is_version_at_least;
+    use denobridge_test_support::Need;
+
+    use super::*;
+
+    #[test]
+    fn finds_the_owner_of_a_path() {
+        let project = Project::locate();
+
+        assert_eq!(owner_of(&project, "bin/deno-oldest").unwrap(), Tool::OldestDeno);
+        assert_eq!(owner_of(&project, "conda/bin/vault").unwrap(), Tool::CondaEnvironment);
+        assert!(owner_of(&project, "bin/other").is_err());
+
+        for path in Need::ALL.iter().flat_map(|need| need.tools) {
+            assert!(owner_of(&project, path).is_ok(), "{path}");
+        }
+    }
 
     #[test]
     fn versions_compare_as_numbers() {

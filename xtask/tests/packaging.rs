@@ -3,9 +3,11 @@
 use std::process::Command;
 
 use anyhow::Result;
+use denobridge_test_macros::needs;
 use xtask::process;
 use xtask::project::Project;
 
+#[needs(node, python, user_namespaces)]
 #[test]
 fn packaging_tests_pass() -> Result<()> {
     let project = Project::locate();

@@ -8,6 +8,7 @@ use crate::tests::{PoolFixture, deno};
 use crate::{CallOptions, Configuration, Limits, LogLevel, Pool, PoolOptions, ScriptSpec};
 use denobridge_core::mask::Secrets;
 use denobridge_process::children::{Watcher, WatcherProgram};
+use denobridge_test_macros::needs;
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -35,6 +36,7 @@ impl HttpFixture {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn supports_all_lifecycle_methods() {
     let fixture = HttpFixture::new();
@@ -78,6 +80,7 @@ async fn supports_all_lifecycle_methods() {
     fixture.base.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn one_process_serves_all_calls() {
     let fixture = HttpFixture::new();
@@ -93,6 +96,7 @@ async fn one_process_serves_all_calls() {
     assert!(!std::path::Path::new(&format!("/proc/{id}")).exists());
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn sends_configuration_before_first_call() {
     let mut secrets = Secrets::default();
@@ -136,6 +140,7 @@ async fn sends_configuration_before_first_call() {
     fixture.base.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn honors_package_json_beside_deno_json() {
     let mut fixture = HttpFixture::new();
@@ -162,6 +167,7 @@ async fn honors_package_json_beside_deno_json() {
     fixture.base.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn prefers_script_config_over_working_directory() {
     let mut fixture = HttpFixture::new();
@@ -183,6 +189,7 @@ async fn prefers_script_config_over_working_directory() {
     fixture.base.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn fails_with_json_rpc_transport() {
     let mut fixture = HttpFixture::new();
@@ -197,6 +204,7 @@ async fn fails_with_json_rpc_transport() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn maps_error_statuses() {
     let fixture = HttpFixture::new();
@@ -231,6 +239,7 @@ async fn maps_error_statuses() {
     fixture.base.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn replaces_process_after_mid_call_exit() {
     let fixture = HttpFixture::new();
@@ -305,6 +314,7 @@ fn remote_spec(server: &MockServer, token: Option<&str>) -> ScriptSpec {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn calls_remote_script() {
     let server = MockServer::start(|request| match (request.path.as_str(), request.authorization.as_deref()) {
@@ -345,6 +355,7 @@ async fn calls_remote_script() {
     assert!(fixture.log.lines_at(LogLevel::Debug).iter().all(|line| !line.contains("hunter2")));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn reports_unreachable_server_and_malformed_responses() {
     let server = MockServer::start(|request| match request.path.as_str() {

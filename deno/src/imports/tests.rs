@@ -3,6 +3,7 @@
 use std::process::Command;
 
 use super::*;
+use denobridge_test_macros::needs;
 use denobridge_test_support::deno;
 
 const SCRIPT_PATH: &str = "my app/main.ts";
@@ -42,6 +43,7 @@ fn mapped_requirements_include_current_version() {
     assert!(SDK_VERSION_REQS.contains(&concat!("@^", env!("CARGO_PKG_VERSION"))));
 }
 
+#[needs(deno)]
 #[test]
 fn all_specifiers_resolve_without_config() {
     assert_runs(&[
@@ -60,11 +62,13 @@ fn resolves_sdk_in_utf16_script() {
     assert!(!import_flags(&[(SCRIPT_PATH, &script)]).unwrap().is_empty());
 }
 
+#[needs(deno)]
 #[test]
 fn resolves_sdk_in_unscannable_modules() {
     assert_runs(&[(SCRIPT_PATH, "import 'data:text/javascript,import%22jsr:@denobridge/script-sdk@^0.1%22';")]);
 }
 
+#[needs(deno)]
 #[test]
 fn project_import_map_still_applies() {
     let map = r#"{
@@ -77,6 +81,7 @@ fn project_import_map_still_applies() {
     assert_runs(&[&code[..], &[("my app/deno.jsonc", config), ("map.json", map)]].concat());
 }
 
+#[needs(deno)]
 #[test]
 fn workspace_maps_still_apply() {
     assert_runs(&[

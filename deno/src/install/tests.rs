@@ -6,6 +6,7 @@ use super::platform::{executable_name, target_triple};
 use super::{Cache, InstallError, Installer, ReleaseSource};
 use crate::tests::deno;
 use crate::tests::server::{MockResponse, MockServer};
+use denobridge_test_macros::needs;
 use semver::Version;
 use serde_json::json;
 use sha2::{Digest, Sha256};
@@ -88,6 +89,7 @@ fn temp_dirs() -> (tempfile::TempDir, tempfile::TempDir) {
     (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap())
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn concurrent_installs_download_once() {
     let (files, cache) = temp_dirs();

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::net::TcpListener;
 use std::path::PathBuf;
 
+use denobridge_test_macros::needs;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
 use rand::{Rng as _, SeedableRng as _};
@@ -145,18 +146,21 @@ fn permissions(allow: &str, deny: &str) -> Permissions {
     Permissions { all: false, allow: list(allow), deny: list(deny) }
 }
 
+#[needs(deno, oldest_deno)]
 #[tokio::test]
 async fn oldest_deno_enforces_random_sets() {
     assert_eq!(query_version(&oldest_deno()).await.unwrap(), MINIMUM);
     check_random_sets(oldest_deno(), COMMON_CASES).await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn newest_deno_enforces_random_sets() {
     let is_recent = query_version(&deno()).await.unwrap() >= semver::Version::new(2, 4, 0);
     check_random_sets(deno(), &[COMMON_CASES, if is_recent { CASES_SINCE_2_4 } else { &[] }].concat()).await;
 }
 
+#[needs(deno, oldest_deno)]
 #[tokio::test]
 async fn shorthands_and_default_grants_respect_denials() {
     let variables = ["env=PROBE_A", "env=PROBE_C"];

@@ -4,6 +4,7 @@ use crate::tests::{PoolFixture, RecordingLog, wait_until};
 use crate::{CallOptions, Configuration, Limits, LogLevel, Pool, PoolOptions, ScriptErrorKind, ScriptSpec};
 use denobridge_core::mask::Secrets;
 use denobridge_process::children::{Watcher, WatcherProgram};
+use denobridge_test_macros::needs;
 use futures::future::join_all;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
@@ -22,6 +23,7 @@ pub(super) fn count_distinct_pids(responses: &[Value]) -> usize {
     responses.iter().map(|response| response["pid"].as_u64().unwrap()).collect::<BTreeSet<_>>().len()
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn quick_calls_share_one_process() {
     let fixture = PoolFixture::new(Limits::default());
@@ -35,6 +37,7 @@ async fn quick_calls_share_one_process() {
     fixture.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn restarts_script_that_exits_after_call() {
     let fixture = PoolFixture::new(Limits::default());
@@ -62,6 +65,7 @@ pub(super) fn barrier_script(fixture: &PoolFixture) -> ScriptSpec {
     spec
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn slow_calls_run_in_parallel() {
     let fixture = PoolFixture::new(Limits::default());
@@ -71,6 +75,7 @@ async fn slow_calls_run_in_parallel() {
     fixture.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn respects_process_limit() {
     let fixture = PoolFixture::new(Limits { processes: 2, ..Limits::default() });
@@ -80,6 +85,7 @@ async fn respects_process_limit() {
     fixture.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn concurrent_script_receives_calls_in_parallel() {
     let fixture = PoolFixture::new(Limits::default());
@@ -100,6 +106,7 @@ async fn concurrent_script_receives_calls_in_parallel() {
     fixture.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn isolates_fresh_scripts_and_distinct_specs() {
     let fixture = PoolFixture::new(Limits::default());
@@ -116,6 +123,7 @@ async fn isolates_fresh_scripts_and_distinct_specs() {
     assert!(matches!(error.kind, ScriptErrorKind::ShutDown));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn edited_script_gets_new_process() {
     let fixture = PoolFixture::new(Limits::default());
@@ -136,6 +144,7 @@ async fn edited_script_gets_new_process() {
     fixture.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn shuts_down_idle_processes() {
     let fixture = PoolFixture::new(Limits { idle: Duration::from_millis(200), ..Limits::default() });
@@ -147,6 +156,7 @@ async fn shuts_down_idle_processes() {
     fixture.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn crash_fails_only_its_own_call() {
     let fixture = PoolFixture::new(Limits::default());
@@ -158,6 +168,7 @@ async fn crash_fails_only_its_own_call() {
     fixture.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn cancelled_call_retires_process() {
     let fixture = PoolFixture::new(Limits::default());
@@ -186,6 +197,7 @@ async fn cancelled_call_retires_process() {
     fixture.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn startup_failure_fails_all_queued_calls() {
     let fixture = PoolFixture::new(Limits::default());
@@ -200,6 +212,7 @@ async fn startup_failure_fails_all_queued_calls() {
     fixture.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn logs_output_at_declared_level() {
     let fixture = PoolFixture::new(Limits::default());
@@ -214,6 +227,7 @@ async fn logs_output_at_declared_level() {
     assert_eq!(debug.iter().filter(|line| *line == "script.ts: said").count(), 2, "{debug:?}");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn sdk_console_logs_with_levels() {
     let fixture = PoolFixture::new(Limits::default());
@@ -241,6 +255,7 @@ async fn sdk_console_logs_with_levels() {
     assert!(fixture.log.lines_at(LogLevel::Debug).contains(&"script.ts: looking".to_owned()));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn progress_precedes_response_in_order() {
     let fixture = PoolFixture::new(Limits::default());
@@ -264,6 +279,7 @@ async fn progress_precedes_response_in_order() {
     fixture.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn routes_concurrent_progress_by_request_id() {
     let fixture = PoolFixture::new(Limits::default());
@@ -293,6 +309,7 @@ async fn routes_concurrent_progress_by_request_id() {
     fixture.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn warns_on_duplicate_and_unknown_responses() {
     let fixture = PoolFixture::new(Limits::default());
@@ -304,6 +321,7 @@ async fn warns_on_duplicate_and_unknown_responses() {
     fixture.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn kills_script_that_ignores_shutdown() {
     let fixture = PoolFixture::new(Limits { stop: Duration::from_millis(300), ..Limits::default() });
@@ -321,6 +339,7 @@ async fn kills_script_that_ignores_shutdown() {
     );
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn finds_config_beside_script() {
     let fixture = PoolFixture::new(Limits::default());
@@ -354,6 +373,7 @@ fn configured_fixture() -> PoolFixture {
     fixture
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn configures_each_process_once() {
     let fixture = configured_fixture();
@@ -372,6 +392,7 @@ async fn configures_each_process_once() {
     fixture.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn skips_configure_unless_requested() {
     let fixture = configured_fixture();
@@ -380,6 +401,7 @@ async fn skips_configure_unless_requested() {
     fixture.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn configure_error_redacts_secrets() {
     let fixture = configured_fixture();
@@ -430,6 +452,7 @@ async fn call_and_collect_logs(
     (log.lines_at(LogLevel::Warning), log.lines_at(LogLevel::Debug))
 }
 
+#[needs(deno)]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn routes_output_to_call_log() {
     let fixture = PoolFixture::new(Limits::default());
@@ -452,6 +475,7 @@ async fn routes_output_to_call_log() {
     assert_eq!(fixture.log.lines_at(LogLevel::Warning), [""; 0]);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn routes_ambiguous_output_to_provider_log() {
     let fixture = PoolFixture::new(Limits::default());

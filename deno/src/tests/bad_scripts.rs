@@ -3,6 +3,7 @@
 use crate::error::ScriptError;
 use crate::tests::PoolFixture;
 use crate::{CallOptions, Limits, LogLevel, ScriptSpec};
+use denobridge_test_macros::needs;
 use serde_json::{Value, json};
 use std::path::Path;
 use std::time::Duration;
@@ -59,6 +60,7 @@ impl CallOutcome {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn script_missing() {
     let fixture = PoolFixture::new(test_limits());
@@ -70,6 +72,7 @@ async fn script_missing() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn deno_missing() {
     let fixture = PoolFixture::new(test_limits());
@@ -82,6 +85,7 @@ async fn deno_missing() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn syntax_error() {
     insta::assert_snapshot!(run_raw_script("const x: = 1;\n").await.error_message(), @r#"
@@ -96,6 +100,7 @@ async fn syntax_error() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn uncaught_throw() {
     insta::assert_snapshot!(run_raw_script("throw new Error(\"no luck\");\n").await.error_message(), @r#"
@@ -109,6 +114,7 @@ async fn uncaught_throw() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn immediate_exit() {
     insta::assert_snapshot!(run_raw_script("console.log(\"done\");\n").await.error_message(), @r#"
@@ -120,6 +126,7 @@ async fn immediate_exit() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn unknown_permission() {
     let fixture = PoolFixture::new(test_limits());
@@ -136,6 +143,7 @@ async fn unknown_permission() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn http_script_without_health_route() {
     let outcome = run_raw_script("export default { fetch: () => new Response(null, { status: 404 }) };\n").await;
@@ -145,6 +153,7 @@ async fn http_script_without_health_route() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn failed_health_check() {
     let fixture = PoolFixture::new(test_limits());
@@ -156,6 +165,7 @@ async fn failed_health_check() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn health_check_timeout() {
     let message = timeout_error(
@@ -172,12 +182,14 @@ async fn health_check_timeout() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn throw_inside_method() {
     let outcome = run_case("case \"create\": throw new Error(\"disk full\");").await;
     insta::assert_snapshot!(outcome.error_message(), @r#"Script script.ts reported an error: "create" failed: disk full (code -32000)"#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn error_with_code_and_data() {
     let outcome = run_case("case \"create\": throw { code: 7, message: \"quota\", data: { used: 3 } };").await;
@@ -187,6 +199,7 @@ async fn error_with_code_and_data() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn sdk_internal_error() {
     let outcome = run_case(
@@ -203,6 +216,7 @@ async fn sdk_internal_error() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn method_not_implemented() {
     let outcome = run_case("").await;
@@ -210,12 +224,14 @@ async fn method_not_implemented() {
     insta::assert_snapshot!(outcome.error_message(), @r#"Script script.ts does not implement create: "create" failed: Method not found (code -32601)"#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn missing_result_and_string_id() {
     let outcome = run_case("case \"create\": send({ id: String(id) }); return send;").await;
     assert_eq!(outcome.result.unwrap(), Value::Null);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn invalid_json() {
     let outcome =
@@ -227,6 +243,7 @@ async fn invalid_json() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn stray_output_logs_warning() {
     let fixture = PoolFixture::new(test_limits());
@@ -242,6 +259,7 @@ async fn stray_output_logs_warning() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn stray_output_inside_response() {
     let outcome = run_case(
@@ -259,6 +277,7 @@ async fn stray_output_inside_response() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn stray_line_inside_pretty_printed_response() {
     let outcome = run_case(
@@ -276,6 +295,7 @@ async fn stray_line_inside_pretty_printed_response() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn ten_megabyte_response() {
     let outcome = run_case("case \"create\": return { text: \"x\".repeat(10 << 20), n: [1.10, \"é\"] };").await;
@@ -284,6 +304,7 @@ async fn ten_megabyte_response() {
     assert_eq!(result["n"][1], "é");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn response_exceeds_size_limit() {
     let fixture = PoolFixture::new(Limits { message_bytes: 1 << 20, ..test_limits() });
@@ -295,6 +316,7 @@ async fn response_exceeds_size_limit() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn long_stderr_lines_do_not_block() {
     let outcome = run_case("case \"create\": console.error(\"x\".repeat(1 << 20)); return 1;").await;
@@ -304,6 +326,7 @@ async fn long_stderr_lines_do_not_block() {
     assert!(logged > 1 << 20);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn response_timeout() {
     let message = timeout_error(
@@ -320,6 +343,7 @@ async fn response_timeout() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn incomplete_response() {
     let message = timeout_error(
@@ -334,6 +358,7 @@ async fn incomplete_response() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn exit_during_call() {
     let outcome =
@@ -349,6 +374,7 @@ async fn exit_during_call() {
 }
 
 #[cfg(unix)]
+#[needs(deno)]
 #[tokio::test]
 async fn stdout_closed() {
     // A Deno script cannot really close its output, so a shell plays Deno: `sh run …` runs the file "run".
@@ -361,6 +387,7 @@ async fn stdout_closed() {
     insta::assert_snapshot!(outcome.error_message(), @r#"Script script.ts closed stdout unexpectedly: The process closed stdout during "create" without responding or exiting."#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn permission_denied_in_response() {
     let outcome = run_case("case \"create\": Deno.writeTextFileSync(\"/etc/hosts\", \"\");").await;
@@ -370,6 +397,7 @@ async fn permission_denied_in_response() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn permission_denied_behind_internal_error() {
     let outcome = run_case(
@@ -384,6 +412,7 @@ async fn permission_denied_behind_internal_error() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn permission_denied_at_startup() {
     insta::assert_snapshot!(run_raw_script("Deno.readTextFileSync(\"/etc/hosts\");\n").await.error_message(), @r#"
@@ -392,6 +421,7 @@ async fn permission_denied_at_startup() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn errors_redact_secrets() {
     let fixture = PoolFixture::new(test_limits());
@@ -412,6 +442,7 @@ async fn errors_redact_secrets() {
     assert!(fixture.log.lines_at(LogLevel::Debug).iter().any(|line| line.ends_with("debug (sensitive)")));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn unclosed_object_does_not_block_response() {
     for stray in ["{\"a\":", "{\"jsonrpc\":\"2.0\"", "{\"jsonrpc\":\"2.0\"}"] {

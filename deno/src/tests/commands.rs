@@ -1,5 +1,6 @@
 //! The commands that a library script runs cannot disturb the protocol, and their stderr explains a failure.
 
+use denobridge_test_macros::needs;
 use serde_json::{Value, json};
 
 use crate::call_record::CallRecord;
@@ -39,6 +40,7 @@ async fn read(fixture: &PoolFixture, spec: &ScriptSpec, props: Value) -> (Result
     (result, record.stderr_excerpt())
 }
 
+#[needs(deno, oldest_deno)]
 #[tokio::test]
 async fn command_output_is_never_a_response() {
     let (fixture, mut spec) = start();
@@ -53,6 +55,7 @@ async fn command_output_is_never_a_response() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn commands_read_an_empty_stdin() {
     let (fixture, spec) = start();
@@ -67,6 +70,7 @@ async fn commands_read_an_empty_stdin() {
     assert_eq!(std::fs::read_to_string(fixture.dir.path().join("received")).unwrap(), "");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn excerpt_has_only_the_redacted_stderr_of_the_call() {
     let (fixture, spec) = start();
@@ -77,6 +81,7 @@ async fn excerpt_has_only_the_redacted_stderr_of_the_call() {
     assert_eq!(excerpt.unwrap(), "Recent stderr output:\n  bad token (sensitive)\n  unfinished");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn excerpt_is_bounded_and_names_overlapping_calls() {
     let (fixture, spec) = start();
@@ -93,6 +98,7 @@ async fn excerpt_is_bounded_and_names_overlapping_calls() {
     assert!(excerpt.lines().all(|line| line.chars().count() <= 503));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn crash_error_omits_stdout() {
     let (fixture, spec) = start();
@@ -102,6 +108,7 @@ async fn crash_error_omits_stdout() {
     assert!(error.contains("out of memory") && !error.contains("new-secret"), "{error}");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn hint_names_the_program_that_node_could_not_run() {
     let fixture = PoolFixture::new(Limits::default());

@@ -3,6 +3,7 @@
 use crate::tests::server::{MockResponse, MockServer};
 use crate::tests::{PoolFixture, wait_until};
 use crate::{CallOptions, Limits, LogLevel, ScriptSpec};
+use denobridge_test_macros::needs;
 use serde_json::{Value, json};
 use std::path::Path;
 use std::time::Duration;
@@ -29,6 +30,7 @@ async fn wait_for_exit(id: &Value) {
 
 const KILL_SELF: &str = "Deno.kill(Deno.pid, \"SIGKILL\");";
 
+#[needs(deno)]
 #[tokio::test]
 async fn killed_during_startup() {
     let fixture = PoolFixture::new(test_limits());
@@ -41,6 +43,7 @@ async fn killed_during_startup() {
     assert_eq!(fixture.pool.process_count(), 0);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn killed_during_call_idle_and_shutdown() {
     let fixture = PoolFixture::new(test_limits());
@@ -67,6 +70,7 @@ async fn killed_during_call_idle_and_shutdown() {
     assert!(warnings.is_empty(), "{warnings:?}");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn subprocesses_exit_with_script() {
     let fixture = PoolFixture::new(test_limits());
@@ -78,6 +82,7 @@ async fn subprocesses_exit_with_script() {
     wait_for_exit(&child).await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn response_survives_output_flood() {
     let fixture = PoolFixture::new(test_limits());
@@ -95,6 +100,7 @@ async fn response_survives_output_flood() {
     fixture.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn hundred_megabyte_response() {
     let fixture = PoolFixture::new(test_limits());
@@ -106,6 +112,7 @@ async fn hundred_megabyte_response() {
     fixture.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn ignores_malformed_shutdown_response() {
     let fixture = PoolFixture::new(test_limits());
@@ -128,6 +135,7 @@ fn cancellable_script(fixture: &PoolFixture, health: &str) -> ScriptSpec {
         .write_raw_script(&script.replace("call(id, method, params).then", &format!("{notices} method, params).then")))
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn notifies_cancellable_script_and_accepts_response() {
     for health in ["{ ok: true, cancel: true }", "{ ok: true, cancel: true, concurrent: true }"] {
@@ -148,6 +156,7 @@ async fn notifies_cancellable_script_and_accepts_response() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn skips_cancel_notification_unless_supported() {
     let fixture = PoolFixture::new(test_limits());
@@ -163,6 +172,7 @@ async fn skips_cancel_notification_unless_supported() {
 }
 
 #[cfg(target_os = "linux")]
+#[needs(deno)]
 #[tokio::test]
 async fn script_survives_full_disk_error() {
     let fixture = PoolFixture::new(test_limits());
@@ -176,6 +186,7 @@ async fn script_survives_full_disk_error() {
 }
 
 /// Sixteen scripts start concurrently. All respond, and no process remains.
+#[needs(deno)]
 #[tokio::test]
 async fn concurrent_cold_starts() {
     let fixture = PoolFixture::new(test_limits());
@@ -205,7 +216,7 @@ const FULL_DISK_ENV_VAR: &str = "DENOBRIDGE_TEST_FULL_DISK";
 /// Runs a test again where no file can grow beyond 512 bytes, as on a disk that is full.
 fn rerun_with_full_disk(test: &str, dir: &Path) {
     // The signal would end the process before it could see the error.
-    let command = format!("trap '' XFSZ; ulimit -f 1; exec \"$0\" --exact tests::faults::{test}");
+    let command = format!("trap '' XFSZ; ulimit -f 1; exec \"$0\" --include-ignored --exact tests::faults::{test}");
     let output = std::process::Command::new("sh")
         .args(["-c", &command])
         .arg(std::env::current_exe().unwrap())
@@ -252,6 +263,7 @@ async fn call_remote_module(cache: &Path) -> Result<Value, String> {
     result.map_err(|error| error.replace(&server.address, "[SERVER]"))
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn module_download_recovers_from_full_disk() {
     let Some(dir) = std::env::var_os(FULL_DISK_ENV_VAR) else {
@@ -274,6 +286,7 @@ async fn module_download_recovers_from_full_disk() {
     );
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn local_script_runs_on_full_disk() {
     if std::env::var_os(FULL_DISK_ENV_VAR).is_none() {

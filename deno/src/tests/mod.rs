@@ -17,10 +17,7 @@ pub(crate) use denobridge_test_support::deno;
 
 /// Returns the oldest supported Deno.
 pub(crate) fn oldest_deno() -> PathBuf {
-    let default = || denobridge_test_support::project_root().join(".tools/bin");
-    let path = std::env::var_os("DENOBRIDGE_TEST_TOOLS_BIN").map_or_else(default, PathBuf::from).join("deno-oldest");
-    assert!(path.is_file(), "{} is missing: run `cargo xtask tools`", path.display());
-    path
+    denobridge_test_support::find_tool("bin/deno-oldest").unwrap()
 }
 
 /// Waits until a condition holds.

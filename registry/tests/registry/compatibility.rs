@@ -3,6 +3,7 @@
 use std::fs;
 
 use denobridge_registry_testing::{Fault, Package, Response, SigningKey, current_platform, write_executable};
+use denobridge_test_macros::needs;
 use serde_json::json;
 
 use super::context::setup_registry;
@@ -27,6 +28,7 @@ fn unusual_archive() -> Package {
         .rename_entry(b"latin-?", b"latin-\xe9")
 }
 
+#[needs(terraform, tofu)]
 #[tokio::test]
 async fn unusual_archives_unpack_identically() {
     let (_authority, registry, context) = setup_registry().await;
@@ -39,6 +41,7 @@ async fn unusual_archives_unpack_identically() {
     assert!(cached.path.with_file_name("README.md").symlink_metadata().unwrap().is_file());
 }
 
+#[needs(terraform, tofu)]
 #[tokio::test]
 async fn accepts_hash_of_archive_entries() {
     let (_authority, mirror, context) = setup_registry().await;
@@ -65,6 +68,7 @@ async fn accepts_hash_of_archive_entries() {
     context.install_with_hashes(address, "1.0.0", &[hash.parse().unwrap()]).await.unwrap();
 }
 
+#[needs(terraform, tofu)]
 #[tokio::test]
 async fn entries_cannot_escape_package() {
     let (_authority, registry, context) = setup_registry().await;
@@ -83,6 +87,7 @@ async fn entries_cannot_escape_package() {
     assert_eq!(context.file_names(&outside), [""; 0]);
 }
 
+#[needs(terraform, tofu)]
 #[tokio::test]
 async fn versions_may_omit_components() {
     let (_authority, registry, context) = setup_registry().await;
@@ -104,6 +109,7 @@ async fn versions_may_omit_components() {
     assert_eq!(assert_installs_match(&context, &address, ">= 2").await, "2.1.0");
 }
 
+#[needs(terraform, tofu)]
 #[tokio::test]
 async fn uses_latest_helper_with_empty_credentials_file() {
     let (_authority, registry, context) = setup_registry().await;

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use denobridge_registry_testing::{Fault, Package, Proxy, Registry, Response, Server, SigningKey, current_platform};
+use denobridge_test_macros::needs;
 use serde_json::json;
 
 use super::context::{TestContext, setup_registry};
@@ -274,8 +275,8 @@ async fn install_on_small_disk(address: &str) {
     assert!(left.is_empty(), "{left:?}");
 }
 
+#[needs(user_namespaces)]
 #[tokio::test]
-#[ignore = "needs a mount namespace: `cargo xtask test` runs it separately where one is available"]
 async fn full_disk_leaves_no_partial_install() {
     if let Ok(address) = std::env::var(SMALL_DISK_ENV_VAR) {
         return install_on_small_disk(&address).await;
@@ -287,7 +288,8 @@ async fn full_disk_leaves_no_partial_install() {
     std::fs::create_dir(context.path("small")).unwrap();
     context.set_env("PULUMI_DYNAMIC_TF_PLUGIN_CACHE_DIR", context.path("small").to_str().unwrap());
     context.set_env(SMALL_DISK_ENV_VAR, &address);
-    let script = format!("{mount} && \"$0\" --ignored --nocapture failures::full_disk_leaves_no_partial_install");
+    let script =
+        format!("{mount} && \"$0\" --include-ignored --nocapture failures::full_disk_leaves_no_partial_install");
     let mut command = tokio::process::Command::new("unshare");
     command.args(["-rm", "sh", "-c", &script]).arg(std::env::current_exe().unwrap());
     command.env_clear().env("PATH", std::env::var_os("PATH").unwrap()).envs(&context.variables);

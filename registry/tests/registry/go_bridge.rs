@@ -1,25 +1,17 @@
-//! The Go bridge and we share a cache: either runs what the other has installed. Needs the tools that `cargo xtask tools
-//! --peers` builds.
+//! The Go bridge and we share a cache: either runs what the other has installed.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Command;
 
-use denobridge_registry_testing::{Package, SigningKey};
+use denobridge_registry_testing::{Package, SigningKey, find_tool};
+use denobridge_test_macros::needs;
 
 use super::context::{TestContext, setup_registry};
 
 /// The Pulumi CLI, the Go bridge and a provider.
 fn tool_paths() -> [PathBuf; 3] {
-    let tools = Path::new(env!("CARGO_MANIFEST_DIR")).join("../.tools");
-    let tools = [
-        std::env::var_os("DENOBRIDGE_TEST_PULUMI").map_or_else(|| tools.join("bin/pulumi"), PathBuf::from),
-        tools.join("peers/pulumi-resource-terraform-provider"),
-        tools.join("bin/terraform-provider-time"),
-    ];
-    for tool in &tools {
-        assert!(tool.is_file(), "{} is not installed: run `cargo xtask tools --peers`", tool.display());
-    }
-    tools
+    ["bin/pulumi", "peers/pulumi-resource-terraform-provider", "bin/terraform-provider-time"]
+        .map(|path| find_tool(path).unwrap())
 }
 
 /// Has the Go bridge find and run a provider, and returns the schema that it makes of it, or what it says instead.
@@ -34,6 +26,7 @@ async fn get_schema(context: &TestContext, [pulumi, bridge, _]: &[PathBuf; 3], a
     String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr)
 }
 
+#[needs(go_bridge, go_providers, pulumi)]
 #[tokio::test]
 async fn shares_cache_in_both_directions() {
     let tools = tool_paths();

@@ -5,6 +5,7 @@ use std::fs;
 use denobridge_registry_testing::{
     CertificateAuthority, Fault, OciAuth, OciRegistry, Package, Response, current_platform, write_executable,
 };
+use denobridge_test_macros::needs;
 use serde_json::json;
 
 use super::context::TestContext;
@@ -46,6 +47,7 @@ async fn setup_mirror(auth: OciAuth, settings: &str) -> (OciRegistry, TestContex
     (registry, context)
 }
 
+#[needs(tofu)]
 #[tokio::test]
 async fn all_credential_kinds_match_opentofu() {
     let specific = r#"oci_credentials "HOST" { username = "ada", password = "stale" }

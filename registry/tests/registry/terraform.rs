@@ -5,10 +5,12 @@ use std::collections::BTreeSet;
 use std::fs;
 
 use denobridge_registry_testing::{Package, SigningKey, current_platform};
+use denobridge_test_macros::needs;
 
 use super::context::setup_registry;
 use super::tools::{locked_hashes, run_init};
 
+#[needs(terraform)]
 #[tokio::test]
 async fn records_same_registry_hashes() {
     let (_authority, registry, context) = setup_registry().await;
@@ -25,6 +27,7 @@ async fn records_same_registry_hashes() {
     assert_eq!(hashes, locked_hashes(&context));
 }
 
+#[needs(terraform)]
 #[tokio::test]
 async fn shares_mirror_and_plugin_cache() {
     let (_authority, registry, mut context) = setup_registry().await;

@@ -4,20 +4,20 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::process::Command;
 
+use denobridge_registry_testing::find_tool;
+
 use super::context::TestContext;
 
 pub(crate) const TOOLS: [&str; 2] = ["terraform", "tofu"];
 
 /// Runs `init` in a new project, and returns its output.
-#[expect(clippy::expect_used, reason = "a missing tool must fail the test")]
 pub(crate) async fn run_init(
     tool: &str,
     context: &TestContext,
     address: &str,
     version: &str,
 ) -> Result<String, String> {
-    let pinned = format!("{}/../.tools/bin/{tool}", env!("CARGO_MANIFEST_DIR"));
-    let program = std::env::var_os(format!("DENOBRIDGE_TEST_{}", tool.to_uppercase())).unwrap_or_else(|| pinned.into());
+    let program = find_tool(&format!("bin/{tool}")).unwrap();
     let dir = context.path("project");
     let _ = fs::remove_dir_all(&dir);
     fs::create_dir(&dir).unwrap();
@@ -27,8 +27,7 @@ pub(crate) async fn run_init(
     let mut command = Command::new(program);
     command.args(["init", "-no-color"]).current_dir(dir).env_clear().envs(&context.variables);
     command.env("CHECKPOINT_DISABLE", "1");
-    let output = tokio::task::spawn_blocking(move || command.output()).await.unwrap();
-    let output = output.expect("the tool is not installed: run `cargo xtask tools`");
+    let output = tokio::task::spawn_blocking(move || command.output()).await.unwrap().unwrap();
     let text = String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr);
     if output.status.success() { Ok(text) } else { Err(text) }
 }

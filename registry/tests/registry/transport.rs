@@ -9,6 +9,7 @@ use denobridge_download::progress;
 use denobridge_registry_testing::{
     CertificateAuthority, Fault, Package, Proxy, Registry, Response, SigningKey, find_tool,
 };
+use denobridge_test_macros::needs;
 
 use super::context::TestContext;
 
@@ -33,17 +34,17 @@ impl TransportFixture {
     async fn install_with_each_tool(&self) -> [bool; 3] {
         self.context
             .write_config(&format!("provider_installation {{\n direct {{ include = [{:?}] }}\n}}", self.address));
-        let terraform = self.init_succeeds("terraform", "DENOBRIDGE_TEST_TERRAFORM");
-        let (terraform, tofu) = tokio::join!(terraform, self.init_succeeds("tofu", "DENOBRIDGE_TEST_OPENTOFU"));
+        let terraform = self.init_succeeds("terraform");
+        let (terraform, tofu) = tokio::join!(terraform, self.init_succeeds("tofu"));
         [terraform, tofu, self.install().await.inspect_err(|error| println!("denobridge: {error}")).is_ok()]
     }
 
-    async fn init_succeeds(&self, name: &str, variable: &str) -> bool {
+    async fn init_succeeds(&self, name: &str) -> bool {
         let project = tempfile::tempdir().unwrap();
         let provider = format!("random = {{ source = {:?} }}", self.address);
         let text = format!("terraform {{\n required_providers {{\n {provider}\n }}\n}}\n");
         fs::write(project.path().join("main.tf"), text).unwrap();
-        let mut command = tokio::process::Command::new(find_tool(name, variable).unwrap());
+        let mut command = tokio::process::Command::new(find_tool(&format!("bin/{name}")).unwrap());
         command.args(["init", "-no-color"]).current_dir(&project).env_clear().envs(&self.context.variables);
         let output = command.env("CHECKPOINT_DISABLE", "1").output().await.unwrap();
         println!("{name}: {}", String::from_utf8_lossy(&output.stderr));
@@ -68,6 +69,7 @@ impl TransportFixture {
     }
 }
 
+#[needs(terraform, tofu)]
 #[tokio::test]
 async fn self_signed_certificate_requires_trust() {
     let setup = TransportFixture::new(&CertificateAuthority::self_signed()).await;
@@ -76,6 +78,7 @@ async fn self_signed_certificate_requires_trust() {
     assert!(setup.install().await.unwrap_err().contains("invalid peer certificate"));
 }
 
+#[needs(terraform, tofu)]
 #[tokio::test]
 async fn skips_unusable_certificate_paths() {
     let mut setup = TransportFixture::new(&CertificateAuthority::new()).await;
@@ -97,6 +100,7 @@ async fn skips_unusable_certificate_paths() {
     ");
 }
 
+#[needs(terraform, tofu)]
 #[tokio::test]
 async fn ignores_irrelevant_proxy_variables() {
     let mut setup = TransportFixture::new(&CertificateAuthority::new()).await;
@@ -113,6 +117,7 @@ async fn ignores_irrelevant_proxy_variables() {
     assert!(!proxy.requested_hosts().is_empty());
 }
 
+#[needs(terraform, tofu)]
 #[tokio::test]
 async fn decodes_gzip_responses() {
     let mut setup = TransportFixture::new(&CertificateAuthority::new()).await;
@@ -124,6 +129,7 @@ async fn decodes_gzip_responses() {
     assert!(setup.install().await.unwrap_err().contains("the response exceeds 100000 bytes"));
 }
 
+#[needs(terraform, tofu)]
 #[tokio::test]
 async fn netrc_applies_only_to_archives() {
     let setup = TransportFixture::new(&CertificateAuthority::new()).await;

@@ -148,6 +148,7 @@ fn build_environment(integration: &Integration, inherited: Vec<(OsString, OsStri
 #[cfg(test)]
 mod tests {
 
+    use denobridge_test_macros::needs;
     use serde_json::json;
     use tokio::io::AsyncReadExt;
 
@@ -227,6 +228,7 @@ mod tests {
         Ok(text)
     }
 
+    #[needs(deno)]
     #[tokio::test]
     async fn runs_script_with_permissions_and_environment() {
         let dir = tempfile::tempdir().unwrap();
@@ -244,6 +246,7 @@ mod tests {
     }
 
     #[cfg(unix)]
+    #[needs(deno)]
     #[tokio::test]
     async fn program_gets_own_process_group() {
         let line = "ps -o pgid= -p $$ | tr -d ' '; echo $$";
@@ -253,6 +256,7 @@ mod tests {
         assert_eq!(lines[0], lines[1], "{text}");
     }
 
+    #[needs(deno)]
     #[tokio::test]
     async fn error_names_missing_program() {
         let program = Program::Command(vec!["no-such-program".into()]);

@@ -1,6 +1,7 @@
 use std::process::Command;
 
 use clap::Parser;
+use denobridge_test_macros::needs;
 use denobridge_test_support::deno;
 use serde_json::json;
 
@@ -32,6 +33,7 @@ fn run_deno(dir: &Path, words: &[&str]) {
     assert!(output.status.success(), "deno {words:?}\n{}", String::from_utf8_lossy(&printed));
 }
 
+#[needs(deno)]
 #[test]
 fn starters_are_formatted_and_pass_tests() {
     let parent = temp_project(&[]);
@@ -77,6 +79,7 @@ fn updates_outdated_library_only_on_request() {
     assert!(!new(dir.path(), &["action", "two"]).unwrap().contains("warning"));
 }
 
+#[needs(deno)]
 #[test]
 fn preserves_import_map_entries_and_comments() {
     let config = r#"{ /* Mine. */ "imports": { "own": "./own.ts", "sdk": "jsr:@denobridge/script-sdk@^0.1" } }"#;
@@ -96,6 +99,7 @@ fn leaves_invalid_import_map_unchanged() {
     }
 }
 
+#[needs(deno)]
 #[test]
 fn scripts_see_provider_config_type() {
     let manifest = json!({ "config": { "required": ["apiUrl", "token"], "properties": {

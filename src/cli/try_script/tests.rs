@@ -7,6 +7,7 @@ use std::sync::{Arc, Mutex};
 use clap::Parser;
 use denobridge_process::children::{Watcher, WatcherProgram};
 use denobridge_scripts::generic::Runtime;
+use denobridge_test_macros::needs;
 use denobridge_test_support::deno;
 use serde_json::{Value as Json, json};
 use tokio_util::sync::CancellationToken;
@@ -94,6 +95,7 @@ fn planned_action(shown: &str) -> &str {
     shown.lines().find_map(|line| line.strip_prefix("plan: ")).unwrap_or_else(|| panic!("no plan in\n{shown}"))
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn runs_full_lifecycle() {
     let fixture = Fixture::new();
@@ -107,6 +109,7 @@ async fn runs_full_lifecycle() {
     assert!(!Path::new(&fixture.path("a")).exists() && !Path::new(&fixture.path("b")).exists());
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn detects_drift_on_read() {
     let fixture = Fixture::new();
@@ -118,6 +121,7 @@ async fn detects_drift_on_read() {
     assert!(!Path::new(&fixture.path("a")).exists(), "what was made is deleted also when something went wrong");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn cleans_up_partial_create() {
     let fixture = Fixture::new();
@@ -129,6 +133,7 @@ async fn cleans_up_partial_create() {
     assert!(!Path::new(&fixture.path("a")).exists());
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn reports_exception_and_missing_permission() {
     let fixture = Fixture::new();
@@ -142,6 +147,7 @@ async fn reports_exception_and_missing_permission() {
     assert!(!good);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn runs_steps_with_state_file() {
     let fixture = Fixture::new();
@@ -173,6 +179,7 @@ async fn runs_steps_with_state_file() {
     assert!(good && shown.contains("there is nothing to delete"), "{shown}");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn plan_is_empty_after_import() {
     let fixture = Fixture::new();
@@ -187,6 +194,7 @@ async fn plan_is_empty_after_import() {
     assert!(!good && shown.contains("already tracks an object"), "{shown}");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn stores_and_replaces_partially_created_object() {
     let fixture = Fixture::new();
@@ -198,6 +206,7 @@ async fn stores_and_replaces_partially_created_object() {
     assert!(good && planned_action(&shown) == "replace" && shown.contains("tainted by a failed create"), "{shown}");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn interrupt_waits_for_create_and_stores_it() {
     let fixture = Fixture::new();
@@ -221,6 +230,7 @@ async fn interrupt_waits_for_create_and_stores_it() {
     assert_eq!(std::fs::read(fixture.path("state.json")).unwrap(), before);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn redacts_secrets() {
     let fixture = Fixture::new();
@@ -232,6 +242,7 @@ async fn redacts_secrets() {
     assert!(!shown.contains("canary"), "{shown}");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn rejects_invalid_arguments_before_running() {
     let fixture = Fixture::new();

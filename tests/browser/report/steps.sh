@@ -1,4 +1,5 @@
 # The page of a run, as a browser without a network shows it: everything is in the one file, and text is text.
+# needs: deno, terraform
 export DENOBRIDGE_INTEGRATIONS=$PWD/integrations.toml
 page() {
   "$DENOBRIDGE_TEST_CHROMIUM" --headless --no-sandbox --disable-gpu --proxy-server=127.0.0.1:9 --virtual-time-budget=2000 \

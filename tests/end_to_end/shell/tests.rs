@@ -5,13 +5,18 @@ use std::time::Duration;
 use std::{env, fs, thread};
 
 use anyhow::{Context as _, Result, ensure};
-use libtest_mimic::Trial;
+use denobridge_test_support::{Need, Needs};
+use libtest_mimic::{Arguments, Completion, Trial};
 
 use crate::shell::{self, Output};
+use crate::trial;
 
-pub(crate) fn trials() -> Vec<Trial> {
+pub(crate) fn trials(arguments: &Arguments) -> Vec<Trial> {
+    let needs = Needs::from_iter([Need::PYTHON]);
     let trial = |name: &str, test: fn() -> Result<()>| {
-        Trial::test(format!("harness/{name}"), move || test().map_err(|error| format!("{error:#}").into()))
+        trial::with_needs(format!("harness/{name}"), &needs, arguments, move || {
+            test().map(|()| Completion::Completed).map_err(|error| format!("{error:#}").into())
+        })
     };
     vec![
         trial("subshell_failure_fails_case", subshell_failure_fails_case),
@@ -75,7 +80,7 @@ fn only_listed_variables_are_inherited() -> Result<()> {
         return run(script, shell::timeout()?).map(drop);
     }
     let mut child = Command::new(env::current_exe()?);
-    child.arg("only_listed_variables_are_inherited");
+    child.args(["--include-ignored", "only_listed_variables_are_inherited"]);
     child.envs([CHILD_ENV_VAR, "TF_CLI_ARGS", "AWS_PROFILE", "no_proxy"].map(|name| (name, "1")));
     let report = String::from_utf8(child.output()?.stdout)?;
     ensure!(report.contains(" 1 passed"), "{report}");

@@ -1,5 +1,6 @@
 # Generates the package and previews a resource, without a network, for AWS 2.70 (terraform-plugin-sdk v1) and 3.39.
 # denobridge and the Go bridge must plan the same changes.
+# needs: pulumi
 . "$SUPPORT/peers.sh"
 plugin=$PROGRAMS/pulumi-resource-terraform-provider
 package_of() {

@@ -1,4 +1,5 @@
 # What the Go bridge logs of a provider in a real run, `denobridge replay` reads and plays.
+# needs: go_providers, pulumi
 . "$SUPPORT/peers.sh"
 mkdir "$SANDBOX/cloud"
 for provider in everything classic; do

@@ -1,4 +1,5 @@
 # Names that mean something to Pulumi, in a resource, in an object inside of it and in the provider's configuration.
+# needs: pulumi, terraform
 . "$SUPPORT/report.sh"
 provider
 both_tools

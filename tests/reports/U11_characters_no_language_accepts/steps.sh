@@ -1,4 +1,5 @@
 # Attribute names that are not identifiers are renamed in the SDK and reach the provider unchanged.
+# needs: pulumi, terraform
 . "$SUPPORT/report.sh"
 provider
 both_tools

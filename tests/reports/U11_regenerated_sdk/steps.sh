@@ -1,4 +1,5 @@
 # A stack that was created without the `identifiers` repair survives regenerating its SDK.
+# needs: pulumi
 . "$SUPPORT/report.sh"
 provider
 

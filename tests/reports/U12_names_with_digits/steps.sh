@@ -1,4 +1,5 @@
 # Names with digits come back as they were.
+# needs: pulumi, terraform
 . "$SUPPORT/report.sh"
 provider
 both_tools

@@ -1,4 +1,5 @@
 # Two attributes that would have one name each keep their value, at every depth.
+# needs: pulumi, terraform
 . "$SUPPORT/report.sh"
 provider
 both_tools

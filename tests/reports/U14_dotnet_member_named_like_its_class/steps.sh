@@ -1,5 +1,6 @@
 # Where the generator for .NET would name a member like its class, the schema gives it another name there. There is no .NET
 # here, so what is shown is the schema.
+# needs: pulumi
 . "$SUPPORT/report.sh"
 provider
 step "Overrides for .NET"

@@ -1,4 +1,5 @@
 # A list `restrictions` and an object `restriction` in one block have a type each.
+# needs: pulumi, terraform
 . "$SUPPORT/report.sh"
 provider
 both_tools

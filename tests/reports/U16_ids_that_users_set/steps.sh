@@ -1,4 +1,5 @@
 # An `id` that must be set, one that is a number, and none at all.
+# needs: pulumi, terraform
 . "$SUPPORT/report.sh"
 provider
 both_tools

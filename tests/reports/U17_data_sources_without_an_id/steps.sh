@@ -1,4 +1,5 @@
 # The result of a data source has what its schema has, and no `id` of somebody else's making.
+# needs: pulumi, terraform
 . "$SUPPORT/report.sh"
 provider
 both_tools

@@ -1,4 +1,5 @@
 # Two providers of one short name in one program, a provider with a hyphen in its name, and a question for help.
+# needs: pulumi
 . "$SUPPORT/report.sh"
 mkdir -p one two
 for folder in one two; do

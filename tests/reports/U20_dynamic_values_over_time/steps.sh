@@ -1,4 +1,5 @@
 # A dynamic attribute that is unset, then text, then a number, then a list: after each, nothing more is to do.
+# needs: pulumi, terraform
 . "$SUPPORT/report.sh"
 provider
 value() {

@@ -1,4 +1,5 @@
 # A write-only attribute reaches the provider and is in no state; under Pulumi it is among the inputs, encrypted.
+# needs: pulumi, terraform
 . "$SUPPORT/report.sh"
 provider
 both_tools

@@ -1,4 +1,5 @@
 # Functions of no, one, two and any number of arguments, with null in the middle and with a tuple as result.
+# needs: pulumi, terraform
 . "$SUPPORT/report.sh"
 provider
 both_tools

@@ -1,4 +1,5 @@
 # Refresh, update and refresh again leave the state as it is, and so does an update after an import of the same object.
+# needs: pulumi
 . "$SUPPORT/report.sh"
 provider
 object() { pulumi stack export --show-secrets | pick '[{key: one.get(key) for key in ("id", "inputs", "outputs")} for one in it["deployment"]["resources"] if one["type"].endswith("Thing")]'; }

@@ -1,5 +1,6 @@
 # Terraform looks at an object before it plans, Pulumi does so when asked. An object that has drifted, and one that has a new
 # value at every look.
+# needs: pulumi, terraform
 . "$SUPPORT/report.sh"
 provider
 under_terraform

@@ -1,4 +1,5 @@
 # A set of objects with a computed part: an element is added, one is removed, and their order is changed, which is no change.
+# needs: pulumi, terraform
 . "$SUPPORT/report.sh"
 provider
 now() {

@@ -1,4 +1,5 @@
 # An element that is ignored and not there yet: the tool leaves it out, and does not make an empty one of it.
+# needs: pulumi, terraform
 . "$SUPPORT/report.sh"
 provider
 under_terraform

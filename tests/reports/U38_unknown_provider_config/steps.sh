@@ -1,5 +1,6 @@
 # The configuration of a provider that is known only after an update: a preview does not reach the provider with a stand-in
 # for it, nor with an empty one.
+# needs: pulumi, terraform
 . "$SUPPORT/report.sh"
 provider
 under_terraform

@@ -1,5 +1,6 @@
 # A replacement is planned from nothing: no computed value of the old object gets into the new one. Names are unique, so the
 # old object must go first, which is an option of the resource under Pulumi.
+# needs: pulumi, terraform
 . "$SUPPORT/report.sh"
 provider
 under_terraform

@@ -1,4 +1,5 @@
 # A provider that answers a read with a status, with nothing and by a crash: the object is not taken to be gone.
+# needs: pulumi, terraform
 . "$SUPPORT/report.sh"
 provider
 faults() {

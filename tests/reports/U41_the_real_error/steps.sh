@@ -1,5 +1,6 @@
 # A provider that panics, exits, answers with a status of gRPC, with nothing, with three diagnostics, and too late. The
 # message says who failed, which resource and what was said.
+# needs: pulumi, terraform
 . "$SUPPORT/report.sh"
 provider
 faults() {

@@ -1,4 +1,5 @@
 # A value and a schema of more than the 4 MB that gRPC takes by itself.
+# needs: pulumi, terraform
 . "$SUPPORT/report.sh"
 provider
 python3 -c 'print("y" * 5_000_000, end="")' >large.txt

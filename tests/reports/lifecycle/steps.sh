@@ -1,4 +1,5 @@
 # Every kind of attribute and block from creation to deletion: both tools must ask the provider for the same.
+# needs: pulumi, terraform
 . "$SUPPORT/report.sh"
 provider
 

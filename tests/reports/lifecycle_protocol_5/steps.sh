@@ -1,4 +1,5 @@
 # As `lifecycle`, with a provider of protocol 5.
+# needs: pulumi, terraform
 . "$SUPPORT/report.sh"
 provider
 

@@ -37,8 +37,11 @@ pub(super) fn build(project: &Project) -> Result<()> {
 mod tests {
     use std::fs;
 
+    use denobridge_test_macros::needs;
+
     use super::*;
 
+    #[needs(clippy)]
     #[test]
     fn fails_until_a_lint_is_fixed() {
         let dir = tempfile::tempdir().unwrap();

@@ -1,4 +1,4 @@
-//! Runs test suites concurrently, so that one uses the CPU while another waits, and prints their output as it arrives.
+//! Runs test suites concurrently, so that one uses the CPU while another waits.
 
 use std::fs::File;
 use std::io::{Read, Write};
@@ -28,6 +28,7 @@ pub(super) struct Job {
     command: Command,
     load: Load,
     timeout: Duration,
+    streams: bool,
 }
 
 struct RunningJob {
@@ -43,13 +44,18 @@ struct RunningJob {
 pub(super) struct FinishedJob {
     pub name: String,
     pub duration: Duration,
-    /// An error includes the job's output.
+    pub output: String,
     pub result: Result<()>,
 }
 
 impl Job {
     pub(super) fn new(name: &str, command: Command, load: Load, timeout: Duration) -> Self {
-        Self { name: name.to_owned(), command, load, timeout }
+        Self { name: name.to_owned(), command, load, timeout, streams: false }
+    }
+
+    /// Prints the output as it arrives, so that a long suite shows a failure early.
+    pub(super) fn streaming(self) -> Self {
+        Self { streams: true, ..self }
     }
 
     fn concurrent_tests(&self, cores: usize) -> usize {
@@ -103,7 +109,7 @@ impl RunningJob {
         let length = self.partial_line.iter().rposition(|byte| *byte == b'\n').map_or(0, |index| index + 1);
         let bytes: Vec<u8> = self.partial_line.drain(..length).collect();
         let text = String::from_utf8_lossy(&bytes);
-        let lines: String = text.split_inclusive('\n').filter(|line| !line.ends_with(" ... ok\n")).collect();
+        let lines: String = text.split_inclusive('\n').filter(|line| !is_progress(line)).collect();
 
         self.output.push_str(&lines);
         Ok(lines)
@@ -111,10 +117,15 @@ impl RunningJob {
 
     fn finish(self, outcome: Result<(), String>) -> FinishedJob {
         let program = process::shell_quote(&self.job.command.get_program().to_string_lossy());
-        let result = outcome.map_err(|reason| anyhow!("{}{program} {reason}", self.output));
+        let result = outcome.map_err(|reason| anyhow!("{program} {reason}"));
 
-        FinishedJob { name: self.job.name, duration: self.started.elapsed(), result }
+        FinishedJob { name: self.job.name, duration: self.started.elapsed(), output: self.output, result }
     }
+}
+
+/// Returns `true` for the lines with which Rust's test harness and Deno report started and passed tests.
+fn is_progress(line: &str) -> bool {
+    line.ends_with(" ... ok\n") || line.contains(" ... ok (") || line.starts_with("running ")
 }
 
 /// Starts each job as soon as there is room for it, preferring earlier ones. A failure does not stop the other jobs.
@@ -138,7 +149,7 @@ pub(super) fn run(mut pending: Vec<Job>, cores: usize, out: &mut impl Write) -> 
             let outcome = suite.try_wait()?;
             let lines = suite.read_lines(outcome.is_some())?;
 
-            if !lines.trim().is_empty() {
+            if suite.job.streams && !lines.trim().is_empty() {
                 if last_printed != suite.job.name {
                     writeln!(out, "-- {}", suite.job.name)?;
                     last_printed.clone_from(&suite.job.name);
@@ -184,7 +195,7 @@ mod tests {
         finished.sort_by(|one, other| one.name.cmp(&other.name));
 
         assert_eq!(finished.iter().map(|job| job.result.is_ok()).collect::<Vec<_>>(), [true, false, false]);
-        assert!(finished[1].result.as_ref().unwrap_err().to_string().starts_with("out-1\nerr-1\n"));
+        assert_eq!(finished[1].output, "out-1\nerr-1\n");
     }
 
     #[test]
@@ -192,7 +203,7 @@ mod tests {
         let mut printed = tempfile::NamedTempFile::new().unwrap();
         let script = format!("echo failure; until grep -q failure '{}'; do sleep 0.1; done", printed.path().display());
 
-        let finished = run(vec![shell_job("suite", &script, TIMEOUT)], 1, &mut printed).unwrap();
+        let finished = run(vec![shell_job("suite", &script, TIMEOUT).streaming()], 1, &mut printed).unwrap();
 
         assert!(finished[0].result.is_ok());
     }

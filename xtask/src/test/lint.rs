@@ -82,8 +82,11 @@ fn group_by_dir(files: &[PathBuf]) -> BTreeMap<Option<&Path>, Vec<PathBuf>> {
 
 #[cfg(test)]
 mod tests {
+    use denobridge_test_macros::needs;
+
     use super::*;
 
+    #[needs(go)]
     #[test]
     fn go_vet_checks_test_files() {
         let dir = tempfile::tempdir().unwrap();

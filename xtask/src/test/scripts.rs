@@ -45,14 +45,14 @@ pub(super) fn check(project: &Project, deno: &Path) -> Result<()> {
     println!("{} scripts are formatted, pass the lints and type-check", scripts.len());
 
     for dir in DENO_PROJECTS {
-        run_check_task(project, deno, dir)?;
+        process::run(&mut task_command(project, deno, dir, "lint"))?;
     }
     Ok(())
 }
 
-/// Runs the `check` task in a directory's `deno.json`.
-fn run_check_task(project: &Project, deno: &Path, dir: &str) -> Result<()> {
+/// The command that runs a task in a directory's `deno.json`.
+pub(super) fn task_command(project: &Project, deno: &Path, dir: &str, task: &str) -> Command {
     let mut command = Command::new(deno);
-    command.current_dir(project.path(dir)).args(["task", "check"]).env("NO_COLOR", "1").env_remove("RUST_BACKTRACE");
-    process::run(&mut command)
+    command.current_dir(project.path(dir)).args(["task", task]).env("NO_COLOR", "1").env_remove("RUST_BACKTRACE");
+    command
 }

@@ -196,7 +196,7 @@ impl Tool {
         [Self::Python, Self::CondaEnvironment].into_iter().chain(PROVIDERS.map(|(name, _)| Self::Provider(name)))
     }
 
-    /// The tools that `cargo xtask test` needs. Downloads come first, while the CPU is busy with other builds.
+    /// The tools that `cargo xtask test --extended` needs. Downloads come first, while the CPU is busy with other builds.
     pub fn for_all_suites() -> impl Iterator<Item = Self> {
         Self::for_real_providers()
             .chain([Self::Actionlint, Self::PulumiPython, Self::Gitea, Self::Pipelines, Self::LanguagePackages])

@@ -1,6 +1,6 @@
 //! Python virtual environments, created from pinned requirements.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result};
@@ -42,7 +42,7 @@ impl VirtualEnv {
         }
 
         store.create_environment(&spec, self.dir, |prefix| {
-            process::capture(Command::new(system_interpreter()?).args(["-m", "venv"]).arg(prefix))?.into_stdout()?;
+            create_venv(prefix)?;
 
             let mut pip = Command::new(store.destination(&spec));
             pip.args(["-m", "pip", "install", "--quiet", "--no-compile", "--requirement"]);
@@ -50,6 +50,16 @@ impl VirtualEnv {
             installed.map(drop).context("pip failed; the pinned packages need Python 3.11 or newer")
         })
     }
+}
+
+fn create_venv(prefix: &Path) -> Result<()> {
+    let create = |flags: &[&str]| {
+        let mut venv = Command::new(system_interpreter()?);
+        process::capture(venv.args(["-m", "venv"]).args(flags).arg(prefix))?.into_stdout().map(drop)
+    };
+
+    // Without Debian's package python3-venv, an environment cannot have its own pip, but it can use the system's.
+    create(&[]).or_else(|_| create(&["--clear", "--without-pip", "--system-site-packages"]))
 }
 
 /// The user's interpreter.

@@ -4,6 +4,7 @@ use super::{CPU_COUNT, DEFAULT_LIMIT, ProcessBudget, parse_limit};
 use crate::pool::tests::{barrier_script, call, count_distinct_pids, query_pid};
 use crate::tests::{PoolFixture, RecordingLog, wait_until};
 use crate::{CallOptions, Limits, LogLevel, Pool, PoolOptions, ScriptErrorKind, ScriptSpec, Transport};
+use denobridge_test_macros::needs;
 use futures::future::join_all;
 use serde_json::json;
 use std::sync::Arc;
@@ -41,6 +42,7 @@ fn reports_and_ignores_invalid_limit() {
     assert_eq!(log.lines_at(LogLevel::Warning).len(), 1);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn evicts_least_recently_used_process() {
     let fixture = budget_fixture(&ProcessBudget::new(2));
@@ -55,6 +57,7 @@ async fn evicts_least_recently_used_process() {
     fixture.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn counts_all_process_kinds() {
     let budget = ProcessBudget::new(1);
@@ -70,6 +73,7 @@ async fn counts_all_process_kinds() {
     tokio::join!(stdio.pool.shutdown(), http.pool.shutdown());
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn interdependent_calls_temporarily_exceed_limit() {
     let fixture = budget_fixture(&ProcessBudget::new(2));
@@ -80,6 +84,7 @@ async fn interdependent_calls_temporarily_exceed_limit() {
     fixture.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn pinned_script_is_exempt_from_limit() {
     let fixture = budget_fixture(&ProcessBudget::new(1));
@@ -94,6 +99,7 @@ async fn pinned_script_is_exempt_from_limit() {
     fixture.pool.shutdown().await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn aborted_starts_release_reservations() {
     let budget = ProcessBudget::new(1);
@@ -115,6 +121,7 @@ async fn aborted_starts_release_reservations() {
     assert!(budget.lock_processes().is_empty());
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn one_busy_process_per_core_saturates_cpu() {
     let budget = ProcessBudget::new(usize::MAX);

@@ -3,8 +3,10 @@
 use super::*;
 use crate::Limits;
 use crate::tests::PoolFixture;
+use denobridge_test_macros::needs;
 use futures::future::join_all;
 
+#[needs(deno)]
 #[tokio::test]
 async fn cpu_bound_script_gets_no_extra_process() {
     let fixture = PoolFixture::new(Limits::default());

@@ -7,6 +7,7 @@ use std::path::Path;
 
 use denobridge_core::cty::Value;
 use denobridge_raw_client::{CallInputs, CallResults, PluginProcess, call_every_procedure, go_host};
+use denobridge_test_macros::needs;
 use rusqlite::Connection;
 use serde_json::{Value as Json, json};
 
@@ -142,6 +143,7 @@ fn normalize_responses(mut responses: Json) -> Json {
 }
 
 /// The same test with Terraform's Go libraries and AutoMTLS. Set `UPDATE_EXPECT` to update the snapshot.
+#[needs(go)]
 #[tokio::test]
 async fn go_host_responses_match_snapshot() {
     let dir = tempfile::tempdir().unwrap();

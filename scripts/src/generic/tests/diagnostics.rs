@@ -1,5 +1,6 @@
 //! Where diagnostics point, and what failures say.
 
+use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::{ProviderFixture, value};
@@ -13,6 +14,7 @@ async fn diagnostic_at(path: Json) -> String {
     fixture.render_diagnostics(&diagnostics)
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn maps_prop_paths_to_attributes() {
     for (path, location) in [
@@ -35,6 +37,7 @@ async fn maps_prop_paths_to_attributes() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn only_logs_informational_diagnostics() {
     let fixture = ProviderFixture::new().await;
@@ -45,6 +48,7 @@ async fn only_logs_informational_diagnostics() {
     assert_eq!(fixture.render_diagnostics(&diagnostics), "error at []: e\n");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn shows_diagnostics_without_valid_severity() {
     let fixture = ProviderFixture::new().await;
@@ -59,6 +63,7 @@ async fn shows_diagnostics_without_valid_severity() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn redacts_secrets_in_script_messages() {
     let fixture = ProviderFixture::new().await;
@@ -70,6 +75,7 @@ async fn redacts_secrets_in_script_messages() {
     assert_eq!(text, "error at []: bad (sensitive)\npassword (sensitive) refused");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn reports_missing_script() {
     let fixture = ProviderFixture::new().await;
@@ -85,6 +91,7 @@ async fn reports_missing_script() {
     ");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn reports_missing_permission() {
     let fixture = ProviderFixture::new().await;
@@ -95,6 +102,7 @@ async fn reports_missing_permission() {
     assert!(text.contains("permissions.allow"), "{text}");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn quotes_invalid_json_response() {
     let fixture = ProviderFixture::new().await;

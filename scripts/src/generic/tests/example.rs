@@ -2,6 +2,7 @@
 
 use denobridge_core::cty::Value;
 use denobridge_core::planning::Action;
+use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::{ProviderFixture, attribute, value};
@@ -13,6 +14,7 @@ fn config(fixture: &ProviderFixture, props: &Json) -> Value {
     fixture.config(&[("path", path), ("permissions", permissions), ("props", value(props))])
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn file_lifecycle() {
     let fixture = ProviderFixture::new().await;
@@ -44,6 +46,7 @@ async fn file_lifecycle() {
     assert!(left.is_none() && diagnostics.is_empty());
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn rejects_existing_file_and_invalid_mode() {
     let fixture = ProviderFixture::new().await;

@@ -2,15 +2,18 @@
 
 use denobridge_core::cty::Value;
 use denobridge_core::planning::Action;
+use denobridge_test_macros::needs;
 use serde_json::json;
 
 use super::{ProviderFixture, attribute, value};
 
+#[needs(deno)]
 #[tokio::test]
 async fn full_lifecycle_sends_expected_requests() {
     run_lifecycle(ProviderFixture::new().await).await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn full_lifecycle_with_reencoding() {
     run_lifecycle(ProviderFixture::with_reencoding().await).await;
@@ -62,6 +65,7 @@ async fn run_lifecycle(fixture: ProviderFixture) {
     assert!(calls[0].contains(r#""planType":"delete","nextProps":null"#), "{}", calls[0]);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn detects_drift_and_deletion() {
     let fixture = ProviderFixture::new().await;
@@ -82,11 +86,13 @@ async fn detects_drift_and_deletion() {
     assert_eq!(fixture.render_diagnostics(&diagnostics), "warning at []: gone\nsince yesterday");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn second_plan_is_empty() {
     assert_second_plan_empty(ProviderFixture::new().await).await;
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn second_plan_is_empty_with_reencoding() {
     assert_second_plan_empty(ProviderFixture::with_reencoding().await).await;
@@ -116,6 +122,7 @@ async fn assert_second_plan_empty(fixture: ProviderFixture) {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn sets_and_maps_keep_types() {
     use denobridge_core::cty::Type;
@@ -129,6 +136,7 @@ async fn sets_and_maps_keep_types() {
     assert_eq!(fixture.plan_ok(&config, state.as_ref()).await.action, Action::NoOp);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn missing_props_become_empty_object() {
     let fixture = ProviderFixture::new().await;
@@ -141,6 +149,7 @@ async fn missing_props_become_empty_object() {
     assert_eq!(fixture.plan_ok(&config, state.as_ref()).await.action, Action::NoOp);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn import_by_json_id() {
     let fixture = ProviderFixture::new().await;
@@ -166,6 +175,7 @@ async fn import_by_json_id() {
     assert_eq!(plan.action, Action::NoOp, "lists that were left out stay null");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn equivalent_permissions_skip_script_update() {
     let fixture = ProviderFixture::new().await;
@@ -186,6 +196,7 @@ async fn equivalent_permissions_skip_script_update() {
     assert!(fixture.take_calls().is_empty());
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn rejects_non_json_import_id() {
     let fixture = ProviderFixture::new().await;
@@ -199,6 +210,7 @@ async fn rejects_non_json_import_id() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn tolerates_extra_and_missing_state_attributes() {
     let fixture = ProviderFixture::new().await;
@@ -217,6 +229,7 @@ async fn tolerates_extra_and_missing_state_attributes() {
     assert_eq!(fixture.plan_ok(&config, Some(&loaded)).await.action, Action::NoOp);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn many_resources_share_one_process() {
     let fixture = ProviderFixture::new().await;

@@ -1,10 +1,12 @@
 //! Scripts that declare missing methods or `alwaysPlan` in `health`.
 
 use denobridge_core::planning::Action;
+use denobridge_test_macros::needs;
 use serde_json::json;
 
 use super::{ProviderFixture, attribute, value};
 
+#[needs(deno)]
 #[tokio::test]
 async fn only_edited_props_replace_without_update() {
     let fixture = ProviderFixture::new().await;
@@ -34,6 +36,7 @@ async fn only_edited_props_replace_without_update() {
     assert_eq!(writes, ["create"]);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn always_plan_changes_an_unedited_object() {
     let fixture = ProviderFixture::new().await;
@@ -60,6 +63,7 @@ async fn always_plan_changes_an_unedited_object() {
     assert_eq!(fixture.take_methods().last().unwrap(), "update");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn always_plan_accepts_a_partial_state() {
     let fixture = ProviderFixture::new().await;

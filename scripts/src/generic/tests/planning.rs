@@ -3,6 +3,7 @@
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::Action;
 use denobridge_framework::host::ResourceState;
+use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::{ProviderFixture, attribute, value};
@@ -22,6 +23,7 @@ fn set_plan_response(fixture: &ProviderFixture, response: &Json) {
     fixture.set_responses(&json!({ "modifyPlan": { "result": response } }));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn detects_newly_added_modify_plan() {
     let (fixture, state) = setup_resource().await;
@@ -32,6 +34,7 @@ async fn detects_newly_added_modify_plan() {
     assert_eq!(fixture.take_methods(), ["modifyPlan", "modifyPlan"], "the replacement is planned as a creation too");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn equivalent_prop_types_plan_no_change() {
     let fixture = ProviderFixture::new().await;
@@ -46,6 +49,7 @@ async fn equivalent_prop_types_plan_no_change() {
     assert_eq!(fixture.plan_ok(&tags(other), Some(&state)).await.action, Action::Update);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn sends_unknown_values_as_null_with_paths() {
     let fixture = ProviderFixture::new().await;
@@ -67,6 +71,7 @@ async fn sends_unknown_values_as_null_with_paths() {
     );
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn hides_schema_errors_for_unknown_values() {
     let fixture = ProviderFixture::new().await;
@@ -84,6 +89,7 @@ async fn hides_schema_errors_for_unknown_values() {
     assert!(plan.is_none());
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn calls_modify_plan_without_permissions() {
     let fixture = ProviderFixture::new().await;
@@ -100,6 +106,7 @@ async fn calls_modify_plan_without_permissions() {
     assert_eq!(fixture.render_diagnostics(&diagnostics), "warning at []: asked\n");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn calls_modify_plan_for_every_change() {
     let (fixture, state) = setup_resource().await;
@@ -115,6 +122,7 @@ async fn calls_modify_plan_for_every_change() {
     assert!(!fixture.take_calls().join("").contains("secret"), "write-only props are not part of plans");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn reports_diagnostics_and_fails_on_errors() {
     let (fixture, state) = setup_resource().await;
@@ -141,6 +149,7 @@ async fn reports_diagnostics_and_fails_on_errors() {
     assert_eq!(fixture.render_diagnostics(&diagnostics), "error at []: no\nd");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn modified_props_must_match_config_or_state() {
     let (fixture, state) = setup_resource().await;
@@ -160,6 +169,7 @@ async fn modified_props_must_match_config_or_state() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn defaults_do_not_cause_drift() {
     let (fixture, state) = setup_resource().await;
@@ -177,6 +187,7 @@ async fn defaults_do_not_cause_drift() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn plans_omitted_fields_as_unknown() {
     let (fixture, state) = setup_resource().await;
@@ -192,6 +203,7 @@ async fn plans_omitted_fields_as_unknown() {
     assert!(!step.report.failed(), "{:?}", step.report.diagnostics);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn delete_ignores_modified_props() {
     let (fixture, state) = setup_resource().await;
@@ -200,6 +212,7 @@ async fn delete_ignores_modified_props() {
     assert!(left.is_none() && diagnostics.is_empty(), "{diagnostics:?}");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn apply_must_match_planned_state() {
     let (fixture, state) = setup_resource().await;
@@ -222,6 +235,7 @@ async fn apply_must_match_planned_state() {
     assert_eq!(attribute(&after.unwrap(), "state"), &value(&json!({ "made": true })));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn defers_modify_plan_for_unknown_script() {
     let fixture = ProviderFixture::new().await;
@@ -231,6 +245,7 @@ async fn defers_modify_plan_for_unknown_script() {
     assert!(fixture.take_calls().is_empty());
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn script_change_detection_is_opt_in() {
     let fixture = ProviderFixture::new().await;
@@ -268,6 +283,7 @@ async fn script_change_detection_is_opt_in() {
     assert_eq!(fixture.plan_ok(&requested, Some(&state)).await.action, Action::NoOp);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn warns_about_edited_imports() {
     let fixture = ProviderFixture::new().await;

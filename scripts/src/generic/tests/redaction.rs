@@ -6,6 +6,7 @@ use denobridge_core::cty::Marks;
 use denobridge_core::mask::MASK;
 use denobridge_core::recording::Recorder;
 use denobridge_terraform::recording::Recording;
+use denobridge_test_macros::needs;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{Rng as _, SeedableRng as _};
@@ -52,6 +53,7 @@ fn assert_redacted(output: &str, secret: &str, case: &str) {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn redacts_random_secrets() {
     let (log, recording) = (Arc::new(CapturedLog::default()), Arc::new(CapturedLog::default()));
@@ -86,6 +88,7 @@ async fn redacts_random_secrets() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn redacts_only_long_secrets_across_resources() {
     let fixture = ProviderFixture::new().await;

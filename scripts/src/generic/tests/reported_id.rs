@@ -2,6 +2,7 @@
 
 use denobridge_core::planning::Action;
 use denobridge_framework::host::ResourceState;
+use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::{ProviderFixture, attribute};
@@ -16,6 +17,7 @@ fn error_response() -> Json {
     json!({ "error": { "code": -32000, "message": "not ready" } })
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn failed_create_taints_object() {
     let fixture = ProviderFixture::new().await;
@@ -32,6 +34,7 @@ async fn failed_create_taints_object() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn returned_id_takes_precedence() {
     let fixture = ProviderFixture::new().await;
@@ -41,6 +44,7 @@ async fn returned_id_takes_precedence() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn ignores_invalid_reported_ids() {
     let fixture = ProviderFixture::new().await;
@@ -49,6 +53,7 @@ async fn ignores_invalid_reported_ids() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn untainted_object_needs_update_until_refreshed() {
     let fixture = ProviderFixture::new().await;

@@ -2,6 +2,7 @@
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::Action;
+use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::{ProviderFixture, attribute, value};
@@ -24,6 +25,7 @@ fn warning_diagnostics() -> Json {
     json!([{ "severity": "warning", "summary": "slow", "detail": "d" }])
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn stores_created_object_despite_errors() {
     let (fixture, state, text) = create_with_response(
@@ -40,6 +42,7 @@ async fn stores_created_object_despite_errors() {
     assert_eq!(again.action, Action::Replace);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn stores_no_object_without_id() {
     let (_, state, text) = create_with_response(json!({ "result": { "diagnostics": error_diagnostics() } })).await;
@@ -58,6 +61,7 @@ async fn stores_no_object_without_id() {
     assert!(text.contains("did not return an `id`"), "{text}");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn numeric_ids_keep_precision() {
     let fixture = ProviderFixture::new().await;
@@ -70,6 +74,7 @@ async fn numeric_ids_keep_precision() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn rejects_non_object_responses() {
     let (_, state, text) = create_with_response(json!({ "result": ["x"] })).await;
@@ -82,6 +87,7 @@ async fn rejects_non_object_responses() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn error_includes_script_message_and_data() {
     let error = json!({ "code": -32010, "message": "already there", "data": { "since": "yesterday" } });
@@ -96,6 +102,7 @@ async fn error_includes_script_message_and_data() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn infers_types_for_any_state() {
     let state = json!({ "names": ["a", "b"], "mixed": [1, "a"], "none": [], "members": [{ "x": 1 }, { "x": "a" }] });
@@ -109,6 +116,7 @@ async fn infers_types_for_any_state() {
     assert_eq!(ty("members").to_string(), "tuple([object({x = number}), object({x = string})])");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn sensitive_state_with_warning_stays_hidden() {
     let state = json!({ "n": 1, "sensitive": { "token": "canary" } });
@@ -121,6 +129,7 @@ async fn sensitive_state_with_warning_stays_hidden() {
     assert_eq!(sensitive.without_marks_deep(), value(&json!({ "token": "canary" })));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn update_with_warning_keeps_state() {
     let fixture = ProviderFixture::new().await;
@@ -132,6 +141,7 @@ async fn update_with_warning_keeps_state() {
     assert_eq!(attribute(&state, "sensitive_state").clone().without_marks_deep(), value(&json!({ "t": "t" })));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn invalid_updates_preserve_id() {
     let fixture = ProviderFixture::new().await;
@@ -155,6 +165,7 @@ async fn invalid_updates_preserve_id() {
     assert_eq!(after.unwrap().value, before.value);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn empty_read_fails_and_keeps_object() {
     let fixture = ProviderFixture::new().await;
@@ -175,6 +186,7 @@ async fn empty_read_fails_and_keeps_object() {
     assert!(fixture.render_diagnostics(&diagnostics).contains("`exists` must be a boolean, not a string"));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn delete_succeeds_by_default() {
     let fixture = ProviderFixture::new().await;
@@ -210,6 +222,7 @@ async fn delete_succeeds_by_default() {
     assert!(!fixture.render_diagnostics(&diagnostics).contains("Object ID"));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn invalid_diagnostics_keep_object() {
     let diagnostics = json!([{ "severity": "warning", "summary": "slow" }, "oh no"]);
@@ -219,6 +232,7 @@ async fn invalid_diagnostics_keep_object() {
     assert!(text.contains("slow") && text.contains("`diagnostics[1]` must be an object, not a string"), "{text}");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn stores_id_from_malformed_response() {
     let raw = "{\"jsonrpc\":\"2.0\",\"id\":ID,\"result\":{\"id\":\"x\",\"state\":\nconsole.log\n{}}}";
@@ -239,6 +253,7 @@ async fn stores_id_from_malformed_response() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn stores_id_from_error_response() {
     let error = json!({ "code": -32000, "message": "the tag was refused" });
@@ -256,6 +271,7 @@ async fn stores_id_from_error_response() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn unrepresentable_state_keeps_object() {
     let deep = format!("{}1{}", "[".repeat(300), "]".repeat(300));

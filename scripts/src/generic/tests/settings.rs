@@ -8,6 +8,7 @@ use denobridge_core::Call;
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_core::cty::{Type, Value};
 use denobridge_framework::host::{HostOptions, Plan, ResourceState, Step};
+use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 use tokio_util::sync::CancellationToken;
 
@@ -25,6 +26,7 @@ async fn configure_diagnostics(config: &Json) -> String {
     lines.collect::<Vec<_>>().join("\n")
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn rejects_invalid_limits() {
     let text = |limits: Json| async move {
@@ -40,6 +42,7 @@ async fn rejects_invalid_limits() {
     assert_eq!(text(json!({ "call_timeout": 0, "idle_timeout": 0.5, "max_message_bytes": 1000000 })).await, "");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn warns_about_overridden_deno_version() {
     let text = |version: &'static str| async move {
@@ -52,6 +55,7 @@ async fn warns_about_overridden_deno_version() {
     assert_eq!(text("latest").await, "");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn warns_about_ignored_remote_options() {
     let remote = json!({ "url": "http://127.0.0.1:1/scripts/" });
@@ -83,6 +87,7 @@ async fn warns_about_ignored_remote_options() {
     assert!(warned_attributes(with_default_transport, json!({ "path": path })).await.is_empty());
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn validate_reports_invalid_configuration() {
     use denobridge_core::provider::ValidateProviderConfigRequest;
@@ -102,6 +107,7 @@ async fn validate_reports_invalid_configuration() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn error_names_exceeded_limit() {
     let fixture = ProviderFixture::with_config(&json!({ "limits": { "call_timeout": 0.2 } })).await;
@@ -113,6 +119,7 @@ async fn error_names_exceeded_limit() {
     assert!(text.contains("200ms") && text.contains("call_timeout"), "{text}");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn missing_deno_fails_on_first_call() {
     let host = start_host(HostOptions::default()).await;
@@ -136,6 +143,7 @@ async fn missing_deno_fails_on_first_call() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn plans_with_unknown_deno_path() {
     let host = start_host(HostOptions::default()).await;
@@ -160,6 +168,7 @@ async fn script_environment(config: &Json) -> BTreeSet<String> {
     names.as_elements().unwrap().iter().map(|name| name.as_str().unwrap().to_owned()).collect()
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn script_inherits_required_and_listed_variables() {
     let all = script_environment(&json!({})).await;
@@ -185,6 +194,7 @@ impl LogSink for RecordingLog {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn logs_script_output_with_secrets_redacted() {
     let mut fixture = ProviderFixture::new().await;
@@ -207,6 +217,7 @@ async fn logs_script_output_with_secrets_redacted() {
     assert_eq!(canary, None);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn suggests_fix_for_misspelt_permission() {
     let fixture = ProviderFixture::new().await;
@@ -245,6 +256,7 @@ impl ProviderFixture {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn stores_object_created_after_interrupt() {
     // The call outlasts the five seconds that a script has to exit.
@@ -257,6 +269,7 @@ async fn stores_object_created_after_interrupt() {
     assert!(step.value.is_some_and(|state| !state.tainted));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn operation_deadline_overrides_shorter_call_timeout() {
     let mut fixture = ProviderFixture::with_config(&json!({ "limits": { "call_timeout": 0.001 } })).await;
@@ -265,6 +278,7 @@ async fn operation_deadline_overrides_shorter_call_timeout() {
     assert!(!fixture.apply_ok(&fixture.config_with_props(&json!({})), None).await.tainted);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn cancelled_and_timed_out_calls_terminate() {
     let mut fixture = ProviderFixture::with_config(&json!({ "limits": { "stop_timeout": 0.5 } })).await;
@@ -289,6 +303,7 @@ async fn cancelled_and_timed_out_calls_terminate() {
     assert!(started.elapsed() < Duration::from_secs(50));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn cancelled_call_omits_timeout_hint() {
     let fixture = ProviderFixture::with_config(&json!({ "limits": { "call_timeout": 3, "stop_timeout": 60 } })).await;

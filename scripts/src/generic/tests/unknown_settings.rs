@@ -1,6 +1,7 @@
 //! Reads while provider settings are unknown.
 
 use denobridge_core::cty::{Type, Value};
+use denobridge_test_macros::needs;
 use serde_json::json;
 
 use super::super::values::to_json;
@@ -17,6 +18,7 @@ async fn data_source_diagnostics(fixture: &ProviderFixture) -> String {
     fixture.render_diagnostics(&source.read(&source.config(&fixture.raw_config(&[])).unwrap()).await.report.diagnostics)
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn skips_all_reads() {
     let fixture = ProviderFixture::new().await;
@@ -41,6 +43,7 @@ async fn skips_all_reads() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn data_source_ignores_unused_config() {
     let fixture = ProviderFixture::new().await;

@@ -4,6 +4,7 @@ use base64::Engine as _;
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::Action;
 use denobridge_framework::host::ResourceState;
+use denobridge_test_macros::needs;
 use serde_json::json;
 
 use super::{ProviderFixture, attribute, value};
@@ -16,6 +17,7 @@ fn version(state: &ResourceState) -> &Value {
     attribute(state, "write_only_props_version")
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn sent_only_to_create_and_update() {
     let fixture = ProviderFixture::new().await;
@@ -46,6 +48,7 @@ async fn sent_only_to_create_and_update() {
     assert_eq!(version(&state), &Value::number(2), "they are the same");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn can_be_added_and_removed() {
     let fixture = ProviderFixture::new().await;
@@ -59,6 +62,7 @@ async fn can_be_added_and_removed() {
     assert_eq!(fixture.plan_ok(&without, Some(&state)).await.action, Action::NoOp);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn failed_update_keeps_change_pending() {
     let fixture = ProviderFixture::new().await;
@@ -72,6 +76,7 @@ async fn failed_update_keeps_change_pending() {
     );
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn reads_go_provider_hash() {
     let fixture = ProviderFixture::new().await;
@@ -85,6 +90,7 @@ async fn reads_go_provider_hash() {
     assert!(!String::from_utf8(state.private.to_vec()).unwrap().contains("write_only_props_hash"));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn unknown_props_make_version_unknown() {
     let fixture = ProviderFixture::new().await;
@@ -104,6 +110,7 @@ fn config_with_detection(fixture: &ProviderFixture, text: &str, detect: Option<b
         .with_attribute("detect_write_only_changes", detect.map_or(Value::null(Type::Bool), Value::bool))
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn resource_overrides_provider_change_detection() {
     for (provider, resource, action) in [
@@ -123,6 +130,7 @@ async fn resource_overrides_provider_change_detection() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn toggling_change_detection_skips_script() {
     let fixture = ProviderFixture::new().await;

@@ -5,6 +5,7 @@ use std::io::{BufRead, BufReader, Write};
 use std::path::PathBuf;
 
 use denobridge_core::Call;
+use denobridge_test_macros::needs;
 use serde_json::json;
 
 use super::*;
@@ -119,6 +120,7 @@ fn raw_script(response: &str) -> String {
     )
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn classifies_all_scripts_in_one_process() {
     let fixture = CollectorFixture::new(&[
@@ -151,6 +153,7 @@ async fn classifies_all_scripts_in_one_process() {
     assert_eq!(fixture.collector_invocations(), ["run -q --no-prompt -"]);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn isolates_script_failures() {
     let server = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
@@ -197,6 +200,7 @@ async fn isolates_script_failures() {
     insta::assert_snapshot!(reported.collect::<String>().replace(&host, "HOST"));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn blocking_script_restarts_deno() {
     let mut fixture = CollectorFixture::new(&[("busy.ts", "for (;;);"), ("good.ts", ACTION_SCRIPT)]);
@@ -210,6 +214,7 @@ async fn blocking_script_restarts_deno() {
     assert_eq!(fixture.collector_invocations().len(), 2);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn starts_deno_once_then_uses_cache() {
     let names: Vec<String> = (0..100).map(|number| format!("script{number}.ts")).collect();
@@ -226,6 +231,7 @@ async fn starts_deno_once_then_uses_cache() {
     assert_eq!(fixture.collector_invocations().len(), 2, "changed");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn failures_are_not_cached() {
     let fixture = CollectorFixture::new(&[("a.ts", "import './later.ts';")]);
@@ -234,6 +240,7 @@ async fn failures_are_not_cached() {
     assert_eq!(fixture.collect(&["a.ts"]).await, [Outcome::NotAScript]);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn subdir_uses_own_config() {
     let fixture = CollectorFixture::new(&[
@@ -247,6 +254,7 @@ async fn subdir_uses_own_config() {
     assert_eq!(fixture.collector_invocations().len(), 2);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn reports_invalid_configuration_once() {
     let fixture = CollectorFixture::new(&[("a.ts", "")]);
@@ -257,6 +265,7 @@ async fn reports_invalid_configuration_once() {
     assert!(error.to_string().contains("deno.json"), "{error}");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn collects_remote_scripts_by_url() {
     let fixture = CollectorFixture::new(&[]);
@@ -279,6 +288,7 @@ async fn collects_remote_scripts_by_url() {
     assert!(expect_failure(&found[1].outcome).contains("none.ts"), "{found:?}");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn cancellation_returns_promptly() {
     let fixture =

@@ -1,4 +1,5 @@
 use denobridge_framework::host::{Host, HostOptions};
+use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use crate::package::tests::{build_provider, package, script};
@@ -31,6 +32,7 @@ fn node_pools() -> Json {
     json!({ "type": "array", "items": pool })
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn lists_fields_of_dynamic_values() {
     let disk = json!({
@@ -49,6 +51,7 @@ async fn lists_fields_of_dynamic_values() {
     insta::assert_snapshot!(section(&page, "Schema").unwrap());
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn open_objects_show_declared_names_before_edition_3() {
     let mut pools = node_pools();
@@ -62,6 +65,7 @@ async fn open_objects_show_declared_names_before_edition_3() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn data_source_example_sets_what_a_lookup_needs() {
     let properties = json!({ "name": { "type": "string" } });
@@ -76,6 +80,7 @@ async fn data_source_example_sets_what_a_lookup_needs() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn lists_fields_of_dynamic_parameters() {
     let parameter = json!({ "name": "spec", "schema": { "properties": { "nodePools": node_pools() } } });
@@ -85,6 +90,7 @@ async fn lists_fields_of_dynamic_parameters() {
     assert!(page.contains("Fields: `node_pools`, `node_pools.labels`, `node_pools.max_nodes`."), "{page}");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn example_uses_variables_for_secrets_and_placeholders() {
     let login =
@@ -117,6 +123,7 @@ async fn example_uses_variables_for_secrets_and_placeholders() {
     insta::assert_snapshot!(section(&page, "Example Usage").unwrap());
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn import_section_needs_read() {
     let description = |facts: Json| json!({ "kind": "resource", "props": { "x-component": facts } });

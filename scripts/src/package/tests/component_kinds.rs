@@ -1,6 +1,7 @@
 //! The other kinds of components.
 
 use denobridge_core::cty::{Type, Value};
+use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::{PackageFixture, build_provider, package, script, value};
@@ -24,6 +25,7 @@ fn zone_description(kind: &str) -> Json {
     })
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn data_source_maps_result_to_attributes() {
     let fixture = PackageFixture::new(zone_description("datasource")).await;
@@ -53,6 +55,7 @@ async fn data_source_maps_result_to_attributes() {
     );
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn ephemeral_closes_after_invalid_result() {
     let fixture = PackageFixture::new(zone_description("ephemeral")).await;
@@ -77,6 +80,7 @@ async fn ephemeral_closes_after_invalid_result() {
     assert_eq!(fixture.take_calls()[1], r#"close {"privateData":{"lease":2}}"#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn action_receives_props() {
     let fixture = PackageFixture::new(zone_description("action")).await;
@@ -91,6 +95,7 @@ async fn action_receives_props() {
     assert_eq!(fixture.render_diagnostics(&diagnostics), "error at [zone_name]: s\nd");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn list_returns_ids_and_attributes() {
     let description = json!({
@@ -117,6 +122,7 @@ async fn list_returns_ids_and_attributes() {
     assert_eq!(one.len(), 1);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn typed_functions_need_no_configuration() {
     let dir = tempfile::tempdir().unwrap();

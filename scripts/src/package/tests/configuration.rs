@@ -1,6 +1,7 @@
 //! The provider's configuration.
 
 use denobridge_core::cty::{Type, Value};
+use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::{PackageFixture, value};
@@ -22,6 +23,7 @@ fn config_schema() -> Json {
     })
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn scripts_receive_plain_and_sensitive_config() {
     let dir = tempfile::tempdir().unwrap();
@@ -40,6 +42,7 @@ async fn scripts_receive_plain_and_sensitive_config() {
     assert!(fixture.take_calls().iter().any(|call| call == message));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn reports_errors_at_attribute() {
     let dir = tempfile::tempdir().unwrap();
@@ -56,6 +59,7 @@ async fn reports_errors_at_attribute() {
     assert_eq!(messages, ["[end_point] Invalid attribute value", "[deno.transport] Unknown transport"]);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn denies_ungranted_permission_with_hint() {
     let dir = tempfile::tempdir().unwrap();
@@ -78,6 +82,7 @@ async fn denies_ungranted_permission_with_hint() {
     assert!(said.starts_with("error at []"), "there is no attribute for it: {said}");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn denies_unrequested_permissions() {
     let dir = tempfile::tempdir().unwrap();
@@ -91,6 +96,7 @@ async fn denies_unrequested_permissions() {
     assert!(said.contains("Package infra does not request this permission, so it cannot be granted."), "{said}");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn unknown_grants_skip_script_calls() {
     let dir = tempfile::tempdir().unwrap();
@@ -105,6 +111,7 @@ async fn unknown_grants_skip_script_calls() {
     assert!(fixture.take_calls().is_empty());
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn net_permission_uses_configured_host() {
     let dir = tempfile::tempdir().unwrap();

@@ -2,10 +2,12 @@
 
 use denobridge_core::cty::Value;
 use denobridge_core::planning::Action;
+use denobridge_test_macros::needs;
 use serde_json::json;
 
 use super::keywords::{NESTING_CASES, object, resource_fixture};
 
+#[needs(deno)]
 #[tokio::test]
 async fn default_function_runs_once_at_create() {
     let token = json!({ "type": "string", "x-default-function": "token", "x-replaces": true });
@@ -29,6 +31,7 @@ async fn default_function_runs_once_at_create() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn modify_plan_fills_defaults() {
     let fixture = resource_fixture(json!({ "type": "string", "x-computed": true }), json!({})).await;
@@ -47,6 +50,7 @@ async fn modify_plan_fills_defaults() {
     assert_eq!(fixture.last_params("update")["nextProps"]["note"], "hello");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn equal_default_avoids_replacement() {
     let fixture = resource_fixture(json!({ "type": "string", "x-replaces": true }), json!({})).await;

@@ -4,6 +4,7 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::Action;
 use denobridge_framework::host::{Host, HostOptions};
 use denobridge_sdk_gen::Edition;
+use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::keywords::{NESTING_CASES, object, resource_fixture};
@@ -74,6 +75,7 @@ fn renames_only_declared_fields() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn plans_settle_in_snake_case() {
     for (nest_schema, nest) in NESTING_CASES {
@@ -99,6 +101,7 @@ async fn plans_settle_in_snake_case() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn import_matches_either_spelling() {
     let fixture = resource_fixture(pools(), json!({})).await;
@@ -110,6 +113,7 @@ async fn import_matches_either_spelling() {
     assert_eq!(fixture.planned_action(&json!({ "value": snake_case_pools() }), &imported).await, Action::NoOp);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn outputs_and_imports_use_snake_case_in_edition_3() {
     let mut stable = pools();
@@ -147,6 +151,7 @@ async fn outputs_and_imports_use_snake_case_in_edition_3() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn data_source_result_uses_snake_case_in_edition_3() {
     let fixture = edition_fixture(json!({ "kind": "datasource", "state": pools() }), Edition::V3).await;
@@ -157,6 +162,7 @@ async fn data_source_result_uses_snake_case_in_edition_3() {
     assert_eq!(to_json(&source.read(&config).await.expect_some()), snake_case_pools());
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn plan_keeps_types_and_unknowns() {
     let fixture = resource_fixture(array(pool()), json!({})).await;
@@ -173,6 +179,7 @@ async fn plan_keeps_types_and_unknowns() {
     assert_eq!(created.unwrap().value.attribute("value"), Some(&list(Value::number(1))));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn keywords_apply_in_snake_case() {
     let pool = object(json!({
@@ -208,6 +215,7 @@ async fn keywords_apply_in_snake_case() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn data_source_and_settings_use_declared_names() {
     let dir = tempfile::tempdir().unwrap();
@@ -235,6 +243,7 @@ async fn data_source_and_settings_use_declared_names() {
     );
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn write_only_props_use_declared_names() {
     let fixture = PackageFixture::new(json!({ "kind": "resource", "writeOnlyProps": pools() })).await;
@@ -242,6 +251,7 @@ async fn write_only_props_use_declared_names() {
     assert_eq!(fixture.last_params("create")["writeOnlyProps"], declared_pools());
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn function_arguments_are_checked_in_either_spelling() {
     let function = json!({ "parameters": [{ "name": "pool", "schema": pool() }], "returns": {} });
@@ -256,6 +266,7 @@ async fn function_arguments_are_checked_in_either_spelling() {
     size.call(&[value(&json!({ "max_nodes": 1, "maxNodes": 1 }))]).await.expect_error("are the same field");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn undeclared_field_fails_in_edition_3() {
     let given = json!([{ "max_node": 1, "unset": null, "labels": { "any": 1 } }]);
@@ -266,6 +277,7 @@ async fn undeclared_field_fails_in_edition_3() {
     assert_eq!(validate(array(pool()), given, Edition::V3).await, format!("error {message}"));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn reports_names_as_configured() {
     let invalid = validate(array(pool()), json!([{ "max_nodes": 10 }]), Edition::V1).await;
@@ -276,6 +288,7 @@ async fn reports_names_as_configured() {
     assert!(redacted.contains("use one of `labels`, `max_nodes`") && !redacted.contains("hunter2"), "{redacted}");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn open_objects_keep_undeclared_fields() {
     let mut open = pool();
@@ -283,6 +296,7 @@ async fn open_objects_keep_undeclared_fields() {
     assert_eq!(validate(array(open), json!([{ "other": 1 }]), Edition::V3).await, "");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn open_objects_have_no_aliases_before_edition_3() {
     let mut open = pool();
@@ -304,6 +318,7 @@ async fn open_objects_have_no_aliases_before_edition_3() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn both_spellings_fail_in_edition_3() {
     let both = json!([{ "max_nodes": 1, "maxNodes": 2 }]);
@@ -316,6 +331,7 @@ async fn both_spellings_fail_in_edition_3() {
     assert_eq!(to_json(&with_declared_names(&array(pool()), &value(&both), Edition::V2)), both);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn first_valid_branch_decides_what_is_stripped() {
     let short = object(json!({ "name": { "type": "string", "maxLength": 1 } }));

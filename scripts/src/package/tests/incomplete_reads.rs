@@ -1,11 +1,13 @@
 //! APIs that omit values, show objects late or identify list elements.
 
 use denobridge_core::planning::Action;
+use denobridge_test_macros::needs;
 use serde_json::json;
 
 use super::keywords::{NESTING_CASES, object, resource_fixture};
 use super::{PackageFixture, state_json};
 
+#[needs(deno)]
 #[tokio::test]
 async fn preserves_nested_unreadable_props() {
     let secret = json!({ "type": "string", "default": "none", "x-unreadable": true, "x-replaces": true });
@@ -27,6 +29,7 @@ async fn preserves_nested_unreadable_props() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn required_unreadable_output_causes_no_warning() {
     let mut state = object(json!({ "token": { "type": "string", "x-unreadable": true } }));
@@ -50,6 +53,7 @@ async fn required_unreadable_output_causes_no_warning() {
     assert_eq!(fixture.last_params("delete")["props"], json!({ "keep": true }));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn warns_on_reset_to_default() {
     let fixture = resource_fixture(json!({ "type": "boolean", "default": false }), json!({})).await;
@@ -58,6 +62,7 @@ async fn warns_on_reset_to_default() {
     assert!(fixture.refresh(&state.unwrap()).await.1.is_empty());
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn read_after_create_retries_then_warns() {
     let (missing, found) =
@@ -71,6 +76,7 @@ async fn read_after_create_retries_then_warns() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn replaced_element_drops_computed_values() {
     for key in ["name", "host"] {

@@ -3,6 +3,7 @@
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::Action;
 use denobridge_framework::host::ResourceState;
+use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::{PackageFixture, package, script, state_json};
@@ -64,6 +65,7 @@ pub(super) const NESTING_CASES: [NestingCase; 6] = [
     (union, |value| value),
 ];
 
+#[needs(deno)]
 #[tokio::test]
 async fn server_chosen_value_replaces_only_when_reconfigured() {
     let zone = json!({ "type": "string", "x-replaces": true, "x-computed": true });
@@ -89,6 +91,7 @@ async fn server_chosen_value_replaces_only_when_reconfigured() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn reads_missing_value_before_replacing() {
     for (nest_schema, nest) in NESTING_CASES {
@@ -103,6 +106,7 @@ async fn reads_missing_value_before_replacing() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn replacement_handles_unions_and_recursion() {
     let branch = |kind: &str, replaces: bool| {
@@ -119,6 +123,7 @@ async fn replacement_handles_unions_and_recursion() {
     assert_eq!(fixture.planned_action(&tree(1, 2), &state).await, Action::Replace);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn equal_values_cause_no_diff() {
     let names =
@@ -147,6 +152,7 @@ async fn equal_values_cause_no_diff() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn equality_function_decides_replacement() {
     let schema = json!({ "type": "string", "x-replaces": true, "x-equality": { "function": "size" } });
@@ -162,6 +168,7 @@ async fn equality_function_decides_replacement() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn only_stable_and_planned_outputs_are_known() {
     let string = json!({ "type": "string" });
@@ -180,6 +187,7 @@ async fn only_stable_and_planned_outputs_are_known() {
     assert_eq!(state_json(&state.unwrap())["links"]["web"], "moved");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn typed_null_change_skips_script() {
     let fixture = resource_fixture(union(json!({ "type": "string" })), json!({})).await;

@@ -1,6 +1,7 @@
 //! The life of an object.
 
 use denobridge_core::planning::Action;
+use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::{PackageFixture, state_json};
@@ -46,6 +47,7 @@ fn create_response() -> Json {
     } })
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn full_lifecycle_with_typed_attributes() {
     let fixture = PackageFixture::new(bucket_description()).await;
@@ -95,6 +97,7 @@ async fn full_lifecycle_with_typed_attributes() {
     assert!(fixture.take_calls().pop().unwrap().starts_with(r#"delete {"id":"b-1","#));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn write_only_change_triggers_update() {
     let fixture = PackageFixture::new(bucket_description()).await;
@@ -110,6 +113,7 @@ async fn write_only_change_triggers_update() {
     assert!(!format!("{state:?}").contains("two-2"));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn server_chosen_prop_is_not_sent_back() {
     let fixture = PackageFixture::new(bucket_description()).await;
@@ -137,6 +141,7 @@ async fn server_chosen_prop_is_not_sent_back() {
     assert_eq!(state_json(&state.unwrap())["region"], json!("us"));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn invalid_response_fails_but_stores_object() {
     let fixture = PackageFixture::new(bucket_description()).await;
@@ -162,6 +167,7 @@ async fn invalid_response_fails_but_stores_object() {
     assert_eq!((&state_json(&state)["id"], &state_json(&state)["etag"]), (&json!("b-1"), &json!("e")));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn reports_missing_state_fields() {
     let fixture = PackageFixture::new(bucket_description()).await;
@@ -178,6 +184,7 @@ async fn reports_missing_state_fields() {
     assert_eq!(state_json(&kept.unwrap())["etag"], "e1");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn detects_drift_and_deletion() {
     let fixture = PackageFixture::new(bucket_description()).await;
@@ -195,6 +202,7 @@ async fn detects_drift_and_deletion() {
     assert!(fixture.refresh(&read).await.0.is_none());
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn imports_by_id() {
     let fixture = PackageFixture::new(bucket_description()).await;
@@ -220,6 +228,7 @@ async fn imports_by_id() {
     );
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn redacts_secrets_in_diagnostics() {
     let fixture = PackageFixture::new(bucket_description()).await;

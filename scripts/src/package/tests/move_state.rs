@@ -2,6 +2,7 @@
 
 use denobridge_core::planning::Action;
 use denobridge_framework::host::{Host, HostOptions, MoveOrigin, StoredState};
+use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::{PackageFixture, state_json, value};
@@ -46,6 +47,7 @@ async fn generic_object(fixture: &PackageFixture, props: Json) -> MoveOrigin {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn preserves_all_values() {
     let fixture = PackageFixture::new(description()).await;
@@ -70,6 +72,7 @@ async fn preserves_all_values() {
     );
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn rejects_mismatched_fields_by_name() {
     let fixture = PackageFixture::new(description()).await;
@@ -88,6 +91,7 @@ async fn rejects_mismatched_fields_by_name() {
     ");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn older_state_keeps_compatible_values() {
     let mut newer = description();

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use denobridge_core::schema::{Attribute, AttributeType};
 use denobridge_sdk_gen::{PackageOptions, generate};
+use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::{PackageScript, build_provider, package, script};
@@ -47,6 +48,7 @@ fn pulumi_names<'a>(attributes: impl Iterator<Item = &'a Attribute>) -> BTreeMap
     attributes.filter_map(name).collect()
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn prefixes_reserved_attributes_with_component() {
     let description = json!({
@@ -85,6 +87,7 @@ async fn prefixes_reserved_attributes_with_component() {
     assert!(resource["inputProperties"]["diskImageGet"].is_object(), "{resource}");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn suffixes_nested_pulumi_reserved_words() {
     let members = json!({ "properties": {
@@ -109,6 +112,7 @@ async fn suffixes_nested_pulumi_reserved_words() {
     assert_eq!(names, ["constructorValue", "count", "id", "itemsValue", "pulumiValue", "xValue"]);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn prefixes_reserved_settings_with_package() {
     let text = json!({ "type": "string" });
@@ -133,6 +137,7 @@ async fn prefixes_reserved_settings_with_package() {
     assert!(pulumi["config"]["variables"]["infraClass"].is_object(), "{}", pulumi["config"]);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn disambiguates_sdk_reserved_component_names() {
     let data = json!({ "kind": "datasource", "props": { "properties": { "opts": { "type": "string" } } } });
@@ -154,6 +159,7 @@ async fn disambiguates_sdk_reserved_component_names() {
     assert_eq!(keys(&pulumi["functions"]["infra:index:getZone"]["inputs"]["properties"]), ["zoneOpts"]);
 }
 
+#[needs(deno)]
 #[test]
 fn conflict_error_includes_both_locations() {
     let resource = json!({ "kind": "resource" });
@@ -195,6 +201,7 @@ fn conflict_error_includes_both_locations() {
     );
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn pulumi_keeps_script_names_and_integers() {
     let given = [

@@ -2,6 +2,7 @@
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::Action;
+use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::{PackageFixture, state_json, value};
@@ -24,6 +25,7 @@ fn methods(fixture: &PackageFixture) -> Vec<String> {
     names.filter(|name| name != "modifyPlan").collect()
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn only_create_is_called() {
     let fixture = PackageFixture::new(only_create()).await;
@@ -41,6 +43,7 @@ async fn only_create_is_called() {
     assert_eq!(methods(&fixture), ["create"]);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn edited_props_replace_without_update() {
     let fixture = PackageFixture::new(only_create()).await;
@@ -55,6 +58,7 @@ async fn edited_props_replace_without_update() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn new_default_only_changes_the_state() {
     let old = PackageFixture::new(only_create()).await;
@@ -71,6 +75,7 @@ async fn new_default_only_changes_the_state() {
     assert!(methods(&fixture).is_empty());
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn new_prop_replaces_without_update() {
     let old = PackageFixture::new(only_create()).await;
@@ -92,6 +97,7 @@ async fn new_prop_replaces_without_update() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn always_plan_follows_each_response() {
     let fixture = PackageFixture::new(description(&json!({ "alwaysPlan": true }))).await;
@@ -111,6 +117,7 @@ async fn always_plan_follows_each_response() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn requested_update_needs_no_outputs() {
     let mut description = description(&json!({ "alwaysPlan": true }));
@@ -129,6 +136,7 @@ async fn requested_update_needs_no_outputs() {
     assert_eq!(state_json(&updated)["id"], "x");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn always_plan_replaces_without_update() {
     let fixture = PackageFixture::new(description(&json!({ "alwaysPlan": true, "missingMethods": ["update"] }))).await;
@@ -140,6 +148,7 @@ async fn always_plan_replaces_without_update() {
     assert_eq!(plan.action, Action::Replace);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn failed_check_warns_unless_a_prop_changed() {
     let fixture = PackageFixture::new(description(&json!({ "alwaysPlan": true }))).await;
@@ -156,6 +165,7 @@ async fn failed_check_warns_unless_a_prop_changed() {
     assert!(diagnostics.has_errors());
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn skipped_check_warns() {
     let unknown = Value::object([("allow", Value::unknown(Type::list(Type::String)))]);
@@ -176,6 +186,7 @@ async fn skipped_check_warns() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn unchanged_resource_skips_modify_plan_by_default() {
     let fixture = PackageFixture::new(description(&json!({}))).await;

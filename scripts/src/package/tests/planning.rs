@@ -2,6 +2,7 @@
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::Action;
+use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::{PackageFixture, state_json};
@@ -25,6 +26,7 @@ fn create_response(name: &str) -> Json {
     json!({ "result": { "id": "x", "state": { "fullName": name, "size": 4 } } })
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn apply_must_match_script_plan() {
     let fixture = PackageFixture::new(description()).await;
@@ -48,6 +50,7 @@ async fn apply_must_match_script_plan() {
     );
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn script_can_request_replacement_or_no_op() {
     let fixture = PackageFixture::new(description()).await;
@@ -69,6 +72,7 @@ async fn script_can_request_replacement_or_no_op() {
     assert_eq!(plan.after.attribute("id"), Some(&Value::string("x")));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn element_field_can_force_replacement() {
     let fixture = PackageFixture::new(description()).await;
@@ -79,6 +83,7 @@ async fn element_field_can_force_replacement() {
     assert_eq!(fixture.plan_ok(&fixture.config(&disks("hdd", 1)), Some(&state)).await.action, Action::Replace);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn unknown_values_are_validated_at_apply() {
     let fixture = PackageFixture::new(description()).await;
@@ -92,6 +97,7 @@ async fn unknown_values_are_validated_at_apply() {
     assert!(!fixture.take_calls().iter().any(|call| call.starts_with("create")), "nothing was made");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn maps_script_diagnostics_to_attributes() {
     let fixture = PackageFixture::new(description()).await;
@@ -111,6 +117,7 @@ async fn maps_script_diagnostics_to_attributes() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn configuring_computed_value_is_no_op() {
     let fixture = PackageFixture::new(description()).await;

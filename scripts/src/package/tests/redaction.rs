@@ -1,8 +1,11 @@
 //! Sensitive fields stay out of the trace log.
 
+use denobridge_test_macros::needs;
+
 use super::*;
 use crate::generic::tests::captured_log::CapturedLog;
 
+#[needs(deno)]
 #[tokio::test]
 async fn redacts_sensitive_values_but_not_names() {
     let object = |properties: Json| json!({ "type": "object", "properties": properties });

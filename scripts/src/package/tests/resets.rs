@@ -5,6 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::Action;
 use denobridge_sdk_gen::Edition;
+use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::field_names::edition_fixture;
@@ -20,6 +21,7 @@ fn private_data(key: &str, value: &str) -> String {
     json!({ key: STANDARD.encode(value) }).to_string()
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn resets_only_removed_props() {
     for (nest_schema, nest) in &NESTING_CASES[..3] {
@@ -47,6 +49,7 @@ async fn resets_only_removed_props() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn resets_follow_moved_elements() {
     let element = object(json!({ "name": { "type": "string" }, "bits": bits() }));
@@ -61,6 +64,7 @@ async fn resets_follow_moved_elements() {
     assert_eq!(fixture.last_params("update")["nextProps"]["value"], expected);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn resets_fields_of_removed_computed_object() {
     let mut schema = object(json!({ "name": { "type": "string" }, "bits": bits() }));
@@ -74,6 +78,7 @@ async fn resets_fields_of_removed_computed_object() {
     assert_eq!(fixture.planned_action(&json!({}), &reset).await, Action::NoOp);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn plans_reset_from_stored_record() {
     let fixture = resource_fixture(bits(), json!({})).await;
@@ -95,6 +100,7 @@ async fn plans_reset_from_stored_record() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn reset_never_replaces() {
     for keyword in ["x-replaces", "x-create-only"] {
@@ -111,6 +117,7 @@ async fn reset_never_replaces() {
     assert_eq!(fixture.planned_action(&json!({}), &state).await, Action::NoOp);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn warns_about_removed_prop_without_reset() {
     let computed = json!({ "type": "integer", "x-computed": true });
@@ -137,6 +144,7 @@ async fn warns_about_removed_prop_without_reset() {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn warns_only_about_skipped_reset() {
     for (missing_methods, replaces, configured, expected) in [
@@ -195,6 +203,7 @@ fn description_explains_removal() {
     }
 }
 
+#[needs(deno)]
 #[test]
 fn rejects_invalid_resets() {
     for (schema, expected) in [

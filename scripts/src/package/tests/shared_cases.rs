@@ -1,6 +1,7 @@
 //! Runs the lifecycle cases that the script library's test helper must pass too.
 
 use denobridge_core::planning::Action;
+use denobridge_test_macros::needs;
 use serde_json::{Map, Value as Json, json};
 
 use super::{PackageFixture, state_json};
@@ -32,6 +33,7 @@ fn without_nulls(value: &Json) -> Json {
     }
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn planner_passes_shared_cases() {
     let cases: Vec<Json> =

@@ -3,11 +3,13 @@
 use denobridge_core::planning::Action;
 use denobridge_core::{Diagnostics, Severity};
 use denobridge_framework::host::{ResourceState, StoredState};
+use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::keywords::{object, resource_fixture};
 use super::{PackageFixture, state_json};
 
+#[needs(deno)]
 #[tokio::test]
 async fn invalid_response_warns_without_replacing() {
     let fixture =
@@ -23,6 +25,7 @@ async fn invalid_response_warns_without_replacing() {
     assert_eq!(state_json(&fixture.apply_ok(&config, Some(&state)).await)["note"], "a");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn keeps_required_output_from_create() {
     let props = object(json!({ "note": { "type": "string" } }));
@@ -62,12 +65,14 @@ async fn load_stored_state(
     (fixture, step.value, step.report.diagnostics)
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn update_sets_new_required_prop() {
     let (fixture, state, _) = load_stored_state(0, json!({ "id": "x" }), json!({})).await;
     assert_eq!(fixture.planned_action(&json!({ "owner": "ops" }), &state.unwrap()).await, Action::Update);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn unversioned_type_change_rereads_value() {
     let read = json!({ "read": { "result": { "props": { "ports": [80] } } } });
@@ -80,6 +85,7 @@ async fn unversioned_type_change_rereads_value() {
     assert_eq!(state_json(&state.unwrap()), json!({ "id": "x", "owner": "ops", "ports": [80] }));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn migration_uses_script_names_and_validates_result() {
     let stored = json!({

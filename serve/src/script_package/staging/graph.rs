@@ -209,6 +209,7 @@ impl EntryPoint {
 #[cfg(unix)]
 mod tests {
     use super::*;
+    use denobridge_test_macros::needs;
     use denobridge_test_support as testing;
 
     /// A folder with files in it, and a Deno whose starts are counted.
@@ -236,6 +237,7 @@ mod tests {
             .collect())
     }
 
+    #[needs(deno)]
     #[tokio::test]
     async fn runs_deno_once_for_all_scripts() {
         let (temp, deno) = setup_project(&[
@@ -255,6 +257,7 @@ mod tests {
         assert_eq!(std::fs::read_to_string(path.join("starts")).unwrap().lines().count(), 1);
     }
 
+    #[needs(deno)]
     #[tokio::test]
     async fn missing_module_error_names_script() {
         let (temp, deno) = setup_project(&[

@@ -1,4 +1,5 @@
 # What the words after `--` may be, and what is said about those that make no sense.
+# needs: go_providers, pulumi
 ln -s "$PROGRAMS/terraform-provider-time" .
 add() { pulumi package gen-sdk "$PROGRAMS/pulumi-resource-denobridge" --language yaml --out sdks --non-interactive -- "$@"; }
 schema() { pulumi package get-schema "$PROGRAMS/pulumi-resource-denobridge" -- "$@"; }

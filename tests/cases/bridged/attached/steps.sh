@@ -1,5 +1,6 @@
 # The bridge itself under a debugger: a plugin that was started by hand serves foreign providers, two packages at once, over
 # several deployments.
+# needs: go_providers, pulumi
 . "$SUPPORT/processes.sh"
 stack
 ln -s "$PROGRAMS/terraform-provider-time" .

@@ -1,4 +1,5 @@
 # Programs run a provider from `dev_overrides`, whichever version their SDK names.
+# needs: go_providers, pulumi
 stack
 export TF_CLI_CONFIG_FILE=$SANDBOX/cli.tfrc
 add() { pulumi package gen-sdk "$PROGRAMS/pulumi-resource-denobridge" --language yaml --out sdks --non-interactive -- "$@"; }

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Descriptions from a provider's Markdown documentation. Only the generation of an SDK reads the pages.
+# needs: go_providers, pulumi
 ln -s "$PROGRAMS/terraform-provider-classic" .
 plugin=$PROGRAMS/pulumi-resource-denobridge
 schema() { pulumi package get-schema "$plugin" -- ./terraform-provider-classic "$@"; }

@@ -1,4 +1,5 @@
 # How a provider's process ends: by itself, with Pulumi, by Ctrl-C, and when somebody is killed.
+# needs: go_providers, procps, pulumi
 . "$SUPPORT/processes.sh"
 stack
 for provider in everything time; do

@@ -1,4 +1,5 @@
 # Two providers with settings of their own at the same time, and one provider as two packages in one program.
+# needs: go_providers, pulumi
 . "$SUPPORT/processes.sh"
 stack
 ln -s "$PROGRAMS/terraform-provider-everything" .

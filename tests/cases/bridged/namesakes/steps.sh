@@ -1,5 +1,6 @@
 # Providers of one name from two namespaces, one of which gets a name of its own as a package, and one with a hyphen in its
 # name, in one stack. Each comes from its own place and stays what it is.
+# needs: go_providers, pulumi
 stack
 binary=$PROGRAMS/terraform-provider-time
 . "$SUPPORT/registry.sh"

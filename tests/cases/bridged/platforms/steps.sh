@@ -1,4 +1,5 @@
 # An SDK that was generated from a mirror names the platforms that its hashes cover, and is verified on those only.
+# needs: go_providers, pulumi, terraform
 stack
 export TF_CLI_CONFIG_FILE=$SANDBOX/cli.tfrc
 printf 'provider_installation {\n  filesystem_mirror {\n    path = "%s"\n  }\n}\n' "$SANDBOX/mirror" > "$TF_CLI_CONFIG_FILE"

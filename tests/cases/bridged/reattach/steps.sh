@@ -1,4 +1,5 @@
 # A provider that runs already, as under a debugger: found by either variable, used, and left running.
+# needs: go_providers, pulumi
 stack
 terraform-provider-time -debug > said.txt 2>&1 &
 provider=$!

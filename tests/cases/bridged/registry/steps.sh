@@ -1,4 +1,5 @@
 # A provider by its address: from a registry, with a signature; then on a machine without network, from a folder.
+# needs: go_providers, pulumi
 stack
 . "$SUPPORT/registry.sh"
 registry acme/time 0.14.2 "$PROGRAMS/terraform-provider-time"

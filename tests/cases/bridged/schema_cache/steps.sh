@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # A preview skips GetProviderSchema until the cache is cleaned. Adding the package always requests the schema.
+# needs: go_providers, pulumi
 . "$SUPPORT/schema_cache.sh"
 stack
 ln -s "$PROGRAMS/terraform-provider-time" .

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # A damaged, stale, disabled or unwritable schema cache does not change a preview of a provider from a mirror.
+# needs: go_providers, pulumi, terraform
 . "$SUPPORT/schema_cache.sh"
 stack
 folder=$SANDBOX/mirror/example.com/acme/time/1.0.0/$(terraform version -json | pick 'it["platform"]' | tr -d '"')

@@ -1,4 +1,5 @@
 # A provider that somebody else wrote, given by its path: its package under each name of the plugin, and one stack's life.
+# needs: go_providers, pulumi
 stack
 ln -s "$PROGRAMS/terraform-provider-time" .
 

@@ -1,4 +1,5 @@
 # examples/dns as its README says: every kind of script.
+# needs: deno, pulumi
 . "$SUPPORT/dns_host.sh"
 stack
 quiet pulumi config set host "$host"

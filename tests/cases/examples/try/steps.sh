@@ -1,4 +1,5 @@
 # examples/dns by the embedded host, as its README says.
+# needs: deno
 . "$SUPPORT/dns_host.sh"
 traffic=0
 try() {

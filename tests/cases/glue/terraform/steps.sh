@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Scripts take over from `terraform_data`, omit methods, follow outside changes and explain a failed command.
+# needs: deno, terraform
 . "$SUPPORT/glue.sh"
 export TF_CLI_CONFIG_FILE=$PWD/mirror.rc
 printf 'provider_installation {\n  filesystem_mirror { path = "%s" }\n}\n' "$PWD/terraform.d/plugins" > mirror.rc

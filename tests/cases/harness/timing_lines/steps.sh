@@ -1,4 +1,5 @@
 # Lines that Terraform prints only on a slow machine never reach a case's output.
+# needs: terraform
 
 step "the harness filters unprocessed output"
 cat slow-apply.log

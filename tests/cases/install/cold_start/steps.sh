@@ -1,4 +1,5 @@
 # Sixteen processes that start at once on a machine without Deno, which a mirror on this machine has.
+# needs: deno, pulumi, terraform, tofu
 tag=v$(deno --version | sed -n 's/^deno \([^ ]*\).*/\1/p')
 archive=deno-$(deno eval --quiet 'console.log(Deno.build.target)').zip
 mkdir -p "mirror/$tag" "$SANDBOX/bin"

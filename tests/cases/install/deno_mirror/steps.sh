@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Every command that needs Deno downloads it from DENOBRIDGE_DENO_MIRROR.
+# needs: deno, pulumi
 cp "$SCRIPTS/rpc.ts" package
 archive=site/v2.99.0/deno-$(deno eval --quiet 'console.log(Deno.build.target)').zip
 mkdir -p site/v2.99.0 "$SANDBOX/bin"

@@ -1,6 +1,7 @@
 # shellcheck shell=bash
 # `denobridge dev` makes the script library available to editors, and preserves the user's files and settings.
 # package FOLDER
+# needs: deno
 package() {
   mkdir -p "$1"
   cat > "$1/answer.ts" <<'END'

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # `denobridge dev` sets up a Pulumi project, keeps the user's options, and also serves Terraform in the same folder.
+# needs: deno, pulumi, terraform
 # shellcheck source=tests/support/installed.sh
 . "$SUPPORT/installed.sh"
 # shellcheck source=tests/support/note.sh

@@ -1,4 +1,5 @@
 # What is published, as `cargo xtask dist` packs it, used by the tools from the archives alone.
+# needs: deno, pulumi, terraform
 platform=$(terraform version -json | pick 'it["platform"]' | tr -d '"')
 version=$(denobridge --version | sed 's/.* //')
 program=$(readlink -f "$PROGRAMS/denobridge")

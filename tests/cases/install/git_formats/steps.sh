@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # A pinned Git package does not depend on the hash format of its repository, or on the user's Git settings.
+# needs: deno, pulumi
 # shellcheck source=tests/support/greeter.sh
 . "$SUPPORT/greeter.sh"
 

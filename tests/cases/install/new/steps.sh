@@ -1,5 +1,6 @@
 # Starters of every kind: tested as they are told to be, and used from Terraform as they are told to be. (Actions need Terraform
 # 1.14.)
+# needs: deno, terraform
 cat > main.tf <<'END'
 terraform {
   required_providers {

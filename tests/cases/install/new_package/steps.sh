@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # The next steps of `denobridge new package` work as printed.
+# needs: deno, pulumi, terraform
 # shellcheck source=tests/support/new_user.sh
 . "$SUPPORT/new_user.sh"
 denobridge new package my-notes --dir "new folder" | tee printed

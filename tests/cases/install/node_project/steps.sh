@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # A package without deno.json works inside a Node.js project, and so does its release.
+# needs: deno, terraform
 # shellcheck source=tests/support/new_user.sh
 . "$SUPPORT/new_user.sh"
 mkdir -p app/infra app/node_modules/private consumer

@@ -1,4 +1,5 @@
 # The program as people install it, found by Pulumi among its plugins instead of on PATH.
+# needs: deno, pulumi, terraform, tofu
 mkdir "$SANDBOX/bin"
 version=$(denobridge --version | sed 's/.* //')
 program=$(readlink -f "$PROGRAMS/denobridge")

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # A colleague with a later denobridge uses a clone, and changes neither its SDKs nor its stack.
+# needs: deno, pulumi, terraform, tofu
 # shellcheck source=tests/support/installed.sh
 . "$SUPPORT/installed.sh"
 # shellcheck source=tests/support/note.sh

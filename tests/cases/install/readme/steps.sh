@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # The README's examples run as written, outside the checkout.
+# needs: deno, pulumi, terraform
 # shellcheck source=tests/support/new_user.sh
 . "$SUPPORT/new_user.sh"
 unset PULUMI_CONFIG_PASSPHRASE PULUMI_OPTION_SECRETS_PROVIDER

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # A plugin keeps working, with the package's Deno, after a package manager has removed both executables.
+# needs: deno, pulumi
 mkdir "$SANDBOX"/{bin,package}
 cp -L "$PROGRAMS"/{denobridge,deno} "$SANDBOX/package"
 ln -s "$SANDBOX/package/denobridge" "$SANDBOX/bin"

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Files in the encodings that Windows editors and PowerShell write, with comments and trailing commas in JSON.
+# needs: deno
 save() { python3 -c 'import sys; open(sys.argv[1], "wb").write(sys.stdin.read().encode(sys.argv[2]))' "$@"; }
 try() { denobridge try "$SCRIPTS/answers.ts" --kind datasource --props-file props.json; }
 

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Switches from the Go bridge and back. The stand-in for the Go bridge records that it ran, then starts denobridge.
+# needs: deno, go_providers, pulumi, terraform, tofu
 # shellcheck source=tests/support/installed.sh
 . "$SUPPORT/installed.sh"
 stand_in() {

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Switches from the Go provider and back. The `time` provider stands in for the Go provider.
+# needs: deno, go_providers, pulumi, terraform, tofu
 # shellcheck source=tests/support/installed.sh
 . "$SUPPORT/installed.sh"
 for host in registry.terraform.io registry.opentofu.org; do

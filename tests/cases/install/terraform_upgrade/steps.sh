@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Projects survive an upgrade of denobridge, and move to the new build without manual changes to the lock file.
+# needs: deno, pulumi, terraform, tofu
 # shellcheck source=tests/support/installed.sh
 . "$SUPPORT/installed.sh"
 # Trailing bytes change the checksum, but not the behavior.

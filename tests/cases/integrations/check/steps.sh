@@ -1,4 +1,5 @@
 # `denobridge integrations check`: what is said of a configuration, and what its integrations answer.
+# needs: deno
 cp -R "$PROJECT/examples" "$PROJECT/script-sdk" "$PROJECT/clients" "$SANDBOX"
 here=$PWD
 

@@ -1,4 +1,5 @@
 # However a deployment ends, its integrations end with it, and whoever can still be told is told why.
+# needs: deno, pulumi
 . "$SUPPORT/processes.sh"
 . "$SUPPORT/recorder.sh"
 stack

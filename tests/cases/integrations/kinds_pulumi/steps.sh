@@ -1,4 +1,5 @@
 # What an integration is asked about scripts that are data sources, ephemeral resources and actions, under Pulumi.
+# needs: deno, pulumi
 . "$SUPPORT/recorder.sh"
 export LEASE_TRACE=$PWD/trace
 stack

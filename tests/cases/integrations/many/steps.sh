@@ -1,5 +1,6 @@
 # Many resources at once around a wrapped provider: nothing that is said is folded into something else, nothing waits for
 # ever, and memory has a bound.
+# needs: go_providers, procps, terraform
 . "$SUPPORT/recorder.sh"
 sed -i "s|SUPPORT|$SUPPORT|g" three.toml
 . "$SUPPORT/wrapped.sh"

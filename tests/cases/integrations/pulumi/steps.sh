@@ -1,4 +1,5 @@
 # The five example integrations around the embedded provider under Pulumi: the file is the one of the case for Terraform.
+# needs: deno, pulumi
 . "$SUPPORT/integrations.sh"
 stack
 up() { pu up --yes "$@" 2>&1 | python3 "$SUPPORT/tidy_pulumi.py"; }

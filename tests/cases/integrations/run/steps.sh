@@ -1,4 +1,5 @@
 # A whole run with one set of integrations: two providers under Terraform, and a preview with its update under Pulumi.
+# needs: deno, go_providers, pulumi, terraform
 host=terraform
 . "$SUPPORT/whole_run.sh"
 

@@ -1,4 +1,5 @@
 # Many resources at once in a whole run: every address that is told is the right one, and nothing is told twice or left out.
+# needs: go_providers, terraform
 . "$SUPPORT/recorder.sh"
 . "$SUPPORT/wrapped.sh"
 wrapped terraform-provider-time hashicorp/time 0.13.1 --dev

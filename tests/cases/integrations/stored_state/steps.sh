@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Sensitive marks apply wherever the backend stores the state. The OpenTofu case sources this file with its own $host.
+# needs: go_providers, terraform
 host=${host:-terraform}
 cp "$PROJECT/tests/cases/integrations/saved_plan/gate.py" .
 export TF_CLI_CONFIG_FILE=$SANDBOX/cli.tfrc

@@ -1,4 +1,5 @@
 # The five example integrations around the embedded provider under Terraform.
+# needs: deno, terraform
 . "$SUPPORT/integrations.sh"
 
 step "policy: what breaks a rule is refused in the plan"

@@ -1,4 +1,5 @@
 # A provider that somebody else wrote, with this program before it: Terraform sees the provider and nothing else.
+# needs: go_providers, terraform
 provider=$PROGRAMS/terraform-provider-time
 export TF_CLI_CONFIG_FILE=$SANDBOX/cli.tfrc
 wrap() { denobridge wrap "$provider" --as hashicorp/time --version 0.13.1 --dir "$SANDBOX/mirror" "$@"; }

@@ -1,4 +1,5 @@
 # The five example integrations around a provider that somebody else wrote: the same as around our own, through the wrapper.
+# needs: deno, go_providers, terraform
 . "$SUPPORT/integrations.sh"
 . "$SUPPORT/wrapped.sh"
 wrapped terraform-provider-time hashicorp/time 0.13.1

@@ -1,4 +1,5 @@
 # The lock file of a project whose provider is wrapped: what Terraform has against it, and what to do.
+# needs: go_providers, terraform
 . "$SUPPORT/registry.sh"
 registry acme/time 0.13.1 "$PROGRAMS/terraform-provider-time"
 cat > main.tf << END

@@ -1,4 +1,5 @@
 # An action is a resource that does something when it is created and when its triggers change.
+# needs: pulumi
 export KINDS_JOURNAL="$SANDBOX/journal"
 stack
 journal() { cat "$KINDS_JOURNAL" 2>/dev/null; rm -f "$KINDS_JOURNAL"; }

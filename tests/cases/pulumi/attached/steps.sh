@@ -1,5 +1,6 @@
 # A plugin that was started by hand, as one does with a debugger: two providers of one program keep their settings apart, over
 # several deployments.
+# needs: deno, pulumi
 stack
 pulumi-resource-denobridge > "$SANDBOX/port" 2> "$SANDBOX/plugin.log" < /dev/null &
 plugin=$!

@@ -1,4 +1,5 @@
 # What a person is told when a script is wrong. Nothing of it may be lost, hang or crash.
+# needs: deno, pulumi
 stack
 forget() { pulumi state delete "urn:pulumi:dev::records::denobridge:index:Script::thing" --yes >/dev/null 2>&1; }
 for script in missing syntax_error.wrong throws_at_start throws_in_method wrong_type invalid_json exits silent denied; do

@@ -1,4 +1,5 @@
 # An ephemeral resource is opened for the time of a run, renewed, and closed; what comes out of it is secret.
+# needs: pulumi
 export KINDS_JOURNAL="$SANDBOX/journal"
 stack
 # How often it is renewed is a matter of time.

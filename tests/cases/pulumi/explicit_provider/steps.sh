@@ -1,4 +1,5 @@
 # An explicit provider beside the default one, with settings of its own.
+# needs: deno, pulumi
 stack
 
 step "both work"

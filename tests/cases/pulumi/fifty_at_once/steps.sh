@@ -1,4 +1,5 @@
 # Fifty resources with as many calls at once as Pulumi will make.
+# needs: deno, pulumi
 python3 "$SUPPORT/generate_records.py" 50 > Pulumi.yaml
 mkdir records
 stack

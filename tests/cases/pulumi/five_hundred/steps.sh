@@ -1,4 +1,5 @@
 # Where nothing is secret there is no secret: 500 resources leave not one in the exported state.
+# needs: deno, pulumi
 python3 "$SUPPORT/generate_records.py" 500 > Pulumi.yaml
 mkdir records
 # Otherwise Pulumi rewrites the whole state for every resource, which takes minutes.

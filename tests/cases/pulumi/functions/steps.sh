@@ -1,4 +1,5 @@
 # What is a function in Pulumi: a data source, functions and a list.
+# needs: pulumi
 stack
 quiet pulumi config set --secret phrase "open sesame"
 

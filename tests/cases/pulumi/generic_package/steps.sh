@@ -1,4 +1,5 @@
 # The package by the plugin's file: its schema, an SDK for YAML, and a program that uses it.
+# needs: deno, pulumi
 stack
 
 step "get-schema"

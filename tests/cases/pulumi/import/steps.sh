@@ -1,4 +1,5 @@
 # An object that is there already, taken over by its JSON id.
+# needs: deno, pulumi
 printf '{"file":"record.json","value":"by hand"}\n' > record.json
 id='{"id":"record.json","path":"../scripts/record.ts","permissions":{"allow":["read","write","env=RECORD_TRACE"]}}'
 stack

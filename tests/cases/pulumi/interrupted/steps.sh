@@ -1,4 +1,5 @@
 # Ctrl-C while a script works, and an engine that is killed.
+# needs: deno, pulumi
 stack
 begin() {
   rm -f started

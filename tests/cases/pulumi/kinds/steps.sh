@@ -1,4 +1,5 @@
 # Every kind of script in one program.
+# needs: deno, pulumi
 export LEASE_TRACE=$PWD/trace
 stack
 pulumi config set --path denobridge:config.shelf books

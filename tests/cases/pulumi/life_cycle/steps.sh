@@ -1,4 +1,5 @@
 # One record from nothing to nothing, with every kind of change between.
+# needs: deno, pulumi
 stack
 
 step "preview says what it cannot know yet"

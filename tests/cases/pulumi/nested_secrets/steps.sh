@@ -1,4 +1,5 @@
 # A secret inside of something stays one wherever a program passes it on: whole objects, and text made of them.
+# needs: deno, pulumi
 stack
 
 step "create"

@@ -1,4 +1,5 @@
 # What a program may say about a resource beside its properties.
+# needs: deno, pulumi
 stack
 export RECORD_TRACE=$PWD/trace
 acted() { grep -v modifyPlan trace | sort; : > trace; }

@@ -1,4 +1,5 @@
 # A create that succeeded before something else failed is never lost.
+# needs: deno, pulumi
 stack
 
 step "created, and then an error"

@@ -1,4 +1,5 @@
 # What scripts are told once by the provider's configuration, and that a change of it changes no resource.
+# needs: deno, pulumi
 stack
 noted() { sort -u notes; rm notes; }
 

@@ -1,4 +1,5 @@
 # A create that fails is recorded, and played where neither the script nor Deno nor any secret is.
+# needs: deno, pulumi
 stack
 quiet pulumi config set --secret password canary-write-only
 quiet pulumi config set --secret denobridge:sensitiveConfig '{"token":"canary-config"}'

@@ -1,4 +1,5 @@
 # Refreshing what has not changed changes nothing, however often.
+# needs: deno, pulumi
 stack
 quiet pulumi up --yes --skip-preview --non-interactive
 exported --show-secrets > created.json

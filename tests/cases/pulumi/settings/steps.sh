@@ -1,4 +1,5 @@
 # What is wrong with the provider's settings is said in the words of the program.
+# needs: deno, pulumi
 stack
 wrong() {
   step "denobridge:$1 = $2"

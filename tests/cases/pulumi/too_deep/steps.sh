@@ -1,4 +1,5 @@
 # A state as deep as can be kept, and one that is deeper: it is left out, and the object can still be deleted.
+# needs: deno, pulumi
 stack
 step "as deep as can be"
 quiet pulumi up --yes --skip-preview --non-interactive

@@ -1,4 +1,5 @@
 # Values that only another resource's creation will tell.
+# needs: deno, pulumi
 stack
 
 step "preview shows them as unknown"

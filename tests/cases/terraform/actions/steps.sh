@@ -1,4 +1,5 @@
 # A script as a Terraform action, triggered by a resource and invoked from the command line.
+# needs: deno, terraform
 record_traffic
 
 step "a plan shows the action and does not invoke it"

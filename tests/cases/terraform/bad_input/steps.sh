@@ -1,4 +1,5 @@
 # What a person is told when a script is wrong. Nothing of it may be lost, hang or crash.
+# needs: deno, terraform
 for script in missing syntax_error.wrong throws_at_start throws_in_method wrong_type invalid_json exits silent denied; do
   step "$script"
   run tf_apply -var "script=../scripts/bad/$script.ts"

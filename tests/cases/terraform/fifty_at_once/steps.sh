@@ -1,4 +1,5 @@
 # Fifty resources with as many calls at once as Terraform will make.
+# needs: deno, terraform
 mkdir records
 quiet terraform apply -auto-approve -parallelism=50
 step "all of them are there"

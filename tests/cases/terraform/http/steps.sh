@@ -1,5 +1,6 @@
 # Scripts of the older contract: every kind that it has, unchanged.
 # The lease is opened and closed beside everything else, in no order.
+# needs: deno, terraform
 resource() { "$@" | grep -v "^ephemeral"; }
 
 step "create"

@@ -1,4 +1,5 @@
 # An import for which Terraform writes the configuration itself: nothing is left to change.
+# needs: deno, terraform
 printf '{"file":"record.json","value":"by hand","tags":["a","b"]}\n' > record.json
 step "plan"
 run tf plan -generate-config-out=generated.tf

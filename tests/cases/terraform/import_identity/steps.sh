@@ -1,4 +1,5 @@
 # Import by resource identity instead of by ID.
+# needs: deno, terraform
 cp "$PROJECT/tests/cases/terraform/import/main.tf" .
 identity() { pick 'it["resources"][0]["instances"][0]["identity"]' < terraform.tfstate; }
 

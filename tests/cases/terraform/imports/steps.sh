@@ -1,5 +1,6 @@
 # What scripts import (JSR, npm, an address by an import map), the lock file, and scripts at paths and addresses of every form.
 # The registries are on this machine.
+# needs: deno, terraform
 mkdir -p net/package
 echo 'export const greet = (name: string): string => `hello ${name}`;' > net/greet.ts
 echo 'export const twice = (text: string): string => `${text}, ${text}`;' > net/tools.ts

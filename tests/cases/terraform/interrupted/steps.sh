@@ -1,4 +1,5 @@
 # Ctrl-C: what is being made may come to its end and is recorded; what takes too long is ended and said to be in doubt.
+# needs: deno, terraform
 . "$SUPPORT/processes.sh"
 interrupt() {
   rm -f begun

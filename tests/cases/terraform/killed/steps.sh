@@ -1,4 +1,5 @@
 # Killed hard, Terraform or the provider: nothing that the script is or has started is left one second later.
+# needs: deno, procps, terraform
 . "$SUPPORT/processes.sh"
 export TMPDIR="$SANDBOX/tmp"
 mkdir "$TMPDIR"

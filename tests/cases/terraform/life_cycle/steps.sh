@@ -1,4 +1,5 @@
 # One record from nothing to nothing, with every kind of change between.
+# needs: deno, terraform
 step "create"
 run tf_apply
 on_disk record.json

@@ -1,4 +1,5 @@
 # Values of every kind go to a script and come back, and the next plan has nothing to change.
+# needs: deno, terraform
 quiet terraform apply -auto-approve
 run tf plan -detailed-exitcode
 step "as the script saw them"

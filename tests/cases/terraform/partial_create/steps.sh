@@ -1,4 +1,5 @@
 # A create that succeeded before something else failed is never lost.
+# needs: deno, terraform
 step "created, and then an error"
 run tf_apply
 on_disk record.json

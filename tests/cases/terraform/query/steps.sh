@@ -1,4 +1,5 @@
 # `terraform query` lists a script's objects and generates the configuration that imports them.
+# needs: deno, terraform
 record_traffic
 mkdir shelf
 touch shelf/{atlas,novel-1,novel-2,novel-3}

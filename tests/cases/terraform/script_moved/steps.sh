@@ -1,4 +1,5 @@
 # The script of an object that exists is changed, moved and lost.
+# needs: deno, terraform
 cp ../scripts/record.ts ../scripts/rpc.ts .
 quiet terraform apply -auto-approve
 

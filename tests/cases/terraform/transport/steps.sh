@@ -1,5 +1,6 @@
 # How scripts are spoken to, and what they get for props that nobody gives: null over HTTP, as that contract has it, and {}
 # over standard input and output.
+# needs: deno, terraform
 outputs() { tf plan "$@" | sed -n '/^Changes to Outputs/,/^You can/p' | grep -v "^You can"; }
 
 step "the script tells"

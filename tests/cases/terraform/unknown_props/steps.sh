@@ -1,4 +1,5 @@
 # Values that only another resource's apply will tell.
+# needs: deno, terraform
 step "plan shows them as known after apply"
 run tf plan -detailed-exitcode
 

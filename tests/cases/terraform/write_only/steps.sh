@@ -1,4 +1,5 @@
 # Write-only props reach the script and are nowhere else.
+# needs: deno, terraform
 record_traffic
 # (The password comes by the environment: Terraform logs its own command line.)
 

@@ -1,4 +1,5 @@
 # Settings that are wrong or dangerous are told with what to do about them.
+# needs: deno, terraform
 brief() { tf plan "$@" | sed -n '/^\(Error\|Warning\):/,$p'; }
 
 step "no script"

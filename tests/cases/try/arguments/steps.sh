@@ -1,4 +1,5 @@
 # What a person is told who gives arguments that cannot be used.
+# needs: deno
 try() { refused denobridge try "$@"; }
 try
 try ../scripts/record.ts --props '{bad'

@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# needs: deno, pulumi, terraform
 cp "$SCRIPTS/rpc.ts" _rpc.ts
 port=$(python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])')
 

@@ -1,4 +1,5 @@
 # Ctrl-C and SIGTERM in the middle of a creation: what it makes is deleted again, or kept in the state file.
+# needs: deno
 . "$SUPPORT/processes.sh"
 interrupt() {
   local signal=$1

@@ -1,4 +1,5 @@
 # Every kind of script without Terraform or Pulumi.
+# needs: deno
 step "data source"
 run denobridge try ../scripts/lookup.ts --kind datasource --props '{"answer": "{\"result\":{\"n\":1},\"sensitiveResult\":\"hidden\"}"}'
 

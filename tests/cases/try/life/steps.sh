@@ -1,4 +1,5 @@
 # The whole life of a record without Terraform or Pulumi, and then step by step with a state file.
+# needs: deno
 permissions=(--allow read,write --allow env=RECORD_TRACE)
 first='{"file":"record.json","value":1}'
 step "the whole life"

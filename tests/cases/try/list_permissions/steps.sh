@@ -1,4 +1,5 @@
 # shellcheck shell=bash
+# needs: deno
 mkdir jobs site "$SANDBOX/scratch"
 cp "$SCRIPTS/rpc.ts" pkg/_rpc.ts
 

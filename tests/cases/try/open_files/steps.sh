@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # denobridge raises its soft limit of open files, which is 256 on macOS, up to the hard limit.
+# needs: deno
 cp "$SCRIPTS/rpc.ts" _rpc.ts
 cat > limits.ts <<'TS'
 import { serve } from "./_rpc.ts";

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # `try` and `check` with resources that lack methods.
+# needs: deno
 mkdir pkg objects
 echo '{ "name": "demo", "edition": 2, "permissions": { "*": ["read=objects", "write=objects"] } }' > pkg/denobridge.json
 

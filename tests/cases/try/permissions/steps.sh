@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Every command that accepts permissions rejects a path that Deno would split at its comma.
+# needs: deno
 mkdir "Acme, Inc" package
 entry="read=Acme, Inc/private"
 cp "$SCRIPTS/rpc.ts" package

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # A script imports a module from a server whose authority is only in SSL_CERT_FILE or SSL_CERT_DIR.
+# needs: deno
 unset DENO_CERT DENO_TLS_CA_STORE SSL_CERT_FILE SSL_CERT_DIR
 cat > server.ts <<'TS'
 const [tls, address] = Deno.args;

@@ -1,4 +1,5 @@
 # What a script says of itself: by the library from its schemas, by hand, or not.
+# needs: deno
 cp -R "$PROJECT/script-sdk" .
 cat > note.ts <<'END'
 import { ResourceProvider } from "./script-sdk/mod.ts";

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # `try` applies a script's schema and the config schema of its package.
+# needs: deno
 . "$SUPPORT/infra.sh"
 # Prints results, plans and errors without the script traffic.
 try() { run denobridge try "$@" | grep -E '^([^ ─]|  [+~-] |  hint:)'; }

@@ -1,4 +1,5 @@
 # From the generic resource to the typed one with aliases: nothing is made again, and no script does anything.
+# needs: deno, pulumi
 . "$SUPPORT/infra.sh"
 mkdir data
 quiet sdk ./infra

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Under Pulumi, broken files do not block other resources, and deleting a script leaves the state intact.
+# needs: deno, pulumi
 . "$SUPPORT/infra.sh"
 . "$SUPPORT/note.sh"
 summary() { "$@" | grep -o 'skipping [^ ]*\|[~-] [0-9] [a-z]*\|[0-9] unchanged' | sort -u; }

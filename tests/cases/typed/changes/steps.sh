@@ -1,4 +1,5 @@
 # A package whose scripts change after its SDK was made: what is said, and what goes on.
+# needs: deno, pulumi
 . "$SUPPORT/infra.sh"
 . "$SUPPORT/note.sh"
 note "$title, $size" '"title"'

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # In development mode, a committed lock file works in every checkout, and each checkout runs its own scripts.
+# needs: deno, terraform
 . "$SUPPORT/note.sh"
 export TF_CLI_CONFIG_FILE=$SANDBOX/mirror.rc TF_PLUGIN_CACHE_DIR=$SANDBOX/plugin-cache
 printf 'provider_installation {\n  filesystem_mirror { path = "terraform.d/plugins" }\n}\n' > "$TF_CLI_CONFIG_FILE"

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # A script reads its data files however the package is shipped, and needs only a grant that works on every machine.
+# needs: deno, pulumi, terraform
 # shellcheck source=tests/support/dependencies.sh
 . "$SUPPORT/dependencies.sh"
 export XDG_CACHE_HOME=$SANDBOX/cache

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Following the hints of one failed `pulumi destroy` is enough, although that command uses the stored settings.
+# needs: deno, pulumi
 quiet denobridge install pulumi
 mkdir demo
 cp "$SCRIPTS/rpc.ts" demo/_rpc.ts

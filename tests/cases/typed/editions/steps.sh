@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Edition 2 has exact types. Edition 1 warns if the SDK of the project's language cannot hold an output.
+# needs: deno, pulumi
 cp "$SCRIPTS/rpc.ts" disks/_rpc.ts
 quiet denobridge install pulumi
 

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # `pulumi install` skips the SDKs of a plugin if `packages` has an entry with the plugin's name. denobridge warns about it.
+# needs: deno, pulumi
 # shellcheck source=tests/support/greeter.sh
 . "$SUPPORT/greeter.sh"
 warnings() { messages pulumi --non-interactive "$@" | sed -n '/^warning: /,+1p'; }

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # A package from a folder of a Git repository. Its SDK carries the scripts of one commit.
+# needs: deno, pulumi
 # shellcheck source=tests/support/greeter.sh
 . "$SUPPORT/greeter.sh"
 repository=$SANDBOX/repository

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # A stack keeps the value of a property that only its former language renames.
+# needs: deno, pulumi
 quiet denobridge install pulumi
 mkdir farm
 cp "$SCRIPTS/rpc.ts" farm/_rpc.ts

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Terraform and OpenTofu run a package's current scripts, also when some files are broken or deleted.
+# needs: deno, terraform, tofu
 . "$SUPPORT/note.sh"
 export XDG_CACHE_HOME=$SANDBOX/cache TF_CLI_CONFIG_FILE=$PWD/mirror.rc
 printf 'provider_installation {\n  filesystem_mirror { path = "%s" }\n}\n' "$PWD/terraform.d/plugins" > mirror.rc

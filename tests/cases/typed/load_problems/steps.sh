@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # A problem with a package's files or with the cache is reported with its real cause.
+# needs: deno, pulumi
 mkdir demo
 cat > demo/thing.ts <<'END'
 import { DatasourceProvider } from "@denobridge/script-sdk";

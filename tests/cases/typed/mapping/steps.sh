@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # GetMapping gives converters the Terraform names of a script package.
+# needs: deno, pulumi, terraform
 # shellcheck source=tests/support/note.sh
 . "$SUPPORT/note.sh"
 mapping() { pulumi package get-mapping "$1" "$PROGRAMS/pulumi-resource-denobridge" "$2" -- ./notes; }

@@ -1,4 +1,5 @@
 # From the generic resource to the typed one with a moved block: nothing is made again, changed or asked for.
+# needs: deno, terraform
 . "$SUPPORT/infra.sh"
 mkdir data
 quiet denobridge build ./infra --address acme/infra

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # Function results are secret unless a package option or a variable asks for plain values. Recordings never have them.
+# needs: deno, pulumi
 # shellcheck source=tests/support/recorded.sh
 . "$SUPPORT/recorded.sh"
 cp "$SCRIPTS/rpc.ts" vault/_rpc.ts

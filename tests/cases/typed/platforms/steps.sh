@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # `denobridge build` packages a provider for other platforms, and gives the same result from any path.
+# needs: deno
 . "$SUPPORT/note.sh"
 note "$title" '"title"'
 echo '{ "imports": { "rpc": "./_rpc.ts" } }' > notes/deno.json

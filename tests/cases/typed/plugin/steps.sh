@@ -1,4 +1,5 @@
 # The archive of `denobridge build --pulumi`, installed as any plugin is, and used without the scripts that it was made of.
+# needs: deno, pulumi
 . "$SUPPORT/infra.sh"
 mkdir data
 quiet denobridge build ./infra --pulumi

@@ -1,4 +1,5 @@
 # examples/infra as a Pulumi package: every kind of component, with names and types of its own.
+# needs: deno, pulumi
 . "$SUPPORT/infra.sh"
 mkdir -p data/zones
 echo '{"serial":1,"records":[{"name":"www","type":"A","value":"192.0.2.1"}]}' > data/zones/example.org.json

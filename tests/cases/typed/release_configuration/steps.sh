@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # A release resolves imports as its project did, on any supported Deno and with the consumer's own registry.
+# needs: deno, oldest_deno, terraform
 # shellcheck source=tests/support/dependencies.sh
 . "$SUPPORT/dependencies.sh"
 source="my [project]"
@@ -27,7 +28,7 @@ step "the consumer has the oldest Deno, another registry and a workspace"
 ln -s npm site/other
 put deno.json '{ "workspace": [], "nodeModulesDir": "auto" }'
 for deno in deno-oldest deno; do
-  DENOBRIDGE_DENO=$(PATH=$PROJECT/.tools/bin:$PATH command -v "$deno") NPM_CONFIG_REGISTRY=$site/other/ \
+  DENOBRIDGE_DENO=$(command -v "$deno") NPM_CONFIG_REGISTRY=$site/other/ \
     quiet terraform plan -detailed-exitcode
 done
 rm deno.json

@@ -1,5 +1,6 @@
 # shellcheck shell=bash
 # A release is locked and verified, and never changes its own folder.
+# needs: deno, terraform
 # shellcheck source=tests/support/dependencies.sh
 . "$SUPPORT/dependencies.sh"
 folder=.terraform/providers/registry.terraform.io/acme/demo/1.0.0/$platform/demo.denobridge

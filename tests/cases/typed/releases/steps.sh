@@ -1,5 +1,6 @@
 # A package whose scripts change, released anew: what Terraform says of each version, and what becomes of what an earlier one has
 # made.
+# needs: deno, terraform, tofu
 . "$SUPPORT/infra.sh"
 . "$SUPPORT/note.sh"
 printf 'provider_installation {\n  filesystem_mirror { path = "%s" }\n}\n' "$PWD/mirror" > mirror.rc

@@ -1,4 +1,5 @@
 # Scripts are moved together with the project whose SDK was made of them: by what the SDK keeps, they are found again.
+# needs: deno, pulumi
 . "$SUPPORT/infra.sh"
 . "$SUPPORT/note.sh"
 # Pulumi keeps which stack is selected by the folder of the project.

@@ -1,4 +1,5 @@
 # A package at a URL. Its SDK keeps what it was made of, down to the modules that scripts import: other code is never run.
+# needs: deno, pulumi
 . "$SUPPORT/infra.sh"
 mkdir site
 cp "$SCRIPTS/rpc.ts" site

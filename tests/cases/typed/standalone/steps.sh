@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # A standalone release runs with loopback only, an empty home folder and no Deno on PATH.
+# needs: deno, oldest_deno, pulumi, terraform, tofu, user_namespaces
 # shellcheck source=tests/support/dependencies.sh
 . "$SUPPORT/dependencies.sh"
-unshare -rnm true || fail "this case requires user namespaces"
 put demo/LICENSE "The license of demo"
 put demo/.npmrc "//${site#http://}/npm/:_authToken=canary-token"
 put demo/deno.json '{ "imports": { "api": "npm:@acme/api@1", "unused": "npm:unused@1" } }'
@@ -40,7 +40,7 @@ mv mirror "$SANDBOX"
 
 step "the oldest Deno builds a release that passes verification"
 rm demo/deno.lock
-oldest=$(PATH=$PROJECT/.tools/bin:$PATH command -v deno-oldest)
+oldest=$(command -v deno-oldest)
 (cd demo && quiet "$oldest" install)
 DENOBRIDGE_DENO=$oldest quiet build ./demo --standalone
 rm -r demo site unpacked mirror

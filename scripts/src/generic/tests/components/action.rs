@@ -1,5 +1,6 @@
 //! Actions, which Terraform has from 1.14 on.
 
+use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::super::{ACTION, ProviderFixture};
@@ -15,6 +16,7 @@ async fn invoke(response: Json) -> (ProviderFixture, Vec<String>, String) {
     (fixture, step.value, text)
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn runs_once_and_not_during_plan() {
     let fixture = ProviderFixture::new().await;
@@ -26,6 +28,7 @@ async fn runs_once_and_not_during_plan() {
     assert_eq!(fixture.take_calls(), [r#"invoke {"props":{"n":1}}"#]);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn progress_precedes_completion_in_order() {
     let messages: Vec<String> = (0..200).map(|step| format!("step {step}")).collect();
@@ -35,6 +38,7 @@ async fn progress_precedes_completion_in_order() {
     assert_eq!(progress, ["half way", "all the way"]);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn succeeds_unless_done_is_false() {
     for done in [json!({ "done": true }), json!({}), json!(null), json!({ "diagnostics": [] })] {
@@ -52,6 +56,7 @@ async fn succeeds_unless_done_is_false() {
     assert_eq!(text, "error at [props[\"n\"]]: broken\nd");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn reports_progress_before_failure() {
     let error = json!({ "code": -32000, "message": "out of paper" });

@@ -2,6 +2,7 @@
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_framework::host::HostOptions;
+use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::super::{DATA_SOURCE, ProviderFixture, start_host, value};
@@ -17,6 +18,7 @@ async fn read(response: Json) -> (ProviderFixture, Option<Value>, String) {
     (fixture, step.value, text)
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn sends_props_and_returns_result() {
     let (fixture, state, text) =
@@ -29,6 +31,7 @@ async fn sends_props_and_returns_result() {
     assert_eq!(fixture.take_calls(), [r#"read {"props":{"n":1}}"#]);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn read_fails_while_deno_is_unknown() {
     let host = start_host(HostOptions::default()).await;
@@ -41,6 +44,7 @@ async fn read_fails_while_deno_is_unknown() {
     source.read(&config).await.expect_error("the data source cannot be read");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn exact_numbers_survive_in_both_directions() {
     let (fixture, state, text) =
@@ -52,6 +56,7 @@ async fn exact_numbers_survive_in_both_directions() {
     drop(fixture);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn handles_responses_that_crash_go_provider() {
     for nothing in [json!({ "result": null }), json!({}), json!({ "result": {} })] {
@@ -68,6 +73,7 @@ async fn handles_responses_that_crash_go_provider() {
     "#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn tolerates_unexpected_notifications() {
     let notification = r#"{"jsonrpc":"2.0","method":"log","params":{"a":1}}"#;
@@ -77,6 +83,7 @@ async fn tolerates_unexpected_notifications() {
     assert_eq!((text.as_str(), state.unwrap().attribute("result")), ("", Some(&Value::number(1))));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn reports_diagnostics_at_attribute_paths() {
     let (_, state, text) = read(json!({ "result": { "result": 1, "diagnostics": warning_diagnostics() } })).await;
@@ -87,6 +94,7 @@ async fn reports_diagnostics_at_attribute_paths() {
     assert!(state.is_none());
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn accepts_unwrapped_result_with_diagnostics() {
     let (_, state, _) =

@@ -3,6 +3,7 @@
 use std::time::{Duration, SystemTime};
 
 use denobridge_framework::host::{EphemeralResourceHost, OpenResource};
+use denobridge_test_macros::needs;
 use serde_json::json;
 
 use super::super::{EPHEMERAL_RESOURCE, ProviderFixture, value};
@@ -19,6 +20,7 @@ async fn open(fixture: &ProviderFixture) -> (Option<OpenResource>, String) {
     (step.value, fixture.render_diagnostics(&step.report.diagnostics))
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn lifecycle_uses_latest_private_data() {
     let fixture = ProviderFixture::new().await;
@@ -40,6 +42,7 @@ async fn lifecycle_uses_latest_private_data() {
     );
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn concurrent_leases_are_independent() {
     let fixture = ProviderFixture::new().await;
@@ -55,6 +58,7 @@ async fn concurrent_leases_are_independent() {
     assert_eq!(calls[3..], [r#"close {"privateData":{"lease":"a"}}"#, r#"close {"privateData":{"lease":"b2"}}"#]);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn private_data_and_close_are_optional() {
     let fixture = ProviderFixture::new().await;
@@ -66,6 +70,7 @@ async fn private_data_and_close_are_optional() {
     assert_eq!(fixture.take_calls()[1], "close {}");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn handles_close_responses() {
     let fixture = ProviderFixture::new().await;
@@ -86,6 +91,7 @@ async fn handles_close_responses() {
     resource_host(&fixture).close(opened).await.expect_error("`done: false`");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn reports_failed_renewal_on_close() {
     let fixture = ProviderFixture::new().await;
@@ -107,6 +113,7 @@ async fn reports_failed_renewal_on_close() {
     assert_eq!(fixture.take_calls()[2], r#"close {"privateData":1}"#);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn closes_after_invalid_open_response() {
     let fixture = ProviderFixture::new().await;
@@ -122,6 +129,7 @@ async fn closes_after_invalid_open_response() {
     assert_eq!(fixture.take_methods(), ["open"]);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn open_resource_pins_process() {
     let fixture = ProviderFixture::new().await;

@@ -2,6 +2,7 @@
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_framework::host::{Host, HostOptions};
+use denobridge_test_macros::needs;
 use serde_json::json;
 
 use super::super::{FUNCTION, ProviderFixture, start_host, value};
@@ -17,6 +18,7 @@ fn write_function_script(fixture: &ProviderFixture) -> Value {
     Value::string(fixture.script_path().to_str().unwrap())
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn passes_all_value_kinds_without_configuration() {
     let fixture = ProviderFixture::new().await;
@@ -37,6 +39,7 @@ async fn passes_all_value_kinds_without_configuration() {
     assert_eq!(result.attribute("got"), Some(&Value::tuple([])));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn skips_call_with_unknown_arguments() {
     let host = start_host(HostOptions::default()).await;
@@ -45,6 +48,7 @@ async fn skips_call_with_unknown_arguments() {
     assert!(!result.is_known());
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn reports_missing_script() {
     let host = start_host(HostOptions::default()).await;

@@ -2,6 +2,7 @@
 
 use denobridge_core::cty::Value;
 use denobridge_framework::host::ListedObject;
+use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::super::{ProviderFixture, RESOURCE, attribute, value};
@@ -18,6 +19,7 @@ fn list_item(id: &str) -> Json {
     json!({ "id": id, "displayName": format!("The {id}"), "props": { "n": 1 }, "state": { "made": true } })
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn fetches_all_pages() {
     let fixture = ProviderFixture::new().await;
@@ -42,6 +44,7 @@ async fn fetches_all_pages() {
     );
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn stops_paging_at_limit() {
     let fixture = ProviderFixture::new().await;
@@ -52,6 +55,7 @@ async fn stops_paging_at_limit() {
     assert_eq!(fixture.take_methods(), ["list"]);
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn results_are_importable_by_identity() {
     let fixture = ProviderFixture::new().await;
@@ -72,6 +76,7 @@ async fn results_are_importable_by_identity() {
     assert_eq!(plan.action, denobridge_core::planning::Action::NoOp, "{plan:#?}");
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn invalid_response_stops_listing() {
     let fixture = ProviderFixture::new().await;
@@ -95,6 +100,7 @@ async fn invalid_response_stops_listing() {
     assert!(list(&fixture, false, 100).await.1.contains("does not implement list"));
 }
 
+#[needs(deno)]
 #[tokio::test]
 async fn forwards_page_and_object_warnings() {
     let fixture = ProviderFixture::new().await;

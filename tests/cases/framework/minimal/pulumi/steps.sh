@@ -1,4 +1,5 @@
 # The provider of sixty lines under Pulumi.
+# needs: pulumi
 stack
 
 step "create"

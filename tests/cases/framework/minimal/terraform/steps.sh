@@ -1,4 +1,5 @@
 # The provider of sixty lines under Terraform.
+# needs: terraform
 step "create"
 run tf_apply
 on_disk notes/first

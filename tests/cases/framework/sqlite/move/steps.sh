@@ -1,4 +1,5 @@
 # A table that a command made becomes one of the provider's, with a moved block.
+# needs: terraform
 step "made by a command"
 quiet terraform apply -auto-approve
 

@@ -1,4 +1,5 @@
 # A list resource, import by identity and an action of a provider written with the framework.
+# needs: terraform
 sql() {
   python3 -c '
 import sqlite3, sys

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use denobridge_raw_client::go_host::{self, mismatched_procedures};
+use denobridge_test_macros::needs;
 use serde_json::Value as Json;
 
 use super::support::PROGRAM;
@@ -22,6 +23,7 @@ fn expected_v6_responses() -> Json {
 }
 
 /// With the host's own libraries: AutoMTLS, and an answer from every procedure.
+#[needs(go)]
 #[tokio::test]
 async fn serves_every_protocol_6_procedure() {
     let differences = mismatched_procedures(&run_go_host("6").await, &expected_v6_responses());
@@ -29,6 +31,7 @@ async fn serves_every_protocol_6_procedure() {
 }
 
 /// Protocol 5 answers the same, but for state stores, the older names, and the configuration that it gives back.
+#[needs(go)]
 #[tokio::test]
 async fn serves_every_protocol_5_procedure() {
     let mut expected = expected_v6_responses();

@@ -8,6 +8,8 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning::conform_config;
 use denobridge_core::provider::{GetProviderSchemaRequest, Provider as _};
 use denobridge_terraform::{LaunchOptions, launch};
+use denobridge_test_macros::needs;
+use denobridge_test_support::find_tool;
 use rustix::process::{Pid, Signal, kill_process, kill_process_group};
 use serde_json::Value as Json;
 use tempfile::TempDir;
@@ -16,11 +18,6 @@ use tokio::process::Command;
 
 use super::launch::launch_options;
 use super::support::{ApplyMarker, PROGRAM, start_debug, with_timeout};
-
-const NOT_INSTALLED_MESSAGE: &str = "Terraform is not installed: run `cargo xtask tools`";
-
-/// The pinned Terraform, used unless `DENOBRIDGE_TEST_TERRAFORM` names another.
-const PINNED_TERRAFORM: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../.tools/bin/terraform");
 
 /// A root module in a folder of its own.
 struct TestModule {
@@ -57,14 +54,13 @@ impl TestModule {
     /// Runs terraform; the exit code and all output.
     async fn run(&self, arguments: &[&str]) -> (Option<i32>, String) {
         let mut command = self.command(arguments);
-        let output = with_timeout("terraform", command.output()).await.expect(NOT_INSTALLED_MESSAGE);
+        let output = with_timeout("terraform", command.output()).await.unwrap();
         let text = String::from_utf8_lossy(&output.stdout).into_owned() + &String::from_utf8_lossy(&output.stderr);
         (output.status.code(), text)
     }
 
     fn command(&self, arguments: &[&str]) -> Command {
-        let mut command =
-            Command::new(std::env::var_os("DENOBRIDGE_TEST_TERRAFORM").unwrap_or_else(|| PINNED_TERRAFORM.into()));
+        let mut command = Command::new(find_tool("bin/terraform").unwrap());
         command
             .args(arguments)
             .arg("-no-color")
@@ -110,6 +106,7 @@ fn note_config(path: &str, text: &str) -> String {
     format!("resource \"tiny_note\" \"a\" {{\n  path = \"{path}\"\n  text = {text}\n}}\n")
 }
 
+#[needs(terraform)]
 #[tokio::test]
 async fn runs_full_resource_lifecycle() {
     let module = TestModule::new(&note_config("a.txt", "\"one\""));
@@ -137,6 +134,7 @@ async fn runs_full_resource_lifecycle() {
     assert_eq!(module.read_state()["resources"], Json::Array(vec![]));
 }
 
+#[needs(terraform)]
 #[tokio::test]
 async fn combines_functions_data_sources_and_imports() {
     let body = note_config("a.txt", "provider::tiny::shout(\"hé\")")
@@ -149,6 +147,7 @@ async fn combines_functions_data_sources_and_imports() {
     assert_eq!(module.read_state()["outputs"]["length"]["value"], 2);
 }
 
+#[needs(terraform)]
 #[tokio::test]
 async fn ephemeral_value_is_not_persisted() {
     let body = "ephemeral \"tiny_token\" \"t\" { for = \"me\" }\n".to_owned() + &note_config("a.txt", "\"one\"");
@@ -159,6 +158,7 @@ async fn ephemeral_value_is_not_persisted() {
     assert!(!module.read_state().to_string().contains("t0ken"));
 }
 
+#[needs(terraform)]
 #[tokio::test]
 async fn ctrl_c_stops_apply_and_keeps_state() {
     let module = TestModule::new("resource \"tiny_slow\" \"a\" { path = \"x\" }\n");
@@ -166,8 +166,7 @@ async fn ctrl_c_stops_apply_and_keeps_state() {
     let marker = ApplyMarker::new();
     command.envs([marker.env_var()]);
     // A group of its own, to which the interrupt goes as from a terminal: to terraform and the plugin alike.
-    let mut terraform =
-        command.process_group(0).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().expect(NOT_INSTALLED_MESSAGE);
+    let mut terraform = command.process_group(0).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
     let mut lines = BufReader::new(terraform.stdout.take().unwrap()).lines();
     while let Some(line) = with_timeout("the creation", lines.next_line()).await.unwrap() {
         if line.contains("tiny_slow.a: Creating...") {
@@ -188,6 +187,7 @@ async fn ctrl_c_stops_apply_and_keeps_state() {
     assert_eq!((&instance["status"], &instance["attributes"]["id"]), (&"tainted".into(), &"half done".into()));
 }
 
+#[needs(terraform)]
 #[tokio::test]
 async fn shows_panic_message() {
     let module = TestModule::new("resource \"tiny_bomb\" \"a\" { path = \"x\" }\n");
@@ -208,6 +208,7 @@ async fn shows_panic_message() {
     panic!("no stack trace in {message}");
 }
 
+#[needs(terraform)]
 #[tokio::test]
 async fn works_without_tls() {
     let mut module = TestModule::new(&note_config("a.txt", "\"one\""));
@@ -217,6 +218,7 @@ async fn works_without_tls() {
 }
 
 /// Debug mode.
+#[needs(terraform)]
 #[tokio::test]
 async fn reattaches_to_running_provider() {
     let mut module = TestModule::without_overrides(&note_config("a.txt", "\"one\""));
@@ -239,6 +241,7 @@ async fn reattaches_to_running_provider() {
 }
 
 /// The "and protocol 5 for schemas that fit it": Terraform speaks what the plugin's handshake says.
+#[needs(terraform)]
 #[tokio::test]
 async fn runs_full_lifecycle_over_protocol_5() {
     let body = note_config("a.txt", "provider::tiny::shout(\"one\")")
@@ -263,6 +266,7 @@ async fn runs_full_lifecycle_over_protocol_5() {
     assert_eq!((module.read_file("a.txt"), module.read_file("b.txt")), (None, None));
 }
 
+#[needs(terraform)]
 #[tokio::test]
 async fn reports_features_unsupported_by_protocol_5() {
     let mut module = TestModule::new(&note_config("a.txt", "\"one\""));
@@ -277,6 +281,7 @@ async fn reports_features_unsupported_by_protocol_5() {
 }
 
 /// JSON lines with level, message and fields.
+#[needs(terraform)]
 #[tokio::test]
 async fn provider_log_appears_in_json_log() {
     let mut module = TestModule::new(&note_config("a.txt", "\"one\""));
@@ -293,6 +298,7 @@ async fn provider_log_appears_in_json_log() {
 }
 
 /// A self-install helper for dev_overrides.
+#[needs(terraform)]
 #[tokio::test]
 async fn uses_installed_dev_override() {
     let module = TestModule::without_overrides(&note_config("a.txt", "\"one\""));
@@ -312,6 +318,7 @@ async fn uses_installed_dev_override() {
 }
 
 /// Terraform counts blocks as our own check of configurations does.
+#[needs(terraform)]
 #[tokio::test]
 async fn block_count_errors_match_terraform() {
     let environment = vec![("TINY_NESTED".into(), "1".into())];

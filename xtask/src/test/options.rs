@@ -1,0 +1,143 @@
+//! The command line of `cargo xtask test`.
+
+use clap::{ArgGroup, Args};
+
+use super::selection::{DEFAULT_TARGETS, Tier};
+use crate::suite::{Test, TestBinary};
+
+/// Command-line options.
+#[derive(Args)]
+#[command(group = ArgGroup::new("area").multiple(true).conflicts_with_all(["extended", "all", "real"]))]
+pub(crate) struct Options {
+    /// Run the linters and the other tests of CI instead. This needs Go and Node.js, and takes up to an hour.
+    #[arg(long, conflicts_with = "all")]
+    extended: bool,
+    /// Run the default tests, the extended ones, and those that are too slow for CI.
+    #[arg(long)]
+    all: bool,
+    /// With --extended or --all, skip the formatting, lint, documentation and licence checks.
+    #[arg(long)]
+    no_lint: bool,
+    /// Has no effect: the default run is the quick one.
+    #[arg(long, hide = true, conflicts_with_all = ["extended", "all"])]
+    quick: bool,
+    /// Run only real-provider tests. The remaining arguments go to pytest in tests/real.
+    #[arg(long, value_name = "ARGS", num_args = 0.., allow_hyphen_values = true, conflicts_with_all = ["extended", "all"])]
+    pub(super) real: Option<Vec<String>>,
+    /// Run only the Rust tests of this package.
+    #[arg(short, long, group = "area")]
+    package: Vec<String>,
+    /// Run only Rust unit tests.
+    #[arg(long, group = "area")]
+    lib: bool,
+    /// Run only this test executable, such as `end_to_end`.
+    #[arg(long, value_name = "NAME", group = "area")]
+    test: Vec<String>,
+    /// Run only the Rust tests and end-to-end cases whose names contain one of these strings.
+    #[arg(group = "area")]
+    filters: Vec<String>,
+}
+
+impl Options {
+    /// Returns `true` if the user selected tests instead of tiers.
+    pub(super) fn selects_area(&self) -> bool {
+        self.lib || !self.package.is_empty() || !self.test.is_empty() || !self.filters.is_empty()
+    }
+
+    /// Returns `true` if the run includes the whole tier.
+    pub(super) fn runs(&self, tier: Tier) -> bool {
+        match tier {
+            Tier::Default => !self.extended && !self.selects_area(),
+            Tier::Extended => self.extended || self.all,
+            Tier::Slow => self.all,
+            Tier::Separate => false,
+        }
+    }
+
+    pub(super) fn runs_linters(&self) -> bool {
+        self.runs(Tier::Extended) && !self.no_lint
+    }
+
+    pub(super) fn selects(&self, binary: &TestBinary, test: &Test) -> bool {
+        let tier = Tier::of(binary, test);
+        if !self.selects_area() || tier == Tier::Separate {
+            return self.runs(tier);
+        }
+
+        self.filters.is_empty() || self.filters.iter().any(|filter| test.name.contains(filter))
+    }
+
+    /// The arguments that make `cargo test` build the selected tests.
+    pub(super) fn cargo_targets(&self) -> Vec<&str> {
+        let mut arguments: Vec<&str> = self.package.iter().flat_map(|name| ["--package", name]).collect();
+        if arguments.is_empty() {
+            arguments.push("--workspace");
+        }
+
+        if self.selects_area() {
+            arguments.extend(self.lib.then_some("--lib"));
+            arguments.extend(self.test.iter().flat_map(|name| ["--test", name]));
+        } else if !self.runs(Tier::Extended) {
+            arguments.push("--lib");
+            arguments.extend(DEFAULT_TARGETS.into_iter().flat_map(|name| ["--test", name]));
+        }
+
+        arguments
+    }
+
+    /// Describes the checks that the run omits.
+    pub(super) fn omitted(&self) -> String {
+        let tests = if self.selects_area() {
+            "all tests outside this selection"
+        } else if self.all {
+            "the additional suites in docs/contributing/testing.md"
+        } else if self.extended {
+            "the default tests (`cargo xtask test`) and the slowest ones (`cargo xtask test --all`)"
+        } else {
+            "the Pulumi CLI, OpenTofu, real providers, earlier releases and longer tests (`cargo xtask test --extended`)"
+        };
+
+        if self.runs_linters() { tests.to_owned() } else { format!("linters, {tests}") }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser as _;
+
+    use super::*;
+    use crate::{Cli, Task};
+
+    fn parse(arguments: &str) -> Options {
+        let cli = Cli::parse_from(["xtask", "test"].into_iter().chain(arguments.split_whitespace()));
+        let Task::Test(options) = cli.task else { unreachable!() };
+
+        options
+    }
+
+    #[test]
+    fn ci_runs_each_tier_once() {
+        let script = include_str!("../../../.ci/run");
+        let commands: Vec<_> =
+            script.lines().filter_map(|line| line.strip_prefix("cargo xtask test")).map(parse).collect();
+
+        for tier in [Tier::Default, Tier::Extended] {
+            assert_eq!(commands.iter().filter(|options| options.runs(tier)).count(), 1, "{tier:?}");
+        }
+        assert!(commands.iter().any(Options::runs_linters));
+    }
+
+    #[test]
+    fn no_lint_skips_no_tests() {
+        let options = parse("--all --no-lint");
+
+        assert!(!options.runs_linters());
+        assert!([Tier::Default, Tier::Extended, Tier::Slow].into_iter().all(|tier| options.runs(tier)));
+    }
+
+    #[test]
+    fn area_builds_only_its_targets() {
+        assert_eq!(parse("--test end_to_end -- try/").cargo_targets(), ["--workspace", "--test", "end_to_end"]);
+        assert_eq!(parse("-p denobridge-core --lib").cargo_targets(), ["--package", "denobridge-core", "--lib"]);
+    }
+}

@@ -1,0 +1,139 @@
+//! Turns the selected tests into jobs, in the order in which they start.
+
+use std::process::Command;
+use std::time::Duration;
+
+use anyhow::Result;
+use denobridge_test_support::TOOLS_DIR_ENV_VAR;
+
+use super::jobs::{Job, Load};
+use super::selection::{COMPILE_FAIL, END_TO_END, Tier, is_critical};
+use super::{Options, scripts, set_test_env};
+use crate::project::Project;
+use crate::suite::{Test, TestBinary, TestSuite};
+use crate::tools::{Tool, ToolPaths};
+use crate::{differential, released};
+
+/// The timeout of a suite that has a timeout for each test. It only ends a run whose test runner hangs.
+const LONG_SUITE_TIMEOUT: Duration = Duration::from_secs(2 * 60 * 60);
+
+/// The timeout of the other suites. Rust's test harness has no timeout, but names the tests that run for over a minute.
+const SUITE_TIMEOUT: Duration = Duration::from_secs(20 * 60);
+
+/// The Deno projects that have a `test` task.
+const TYPESCRIPT_PROJECTS: [&str; 2] = ["script-sdk", "examples"];
+
+/// Returns the jobs. Tests for lost data and leaked secrets come first. The longest suites follow, so that no core is
+/// idle at the end.
+pub(super) fn jobs(project: &Project, tools: &ToolPaths, suite: &TestSuite, options: &Options) -> Result<Vec<Job>> {
+    let mut schedule = Schedule { project, tools, options, jobs: Vec::new() };
+    let cases = suite.binaries().find(|binary| binary.target == END_TO_END);
+    let other_binaries = || suite.binaries().filter(|binary| binary.target != END_TO_END);
+
+    if let Some(cases) = cases {
+        schedule.add_rust("end-to-end cases: data loss and secrets", cases, |test| is_critical(&test.name))?;
+    }
+    if options.runs(Tier::Extended) {
+        schedule.add_real_providers()?;
+    }
+    if let Some(cases) = cases {
+        schedule.add_rust("end-to-end cases: other cases", cases, |test| !is_critical(&test.name))?;
+    }
+
+    if options.runs(Tier::Extended) {
+        schedule.add_releases_and_docs()?;
+    }
+    if options.runs(Tier::Default) {
+        schedule.add_typescript()?;
+    }
+
+    for binary in other_binaries() {
+        schedule.add_rust(&format!("{} with tools", binary.label()), binary, |test| !test.needs.is_empty())?;
+    }
+    for binary in other_binaries() {
+        schedule.add_rust(&binary.label(), binary, |test| test.needs.is_empty())?;
+    }
+
+    Ok(schedule.jobs)
+}
+
+struct Schedule<'run> {
+    project: &'run Project,
+    tools: &'run ToolPaths,
+    options: &'run Options,
+    jobs: Vec<Job>,
+}
+
+impl Schedule<'_> {
+    /// Adds a job for the selected tests that `includes` accepts, if there are any.
+    fn add_rust(&mut self, name: &str, binary: &TestBinary, includes: impl Fn(&Test) -> bool) -> Result<()> {
+        let is_selected = |test: &Test| includes(test) && self.options.selects(binary, test);
+        let tests: Vec<&Test> = binary.tests.iter().filter(|test| is_selected(test)).collect();
+        if tests.is_empty() {
+            return Ok(());
+        }
+
+        let mut command = binary.command(self.project, &binary.filter_arguments(is_selected))?;
+        set_test_env(command.arg("--include-ignored"));
+
+        // A test that uses a tool without declaring it must fail here too, and not only in a fresh clone.
+        if tests.iter().all(|test| test.needs.is_empty()) {
+            command.env(TOOLS_DIR_ENV_VAR, self.project.path(".tools/undeclared"));
+        }
+
+        // Clippy prints other type names than the compiler does.
+        if binary.target == COMPILE_FAIL {
+            command.env_remove("RUSTC_WORKSPACE_WRAPPER");
+        }
+
+        let job = if binary.target == END_TO_END {
+            Job::new(name, command, Load::AllCores, LONG_SUITE_TIMEOUT).streaming()
+        } else {
+            Job::new(name, command, Load::AllCores, SUITE_TIMEOUT)
+        };
+        self.jobs.push(job);
+
+        Ok(())
+    }
+
+    fn add_typescript(&mut self) -> Result<()> {
+        for dir in TYPESCRIPT_PROJECTS {
+            let command = scripts::task_command(self.project, self.tools.get(Tool::Deno)?, dir, "test");
+            self.jobs.push(Job::new(&format!("TypeScript: {dir}"), command, Load::OneCore, SUITE_TIMEOUT));
+        }
+
+        Ok(())
+    }
+
+    fn add_real_providers(&mut self) -> Result<()> {
+        let others = if self.options.runs(Tier::Slow) {
+            "not (critical or languages)"
+        } else {
+            "not (critical or languages or slow)"
+        };
+
+        for (name, markers) in [("data loss and secrets", "critical"), ("other tests", others)] {
+            let command = differential::test_command(self.project, self.tools, markers)?;
+            self.add_serial(&format!("real providers: {name}"), command);
+        }
+
+        Ok(())
+    }
+
+    fn add_releases_and_docs(&mut self) -> Result<()> {
+        if self.options.runs_linters() {
+            self.add_serial("rustdoc", released::rustdoc_lint_command(self.project));
+        }
+        self.add_serial("compatibility with releases", released::test_command(self.project, self.tools)?);
+
+        let mut doctests = self.project.cargo();
+        set_test_env(doctests.args(["test", "--workspace", "--doc", "--no-fail-fast"]));
+        self.jobs.push(Job::new("doctests", doctests, Load::AllCores, SUITE_TIMEOUT));
+
+        Ok(())
+    }
+
+    fn add_serial(&mut self, name: &str, command: Command) {
+        self.jobs.push(Job::new(name, command, Load::OneCore, LONG_SUITE_TIMEOUT).streaming());
+    }
+}

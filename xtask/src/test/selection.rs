@@ -1,0 +1,132 @@
+//! Assigns every Rust test and end-to-end case to exactly one tier.
+
+use crate::suite::{Test, TestBinary};
+
+/// The test executable of the end-to-end cases.
+pub(super) const END_TO_END: &str = "end_to_end";
+
+/// The test of the derive's compile errors, which builds the framework again.
+pub(super) const COMPILE_FAIL: &str = "compile_fail";
+
+/// The test executables that the default tier builds besides the unit tests.
+pub(super) const DEFAULT_TARGETS: [&str; 2] = [END_TO_END, "bridge"];
+
+/// The tools that the default tier may use.
+const DEFAULT_NEEDS: [&str; 3] = ["deno", "python", "terraform"];
+
+/// The end-to-end cases of the default tier.
+pub(super) const DEFAULT_CASES: &[&str] = &[
+    "framework/minimal/terraform",
+    "integrations/kinds",
+    "terraform/actions",
+    "terraform/function",
+    "terraform/http",
+    "terraform/import",
+    "terraform/life_cycle",
+    "terraform/sensitive_state",
+    "terraform/write_only",
+    "try/life",
+    "typed/terraform",
+];
+
+/// The end-to-end cases that do not fit into the time limit of CI.
+const SLOW_CASES: [&str; 3] = ["install/dist", "opentofu/stored_state", "reports/U43_large_messages"];
+
+/// The suffix of the variant that repeats a case with re-encoded requests.
+const REENCODED_SUFFIX: &str = " (re-encoded)";
+
+/// The re-encoded variants that CI runs contain one of these words.
+const REENCODED_KEYWORDS: [&str; 2] = ["/life_cycle", "/secrets"];
+
+/// The cases that have their own `cargo xtask` commands.
+const SEPARATE_CASE_PREFIXES: [&str; 2] = ["browser/", "peers/"];
+
+/// An end-to-end case runs first if its name contains one of these words, which indicate lost data or leaked secrets.
+const CRITICAL_KEYWORDS: [&str; 13] = [
+    "canary",
+    "credentials",
+    "damaged",
+    "delete",
+    "interrupted",
+    "killed",
+    "move",
+    "partial",
+    "replace",
+    "secret",
+    "sensitive",
+    "upgrade",
+    "write_only",
+];
+
+/// A part of the tests. `.ci/run` runs the first two.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Tier {
+    Default,
+    Extended,
+    Slow,
+    /// Not part of `cargo xtask test`.
+    Separate,
+}
+
+impl Tier {
+    pub(super) fn of(binary: &TestBinary, test: &Test) -> Self {
+        let tier = match binary.target.as_str() {
+            END_TO_END => Self::of_case(&test.name),
+            COMPILE_FAIL => Self::Slow,
+            target if binary.kind == "lib" || DEFAULT_TARGETS.contains(&target) => Self::Default,
+            _ => Self::Extended,
+        };
+
+        let needs_other_tools = test.needs.iter().any(|need| !DEFAULT_NEEDS.contains(&need.name));
+        if tier == Self::Default && needs_other_tools { Self::Extended } else { tier }
+    }
+
+    fn of_case(name: &str) -> Self {
+        let is_slow_variant =
+            name.ends_with(REENCODED_SUFFIX) && !REENCODED_KEYWORDS.iter().any(|keyword| name.contains(keyword));
+
+        if SEPARATE_CASE_PREFIXES.iter().any(|prefix| name.starts_with(prefix)) {
+            Self::Separate
+        } else if is_slow_variant || SLOW_CASES.contains(&name) {
+            Self::Slow
+        } else if DEFAULT_CASES.contains(&name) {
+            Self::Default
+        } else {
+            Self::Extended
+        }
+    }
+}
+
+/// Returns `true` if an end-to-end case tests for lost data or leaked secrets.
+pub(super) fn is_critical(name: &str) -> bool {
+    CRITICAL_KEYWORDS.iter().any(|keyword| name.contains(keyword))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn tier(kind: &str, target: &str, name: &str, needs: &str) -> Tier {
+        let binary = TestBinary { kind: kind.to_owned(), target: target.to_owned(), ..TestBinary::default() };
+        let test = Test { name: name.to_owned(), needs: needs.parse().unwrap() };
+
+        Tier::of(&binary, &test)
+    }
+
+    #[test]
+    fn default_tier_uses_only_its_targets_and_tools() {
+        assert_eq!(tier("lib", "denobridge_deno", "runs", "deno"), Tier::Default);
+        assert_eq!(tier("lib", "denobridge_deno", "runs", "deno, go"), Tier::Extended);
+        assert_eq!(tier("test", "bridge", "runs", ""), Tier::Default);
+        assert_eq!(tier("test", "registry", "runs", ""), Tier::Extended);
+    }
+
+    #[test]
+    fn selects_slow_cases() {
+        assert_eq!(Tier::of_case("install/dist"), Tier::Slow);
+        assert_eq!(Tier::of_case("pulumi/http (re-encoded)"), Tier::Slow);
+        assert_eq!(Tier::of_case("pulumi/http"), Tier::Extended);
+        assert_eq!(Tier::of_case("pulumi/life_cycle (re-encoded)"), Tier::Extended);
+        assert_eq!(Tier::of_case("peers/aws"), Tier::Separate);
+    }
+}

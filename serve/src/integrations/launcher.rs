@@ -246,7 +246,7 @@ mod tests {
     }
 
     #[cfg(unix)]
-    #[needs(deno)]
+    #[needs(deno, procps)]
     #[tokio::test]
     async fn program_gets_own_process_group() {
         let line = "ps -o pgid= -p $$ | tr -d ' '; echo $$";

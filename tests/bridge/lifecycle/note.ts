@@ -11,7 +11,10 @@ interface State {
 
 const props = {
   type: "object",
-  properties: { path: { type: "string", "x-replaces": true }, text: { type: "string" } },
+  properties: {
+    path: { type: "string", "x-replaces": true },
+    text: { type: "string" },
+  },
   required: ["path", "text"],
 } as const;
 

@@ -67,8 +67,16 @@ def go_bridge_binary() -> Path:
 
 
 def free_port() -> int:
+    """Reserves a port for a server that sets SO_REUSEADDR and starts within a minute."""
     with socket.create_server(("127.0.0.1", 0)) as listener:
-        return int(listener.getsockname()[1])
+        address = listener.getsockname()
+
+        # Closing the server's end first leaves the port in TIME_WAIT, so the kernel assigns it to no other process.
+        with socket.create_connection(address):
+            connection, _ = listener.accept()
+            connection.close()
+
+    return int(address[1])
 
 
 class Sandbox(isolation.Sandbox, ExitStack):

@@ -18,7 +18,7 @@ use lifecycle::Host;
 /// Command-line options.
 #[derive(Args)]
 pub(crate) struct Options {
-    /// Install Terraform and Pulumi first. The first run takes ten minutes.
+    /// Install Terraform and Pulumi first, which needs Go. The first run takes ten minutes.
     #[arg(long)]
     all: bool,
     /// Show the full output of each command.
@@ -82,12 +82,12 @@ fn run_all_hosts<'stage>(stage: &dyn Fn(&str) -> Result<HostContext<'stage>>, to
 
     match tools.find(Tool::Terraform) {
         Some(program) => run_host("terraform", || terraform::TerraformHost::prepare(stage("terraform")?, program))?,
-        None => println!("\nterraform 1.11 or newer is not installed: `cargo xtask demo --all` installs it"),
+        None => println!("\nterraform 1.11 or newer is not installed: `cargo xtask test` installs it"),
     }
 
     match (tools.find(Tool::Pulumi), tools.find(Tool::PulumiYaml)) {
         (Some(program), Some(_)) => run_host("pulumi", || pulumi::PulumiHost::prepare(stage("pulumi")?, program))?,
-        _ => println!("\npulumi with its YAML host is not installed: `cargo xtask demo --all` installs it"),
+        _ => println!("\npulumi with its YAML host is not installed: `cargo xtask demo --all` builds it with Go"),
     }
 
     println!("\nall steps passed");

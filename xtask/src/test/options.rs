@@ -12,7 +12,7 @@ pub(crate) struct Options {
     /// Run the linters and the other tests of CI instead. This needs Go and Node.js, and takes up to an hour.
     #[arg(long, conflicts_with = "all")]
     extended: bool,
-    /// Run the default tests, the extended ones, and those that are too slow for CI.
+    /// Run the default tests, the extended ones, and those that are too slow for CI. Needs Go and Node.js.
     #[arg(long)]
     all: bool,
     /// With --extended or --all, skip the formatting, lint, documentation and licence checks.
@@ -21,7 +21,7 @@ pub(crate) struct Options {
     /// Has no effect: the default run is the quick one.
     #[arg(long, hide = true, conflicts_with_all = ["extended", "all"])]
     quick: bool,
-    /// Run only real-provider tests. The remaining arguments go to pytest in tests/real.
+    /// Run only real-provider tests, which need Go. The remaining arguments go to pytest in tests/real.
     #[arg(long, value_name = "ARGS", num_args = 0.., allow_hyphen_values = true, conflicts_with_all = ["extended", "all"])]
     pub(super) real: Option<Vec<String>>,
     /// Run only the Rust tests of this package.

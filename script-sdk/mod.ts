@@ -3,14 +3,12 @@
  * provider, which denobridge runs.
  *
  * ```ts
- * import { DatasourceProvider } from "@denobridge/script-sdk";
+ * import { resource } from "@denobridge/script-sdk";
+ * import { z } from "@zod/zod";
  *
- * export default new DatasourceProvider<{ text: string }, { digest: string }>({
- *   async read({ text }) {
- *     const bytes = new TextEncoder().encode(text);
- *     const digest = await crypto.subtle.digest("SHA-256", bytes);
- *     return { digest: new Uint8Array(digest).toHex() };
- *   },
+ * export default resource(z.object({ path: z.string() })).methods({
+ *   create: ({ props }) => Deno.mkdir(props.path),
+ *   delete: ({ props }) => Deno.remove(props.path),
  * });
  * ```
  *
@@ -24,6 +22,7 @@
 import "./src/console.ts";
 
 export * from "./src/action.ts";
+export { CommandError } from "./src/command_error.ts";
 export type { ProviderConfig } from "./src/config.ts";
 export type {
   CallContext,
@@ -32,6 +31,21 @@ export type {
   ReadContext,
 } from "./src/context.ts";
 export * from "./src/datasource.ts";
+export * from "./src/define/action.ts";
+export type { Builder, ComponentOptions } from "./src/define/builder.ts";
+export type { Call, PropsCall } from "./src/define/call.ts";
+export * from "./src/define/data_source.ts";
+export * from "./src/define/ephemeral_resource.ts";
+export * from "./src/define/resource.ts";
+export type {
+  CreateCall,
+  ObjectCall,
+  PlanCall,
+  ResourceDefinition,
+  UpdateCall,
+} from "./src/define/resource_types.ts";
+export type { RunOptions } from "./src/define/run.ts";
+export type { WaitOptions } from "./src/define/wait.ts";
 export type {
   DescriptionOptions,
   FunctionDescription,

@@ -8,6 +8,7 @@ import type { CallContext } from "./context.ts";
 import { createSchemaMethods, type DescriptionOptions } from "./describe.ts";
 import type { Diagnostics } from "./diagnostics.ts";
 import type { DescribingSchema } from "./json_schema.ts";
+import type { AcceptedActionMethods } from "./method_types.ts";
 import { type Methods, Provider } from "./provider.ts";
 import { type Awaitable, joinProps, toDoneResponse } from "./wire.ts";
 
@@ -54,7 +55,7 @@ export class ActionProvider<TProps> extends Provider {
 
   /** Starts handling requests once the script has finished loading. */
   constructor(
-    methods: ActionProviderMethods<TProps>,
+    methods: AcceptedActionMethods<TProps>,
     options?: ActionOptions,
   ) {
     super({
@@ -66,7 +67,7 @@ export class ActionProvider<TProps> extends Provider {
 
 /** Creates the handler of the `invoke` request, which calls the script. */
 function createProtocolMethods<TProps>(
-  methods: ActionProviderMethods<TProps>,
+  methods: AcceptedActionMethods<TProps>,
 ): Methods {
   return {
     async invoke(params, context) {

@@ -30,15 +30,21 @@ interface Channel {
 /** The most bytes to send in one message. The host limits their size. */
 const CHUNK_SIZE = 64 * 1024;
 
+const FIRST_REQUEST_TIMEOUT_MS = 250;
+
 /**
  * Returns streams over the IPC channel (`process.send`) if the host has opened
  * one, or else stdin and stdout.
  */
 export async function connectToHost(): Promise<HostStreams> {
+  const [preview, stdin] = Deno.stdin.readable.tee();
+  const stdio = { readable: stdin, writable: Deno.stdout.writable };
+
+  // Reading `process` loads Node's streams, which costs megabytes of memory.
+  if (await declaresNoChannel(preview)) return stdio;
+
   const { process } = globalThis as { process?: Partial<Channel> };
-  if (process?.send === undefined) {
-    return { readable: Deno.stdin.readable, writable: Deno.stdout.writable };
-  }
+  if (process?.send === undefined) return stdio;
 
   const channel = process as Channel;
   const readable = createReadable(channel);
@@ -47,9 +53,24 @@ export async function connectToHost(): Promise<HostStreams> {
   await send(channel, "");
 
   // Drain the request already on stdin, so that subprocesses cannot read it.
-  await Deno.stdin.readable.pipeTo(new WritableStream());
+  await stdin.pipeTo(new WritableStream());
 
   return { readable, writable: createWritable(channel) };
+}
+
+/** Whether the host's first request, `health`, rules out a channel. */
+async function declaresNoChannel(
+  requests: ReadableStream<Uint8Array>,
+): Promise<boolean> {
+  const reader = requests.getReader();
+
+  // A command that ran while the script loaded may have consumed the request.
+  const timer = setTimeout(() => reader.cancel(), FIRST_REQUEST_TIMEOUT_MS);
+  const { value } = await reader.read();
+  clearTimeout(timer);
+  reader.cancel();
+
+  return new TextDecoder().decode(value).includes('"channel":false');
 }
 
 /** Creates a stream of the bytes that the host sends over `channel`. */

@@ -18,6 +18,7 @@ import {
   isRecord,
 } from "./diagnostics.ts";
 import { exportWithFixes, type Fixes } from "./fixes.ts";
+import { toJsonSchema } from "./json_schema.ts";
 import { callUpdate, OPTIONAL_METHODS, registerWrapper } from "./lifecycle.ts";
 import { normalizeId } from "./object_id.ts";
 import { SchemaCursor } from "./schema_cursor.ts";
@@ -26,19 +27,24 @@ import type { PlanType, ResourceMethods } from "./resource.ts";
 import {
   type Check,
   createPropsCheck,
+  findViolations,
   parse,
   type Parsed,
   parseProps,
   type Schema,
   type Step,
+  toDiagnostic,
+  type Violation,
 } from "./schema.ts";
 import { reportIdOnError } from "./storable.ts";
+import { unwrapState } from "./update_result.ts";
+import { selectNewIssues, validateKnown } from "./validation.ts";
 import {
+  copyTree,
   getAtPath,
   getChild,
   isContainer,
   isSameJson,
-  mapValues,
 } from "./values.ts";
 import { joinProps, joinSensitive, takeDiagnostics } from "./wire.ts";
 import { getDefinition } from "./zod_structure.ts";
@@ -46,6 +52,9 @@ import { getDefinition } from "./zod_structure.ts";
 /** The methods of a resource, after the constructor has checked their types. */
 // deno-lint-ignore no-explicit-any
 export type AnyResource = ResourceMethods<any, any, any>;
+
+/** As the state from `read`, keeps the stored one without transforming it again. */
+export const STORED_STATE: unique symbol = Symbol("stored state");
 
 /** The result of a resource's method, once its promise has resolved. */
 type ResultOf<Name extends keyof AnyResource> = Awaited<
@@ -104,6 +113,7 @@ class CheckedResource {
   readonly #methods: AnyResource;
   readonly #options: CheckOptions;
   #cachedOutputSchema: SchemaCursor | undefined;
+  #readsWriteOnly: boolean | undefined;
 
   constructor(
     propsSchema: Schema,
@@ -154,7 +164,7 @@ class CheckedResource {
     const counterpart = {
       // The input is `null` after an import, which must not become a prop.
       input: input ?? undefined,
-      output: snapshot(storedProps),
+      output: copyTree(storedProps),
     };
     const returned = await this.#methods.read!(id, storedProps, context);
 
@@ -169,7 +179,9 @@ class CheckedResource {
 
     // Keep the stored props if the script returned none.
     const props = withoutWriteOnly(returnedProps) ?? input;
-    const state = await this.#parseReturnedState(rest.state, context);
+    const state = rest.state === STORED_STATE
+      ? await this.#parseStoredState(context.state)
+      : await this.#parseReturnedState(rest.state, context);
     return { ...returned, props, state };
   }
 
@@ -184,7 +196,10 @@ class CheckedResource {
     const schema = this.#propsSchema;
     const check = createPropsCheck(schema, nextInput);
     const parsed = await parse(check);
-    await rejectNewIssues(schema, parsed.issues, nextInput, currentInput);
+    if (parsed.issues.length > 0) {
+      const issues = await findViolations(check);
+      await rejectNewIssues(schema, issues, nextInput, currentInput);
+    }
 
     // Any remaining issues are in values that the object already has.
     const nextProps = parsed.issues.length === 0
@@ -206,7 +221,8 @@ class CheckedResource {
     const hasOnlyDiagnostics = diagnostics.length > 0 && value === undefined;
     if (hasOnlyDiagnostics) return { diagnostics };
 
-    const nextState = await this.#parseReturnedState(value, context);
+    const returnedState = await this.#extractState(value);
+    const nextState = await this.#parseReturnedState(returnedState, context);
     if (diagnostics.length === 0) return nextState;
     return { state: nextState, diagnostics };
   }
@@ -237,7 +253,12 @@ class CheckedResource {
 
     // The next props are `null` in a plan that deletes the object.
     if (nextInput !== null) {
-      const issues = await findPlanIssues(schema, nextInput, context);
+      // The request lacks the write-only props, so they count as unknown.
+      const unknownPaths = [...context.unknownPaths];
+      this.#readsWriteOnly ??= mayReadWriteOnly(schema);
+      if (this.#readsWriteOnly) unknownPaths.push(["writeOnly"]);
+
+      const { issues } = await validateKnown(schema, nextInput, unknownPaths);
       await rejectNewIssues(schema, issues, nextInput, currentInput);
     }
     if (!this.#methods.modifyPlan) return;
@@ -246,7 +267,7 @@ class CheckedResource {
     const currentProps = await this.#parseStoredProps(currentInput);
 
     // Record the props before and after parsing, so that `toInput` can undo it.
-    const counterpart = { input: nextInput, output: snapshot(nextProps) };
+    const counterpart = { input: nextInput, output: copyTree(nextProps) };
     const currentState = await this.#parseStoredState(state);
 
     const changes = await this.#methods.modifyPlan(
@@ -336,6 +357,23 @@ class CheckedResource {
     }
 
     return value;
+  }
+
+  /** Returns the state in the result of `update`, without the object's ID. */
+  async #extractState(result: unknown): Promise<unknown> {
+    const state = await unwrapState(this.#stateSchema, result);
+    if (!this.#stateSchema || !isRecord(state)) return state;
+
+    const { id, ...outputs } = state;
+    const isOutput = this.#outputSchema.fields.includes("id");
+    if (id === undefined || isOutput) return state;
+
+    // A transform may read the ID, so remove it only for a strict schema.
+    const withId = await parseState(this.#stateSchema, state);
+    if (withId.issues.length === 0) return state;
+
+    const withoutId = await parseState(this.#stateSchema, outputs);
+    return withoutId.issues.length < withId.issues.length ? outputs : state;
   }
 
   /** Whether `id` is one of the resource's outputs. */
@@ -473,100 +511,19 @@ function isUnreadable(
   );
 }
 
-/**
- * Validates planned props. Returns only the issues that cannot be caused by
- * values that the plan lacks: unknown values and write-only props.
- */
-async function findPlanIssues(
-  schema: Schema,
-  props: unknown,
-  { unknownPaths }: PlanContext,
-): Promise<Diagnostic[]> {
-  // Ignore a schema that throws: a transform may need something, such as a
-  // file, that only exists during the apply.
-  const check = { ...createPropsCheck(schema, props), unknownPaths };
-  const issues = await tryFindIssues(check);
-
-  const fieldSchemas = getDefinition(schema)?.shape;
-  const hasAllValues = unknownPaths.length === 0 && !declaresWriteOnly(schema);
-  if (fieldSchemas && hasAllValues) return issues;
-
-  const certainIssues: Diagnostic[] = [];
-  for (const issue of issues) {
-    // Skip issues of the whole object, and of fields that lack values.
-    const [field] = getRelativePath(issue);
-    if (field === undefined || field === "writeOnly") continue;
-
-    const hasUnknownValue = unknownPaths.some((path) => path[0] === field);
-    if (hasUnknownValue) continue;
-
-    // If the field is valid alone, the issue comes from a refinement of the
-    // whole object, which may depend on the missing values.
-    const fieldSchema = fieldSchemas?.[field];
-    const fieldValue = getChild(props, field);
-    if (fieldSchema && await isValid(fieldSchema, fieldValue)) continue;
-
-    certainIssues.push(issue);
-  }
-
-  return certainIssues;
-}
-
-/** Whether `schema` accepts `value`. */
-async function isValid(schema: Schema, value: unknown): Promise<boolean> {
-  const { issues } = await parse({ schema, value });
-  return issues.length === 0;
-}
-
-/**
- * Throws a `DiagnosticsError` with the `issues` that the next props introduce.
- * An unchanged value that was already invalid is accepted, because it may come
- * from the server, for example through `ignore_changes`.
- */
+/** Throws a `DiagnosticsError` with the `issues` that the next props introduce. */
 async function rejectNewIssues(
   schema: Schema,
-  issues: Diagnostic[],
+  issues: Violation[],
   nextProps: unknown,
   currentProps: unknown,
 ): Promise<void> {
-  if (issues.length === 0) return;
+  const added = await selectNewIssues(schema, issues, nextProps, currentProps);
+  if (added.length === 0) return;
 
-  // Write-only props are never stored, so validate with those of the next
-  // props.
-  const writeOnly = getChild(nextProps, "writeOnly");
-  const check = createPropsCheck(schema, joinProps(currentProps, writeOnly));
-  const currentIssues = await tryFindIssues(check);
-
-  const newIssues = issues.filter((issue) => {
-    const path = getRelativePath(issue);
-    if (!isUnchangedAt(path, currentProps, nextProps)) return true;
-
-    return !currentIssues.some((current) => isSameJson(current, issue));
-  });
-  if (newIssues.length > 0) throw new DiagnosticsError(newIssues);
-}
-
-/** Whether the value at `path` is set, and is the same in both props. */
-function isUnchangedAt(
-  path: Step[],
-  currentProps: unknown,
-  nextProps: unknown,
-): boolean {
-  const currentValue = getAtPath(currentProps, path);
-  if (currentValue === undefined) return false;
-
-  const nextValue = getAtPath(nextProps, path);
-  return isSameJson(currentValue, nextValue);
-}
-
-/** Returns the issues of a value, or none if the schema throws. */
-async function tryFindIssues(check: Check): Promise<Diagnostic[]> {
-  try {
-    const { issues } = await parse(check);
-    return issues;
-  } catch {
-    return [];
-  }
+  throw new DiagnosticsError(
+    added.map((issue) => toDiagnostic(issue, "props")),
+  );
 }
 
 /** Returns the path of an issue without its root, `props` or `state`. */
@@ -581,18 +538,18 @@ function declaresWriteOnly(schema: Schema): boolean {
   return shape?.writeOnly !== undefined;
 }
 
+/** Whether a schema of any library has a `writeOnly` field, or may have one. */
+function mayReadWriteOnly(schema: Schema): boolean {
+  if (getDefinition(schema)?.shape) return declaresWriteOnly(schema);
+
+  const { fields } = SchemaCursor.of(toJsonSchema(schema, "input"));
+  return fields.length === 0 || fields.includes("writeOnly");
+}
+
 /** Returns the props without their `writeOnly` group. */
 function withoutWriteOnly(props: unknown): unknown {
   if (!isRecord(props)) return props;
 
   const { writeOnly: _, ...rest } = props;
   return rest;
-}
-
-/** Copies a value to compare with later, because a method may modify it. */
-function snapshot(value: unknown): unknown {
-  if (Array.isArray(value)) return value.map(snapshot);
-  if (!isContainer(value)) return value;
-
-  return mapValues(value, snapshot);
 }

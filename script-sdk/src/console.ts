@@ -61,6 +61,12 @@ function prefixLaterLines(item: unknown, prefix: string): unknown {
   return item.replace(BREAK_BEFORE_UNINDENTED_LINE, `\n${prefix}`);
 }
 
+/** Writes a line that the user only sees if a call fails or times out. */
+export function logForErrors(message: string): void {
+  // The host quotes lines without a level, and logs them at the debug level.
+  printToStderr(`\n${message}`);
+}
+
 /** Creates a replacement for a console method that logs at `level`. */
 function createLogger(level: Level): (...data: unknown[]) => void {
   return (...data) => log(level, data);

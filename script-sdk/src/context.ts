@@ -8,6 +8,9 @@ import type { ProviderConfig } from "./config.ts";
 import type { Diagnostic } from "./diagnostics.ts";
 import { normalizeId, type ObjectId } from "./object_id.ts";
 
+/** The key of the internal function that makes the host redact a value. */
+export const reportSecret: unique symbol = Symbol("reportSecret");
+
 /** The last argument of every method of a script. */
 export interface CallContext {
   /**
@@ -31,6 +34,8 @@ export interface CallContext {
   lock(key: string): Promise<void>;
   /** Reports a warning, even if the method later throws. */
   warn(summary: string, detail?: string, propPath?: (string | number)[]): void;
+  /** Redacts a value from the later logs and errors of this process. */
+  [reportSecret]?(value: string): Promise<void>;
 }
 
 /** The last argument of a resource's `create`. */
@@ -70,6 +75,7 @@ export interface Caller {
   progress(message: string): Promise<void>;
   reportId?(id: string): void | Promise<void>;
   lock?(key: string): Promise<unknown>;
+  reportSecret?(value: string): Promise<void>;
 }
 
 /**
@@ -87,6 +93,7 @@ export function createContext(
     config: values.config as ProviderConfig,
     signal: caller.signal,
     progress: (message) => caller.progress(message),
+    [reportSecret]: caller.reportSecret,
     async reportId(id) {
       const normalizedId = normalizeId(id);
       if (normalizedId === undefined) {

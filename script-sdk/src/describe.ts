@@ -26,7 +26,13 @@ import type {
   PlainObject,
   ProviderOptions,
 } from "./provider.ts";
+import { isSchema, type Schema } from "./schema.ts";
 import { type FunctionCall, SchemaFunctions } from "./schema_functions.ts";
+import {
+  toValidateResponse,
+  validateKnown,
+  validateProps,
+} from "./validation.ts";
 import { mapValues } from "./values.ts";
 import { omitUndefined } from "./wire.ts";
 
@@ -72,8 +78,8 @@ export function toComponentSchemas(
 }
 
 /**
- * Creates the `schema` method, and the `evaluate` method that calls functions
- * in the schema. A component without schemas has neither.
+ * Creates the `schema` and `validate` methods, and the `evaluate` method that
+ * calls functions in the schema. A component without schemas has none of them.
  */
 export function createSchemaMethods(
   kind: Kind,
@@ -97,6 +103,11 @@ export function createSchemaMethods(
   let registeredFunctions: SchemaFunctions | undefined;
   return {
     schema: createSchemaMethod(() => describe(new SchemaFunctions())),
+
+    async validate(params) {
+      const schema = params.list ? schemas.list : schemas.props;
+      return await validateProps(requireLibrary(schema), params);
+    },
 
     async evaluate({ calls }) {
       // The host may have requested the schema from another process. Exporting
@@ -143,13 +154,28 @@ function describeComponent(
     name: options.name,
     description: options.description ?? getDescription(props),
     deprecated: options.deprecated ?? getDeprecation(props),
-    props: inputs.rest,
+    props: withValidateFlag(inputs.rest, schemas.props),
     writeOnlyProps: inputs.property,
     state: outputs.rest,
     sensitiveState: outputs.property,
-    list: exportSchema(schemas.list, "input"),
+    list: withValidateFlag(exportSchema(schemas.list, "input"), schemas.list),
     stateVersion: options.stateVersion,
   };
+}
+
+/** Declares that `validate` overrules an export, if its source is a library. */
+function withValidateFlag(
+  exported: JsonObject | undefined,
+  source: DescribingSchema | undefined,
+): JsonObject | undefined {
+  if (isSchema(source)) addFacts({ props: exported }, { validate: true });
+  return exported;
+}
+
+/** Returns the schema for a `validate` request, or throws for JSON Schema. */
+function requireLibrary(schema: DescribingSchema | undefined): Schema {
+  if (!isSchema(schema)) throw RpcError.methodNotFound("validate");
+  return schema;
 }
 
 /** Returns the `description` of a schema, or else its `title`. */
@@ -235,7 +261,7 @@ export interface FunctionDescription<
   returns: DescribingSchema;
 }
 
-/** Creates the `schema` method of a function provider, if it has signatures. */
+/** Creates `schema` and `validate` for a function provider with signatures. */
 export function createFunctionSchemaMethods(
   functions: Readonly<Record<string, FunctionDescription>> | undefined,
   options: DescriptionOptions = {},
@@ -249,7 +275,19 @@ export function createFunctionSchemaMethods(
     deprecated: options.deprecated,
     functions: mapValues(functions, describeFunction),
   });
-  return { schema: createSchemaMethod(describe) };
+
+  return {
+    schema: createSchemaMethod(describe),
+
+    async validate(params) {
+      const { parameters, variadic } = functions[String(params.function)];
+      const parameter = parameters[Number(params.position)] ?? variadic;
+      const schema = requireLibrary(parameter?.schema);
+
+      const verdict = await validateKnown(schema, params.props, []);
+      return toValidateResponse(verdict);
+    },
+  };
 }
 
 /** Converts a signature to its entry in the response to `schema`. */
@@ -267,7 +305,8 @@ function describeFunction(signature: FunctionDescription): PlainObject {
 
 /** Converts a parameter, whose description defaults to that of its schema. */
 function describeParameter(parameter: ParameterDescription): PlainObject {
-  const schema = exportSchema(parameter.schema, "input");
+  const exported = exportSchema(parameter.schema, "input");
+  const schema = withValidateFlag(exported, parameter.schema);
   const schemaDescription = asNonEmptyString(schema?.description);
   const description = parameter.description ?? schemaDescription;
 

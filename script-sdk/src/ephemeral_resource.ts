@@ -13,6 +13,7 @@ import {
 import { type Diagnostics, isRecord } from "./diagnostics.ts";
 import { RpcError } from "./json_rpc.ts";
 import type { DescribingSchema } from "./json_schema.ts";
+import type { AcceptedEphemeralMethods } from "./method_types.ts";
 import { type Methods, type PlainObject, Provider } from "./provider.ts";
 import {
   type Awaitable,
@@ -92,7 +93,7 @@ export class EphemeralResourceProvider<TProps, TResult, TPrivateData = never>
 
   /** Starts handling requests once the script has finished loading. */
   constructor(
-    methods: EphemeralResourceProviderMethods<TProps, TResult, TPrivateData>,
+    methods: AcceptedEphemeralMethods<TProps, TResult, TPrivateData>,
     options?: EphemeralResourceOptions,
   ) {
     const schemas = toComponentSchemas(options?.schema);
@@ -106,7 +107,7 @@ export class EphemeralResourceProvider<TProps, TResult, TPrivateData = never>
 
 /** Creates the handlers of the `open`, `renew` and `close` requests. */
 function createProtocolMethods<TProps, TResult, TPrivateData>(
-  methods: EphemeralResourceProviderMethods<TProps, TResult, TPrivateData>,
+  methods: AcceptedEphemeralMethods<TProps, TResult, TPrivateData>,
 ): Methods {
   return {
     async open(params, context) {

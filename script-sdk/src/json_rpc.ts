@@ -4,6 +4,7 @@
  * @module
  */
 
+import { findCommandOutput } from "./command_error.ts";
 import { findHiddenDenial } from "./denials.ts";
 import { getScriptFrames } from "./frames.ts";
 import { lines } from "./lines.ts";
@@ -42,6 +43,9 @@ export class RpcError extends Error {
     return new RpcError(code.methodNotFound, `Method not found: ${method}`);
   }
 }
+
+/** An error whose message is worth showing even if the call was cancelled. */
+export class InterruptedError extends Error {}
 
 /** The metadata of an incoming request. */
 export interface Incoming {
@@ -373,10 +377,15 @@ function withFrames(error: ErrorObject, thrown: unknown): ErrorObject {
 
 /**
  * Creates the error object for a thrown value without a code. Any error of an
- * aborted request counts as its cancellation.
+ * aborted request counts as its cancellation, except an `InterruptedError`.
  */
 function toInternalError(error: unknown, signal: AbortSignal): ErrorObject {
-  if (signal.aborted) return { code: code.cancelled, message: "Cancelled" };
+  const commandOutput = findCommandOutput(error);
+  const commandData = commandOutput && { commandOutput };
+
+  if (signal.aborted && !(error instanceof InterruptedError)) {
+    return { code: code.cancelled, message: "Cancelled", data: commandData };
+  }
 
   // The host shows the message, so the stack trace only goes to its debug log.
   if (error instanceof Error) console.debug(formatTrace(error));
@@ -386,7 +395,7 @@ function toInternalError(error: unknown, signal: AbortSignal): ErrorObject {
   const denial = findHiddenDenial(error);
   if (denial !== undefined) causes.push(denial);
 
-  const data = causes.length > 0 ? { causes } : undefined;
+  const data = causes.length > 0 ? { causes, ...commandData } : commandData;
   return { code: code.internalError, message: getMessage(error), data };
 }
 

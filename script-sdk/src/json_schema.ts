@@ -6,11 +6,16 @@
  */
 
 import { isRecord } from "./diagnostics.ts";
+import {
+  copyExtensions,
+  copySensitiveMarks,
+  getExtensions,
+} from "./lost_keywords.ts";
 import type { Schema } from "./schema.ts";
 import { SchemaFunctions } from "./schema_functions.ts";
-import { toArray, toRecord } from "./values.ts";
+import { copyTree, toArray, toRecord } from "./values.ts";
 import { getImpliedKeywords } from "./zod_keywords.ts";
-import { getMetadata } from "./zod_structure.ts";
+import { collectSchemas, getDefinition, getMetadata } from "./zod_structure.ts";
 
 /** The types of JSON Schema. */
 export type JsonType =
@@ -95,6 +100,8 @@ export interface JsonSchemaKeywords {
   "x-sensitive"?: boolean;
   /** Changing the value replaces the object. */
   "x-replaces"?: boolean;
+  /** The prop names a file or folder, and an edit of its contents is a change. */
+  "x-contents"?: boolean | { exclude: readonly string[] };
   /** The server chooses a value if the configuration omits the prop. */
   "x-computed"?: boolean;
   /** Like `x-computed`, but removing the configured prop sends this value. */
@@ -138,8 +145,10 @@ const TARGET_DRAFT = "draft-2020-12";
 // `{}`, which allows any value. Each library ignores the others' options.
 const LENIENT_EXPORT_OPTIONS = {
   unrepresentable: "any",
-  fallback: { default: () => ({}) },
+  // ArkType passes the part that it can represent, as for a `narrow`.
+  fallback: { default: ({ base }: { base?: JsonObject }) => base ?? {} },
   errorMode: "ignore",
+  overrideAction: addValibotMetadata,
 };
 
 /**
@@ -175,7 +184,18 @@ export function toJsonSchema(
 type Exporter = (options: Record<string, unknown>) => unknown;
 
 interface ExportableSchema {
-  "~standard"?: { jsonSchema?: Partial<Record<Direction, Exporter>> };
+  "~standard"?: {
+    vendor?: string;
+    jsonSchema?: Partial<Record<Direction, Exporter>>;
+  };
+  /** ArkType's own exporter. */
+  toJsonSchema?: Exporter;
+}
+
+/** A step of a Valibot pipe, and the keywords that were exported so far. */
+interface ValibotNode {
+  valibotAction: { metadata?: unknown };
+  jsonSchema: JsonObject;
 }
 
 /** A part of a Zod schema, and the keywords that Zod has exported for it. */
@@ -194,7 +214,12 @@ function findConverter(
 ): (() => unknown) | undefined {
   const standard = (schema as ExportableSchema)["~standard"];
   const exporter = standard?.jsonSchema?.[direction];
-  if (exporter) return () => runExporter(exporter, direction, functions);
+  if (exporter) {
+    return () => {
+      const exported = runExporter(exporter, direction, functions);
+      return withLostKeywords(exported, schema as ExportableSchema, direction);
+    };
+  }
 
   // Older schema libraries have `safeParse` but no `~standard`.
   const isLibrarySchema = Boolean(standard) || "safeParse" in schema;
@@ -233,6 +258,65 @@ function runExporter(
     }
   }
   return undefined;
+}
+
+/** Adds the keywords from the steps of a transform that an export omits. */
+function withLostKeywords(
+  exported: unknown,
+  schema: ExportableSchema,
+  direction: Direction,
+): unknown {
+  if (!isRecord(exported) || !mayTransform(schema)) return exported;
+
+  // An exporter may cache its result, or use one object in several positions.
+  const completed = copyTree(exported) as JsonObject;
+
+  const allSteps = exportAllSteps(schema);
+  copyExtensions(completed, allSteps);
+  copySensitiveMarks(completed, toRecord(allSteps));
+
+  const opposite = direction === "input" ? "output" : "input";
+  const exporter = schema["~standard"]?.jsonSchema?.[opposite];
+  if (exporter) {
+    const otherEnd = runExporter(exporter, opposite, new SchemaFunctions());
+    copySensitiveMarks(completed, toRecord(otherEnd));
+  }
+
+  return completed;
+}
+
+/** Whether a schema may contain a transform. Only Zod's structure is visible. */
+function mayTransform(schema: unknown): boolean {
+  if (!getDefinition(schema)) return true;
+  return [...collectSchemas(schema)].some((part) => getDefinition(part)?.in);
+}
+
+/** Exports a Valibot or ArkType schema without selecting one of its ends. */
+function exportAllSteps(schema: ExportableSchema): unknown {
+  const standard = schema["~standard"];
+
+  try {
+    if (standard?.vendor === "arktype") {
+      return schema.toJsonSchema?.(LENIENT_EXPORT_OPTIONS);
+    }
+    if (standard?.vendor === "valibot") {
+      const libraryOptions = { ...LENIENT_EXPORT_OPTIONS, typeMode: "ignore" };
+      return standard.jsonSchema?.input?.({
+        target: TARGET_DRAFT,
+        libraryOptions,
+      });
+    }
+  } catch {
+    // The library does not support the schema or the options.
+  }
+  return undefined;
+}
+
+/** Adds `x-` metadata, which older versions of Valibot's exporter omit. */
+function addValibotMetadata({ valibotAction, jsonSchema }: ValibotNode): void {
+  for (const [name, value] of getExtensions(valibotAction.metadata)) {
+    jsonSchema[name] = value;
+  }
 }
 
 /** Adds the keywords that Zod's exporter omits to one exported subschema. */

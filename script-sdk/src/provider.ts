@@ -7,6 +7,7 @@
 
 import type { ProviderConfig } from "./config.ts";
 import { type Caller, type CreateContext, createContext } from "./context.ts";
+import { addFacts } from "./describe.ts";
 import {
   type Diagnostic,
   type Diagnostics,
@@ -56,6 +57,9 @@ export const dispatch: unique symbol = Symbol("dispatch");
 /** The key of the internal description of a resource's lifecycle. */
 export const lifecycle: unique symbol = Symbol("lifecycle");
 
+/** The key of the internal fields to add to the schema's `x-component`. */
+export const facts: unique symbol = Symbol("facts");
+
 /**
  * The base class of all providers. A script only needs to construct one of its
  * subclasses.
@@ -63,6 +67,8 @@ export const lifecycle: unique symbol = Symbol("lifecycle");
 export abstract class Provider {
   /** The fields to add to the response to `health`. */
   [lifecycle]: Lifecycle = {};
+  /** The fields to add to the response to `schema`. */
+  readonly [facts]: PlainObject = {};
 
   readonly #methods: Methods;
   readonly #configure: ProviderOptions["configure"];
@@ -87,6 +93,9 @@ export abstract class Provider {
     const fields = isRecord(params) ? params : {};
 
     if (method === "configure") {
+      // The host has no configuration yet, and only calls `validate`.
+      if (fields.validateOnly === true) return {};
+
       this.#config = joinSensitive(fields.config, fields.sensitiveConfig);
       await this.#configure?.(this.#config as ProviderConfig);
       return {};
@@ -95,7 +104,12 @@ export abstract class Provider {
     if (!Object.hasOwn(this.#methods, method)) {
       throw RpcError.methodNotFound(method);
     }
-    return await this.#call(method, fields, caller);
+
+    const response = await this.#call(method, fields, caller);
+    if (method === "schema" && Object.keys(this[facts]).length > 0) {
+      addFacts(response, this[facts]);
+    }
+    return response;
   }
 
   /**

@@ -5,6 +5,7 @@
  */
 
 import type { AnyResource } from "./checked_resource.ts";
+import { type ContentsRequest, hashContents } from "./contents.ts";
 import type {
   CallContext,
   CreateContext,
@@ -16,6 +17,7 @@ import { type Diagnostics, hasError, isRecord } from "./diagnostics.ts";
 import type { Fixes } from "./fixes.ts";
 import { RpcError } from "./json_rpc.ts";
 import type { DescribingSchema } from "./json_schema.ts";
+import type { AcceptedResourceMethods } from "./method_types.ts";
 import {
   callUpdate,
   describeLifecycle,
@@ -29,6 +31,7 @@ import {
   Provider,
 } from "./provider.ts";
 import { reportIdOnError, withStorableOutputs } from "./storable.ts";
+import { unwrapState } from "./update_result.ts";
 import { getChild, isSameJson, toRecord } from "./values.ts";
 import {
   type Awaitable,
@@ -287,7 +290,9 @@ export class ResourceProvider<TProps, TState = void, TID = string>
 
   /** Starts handling requests once the script has finished loading. */
   constructor(
-    methods: ResourceMethods<TProps, TState, TID>,
+    methods:
+      | ResourceMethods<TProps, TState, TID>
+      | AcceptedResourceMethods<TProps, TState, TID>,
     options?: ResourceOptions,
   ) {
     // Only schemas, if there are any, check the script's types at run time.
@@ -297,7 +302,11 @@ export class ResourceProvider<TProps, TState = void, TID = string>
     const capabilities = describeLifecycle(script, options);
     const warnings = getLifecycleWarnings(unwrapMethods(script), options);
 
-    const resourceMethods = createResourceMethods(script);
+    // A wrapper has already extracted the state from the result of `update`.
+    const isWrapper = unwrapMethods(script) !== script;
+    const stateSchema = isWrapper ? undefined : schemas?.state;
+
+    const resourceMethods = createResourceMethods(script, stateSchema);
     const schemaMethods = createSchemaMethods("resource", schemas, options, {
       ...capabilities,
       warnings,
@@ -323,16 +332,21 @@ function completeSchemas(
 }
 
 /** Creates the protocol methods that call a script's methods. */
-function createResourceMethods(script: AnyResource): Methods {
+function createResourceMethods(
+  script: AnyResource,
+  stateSchema: DescribingSchema | undefined,
+): Methods {
   return {
     create: (params, context) => handleCreate(script, params, context),
     read: (params, context) => handleRead(script, params, context),
-    update: (params, context) => handleUpdate(script, params, context),
+    update: (params, context) =>
+      handleUpdate(script, stateSchema, params, context),
     delete: (params, context) => handleDelete(script, params, context),
     modifyPlan: (params, context) => handleModifyPlan(script, params, context),
     migrateState: (params, context) =>
       handleMigrateState(script, params, context),
     list: (params, context) => handleList(script, params, context),
+    hashContents: handleHashContents,
   };
 }
 
@@ -374,6 +388,7 @@ async function handleRead(
 /** Calls `update`, and responds with the new state. */
 async function handleUpdate(
   script: AnyResource,
+  stateSchema: DescribingSchema | undefined,
   params: PlainObject,
   context: CallContext,
 ): Promise<PlainObject> {
@@ -388,7 +403,8 @@ async function handleUpdate(
 
   const update = { id, nextProps, currentProps, currentState };
   const { value, diagnostics } = await callUpdate(script, update, context);
-  return withDiagnostics(toStateFields(value), diagnostics);
+  const state = await unwrapState(stateSchema, value);
+  return withDiagnostics(toStateFields(state), diagnostics);
 }
 
 /** Calls `delete`, and reports completion unless it returns an error. */
@@ -444,6 +460,11 @@ async function handleMigrateState(
     context,
   );
   return { attributes };
+}
+
+/** Responds with the hash of a prop that has `x-contents`. */
+async function handleHashContents(params: PlainObject): Promise<PlainObject> {
+  return { hash: await hashContents(params as unknown as ContentsRequest) };
 }
 
 /** Calls `list`, and responds with one page of objects. */

@@ -38,6 +38,15 @@ export type StandardResult<Output> =
 /** A schema that values can be checked against. */
 export type Schema = SafeParseSchema | StandardSchema;
 
+/** Whether a value is a Zod-style schema or a Standard Schema. */
+export function isSchema(value: unknown): value is Schema {
+  // ArkType's schemas are functions.
+  if (typeof value === "function") return "~standard" in value;
+  if (typeof value !== "object" || value === null) return false;
+
+  return "safeParse" in value || "~standard" in value;
+}
+
 /** The output type of a schema. */
 export type Infer<TSchema> = TSchema extends
   { readonly "~standard": { readonly types?: infer Types } }
@@ -65,8 +74,26 @@ export interface Check {
   root?: "props" | "state" | "result";
   /** A protocol field that the schema need not declare. */
   reserved?: "sensitive" | "writeOnly";
-  /** The paths of unknown values, whose issues are ignored. */
-  unknownPaths?: readonly (readonly Step[])[];
+}
+
+/** An issue in a format that is the same for every library. */
+export interface Violation {
+  path: string[];
+  /** The library's message, without the invalid value. */
+  message: string;
+  /** Whether the rule also runs on a value of the wrong type. */
+  isUnconditional: boolean;
+}
+
+/** The fields that Zod, Valibot and ArkType add to an issue. */
+interface DetailedIssue extends Issue {
+  type?: unknown;
+  received?: unknown;
+  actual?: unknown;
+  data?: unknown;
+  code?: unknown;
+  /** In Zod, the issues of each branch of a union. */
+  errors?: DetailedIssue[][];
 }
 
 /** Creates the check of a component's props. */
@@ -106,30 +133,34 @@ export interface Parsed {
 }
 
 /**
- * Parses a value. Returns issues as diagnostics instead of throwing, and
- * ignores those about unknown values. An error thrown by a transform still
- * propagates.
+ * Parses a value. Returns issues as diagnostics instead of throwing. An error
+ * thrown by a transform still propagates.
  */
 export async function parse(check: Check): Promise<Parsed> {
-  const { schema, value, root, reserved, unknownPaths = [] } = check;
-
-  let result = await validate(schema, value);
-  if (reserved && isRecord(value) && Object.hasOwn(value, reserved)) {
-    result = await preserveReservedField(schema, value, reserved, result);
-  }
+  const result = await runCheck(check);
   if (!("issues" in result)) return { value: result.value, issues: [] };
 
-  const issues: Diagnostic[] = [];
-  for (const issue of result.issues) {
-    const path = getIssuePath(issue);
-    const isUnknown = unknownPaths.some((other) => pathsOverlap(other, path));
-    if (!isUnknown) issues.push(toDiagnostic(issue, root));
-  }
+  const violations = toViolations(result.issues);
+  const issues = violations.map((issue) => toDiagnostic(issue, check.root));
+  return { value: check.value, issues };
+}
 
-  return { value, issues };
+/** Returns the issues of a value. An error thrown by a transform propagates. */
+export async function findViolations(check: Check): Promise<Violation[]> {
+  const result = await runCheck(check);
+  return "issues" in result ? toViolations(result.issues) : [];
 }
 
 type Result = { value: unknown } | { issues: readonly Issue[] };
+
+/** Validates a value, and lets its reserved field pass. */
+async function runCheck({ schema, value, reserved }: Check): Promise<Result> {
+  const result = await validate(schema, value);
+  if (reserved && isRecord(value) && Object.hasOwn(value, reserved)) {
+    return await preserveReservedField(schema, value, reserved, result);
+  }
+  return result;
+}
 
 /**
  * Corrects the `result` of validating `value` for a schema that does not
@@ -191,21 +222,79 @@ async function safeParse(
 function getIssuePath(issue: Issue): string[] {
   const steps = issue.path ?? [];
 
-  return steps.map((step) => {
+  return Array.from(steps, (step) => {
     const key = typeof step === "object" ? step.key : step;
     return String(key);
   });
 }
 
-/** Whether two paths are equal, or one leads to a child of the other. */
-function pathsOverlap(left: readonly Step[], right: readonly Step[]): boolean {
-  const common = left.slice(0, right.length);
-  return common.every((step, index) => String(step) === String(right[index]));
+/** Converts issues. Zod's bare message for a union gives way to its branches'. */
+function toViolations(issues: readonly DetailedIssue[]): Violation[] {
+  return Array.from(issues).flatMap((issue) => {
+    const violation = toViolation(issue);
+    const isBare = issue.code === "invalid_union" &&
+      issue.message === "Invalid input";
+    if (!isBare || !issue.errors?.length) return [violation];
+
+    // The value was not meant for a branch of another type.
+    const isTypeMismatch = ({ code, path }: DetailedIssue): boolean =>
+      code === "invalid_type" && !path?.length;
+    const candidates = issue.errors.filter((branch) =>
+      !branch.some(isTypeMismatch)
+    );
+    if (candidates.length === 1) {
+      return toViolations(candidates[0]).map((inner) => ({
+        ...inner,
+        path: [...violation.path, ...inner.path],
+      }));
+    }
+
+    const reasons = issue.errors.map((branch) => {
+      const [{ path, message }] = toViolations(branch);
+      return path.length === 0 ? message : `${path.join(".")}: ${message}`;
+    });
+    const message = ["No alternative matches:", ...reasons].join("\n  - ");
+    return [{ ...violation, message }];
+  });
+}
+
+/** Converts the issue of any library. */
+function toViolation(issue: DetailedIssue): Violation {
+  return {
+    path: getIssuePath(issue),
+    message: getMessageWithoutValue(issue),
+    isUnconditional: issue.type === "raw_check",
+  };
+}
+
+/**
+ * Removes the value that Valibot and ArkType quote. It may be a secret that
+ * redaction misses, because a transform changed it or only the host marks it.
+ */
+function getMessageWithoutValue(issue: DetailedIssue): string {
+  const { received, actual, data } = issue;
+
+  const quotes: string[] = [];
+  if (typeof received === "string" && received !== "undefined") {
+    quotes.push(` but received ${received}`, `: Received ${received}`);
+  }
+  if (typeof actual === "string" && actual !== "missing") {
+    quotes.push(` (was ${actual})`, ` (${actual})`);
+  }
+  if (typeof data === "string") quotes.push(` (${JSON.stringify(data)})`);
+
+  return quotes.reduce(
+    (text, quote) => text.replaceAll(quote, ""),
+    issue.message,
+  );
 }
 
 /** Converts an issue to an error. Only an issue below `root` gets a path. */
-function toDiagnostic(issue: Issue, root: Check["root"]): Diagnostic {
-  const path = getIssuePath(issue);
+export function toDiagnostic(
+  issue: Violation,
+  root: Check["root"],
+): Diagnostic {
+  const { path } = issue;
   const hasPath = root !== undefined && path.length > 0;
 
   return {

@@ -266,6 +266,9 @@ function hasFunctionDefault(schema: unknown): boolean {
     const second = readDefault(schema);
     if (!isSameJson(first.value, second.value)) return true;
 
+    // `.default(process.env.NAME)` has a value only in the running script.
+    if (first.value === undefined) return true;
+
     // `() => []` is the usual way to write a constant that is not shared.
     const json = toCanonicalJson(first.value);
     if (json === "[]" || json === "{}") return false;

@@ -23,7 +23,8 @@ import {
   withWarnings,
 } from "./provider.ts";
 import { roundingWarnings } from "./rounded_integers.ts";
-import { containUncaughtErrors, takeUncaughtErrors } from "./uncaught.ts";
+import { SharedProcess } from "./shared_process.ts";
+import { UncaughtErrors } from "./uncaught.ts";
 import { getChild } from "./values.ts";
 
 /** Set by the testing helpers to disable the stdio server. */
@@ -39,8 +40,10 @@ const COLLECTING = Symbol.for("denobridge.collecting");
 const METHODS_WITHOUT_DIAGNOSTICS = [
   "configure",
   "evaluate",
+  "hashContents",
   "migrateState",
   "schema",
+  "validate",
 ];
 
 /** Client libraries often fill the default of ten frames with their own. */
@@ -107,13 +110,13 @@ async function serve(
     );
   }
 
-  containUncaughtErrors();
+  const uncaught = new UncaughtErrors();
 
   // Errors must show the script's frames below those of client libraries.
   Error.stackTraceLimit = Math.max(Error.stackTraceLimit, STACK_TRACE_LIMIT);
 
   const { readable, writable } = await connectToHost();
-  const handler = createHandler(provider, options, () => connection);
+  const handler = createHandler(provider, options, uncaught, () => connection);
   const connection: Connection = new Connection(writable, handler, {
     exactIntegers: options.exactIntegers,
     sendsFrames: true,
@@ -130,28 +133,49 @@ async function serve(
 function createHandler(
   provider: Provider,
   options: ProviderOptions,
+  uncaught: UncaughtErrors,
   getConnection: () => Connection,
 ): Handler {
-  return async (method, params, incoming) => {
-    if (method === "health") return handleHealth(provider, options, params);
+  const shared = SharedProcess.find();
 
-    const connection = getConnection();
-    if (method === "shutdown") {
-      // Not awaited, because `shutDown` waits for this response.
-      shutDown(connection);
-      return {};
-    }
+  // The other scripts receive their requests through this connection.
+  if (shared) disableServer();
 
-    const caller = createHostCaller(connection, incoming);
-    const response = await provider[dispatch](method, params, caller);
+  const callProvider = async (
+    target: Provider,
+    method: string,
+    params: unknown,
+    incoming: Incoming,
+  ): Promise<unknown> => {
+    const response = await uncaught.guard(method, incoming.signal, (signal) => {
+      const caller = createHostCaller(getConnection(), { ...incoming, signal });
+      return target[dispatch](method, params, caller);
+    });
     if (METHODS_WITHOUT_DIAGNOSTICS.includes(method)) return response;
 
-    const warnings = takeUncaughtErrors();
+    const warnings = uncaught.takeWarnings();
     if (!options.exactIntegers) {
       warnings.push(...roundingWarnings(method, params, incoming.line));
     }
 
     return withWarnings(response as PlainObject, warnings);
+  };
+
+  return (method, params, incoming) => {
+    if (method === "health") return handleHealth(provider, options, params);
+
+    if (method === "shutdown") {
+      // Not awaited, because `shutDown` waits for this response.
+      shutDown(getConnection());
+      return {};
+    }
+
+    if (!shared) return callProvider(provider, method, params, incoming);
+    return shared.handle(
+      method,
+      params,
+      (...request) => callProvider(...request, incoming),
+    );
   };
 }
 
@@ -206,6 +230,7 @@ function createHostCaller(connection: Connection, incoming: Incoming): Caller {
 
   return {
     signal,
+    reportSecret: (value) => connection.notify("reportSecret", { value }),
     lock: (key) => connection.request("lock", { key, requestId }),
     reportId: (id) => connection.notify("reportId", { id, requestId }),
     progress(message) {

@@ -55,7 +55,20 @@ export function getCauses(thrown: unknown): string[] {
 
   // The first entry is `thrown` itself.
   const causes = [...seen].slice(1, MAX_CAUSES + 1);
-  return causes.map(formatCause);
+  return causes.filter(hasMessage).map(formatCause);
+}
+
+/** Whether a cause explains anything. `got`, for example, passes `{}`. */
+function hasMessage(cause: unknown): boolean {
+  try {
+    if (!isObject(cause)) return cause !== "";
+    if (cause instanceof Error || isNonEmptyString(cause.message)) return true;
+
+    return formatExplanation(cause) !== "";
+  } catch {
+    // A getter or a proxy has thrown.
+    return false;
+  }
 }
 
 /** Returns an error's `cause`, and the errors of an `AggregateError`. */

@@ -1,46 +1,189 @@
 /**
- * Keeps the process alive after an error outside any call. Exiting would fail
- * unrelated calls whose objects already exist.
+ * Handles errors that no method catches.
+ *
+ * Exiting would fail unrelated calls whose objects already exist. Ignoring an
+ * exception could leave a call waiting for its callback forever. The call that
+ * started the callback therefore fails, unless it ends within a grace period.
  *
  * @module
  */
 
+import { isCallbackException, observeCallbacks } from "./callbacks.ts";
+import { logForErrors } from "./console.ts";
 import type { Diagnostic } from "./diagnostics.ts";
+import { getScriptFrames } from "./frames.ts";
+import { code, RpcError } from "./json_rpc.ts";
+import { importNodeModule } from "./node_module.ts";
 import { formatTrace, getCauses, getMessage } from "./thrown.ts";
 
-/** The messages that no response has reported yet. */
-const unreportedMessages = new Set<string>();
+const GRACE_SECONDS = 15;
+const EXCEPTION_LIFETIME_MS = 100;
 
-/** Records uncaught errors and unhandled rejections instead of exiting. */
-export function containUncaughtErrors(): void {
-  addEventListener(
-    "unhandledrejection",
-    (event) => recordError(event, event.reason),
-  );
-  addEventListener("error", (event) => recordError(event, event.error));
+/** What an unfinished method may have left behind. */
+const CONSEQUENCES: Record<string, string> = {
+  create: " The object may exist.",
+  update: " The object may have changed.",
+  delete: " The object may still exist.",
+};
+
+/** Node's `AsyncLocalStorage`, which follows a call into its callbacks. */
+interface CallStorage {
+  run<T>(call: RunningCall, work: () => T): T;
+  getStore(): RunningCall | undefined;
 }
 
-/** Stops an uncaught error from ending the process, and queues its message. */
-function recordError(event: Event, thrown: unknown): void {
-  // The script has handled the error itself.
-  if (event.defaultPrevented) return;
-
-  event.preventDefault();
-  console.debug(`Unhandled error: ${formatTrace(thrown)}`);
-
-  const messages = [getMessage(thrown), ...getCauses(thrown)];
-  unreportedMessages.add(messages.join("\ncaused by: "));
+/** The part of `node:async_hooks` that this module uses. */
+interface AsyncHooks {
+  AsyncLocalStorage: new () => CallStorage;
 }
 
-/** Returns a warning for each error since the last call of this function. */
-export function takeUncaughtErrors(): Diagnostic[] {
-  const messages = [...unreportedMessages];
-  unreportedMessages.clear();
+/** A call that has not responded yet. */
+interface RunningCall {
+  /** Starts the grace period for an exception in one of its own callbacks. */
+  failSoon(thrown: unknown): void;
+  /** Starts the grace period only if the host cancels the call. */
+  failIfCancelled(thrown: unknown): void;
+}
 
-  return messages.map((message) => ({
-    severity: "warning",
-    summary: "Unhandled error in the script",
-    detail:
-      `${message}\n\nThe error may belong to another call of the script.\n\nhint: await every promise, and handle the errors of background tasks`,
-  }));
+/** The uncaught errors of this process, and the calls that they may block. */
+export class UncaughtErrors {
+  readonly #graceSeconds: number;
+  readonly #calls = new Set<RunningCall>();
+  /** The latest exceptions of timers and listeners, with the call of each. */
+  readonly #exceptions = new Map<unknown, RunningCall | undefined>();
+  /** The messages that no response has reported yet. */
+  readonly #unreported = new Set<string>();
+  readonly #ready: Promise<CallStorage>;
+  #storage: CallStorage | undefined;
+
+  /** Records uncaught errors and unhandled rejections instead of exiting. */
+  constructor(graceSeconds: number = GRACE_SECONDS) {
+    this.#graceSeconds = graceSeconds;
+
+    addEventListener("error", (event) => this.#record(event, event.error));
+    addEventListener(
+      "unhandledrejection",
+      (event) => this.#record(event, event.reason),
+    );
+    this.#ready = this.#trackCallbacks();
+  }
+
+  /** Runs a call, and fails it if an exception keeps it from finishing. */
+  async guard<T>(
+    method: string,
+    cancelled: AbortSignal,
+    work: (signal: AbortSignal) => Promise<T>,
+  ): Promise<T> {
+    const storage = await this.#ready;
+    const failure = Promise.withResolvers<never>();
+    const failed = new AbortController();
+    const signal = AbortSignal.any([cancelled, failed.signal]);
+
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    const startGrace = (thrown: unknown, origin: string): void => {
+      timer ??= setTimeout(() => {
+        this.#unreported.delete(describe(thrown));
+        failure.reject(createFailure(method, thrown, origin));
+        failed.abort();
+      }, this.#graceSeconds * 1000);
+    };
+
+    const call: RunningCall = {
+      failSoon: (thrown) => startGrace(thrown, "one of its callbacks"),
+      failIfCancelled(thrown) {
+        const fail = (): void =>
+          startGrace(thrown, "a callback that may belong to it");
+
+        if (cancelled.aborted) fail();
+        cancelled.onabort ??= fail;
+      },
+    };
+
+    this.#calls.add(call);
+    try {
+      const result = storage.run(call, () => work(signal));
+      return await Promise.race([result, failure.promise]);
+    } finally {
+      this.#calls.delete(call);
+      clearTimeout(timer);
+    }
+  }
+
+  /** Returns a warning for each error since the last call of this method. */
+  takeWarnings(): Diagnostic[] {
+    const messages = [...this.#unreported];
+    this.#unreported.clear();
+
+    return messages.map((message) => ({
+      severity: "warning",
+      summary: "Unhandled error in the script",
+      detail:
+        `${message}\n\nThe error may belong to another call of the script.\n\nhint: await every promise, and handle the errors of background tasks`,
+    }));
+  }
+
+  /** Starts to follow each call into its callbacks. */
+  async #trackCallbacks(): Promise<CallStorage> {
+    const hooks = await importNodeModule<AsyncHooks>("async_hooks");
+    const storage = new hooks.AsyncLocalStorage();
+    this.#storage = storage;
+
+    await observeCallbacks((thrown) => {
+      this.#exceptions.set(thrown, storage.getStore());
+
+      // Deno reports an uncaught exception long before this timer fires.
+      setTimeout(() => this.#exceptions.delete(thrown), EXCEPTION_LIFETIME_MS);
+    });
+    return storage;
+  }
+
+  /** Stops an uncaught error from ending the process, and reports it. */
+  #record(event: Event, thrown: unknown): void {
+    // The script has handled the error itself.
+    if (event.defaultPrevented) return;
+
+    event.preventDefault();
+    console.debug(`Unhandled error: ${formatTrace(thrown)}`);
+
+    const message = describe(thrown);
+    const isRepeated = this.#unreported.has(message);
+    this.#unreported.add(message);
+
+    const isException = event.type === "error" ||
+      this.#exceptions.has(thrown) || isCallbackException(thrown);
+    if (!isException) {
+      if (!isRepeated) logForErrors(`Unhandled rejection: ${message}`);
+      return;
+    }
+    if (!isRepeated) console.warn(`Uncaught exception: ${message}`);
+
+    const owner = this.#exceptions.get(thrown) ?? this.#storage?.getStore();
+    if (owner === undefined || !this.#calls.has(owner)) {
+      for (const call of this.#calls) call.failIfCancelled(thrown);
+    } else if (isException === "uncertain") {
+      owner.failIfCancelled(thrown);
+    } else {
+      owner.failSoon(thrown);
+    }
+  }
+}
+
+/** Returns the message of an error, followed by those of its causes. */
+function describe(thrown: unknown): string {
+  return [getMessage(thrown), ...getCauses(thrown)].join("\ncaused by: ");
+}
+
+/** Creates the error of a call that did not end within its grace period. */
+function createFailure(
+  method: string,
+  thrown: unknown,
+  origin: string,
+): RpcError {
+  const consequence = CONSEQUENCES[method] ?? "";
+  const message =
+    `The method did not finish after an exception in ${origin}.${consequence}\n` +
+    `Uncaught exception: ${getMessage(thrown)}`;
+
+  const data = { frames: getScriptFrames(thrown), causes: getCauses(thrown) };
+  return new RpcError(code.internalError, message, data);
 }

@@ -150,3 +150,11 @@ export async function mapChildren(
   const definedEntries = entries.filter(([, child]) => child !== undefined);
   return Object.fromEntries(definedEntries);
 }
+
+/** Copies the arrays and plain objects in a value. Other values are shared. */
+export function copyTree(value: unknown): unknown {
+  if (Array.isArray(value)) return value.map(copyTree);
+  if (!isContainer(value)) return value;
+
+  return mapValues(value, copyTree);
+}

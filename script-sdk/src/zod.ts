@@ -5,11 +5,7 @@
  * @module
  */
 
-import {
-  type ActionOptions,
-  ActionProvider,
-  type ActionProviderMethods,
-} from "./action.ts";
+import { type ActionOptions, ActionProvider } from "./action.ts";
 import { type AnyResource, createCheckedResource } from "./checked_resource.ts";
 import {
   type DatasourceOptions,
@@ -22,6 +18,13 @@ import {
   EphemeralResourceProvider,
   type EphemeralResourceProviderMethods,
 } from "./ephemeral_resource.ts";
+import type {
+  AcceptedActionMethods,
+  AcceptedEphemeralMethods,
+  KeepLiterals,
+  WithoutMethods,
+  ZodResourceMethods,
+} from "./method_types.ts";
 import {
   type ResourceMethods,
   type ResourceOptions,
@@ -32,6 +35,7 @@ import {
   type Check,
   type Infer,
   type InferInput,
+  isSchema,
   parseOrThrow,
   parseProps,
   type Schema,
@@ -83,9 +87,15 @@ export class ZodResourceProvider<
   constructor(
     propsSchema: TProps,
     stateSchemaOrMethods:
-      | (TState & Schema)
-      | ResourceMethods<Infer<TProps>, void, TID>,
+      | (TState & Schema & WithoutMethods)
+      | ZodResourceMethods<Infer<TProps>, void, TID, KeepLiterals<TProps>>,
     methodsOrOptions?:
+      | ZodResourceMethods<
+        Infer<TProps>,
+        NoInfer<StateOf<TState>>,
+        TID,
+        KeepLiterals<TProps>
+      >
       | ResourceMethods<Infer<TProps>, NoInfer<StateOf<TState>>, TID>
       | ZodResourceOptions,
     lastOptions?: ZodResourceOptions,
@@ -140,10 +150,16 @@ export class ZodDatasourceProvider<
   constructor(
     propsSchema: TProps,
     resultSchema: TResult,
-    methods: DatasourceProviderMethods<Infer<TProps>, Infer<TResult>>,
+    methods: DatasourceProviderMethods<
+      Infer<TProps>,
+      Infer<TResult> | KeepLiterals<TResult>
+    >,
     options?: Omit<DatasourceOptions, "schema">,
   ) {
-    const checkedMethods: typeof methods = {
+    const checkedMethods: DatasourceProviderMethods<
+      Infer<TProps>,
+      Infer<TResult>
+    > = {
       async read(input, context) {
         const props = await parseProps(propsSchema, input);
         const returned = await methods.read(props as Infer<TProps>, context);
@@ -175,9 +191,9 @@ export class ZodEphemeralResourceProvider<
     propsSchema: TProps,
     resultSchema: TResult,
     privateDataSchema: TPrivateData,
-    methods: EphemeralResourceProviderMethods<
+    methods: AcceptedEphemeralMethods<
       Infer<TProps>,
-      Infer<TResult>,
+      Infer<TResult> | KeepLiterals<TResult>,
       Infer<TPrivateData>
     >,
     options?: Omit<EphemeralResourceOptions, "schema">,
@@ -200,7 +216,7 @@ export class ZodActionProvider<TProps extends Schema>
   /** Starts handling requests once the script has finished loading. */
   constructor(
     propsSchema: TProps,
-    methods: ActionProviderMethods<Infer<TProps>>,
+    methods: AcceptedActionMethods<Infer<TProps>>,
     options?: Omit<ActionOptions, "schema">,
   ) {
     const checkedMethods: typeof methods = {
@@ -217,15 +233,6 @@ export class ZodActionProvider<TProps extends Schema>
 // The schemas check the values, and the constructor checks the method types.
 // deno-lint-ignore no-explicit-any
 type AnyEphemeral = EphemeralResourceProviderMethods<any, any, any>;
-
-/** Whether a value is a Zod-style schema or a Standard Schema. */
-function isSchema(value: unknown): value is Schema {
-  // ArkType's schemas are functions.
-  if (typeof value === "function") return "~standard" in value;
-  if (typeof value !== "object" || value === null) return false;
-
-  return "safeParse" in value || "~standard" in value;
-}
 
 /** Parses the result of a data source or an ephemeral resource, or throws. */
 async function parseResult(schema: Schema, value: unknown): Promise<unknown> {

@@ -5,6 +5,7 @@
  */
 
 import type { Direction } from "./json_schema.ts";
+import { getExtensions } from "./lost_keywords.ts";
 import { parse, type Schema } from "./schema.ts";
 import { getDefinition, getMetadata } from "./zod_structure.ts";
 
@@ -53,8 +54,7 @@ function collectPipeKeywords(schema: Schema): [string, unknown][] {
 
   const keywords: [string, unknown][] = [];
   for (const end of [def.in, def.out]) {
-    const metadata = Object.entries(getMetadata(end));
-    const extensions = metadata.filter(([name]) => name.startsWith("x-"));
+    const extensions = getExtensions(getMetadata(end));
     keywords.push(...extensions, ...collectPipeKeywords(end));
   }
 

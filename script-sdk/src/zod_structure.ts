@@ -37,6 +37,8 @@ interface Internals {
   innerType?: Schema;
   /** The schema that this one was derived from, for example by `refine`. */
   parent?: Schema;
+  /** Set if an object may omit a field with this schema. */
+  optin?: string;
 }
 
 /** Returns the `_zod` field of a value, if it is a Zod schema. */
@@ -58,6 +60,11 @@ export function getDeclaredFields(def: Definition): string[] {
 /** Returns the definition of a Zod schema, or `undefined` for other values. */
 export function getDefinition(schema: unknown): Definition | undefined {
   return getInternals(schema)?.def;
+}
+
+/** Whether an object may omit a field with this Zod schema. */
+export function isOptionalField(schema: Schema): boolean {
+  return getInternals(schema)?.optin !== undefined;
 }
 
 /** Removes wrappers such as `optional`, `default` and `lazy`. */

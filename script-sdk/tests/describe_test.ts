@@ -76,6 +76,7 @@ Deno.test("a resource with schemas of Zod says all of it by itself", async () =>
           old: { type: "string", deprecated: true },
         },
         required: ["path"],
+        "x-component": { validate: true },
       },
       writeOnlyProps: {
         type: "object",
@@ -244,7 +245,11 @@ Deno.test("functions by name", async () => {
         parameters: [{
           name: "text",
           description: "Any text",
-          schema: { type: "string", description: "Any text" },
+          schema: {
+            type: "string",
+            description: "Any text",
+            "x-component": { validate: true },
+          },
         }],
         returns: { type: "string" },
       },

@@ -29,6 +29,7 @@ Deno.test("replaces an edited object that has only create", async () => {
   assert.deepEqual(created, ["a:3", "b:3"]);
   assert.deepEqual(await factsOf(provider), {
     missingMethods: ["read", "update", "delete"],
+    validate: true,
   });
 });
 

@@ -137,3 +137,12 @@ Deno.test("a mark on the target of a pipe counts", async () => {
     true,
   );
 });
+
+Deno.test("an undefined default keeps the props", async () => {
+  const unsetVariable = undefined as unknown as string;
+  const props = z.object({ value: z.string().default(unsetVariable) });
+
+  const { value } = await described(props);
+  equal(value.type, "string");
+  equal(typeof value["x-default-function"], "string");
+});

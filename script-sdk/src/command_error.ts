@@ -1,0 +1,83 @@
+/**
+ * The error of a failed command. Its output is never part of the message,
+ * because integrations receive messages.
+ *
+ * @module
+ */
+
+/** The most characters of each stream that the host receives. */
+const MAX_OUTPUT_LENGTH = 256 * 1024;
+
+/** The text that a command has printed. */
+export interface CommandOutput {
+  stdout: string;
+  stderr: string;
+}
+
+/** The result of a failed command. */
+interface CommandFailure extends CommandOutput {
+  exitCode: number;
+  isSecret: boolean;
+}
+
+/**
+ * Thrown by `run` if a command fails. Catch it to handle an exit code:
+ *
+ * ```ts ignore
+ * if (error instanceof CommandError && error.exitCode === 2) return { exists: false };
+ * ```
+ */
+export class CommandError extends Error {
+  // Private, so that logging the error does not print the output.
+  readonly #failure: CommandFailure;
+
+  /** Creates the error from a command's result. */
+  constructor(message: string, failure: CommandFailure) {
+    super(message);
+    this.#failure = failure;
+  }
+
+  /** The exit code. */
+  get exitCode(): number {
+    return this.#failure.exitCode;
+  }
+
+  /** The complete standard output. */
+  get stdout(): string {
+    return this.#failure.stdout;
+  }
+
+  /** The complete standard error. */
+  get stderr(): string {
+    return this.#failure.stderr;
+  }
+
+  /** Whether the command ran with the option `secret`. */
+  get isSecret(): boolean {
+    return this.#failure.isSecret;
+  }
+}
+
+/** Returns the output to show for the command that caused `thrown`, if any. */
+export function findCommandOutput(thrown: unknown): CommandOutput | undefined {
+  // Iterating over a set also visits the entries that the loop adds.
+  const chain = new Set([thrown]);
+
+  for (const error of chain) {
+    if (error instanceof CommandError && !error.isSecret) {
+      return { stdout: getEnd(error.stdout), stderr: getEnd(error.stderr) };
+    }
+    if (error instanceof Error) {
+      chain.add(Object.getOwnPropertyDescriptor(error, "cause")?.value);
+    }
+  }
+  return undefined;
+}
+
+/** Returns the last whole lines. A part of a secret would escape redaction. */
+function getEnd(text: string): string {
+  if (text.length <= MAX_OUTPUT_LENGTH) return text;
+
+  const lineBreak = text.indexOf("\n", text.length - MAX_OUTPUT_LENGTH);
+  return lineBreak === -1 ? "" : text.slice(lineBreak + 1);
+}

@@ -1,0 +1,51 @@
+/**
+ * Defines an action.
+ *
+ * @module
+ */
+
+import type { Infer, Schema } from "../schema.ts";
+import { ZodActionProvider } from "../zod.ts";
+import {
+  type Builder,
+  type ComponentOptions,
+  createBuilder,
+  rejectNonSchemas,
+} from "./builder.ts";
+import { createCall, type PropsCall } from "./call.ts";
+import { throwReturnedErrors } from "./mistakes.ts";
+
+/** The method of an action. */
+export interface ActionDefinition<TProps> {
+  /** Runs the action. Its result is ignored. */
+  invoke: (call: PropsCall<TProps>) => unknown;
+}
+
+/**
+ * Defines an action from the schema of its props.
+ *
+ * ```ts
+ * import { action } from "@denobridge/script-sdk";
+ * import { z } from "@zod/zod";
+ *
+ * export default action(z.object({ unit: z.string() })).methods({
+ *   invoke: ({ props, run }) => run("systemctl", ["restart", props.unit]),
+ * });
+ * ```
+ */
+export function action<TProps extends Schema>(propsSchema: TProps): Builder<
+  ComponentOptions,
+  ActionDefinition<Infer<TProps>>,
+  ZodActionProvider<TProps>
+> {
+  rejectNonSchemas(arguments);
+
+  return createBuilder({ methods: ["invoke"] }, (definition, options) => {
+    return new ZodActionProvider(propsSchema, {
+      async invoke(props, _progress, context) {
+        const call = createCall(context, { props });
+        throwReturnedErrors(await definition.invoke(call));
+      },
+    }, options);
+  });
+}

@@ -1,0 +1,64 @@
+/**
+ * The object that each method receives.
+ *
+ * @module
+ */
+
+import { type CallContext, reportSecret } from "../context.ts";
+import { runCommand, type RunOptions } from "./run.ts";
+import { type Condition, waitFor, type WaitOptions } from "./wait.ts";
+
+/** The fields that every method receives. */
+export interface Call extends Omit<CallContext, "writeOnly"> {
+  /**
+   * Runs a program without a shell, and returns its stdout without the final
+   * line break. Throws a `CommandError` unless the exit code is 0.
+   *
+   * ```ts ignore
+   * const commit = await run("git", ["rev-parse", "HEAD"], { cwd: "app" });
+   * ```
+   */
+  run(
+    program: string,
+    args?: readonly string[],
+    options?: RunOptions,
+  ): Promise<string>;
+  /**
+   * Calls `condition` until it returns a truthy value, and returns that value.
+   *
+   * ```ts ignore
+   * await waitFor("the cluster", async () => await getStatus() === "ready");
+   * ```
+   */
+  waitFor<T>(
+    subject: string,
+    condition: Condition<T>,
+    options?: WaitOptions,
+  ): Promise<T>;
+}
+
+/** The argument of a method that receives props. */
+export interface PropsCall<TProps> extends Call {
+  /** The configured props, as the schema has parsed them. */
+  readonly props: TProps;
+}
+
+/** Adds the helpers and a method's own `fields` to its context. */
+export function createCall<TContext extends CallContext, TFields>(
+  context: TContext,
+  fields: TFields,
+): TContext & Call & TFields {
+  const helpers: Pick<Call, "run" | "waitFor"> = {
+    async run(program, args = [], options = {}) {
+      const signal = options.signal ?? context.signal;
+      const stdout = await runCommand(program, args, { ...options, signal });
+
+      if (options.secret) await context[reportSecret]?.(stdout);
+      return stdout;
+    },
+    waitFor: (subject, condition, options) =>
+      waitFor(context, subject, condition, options),
+  };
+
+  return { ...context, ...helpers, ...fields };
+}

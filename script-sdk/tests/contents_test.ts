@@ -1,0 +1,71 @@
+import { equal, notEqual } from "node:assert/strict";
+import { dirname } from "node:path";
+import { hashContents } from "../src/contents.ts";
+
+const SITE = { "index.html": "one", "css/main.css": "two" };
+
+/** Hashes a new folder with `files`, after `prepare` has changed it. */
+async function hashFolder(
+  files: Record<string, string>,
+  exclude: string[] = [],
+  prepare?: (root: string) => Promise<void>,
+) {
+  const root = await Deno.makeTempDir();
+  try {
+    for (const [name, text] of Object.entries(files)) {
+      await Deno.mkdir(dirname(`${root}/${name}`), { recursive: true });
+      await Deno.writeTextFile(`${root}/${name}`, text);
+    }
+
+    await prepare?.(root);
+    return await hashContents({ path: root, exclude });
+  } finally {
+    await Deno.remove(root, { recursive: true });
+  }
+}
+
+Deno.test("the stored format of a hash is stable", async () => {
+  equal(
+    await hashFolder(SITE),
+    "016ea5073850fc92bba7aff866be40fa493765177f22613d63c31893986536cf",
+  );
+});
+
+Deno.test("a hash ignores the details of a checkout", async () => {
+  const files = { ...SITE, ".git/HEAD": "main" };
+  const hash = await hashFolder(files, [], async (root) => {
+    await Deno.utime(`${root}/index.html`, 0, 0);
+    await Deno.mkdir(`${root}/empty`);
+    await Deno.symlink("..", `${root}/css/cycle`);
+    await Deno.symlink("missing", `${root}/broken`);
+  });
+
+  equal(hash, await hashFolder(SITE));
+});
+
+Deno.test("edited, added and renamed files change a hash", async () => {
+  const original = await hashFolder(SITE);
+
+  notEqual(await hashFolder({ ...SITE, "css/main.css": "new" }), original);
+  notEqual(await hashFolder({ ...SITE, ".hidden": "" }), original);
+  notEqual(await hashFolder({ "index.html": "one", "a.css": "two" }), original);
+});
+
+Deno.test("exclude matches names and anchored paths", async () => {
+  const exclude = ["cache/", "/dist", "*.log", "css/**/tmp"];
+  const original = await hashFolder(SITE);
+
+  for (const name of ["css/cache/a", "dist/a", "css/a.log", "css/a/b/tmp"]) {
+    equal(await hashFolder({ ...SITE, [name]: "" }, exclude), original, name);
+  }
+  for (const name of ["css/dist/a", "no-cache", "catalog", "tmp"]) {
+    notEqual(await hashFolder({ ...SITE, [name]: "" }, exclude), original);
+  }
+});
+
+Deno.test("a missing path has no hash", async () => {
+  const file = import.meta.filename!;
+
+  notEqual(await hashContents({ path: [file] }), null);
+  equal(await hashContents({ path: [file, "missing"] }), null);
+});

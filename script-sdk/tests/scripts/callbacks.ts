@@ -1,0 +1,56 @@
+// Serves calls whose callbacks throw, with a short grace period.
+import { execFile } from "node:child_process";
+import fs from "node:fs";
+import { setTimeout as sleep } from "node:timers/promises";
+import { promisify } from "node:util";
+import { Connection } from "../../src/json_rpc.ts";
+import { UncaughtErrors } from "../../src/uncaught.ts";
+
+const GRACE_SECONDS = 0.05;
+
+const never = new Promise(() => {});
+
+function fail(): never {
+  throw new Error("in a callback");
+}
+
+// This callback belongs to no call.
+const background = Promise.withResolvers<void>();
+background.promise.then(() => setTimeout(fail));
+
+const starters: Record<string, () => unknown> = {
+  timer: () => setTimeout(fail),
+  microtask: () => queueMicrotask(fail),
+  command: () => execFile("true", fail),
+  file: () => fs.stat(".", fail),
+  stream: () => fs.createReadStream(import.meta.filename!).on("data", fail),
+  rejection: () => Promise.reject(new Error("rejected")),
+  asyncTask: () => sleep(1).then(fail),
+  commandPromise: () => promisify(execFile)("false"),
+  filePromise: () => fs.promises.readFile("missing"),
+  background: () => background.resolve(),
+};
+
+/** Resolves once the next uncaught error has been recorded. */
+function nextError(): Promise<unknown> {
+  return new Promise((resolve) => {
+    addEventListener("error", resolve, { once: true });
+    addEventListener("unhandledrejection", resolve, { once: true });
+  });
+}
+
+const uncaught = new UncaughtErrors(GRACE_SECONDS);
+const connection = new Connection(
+  Deno.stdout.writable,
+  (method, params, { signal }) =>
+    uncaught.guard(method, signal, async () => {
+      const { start, ends } = params as { start?: string; ends?: string };
+      if (start) starters[start]();
+
+      await nextError();
+      if (ends === "never") await never;
+      if (ends === "late") await sleep(GRACE_SECONDS * 4000);
+      return uncaught.takeWarnings().length;
+    }),
+);
+await connection.run(Deno.stdin.readable);

@@ -1,0 +1,204 @@
+// The schema library decides which values are valid.
+import {
+  deepEqual,
+  doesNotMatch,
+  equal,
+  match,
+  rejects,
+} from "node:assert/strict";
+import { toStandardJsonSchema } from "@valibot/to-json-schema";
+import { z } from "@zod/zod";
+import { type } from "arktype";
+import * as v from "valibot";
+import {
+  FunctionProvider,
+  type Provider,
+  ResourceProvider,
+  type Schema,
+  ZodResourceProvider,
+} from "../mod.ts";
+import { call, OperationFailed } from "../testing.ts";
+
+type Params = Record<string, unknown>;
+
+const methods = { create: () => ({ id: "a" }) };
+
+function define(schema: Schema): Provider {
+  return new ZodResourceProvider(schema, methods);
+}
+
+/** Returns the paths of the issues that `validate` reports. */
+async function validate(provider: Provider, params: Params): Promise<string[]> {
+  const { issues } = await call(provider, "validate", params);
+  return (issues as { path: string[] }[]).map(({ path }) => path.join("."));
+}
+
+/** Returns the paths of the issues in the plan of a create. */
+async function plan(
+  schema: Schema,
+  nextProps: Params,
+  ...unknown: string[]
+): Promise<string[]> {
+  const unknownPaths = unknown.map((path) => ["nextProps", ...path.split(".")]);
+
+  try {
+    await call(define(schema), "modifyPlan", {
+      planType: "create",
+      nextProps,
+      unknownPaths,
+    });
+    return [];
+  } catch (error) {
+    if (!(error instanceof OperationFailed)) throw error;
+    return error.diagnostics.map(({ propPath = [] }) =>
+      propPath.slice(1).join(".")
+    );
+  }
+}
+
+const isName = (name: string): boolean => name !== "reserved";
+const hasZone = (rule: { zone: string | null }): boolean => rule.zone === "a";
+
+// Each library has a rule for `name` alone, and one that depends on `zone`.
+const zodRule = z.object({
+  name: z.string().refine(isName),
+  zone: z.string().nullable(),
+}).refine(hasZone, { path: ["name"] });
+const valibotRule = v.pipe(
+  v.object({
+    name: v.pipe(v.string(), v.check(isName)),
+    zone: v.nullable(v.string()),
+  }),
+  v.forward(v.check((rule) => hasZone(rule)), ["name"]),
+);
+const arkRule = type({
+  name: type.string.narrow(isName),
+  zone: "string | null",
+})
+  .narrow((rule, context) =>
+    hasZone(rule) ||
+    context.reject({ expected: "in a zone", relativePath: ["name"] })
+  );
+
+const NESTED: Record<string, Schema> = {
+  zod: z.object({ rules: z.array(zodRule).optional() }),
+  valibot: toStandardJsonSchema(v.object({ rules: v.array(valibotRule) })),
+  arktype: type({ rules: arkRule.array() }),
+};
+
+for (const [library, schema] of Object.entries(NESTED)) {
+  Deno.test(`${library} validates beside a nested unknown`, async () => {
+    const props = (name: string): Params => ({ rules: [{ name, zone: null }] });
+
+    deepEqual(await plan(schema, props("reserved"), "rules.0.zone"), [
+      "rules.0.name",
+    ]);
+    deepEqual(await plan(schema, props("free"), "rules.0.zone"), []);
+    deepEqual(await plan(schema, props("free")), ["rules.0.name"]);
+  });
+}
+
+Deno.test("a rule of the whole object fails the plan", async () => {
+  const schema = type({ zone: "string | null" }).narrow(hasZone);
+
+  deepEqual(await plan(schema, { zone: "b" }), [""]);
+  deepEqual(await plan(schema, { zone: "a" }), []);
+  deepEqual(await plan(schema, { zone: null }, "zone"), []);
+});
+
+Deno.test("a field that throws hides no other issue", async () => {
+  const schema = z.object({
+    url: z.string().transform((url) => new URL(url)),
+    size: z.number().min(1),
+    note: z.string().exactOptional(),
+  });
+  const props = { url: "", size: 0 };
+
+  deepEqual(await plan(schema, props), ["size"]);
+  deepEqual((await call(define(schema), "validate", { props })).unchecked, [
+    { path: ["url"], shallow: false },
+    { path: [], shallow: true },
+  ]);
+});
+
+Deno.test("a missing permission fails the call", async () => {
+  const path = z.string().refine(() => {
+    throw new Deno.errors.NotCapable("Requires read access");
+  });
+
+  await rejects(
+    validate(define(z.object({ path })), { props: { path: "a" } }),
+    /Requires read/,
+  );
+});
+
+Deno.test("validates write-only props", async () => {
+  const name = z.string().refine(isName);
+  const provider = define(z.object({ name, writeOnly: z.object({ name }) }));
+  const props = { name: "reserved" };
+  const params = { props, currentProps: props };
+
+  deepEqual(await validate(provider, { ...params, writeOnlyProps: props }), [
+    "writeOnly.name",
+  ]);
+  deepEqual(
+    await validate(provider, { ...params, writeOnlyProps: { name: "a" } }),
+    [],
+  );
+});
+
+Deno.test("validates search criteria and arguments", async () => {
+  const name = z.string().regex(/^[a-z]+$/i);
+  const resource = new ResourceProvider({ ...methods, list: () => [] }, {
+    schema: { list: z.object({ name }) },
+  });
+  const functions = new FunctionProvider({
+    join: (...names: string[]) => names.join(),
+  }, {
+    schema: {
+      join: {
+        parameters: [],
+        variadic: { name: "names", schema: name },
+        returns: true,
+      },
+    },
+  });
+
+  for (const [name, count] of [["A", 0], ["1", 1]] as const) {
+    const criteria = { list: true, props: { name } };
+    equal((await validate(resource, criteria)).length, count);
+
+    const argument = { function: "join", position: 1, props: name };
+    equal((await validate(functions, argument)).length, count);
+  }
+});
+
+Deno.test("messages omit the value", async () => {
+  const schemas: Schema[] = [
+    v.object({
+      key: v.pipe(v.string(), v.toLowerCase(), v.regex(/^k/), v.email()),
+    }),
+    type({ key: /^k/ }),
+    type({ key: "'a' | 'b'" }),
+    type({ key: "/^k/ & string.email & string > 20" }),
+  ];
+
+  for (const schema of schemas) {
+    const response = await call(define(schema), "validate", {
+      props: { key: "Canary" },
+    });
+    doesNotMatch(JSON.stringify(response), /canary|"issues":\[\]/i);
+  }
+});
+
+Deno.test("explains why a union does not match", async () => {
+  const site = z.union([z.string(), z.object({ index: z.string() })]);
+  const provider = define(z.object({ site }));
+
+  deepEqual(await validate(provider, { props: { site: { index: 7 } } }), [
+    "site.index",
+  ]);
+
+  const response = await call(provider, "validate", { props: { site: 7 } });
+  match(JSON.stringify(response), /expected string.*expected object/);
+});

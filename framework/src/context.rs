@@ -37,7 +37,9 @@ impl Context {
         }
     }
 
-    pub(crate) fn with_call(mut self, call: Call) -> Self {
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_call(mut self, call: Call) -> Self {
         self.call = call;
         self
     }

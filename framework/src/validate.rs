@@ -8,24 +8,35 @@ use denobridge_core::{Diagnostic, Diagnostics};
 /// Returns all schema violations in a configuration.
 #[must_use]
 pub fn configuration(block: &Block, value: &Value) -> Diagnostics {
+    find_violations(block, value, true)
+}
+
+/// Like [`configuration`], but compares values with their enums only if `checks_enums` is set.
+pub(crate) fn find_violations(block: &Block, value: &Value, checks_enums: bool) -> Diagnostics {
     let mut diagnostics = Diagnostics::new();
-    validate_block(block, value, &mut Path::root(), &mut diagnostics);
+    validate_block(block, value, checks_enums, &mut Path::root(), &mut diagnostics);
     diagnostics
 }
 
-fn validate_block(block: &Block, value: &Value, path: &mut Path, diagnostics: &mut Diagnostics) {
-    validate_attributes(&block.attributes, value, path, diagnostics);
+fn validate_block(block: &Block, value: &Value, checks_enums: bool, path: &mut Path, diagnostics: &mut Diagnostics) {
+    validate_attributes(&block.attributes, value, checks_enums, path, diagnostics);
 
     for nested in &block.blocks {
         path.push(PathStep::Attribute(nested.name.clone()));
         if let Some(value) = value.attribute(&nested.name) {
-            validate_nested_block(nested, value, path, diagnostics);
+            validate_nested_block(nested, value, checks_enums, path, diagnostics);
         }
         path.pop();
     }
 }
 
-fn validate_attributes(attributes: &[Attribute], value: &Value, path: &mut Path, diagnostics: &mut Diagnostics) {
+fn validate_attributes(
+    attributes: &[Attribute],
+    value: &Value,
+    checks_enums: bool,
+    path: &mut Path,
+    diagnostics: &mut Diagnostics,
+) {
     if value.is_null() || !value.is_known() {
         return;
     }
@@ -38,11 +49,11 @@ fn validate_attributes(attributes: &[Attribute], value: &Value, path: &mut Path,
         if let Some(value) = configured {
             if is_read_only {
                 diagnostics.push(read_only_error(path));
-            } else if !accepts_value(attribute, value) {
+            } else if checks_enums && !accepts_value(attribute, value) {
                 diagnostics.push(invalid_value_error(attribute, value, path));
             } else if let AttributeType::Nested(nested) = &attribute.ty {
                 for_each_object(nested.nesting, value, path, &mut |object, path| {
-                    validate_attributes(&nested.attributes, object, path, diagnostics);
+                    validate_attributes(&nested.attributes, object, checks_enums, path, diagnostics);
                 });
             }
         } else if attribute.required {
@@ -52,7 +63,13 @@ fn validate_attributes(attributes: &[Attribute], value: &Value, path: &mut Path,
     }
 }
 
-fn validate_nested_block(nested: &NestedBlock, value: &Value, path: &mut Path, diagnostics: &mut Diagnostics) {
+fn validate_nested_block(
+    nested: &NestedBlock,
+    value: &Value,
+    checks_enums: bool,
+    path: &mut Path,
+    diagnostics: &mut Diagnostics,
+) {
     // An omitted single block is null, and `min_items` marks it as required.
     if nested.nesting == Nesting::Single && nested.min_items > 0 && value.is_null() {
         let error = block_count_error("Too few blocks", nested, "at least", nested.min_items, 0);
@@ -75,7 +92,7 @@ fn validate_nested_block(nested: &NestedBlock, value: &Value, path: &mut Path, d
     }
 
     for_each_object(nested.nesting, value, path, &mut |object, path| {
-        validate_block(&nested.block, object, path, diagnostics)
+        validate_block(&nested.block, object, checks_enums, path, diagnostics)
     });
 }
 

@@ -69,6 +69,8 @@ pub struct FieldRules {
     pub(crate) default_timeout: Option<Duration>,
     /// The resource has no `update`, so every change replaces it. Only set on the root rules.
     pub(crate) is_immutable: bool,
+    /// The component decides which values its enums accept. Only set on the root rules.
+    pub(crate) validates_enums: bool,
     pub(crate) schema: SchemaFlags,
     pub(crate) contains: RuleSummary,
 }
@@ -103,6 +105,13 @@ impl FieldRules {
         let fields = fields.into_iter().map(|(name, rules)| (name.into(), rules)).collect();
         let kind = if is_timeouts { FieldKind::Timeouts } else { FieldKind::Model };
         Self { fields, ..Self::from_kind(kind) }
+    }
+
+    /// Sets whether the component validates the values of its enums itself.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_enum_validation(self, validates_enums: bool) -> Self {
+        Self { validates_enums, ..self }
     }
 
     /// The rules of an enum.

@@ -274,7 +274,7 @@ impl Server {
         config: &Value,
         validate: impl FnOnce(Call) -> F,
     ) -> Diagnostics {
-        let mut diagnostics = schema_check::configuration(block, config);
+        let mut diagnostics = schema_check::find_violations(block, config, !rules.validates_enums);
         if diagnostics.has_errors() {
             return diagnostics;
         }

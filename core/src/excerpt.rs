@@ -10,6 +10,10 @@ pub const STDERR: &str = "Recent stderr output:";
 pub const SHARED_STDERR: &str = "Recent stderr output, including that of concurrent calls:";
 /// The heading of stdout lines that are not protocol messages.
 pub const STDOUT: &str = "Unexpected stdout output:";
+/// The heading of the stdout of a failed command.
+pub const COMMAND_STDOUT: &str = "Recent stdout of the command:";
+/// The heading of the stderr of a failed command.
+pub const COMMAND_STDERR: &str = "Recent stderr of the command:";
 
 /// The maximum length of an error message from a script, in characters.
 pub const MAX_MESSAGE_LENGTH: usize = 8000;
@@ -46,7 +50,7 @@ pub fn remove(detail: &str) -> String {
     let mut in_excerpt = false;
 
     for line in detail.split('\n') {
-        if [STDERR, SHARED_STDERR, STDOUT].contains(&line) {
+        if [STDERR, SHARED_STDERR, STDOUT, COMMAND_STDOUT, COMMAND_STDERR].contains(&line) {
             // Also remove the blank line that separates the excerpt from the text before it.
             kept.pop_if(|previous| previous.is_empty());
             in_excerpt = true;

@@ -22,7 +22,7 @@ pub enum InheritedEnv {
 }
 
 /// The variables that Deno needs for caching, networking and temporary files, on all platforms.
-const REQUIRED_VARIABLES: [&str; 23] = [
+const REQUIRED_VARIABLES: [&str; 24] = [
     "APPDATA",
     "COMSPEC",
     "DENO_*",
@@ -33,6 +33,7 @@ const REQUIRED_VARIABLES: [&str; 23] = [
     "LANG",
     "LC_*",
     "LOCALAPPDATA",
+    "NODE_EXTRA_CA_CERTS",
     "NO_PROXY",
     "NPM_CONFIG_REGISTRY",
     "PATH",
@@ -53,6 +54,18 @@ impl InheritedEnv {
         if let Self::Only(names) = self {
             command.env_clear();
             command.envs(env::vars_os().filter(|(name, _)| is_inherited(name, names)));
+        }
+    }
+
+    /// Returns the value of a variable in a process which also receives `additional`.
+    pub(crate) fn variable(&self, name: &str, additional: &[(OsString, OsString)]) -> Option<OsString> {
+        if let Some((_, value)) = additional.iter().rfind(|(key, _)| key == name) {
+            return Some(value.clone());
+        }
+
+        match self {
+            Self::Only(names) if !is_inherited(name.as_ref(), names) => None,
+            Self::Only(_) | Self::All => env::var_os(name),
         }
     }
 
@@ -103,9 +116,18 @@ mod tests {
     fn inherits_required_and_listed_variables() {
         let passed = |name: &str| is_inherited(OsStr::new(name), &["AWS_*".to_owned(), "TOKEN".to_owned()]);
         assert!(
-            ["PATH", "HOME", "https_proxy", "npm_config_registry", "DENO_DIR", "AWS_REGION", "TOKEN"]
-                .into_iter()
-                .all(passed)
+            [
+                "PATH",
+                "HOME",
+                "https_proxy",
+                "npm_config_registry",
+                "DENO_DIR",
+                "NODE_EXTRA_CA_CERTS",
+                "AWS_REGION",
+                "TOKEN"
+            ]
+            .into_iter()
+            .all(passed)
         );
         assert!(!["TOKEN2", "GITHUB_TOKEN", "aws_region", "HOMEPAGE"].into_iter().any(passed));
     }

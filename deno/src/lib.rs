@@ -40,6 +40,7 @@ pub mod limits;
 mod lock;
 pub mod log;
 pub mod message;
+mod node_options;
 #[doc(hidden)]
 pub mod object_id;
 #[doc(hidden)]
@@ -51,6 +52,8 @@ pub mod program;
 mod provider_config;
 #[doc(hidden)]
 pub mod release;
+#[doc(hidden)]
+pub mod sandbox;
 mod script_log;
 #[doc(hidden)]
 pub mod stderr;

@@ -57,6 +57,15 @@ pub(crate) fn extract() -> io::Result<PathBuf> {
     Ok(dir)
 }
 
+/// Stores a module for `--preload` under a name that depends on its contents, since all projects share the cache.
+pub(crate) fn write_preload(source: &str) -> io::Result<PathBuf> {
+    let digest = hex::encode(&Sha256::digest(source)[..8]);
+    let path = extracted_dir()?.join("preloads").join(format!("{digest}.mjs"));
+
+    write_if_changed(&path, source.as_bytes())?;
+    Ok(path)
+}
+
 /// Returns the library file that an import specifier refers to, regardless of the specifier's registry and version.
 ///
 /// An unknown subpath is returned as a file name, so that the import fails without a request to the registry.

@@ -6,11 +6,18 @@ mod enforcement_tests;
 mod env_preload;
 mod env_vars;
 mod flags;
+mod implicit;
 mod rule;
 mod validate;
 
+use std::path::Path;
+
+use crate::Permissions;
+
 #[doc(hidden)]
 pub use flags::DEFAULT_IMPORT_HOSTS;
+#[doc(hidden)]
+pub use implicit::HOME_VARIABLE;
 #[doc(hidden)]
 pub use rule::PermissionRule;
 
@@ -86,10 +93,25 @@ impl PermissionDenial {
         format!("{}={target}", self.permission)
     }
 
+    /// Returns `true` if the `deny` list caused the error, so that no grant can help. The script ran in `dir`.
+    pub(crate) fn is_caused_by_deny(&self, permissions: &Permissions, dir: &Path) -> bool {
+        let access = PermissionRule::new(&self.permission, self.target.as_deref());
+        if permissions.denies(&access, dir) {
+            return true;
+        }
+
+        // Deno also refuses a granted access that includes a denied one, such as the removal of a parent directory.
+        let is_granted =
+            permissions.all || PermissionRule::parse(&permissions.allow).iter().any(|grant| grant.covers(&access, dir));
+        let has_related_denial = PermissionRule::parse(&permissions.deny)
+            .iter()
+            .any(|denial| access.kind == rule::ALL || denial.kind == access.kind);
+        is_granted && has_related_denial
+    }
+
     /// Returns `true` for a program such as `./deploy.sh`, which Deno resolves from the command's own directory.
     pub(crate) fn is_relative_program(&self) -> bool {
-        let is_relative_path =
-            |target: &str| target.contains(['/', '\\']) && std::path::Path::new(target).is_relative();
+        let is_relative_path = |target: &str| target.contains(['/', '\\']) && Path::new(target).is_relative();
         self.permission == "run" && self.target.as_deref().is_some_and(is_relative_path)
     }
 
@@ -102,6 +124,25 @@ impl PermissionDenial {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn distinguishes_denials_from_missing_grants() {
+        for (allow, deny, access, expected) in [
+            ("all", "write", "write=a", true),
+            ("read", "write=a", "write=./a/b", true),
+            ("read", "net=:80", "net=localhost:80", true),
+            ("write", "write=a/b", "write=a", true),
+            ("all", "net", "all=/proc/self/status", true),
+            ("read", "write=b", "write=a", false),
+            ("read", "net", "write=a", false),
+        ] {
+            let permissions = Permissions { all: false, allow: vec![allow.to_owned()], deny: vec![deny.to_owned()] };
+            let (kind, target) = access.split_once('=').unwrap();
+            let denial = PermissionDenial { permission: kind.to_owned(), target: Some(target.to_owned()) };
+
+            assert_eq!(denial.is_caused_by_deny(&permissions, Path::new(".")), expected, "{deny}, {access}");
+        }
+    }
 
     #[test]
     fn recognizes_permission_errors() {

@@ -5,6 +5,8 @@
 //! process, and ten slow calls run in parallel (see `pool::scaling`). A script that returns `"concurrent": true` from
 //! `health` receives all calls in one process, and one that returns `"exclusive": true` receives one call at a time.
 //!
+//! The scripts of a package can share one more process for plans and reads (see `pool::sharing`).
+//!
 //! A process stops after [`Limits::idle`], when its script changes, after a cancelled or timed-out call, or with the
 //! pool. Calls that are running when the script changes finish on the old process.
 //!
@@ -15,6 +17,7 @@ mod budget;
 mod entry;
 mod remote;
 mod scaling;
+mod sharing;
 mod stamp;
 #[cfg(test)]
 mod tests;
@@ -40,7 +43,7 @@ use rustc_hash::FxHashMap;
 use serde_json::Value;
 use std::ffi::OsString;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -132,6 +135,8 @@ pub struct Pool {
     /// The entry of each script, looked up on every call. Keys come from the user's configuration, so hash flooding is
     /// not a concern.
     entries: Mutex<FxHashMap<ScriptSpec, Arc<ScriptEntry>>>,
+    /// The scripts that may share a process.
+    memberships: OnceLock<FxHashMap<ScriptSpec, sharing::Membership>>,
     healthy: remote::HealthyUrls,
 }
 
@@ -152,7 +157,7 @@ impl Pool {
         let closed = CancellationToken::new();
         let shared =
             entry::PoolContext { options, budget, dev_tools: DevTools::default(), closed, tasks: TaskTracker::new() };
-        Self { shared, entries: Mutex::default(), healthy: Mutex::default() }
+        Self { shared, entries: Mutex::default(), memberships: OnceLock::new(), healthy: Mutex::default() }
     }
 
     /// Applies `tools` to the scripts of a new pool. Without an inspector in `tools`, the environment can request one.
@@ -205,6 +210,13 @@ impl Pool {
         }
 
         let entry = self.entry(spec).map_err(start_error)?;
+
+        // Boxing keeps the future of an ordinary call small.
+        if self.memberships.get().is_some_and(|memberships| !memberships.is_empty())
+            && let Some(outcome) = Box::pin(self.try_shared_call(&entry, method, params, options, record)).await
+        {
+            return outcome.map_err(call_error);
+        }
 
         // A process is usually free, so polling for it first avoids registering for cancellation.
         let lease = tokio::select! {
@@ -314,6 +326,11 @@ impl Pool {
         Ok(entry)
     }
 
+    fn group_entries(&self) -> impl Iterator<Item = &Arc<ScriptEntry>> {
+        let memberships = self.memberships.get().into_iter().flat_map(FxHashMap::values);
+        memberships.filter_map(sharing::Membership::group_entry)
+    }
+
     /// Returns the methods and options that any script of the pool has declared, without starting one.
     #[doc(hidden)]
     pub fn declared_lifecycle(&self) -> Option<Lifecycle> {
@@ -323,7 +340,7 @@ impl Pool {
     /// Returns the number of running and starting processes.
     pub fn process_count(&self) -> usize {
         let entries = self.entries.lock();
-        entries.values().map(|entry| entry.process_count()).sum()
+        entries.values().chain(self.group_entries()).map(|entry| entry.process_count()).sum()
     }
 
     /// Returns the number of processes that accept calls. An exited process stays in the pool until the next call.
@@ -341,6 +358,9 @@ impl Pool {
             // Hold the lock throughout, so a concurrent shutdown that finds no entries still waits for their processes.
             let mut entries = self.entries.lock();
             for (_, entry) in entries.drain() {
+                entry.stop_all();
+            }
+            for entry in self.group_entries() {
                 entry.stop_all();
             }
         }

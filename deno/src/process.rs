@@ -3,6 +3,7 @@
 mod activity;
 #[cfg(unix)]
 mod channel;
+mod command_output;
 mod connection;
 mod decode;
 mod http_server;
@@ -147,11 +148,6 @@ pub(crate) struct ScriptProcess {
     calls: AtomicU32,
 }
 
-/// Returns the params of the `health` request, which declare that log lines may carry a level prefix.
-fn health_params() -> Value {
-    json!({ "logLevels": true })
-}
-
 /// How long to wait for the stderr line that explains an "Internal error". The line may arrive after the response,
 /// because stdout and stderr are not synchronized.
 const UNCAUGHT_ERROR_TIMEOUT: Duration = Duration::from_millis(500);
@@ -243,7 +239,7 @@ impl ScriptProcess {
     }
 
     async fn check_health(&self, limit: Duration) -> Result<ScriptCapabilities, ScriptErrorKind> {
-        let result = self.call("health", &health_params(), &CallOptions::default(), Some(limit)).await;
+        let result = self.call("health", &self.shared.health_params(), &CallOptions::default(), Some(limit)).await;
         let response = result.map_err(|kind| match kind {
             ScriptErrorKind::Ended { exit, output, .. } => ScriptErrorKind::EndedAtStart { exit, output },
             ScriptErrorKind::CallTimeout { limit, output, .. } => ScriptErrorKind::StartTimeout { limit, output },
@@ -313,13 +309,19 @@ impl ScriptProcess {
                 Ok(value)
             }
             Err(ScriptErrorKind::Refused { error, uncaught }) => {
-                let error = Box::new(self.shared.log.redact_error(*error, &short_secrets));
+                let mut error = Box::new(self.shared.log.redact_error(*error, &short_secrets));
+                let command_excerpt = command_output::take_excerpt(&mut error, &self.shared);
                 let kind = self.classify_error(ScriptErrorKind::Refused { error, uncaught }, stderr_mark).await;
 
                 // An uncaught exception is already quoted from stderr.
                 if matches!(kind, ScriptErrorKind::Refused { uncaught: None, .. }) {
-                    record.set_stderr_excerpt(self.shared.stderr_excerpt(&call_mark));
+                    record.set_stderr_excerpt(command_excerpt.or_else(|| self.shared.stderr_excerpt(&call_mark)));
                 }
+                Err(kind)
+            }
+            // The output may explain why the user had to interrupt the call.
+            Err(kind @ ScriptErrorKind::Cancelled { .. }) => {
+                record.set_stderr_excerpt(self.shared.stderr_excerpt(&call_mark));
                 Err(kind)
             }
             Err(kind) => Err(self.classify_error(kind, stderr_mark).await),
@@ -372,6 +374,11 @@ impl ScriptProcess {
                 if error.code == INTERNAL_ERROR && error.message == "Internal error" {
                     let line = self.shared.stderr.find_since(mark, parse_uncaught_error);
                     uncaught = tokio::time::timeout(UNCAUGHT_ERROR_TIMEOUT, line).await.ok();
+                } else if error.code == 500 && error.message == "Internal Server Error" {
+                    // `deno serve` and HTTP frameworks do the same, but without a prefix that marks the exception.
+                    let parse_denial = |line: &str| PermissionDenial::find(line).map(|_| line.to_owned());
+                    let line = self.shared.stderr.find_since(mark, parse_denial);
+                    uncaught = tokio::time::timeout(UNCAUGHT_ERROR_TIMEOUT, line).await.ok();
                 }
 
                 // Look for Deno's permission error in the uncaught exception, or else in the error's message and data.
@@ -413,12 +420,29 @@ impl ScriptProcess {
             return true;
         }
 
-        let health = self.call("health", &health_params(), &CallOptions::default(), Some(limit)).await;
+        let health = self.call("health", &self.shared.health_params(), &CallOptions::default(), Some(limit)).await;
         if let Err(kind) = &health {
             self.shared.log.write(LogLevel::Debug, &format!("health check failed after the first call: {kind:?}"));
         }
 
         self.is_usable()
+    }
+
+    /// Completes once the process responds to a request or exits. Unlike a call, the future may be dropped.
+    pub(crate) async fn ping(&self) {
+        let connection = Arc::clone(&self.shared);
+
+        // The task outlives this future, so that a late response still has a receiver.
+        let request = tokio::spawn(async move {
+            let mut call = connection.send("health", &connection.health_params(), PendingCall::default())?;
+            call.response().await
+        });
+        let _ = request.await;
+    }
+
+    /// Kills the process, which fails its running calls.
+    pub(crate) fn kill(&self) {
+        self.shared.kill();
     }
 
     /// Routes output to `caller`. Returns a handle for [`release_caller`](Self::release_caller).

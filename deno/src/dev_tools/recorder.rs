@@ -17,6 +17,8 @@ use serde_json::json;
 use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWrite, AsyncWriteExt as _, BufReader};
 
 use super::usage::PermissionUsage;
+use crate::command::RunMode;
+use crate::node_options;
 use crate::permission::PermissionRule;
 use crate::version::query_version;
 
@@ -125,7 +127,10 @@ impl PermissionRecorder {
         let Some(usage) = scripts.get_mut(script) else { return false };
 
         match (check.kind.as_str(), check.target.as_deref()) {
-            ("env", Some(BROKER_VARIABLE)) => return true,
+            _ if check.is_implicit() => return true,
+            // denobridge's preloaded modules cause these checks.
+            ("env", Some(BROKER_VARIABLE | node_options::SAVED_VARIABLE)) => return true,
+            ("env", Some(node_options::VARIABLE)) if is_node_options_hidden() => return true,
             // Deno checks the unrestricted permission first, and names the program only if that is denied.
             ("run", None) if !self.allows_unrestricted_run => {
                 usage.refused_runs += 1;
@@ -138,6 +143,10 @@ impl PermissionRecorder {
         usage.add(check);
         true
     }
+}
+
+fn is_node_options_hidden() -> bool {
+    std::env::var_os(node_options::VARIABLE).is_some_and(|options| node_options::affects_deno(&options, RunMode::Run))
 }
 
 /// Returns the path of a new socket, and its only connection.

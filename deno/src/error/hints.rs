@@ -1,11 +1,35 @@
 //! Suggested fixes for script errors.
 
 use super::{ProcessExit, RecentOutput, ScriptError, ScriptErrorKind};
+use crate::Permissions;
 use crate::limits::setting;
 use crate::permission::PermissionDenial;
+use std::path::Path;
 use std::time::Duration;
 
 impl ScriptError {
+    /// Returns the suggested fix if the `deny` list of `permissions` caused the error. It replaces [`Self::advice`].
+    #[doc(hidden)]
+    pub fn deny_list_advice(&self, permissions: &Permissions) -> Option<String> {
+        let denied = match &self.kind {
+            ScriptErrorKind::PermissionDenied { denied, .. } => denied,
+            ScriptErrorKind::NotConfigured { reason } => {
+                return self.configure_error(reason).deny_list_advice(permissions);
+            }
+            _ => return None,
+        };
+        if !denied.is_caused_by_deny(permissions, Path::new(".")) {
+            return None;
+        }
+
+        let fix = format!(
+            "\"{}\" is blocked by `permissions.deny` (or --deny), which overrides `all` and `allow`. Remove or narrow \
+             the matching entry.",
+            denied.allow_entry()
+        );
+        Some(with_stored_permissions_note(fix, self.method.as_deref()))
+    }
+
     /// Returns the suggested fix, in full sentences.
     pub fn advice(&self) -> Option<String> {
         use ScriptErrorKind as Kind;
@@ -95,17 +119,21 @@ impl ScriptError {
 fn permission_hint(denied: &PermissionDenial, method: Option<&str>) -> String {
     let entry = denied.allow_entry();
     let grant = format!("To grant access, add \"{entry}\" to `permissions.allow` (Deno's flag {}).", denied.flag());
+    with_stored_permissions_note(grant, method)
+}
 
+/// Explains how to apply `fix` if `method` uses the permissions in the state.
+fn with_stored_permissions_note(fix: String, method: Option<&str>) -> String {
     match method {
         Some("delete") => format!(
-            "{grant} A delete uses the permissions in the state, so first apply that change to the existing resource, \
+            "{fix} A delete uses the permissions in the state, so first apply that change to the existing resource, \
              with `terraform apply` or `pulumi up`."
         ),
         Some("read") => format!(
-            "{grant} If this is a managed resource, apply that change without a refresh (`-refresh=false` in \
+            "{fix} If this is a managed resource, apply that change without a refresh (`-refresh=false` in \
              Terraform), because a refresh uses the permissions in the state."
         ),
-        _ => grant,
+        _ => fix,
     }
 }
 

@@ -5,13 +5,10 @@
 
 use std::collections::BTreeSet;
 use std::ffi::OsString;
-use std::io;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
-use denobridge_process::files::write_if_changed;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use semver::Version;
-use sha2::{Digest as _, Sha256};
 
 use super::rule::PermissionRule;
 use crate::version::cached_version;
@@ -37,7 +34,7 @@ impl Permissions {
         }
 
         let source = TEMPLATE.replace(NAMES_PLACEHOLDER, &serde_json::to_string(names).ok()?);
-        let module = match write_to_cache(&source) {
+        let module = match library::write_preload(&source) {
             Ok(path) => path.into_os_string(),
             Err(_) => inline_module(&source)?.into(),
         };
@@ -55,15 +52,6 @@ impl Permissions {
 
         is_granted && !has_denial
     }
-}
-
-/// Stores the module under a name that depends on its contents, since all projects share the cache.
-fn write_to_cache(source: &str) -> io::Result<PathBuf> {
-    let digest = hex::encode(&Sha256::digest(source)[..8]);
-    let path = library::extracted_dir()?.join("preloads").join(format!("{digest}.mjs"));
-
-    write_if_changed(&path, source.as_bytes())?;
-    Ok(path)
 }
 
 /// Returns the module as a URL, if that fits on a command line.

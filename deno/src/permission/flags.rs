@@ -33,7 +33,8 @@ const IMPORT_KIND: &str = "import";
 
 impl Permissions {
     /// Returns the flags for a script that runs in `dir`, with at most one `--allow-` and one `--deny-` flag per kind.
-    pub(crate) fn flags(&self, dir: &Path) -> Vec<OsString> {
+    #[doc(hidden)]
+    pub fn flags(&self, dir: &Path) -> Vec<OsString> {
         if self.is_unrestricted() {
             return vec!["--allow-all".into()];
         }
@@ -66,6 +67,11 @@ impl Permissions {
         deny.extend(port_denials);
 
         rules_to_flags("allow", &allow).chain(rules_to_flags("deny", &deny)).collect()
+    }
+
+    /// Returns `true` if a `deny` entry covers `access` for a script that runs in `dir`.
+    pub(super) fn denies(&self, access: &PermissionRule, dir: &Path) -> bool {
+        expand_shorthands(&self.deny).iter().any(|denial| denial.covers(access, dir))
     }
 }
 

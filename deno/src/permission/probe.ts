@@ -9,7 +9,7 @@ const attempts: Record<string, (target: string) => unknown> = {
   write: (path) => Deno.writeTextFile(path, "").then(() => true),
   env: async (name) =>
     await permits(() => Deno.env.get(name)) || name in Deno.env.toObject(),
-  sys: (name) => String(Deno[name as "uid" | "gid"]()),
+  sys: (name) => String(Deno[name as "loadavg" | "osUptime"]()),
   run: (path) => new Deno.Command(path).outputSync().success,
   ffi: (path) => granted({ name: "ffi", path }),
   import: (host) => granted({ name: "import", host }),

@@ -8,6 +8,7 @@ mod tests;
 
 use super::budget::ProcessBudget;
 use super::scaling::{LoadSnapshot, ScalingStats};
+use super::sharing::Members;
 use super::stamp::ScriptStamp;
 use super::{PoolOptions, ScriptSpec};
 use crate::command::{ConfigurationFile, Location};
@@ -20,7 +21,8 @@ use crate::release::PreparedRelease;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
@@ -55,6 +57,8 @@ pub(super) struct ScriptEntry {
     location: Location,
     configuration: ConfigurationFile,
     working_dir: PathBuf,
+    /// The scripts that the processes may load, if they are shared.
+    members: Option<Members>,
     /// The settings for a script that is part of a release, initialized when the script first starts.
     release: OnceCell<PreparedRelease>,
     pool: PoolContext,
@@ -171,7 +175,31 @@ impl ScriptEntry {
         let location = Location::parse(&spec.script, &working_dir).map_err(path_error)?;
         let configuration = ConfigurationFile::parse(spec.config_file.as_deref(), &working_dir).map_err(path_error)?;
 
-        Ok(Self {
+        Ok(Self::with_paths(spec, pool, location, configuration, working_dir))
+    }
+
+    /// Creates the entry of shared processes, whose main module is this entry's script.
+    pub(super) fn for_group(&self, members: Members) -> Self {
+        let Self { spec, pool, location, configuration, working_dir, .. } = self;
+
+        let mut entry =
+            Self::with_paths(spec, pool.clone(), location.clone(), configuration.clone(), working_dir.clone());
+        entry.members = Some(members.compatible_with(location, configuration));
+
+        // Output between calls could come from any of the scripts.
+        entry.spec.script = Path::new(&spec.script).with_file_name("*").display().to_string();
+        entry
+    }
+
+    fn with_paths(
+        spec: &ScriptSpec,
+        pool: PoolContext,
+        location: Location,
+        configuration: ConfigurationFile,
+        working_dir: PathBuf,
+    ) -> Self {
+        Self {
+            members: None,
             location,
             configuration,
             working_dir,
@@ -194,11 +222,15 @@ impl ScriptEntry {
             }),
             spec: spec.clone(),
             pool,
-        })
+        }
+    }
+
+    pub(super) fn spec(&self) -> &ScriptSpec {
+        &self.spec
     }
 
     /// Returns the script's current stamp, briefly cached.
-    fn current_stamp(&self) -> Result<ScriptStamp, ScriptErrorKind> {
+    pub(super) fn current_stamp(&self) -> Result<ScriptStamp, ScriptErrorKind> {
         let now = Instant::now();
         let mut cached = self.seen.lock();
         if let Some((read_at, stamp)) = &*cached
@@ -334,7 +366,8 @@ impl ScriptEntry {
         let activity = self.pool.budget.reserve(self).await.ok_or(ScriptErrorKind::ShutDown)?;
 
         // Starting a process is a large and deeply nested future, which every call would otherwise contain.
-        let process = Box::pin(self.launch(caller, &activity)).await?;
+        let launch: Pin<Box<dyn Future<Output = _> + Send>> = Box::pin(self.launch(caller, &activity));
+        let process = launch.await?;
         activity.set_phase(ProcessPhase::Busy, Instant::now());
 
         // Dropping the lease returns the permit.

@@ -9,6 +9,7 @@ use crate::object_id::{self, ReportedId};
 use crate::script_log::ScriptLog;
 use crate::stderr;
 use denobridge_core::excerpt::{self, shorten};
+use denobridge_core::mask::Secrets;
 use denobridge_process::rpc::{Call, OutputTail, Protocol, Session};
 use parking_lot::Mutex;
 use serde_json::{Value, json};
@@ -107,6 +108,11 @@ impl Connection {
         }
     }
 
+    /// Returns the params of `health`: log lines may carry a level prefix, and there may be a separate channel.
+    pub(super) fn health_params(&self) -> Value {
+        json!({ "logLevels": true, "channel": cfg!(unix) && self.may_run_commands })
+    }
+
     pub(super) fn is_usable(&self) -> bool {
         !self.retired.load(SeqCst) && !self.session.outbox.is_closed()
     }
@@ -157,6 +163,9 @@ impl Connection {
     }
 
     pub(super) fn timeout_error(&self, limit: Duration, of_call: bool, cancelled: bool) -> ScriptErrorKind {
+        // A limit that comes from a deadline has a distracting fraction.
+        let limit = if of_call && limit.as_secs() > 1 { Duration::from_secs(limit.as_secs()) } else { limit };
+
         ScriptErrorKind::CallTimeout {
             limit,
             of_call,
@@ -183,8 +192,12 @@ impl Connection {
         let is_shared = mark.overlaps || calls != mark.calls;
         let heading = if is_shared { excerpt::SHARED_STDERR } else { excerpt::STDERR };
 
+        self.quote_end(heading, &self.quotable.lines_since(mark.line))
+    }
+
+    /// Quotes the last of `lines`.
+    pub(super) fn quote_end(&self, heading: &str, lines: &[String]) -> Option<String> {
         // Redact again, because a response may have declared a secret after the line was stored.
-        let lines = self.quotable.lines_since(mark.line);
         let recent = &lines[lines.len().saturating_sub(MAX_STDERR_LINES)..];
         let redacted: Vec<_> =
             recent.iter().map(|line| shorten(&self.log.redact(line), MAX_STDERR_LINE_LENGTH)).collect();
@@ -275,6 +288,7 @@ impl Connection {
         match (method, id) {
             ("invokeProgress", _) => self.handle_progress(params),
             ("reportId", _) => self.handle_report_id(params),
+            ("reportSecret", _) => self.handle_report_secret(params),
             ("lock", Some(id)) => return self.handle_lock(id, params),
             _ => {
                 self.log.write(LogLevel::Debug, &format!("ignoring call to unknown method `{method}`"));
@@ -333,6 +347,13 @@ impl Connection {
                 format!("ignored `reportId` for {id:?}: `requestId` does not identify a running \"create\" call");
             self.log.warn(&self.log.redact(&warning));
         }
+    }
+
+    /// Redacts a value from all later output of this process.
+    fn handle_report_secret(&self, params: &Value) {
+        let mut secrets = Secrets::default();
+        secrets.add_json(&params["value"]);
+        self.log.add_secrets(&secrets.long());
     }
 
     /// Forwards a progress message to the call that `requestId` identifies. Concurrent scripts must set `requestId`.

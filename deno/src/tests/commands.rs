@@ -120,3 +120,40 @@ async fn hint_names_the_program_that_node_could_not_run() {
     let error = read(&fixture, &spec, json!({ "name": "shell" })).await.0.unwrap_err().to_string();
     assert!(error.contains("add \"run=/bin/sh\""), "{error}");
 }
+
+/// A data source that obtains a secret, and then passes it to a shell command.
+const RUN_SCRIPT: &str = r#"
+import { dataSource } from "@denobridge/script-sdk";
+
+const Any = { safeParse: (data) => ({ success: true, data }) };
+
+export default dataSource(Any, Any).methods({
+  async read({ props, run }) {
+    const TOKEN = await run("/bin/sh", ["-c", "echo obtained-token-value"], { secret: true });
+    return { result: await run("/bin/sh", ["-c", props.command], { env: { TOKEN }, secret: props.secret }) };
+  },
+});
+"#;
+
+#[needs(deno)]
+#[tokio::test]
+async fn run_quotes_both_streams_only_in_the_excerpt() {
+    let (fixture, spec) = start();
+    fixture.write_raw_script(RUN_SCRIPT);
+
+    let command = r"echo first; seq 30; printf '\033[31mknown-secret\n'; echo used $TOKEN >&2; exit 3";
+    let (result, excerpt) = read(&fixture, &spec, json!({ "command": command })).await;
+
+    let error = result.unwrap_err().to_string();
+    assert!(error.contains("`/bin/sh` exited with code 3\n    at read (script.ts:9:"), "{error}");
+    assert!(!error.contains("used"), "{error}");
+
+    let excerpt = excerpt.unwrap();
+    assert!(excerpt.starts_with("Recent stdout of the command:\n  12\n"), "{excerpt}");
+    assert!(excerpt.ends_with("  (sensitive)\n\nRecent stderr of the command:\n  used (sensitive)"), "{excerpt}");
+    assert_eq!(denobridge_core::excerpt::remove(&excerpt), "");
+
+    let (result, excerpt) = read(&fixture, &spec, json!({ "command": command, "secret": true })).await;
+    assert!(result.unwrap_err().to_string().contains("its output is secret"));
+    assert_eq!(excerpt, None);
+}

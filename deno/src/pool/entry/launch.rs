@@ -1,7 +1,7 @@
 //! Starts a script's process with the transport that the script needs.
 
 use super::ScriptEntry;
-use crate::command::{RunMode, arguments_with_flags};
+use crate::command::{Permissions, RunMode, arguments_with_flags};
 use crate::dev_tools::DevTools;
 use crate::error::ScriptErrorKind;
 use crate::http::Transport;
@@ -11,6 +11,7 @@ use crate::log::{LogLevel, LogSink};
 use crate::pool::PoolOptions;
 use crate::process::{LaunchSpec, ProcessActivity, ScriptProcess};
 use crate::release::ReleaseDir;
+use crate::sandbox::Sandbox;
 use crate::script_log::ScriptLog;
 use denobridge_core::call::ProgressSink;
 use denobridge_download::progress;
@@ -81,19 +82,28 @@ impl ScriptEntry {
         activity: &Arc<ProcessActivity>,
     ) -> Result<LaunchSpec, ScriptErrorKind> {
         let program = self.locate_deno(log).await?;
+        let variable = |name: &str| self.spec.inherited.variable(name, &self.spec.environment);
+        let sandbox = Sandbox::new(&program, mode, &self.spec.permissions, variable).await;
+
         let (mut arguments, environment) = self
-            .command_line(mode, &program)
+            .command_line(mode, &program, &sandbox.permissions)
             .await
             .map_err(|error| ScriptErrorKind::UnusablePath { reason: error.to_string() })?;
-        let mut environment = [environment, &self.spec.environment].concat();
+        let mut environment = [environment, &self.spec.environment, &sandbox.environment].concat();
 
         // Deno's flags must precede the script, which is the last argument.
         let script = arguments.pop();
+        arguments.extend(sandbox.flags);
 
         // `deno serve` ignores preloaded modules.
         if mode == RunMode::Run {
             let names = self.spec.inherited.variable_names(&environment);
             arguments.extend(self.spec.permissions.env_preload_flag(&program, &names).await);
+        }
+
+        if let Some(members) = &self.members {
+            let flag = members.preload_flag();
+            arguments.push(flag.map_err(|error| ScriptErrorKind::UnusablePath { reason: error.to_string() })?);
         }
 
         self.apply_dev_tools(&mut arguments, &mut environment, log).await?;
@@ -145,11 +155,16 @@ impl ScriptEntry {
     }
 
     /// Returns the arguments and additional environment variables for starting Deno.
-    async fn command_line(&self, mode: RunMode, deno: &Path) -> io::Result<(Vec<OsString>, &[(OsString, OsString)])> {
-        let Self { location, configuration, working_dir, spec, .. } = self;
+    async fn command_line(
+        &self,
+        mode: RunMode,
+        deno: &Path,
+        permissions: &Permissions,
+    ) -> io::Result<(Vec<OsString>, &[(OsString, OsString)])> {
+        let Self { location, configuration, working_dir, .. } = self;
 
         let Some(release) = location.file().and_then(ReleaseDir::containing) else {
-            let arguments = script_arguments(mode, location, configuration, &spec.permissions, working_dir)?;
+            let arguments = script_arguments(mode, location, configuration, permissions, working_dir)?;
             return Ok((arguments, &[]));
         };
 
@@ -157,7 +172,7 @@ impl ScriptEntry {
         let prepared =
             self.release.get_or_try_init(|| release.prepare(deno, configuration, scripts, cache_folder())).await?;
 
-        let mut flags = spec.permissions.flags(working_dir);
+        let mut flags = permissions.flags(working_dir);
         flags.extend_from_slice(&prepared.flags);
 
         let arguments = arguments_with_flags(mode, location, &prepared.configuration, flags);

@@ -1,0 +1,123 @@
+//! Implicit grants, Node.js variables and denials, with a real Deno.
+
+use std::path::PathBuf;
+
+use denobridge_registry_testing::{CertificateAuthority, Response, Server};
+use denobridge_test_macros::needs;
+use serde_json::{Value, json};
+
+use crate::tests::{PoolFixture, deno, oldest_deno};
+use crate::{CallOptions, InheritedEnv, Limits, Permissions, ScriptError, ScriptErrorKind, Transport};
+
+fn permissions(allow: &str, deny: &str) -> Permissions {
+    let list = |entries: &str| entries.split_whitespace().map(str::to_owned).collect();
+    Permissions { all: false, allow: list(allow), deny: list(deny) }
+}
+
+/// Runs `code` as the body of a method.
+async fn evaluate(
+    deno: PathBuf,
+    permissions: Permissions,
+    variables: &[(&str, &str)],
+    code: &str,
+) -> Result<Value, ScriptError> {
+    let fixture = PoolFixture::new(Limits::default());
+    let mut spec = fixture.write_script(&format!(r#"case "evaluate": {{ {code} }}"#));
+    spec.deno = deno.into();
+    spec.permissions = permissions;
+
+    // Cargo sets LD_LIBRARY_PATH, with which Deno refuses to run listed programs.
+    spec.inherited = InheritedEnv::Only(Vec::new());
+    spec.environment.extend(variables.iter().map(|(name, value)| (name.into(), value.into())));
+    spec.environment.push(("DENO_DIR".into(), fixture.dir.path().join("cache").into()));
+    spec.environment.push(("DENO_NO_UPDATE_CHECK".into(), "1".into()));
+
+    let result = fixture.pool.call(&spec, "evaluate", &json!({}), &CallOptions::default()).await;
+    fixture.pool.shutdown().await;
+    result
+}
+
+async fn check_machine_facts(deno: PathBuf) {
+    let code = r#"
+        const os = await import("node:os");
+        return ["cpus", "hostname", "homedir", "networkInterfaces"].filter((name) => {
+          try { return os[name](); } catch { return false; }
+        }).join(" ");
+    "#;
+
+    for (deny, expected) in
+        [("", "cpus hostname homedir"), ("sys=cpus", "hostname homedir"), ("env=HOME", "cpus hostname"), ("sys", "")]
+    {
+        let readable = evaluate(deno.clone(), permissions("", deny), &[], code).await.unwrap();
+        assert_eq!(readable, expected, "deny {deny}");
+    }
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn machine_facts_need_no_grant() {
+    check_machine_facts(deno()).await;
+}
+
+#[needs(deno, oldest_deno)]
+#[tokio::test]
+async fn oldest_deno_accepts_implicit_grants() {
+    check_machine_facts(oldest_deno()).await;
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn only_commands_receive_node_options() {
+    let options = r#"--require "/missing dir/a,b.cjs" --inspect-brk=127.0.0.1:0"#;
+    let code = r#"
+        const args = ["-c", 'printf %s "$NODE_OPTIONS"'];
+        return new TextDecoder().decode(new Deno.Command("sh", { args }).outputSync().stdout);
+    "#;
+
+    for (allow, deny, expected) in [("run=sh", "", options), ("all", "", options), ("run=sh", "env", "")] {
+        let inherited = evaluate(deno(), permissions(allow, deny), &[("NODE_OPTIONS", options)], code).await.unwrap();
+        assert_eq!(inherited, expected, "allow {allow}, deny {deny}");
+    }
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn extra_certificates_need_only_net() {
+    let authority = CertificateAuthority::new();
+    let server = Server::start(&authority, |_: &_| Response::bytes(Vec::new())).await;
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, authority.certificate_pem()).unwrap();
+
+    let variables = [
+        ("NODE_EXTRA_CA_CERTS", file.path().to_str().unwrap()),
+        ("DENO_TLS_CA_STORE", "mozilla"),
+        ("NODE_USE_SYSTEM_CA", "0"),
+    ];
+    let code = format!(
+        r#"const https = await import("node:https");
+        return new Promise((resolve) => https.get("{}", (response) => resolve(response.resume().statusCode)));"#,
+        server.url()
+    );
+
+    assert_eq!(evaluate(deno(), permissions("net", ""), &variables, &code).await.unwrap(), 200);
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn recognizes_denials_in_http_scripts() {
+    let fixture = PoolFixture::new(Limits::default());
+    let mut spec = fixture.write_raw_script(
+        r#"export default { fetch({ url }) {
+          if (url.endsWith("/create")) Deno.writeTextFileSync("note.txt", "");
+          if (url.endsWith("/delete")) throw new Error("unrelated");
+          return new Response(null, { status: 204 });
+        } };"#,
+    );
+    spec.transport = Transport::Http;
+
+    for (method, is_denial) in [("create", true), ("delete", false)] {
+        let error = fixture.pool.call(&spec, method, &json!({}), &CallOptions::default()).await.unwrap_err();
+        assert_eq!(matches!(error.kind, ScriptErrorKind::PermissionDenied { .. }), is_denial, "{error}");
+    }
+    fixture.pool.shutdown().await;
+}

@@ -61,6 +61,8 @@ pub struct Refinements {
     pub named_object_arguments: bool,
     /// The Terraform types of the resources whose replacements create the new object first.
     pub create_first: BTreeSet<String>,
+    /// The Terraform types of the resources whose deletion leaves the object in place.
+    pub never_deleted: BTreeSet<String>,
     /// The names of the generated SDK packages.
     pub sdk_names: SdkNames,
     /// The rules for the types in SDKs.

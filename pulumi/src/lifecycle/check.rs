@@ -117,7 +117,8 @@ impl EngineRequest {
         let parent = self.as_parent(progress.deletes_first.as_ref());
 
         // A dependent can only block the deletion of an object that exists on a server.
-        if parent.risk != DependentRisk::Pending && !parent.order_is_explicit {
+        let is_gone = matches!(parent.risk, DependentRisk::Past | DependentRisk::Unpreviewed);
+        if (is_gone || self.is_state_only()) && !parent.order_is_explicit {
             outputs = ReplacedOutputs::default();
         }
         self.cascades().begin(parent, Some(self.keys().stored(old_outputs)), progress.is_gone, outputs);
@@ -147,7 +148,7 @@ impl EngineRequest {
         let risk = match deletes_first {
             Some(DeleteFirstReason::Gone { is_previewed: true }) => DependentRisk::Past,
             Some(DeleteFirstReason::Gone { is_previewed: false }) => DependentRisk::Unpreviewed,
-            _ if self.is_state_only() => DependentRisk::None,
+            _ if !self.deletes_remote_object() => DependentRisk::None,
             _ => DependentRisk::Pending,
         };
         Parent { urn: Some(self.subject.urn.clone()), risk, order_is_explicit: deletes_first.is_none() }

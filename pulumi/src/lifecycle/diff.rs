@@ -394,7 +394,7 @@ impl EngineRequest {
         if diff.is_replacement() {
             // If the new object cannot be planned, record the replacement without a forecast of its outputs.
             let outputs = self.speculative().replaced_outputs(edit.outputs, edit.inputs.clone()).await.ok();
-            self.cascades().replace_dependent(self.keys().stored(edit.outputs), !self.is_state_only(), outputs);
+            self.cascades().replace_dependent(self.keys().stored(edit.outputs), self.deletes_remote_object(), outputs);
         }
         Ok(diff.response)
     }

@@ -303,6 +303,11 @@ impl EngineRequest {
         self.is_bridged() && STATE_ONLY_PREFIXES.iter().any(|prefix| self.type_name.starts_with(prefix))
     }
 
+    /// Returns `true` if deleting the resource removes an object from a server, which may take dependents with it.
+    pub(crate) fn deletes_remote_object(&self) -> bool {
+        !self.is_state_only() && !self.package.served.package.names.is_never_deleted(&self.type_name)
+    }
+
     pub(crate) fn replacement_order(&self) -> ReplacementOrder {
         let default = if self.is_bridged() { ReplacementOrder::CreateFirst } else { ReplacementOrder::Terraform };
         self.package.options.replacement_order.unwrap_or(default)

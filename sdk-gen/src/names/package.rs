@@ -24,6 +24,7 @@ pub struct PackageNames {
     indexes: BTreeMap<Arc<str>, usize>,
     tokens: BTreeMap<ComponentKind, BTreeMap<Arc<str>, Arc<str>>>,
     pub(crate) create_first: BTreeSet<String>,
+    pub(crate) never_deleted: BTreeSet<String>,
     pub(crate) edition_hint: Option<&'static str>,
 }
 
@@ -73,7 +74,16 @@ impl PackageNames {
             tokens.entry(kind).or_default().insert(Arc::clone(type_name), Arc::clone(token));
         }
 
-        Self { package, provider, source, indexes, tokens, create_first: BTreeSet::new(), edition_hint: None }
+        Self {
+            package,
+            provider,
+            source,
+            indexes,
+            tokens,
+            create_first: BTreeSet::new(),
+            never_deleted: BTreeSet::new(),
+            edition_hint: None,
+        }
     }
 
     /// Returns a hint that tells the author how to enable exact types, if the package lacks them.
@@ -88,6 +98,13 @@ impl PackageNames {
     #[must_use]
     pub fn creates_first(&self, type_name: &str) -> bool {
         self.create_first.contains(type_name)
+    }
+
+    /// Whether a resource type declares that its deletion leaves the object in place.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn is_never_deleted(&self, type_name: &str) -> bool {
+        self.never_deleted.contains(type_name)
     }
 
     /// Looks up a component by token, building its tables if necessary.

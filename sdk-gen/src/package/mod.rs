@@ -81,6 +81,7 @@ pub fn generate_refined(
 
     let mut names = PackageNames::new(options.name.as_str().into(), provider, components);
     names.create_first.clone_from(&refinements.create_first);
+    names.never_deleted.clone_from(&refinements.never_deleted);
     // The hint explains how to select edition 2, so it only applies to edition 1.
     names.edition_hint = if refinements.edition == Edition::V1 { refinements.edition_hint } else { None };
 

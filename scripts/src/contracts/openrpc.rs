@@ -4,8 +4,12 @@ use schemars::{JsonSchema, SchemaGenerator};
 use serde_json::{Map, Value, json};
 
 use super::Contract;
-use super::package_types::{EvaluateParams, Evaluated, MigrateStateParams, Migrated};
+use super::package_types::{
+    EvaluateParams, Evaluated, HashContentsParams, Hashed, MigrateStateParams, Migrated, ReportSecretParams,
+    ValidateParams,
+};
 use super::types::*;
+use crate::generic::validate::Verdict;
 use crate::package::Description;
 
 /// Builds the OpenRPC document that lists the methods of one kind of script.
@@ -22,8 +26,8 @@ pub(super) fn document(contract: Contract) -> Value {
     );
     methods.add_optional::<Nothing, Description>(
         "schema",
-        "Returns the script's schema, for typed packages. Called without `configure`, in a process that has no \
-         permissions.",
+        "Returns the script's schema, for typed packages. Must work without `configure`, in a process that has \
+         no permissions.",
     );
 
     match contract {
@@ -44,6 +48,10 @@ pub(super) fn document(contract: Contract) -> Value {
             "Calls the default and equality functions declared in the schema.",
         );
     }
+    methods.add_optional::<ValidateParams, Verdict>(
+        "validate",
+        "Decides whether a value is valid. Only called if its schema has `validate: true` in `x-component`.",
+    );
 
     methods.add_notification::<CancelParams>(
         "$/cancelRequest",
@@ -53,6 +61,11 @@ pub(super) fn document(contract: Contract) -> Value {
     methods.add_notification::<ProgressParams>(
         "invokeProgress",
         "Reports the progress of a request.",
+        "script to bridge",
+    );
+    methods.add_notification::<ReportSecretParams>(
+        "reportSecret",
+        "Redacts a value from the later logs and errors of the process.",
         "script to bridge",
     );
     methods.add_request::<LockParams>("lock", "Waits until no other call holds the key.");
@@ -96,6 +109,7 @@ fn add_resource_methods(methods: &mut MethodsBuilder) {
     methods.add_optional::<ModifyPlanParams, OrNull<PlanChanges>>("modifyPlan", "Reviews a planned change.");
     methods
         .add_optional::<MigrateStateParams, Migrated>("migrateState", "Migrates stored state to the current schema.");
+    methods.add_optional::<HashContentsParams, Hashed>("hashContents", "Hashes the files of a prop with `x-contents`.");
     methods.add_optional::<ListParams, Page>("list", "Lists existing objects.");
 }
 

@@ -84,7 +84,7 @@ pub struct Ignored(pub Value);
 
 /// The host's capabilities.
 #[derive(JsonSchema)]
-#[schemars(rename_all = "camelCase")]
+#[schemars(rename_all = "camelCase", transform = add_channel)]
 pub struct HealthParams {
     /// Whether stderr lines may start with a log level: `<3>` (error), `<4>` (warning), `<6>` (info) or `<7>` (debug).
     pub log_levels: Option<bool>,
@@ -97,6 +97,16 @@ fn add_properties(schema: &mut Schema, properties: Value) {
     {
         existing.extend(properties);
     }
+}
+
+fn add_channel(schema: &mut Schema) {
+    let properties = json!({
+        "channel": {
+            "description": "Whether the process has a separate channel for the protocol.",
+            "type": ["boolean", "null"],
+        },
+    });
+    add_properties(schema, properties);
 }
 
 fn add_lifecycle(schema: &mut Schema) {

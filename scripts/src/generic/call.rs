@@ -3,7 +3,7 @@
 use std::sync::{Arc, LazyLock};
 
 use denobridge_core::cty::{Path, Type, Value};
-use denobridge_core::hinted::Hinted;
+use denobridge_core::hinted::{HintLine, Hinted};
 use denobridge_core::mask::Secrets;
 use denobridge_core::url::redact_urls;
 use denobridge_core::{Diagnostic, Diagnostics, Severity};
@@ -173,6 +173,11 @@ impl<'c> ScriptCall<'c> {
         self
     }
 
+    /// Redacts the call's secrets in a text that the script returned.
+    pub(super) fn redact(&self, text: &str) -> String {
+        self.secrets.mask(text).into_owned()
+    }
+
     /// Sends the request and returns the raw response.
     pub(super) async fn send(&self, params: &Json) -> Result<Json, ScriptError> {
         let options = CallOptions {
@@ -275,7 +280,12 @@ impl<'c> ScriptCall<'c> {
             }
         }
 
-        let hint = self.scripts.owner.as_ref().and_then(|owner| owner.hint(error));
+        let owner = self.scripts.owner.as_ref();
+        let hint = match error.deny_list_advice(permissions) {
+            Some(advice) => owner.and_then(|owner| owner.deny_list_hint(error)).or(Some(HintLine(advice).to_string())),
+            None => owner.and_then(|owner| owner.hint(error)),
+        };
+
         let mut diagnostic = self.operation.error_diagnostic(error, hint);
         self.add_stderr_excerpt(&mut diagnostic);
         diagnostic

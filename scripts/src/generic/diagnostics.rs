@@ -37,6 +37,8 @@ pub(super) enum ScriptMethod {
     List,
     Evaluate,
     MigrateState,
+    HashContents,
+    Validate,
 }
 
 impl ScriptMethod {
@@ -56,6 +58,8 @@ impl ScriptMethod {
             Self::List => "list",
             Self::Evaluate => "evaluate",
             Self::MigrateState => "migrateState",
+            Self::HashContents => "hashContents",
+            Self::Validate => "validate",
         }
     }
 
@@ -76,6 +80,8 @@ impl ScriptMethod {
             Self::List => "Failed to list resources",
             Self::Evaluate => "Failed to evaluate a schema function",
             Self::MigrateState => "Failed to migrate the state",
+            Self::HashContents => "Failed to hash the contents",
+            Self::Validate => "Failed to validate the configuration",
         }
     }
 
@@ -92,7 +98,9 @@ impl ScriptMethod {
             | Self::CallFunction
             | Self::List
             | Self::Evaluate
-            | Self::MigrateState => None,
+            | Self::MigrateState
+            | Self::HashContents
+            | Self::Validate => None,
         }
     }
 
@@ -258,7 +266,7 @@ impl DiagnosticConverter<'_> {
 }
 
 /// The summary that the Go provider's TypeScript library uses for Zod issues.
-const ZOD_ISSUE_SUMMARY: &str = "Zod Validation Issue";
+pub(crate) const ZOD_ISSUE_SUMMARY: &str = "Zod Validation Issue";
 
 /// Returns the attribute that corresponds to a field of the contract.
 fn attribute_name(name: &str) -> &str {

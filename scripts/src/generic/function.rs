@@ -19,7 +19,7 @@ use serde_json::{Value as Json, json};
 
 use super::call::ScriptCall;
 use super::diagnostics::ScriptMethod;
-use super::runtime::{HintProvider, Runtime, ScriptRunner};
+use super::runtime::{HintProvider, Runtime, ScriptRunner, SharedScript};
 use super::settings::Settings;
 use super::values;
 use denobridge_deno::{ScriptError, ScriptErrorKind};
@@ -36,13 +36,20 @@ pub(crate) struct ScriptFunction {
     runtime: Runtime,
     deno: Option<PathBuf>,
     owner: Option<Arc<dyn HintProvider>>,
+    shared: Vec<SharedScript>,
     scripts: OnceLock<Arc<ScriptRunner>>,
+    validates_only: bool,
 }
 
 impl ScriptFunction {
     /// Creates the function. `deno` overrides the Deno executable from the environment.
     pub(crate) fn new(runtime: Runtime, deno: Option<PathBuf>) -> Self {
-        Self { runtime, deno, owner: None, scripts: OnceLock::new() }
+        Self { runtime, deno, owner: None, shared: Vec::new(), scripts: OnceLock::new(), validates_only: false }
+    }
+
+    /// Returns a copy whose scripts only receive `validate`, and therefore skip their own `configure`.
+    pub(crate) fn for_validation(&self) -> Self {
+        Self { validates_only: true, ..Self::new(self.runtime.clone(), self.deno.clone()) }
     }
 
     /// Lets `owner` supply the hints for script errors.
@@ -50,17 +57,27 @@ impl ScriptFunction {
         Self { owner: Some(owner), ..self }
     }
 
-    fn runner(&self, context: &Context) -> Result<Arc<ScriptRunner>, Diagnostic> {
+    /// Lets the `shared` scripts use one process for validation.
+    pub(crate) fn with_sharing(self, shared: Vec<SharedScript>) -> Self {
+        Self { shared, ..self }
+    }
+
+    /// Returns the runner for scripts that run without the provider's configuration.
+    pub(crate) fn runner(&self, context: &Context) -> Result<Arc<ScriptRunner>, Diagnostic> {
         if let Some(scripts) = self.scripts.get() {
             return Ok(Arc::clone(scripts));
         }
 
         let deno = self.deno.as_ref().map(|path| ("deno_binary_path", Value::string(path.to_string_lossy())));
-        let settings = Settings::from_config(&Value::object(deno))?;
+        let mut settings = Settings::from_config(&Value::object(deno))?;
+        if self.validates_only {
+            settings.configuration.params["validateOnly"] = Json::Bool(true);
+        }
 
         let scripts = self.scripts.get_or_init(|| {
             let mut scripts = self.runtime.create_runner(settings, context.call().log_sink());
             scripts.owner.clone_from(&self.owner);
+            scripts.allow_sharing(self.shared.clone());
             Arc::new(scripts)
         });
         Ok(Arc::clone(scripts))

@@ -40,6 +40,7 @@ mod settings;
 #[doc(hidden)]
 pub mod traffic;
 mod unknown_settings;
+pub(crate) mod validate;
 pub(crate) mod values;
 mod write_only;
 
@@ -61,17 +62,17 @@ pub use runtime::{HintProvider, Runtime};
 pub(crate) use action::ScriptAction;
 pub(crate) use call::attribute;
 pub(crate) use data_source::ScriptDataSource;
-pub(crate) use diagnostics::{display_location, truncate_path};
+pub(crate) use diagnostics::{ZOD_ISSUE_SUMMARY, display_location, truncate_path};
 pub(crate) use ephemeral::ScriptEphemeralResource;
 pub(crate) use extra_fields::ExtraFields;
 pub(crate) use function::ScriptFunction;
 pub(crate) use list::ScriptListResource;
-pub(crate) use package_methods::{evaluate, migrate_state};
+pub(crate) use package_methods::{evaluate, hash_contents, migrate_state};
 pub(crate) use resource::{
-    PlanResponse, WRITE_ONLY_VERSION, is_imported, is_partially_created, mark_imported, plan_with_script,
-    planned_defaults, takeover,
+    PlanResponse, WRITE_ONLY_VERSION, is_imported, is_partially_created, mark_imported, outside_changes,
+    plan_with_script, planned_defaults, takeover,
 };
-pub(crate) use runtime::ScriptRunner;
+pub(crate) use runtime::{ScriptRunner, SharedScript};
 pub(crate) use schema::{permission_attributes as permissions_schema, provider as provider_schema};
 pub(crate) use settings::{Settings, version_conflict_warning};
 pub(crate) use write_only::{DETECT_WRITE_ONLY_CHANGES, copy_hashes};

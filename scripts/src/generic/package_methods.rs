@@ -54,3 +54,22 @@ pub(crate) async fn migrate_state(
         )),
     }
 }
+
+/// Calls `hashContents`. Returns `None` if the contents are missing.
+pub(crate) async fn hash_contents(
+    context: &Context,
+    object: &Value,
+    params: &Json,
+) -> Result<Option<String>, Diagnostic> {
+    let call = ScriptCall::new(context, ScriptMethod::HashContents, object, &[])?;
+    if call.scripts.is_deno_unknown() {
+        return Err(call.contract_violation("cannot run until the provider's settings are known."));
+    }
+
+    let response = call.send(params).await.map_err(|error| call.error_diagnostic(&error))?;
+    match response.get("hash") {
+        Some(Json::String(hash)) => Ok(Some(hash.clone())),
+        Some(Json::Null) | None => Ok(None),
+        _ => Err(call.contract_violation("did not return a string or null as `hash` from \"hashContents\".")),
+    }
+}

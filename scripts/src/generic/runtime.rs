@@ -135,6 +135,19 @@ const DEADLINE_GRACE_PERIOD: Duration = Duration::from_secs(1);
 pub trait HintProvider: Send + Sync + RefUnwindSafe {
     /// Returns the hint for an error, or `None` to use the generic provider's.
     fn hint(&self, error: &ScriptError) -> Option<String>;
+
+    /// Like [`hint`](Self::hint), for an error that the `deny` list caused.
+    fn deny_list_hint(&self, _error: &ScriptError) -> Option<String> {
+        None
+    }
+}
+
+/// A script that can share a process with others.
+#[derive(Clone)]
+pub(crate) struct SharedScript {
+    pub location: String,
+    pub config_file: Option<String>,
+    pub permissions: Permissions,
 }
 
 /// The script pool and settings of a configured provider.
@@ -224,6 +237,17 @@ impl ScriptRunner {
         })
     }
 
+    /// Lets scripts with equal settings share a process for plans and reads.
+    pub(crate) fn allow_sharing(&self, scripts: Vec<SharedScript>) {
+        let to_spec = |SharedScript { location, config_file, permissions }| ScriptSpec {
+            script: location,
+            config_file,
+            permissions,
+            ..self.script.clone()
+        };
+        self.pool.allow_sharing(scripts.into_iter().map(to_spec));
+    }
+
     /// Returns a guard that stops the pool from evicting this script's processes to make room for other scripts.
     pub(crate) fn pin(&self, spec: &ScriptSpec) -> Option<PinGuard> {
         self.pool.pin(spec)
@@ -242,6 +266,17 @@ impl ScriptRunner {
             ..CallOptions::default()
         };
         self.pool.lifecycle(spec, &options).await
+    }
+
+    /// Returns the `schema` response of a running script. It is not logged, because a default may hold a secret.
+    pub(crate) async fn running_schema(&self, context: &Context, object: &Value) -> Result<Json, ScriptError> {
+        let call = context.call();
+        let options = CallOptions {
+            cancel: call.cancellation().clone(),
+            log: Some(Arc::new(ScriptLogSink(Arc::clone(call.log_sink())))),
+            ..CallOptions::default()
+        };
+        self.pool.call(&self.script_spec(object)?, "schema", &serde_json::json!({}), &options).await
     }
 
     /// Calls a script. Logging, cancellation and the default progress sink come from `context`.

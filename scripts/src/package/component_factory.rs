@@ -11,9 +11,10 @@ use super::component::{
     TypedList, TypedResource, build_validator,
 };
 use super::definition::PackageScript;
-use super::facts::Facts;
+use super::facts::{Facts, has_flag};
 use super::schema::{SchemaLocation, markdown_description, without_computed};
-use super::{Kind, ProviderError, ScriptPackage, deprecation_message, edition};
+use super::{Kind, ProviderError, ScriptPackage, deprecation_message, edition, validation};
+use crate::generic::ScriptFunction;
 use crate::generic::sensitive_fields::SensitiveFields;
 
 /// The settings that all components of a package share.
@@ -21,11 +22,12 @@ use crate::generic::sensitive_fields::SensitiveFields;
 pub(super) struct ComponentFactory {
     edition: Edition,
     config_file: Option<String>,
+    functions: Arc<ScriptFunction>,
 }
 
 impl ComponentFactory {
-    pub(super) fn new(package: &ScriptPackage) -> Self {
-        Self { edition: edition::of_package(package), config_file: package.config_file.clone() }
+    pub(super) fn new(package: &ScriptPackage, functions: Arc<ScriptFunction>) -> Self {
+        Self { edition: edition::of_package(package), config_file: package.config_file.clone(), functions }
     }
 
     /// Builds a script's component, and its list resource if it has one.
@@ -35,11 +37,15 @@ impl ComponentFactory {
         name: &ComponentName,
     ) -> Result<Vec<ProviderComponent>, ProviderError> {
         let component = self.script_component(script, name)?;
-        let schema = self.build_schema(script, &component.layout, i64::from(script.description.state_version));
+        let mut schema = self.build_schema(script, &component.layout, i64::from(script.description.state_version));
 
         let mut components = Vec::new();
         match script.description.kind {
             Kind::Resource => {
+                if has_flag(&script.description, "timeouts") {
+                    TypedResource::add_timeouts(&mut schema.block);
+                }
+
                 let shares_reads = Facts::of(&script.description).shares_reads;
                 let resource = Arc::new(TypedResource { component, schema, shares_reads });
 
@@ -97,11 +103,19 @@ impl ComponentFactory {
         let layout = AttributeLayout::from_schemas(schemas)?;
         let (field, props) = schemas.props;
         let location = |field| SchemaLocation::new(&script.file, field);
+        let has_library = props.is_some_and(validation::has_library);
 
         Ok(Component {
             script: self.build_script(script, &layout),
-            props: build_validator(props, &layout.props, &location(field))?,
-            write_only: build_validator(schemas.write_only, &layout.write_only, &location("writeOnlyProps"))?,
+            props: build_validator(props, &layout.props, &location(field), has_library)?,
+            write_only: build_validator(
+                schemas.write_only,
+                &layout.write_only,
+                &location("writeOnlyProps"),
+                has_library,
+            )?,
+            library: has_library.then(|| Arc::clone(&self.functions)),
+            running_schema: tokio::sync::OnceCell::new(),
             layout,
         })
     }

@@ -141,18 +141,7 @@ impl PackageHints {
         }
 
         let root = PackageRoot::of_script(script, file);
-        let is_denied = covers_entry(&root.expand(&self.deny).unwrap_or_default(), entry);
         let entry = &root.portable_entry(entry, requested);
-
-        if is_denied {
-            return Some(
-                HintLine(format_args!(
-                    "{entry:?} is blocked by `permissions.deny` in the provider configuration; remove the matching \
-                     entry to allow it"
-                ))
-                .to_string(),
-            );
-        }
 
         let is_granted = self.grant.all || covers_entry(&self.grant.allow, entry);
         if covers_entry(requested, entry) && is_granted {
@@ -190,19 +179,31 @@ const STORED_SETTINGS_METHODS: [&str; 3] = ["delete", "read", "migrateState"];
 const STORED_SETTINGS_HINT: &str = "`pulumi destroy` and `pulumi refresh` use the provider settings in the state; \
                                     pass --run-program to use the current ones";
 
+fn with_stored_settings_hint(hint: String, error: &ScriptError) -> String {
+    // An error without a method occurred at startup, which every command needs.
+    let may_use_stored_settings =
+        error.method.as_deref().is_none_or(|method| STORED_SETTINGS_METHODS.contains(&method));
+    if may_use_stored_settings { format!("{hint}\n{}", HintLine(STORED_SETTINGS_HINT)) } else { hint }
+}
+
 impl HintProvider for PackageHints {
+    fn deny_list_hint(&self, error: &ScriptError) -> Option<String> {
+        let ScriptErrorKind::PermissionDenied { denied, .. } = &error.kind else { return None };
+        let (script, file, requested) = self.scripts.iter().find(|(location, ..)| *location == error.script)?;
+        let entry = PackageRoot::of_script(script, file).portable_entry(&denied.allow_entry(), requested);
+
+        let hint = format!(
+            "{entry:?} is blocked by `permissions.deny` in the provider configuration; remove the matching entry to \
+             allow it"
+        );
+        Some(with_stored_settings_hint(HintLine(hint).to_string(), error))
+    }
+
     fn hint(&self, error: &ScriptError) -> Option<String> {
         match &error.kind {
             ScriptErrorKind::PermissionDenied { denied, .. } => {
                 let hint = self.denial_hint(&error.script, &denied.allow_entry())?;
-
-                // An error without a method occurred at startup, which every command needs.
-                let may_use_stored_settings =
-                    error.method.as_deref().is_none_or(|method| STORED_SETTINGS_METHODS.contains(&method));
-                if self.is_function || !may_use_stored_settings {
-                    return Some(hint);
-                }
-                Some(format!("{hint}\n{}", HintLine(STORED_SETTINGS_HINT)))
+                Some(if self.is_function { hint } else { with_stored_settings_hint(hint, error) })
             }
             ScriptErrorKind::Missing { .. } => {
                 let message = format!("The installation of package {} is incomplete.", self.package);
@@ -304,7 +305,6 @@ mod tests {
         assert_eq!(package_hints(&["read=/srv/a", "write=/srv/a,/srv/b"]).missing_grants_warning(), None);
         let read_only = package_hints(&["read"]).with_denials(vec!["write".to_owned()]);
         assert_eq!(read_only.missing_grants_warning(), None);
-        assert!(read_only.denial_hint("/p/bucket.ts", "write=/srv/a").unwrap().contains("`permissions.deny`"));
     }
 
     #[test]

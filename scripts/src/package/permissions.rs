@@ -42,6 +42,7 @@ pub(super) fn missing_grants(requests: &[String], grant: &PermissionGrant, deny:
     let allowed = parse_rules(&grant.allow);
     parse_rules(requests)
         .into_iter()
+        .filter(|request| !request.is_implicit())
         .filter(|request| !allowed.iter().any(|rule| rule.kind == request.kind || rule.is_all() || request.is_all()))
         .map(|request| request.to_string())
         .filter(|request| !covers_entry(deny, request))
@@ -80,6 +81,12 @@ mod tests {
 
     fn split_entries(text: &str) -> Vec<String> {
         text.split_ascii_whitespace().map(str::to_owned).collect()
+    }
+
+    #[test]
+    fn machine_facts_are_never_missing() {
+        let requests = split_entries("sys=hostname,loadavg");
+        assert_eq!(missing_grants(&requests, &PermissionGrant::default(), &[]), ["sys=loadavg"]);
     }
 
     #[test]

@@ -17,7 +17,7 @@ use super::hints::PackageHints;
 use super::names::snake_case;
 use super::permissions::PermissionGrant;
 use super::provider_config::ProviderConfig;
-use super::{Description, Kind, ProviderError, ScriptPackage, edition};
+use super::{Description, Kind, ProviderError, ScriptPackage, edition, facts};
 use crate::generic::{GenericOptions, ScriptFunction};
 
 /// Builds a package's provider, with one component for each script.
@@ -25,8 +25,7 @@ use crate::generic::{GenericOptions, ScriptFunction};
 /// # Errors
 /// A schema cannot be converted for Terraform, or two scripts define the same component.
 pub fn provider(package: &ScriptPackage, options: GenericOptions) -> Result<Arc<dyn Provider>, ProviderError> {
-    let (mut builder, scripts) = prepare(&Arc::new(package.clone()), options)?;
-    let factory = ComponentFactory::new(package);
+    let Prepared { mut builder, factory, scripts } = prepare(&Arc::new(package.clone()), options)?;
 
     for (index, name) in scripts {
         for component in factory.build(&package.scripts[index], &name)? {
@@ -42,8 +41,7 @@ pub(super) fn on_demand_provider(
     options: GenericOptions,
 ) -> Result<Arc<dyn Provider>, ProviderError> {
     let package = Arc::new(package);
-    let (mut builder, scripts) = prepare(&package, options)?;
-    let factory = ComponentFactory::new(&package);
+    let Prepared { mut builder, factory, scripts } = prepare(&package, options)?;
 
     for (index, name) in scripts {
         let description = &package.scripts[index].description;
@@ -74,18 +72,25 @@ fn schema_kinds(description: &Description) -> Vec<SchemaKind> {
     }
 }
 
-/// Returns a builder with the package's settings and functions, and the index and name of every other script.
-fn prepare(
-    package: &Arc<ScriptPackage>,
-    options: GenericOptions,
-) -> Result<(ProviderBuilder, Vec<(usize, ComponentName)>), ProviderError> {
+/// A provider whose components have yet to be built.
+struct Prepared {
+    /// Has the package's settings and functions.
+    builder: ProviderBuilder,
+    factory: ComponentFactory,
+    /// The index and name of every other script.
+    scripts: Vec<(usize, ComponentName)>,
+}
+
+fn prepare(package: &Arc<ScriptPackage>, options: GenericOptions) -> Result<Prepared, ProviderError> {
     let prefix = type_prefix(package)?;
     let configuration = Arc::new(ProviderConfig::from_package(package, &prefix)?);
 
     let GenericOptions { runtime, deno } = options;
     let deno = deno.or_else(|| BundledDeno::from_package(package)?.select(None));
     let hints = PackageHints::new(package, &prefix, PermissionGrant::default()).for_functions();
-    let functions = Arc::new(ScriptFunction::new(runtime.clone(), deno).with_hints(Arc::new(hints)));
+    let shared = facts::shared_scripts(package, &BTreeMap::new());
+    let functions =
+        Arc::new(ScriptFunction::new(runtime.clone(), deno).with_hints(Arc::new(hints)).with_sharing(shared));
 
     let validator = Arc::clone(&configuration);
     let mut builder = ProviderBuilder::new(&prefix)
@@ -119,7 +124,8 @@ fn prepare(
         }
     }
 
-    Ok((builder, scripts))
+    let factory = ComponentFactory::new(package, Arc::new(functions.for_validation()));
+    Ok(Prepared { builder, factory, scripts })
 }
 
 /// Returns the package's Terraform type prefix: its name with hyphens replaced by underscores.

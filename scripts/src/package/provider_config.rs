@@ -222,6 +222,8 @@ impl ProviderConfig {
 
         let hints = PackageHints::new(&self.package, &self.provider, grant).with_requests(requests).with_denials(deny);
         let mut scripts = runtime.create_runner(settings, context.call.log_sink());
+        scripts.allow_sharing(super::facts::shared_scripts(&self.package, &permissions));
+
         // `try` and `check` supply their own hints, which name command-line flags.
         if scripts.owner.is_none() {
             if grants_are_known && let Some(warning) = hints.missing_grants_warning() {

@@ -127,6 +127,9 @@ pub fn generate_for_language(
         if description.props.as_ref().is_some_and(|props| props[CREATE_FIRST] == true) {
             refinements.create_first.insert(name.terraform.clone());
         }
+        if !Facts::lifecycle(description).unwrap_or_default().deletes {
+            refinements.never_deleted.insert(name.terraform.clone());
+        }
         if refinements.edition >= Edition::V3
             && Facts::lifecycle(description).unwrap_or_default().reads
             && let Some(format) = Facts::of(description).import_id

@@ -4,7 +4,7 @@ mod apply;
 mod defaults;
 pub(super) mod identity;
 pub(super) mod imported_modules;
-mod outside_changes;
+pub(crate) mod outside_changes;
 mod partial_create;
 mod plan;
 mod read;

@@ -46,7 +46,7 @@ pub(super) fn require_update(plan: &mut PlanEdit) {
 ///
 /// Terraform plans every configured resource before a destroy, and does not tell the provider why. An error would
 /// therefore block the destroy, for example once the folder that the script watches is gone.
-pub(super) fn to_warning(diagnostic: Diagnostic) -> Diagnostic {
+pub(crate) fn to_warning(diagnostic: Diagnostic) -> Diagnostic {
     if diagnostic.severity != Severity::Error {
         return diagnostic;
     }

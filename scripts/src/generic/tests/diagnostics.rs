@@ -99,7 +99,7 @@ async fn reports_missing_permission() {
     let (_, diagnostics) = fixture.plan(&config, None).await;
     let text = fixture.render_diagnostics(&diagnostics);
     assert!(text.starts_with("error at [permissions]: Failed to modify the plan\n"), "{text}");
-    assert!(text.contains("permissions.allow"), "{text}");
+    assert!(text.contains("blocked by `permissions.deny`"), "{text}");
 }
 
 #[needs(deno)]

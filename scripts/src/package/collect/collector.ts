@@ -5,20 +5,23 @@
 // SDK providers register themselves. Scripts that implement JSON-RPC directly
 // get simulated standard streams.
 
-import process from "node:process";
-
 /** The result of requesting a script's schema. */
 type Outcome =
   | { described: unknown }
   | "undescribed"
   | "notAScript"
   | "late"
+  | "disturbed"
   | { failed: Failure };
 
 interface Failure {
   message: string;
   /** Where it was thrown. */
   at?: string;
+  /** The npm package that failed as it was imported. */
+  library?: string;
+  /** The variables that the script's own code read, and found unset. */
+  variables?: string[];
 }
 
 interface Script {
@@ -39,6 +42,8 @@ interface Provider {
 }
 
 const METHOD_NOT_FOUND = -32601;
+/** How long a script may still take to load after a background failure. */
+const GRACE_PERIOD_MS = 3000;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -51,7 +56,11 @@ let current: Session | undefined;
 let lastId = 0;
 
 /** Thrown when a script calls `Deno.exit`. */
-class Ended extends Error {}
+class Ended extends Error {
+  constructor(readonly exitCode: number) {
+    super(`the script exited with code ${exitCode}`);
+  }
+}
 
 /** Loads the scripts in order, and reports each result immediately. */
 // deno-lint-ignore no-unused-vars
@@ -65,21 +74,21 @@ async function collectAll(
     while (rest.length > 0) rest = rest.subarray(print(rest));
   };
   Error.stackTraceLimit = 200;
-  emptyNodeEnvironment();
+  replaceEnvironment();
   for (const { address } of scripts) listed.add(normal(address));
   (globalThis as Record<symbol, unknown>)[Symbol.for("denobridge.collecting")] =
     takeProvider;
   addEventListener("unhandledrejection", (event) => {
     event.preventDefault();
-    thrown(event.reason);
+    current?.noteBackgroundFailure(event.reason);
   });
   addEventListener("error", (event) => {
     event.preventDefault();
-    thrown(event.error);
+    current?.noteBackgroundFailure(event.error);
   });
   for (const [index, script] of scripts.entries()) {
     report({ begun: index });
-    report({ told: [index, await describe(script, limit)] });
+    report({ told: [index, await describe(script, limit, index === 0)] });
   }
   report("done");
   // Exit even if scripts left timers or sockets open.
@@ -87,28 +96,69 @@ async function collectAll(
 }
 
 /**
- * Many npm packages read `process.env` as they load. `Deno.env` still fails, so
- * that a script's own schema cannot silently depend on a variable.
+ * Gives scripts an empty environment, so that they can read variables as they
+ * load, but no value reaches a schema. Node's `process.env` calls `Deno.env`.
  */
-function emptyNodeEnvironment(): void {
-  process.env = {};
+function replaceEnvironment(): void {
+  // `os.homedir()` reads the real variable.
+  Deno.env.set(Deno.build.os === "windows" ? "USERPROFILE" : "HOME", "~");
+  Deno.permissions.revokeSync({ name: "env" });
+
+  const variables = new Map<string, string>();
+  Object.assign(Deno.env, {
+    get(name: string): string | undefined {
+      if (!variables.has(name)) handleUnsetVariable(name);
+      return variables.get(name);
+    },
+    has: (name: string) => variables.has(name),
+    set: (name: string, value: string) => void variables.set(name, value),
+    delete: (name: string) => void variables.delete(name),
+    toObject: () => Object.fromEntries(variables),
+  });
 }
 
-async function describe(script: Script, limit: number): Promise<Outcome> {
+function handleUnsetVariable(name: string): void {
+  const { stack } = new Error();
+
+  // The script library calls a default function to find out whether it is a
+  // constant such as `() => []`. An exception shows that it is not.
+  if (/\bat hasFunctionDefault \(/.test(String(stack))) {
+    throw new Error(`${name} is unknown while schemas load`);
+  }
+
+  const [reader] = stackModules(stack);
+  if (reader !== undefined && npmPackage(reader) === undefined) {
+    current?.variables.add(name);
+  }
+}
+
+async function describe(
+  script: Script,
+  limit: number,
+  isFirst: boolean,
+): Promise<Outcome> {
   const session = new Session(script);
   current = session;
   giveStreams(session);
+
   const timer = setTimeout(() => session.settle("late"), limit);
-  script.load().then((module) => imported(module, session)).catch(
-    (error) => {
-      if (!(error instanceof Ended)) {
-        session.settle({ failed: failure(error) });
-      }
-    },
-  );
+  script.load().then((module) => imported(module, session)).catch((error) => {
+    // This error is certainly the script's own.
+    session.backgroundFailure = undefined;
+    session.settle(outcomeOfError(error));
+  });
+
   const outcome = await session.outcome;
   clearTimeout(timer);
-  return outcome;
+
+  // A background failure, such as a client's attempt to connect, is harmless in
+  // a script that has responded, and in a module that exports the client.
+  const isUnexplained = outcome === "late" ||
+    (outcome === "notAScript" && !session.hasExports);
+  if (!isUnexplained || session.backgroundFailure === undefined) return outcome;
+
+  // An earlier script may be the cause, which only a new process can rule out.
+  return isFirst ? session.backgroundFailure : "disturbed";
 }
 
 /** Classifies a loaded module: SDK provider, HTTP, stdio or not a script. */
@@ -117,6 +167,8 @@ async function imported(
   session: Session,
 ): Promise<void> {
   const { script } = session;
+  session.hasExports = Object.keys(module).length > 0;
+
   // A provider may register shortly after its module is evaluated.
   for (let turn = 0; turn < 2 && ownProviders(script).length === 0; turn++) {
     await new Promise((resolve) => setTimeout(resolve));
@@ -162,13 +214,31 @@ function ownProviders(script: Script): Provider[] {
 
 /** The module that was being evaluated: the outermost one of a stack. */
 function evaluated(stack: unknown): string | undefined {
+  return stackModules(stack).at(-1);
+}
+
+/** Returns the modules of a stack, innermost first, without the collector. */
+function stackModules(stack: unknown): string[] {
   const places = typeof stack === "string"
     ? stack.matchAll(/((?:file|https?):\/\/.+?):\d+:\d+\)?$/gm)
     : [];
-  const modules = [...places].map(([, address]) => normal(address)).filter((
-    address,
-  ) => address !== here);
-  return modules.at(-1);
+  return [...places]
+    .map(([, address]) => normal(address))
+    .filter((address) => address !== here);
+}
+
+/** Returns the specifier of the npm package that contains a module. */
+function npmPackage(address: string | undefined): string | undefined {
+  const installed = /.*\/node_modules\/((?:@[^/]+\/)?[^/]+)\//;
+  const cached = /\/npm\/.+?\/((?:@[^/]+\/)?[^/]+)\/\d+\.\d+\.\d+[^/]*\//;
+
+  if (address === undefined || listed.has(address)) return undefined;
+
+  const installedName = address.match(installed)?.[1];
+  if (installedName !== undefined) return installedName;
+
+  const cachedName = address.match(cached)?.[1];
+  return cachedName === undefined ? undefined : `npm:${cachedName}`;
 }
 
 function normal(address: string): string {
@@ -225,16 +295,17 @@ function failure(error: unknown): Failure {
   const at = typeof stack === "string"
     ? stack.match(/((?:file|https?):\/\/[^\n]+?:\d+:\d+)\)?$/m)?.[1]
     : undefined;
-  return { message: text, at: at?.includes("$deno$stdin") ? undefined : at };
+  return {
+    message: text,
+    at: at?.includes("$deno$stdin") ? undefined : at,
+    library: npmPackage(evaluated(stack)),
+    variables: [...current?.variables ?? []],
+  };
 }
 
-/** Handles an uncaught error, ignoring those from earlier scripts. */
-function thrown(error: unknown): void {
-  if (error instanceof Ended || !current) return;
-  const place = evaluated((error as Partial<Error> | null)?.stack);
-  const isOthers = place !== undefined && listed.has(place) &&
-    place !== normal(current.script.address);
-  if (!isOthers) current.settle({ failed: failure(error) });
+function outcomeOfError(error: unknown): Outcome {
+  const isCleanExit = error instanceof Ended && error.exitCode === 0;
+  return isCleanExit ? "notAScript" : { failed: failure(error) };
 }
 
 /** A JSON-RPC session over a script's simulated standard streams. */
@@ -242,6 +313,12 @@ class Session {
   readonly outcome: Promise<Outcome>;
   /** Whether the script has accessed stdin. */
   isRead = false;
+  /** Whether the module has loaded and exports anything. */
+  hasExports = false;
+  /** The first uncaught error or exit, which any loaded script may have caused. */
+  backgroundFailure: Outcome | undefined;
+  /** The unset variables that code outside npm packages has read. */
+  readonly variables = new Set<string>();
   readonly settle: (outcome: Outcome) => void;
   readonly #healthy = Promise.withResolvers<void>();
   /** Request IDs are unique, because an earlier script may still respond. */
@@ -335,9 +412,12 @@ class Session {
     );
   }
 
-  exited(code: number): void {
-    const message = `the script exited with code ${code}`;
-    this.settle(code === 0 ? "notAScript" : { failed: { message } });
+  /** Shortens the timeout, because the script may wait for the failed work. */
+  noteBackgroundFailure(error: unknown): void {
+    if (this.backgroundFailure !== undefined) return;
+
+    this.backgroundFailure = outcomeOfError(error);
+    setTimeout(() => this.settle("late"), GRACE_PERIOD_MS);
   }
 }
 
@@ -403,8 +483,9 @@ function giveStreams(session: Session): void {
   Object.defineProperty(Deno, "exit", {
     configurable: true,
     value: (code = Deno.exitCode) => {
-      session.exited(code);
-      throw new Ended();
+      const ended = new Ended(code);
+      session.noteBackgroundFailure(ended);
+      throw ended;
     },
   });
   const line = (...data: unknown[]) =>

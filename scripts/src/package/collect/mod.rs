@@ -8,6 +8,7 @@
 //! ```
 
 mod cache;
+mod failure;
 mod fingerprint;
 mod process;
 mod sources;

@@ -17,14 +17,16 @@ use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
 use tokio::process::ChildStdout;
 use tokio::task::JoinHandle;
 
+use super::failure::ScriptFailure;
 use super::fingerprint::ModuleRoots;
 use super::{CollectError, Collector, LIMIT_VARIABLE, Outcome};
 use denobridge_deno::certificates::share_trust;
-use denobridge_deno::command::{ConfigurationFile, Location};
+use denobridge_deno::command::{ConfigurationFile, Location, Permissions, RunMode};
 use denobridge_deno::error::{ProcessExit, RecentOutput};
 use denobridge_deno::imports::{Project, ScriptImports};
-use denobridge_deno::permission::{DEFAULT_IMPORT_HOSTS, PermissionDenial};
+use denobridge_deno::permission::{DEFAULT_IMPORT_HOSTS, HOME_VARIABLE};
 use denobridge_deno::release::{PreparedRelease, ReleaseDir};
+use denobridge_deno::sandbox::Sandbox;
 use denobridge_deno::stderr::{LineDecoder, OutputTail};
 use denobridge_process::children::{self, SpawnedProcess};
 
@@ -69,13 +71,9 @@ enum ScriptReport {
     Undescribed,
     NotAScript,
     Late,
+    /// The script did not respond after a background failure that an earlier script may have caused.
+    Disturbed,
     Failed(ScriptFailure),
-}
-
-#[derive(Debug, Deserialize)]
-struct ScriptFailure {
-    message: String,
-    at: Option<String>,
 }
 
 impl Collector {
@@ -176,6 +174,14 @@ impl CollectorProcess {
             None
         };
 
+        // The collector replaces the home directory and revokes this grant before it loads a script.
+        let permissions = Permissions { allow: vec![format!("env={HOME_VARIABLE}")], ..Permissions::default() };
+        let sandbox = Sandbox::new(program, RunMode::Run, &permissions, |_| None).await;
+        command.args(sandbox.permissions.flags(&batch.dir));
+
+        // Scripts cannot run commands here, so nothing needs the options for Node.js.
+        command.env_remove("NODE_OPTIONS");
+
         // With `-`, Deno reads the entry module from stdin.
         command
             .arg("-")
@@ -205,6 +211,7 @@ impl CollectorProcess {
         Ok(Self { spawned, reports, tail, reader, _release: release })
     }
 
+    /// Reads `count` outcomes, or fewer if the next script needs a new process.
     async fn read_outcomes(&mut self, count: usize, limit: Duration) -> Result<Vec<Outcome>, BatchFailure> {
         let mut outcomes = Vec::new();
         let mut in_script = false;
@@ -218,6 +225,7 @@ impl CollectorProcess {
             match message {
                 // Track whether a script is loading, so that a failure can be attributed to that script.
                 Ok(CollectorMessage::Begun(index)) => in_script = index == outcomes.len(),
+                Ok(CollectorMessage::Told(_, ScriptReport::Disturbed)) if !outcomes.is_empty() => break,
                 Ok(CollectorMessage::Told(index, report)) if index == outcomes.len() => {
                     in_script = false;
                     outcomes.push(report_to_outcome(report, limit));
@@ -254,7 +262,7 @@ impl Drop for CollectorProcess {
 }
 
 impl BatchFailure {
-    /// Attributes the failure to the current script. Fails if no script had started.
+    /// Attributes the failure to the current script if it was the first. Fails if no script had started.
     async fn into_outcomes(
         self,
         deno: CollectorProcess,
@@ -277,9 +285,9 @@ impl BatchFailure {
             });
         }
 
-        // Between scripts, only background work of an earlier script can stop Deno. The caller loads the remaining
-        // scripts in a new process.
-        if !in_script {
+        // Background work of an earlier script may have stopped Deno. The caller loads the remaining scripts in a new
+        // process.
+        if !outcomes.is_empty() {
             return Ok(outcomes);
         }
 
@@ -386,33 +394,14 @@ fn report_to_outcome(reported: ScriptReport, limit: Duration) -> Outcome {
         },
         ScriptReport::Undescribed => Outcome::Undescribed,
         ScriptReport::NotAScript => Outcome::NotAScript,
-        ScriptReport::Late => {
+        ScriptReport::Late | ScriptReport::Disturbed => {
             let hint = "check that the script finishes loading and responds to `health` and `schema`";
             Outcome::Failed(Hinted::new(timeout_message(limit)).or_hint(hint).to_string())
         }
-        ScriptReport::Failed(failure) => Outcome::Failed(failure_message(&failure)),
+        ScriptReport::Failed(failure) => Outcome::Failed(failure.to_message()),
     }
 }
 
 fn timeout_message(limit: Duration) -> String {
     format!("timed out after {limit:?} waiting for the schema (timeout set by {LIMIT_VARIABLE}, in seconds)")
-}
-
-fn failure_message(failure: &ScriptFailure) -> String {
-    let location = failure.at.as_ref().map(|at| format!("\n  at {at}")).unwrap_or_default();
-    match PermissionDenial::find(&failure.message) {
-        Some(denied) if denied.permission == "import" => format!(
-            "the script imports code from {}, which Deno does not allow by default{location}",
-            denied.target.as_deref().unwrap_or("another host"),
-        ),
-        Some(denied) => {
-            let message =
-                format!("the script requires the `{}` permission at load time{location}", denied.allow_entry());
-            let hint = "schemas are loaded without permissions; move top-level code that needs them into a method";
-            Hinted::new(message).or_hint(hint).to_string()
-        }
-        // Deno's load errors already include the location.
-        None if failure.at.as_ref().is_some_and(|at| failure.message.contains(at.as_str())) => failure.message.clone(),
-        None => format!("{}{location}", failure.message),
-    }
 }

@@ -150,7 +150,7 @@ async fn classifies_all_scripts_in_one_process() {
     assert_eq!((&found[4], &found[5]), (&Outcome::Undescribed, &Outcome::Undescribed));
     assert_eq!(expect_description(&found[6]).kind, Kind::Action);
     assert_eq!(found[7], Outcome::NotAScript);
-    assert_eq!(fixture.collector_invocations(), ["run -q --no-prompt -"]);
+    assert_eq!(fixture.collector_invocations().len(), 1);
 }
 
 #[needs(deno)]
@@ -305,4 +305,69 @@ async fn cancellation_returns_promptly() {
         call.cancellation().cancel();
     });
     assert!(matches!(outcome, Err(CollectError::Cancelled)));
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn scripts_see_facts_but_no_variables() {
+    let script = r#"
+        import os from "node:os";
+        import process, { env } from "node:process";
+        import { ActionProvider } from "sdk";
+
+        os.cpus(), os.hostname(), os.release(), process.getuid(), process.umask();
+        process.env.OWN = "own";
+
+        const seen = [Deno.env.get("PATH"), process.env.HOME, env.PATH, { ...env }, os.homedir()];
+        new ActionProvider({ invoke() {} }, { schema: { props: { type: "object", examples: seen } } });
+    "#;
+    let fixture = CollectorFixture::new(&[("facts.ts", script), ("network.ts", "Deno.networkInterfaces();")]);
+
+    let found = fixture.collect(&["facts.ts", "network.ts"]).await;
+
+    let props = expect_description(&found[0]).props.as_ref().unwrap();
+    assert_eq!(props["examples"], json!([null, null, null, { "OWN": "own" }, "~"]));
+    assert!(expect_failure(&found[1]).contains("sys=networkInterfaces"));
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn background_work_fails_no_script() {
+    let pause = "await new Promise((resolve) => setTimeout(resolve, 50));";
+
+    for work in ["Deno.readTextFile('a')", "{ throw 'no stack'; }", "Deno.exit(1)", "process.exit(1)"] {
+        let fixture = CollectorFixture::new(&[
+            ("client.ts", &format!("export const client = setInterval(() => {work}, 1); {pause}")),
+            ("owner.ts", &format!("import './client.ts'; {pause} {ACTION_SCRIPT}")),
+            ("other.ts", &format!("{pause} {ACTION_SCRIPT}")),
+            ("plain.ts", pause),
+        ]);
+
+        let found = fixture.collect(&["client.ts", "owner.ts", "other.ts", "plain.ts"]).await;
+
+        assert!(
+            matches!(
+                found[..],
+                [Outcome::NotAScript, Outcome::Described(_), Outcome::Described(_), Outcome::NotAScript]
+            ),
+            "{work}: {found:?}"
+        );
+    }
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn hints_name_the_library_or_variable() {
+    let fixture = CollectorFixture::new(&[
+        ("package.json", r#"{ "dependencies": { "@acme/addon": "1" } }"#),
+        ("node_modules/@acme/addon/package.json", r#"{ "name": "@acme/addon", "version": "1.0.0" }"#),
+        ("node_modules/@acme/addon/index.js", "require('os').networkInterfaces();"),
+        ("library.ts", "import '@acme/addon';"),
+        ("variable.ts", "if (!process.env.TOKEN) throw new Error('no token');"),
+    ]);
+
+    let found = fixture.collect(&["library.ts", "variable.ts"]).await;
+
+    assert!(expect_failure(&found[0]).contains(r#"await import("@acme/addon")"#), "{found:?}");
+    assert!(expect_failure(&found[1]).contains("code that requires TOKEN into"), "{found:?}");
 }

@@ -2,10 +2,11 @@
 
 use async_trait::async_trait;
 use denobridge_core::Diagnostics;
-use denobridge_core::cty::Value;
+use denobridge_core::cty::{Type, Value};
 use denobridge_core::schema::Schema;
 use denobridge_framework::Context;
-use denobridge_framework::erased::{ErasedAction, Progress};
+use denobridge_framework::erased::{ActionPlan, ErasedAction, Progress};
+use denobridge_framework::model::FieldRules;
 
 use super::Component;
 use crate::generic::ScriptAction;
@@ -21,19 +22,31 @@ impl ErasedAction for TypedAction {
         self.schema.clone()
     }
 
-    async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        self.component.check_props(config)
+    fn field_rules(&self) -> FieldRules {
+        self.component.field_rules()
+    }
+
+    async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
+        self.component.check_props(context, &self.schema, config).await
+    }
+
+    async fn plan(&self, context: &Context, config: &Value) -> ActionPlan {
+        let prior = Value::null(Type::Dynamic);
+        let diagnostics = self.component.check_with_library(context, &self.schema, config, &prior).await;
+        ActionPlan { diagnostics, ..ActionPlan::default() }
     }
 
     async fn invoke(&self, context: &Context, config: Value, progress: &Progress) -> Diagnostics {
         let component = &self.component;
-        let input = match component.prepare_input(context, &ScriptAction.schema(), &self.schema, &config) {
+        let input = match component.prepare_input(context, &ScriptAction.schema(), &self.schema, &config).await {
             Ok((input, _)) => input,
             Err(errors) => return errors,
         };
 
+        let mut diagnostics = component.stale_default_warnings(context, &config).await;
         let context = component.script.script_context(context);
-        let diagnostics = ScriptAction.invoke(&context, input, progress).await;
-        component.layout.remap_diagnostics(diagnostics)
+        let reported = ScriptAction.invoke(&context, input, progress).await;
+        diagnostics.extend(component.layout.remap_diagnostics(reported));
+        diagnostics
     }
 }

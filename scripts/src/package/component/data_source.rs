@@ -6,6 +6,7 @@ use denobridge_core::cty::Value;
 use denobridge_core::schema::Schema;
 use denobridge_framework::Context;
 use denobridge_framework::erased::{ErasedDataSource, ReadResult};
+use denobridge_framework::model::FieldRules;
 
 use super::Component;
 use crate::generic::ScriptDataSource;
@@ -21,16 +22,21 @@ impl ErasedDataSource for TypedDataSource {
         self.schema.clone()
     }
 
-    async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        self.component.check_props(config)
+    fn field_rules(&self) -> FieldRules {
+        self.component.field_rules()
+    }
+
+    async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
+        self.component.check_props(context, &self.schema, config).await
     }
 
     async fn read(&self, context: &Context, config: Value) -> ReadResult {
         let component = &self.component;
-        let prepared = component
-            .with_generated_defaults(context, &self.schema, &config)
-            .await
-            .and_then(|config| component.prepare_input(context, &ScriptDataSource.schema(), &self.schema, &config));
+        let warnings = component.stale_default_warnings(context, &config).await;
+        let prepared = match component.with_generated_defaults(context, &self.schema, &config).await {
+            Ok(config) => component.prepare_input(context, &ScriptDataSource.schema(), &self.schema, &config).await,
+            Err(errors) => Err(errors),
+        };
         let (input, config) = match prepared {
             Ok(prepared) => prepared,
             Err(errors) => return ReadResult::failed(errors),
@@ -40,6 +46,7 @@ impl ErasedDataSource for TypedDataSource {
         let context = component.script.script_context(context);
         let ReadResult { state, deferred, diagnostics } = ScriptDataSource.read(&context, input).await;
         let mut diagnostics = component.layout.remap_diagnostics(diagnostics);
+        diagnostics.extend(warnings);
         let Some(result) = state else { return ReadResult { state: None, deferred, diagnostics } };
 
         let (state, error) = component.with_result(config, &result, "read");

@@ -5,6 +5,7 @@ use denobridge_core::Diagnostics;
 use denobridge_core::cty::Value;
 use denobridge_core::schema::Schema;
 use denobridge_framework::erased::{ErasedEphemeralResource, OpenResult, RenewResult};
+use denobridge_framework::model::FieldRules;
 use denobridge_framework::{Context, PrivateData};
 
 use super::Component;
@@ -21,15 +22,23 @@ impl ErasedEphemeralResource for TypedEphemeral {
         self.schema.clone()
     }
 
-    async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        self.component.check_props(config)
+    fn field_rules(&self) -> FieldRules {
+        self.component.field_rules()
+    }
+
+    async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
+        self.component.check_props(context, &self.schema, config).await
     }
 
     async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> OpenResult {
         let component = &self.component;
-        let prepared = component.with_generated_defaults(context, &self.schema, &config).await.and_then(|config| {
-            component.prepare_input(context, &ScriptEphemeralResource.schema(), &self.schema, &config)
-        });
+        let warnings = component.stale_default_warnings(context, &config).await;
+        let prepared = match component.with_generated_defaults(context, &self.schema, &config).await {
+            Ok(config) => {
+                component.prepare_input(context, &ScriptEphemeralResource.schema(), &self.schema, &config).await
+            }
+            Err(errors) => Err(errors),
+        };
         let (input, config) = match prepared {
             Ok(prepared) => prepared,
             Err(errors) => return OpenResult { diagnostics: errors, ..OpenResult::default() },
@@ -39,6 +48,7 @@ impl ErasedEphemeralResource for TypedEphemeral {
         let context = component.script.script_context(context);
         let opened = ScriptEphemeralResource.open(&context, input, private).await;
         let mut diagnostics = component.layout.remap_diagnostics(opened.diagnostics);
+        diagnostics.extend(warnings);
         let Some(result) = opened.result else { return OpenResult { diagnostics, result: None, ..opened } };
 
         let (result, error) = component.with_result(config, &result, "open");

@@ -14,16 +14,16 @@ use denobridge_core::schema::{FunctionParameter, FunctionSignature};
 use denobridge_framework::Context;
 use denobridge_framework::erased::{ErasedFunction, argument_error};
 use denobridge_sdk_gen::Edition;
-use serde_json::Value as Json;
+use serde_json::{Value as Json, json};
 
-use crate::generic::ScriptFunction;
+use crate::generic::{ScriptFunction, validate, values};
 use crate::package::error::SchemaErrorKind;
 use crate::package::names::{camel_case, snake_case};
 use crate::package::rules::{find_dropped_fields, with_declared_names};
 use crate::package::schema::{
     OnMissing, SchemaLocation, SchemaMetadata, Shape, from_script, markdown_description, read_value, to_script,
 };
-use crate::package::validation::{ValueValidator, format_steps};
+use crate::package::validation::{ValueValidator, format_steps, has_library};
 use crate::package::{FunctionDescription, ParameterDescription, ProviderError, deprecation_message};
 
 /// The generic function that all of a package's functions share.
@@ -100,7 +100,7 @@ impl TypedFunction {
     }
 
     /// Validates the arguments and converts them for the script.
-    fn convert_arguments(&self, context: &Context, arguments: Vec<Value>) -> Result<Vec<Value>, FunctionError> {
+    async fn convert_arguments(&self, context: &Context, arguments: Vec<Value>) -> Result<Vec<Value>, FunctionError> {
         let mut converted = Vec::with_capacity(arguments.len());
         for (index, value) in arguments.into_iter().enumerate() {
             let Some(parameter) = self.parameters.get(index).or(self.variadic.as_ref()) else {
@@ -111,12 +111,39 @@ impl TypedFunction {
             let value = with_declared_names(&parameter.schema, &to_script(&parameter.shape, &value), self.edition);
             self.check_field_names(context, parameter, &value).map_err(|message| argument_error(index, message))?;
 
-            if let Some(violation) = parameter.checker.check(&value).first() {
-                return Err(argument_error(index, format!("the value {violation}")));
-            }
+            self.check_value(context, parameter, index, &value)
+                .await
+                .map_err(|message| argument_error(index, message))?;
             converted.push(value);
         }
         Ok(converted)
+    }
+
+    /// Validates an argument. If it violates the export of a schema library, that library decides.
+    async fn check_value(
+        &self,
+        context: &Context,
+        parameter: &Parameter,
+        position: usize,
+        value: &Value,
+    ) -> Result<(), String> {
+        let Some(violation) = parameter.checker.check(value).into_iter().next() else { return Ok(()) };
+        let schema_error = Err(format!("the value {violation}"));
+        if !has_library(&parameter.schema) {
+            return schema_error;
+        }
+
+        let object = Value::object([("path", Value::string(&self.location)), ("props", value.clone())]);
+        let params = json!({ "function": self.name, "position": position, "props": values::to_json(value) });
+        let scripts = self.scripts.runner(context).map_err(|error| error.detail)?;
+        let verdict = validate::request(context, scripts, &object, &params).await.map_err(|error| error.detail)?;
+
+        match verdict.issues.into_iter().next() {
+            Some(issue) if issue.path.is_empty() => Err(issue.message),
+            Some(issue) => Err(format!("`{}`: {}", format_steps(&issue.path), issue.message)),
+            None if verdict.unchecked.is_empty() => Ok(()),
+            None => schema_error,
+        }
     }
 
     /// Reports the fields of an argument that would not reach the script.
@@ -195,7 +222,7 @@ impl ErasedFunction for TypedFunction {
 
     async fn call(&self, context: &Context, arguments: Vec<Value>) -> Result<Value, FunctionError> {
         let mut generic_arguments = vec![Value::string(&self.location), Value::string(&self.name)];
-        generic_arguments.extend(self.convert_arguments(context, arguments)?);
+        generic_arguments.extend(self.convert_arguments(context, arguments).await?);
 
         let result = self.scripts.call(context, generic_arguments).await.map_err(|error| {
             // Renumber the argument, since the user did not pass the path and the function name.

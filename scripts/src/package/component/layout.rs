@@ -46,7 +46,7 @@ pub(in crate::package) struct AttributeLayout {
     pub rules: LifecycleRules,
     /// The edition of the package.
     pub edition: Edition,
-    write_only_rules: LifecycleRules,
+    pub write_only_rules: LifecycleRules,
     kind: ComponentKind,
     /// Whether the script can change an object in place.
     updates: bool,
@@ -78,6 +78,7 @@ impl AttributeLayout {
         layout.check_overlaps(schemas)?;
         layout.prefix_reserved_names(schemas);
         layout.check_name_collisions(schemas)?;
+        layout.check_hash_names(schemas.file)?;
 
         // Build the rules last, because they need the final attribute names.
         let outputs =
@@ -205,6 +206,7 @@ impl AttributeLayout {
             attributes.push(build_attribute(property, AttributeRole::Computed { sensitive: true }));
         }
 
+        attributes.extend(self.hash_attributes());
         attributes.extend(self.builtin_attributes());
         attributes
     }

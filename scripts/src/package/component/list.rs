@@ -8,6 +8,7 @@ use denobridge_core::cty::Value;
 use denobridge_core::schema::Schema;
 use denobridge_framework::Context;
 use denobridge_framework::erased::{ErasedListResource, ListItem, ListQuery, ListSink};
+use denobridge_framework::model::FieldRules;
 
 use super::resource::{self, TypedResource};
 use super::{Component, diagnostics};
@@ -27,16 +28,21 @@ impl ErasedListResource for TypedList {
         self.schema.clone()
     }
 
-    async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        self.component.check_props(config)
+    fn field_rules(&self) -> FieldRules {
+        self.component.field_rules()
+    }
+
+    async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
+        self.component.check_props(context, &self.schema, config).await
     }
 
     async fn list(&self, context: &Context, query: ListQuery, sink: &ListSink) -> Diagnostics {
         let component = &self.component;
-        let input = match component.prepare_input(context, &ScriptListResource.schema(), &self.schema, &query.config) {
-            Ok((input, _)) => input,
-            Err(errors) => return errors,
-        };
+        let input =
+            match component.prepare_input(context, &ScriptListResource.schema(), &self.schema, &query.config).await {
+                Ok((input, _)) => input,
+                Err(errors) => return errors,
+            };
 
         // Run the generic list resource, and convert each item to the typed schema as it arrives.
         let context = component.script.script_context(context);

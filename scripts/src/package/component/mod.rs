@@ -7,6 +7,7 @@
 //! ```
 
 mod action;
+mod contents_layout;
 mod data_source;
 mod diagnostics;
 mod ephemeral;
@@ -19,6 +20,8 @@ mod resource;
 mod result_names;
 mod results;
 mod script;
+mod stale_defaults;
+mod validate;
 
 pub(super) use action::TypedAction;
 pub(super) use data_source::TypedDataSource;
@@ -36,15 +39,20 @@ use std::sync::Arc;
 use super::ProviderError;
 use super::schema::{Property, SchemaLocation};
 use super::validation::ObjectValidator;
+use crate::generic::ScriptFunction;
 
 /// A component of a package.
 pub(super) struct Component {
     pub script: Arc<Script>,
     pub layout: AttributeLayout,
+    /// The `schema` response of the running script, once it has been requested.
+    pub running_schema: tokio::sync::OnceCell<Option<serde_json::Value>>,
     /// Validates the props.
     pub props: Option<ObjectValidator>,
     /// Validates the write-only props.
     pub write_only: Option<ObjectValidator>,
+    /// Set if the script has a schema library. Runs the script while the provider is not configured.
+    pub library: Option<Arc<ScriptFunction>>,
 }
 
 /// Builds the validator for an optional schema.
@@ -52,6 +60,10 @@ pub(super) fn build_validator(
     schema: Option<&serde_json::Value>,
     properties: &[Property],
     location: &SchemaLocation<'_>,
+    checks_enums: bool,
 ) -> Result<Option<ObjectValidator>, ProviderError> {
-    schema.map(|schema| ObjectValidator::new(schema, properties, location)).transpose()
+    let Some(schema) = schema else { return Ok(None) };
+
+    let validator = ObjectValidator::new(schema, properties, location)?;
+    Ok(Some(validator.with_enum_checks(checks_enums)))
 }

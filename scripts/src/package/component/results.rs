@@ -1,4 +1,4 @@
-//! Prop validation and result conversion, shared by data sources and ephemeral resources.
+//! Input and result conversion, shared by data sources and ephemeral resources.
 
 use denobridge_core::cty::Value;
 use denobridge_core::planning::mark_sensitive;
@@ -10,35 +10,12 @@ use super::{Component, diagnostics};
 use crate::package::schema::{OnMissing, object_with_defaults};
 
 impl Component {
-    /// Validates the known props. `config` has the component's attributes.
-    pub(crate) fn check_props(&self, config: &Value) -> Diagnostics {
-        self.check_with_defaults(&self.apply_defaults(config))
-    }
-
-    /// Validates a configuration after defaults are applied, because a required prop may have a default.
-    fn check_with_defaults(&self, config: &Value) -> Diagnostics {
-        let omitted = self.layout.omitted_props(config);
-
-        let inputs = [
-            (&self.props, self.layout.script_props(config, &omitted)),
-            (&self.write_only, self.layout.write_only_props(config)),
-        ];
-
-        let mut diagnostics = Diagnostics::new();
-        for (validator, input) in inputs {
-            let Some(validator) = validator else { continue };
-            diagnostics.extend(validator.check_field_names(&input, config, self.layout.edition));
-            diagnostics.extend(validator.check_values(&input, config));
-        }
-        diagnostics
-    }
-
-    fn apply_defaults(&self, config: &Value) -> Value {
+    pub(super) fn apply_defaults(&self, config: &Value) -> Value {
         object_with_defaults(&self.layout.props, config)
     }
 
     /// Validates a configuration. Returns the generic component's input and the configuration with defaults.
-    pub(crate) fn prepare_input(
+    pub(crate) async fn prepare_input(
         &self,
         context: &Context,
         generic: &Schema,
@@ -46,7 +23,7 @@ impl Component {
         config: &Value,
     ) -> Result<(Value, Value), Diagnostics> {
         let config = self.apply_defaults(config);
-        let errors = self.check_with_defaults(&config);
+        let errors = self.check_props(context, schema, &config).await;
         if errors.has_errors() {
             return Err(errors);
         }

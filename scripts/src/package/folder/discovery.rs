@@ -66,6 +66,13 @@ pub(super) fn find_candidates(
     Ok(files.into_iter().map(|(file, is_named)| ScriptCandidate { file, is_named }).collect())
 }
 
+/// Returns `true` if the package in `dir` loads `file`. `named` is the manifest's `scripts`.
+#[must_use]
+pub fn is_discovered(dir: &Path, named: Option<&[String]>, file: &str) -> bool {
+    let candidates = find_candidates(dir, named, OnMissing::Skip).unwrap_or_default();
+    candidates.iter().any(|candidate| candidate.file == file)
+}
+
 /// Returns `true` if `name` is a glob pattern.
 pub(crate) fn is_glob(name: &str) -> bool {
     name.contains(['*', '?', '[', '{'])

@@ -27,6 +27,8 @@ pub use additions::has_new_edition_or_script;
 pub(crate) use builder::PackageBuilder;
 #[doc(hidden)]
 pub use data::data_files;
+#[doc(hidden)]
+pub use discovery::is_discovered;
 pub use error::FolderError;
 #[doc(hidden)]
 pub use isolation::{ScriptIndex, remove_invalid_scripts};

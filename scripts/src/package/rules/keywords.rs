@@ -17,6 +17,7 @@ pub(super) const DEFAULT_FUNCTION: &str = "x-default-function";
 pub(super) const EQUALITY: &str = "x-equality";
 pub(super) const REPLACES: &str = "x-replaces";
 pub(super) const STABLE: &str = "x-stable";
+pub(in crate::package) const CONTENTS: &str = "x-contents";
 pub(in crate::package) const RESET: &str = "x-reset";
 pub(in crate::package) const UNREADABLE: &str = "x-unreadable";
 pub(in crate::package) const CREATE_FIRST: &str = "x-create-first";
@@ -57,9 +58,10 @@ const COMMON_KEYWORDS: [&str; 11] = [
 ];
 
 /// Maps each keyword to its likely misspellings and synonyms, in lowercase and without separators.
-const MISSPELLINGS: [(&str, &[&str]); 14] = [
+const MISSPELLINGS: [(&str, &[&str]); 15] = [
     (AUTONAMED, &["autonamed"]),
     (COMPUTED, &["computed", "serverdefault"]),
+    (CONTENTS, &["contents"]),
     (CREATE_FIRST, &["createfirst", "createbeforedestroy", "createbeforedelete"]),
     (CREATE_ONLY, &["createonly"]),
     (DEFAULT_FUNCTION, &["defaultfunction"]),
@@ -134,11 +136,22 @@ fn check_keywords(schema: &Json, location: &SchemaLocation<'_>, warnings: &mut V
 /// Returns a hint that says where to move `keyword`, if it has no effect at `path`.
 fn misplaced_keyword_hint(keyword: &str, path: &str) -> Option<String> {
     let is_setting = path.strip_prefix("config.").is_some_and(|name| !name.contains(['.', '[']));
+    let is_prop = path.strip_prefix("props.").is_some_and(|name| !name.contains(['.', '[']));
+
     match keyword {
+        CONTENTS if !is_prop => Some("set it on a top-level prop that is a string or a list of strings".to_owned()),
         CREATE_FIRST if path != "props" => Some("set it on the props object of a resource".to_owned()),
         ENVIRONMENT if !is_setting => Some("set it on a top-level setting in denobridge.json".to_owned()),
         _ => None,
     }
+}
+
+/// Returns the patterns that a value of `x-contents` excludes, or `None` if it is `false` or invalid.
+pub(in crate::package) fn parse_contents(value: &Json) -> Option<Vec<String>> {
+    if value == true {
+        return Some(Vec::new());
+    }
+    serde_json::from_value(value.get("exclude")?.clone()).ok()
 }
 
 /// Returns a hint if `keyword` is misspelled or has an invalid value.
@@ -148,6 +161,10 @@ fn keyword_hint(keyword: &str, value: &Json) -> Option<String> {
             return None;
         }
         return Some("its value must be `true` or `false`".to_owned());
+    }
+
+    if keyword == CONTENTS && value != false && parse_contents(value).is_none() {
+        return Some("its value must be `true` or `{ exclude: [PATTERN, …] }`".to_owned());
     }
 
     if keyword == EQUALITY {

@@ -62,6 +62,12 @@ impl LifecycleRules {
         self.props.as_ref().filter(|_| self.shape.contains_dynamic())
     }
 
+    /// Like [`Self::root`], but with another version of the props schema.
+    pub(crate) fn root_with_props<'s>(&'s self, props: &'s Json) -> SchemaNode<'s> {
+        let input = SchemaCursor::from_documents([props]);
+        SchemaNode { declared: input.clone(), input, ..self.root() }
+    }
+
     pub(crate) fn root(&self) -> SchemaNode<'_> {
         let input = SchemaCursor::from_documents(&self.props);
         let output = SchemaCursor::from_documents(&self.outputs);

@@ -16,7 +16,9 @@ use crate::generic::values;
 use crate::package::ProviderError;
 use crate::package::error::SchemaErrorKind;
 use crate::package::names::{camel_case, snake_case};
-use crate::package::rules::{CREATE_ONLY, ENVIRONMENT, EXTRA_FIELD_KEYWORDS, RESET, UNREADABLE};
+use crate::package::rules::{
+    CONTENTS, CREATE_ONLY, ENVIRONMENT, EXTRA_FIELD_KEYWORDS, RESET, UNREADABLE, parse_contents,
+};
 use crate::package::sdk::EXACT_TYPES;
 
 /// Reads the properties of an object schema.
@@ -390,6 +392,7 @@ fn read_metadata(keywords: &Map<String, Json>) -> SchemaMetadata {
         deprecation,
         sensitive: flag("x-sensitive"),
         replaces: flag("x-replaces"),
+        contents: keywords.get(CONTENTS).and_then(parse_contents),
         create_only: flag(CREATE_ONLY),
         unreadable: flag(UNREADABLE),
         has_open_parent: false,

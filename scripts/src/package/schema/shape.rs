@@ -60,6 +60,8 @@ pub(in crate::package) struct SchemaMetadata {
     pub sensitive: bool,
     /// Whether a change replaces the object.
     pub replaces: bool,
+    /// `Some` if the value names a file or folder whose contents count. Holds the patterns to exclude.
+    pub contents: Option<Vec<String>>,
     /// Whether the value cannot change after the object is created.
     pub create_only: bool,
     /// Whether `read` cannot return the value.

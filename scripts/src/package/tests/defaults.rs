@@ -62,3 +62,28 @@ async fn equal_default_avoids_replacement() {
         assert_eq!(fixture.last_params("update")["nextProps"]["value"], "a", "{config}");
     }
 }
+
+#[needs(deno)]
+#[tokio::test]
+async fn warns_when_running_script_has_another_default() {
+    for (nest_schema, nest) in NESTING_CASES {
+        let schema = |region: &str| {
+            let region = json!({ "type": "string", "default": region });
+            nest_schema(object(json!({ "region": region, "size": { "type": "number", "default": 1 } })))
+        };
+        let fixture = resource_fixture(schema("fallback"), json!({})).await;
+        let running = object(json!({ "value": schema("from-variable") }));
+        fixture.set_responses(&json!({ "schema": { "result": { "kind": "resource", "props": running } } }));
+
+        let (_, diagnostics) = fixture.plan(&fixture.config(&json!({ "value": nest(json!({})) })), None).await;
+        let text = fixture.render_diagnostics(&diagnostics);
+        assert!(text.starts_with("warning at [value") && text.contains("region"), "{running}: {text}");
+        assert!(!text.contains("size") && !text.contains("from-variable"), "{text}");
+
+        // The default does not matter once the prop is set.
+        let config = fixture.config(&json!({ "value": nest(json!({ "region": "set" })) }));
+        let (_, diagnostics) = fixture.plan(&config, None).await;
+        assert_eq!(fixture.render_diagnostics(&diagnostics), "");
+        assert_eq!(fixture.take_calls().iter().filter(|call| call.starts_with("schema")).count(), 1);
+    }
+}

@@ -2,10 +2,12 @@
 
 mod component_kinds;
 mod configuration;
+mod contents;
 mod defaults;
 mod field_names;
 mod incomplete_reads;
 mod keywords;
+mod library_validation;
 mod lifecycle;
 mod move_state;
 mod names;
@@ -15,6 +17,7 @@ mod redaction;
 mod resets;
 mod shared_cases;
 mod state_upgrade;
+mod timeouts;
 
 use std::path::PathBuf;
 use std::sync::Arc;

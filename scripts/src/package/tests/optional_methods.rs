@@ -72,7 +72,7 @@ async fn new_default_only_changes_the_state() {
     let updated = fixture.apply_ok(&json!({ "name": "a" }), Some(&created)).await;
     assert_eq!(state_json(&updated)["retries"], 3);
     assert_eq!(state_json(&updated)["made"], true);
-    assert!(methods(&fixture).is_empty());
+    assert_eq!(methods(&fixture), ["schema"]);
 }
 
 #[needs(deno)]

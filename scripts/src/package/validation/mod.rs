@@ -1,8 +1,9 @@
-//! Validates constraints that Terraform's types cannot express, such as patterns, ranges and unions. This happens
-//! before any script runs. Errors point to the attribute and never include its value.
+//! Validates constraints that Terraform's types cannot express, such as patterns, ranges and unions, against a JSON
+//! Schema. Errors point to the attribute and never include its value.
 
 mod field_names;
 mod messages;
+mod patterns;
 #[cfg(test)]
 mod tests;
 mod unions;
@@ -28,23 +29,41 @@ pub(super) struct ObjectValidator {
     validator: Validator,
     schema: Json,
     properties: Vec<Property>,
+    /// Whether to report the values of enums, which the framework otherwise does.
+    checks_enums: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Violation {
     pub path: Path,
+    /// The path with the script's names.
+    pub steps: Vec<String>,
     /// The text that follows the attribute name, such as `must be at least 1`.
     pub rule: String,
 }
 
 impl Violation {
     /// Converts the violation to a diagnostic.
-    ///
-    /// The full path goes in the message, because Terraform can only point to an attribute or its direct elements.
     pub(super) fn to_diagnostic(&self) -> Diagnostic {
-        let detail = format!("{} {}.", describe_subject(&self.path), self.rule);
-        Diagnostic::error("Invalid attribute value", detail).at(crate::generic::truncate_path(&self.path))
+        invalid_value_error(&self.path, format!("{} {}.", describe_subject(&self.path), self.rule))
     }
+}
+
+/// `detail` must have the full path, because Terraform can only point to an attribute or its direct elements.
+fn invalid_value_error(path: &Path, detail: String) -> Diagnostic {
+    Diagnostic::error("Invalid attribute value", detail).at(crate::generic::truncate_path(path))
+}
+
+/// Converts the message of a schema library about the value at `steps` to a diagnostic.
+pub(super) fn issue_error(properties: &[Property], steps: &[String], message: &str, config: &Value) -> Diagnostic {
+    let path = field_names::spell_as_configured(&resolve_path(properties, steps).path, config);
+    let detail = if path.is_root() { message.to_owned() } else { format!("`{path}`: {message}") };
+    invalid_value_error(&path, detail)
+}
+
+/// Returns `true` if a schema is the export of a library, which the script runs in its `validate` method.
+pub(super) fn has_library(schema: &Json) -> bool {
+    schema["x-component"]["validate"] == true
 }
 
 impl ObjectValidator {
@@ -57,16 +76,26 @@ impl ObjectValidator {
         let validator = compile(schema)
             .map_err(|error| location.error(SchemaErrorKind::Invalid(messages::describe_schema_error(&error))))?;
 
-        Ok(Self { validator, schema: schema.clone(), properties: properties.to_vec() })
+        Ok(Self { validator, schema: schema.clone(), properties: properties.to_vec(), checks_enums: false })
+    }
+
+    /// Sets whether the validator reports the values of enums.
+    pub(super) fn with_enum_checks(self, checks_enums: bool) -> Self {
+        Self { checks_enums, ..self }
     }
 
     /// Reports the values of a script's input that violate the schema. `input` was converted from `config`.
     pub(super) fn check_values(&self, input: &Value, config: &Value) -> Diagnostics {
-        let to_diagnostic = |violation: Violation| {
-            let path = field_names::spell_as_configured(&violation.path, config);
-            Violation { path, ..violation }.to_diagnostic()
-        };
-        self.check(input).into_iter().map(to_diagnostic).collect()
+        self.find_violations(input, config).iter().map(Violation::to_diagnostic).collect()
+    }
+
+    /// Like [`Self::check`], but spells the paths as `config` does.
+    pub(super) fn find_violations(&self, input: &Value, config: &Value) -> Vec<Violation> {
+        let mut violations = self.check(input);
+        for violation in &mut violations {
+            violation.path = field_names::spell_as_configured(&violation.path, config);
+        }
+        violations
     }
 
     /// Reports the fields inside dynamic values that would not reach the script. `input` was converted from `config`.
@@ -101,7 +130,7 @@ impl ObjectValidator {
         }
 
         let mut seen = HashSet::new();
-        violations.retain(|violation| seen.insert(violation.clone()));
+        violations.retain(|violation| seen.insert((violation.path.clone(), violation.rule.clone())));
         violations
     }
 
@@ -118,7 +147,7 @@ impl ObjectValidator {
         }
 
         let resolved = resolve_path(&self.properties, &steps);
-        if is_already_reported(error.kind(), &resolved, &self.properties, steps.is_empty()) {
+        if is_already_reported(error.kind(), &resolved, self, steps.is_empty()) {
             return;
         }
 
@@ -131,7 +160,7 @@ impl ObjectValidator {
         }
 
         let rule = messages::describe_violation(error, &self.schema, resolved.sensitive);
-        violations.push(Violation { path: resolved.path, rule });
+        violations.push(Violation { path: resolved.path, steps, rule });
     }
 }
 
@@ -174,6 +203,11 @@ const WRAPPER_PROPERTY: &str = "value";
 
 /// Compiles a validator for a script's schema.
 pub(super) fn compile(schema: &Json) -> Result<Validator, ValidationError<'static>> {
+    // Most patterns compile as they are.
+    build(schema).or_else(|_| build(&patterns::with_supported_patterns(schema)))
+}
+
+fn build(schema: &Json) -> Result<Validator, ValidationError<'static>> {
     jsonschema::options()
         .with_draft(jsonschema::Draft::Draft202012)
         .should_validate_formats(true)
@@ -215,14 +249,14 @@ fn step_to_string(step: &Json) -> String {
 fn is_already_reported(
     kind: &ValidationErrorKind,
     resolved: &ResolvedPath<'_>,
-    root: &[Property],
+    validator: &ObjectValidator,
     is_root: bool,
 ) -> bool {
     match kind {
         ValidationErrorKind::Required { property } => {
-            let properties = match resolved.shape {
+            let properties: &[Property] = match resolved.shape {
                 Some(Shape::Object(properties)) => properties,
-                None if is_root => root,
+                None if is_root => &validator.properties,
                 _ => return false,
             };
             let name = property.as_str().unwrap_or_default();
@@ -232,7 +266,7 @@ fn is_already_reported(
         | ValidationErrorKind::Constant { .. }
         | ValidationErrorKind::AnyOf { .. }
         | ValidationErrorKind::OneOfNotValid { .. } => {
-            resolved.property.is_some_and(|property| !property.metadata.allowed.is_empty())
+            !validator.checks_enums && resolved.property.is_some_and(|property| !property.metadata.allowed.is_empty())
         }
         _ => false,
     }

@@ -181,3 +181,41 @@ fn reports_misspelt_type_with_path() {
         .to_string();
     assert!(error.contains(r#"unknown type "strng" at /properties/url/type"#), "{error}");
 }
+
+#[test]
+fn enforces_javascript_patterns() {
+    let cases = [
+        (r"^[\w-.]+$", "a-b.c", "a b"),
+        (r"^[.-\d]+$", "1-2.", "a"),
+        (r"^[^[\]]+$", "a", "a["),
+        (r"^a[^]$", "a\n", "a"),
+        (r"^\_\i[\w-.]$", "_i-", "_j-"),
+        (r"^(?!-)[\w-.]+$", "a-", "-a"),
+    ];
+
+    for (pattern, valid, invalid) in cases {
+        let schema = json!({ "type": "string", "pattern": pattern });
+        assert!(violation_messages(schema.clone(), json!(valid)).is_empty(), "{pattern}");
+        assert_eq!(violation_messages(schema, json!(invalid)).len(), 1, "{pattern}");
+    }
+}
+
+#[test]
+fn compiles_every_javascript_pattern() {
+    let cases = [
+        (r"^[^\uD800-\uDFFF]+$", "a"),
+        (r"^{a}$", "{a}"),
+        (r"^[^\0]+$", "a"),
+        (r"(?<=a+)b", "aab"),
+        (r"^(?<x>a)\k<x>$", "aa"),
+        (r"^[\p{L}--[a-z]]$", "A"),
+        (r"^\p{L}{1,9000}$", "a"),
+    ];
+
+    for (pattern, valid) in cases {
+        assert!(violation_messages(json!({ "pattern": pattern }), json!(valid)).is_empty(), "{pattern}");
+
+        let map = json!({ "patternProperties": { pattern: { "type": "number" } }, "additionalProperties": false });
+        assert!(violation_messages(map, json!({ valid: 1 })).is_empty(), "{pattern}");
+    }
+}

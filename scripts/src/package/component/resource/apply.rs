@@ -12,7 +12,7 @@ use denobridge_framework::{Context, ErasedResource, Outcome, PrivateData};
 use super::super::diagnostics;
 use super::super::layout::{OmittedProps, WRITE_ONLY_VERSION};
 use super::change::GenericChange;
-use super::read::into_warning;
+use super::read::{has_library_issues, into_warning};
 use super::{TypedResource, attribute, private_data};
 use crate::generic::{self, ScriptResource};
 use crate::package::rules::{
@@ -34,7 +34,11 @@ struct MergedFields {
 
 impl TypedResource {
     /// Applies a plan. `prior` is null for a create.
-    pub(super) async fn apply(&self, context: &Context, request: Update<'_>) -> Result<Outcome, Diagnostics> {
+    pub(super) async fn apply(&self, context: &Context, mut request: Update<'_>) -> Result<Outcome, Diagnostics> {
+        self.ignore_timeouts_in_retry(&mut request);
+        let is_retry = same_value(&request.planned, &request.prior);
+        let has_new_contents = self.resolve_hashes(context, &mut request).await?;
+
         let Update { config, prior, planned, private } = request;
         let layout = &self.component.layout;
 
@@ -57,10 +61,9 @@ impl TypedResource {
         }
 
         // Skip the script if it would see no change. The exceptions are an update without any changes, which is how
-        // Pulumi retries a failed create, and an update that the script requested.
-        let is_retry = same_value(&planned, &prior);
+        // Pulumi retries a failed create, and an update that the script or new contents require.
         let same_version = same_value(attribute(&planned, WRITE_ONLY_VERSION), attribute(&prior, WRITE_ONLY_VERSION));
-        let is_requested = !attribute(&planned, "id").is_known();
+        let is_requested = has_new_contents || !attribute(&planned, "id").is_known();
         if !is_retry && !is_requested && same_version && self.has_same_fields(&planned, &prior) {
             return Ok(Outcome::of(planned));
         }
@@ -180,7 +183,7 @@ impl TypedResource {
     ///
     /// An invalid state fails a create. After an update it is a warning, so that an object can always be corrected.
     fn check_response(&self, result: &Value, omitted: &OmittedProps, method: &str, diagnostics: &mut Diagnostics) {
-        if !diagnostics.has_errors() {
+        if !diagnostics.has_errors() && !has_library_issues(diagnostics) {
             let is_create = method == "create";
             let note = if is_create { "\n\nThe object was stored without the invalid values." } else { "" };
 

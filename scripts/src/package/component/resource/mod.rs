@@ -2,6 +2,7 @@
 
 mod apply;
 mod change;
+mod contents;
 mod move_state;
 mod plan;
 mod private_data;
@@ -9,6 +10,7 @@ mod read;
 mod replacement;
 mod resets;
 mod takeover;
+mod timeouts;
 mod upgrade;
 
 use std::sync::LazyLock;
@@ -22,6 +24,7 @@ use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_framework::erased::{
     Create, Delete, Import, ImportIdentity, ImportTarget, Move, MoveSource, Read, Update, Upgrade,
 };
+use denobridge_framework::model::FieldRules;
 use denobridge_framework::{Context, ErasedResource, Outcome, PlanEdit, PlanModifier, PrivateData};
 
 use super::Component;
@@ -47,12 +50,25 @@ impl ErasedResource for TypedResource {
         vec![PlanModifier::KeepState(denobridge_core::cty::Path::root().attribute("id"))]
     }
 
-    async fn validate(&self, _: &Context, config: &Value) -> Diagnostics {
-        self.component.check_props(config)
+    fn field_rules(&self) -> FieldRules {
+        self.component.field_rules()
+    }
+
+    async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
+        let mut diagnostics = self.component.check_props(context, &self.schema, config).await;
+        diagnostics.extend(self.validate_timeouts(config));
+        diagnostics
     }
 
     async fn modify_plan(&self, context: &Context, plan: &mut PlanEdit) -> Diagnostics {
-        self.plan(context, plan).await.unwrap_or_else(|errors| errors)
+        let mut diagnostics = match self.plan(context, plan).await {
+            Ok(warnings) => warnings,
+            Err(errors) => return errors,
+        };
+
+        diagnostics.extend(self.plan_contents(context, plan).await.unwrap_or_else(|errors| errors));
+        self.plan_timeouts(plan);
+        diagnostics
     }
 
     async fn create(&self, context: &Context, request: Create<'_>) -> Outcome {
@@ -61,11 +77,18 @@ impl ErasedResource for TypedResource {
     }
 
     async fn read(&self, context: &Context, request: Read<'_>) -> Outcome {
-        self.refresh(context, request).await.unwrap_or_else(Outcome::failed)
+        let state = request.state.clone();
+
+        let refresh = |context| async move { self.refresh(&context, request).await.unwrap_or_else(Outcome::failed) };
+        self.with_timeout(context, &state, "read", refresh).await
     }
 
     async fn update(&self, context: &Context, request: Update<'_>) -> Outcome {
-        self.apply(context, request).await.unwrap_or_else(Outcome::failed)
+        let planned = request.planned.clone();
+        let operation = if request.prior.is_null() { "create" } else { "update" };
+
+        let apply = |context| async move { self.apply(&context, request).await.unwrap_or_else(Outcome::failed) };
+        self.with_timeout(context, &planned, operation, apply).await
     }
 
     async fn delete(&self, context: &Context, request: Delete<'_>) -> Diagnostics {
@@ -73,8 +96,14 @@ impl ErasedResource for TypedResource {
         let prior = self.stored_to_generic(context, &request.prior, request.private, &omitted);
 
         let context = self.component.script.script_context(context);
-        let diagnostics = ScriptResource.delete(&context, Delete { prior, private: request.private }).await;
-        self.component.layout.remap_diagnostics(diagnostics)
+        let private = request.private;
+        let delete = |context| async move {
+            let diagnostics = ScriptResource.delete(&context, Delete { prior, private }).await;
+            Outcome { state: None, diagnostics }
+        };
+
+        let outcome = self.with_timeout(&context, &request.prior, "delete", delete).await;
+        self.component.layout.remap_diagnostics(outcome.diagnostics)
     }
 
     async fn import(&self, _: &Context, request: Import<'_>) -> Outcome {

@@ -88,6 +88,14 @@ impl TypedResource {
         }
 
         let mut planned = if props_change || generic.has_changes() {
+            // `modifyPlan` does not receive the write-only props, so it skips the rules that may read them.
+            if self.component.write_only.is_some() {
+                let errors = self.component.check_with_library(context, &self.schema, &config, &prior).await;
+                if errors.has_errors() {
+                    return Err(errors);
+                }
+            }
+
             // Before planning that a null `x-stable` output stays null, confirm it with the server. The output may be
             // new in the schema, and Pulumi plans without a refresh. If the read fails, the output stays unknown.
             if draft.confirmed != draft.applied
@@ -144,7 +152,23 @@ impl TypedResource {
         for (name, value) in planned.as_entries().into_iter().flatten() {
             plan.set(name, value.clone());
         }
-        Ok(response.diagnostics)
+
+        let mut diagnostics = response.diagnostics;
+        if plan.has_changes() {
+            diagnostics.extend(self.component.stale_default_warnings(context, &config).await);
+        }
+        Ok(diagnostics)
+    }
+
+    /// Makes the outputs unknown in a plan without changes, because the script will be called for another reason.
+    pub(super) async fn plan_new_outputs(&self, context: &Context, plan: &mut PlanEdit) -> Result<(), Diagnostics> {
+        let draft = self.draft_plan(context, plan, plan.config(), &Value::null(Type::Dynamic)).await?;
+        let planned = self.component.layout.planned_object(plan.planned(), plan.config(), &draft.applied);
+
+        for (name, value) in planned.as_entries().into_iter().flatten() {
+            plan.set(name, value.clone());
+        }
+        Ok(())
     }
 
     /// Returns `true` if two objects differ at most in ways that a script cannot see, such as the type of a null.

@@ -58,7 +58,10 @@ impl TypedResource {
 
         // Report schema violations as warnings, so that they do not block the refresh.
         let omitted = if is_imported { layout.missing_props(attribute(&result, "props")) } else { omitted };
-        let mismatches = [self.prop_mismatches(&result), self.state_mismatches(&result, &omitted)].concat();
+        let mut mismatches = self.prop_mismatches(&result);
+        if !has_library_issues(&diagnostics) {
+            mismatches.extend(self.state_mismatches(&result, &omitted));
+        }
         if let Some(error) = diagnostics::mismatch_error(&mismatches, file, "read", "") {
             diagnostics.push(into_warning(error));
         }
@@ -84,7 +87,11 @@ impl TypedResource {
         let object = self.with_builtin_attributes(layout.with_fields(&state, &visible), &result);
 
         // An output that an earlier edition stored still has the declared names.
-        let object = if is_imported { layout.with_imported_names(object) } else { layout.with_output_names(object) };
+        let object = if is_imported {
+            self.with_imported_hashes(context, layout.with_imported_names(object)).await
+        } else {
+            layout.with_output_names(object)
+        };
 
         // Drop the marks that were only added for redaction.
         Ok(Outcome { state: Some(carry_marks(&state, object.without_marks_deep())), diagnostics })
@@ -186,7 +193,8 @@ impl TypedResource {
             let Some(fields) = attribute(generic, name).as_entries() else { continue };
             for (field, value) in fields {
                 let is_declared = properties.iter().any(|property| property.script == *field);
-                if !is_declared && !value.is_null() {
+                let repeats_id = &**field == "id" && is_same_id(value, attribute(generic, "id"));
+                if !is_declared && !repeats_id && !value.is_null() {
                     undeclared.push(format!("`{name}.{field}`"));
                 }
             }
@@ -194,6 +202,17 @@ impl TypedResource {
 
         diagnostics::undeclared_fields_warning(&undeclared, &self.component.script.file, method)
     }
+}
+
+/// Returns `true` if a returned string or number equals an object's ID.
+fn is_same_id(returned: &Value, id: &Value) -> bool {
+    let number = returned.as_number().map(|number| number.to_string());
+    returned.as_str().or(number.as_deref()).is_some_and(|returned| id.as_str() == Some(returned))
+}
+
+/// Returns `true` if the script's schema library has already reported the invalid outputs.
+pub(super) fn has_library_issues(diagnostics: &Diagnostics) -> bool {
+    diagnostics.iter().any(|diagnostic| diagnostic.summary == generic::ZOD_ISSUE_SUMMARY)
 }
 
 pub(super) fn into_warning(diagnostic: Diagnostic) -> Diagnostic {

@@ -94,6 +94,11 @@ impl TypedResource {
                 object = object.with_attribute(Arc::clone(&attribute.name), value);
             }
         }
+        for nested in &block.blocks {
+            if let Ok(value) = json::from_json(&stored[&*nested.name], &nested.block.implied_type()) {
+                object = object.with_attribute(Arc::clone(&nested.name), value);
+            }
+        }
         object
     }
 

@@ -1,0 +1,62 @@
+//! Explains why a script failed to load.
+
+use denobridge_core::hinted::Hinted;
+use denobridge_deno::permission::PermissionDenial;
+use serde::Deserialize;
+
+/// The collector's report of an error.
+#[derive(Debug, Deserialize)]
+pub(super) struct ScriptFailure {
+    message: String,
+    at: Option<String>,
+    /// The npm package that failed as it was imported.
+    library: Option<String>,
+    /// The variables that the script's own code read, and found unset.
+    #[serde(default)]
+    variables: Vec<String>,
+}
+
+impl ScriptFailure {
+    /// Returns the message that follows the script's name.
+    pub(super) fn to_message(&self) -> String {
+        let location = self.at.as_ref().map(|at| format!("\n  at {at}")).unwrap_or_default();
+        let denial = PermissionDenial::find(&self.message);
+
+        let message = match &denial {
+            Some(denied) if denied.permission == "import" => {
+                let host = denied.target.as_deref().unwrap_or("another host");
+                return format!("the script imports code from {host}, which Deno does not allow by default{location}");
+            }
+            Some(denied) => {
+                format!("the script requires the `{}` permission at load time{location}", denied.allow_entry())
+            }
+            // Deno's load errors already include the location.
+            None if self.at.as_ref().is_some_and(|at| self.message.contains(at.as_str())) => self.message.clone(),
+            None => format!("{}{location}", self.message),
+        };
+        Hinted::new(message).or_optional_hint(self.hint(denial.is_some())).to_string()
+    }
+
+    fn hint(&self, is_denial: bool) -> Option<String> {
+        if let Some(library) = &self.library {
+            return Some(format!(
+                "schemas are loaded without permissions or environment variables; if {library} needs them, import it \
+                 (or the package that uses it) inside a method: `const library = await import(\"{library}\")`"
+            ));
+        }
+
+        if is_denial {
+            let hint = "schemas are loaded without permissions; move top-level code that needs them into a method, or \
+                        load its module there with `await import(\"…\")`";
+            return Some(hint.to_owned());
+        }
+
+        if self.variables.is_empty() {
+            return None;
+        }
+        Some(format!(
+            "environment variables are unset while schemas load; move top-level code that requires {} into a method",
+            self.variables.join(" or ")
+        ))
+    }
+}

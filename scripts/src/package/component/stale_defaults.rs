@@ -1,0 +1,71 @@
+//! Warns about a constant default that depends on the environment.
+//!
+//! Schemas are loaded without environment variables, so `process.env.REGION ?? "eu"` yields the default `"eu"`. Only the
+//! running script, which has its permissions, can show that the author meant another value.
+
+use denobridge_core::cty::{Path, Value};
+use denobridge_core::hinted::Hinted;
+use denobridge_core::schema::Schema;
+use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_framework::Context;
+use serde_json::Value as Json;
+
+use super::{Component, PackageData};
+use crate::package::rules::find_stale_defaults;
+use crate::package::schema::to_script;
+
+impl Component {
+    /// Returns a warning for each prop that `config` omits, if the running script declares another default for it.
+    pub(super) async fn stale_default_warnings(&self, context: &Context, config: &Value) -> Diagnostics {
+        let mut warnings = Diagnostics::new();
+
+        for (rules, field, attribute) in [
+            (&self.layout.rules, "props", "props"),
+            (&self.layout.write_only_rules, "writeOnlyProps", "write_only_props"),
+        ] {
+            let props = rules.with_declared_names(to_script(rules.shape(), config));
+            let compare_with =
+                |schema: &Json| find_stale_defaults(&rules.root(), &rules.root_with_props(schema), &props);
+
+            // Only call the script if the configuration relies on a default.
+            if compare_with(&Json::Bool(true)).is_empty() {
+                continue;
+            }
+            let Some(running) = self.running_schema(context).await.and_then(|schema| schema.get(field)) else {
+                continue;
+            };
+
+            for path in compare_with(running) {
+                let root = Path::root().attribute(attribute);
+                let location: Path = root.steps().iter().chain(path.steps()).cloned().collect();
+                warnings.push(stale_default_warning(&self.script.file, &path).at(location));
+            }
+        }
+        self.layout.remap_diagnostics(warnings)
+    }
+
+    async fn running_schema(&self, context: &Context) -> Option<&Json> {
+        let data = context.provider_data::<PackageData>()?;
+        if data.scripts.has_unknown_settings() {
+            return None;
+        }
+
+        // If the script cannot run, the operation itself reports the cause.
+        let request = || async {
+            let object = self.script.build_input(context, &Schema::default(), []);
+            data.scripts.running_schema(context, &object).await.ok()
+        };
+        self.running_schema.get_or_init(request).await.as_ref()
+    }
+}
+
+fn stale_default_warning(file: &str, path: &Path) -> Diagnostic {
+    let message = format!(
+        "Script {file} computes another default for `{path}` when it runs than when its schema was loaded. The loaded \
+         default is used. Schemas are loaded without environment variables, so `process.env` and `Deno.env` cannot \
+         supply a constant default."
+    );
+    let hint = "set the prop in the configuration, or read the variable in a method. For a credential, use a provider \
+                setting with `x-env`";
+    Diagnostic::warning("Default is not constant", Hinted::new(message).or_hint(hint).spaced())
+}

@@ -1,0 +1,170 @@
+//! Validates a component's configuration.
+//!
+//! The JSON Schema that a library such as Zod exports is lossy: it lacks regex flags, `trim()` and more. A violation of
+//! such a schema therefore only triggers a `validate` call, and the library decides. Values that match the export need
+//! no call, because the library parses them in `modifyPlan`, `read` or `open`.
+
+use std::sync::Arc;
+
+use denobridge_core::cty::{Type, Value};
+use denobridge_core::planning::mark_sensitive;
+use denobridge_core::schema::Schema;
+use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_framework::Context;
+use denobridge_framework::model::FieldRules;
+use denobridge_sdk_gen::ComponentKind;
+use serde_json::{Value as Json, json};
+
+use super::{Component, PackageData};
+use crate::generic::validate::{self, Issue, Verdict};
+use crate::generic::{ScriptFunction, values};
+use crate::package::validation::{Violation, issue_error};
+
+/// The field under which a schema library sees the write-only props.
+const WRITE_ONLY: &str = "writeOnly";
+
+impl Component {
+    /// Returns the framework's rules. A library may accept more than an enum lists, for example with `preprocess`.
+    pub(crate) fn field_rules(&self) -> FieldRules {
+        FieldRules::default().with_enum_validation(self.library.is_some())
+    }
+
+    /// Validates the known props. `config` has the component's attributes.
+    pub(crate) async fn check_props(&self, context: &Context, schema: &Schema, config: &Value) -> Diagnostics {
+        // A required prop may have a default.
+        let config = self.apply_defaults(config);
+
+        let (mut diagnostics, violations) = self.check_json_schema(&config);
+        diagnostics.extend(self.confirm_violations(context, schema, &config, &violations).await);
+        diagnostics
+    }
+
+    /// Runs the schema library on values that no other method receives during the plan. `prior` may be null.
+    pub(crate) async fn check_with_library(
+        &self,
+        context: &Context,
+        schema: &Schema,
+        config: &Value,
+        prior: &Value,
+    ) -> Diagnostics {
+        let Some(library) = &self.library else { return Diagnostics::new() };
+
+        match self.request_verdict(context, library, schema, &self.apply_defaults(config), prior).await {
+            Ok(verdict) => verdict.issues.iter().map(|issue| self.issue_error(issue, config)).collect(),
+            Err(_) if has_unknown_settings(context) => Diagnostics::new(),
+            Err(error) => self.layout.remap_diagnostics(error.into()),
+        }
+    }
+
+    /// Returns the diagnostics about field names, and the violations of the JSON Schemas.
+    fn check_json_schema(&self, config: &Value) -> (Diagnostics, Vec<Violation>) {
+        let inputs = [
+            (&self.props, self.configured_props(config), None),
+            (&self.write_only, self.layout.write_only_props(config), Some(WRITE_ONLY)),
+        ];
+
+        let mut diagnostics = Diagnostics::new();
+        let mut violations = Vec::new();
+        for (validator, input, parent) in inputs {
+            let Some(validator) = validator else { continue };
+            diagnostics.extend(validator.check_field_names(&input, config, self.layout.edition));
+
+            for mut violation in validator.find_violations(&input, config) {
+                if let Some(parent) = parent {
+                    violation.steps.insert(0, parent.to_owned());
+                }
+                violations.push(violation);
+            }
+        }
+        (diagnostics, violations)
+    }
+
+    /// Returns errors for the violations that the schema library, if there is one, does not overrule.
+    async fn confirm_violations(
+        &self,
+        context: &Context,
+        schema: &Schema,
+        config: &Value,
+        violations: &[Violation],
+    ) -> Diagnostics {
+        let report_all = || violations.iter().map(Violation::to_diagnostic).collect::<Diagnostics>();
+        let Some(library) = self.library.as_ref().filter(|_| !violations.is_empty()) else { return report_all() };
+
+        let verdict = match self.request_verdict(context, library, schema, config, &Value::null(Type::Dynamic)).await {
+            Ok(verdict) => verdict,
+            // The script may need its settings or permissions. The host validates again once it has configured them.
+            Err(_) if context.provider_data::<PackageData>().is_none() => return Diagnostics::new(),
+            Err(_) if has_unknown_settings(context) => return report_all(),
+            Err(error) => return self.layout.remap_diagnostics(error.into()),
+        };
+
+        // Leave the other issues to the plan, which knows the settings and the stored values.
+        let is_confirmed = |issue: &&Issue| violations.iter().any(|violation| issue.overlaps(&violation.steps));
+        let confirmed = verdict.issues.iter().filter(is_confirmed).map(|issue| self.issue_error(issue, config));
+        let undecided = violations.iter().filter(|violation| verdict.is_undecided(&violation.steps));
+        confirmed.chain(undecided.map(Violation::to_diagnostic)).collect()
+    }
+
+    /// Calls `validate`. Until the provider can run scripts, the script runs like a function, without permissions.
+    async fn request_verdict(
+        &self,
+        context: &Context,
+        functions: &ScriptFunction,
+        schema: &Schema,
+        config: &Value,
+        prior: &Value,
+    ) -> Result<Verdict, Diagnostic> {
+        let marked = mark_sensitive(&schema.block, config);
+        let secrets = [
+            ("props", Value::tuple([marked, mark_sensitive(&schema.block, prior)])),
+            ("write_only_props", self.layout.write_only_props(config)),
+        ];
+        let mut object = self.script.build_input(context, &Schema::default(), secrets);
+
+        let scripts = match context.provider_data::<PackageData>() {
+            Some(data) if !data.scripts.is_deno_unknown() => Arc::clone(&data.scripts),
+            _ => {
+                object = object.with_attribute("permissions", Value::null(Type::Dynamic));
+                functions.runner(context)?
+            }
+        };
+
+        let params = self.validate_params(config, prior);
+        validate::request(&self.script.script_context(context), scripts, &object, &params).await
+    }
+
+    fn validate_params(&self, config: &Value, prior: &Value) -> Json {
+        let (props, unknown_props) = values::to_json_with_unknowns(&self.configured_props(config), "");
+        let (write_only, mut unknown) =
+            values::to_json_with_unknowns(&self.layout.write_only_props(config), WRITE_ONLY);
+
+        // Skip the first step of each path, which is the empty root name.
+        unknown.extend(unknown_props.into_iter().map(|path| path.into_iter().skip(1).collect::<Vec<_>>()));
+
+        let mut params = json!({ "props": props, "writeOnlyProps": write_only, "unknownPaths": unknown });
+        if !prior.is_null() {
+            params["currentProps"] = values::to_json(&self.configured_props(prior));
+        }
+        if self.layout.kind() == ComponentKind::ListResource {
+            params["list"] = Json::Bool(true);
+        }
+        params
+    }
+
+    fn configured_props(&self, config: &Value) -> Value {
+        self.layout.script_props(config, &self.layout.omitted_props(config))
+    }
+
+    fn issue_error(&self, issue: &Issue, config: &Value) -> Diagnostic {
+        match issue.path.split_first() {
+            Some((first, rest)) if first == WRITE_ONLY && self.write_only.is_some() => {
+                issue_error(&self.layout.write_only, rest, &issue.message, config)
+            }
+            _ => issue_error(&self.layout.props, &issue.path, &issue.message, config),
+        }
+    }
+}
+
+fn has_unknown_settings(context: &Context) -> bool {
+    context.provider_data::<PackageData>().is_none_or(|data| data.scripts.has_unknown_settings())
+}

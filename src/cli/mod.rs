@@ -34,6 +34,8 @@ use std::process::ExitCode;
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use denobridge_core::hinted::Hinted;
 use denobridge_core::url::redact_urls;
+use denobridge_pulumi::Invocation;
+use denobridge_scripts::generic::PROVIDER_NAME;
 
 /// Write infrastructure providers in TypeScript and use them from Terraform and Pulumi.
 #[derive(Debug, Parser)]
@@ -101,11 +103,23 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     run_command(arguments.into_iter().collect())
 }
 
+/// Returns `true` if the arguments are the address of Pulumi's engine and its flags, without any command.
+fn is_started_by_pulumi(arguments: &[OsString]) -> bool {
+    let words: Vec<_> = arguments.iter().skip(1).map(|argument| argument.to_string_lossy()).collect();
+    let invocation = Invocation::of(PROVIDER_NAME, crate::identity::VERSION, &words);
+    matches!(invocation, Invocation::Serve { engine_address: Some(_) })
+}
+
 /// The non-generic body of [`run`], which keeps the commands from being compiled again in the caller's crate.
 fn run_command(arguments: Vec<OsString>) -> ExitCode {
     // `denobridge run` also starts this executable as a shim or a policy pack, which bypasses the normal commands.
     if let Some(code) = run::run_helper(&arguments) {
         return code;
+    }
+
+    // Pulumi also starts a plugin by its path, as in `pulumi package gen-sdk ./denobridge`.
+    if is_started_by_pulumi(&arguments) {
+        return denobridge_serve::entry::run_pulumi_plugin(PROVIDER_NAME.to_owned());
     }
 
     let is_run = arguments.get(1).is_some_and(|command| command == "run");

@@ -74,7 +74,7 @@ impl CacheKeyInputs {
     }
 }
 
-pub(super) fn is_native_executable(program: &Path) -> bool {
+pub(crate) fn is_native_executable(program: &Path) -> bool {
     let Ok(mut file) = File::open(program) else { return false };
 
     let mut header = [0; 4];

@@ -22,7 +22,7 @@ use denobridge_registry::Environment;
 
 use dir::CacheDir;
 pub(crate) use entry::SchemaCache;
-pub(crate) use key::CacheKeyInputs;
+pub(crate) use key::{CacheKeyInputs, is_native_executable};
 pub(crate) use plan_entry::open_plan_entry;
 
 /// The subfolder for provider schemas.

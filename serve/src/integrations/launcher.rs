@@ -3,7 +3,7 @@
 //! The directory of the configuration file is their working directory and the base for relative paths.
 
 use std::collections::BTreeMap;
-use std::ffi::OsString;
+use std::ffi::{OsStr, OsString};
 use std::io;
 use std::path::{Component, Path};
 use std::process::{Command, Stdio};
@@ -20,6 +20,7 @@ use serde_json::Value as Json;
 use denobridge_deno::certificates::share_trust;
 use denobridge_deno::command::{ConfigurationFile, Location, RunMode};
 use denobridge_deno::imports::script_arguments;
+use denobridge_deno::sandbox::Sandbox;
 use denobridge_deno::{Deno, DenoSearch, Permissions, environment};
 use denobridge_process::children::{self, Watcher};
 
@@ -55,17 +56,25 @@ impl Launcher for ProcessLauncher {
         let deno = self.deno.clone();
 
         Box::pin(async move {
+            let mut environment = build_environment(&integration, std::env::vars_os().collect());
+
             let mut command = match &integration.program {
                 Program::Command(words) => program_command(words, &integration.directory)?,
                 Program::Script { script, permissions } => {
                     let deno = deno.locate().await.map_err(|error| io::Error::other(Hinted::from(error)))?;
-                    script_command(&deno, script, permissions, &integration.directory)?
+                    let permissions = parse_permissions(permissions);
+                    permissions.validate(&integration.directory).map_err(io::Error::other)?;
+
+                    let variable = |name: &str| environment.get(OsStr::new(name)).cloned();
+                    let sandbox = Sandbox::new(&deno, RunMode::Run, &permissions, variable).await;
+                    environment.extend(sandbox.environment);
+                    script_command(&deno, script, &sandbox.permissions, &sandbox.flags, &integration.directory)?
                 }
             };
 
             command.current_dir(&integration.directory);
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
-            command.env_clear().envs(build_environment(&integration, std::env::vars_os().collect()));
+            command.env_clear().envs(environment);
 
             if let Program::Script { permissions, .. } = &integration.program {
                 // Older versions of Deno need denied variables removed from their environment.
@@ -107,14 +116,21 @@ fn program_command(words: &[String], dir: &Path) -> io::Result<Command> {
 }
 
 /// Builds the Deno command in the same way as for provider scripts.
-fn script_command(deno: &Path, script: &str, permissions: &Json, dir: &Path) -> io::Result<Command> {
+fn script_command(
+    deno: &Path,
+    script: &str,
+    permissions: &Permissions,
+    flags: &[OsString],
+    dir: &Path,
+) -> io::Result<Command> {
     let location = Location::parse(script, dir)?;
-    let permissions = parse_permissions(permissions);
-    permissions.validate(dir).map_err(io::Error::other)?;
+    let mut arguments = script_arguments(RunMode::Run, &location, &ConfigurationFile::Discovered, permissions, dir)?;
 
-    let arguments = script_arguments(RunMode::Run, &location, &ConfigurationFile::Discovered, &permissions, dir)?;
+    // Deno's flags must precede the script, which is the last argument.
+    let script = arguments.pop();
+
     let mut command = Command::new(deno);
-    command.args(arguments);
+    command.args(arguments).args(flags).args(script);
     Ok(command)
 }
 
@@ -186,7 +202,8 @@ mod tests {
         let dir = tempfile::tempdir().unwrap();
         std::fs::write(dir.path().join("s.ts"), "").unwrap();
         let line = |permissions| {
-            let command = script_command(Path::new("deno"), "s.ts", &permissions, dir.path()).unwrap();
+            let command =
+                script_command(Path::new("deno"), "s.ts", &parse_permissions(&permissions), &[], dir.path()).unwrap();
             command_args(&command).join(" ").replace(dir.path().to_str().unwrap(), "/d")
         };
         assert_eq!(line(json!("none")), "deno run -q --no-prompt /d/s.ts");
@@ -243,6 +260,19 @@ mod tests {
         let mut integration = integration(program, dir.path());
         integration.environment.set = [("GIVEN".to_owned(), "value".to_owned())].into();
         assert_eq!(capture_output(integration).await.unwrap(), "hello value false\n");
+    }
+
+    #[needs(deno)]
+    #[tokio::test]
+    async fn script_ignores_node_hooks_and_reads_facts() {
+        let dir = tempfile::tempdir().unwrap();
+        std::fs::write(dir.path().join("s.ts"), "console.log(typeof Deno.hostname());").unwrap();
+
+        let program = Program::Script { script: "s.ts".into(), permissions: json!("none") };
+        let mut integration = integration(program, dir.path());
+        integration.environment.set = [("NODE_OPTIONS".to_owned(), "--require ./missing.cjs".to_owned())].into();
+
+        assert_eq!(capture_output(integration).await.unwrap(), "string\n");
     }
 
     #[cfg(unix)]

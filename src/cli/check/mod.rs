@@ -14,7 +14,7 @@ use std::sync::Arc;
 use denobridge_check::{Checker, Environment, Options, ResourceReport};
 use denobridge_core::hinted::Hinted;
 use denobridge_deno::dev_tools::DevTools;
-use denobridge_scripts::generic::Runtime;
+use denobridge_scripts::generic::{GenericOptions, Runtime};
 use serde_json::json;
 
 use self::target::Selection;
@@ -94,6 +94,15 @@ async fn check(
 
     let permissions = PermissionFlags::parse(arguments.allows_requested(), &arguments.allow, &arguments.deny)?;
     let selection = target::load(arguments, &settings, &permissions).await?;
+    if selection.selected.is_empty() {
+        // Building the provider validates the schemas.
+        let options = GenericOptions { runtime: runtime.clone(), deno: None };
+        crate::script_package::provider(&selection.package, options).map_err(|error| error.to_string())?;
+
+        printer.success("the schemas are valid, and there are no resources to check");
+        printer.note("run other scripts with `denobridge try`");
+        return Ok(true);
+    }
     ensure_permissions_granted(&selection, &permissions)?;
 
     let terminal = Terminal { printer, runtime, settings, permissions, interrupts: InterruptHandler::default() };

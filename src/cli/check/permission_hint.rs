@@ -35,9 +35,6 @@ impl HintProvider for PermissionHints {
 
 fn denial_hint(entry: &str, requests: &[String], flags: &PermissionFlags, settings: &[(String, String)]) -> String {
     let covers = |entries: &[String]| covers(entries, entry, settings);
-    if covers(&flags.deny) {
-        return HintLine(format_args!("{entry:?} is blocked by --deny; remove the matching entry")).to_string();
-    }
 
     let fix = if !covers(requests) {
         format!("add {entry:?} to `permissions` in denobridge.json, then grant it with --allow or --allow-requested")
@@ -68,17 +65,16 @@ fn covers(entries: &[String], entry: &str, settings: &[(String, String)]) -> boo
 mod tests {
     use super::*;
 
-    fn hint(entry: &str, deny: &[String]) -> String {
-        let flags = PermissionFlags { all: false, allow: vec!["env".to_owned()], deny: deny.to_vec() };
+    fn hint(entry: &str) -> String {
+        let flags = PermissionFlags { all: false, allow: vec!["env".to_owned()], deny: Vec::new() };
         let settings = [("url".to_owned(), "https://example.org/api".to_owned())];
         denial_hint(entry, &["net={url}".to_owned(), "write".to_owned()], &flags, &settings)
     }
 
     #[test]
     fn suggests_only_the_missing_step() {
-        assert!(hint("write=a.json", &[]).contains("the package requests this permission"));
-        assert!(hint("net=example.org:443", &[]).contains("the package requests this permission"));
-        assert!(hint("net=example.com:443", &[]).contains("to `permissions` in denobridge.json"));
-        assert!(hint("write=a.json", &["write".to_owned()]).contains("blocked by --deny"));
+        assert!(hint("write=a.json").contains("the package requests this permission"));
+        assert!(hint("net=example.org:443").contains("the package requests this permission"));
+        assert!(hint("net=example.com:443").contains("to `permissions` in denobridge.json"));
     }
 }

@@ -10,7 +10,7 @@ use super::CheckArgs;
 use crate::cli::local::package::{ProviderSettings, find_package_root};
 use crate::cli::local::permissions::PermissionFlags;
 use crate::script_package::folder::{self, LoadOptions, MANIFEST};
-use crate::script_package::{Kind, ScriptPackage};
+use crate::script_package::{Kind, PackageScript, ScriptPackage};
 
 /// The resources of a package.
 pub(super) struct Selection {
@@ -51,21 +51,23 @@ pub(super) async fn load(
         }
     }
 
+    let is_requested =
+        |script: &PackageScript| Path::new(&script.location).canonicalize().is_ok_and(|file| file == canonical_path);
+
     // Unselected resources are targets too, because a selected resource may need them as parents.
     let mut targets = Vec::new();
     let mut selected = Vec::new();
     for script in package.scripts.iter().filter(|script| script.description.kind == Kind::Resource) {
-        let is_selected =
-            !is_script || Path::new(&script.location).canonicalize().is_ok_and(|file| file == canonical_path);
-        if is_selected {
+        if !is_script || is_requested(script) {
             selected.push(targets.len());
         }
         targets.push(Target::new(&package, script).map_err(|error| error.to_string())?);
     }
 
-    if selected.is_empty() {
-        let message = format!("{} has no resources to check", path.display());
-        return Err(Hinted::new(message).or_hint("run other scripts with `denobridge try`").indented());
+    if is_script && !package.scripts.iter().any(is_requested) {
+        let message = format!("{} is not a script of the package {}", path.display(), package.name);
+        let hint = format!("declare a schema in the script, and check `scripts` in {MANIFEST}");
+        return Err(Hinted::new(message).or_hint(hint).indented());
     }
 
     let is_named = is_script || !arguments.resource.is_empty();

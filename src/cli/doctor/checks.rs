@@ -131,8 +131,18 @@ fn check_host(system: &SystemEnv, tool: Tool) -> Vec<CheckResult> {
         Err(reason) => CheckResult::new(CheckStatus::Failed, subject, format!("{path}: {reason}")),
     };
 
-    let mut findings = vec![version_check, plugins::check(system, tool)];
-    findings.extend(project::check(system, tool));
+    let project_checks = project::check(system, tool);
+    let mut plugin_check = plugins::check(system, tool);
+
+    // `denobridge dev` sets up a package without `denobridge install`, so suggest that only to a project that lacks a plugin.
+    let lacks_plugin = project_checks.iter().any(|check| check.verdict != CheckStatus::Passed);
+    if plugin_check.verdict == CheckStatus::Absent && !lacks_plugin {
+        plugin_check.found += " (optional)";
+        plugin_check.hint = None;
+    }
+
+    let mut findings = vec![version_check, plugin_check];
+    findings.extend(project_checks);
     findings
 }
 

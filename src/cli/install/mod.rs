@@ -1,5 +1,6 @@
 //! `denobridge install`: installs denobridge in a tool's plugin folder.
 
+pub(super) mod bridge_alias;
 pub(super) mod pulumi;
 mod terraform;
 
@@ -72,7 +73,7 @@ fn uninstall_hint<'a>(dirs: impl Iterator<Item = &'a Path>) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::hosts::pulumi::installed_versions;
+    use crate::cli::hosts::pulumi::{Plugin, installed_versions};
     use crate::cli::hosts::system_with_home;
     use crate::identity::RELEASES;
 
@@ -97,6 +98,27 @@ mod tests {
         let installed: Vec<_> = installed_versions(&plugins, "denobridge").iter().map(ToString::to_string).collect();
         assert_eq!(installed, [RELEASES, &["70.0.0", "80.0.0", "90.0.0"]].concat());
         assert!(report.contains("v70.0.0") && report.contains("requires denobridge 100.0.0"), "{report}");
+    }
+
+    #[test]
+    fn alias_never_hides_the_go_bridge() {
+        for go_version in [None, Some("0.0.1"), Some(VERSION)] {
+            let dir = tempfile::tempdir().unwrap();
+            let system = system_with_home(dir.path());
+            let plugins = dir.path().join(".pulumi/plugins");
+            let version = go_version.unwrap_or(VERSION).parse().unwrap();
+            let plugin = Plugin { plugins: &plugins, name: bridge_alias::NAME, version: &version };
+            if go_version.is_some() {
+                std::fs::create_dir_all(plugin.dir()).unwrap();
+                std::fs::write(plugin.executable(), "Go bridge").unwrap();
+            }
+
+            install(&install_args(Tool::Pulumi), &system).unwrap();
+
+            let expected = if go_version.is_some() { "Go bridge" } else { "this build" };
+            assert_eq!(std::fs::read_to_string(plugin.executable()).unwrap(), expected);
+            assert_eq!(installed_versions(&plugins, bridge_alias::NAME).len(), 1);
+        }
     }
 
     #[test]

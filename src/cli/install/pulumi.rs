@@ -9,7 +9,7 @@ use denobridge_core::hinted::Hinted;
 use denobridge_scripts::generic::PROVIDER_NAME;
 use semver::Version;
 
-use super::{InstallArgs, copy_report, uninstall_hint};
+use super::{InstallArgs, bridge_alias, copy_report, uninstall_hint};
 use crate::cli::format_warning;
 use crate::cli::hosts::pulumi::{Plugin, installed_versions, plugins_dir, resolve_plugin};
 use crate::cli::hosts::pulumi_project::Project;
@@ -62,12 +62,11 @@ pub(in crate::cli) fn install_versions(
         warnings += &format_warning(&error.into());
         None
     });
-    let required: Vec<_> = project
-        .iter()
-        .flat_map(|project| required_plugins(&project.file, system))
-        .filter(|(name, _)| *name == PROVIDER_NAME)
-        .filter_map(|(_, version)| version)
-        .collect();
+    let requirements: Vec<_> = project.iter().flat_map(|project| required_plugins(&project.file, system)).collect();
+    let required_versions = |plugin: &str| -> Vec<Version> {
+        requirements.iter().filter(|(name, _)| *name == plugin).filter_map(|(_, version)| version.clone()).collect()
+    };
+    let required = required_versions(PROVIDER_NAME);
 
     // Pulumi needs the exact version that a project recorded, so also install under every known earlier version.
     let mut versions = installed_versions(plugins, PROVIDER_NAME);
@@ -77,12 +76,18 @@ pub(in crate::cli) fn install_versions(
     versions.extend([current.clone(), requested]);
 
     let program = system.current_exe()?;
+    let mut alias_versions = required_versions(bridge_alias::NAME);
+    alias_versions.push(current.clone());
+    let alias_versions = bridge_alias::versions(plugins, program, alias_versions)?;
+
+    let originals = versions.iter().rev().map(|version| Plugin { plugins, name: PROVIDER_NAME, version });
+    let aliases = alias_versions.iter().map(|version| Plugin { plugins, name: bridge_alias::NAME, version });
+
     let mut copies = SharedCopies::of(program);
     let mut report = String::new();
     let mut is_changed = false;
     let mut dirs = Vec::new();
-    for version in versions.iter().rev() {
-        let plugin = Plugin { plugins, name: PROVIDER_NAME, version };
+    for plugin in originals.chain(aliases) {
         plugin.remove_if_partial()?;
 
         let file = plugin.executable();

@@ -109,6 +109,22 @@ pub(super) fn add_import_mapping(dir: &Path) -> Result<String, NewError> {
     Ok(format!("mapped {PACKAGE_NAME} in {}\n", path.display()))
 }
 
+/// Finds the Deno configuration that applies to a new script in `dir`.
+pub(super) fn project_imports(dir: &Path) -> Result<ScriptImports, NewError> {
+    let dir = without_dots(&std::path::absolute(dir).map_err(write_error(dir))?);
+    Ok(ScriptImports::new(&ConfigurationFile::Discovered, Some(&dir), &[]))
+}
+
+/// Returns `true` if the project's import map has an entry for `specifier`.
+pub(super) fn maps_specifier(imports: &ScriptImports, specifier: &str) -> bool {
+    let Some(path) = imports.project().import_map_file() else { return false };
+    let text = user_file::read_text(&path).unwrap_or_default();
+    let Ok(root) = CstRootNode::parse(&text, &ParseOptions::default()) else { return false };
+
+    let entries = root.object_value().and_then(|document| document.object_value("imports"));
+    entries.is_some_and(|entries| entries.get(specifier).is_some())
+}
+
 /// Maps each export of the library, and any other specifier with which the scripts import it, to `library_dir`.
 pub(in crate::cli) fn mapping_entries(imports: &ScriptImports, library_dir: &str) -> Vec<(String, String)> {
     let exported = ALL_EXPORTS.iter().map(|export| (format!("{PACKAGE_NAME}{}", export.subpath), export.file));

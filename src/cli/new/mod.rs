@@ -6,6 +6,7 @@ mod package;
 mod script;
 #[cfg(test)]
 mod tests;
+mod usage;
 
 use std::fs::{self, File};
 use std::io::{self, Write};

@@ -64,13 +64,16 @@ pub(super) fn parse_type_prefix(name: &str) -> Result<String, NewError> {
         return Err(NewError::ReservedName(name.to_owned()));
     }
 
-    let package = ScriptPackage {
+    type_prefix(&empty_package(name)).map_err(|_| NewError::PackageName(name.to_owned()))
+}
+
+pub(super) fn empty_package(name: &str) -> ScriptPackage {
+    ScriptPackage {
         name: name.to_owned(),
         version: String::new(),
         description: None,
         config: None,
         config_file: None,
         scripts: Vec::new(),
-    };
-    type_prefix(&package).map_err(|_| NewError::PackageName(package.name))
+    }
 }

@@ -2,34 +2,37 @@
 
 use std::path::Path;
 
-use denobridge_core::hcl;
 use denobridge_deno::library::{ALL_EXPORTS, PACKAGE_NAME, VENDOR_DIR};
 use denobridge_process::shell;
 
-use super::{NewError, ensure_absent, library, write_new_file};
+use super::{NewError, ensure_absent, library, usage, write_new_file};
+use crate::script_package::Kind;
 
-/// Templates, in which NAME stands for the script's name, SCRIPT for its path and LIBRARY for the library's folder.
+/// The import of Zod in a project that does not map it.
+const ZOD: &str = "npm:zod@^4.2";
+
+/// Templates, in which NAME stands for the script's name and LIBRARY for the library's folder.
 pub(super) struct Starter {
+    kind: Kind,
     script: &'static str,
     test: &'static str,
-    usage: &'static str,
 }
 
 macro_rules! starter {
-    ($kind:literal) => {
+    ($kind:ident, $file:literal) => {
         Starter {
-            script: include_str!(concat!("starters/", $kind, ".ts.txt")),
-            test: include_str!(concat!("starters/", $kind, "_test.ts.txt")),
-            usage: include_str!(concat!("starters/", $kind, "_usage.txt")),
+            kind: Kind::$kind,
+            script: include_str!(concat!("starters/", $file, ".ts.txt")),
+            test: include_str!(concat!("starters/", $file, "_test.ts.txt")),
         }
     };
 }
 
-pub(super) const RESOURCE: Starter = starter!("resource");
-pub(super) const DATA_SOURCE: Starter = starter!("datasource");
-pub(super) const EPHEMERAL: Starter = starter!("ephemeral");
-pub(super) const ACTION: Starter = starter!("action");
-pub(super) const FUNCTION: Starter = starter!("function");
+pub(super) const RESOURCE: Starter = starter!(Resource, "resource");
+pub(super) const DATA_SOURCE: Starter = starter!(Datasource, "datasource");
+pub(super) const EPHEMERAL: Starter = starter!(Ephemeral, "ephemeral");
+pub(super) const ACTION: Starter = starter!(Action, "action");
+pub(super) const FUNCTION: Starter = starter!(Function, "function");
 
 impl Starter {
     /// Writes the script and its test. Returns the report and the next steps.
@@ -47,9 +50,15 @@ impl Starter {
             report += &library::add_import_mapping(dir)?;
         }
 
+        let imports = library::project_imports(dir)?;
+        let has_zod = library::maps_specifier(&imports, "zod");
+
         // Templates use the placeholders `NAME` for the script's name and `LIBRARY/<file>` for library imports.
         for (path, template) in [(&script, self.script), (&test, self.test)] {
             let mut text = template.replace("NAME", name);
+            if !has_zod {
+                text = text.replace("from \"zod\"", &format!("from \"{ZOD}\""));
+            }
             for export in ALL_EXPORTS.iter() {
                 let import = if by_name {
                     format!("{PACKAGE_NAME}{}", export.subpath)
@@ -61,34 +70,19 @@ impl Starter {
             report += &write_new_file(path, &text)?;
         }
 
-        // The usage example needs forward slashes on every platform, and an explicit `./` for a relative path.
-        let path = script.to_string_lossy().replace(std::path::MAIN_SEPARATOR, "/");
-        let path = if dir.is_absolute() || path.starts_with('.') { path } else { format!("./{path}") };
-        let usage = self.usage(name, &path);
+        // In a Node.js project, Deno would look for Zod only in node_modules.
+        let is_node_project = imports.project().folder.as_ref().is_some_and(|root| root.join("package.json").exists());
+        let flags = if is_node_project { " --node-modules-dir=none" } else { "" };
 
-        let command = if by_name {
+        let command = if (by_name || has_zod) && dir != Path::new(".") {
             // `deno test` looks for the import map in the working directory.
-            format!("cd {} && deno test {name}_test.ts", shell::quote_path(dir))
+            format!("cd {} && deno test{flags} {name}_test.ts", shell::quote_path(dir))
         } else {
-            format!("deno test {}", shell::quote_path(&test))
+            format!("deno test{flags} {}", shell::quote_path(&test))
         };
+
+        let usage = usage::render(self.kind, name, &script);
         Ok(format!("{report}\nTest it:\n  {command}\n\n{usage}"))
-    }
-
-    /// The examples for Terraform and Pulumi YAML.
-    fn usage(&self, name: &str, path: &str) -> String {
-        // A JSON string is valid YAML. Pulumi reads `$$` as `$`.
-        let yaml_path = serde_json::Value::from(path.replace('$', "$$")).to_string();
-        let hcl_path = hcl::quote(path);
-
-        let mut usage = String::new();
-        for line in self.usage.split_inclusive('\n') {
-            let quoted_path = if line.contains("path: ") { &yaml_path } else { &hcl_path };
-            // Substitute `NAME` before inserting the path, which could itself contain that placeholder.
-            let parts: Vec<_> = line.split("\"SCRIPT\"").map(|part| part.replace("NAME", name)).collect();
-            usage.push_str(&parts.join(quoted_path));
-        }
-        usage
     }
 }
 

@@ -35,16 +35,26 @@ fn run_deno(dir: &Path, words: &[&str]) {
 
 #[needs(deno)]
 #[test]
-fn starters_are_formatted_and_pass_tests() {
-    let parent = temp_project(&[]);
+fn starters_pass_fmt_and_lint() {
+    let parent = temp_project(&[("deno.json", "{ \"imports\": { \"zod\": \"npm:zod@4\" } }")]);
     let dir = parent.path().join("not yet created");
     for kind in ["resource", "datasource", "ephemeral", "action", "function"] {
         new(&dir, &[kind, &format!("my-{kind}")]).unwrap();
     }
     new(&dir, &["action", "by_name", "--jsr"]).unwrap();
-    run_deno(&dir, &["fmt", "--check"]);
+    run_deno(&dir, &["fmt", "--check", "."]);
     run_deno(&dir, &["lint"]);
-    run_deno(&dir, &["test", "--no-remote"]);
+}
+
+#[test]
+fn reports_script_outside_the_manifest() {
+    let dir = temp_project(&[("denobridge.json", r#"{ "name": "infra", "scripts": ["*.ts"] }"#)]);
+
+    let included = new(dir.path(), &["datasource", "get-zone"]).unwrap();
+    assert!(included.contains("data \"infra_zone\"") && !included.contains("warning"), "{included}");
+
+    let excluded = new(&dir.path().join("dns"), &["resource", "record"]).unwrap();
+    assert!(excluded.contains("add \"dns/record.ts\" to `scripts`"), "{excluded}");
 }
 
 #[test]

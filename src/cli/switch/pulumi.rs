@@ -10,6 +10,7 @@ use super::{SwitchError, ensure_switched, lock_dir, reject_override};
 use crate::cli::hosts::pulumi::{Plugin, installed_versions, plugins_dir, resolve_plugin};
 use crate::cli::hosts::pulumi_project::{PLAIN_RESULTS_ADVICE, Project};
 use crate::cli::hosts::{BinaryKind, HostError, SystemEnv, file_name, required_plugins, write_error};
+use crate::cli::install::bridge_alias::is_alias;
 use crate::cli::plugin_files::SharedCopies;
 use crate::plugins::GO_PLUGIN_NAMES;
 
@@ -18,7 +19,7 @@ pub(super) fn switch(system: &SystemEnv, extra_versions: &[Version]) -> Result<S
     let plugins = plugins_dir(system)?;
     let project = Project::find(system)?;
 
-    let mut versions = known_versions(&plugins);
+    let mut versions = known_versions(system, &plugins)?;
     for (name, version) in project.iter().flat_map(|project| required_plugins(&project.file, system)) {
         if let Some(version) = version
             && GO_PLUGIN_NAMES.contains(&name)
@@ -74,7 +75,7 @@ pub(super) fn undo(system: &SystemEnv) -> Result<String, SwitchError> {
     let plugins = plugins_dir(system)?;
     let project = Project::find(system)?;
     let _lock = lock_dir(&plugins);
-    let versions = known_versions(&plugins);
+    let versions = known_versions(system, &plugins)?;
 
     let mut is_restored = false;
     for (name, version) in &versions {
@@ -118,16 +119,19 @@ fn backup_dir(plugins: &Path) -> PathBuf {
 }
 
 /// The versions of the Go bridge that are installed or backed up.
-fn known_versions(plugins: &Path) -> BTreeSet<(&'static str, Version)> {
+fn known_versions(system: &SystemEnv, plugins: &Path) -> Result<BTreeSet<(&'static str, Version)>, HostError> {
     let mut versions = BTreeSet::new();
     for name in GO_PLUGIN_NAMES {
-        for dir in [plugins, &backup_dir(plugins)] {
-            for version in installed_versions(dir, name) {
+        for version in installed_versions(plugins, name) {
+            if !is_alias(&Plugin { plugins, name, version: &version }, system.current_exe()?)? {
                 versions.insert((name, version));
             }
         }
+        for version in installed_versions(&backup_dir(plugins), name) {
+            versions.insert((name, version));
+        }
     }
-    versions
+    Ok(versions)
 }
 
 fn plugin_slot(system: &SystemEnv, plugin: &Plugin<'_>) -> Result<PluginSlot, HostError> {

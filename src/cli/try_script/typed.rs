@@ -42,8 +42,7 @@ pub(super) async fn build_target(run: &TryContext<'_>) -> Result<Option<ScriptTa
     let mut description = match outcome {
         Outcome::Described(description) => *description,
         Outcome::Failed(reason) if location.file().is_none_or(Path::exists) => {
-            let summary = reason.lines().next().unwrap_or_default();
-            let message = format!("{}: {summary}", run.arguments.script);
+            let message = format!("{}: {reason}", run.arguments.script);
             warn_untyped(run, &redact_urls(&message));
             return Ok(None);
         }

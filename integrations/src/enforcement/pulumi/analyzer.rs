@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Command, ExitCode, Stdio};
 
 use denobridge_hosts::pulumi_command::CommandLine;
-use denobridge_process::program;
+use denobridge_process::{inspect, program};
 use serde_json::Value as Json;
 use tokio::sync::mpsc;
 
@@ -164,11 +164,23 @@ pub fn run_as_policy_pack(program: &Path, first_argument: Option<&str>) -> Optio
         return Some(ExitCode::SUCCESS);
     }
 
-    // If the user passes denobridge itself as a policy pack, Pulumi starts it with the engine's address.
+    // Pulumi passes the engine's address to policy packs and to providers. Only its own command line tells them apart.
     first_argument?.parse::<std::net::SocketAddr>().ok()?;
+    if !is_policy_pack_of_parent(program) {
+        return None;
+    }
+
     print_line(
         "error: denobridge cannot be a policy pack on its own, because Pulumi sends no deletions to a policy pack\n\
          hint: use `denobridge run -- pulumi up`, which adds the policy pack and checks deletions too",
     );
     Some(ExitCode::FAILURE)
+}
+
+fn is_policy_pack_of_parent(program: &Path) -> bool {
+    let arguments = inspect::parent_id().map(inspect::arguments).unwrap_or_default();
+    let line = CommandLine::parse(arguments.get(1..).unwrap_or_default(), |name| std::env::var(name).ok());
+
+    let values = line.values("policy-pack");
+    values.iter().flat_map(|value| value.split(',')).any(|pack| Path::new(pack).file_name() == program.file_name())
 }

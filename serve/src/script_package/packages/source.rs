@@ -14,6 +14,7 @@ use denobridge_scripts::package::location::{is_local, local};
 use denobridge_scripts::package::remote::PackagePin;
 
 use super::{LOG_MODULE, PinnedPackage, ScriptPackages, location};
+use crate::cache::is_native_executable;
 use crate::git::GitSource;
 use crate::script_package::embedded::{EmbeddedScripts, UnpackError};
 use crate::script_package::folder::{self, LoadOptions, LoadedPackage};
@@ -45,6 +46,11 @@ impl ScriptPackages {
     ) -> Result<NewPackage, Hinted> {
         if GitSource::is_git(specifier) {
             return load_repository(call, specifier, options).await;
+        }
+
+        if is_local(specifier) && local(specifier, &self.environment).is_ok_and(|path| is_native_executable(&path)) {
+            let message = format!("{specifier} is an executable, but its name does not start with terraform-provider-");
+            return Err(Hinted::new(message).or_hint("rename or link the provider to terraform-provider-NAME"));
         }
 
         let PinnedPackage { opened: loaded, pin, .. } =

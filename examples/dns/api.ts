@@ -3,16 +3,18 @@
 //
 //   config            { api }      such as "https://api.example.net"
 //   sensitive config  { token }
+import { z } from "npm:zod@^4.3.6";
 
 /** A DNS record in the API's format. */
-export interface DnsRecord {
-  zone: string;
-  name: string;
-  type: "A" | "CNAME" | "TXT";
-  value: string;
-  /** The time to live, in seconds. */
-  ttl: number;
-}
+export const DnsRecord = z.object({
+  zone: z.string(),
+  name: z.string(),
+  type: z.enum(["A", "CNAME", "TXT"]),
+  value: z.string(),
+  ttl: z.int().describe("The time to live, in seconds."),
+});
+
+export type DnsRecord = z.infer<typeof DnsRecord>;
 
 interface Config {
   api?: string;
@@ -24,7 +26,7 @@ export class Api {
   readonly #token: string;
   readonly #signal: AbortSignal;
 
-  /** Reads the provider configuration from a call's context. */
+  /** Reads the provider configuration from a method's argument. */
   constructor({ config, signal }: { config: unknown; signal: AbortSignal }) {
     const { api, sensitive } = (config ?? {}) as Config;
     if (!api || !sensitive?.token) {
@@ -39,7 +41,7 @@ export class Api {
   }
 
   /** Sends a request. Throws on any error status. */
-  async call<T>(method: string, path: string, body?: unknown): Promise<T> {
+  async request<T>(method: string, path: string, body?: unknown): Promise<T> {
     const response = await this.#send(method, path, body);
     return await response.json();
   }

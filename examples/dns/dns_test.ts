@@ -65,7 +65,7 @@ Deno.test("an invalid address is rejected during planning", async () => {
   const object = resource(record);
   await rejects(
     object.plan({ ...www, value: "here" }),
-    /Invalid IPv4 address \(props.value\)/,
+    /props\.value.*requires an IPv4 address/,
   );
   equal(
     (await object.plan({ ...www, value: "" }, [["value"]])).action,

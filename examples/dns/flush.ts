@@ -1,19 +1,15 @@
 // An action that flushes a zone from the DNS servers' caches.
-//
-//   props  { zone, servers }
-import { ActionProvider } from "@denobridge/script-sdk";
+import { action } from "@denobridge/script-sdk";
+import { z } from "npm:zod@^4.3.6";
 import { Api } from "./api.ts";
 
-export interface Props {
-  zone: string;
-  servers: string[];
-}
+const Props = z.object({ zone: z.string(), servers: z.array(z.string()) });
 
-export default new ActionProvider<Props>({
-  async invoke({ zone, servers }, progress, context) {
-    const api = new Api(context);
+export default action(Props).methods({
+  async invoke({ props: { zone, servers }, config, signal, progress }) {
+    const api = new Api({ config, signal });
     for (const [index, server] of servers.entries()) {
-      await api.call("POST", `/servers/${server}/flush`, { zone });
+      await api.request("POST", `/servers/${server}/flush`, { zone });
       await progress(`${server}: flushed (${index + 1} of ${servers.length})`);
     }
   },

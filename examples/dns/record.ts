@@ -1,86 +1,71 @@
-// A resource that manages a DNS record.
-//
-//   props  { zone, name, type, value, ttl? }
-//   state  { fqdn }
-//   id     ZONE/NAME/TYPE, also the import ID
-import { type Diagnostic, ResourceProvider } from "@denobridge/script-sdk";
-import { Api, type DnsRecord } from "./api.ts";
-
-export interface Props extends Omit<DnsRecord, "ttl"> {
-  ttl?: number;
-}
-
-export interface State {
-  fqdn: string;
-}
+// A resource that manages a DNS record. Its ID is ZONE/NAME/TYPE.
+import { resource } from "@denobridge/script-sdk";
+import { z } from "npm:zod@^4.3.6";
+import { Api, DnsRecord } from "./api.ts";
 
 /** The TTL to use if `ttl` is omitted. */
 const DEFAULT_TTL = 300;
 
-const path = (id: string) => {
+const Props = DnsRecord.partial({ ttl: true }).refine(
+  ({ type, value }) => type !== "A" || z.ipv4().safeParse(value).success,
+  { path: ["value"], error: "An A record requires an IPv4 address" },
+);
+
+const State = z.object({ fqdn: z.string() });
+
+type Props = z.infer<typeof Props>;
+
+const idOf = ({ zone, name, type }: Props) => `${zone}/${name}/${type}`;
+const stateOf = ({ zone, name }: Props) => ({ fqdn: `${name}.${zone}` });
+
+function pathOf(id: string): string {
   const [zone, name, type] = id.split("/");
   return `/zones/${zone}/records/${name}/${type}`;
-};
-const state = ({ zone, name }: Props): State => ({ fqdn: `${name}.${zone}` });
+}
 
-export default new ResourceProvider<Props, State>({
-  async create(props, context) {
-    const { zone, name, type } = props;
+export default resource(Props, State).options({
+  schema: { list: z.object({ zone: z.string() }) },
+}).methods({
+  async create(call) {
+    const { props } = call;
     const record = { ...props, ttl: props.ttl ?? DEFAULT_TTL };
-    await new Api(context).call("POST", `/zones/${zone}/records`, record);
-    return { id: `${zone}/${name}/${type}`, state: state(props) };
+    await new Api(call).request("POST", `/zones/${props.zone}/records`, record);
+    return { id: idOf(props), state: stateOf(props) };
   },
 
-  async read(id, known, context) {
-    const found = await new Api(context).find<DnsRecord>(path(id));
+  async read(call) {
+    const found = await new Api(call).find<DnsRecord>(pathOf(call.id));
     if (!found) return { exists: false };
-    const { ttl, ...props } = found;
+
     // Omit an unconfigured default, so that it does not appear as drift.
-    const isDefault = known?.ttl == null && ttl === DEFAULT_TTL;
-    return { props: isDefault ? props : found, state: state(found) };
+    const { ttl, ...props } = found;
+    const isDefault = call.props?.ttl == null && ttl === DEFAULT_TTL;
+    return { props: isDefault ? props : found, state: stateOf(found) };
   },
 
-  async update(id, { value, ttl = DEFAULT_TTL }, _current, { fqdn }, context) {
-    await new Api(context).call("PATCH", path(id), { value, ttl });
-    return { fqdn };
+  async update(call) {
+    const { value, ttl = DEFAULT_TTL } = call.props;
+    await new Api(call).request("PATCH", pathOf(call.id), { value, ttl });
+    return { state: call.state };
   },
 
-  async delete(id, _props, _state, context) {
-    await new Api(context).remove(path(id));
+  delete: (call) => new Api(call).remove(pathOf(call.id)),
+
+  // A typed package would mark the parts of the ID with `x-replaces` instead.
+  modifyPlan({ id, props }) {
+    if (id && props) return { requiresReplacement: idOf(props) !== id };
   },
 
-  modifyPlan(_id, planType, next, current, _state, { unknownPaths }) {
-    if (!next) return;
-    // Unknown values are null here. Validate them once they are known.
-    const diagnostics = unknownPaths.length === 0 ? problems(next) : [];
-    const moves = planType === "update" &&
-      (["zone", "name", "type"] as const).some((key) =>
-        next[key] !== current?.[key]
-      );
-    return { diagnostics, requiresReplacement: moves };
-  },
+  async list(call) {
+    const path = `/zones/${call.props.zone}/records`;
+    const records = await new Api(call).request<DnsRecord[]>("GET", path);
 
-  async list({ zone }: { zone: string }, _query, context) {
-    const records = await new Api(context).call<DnsRecord[]>(
-      "GET",
-      `/zones/${zone}/records`,
-    );
-    return records.map((record) => ({
-      id: `${zone}/${record.name}/${record.type}`,
-      displayName: `${record.name}.${zone} ${record.type} ${record.value}`,
+    const objects = records.map((record) => ({
+      id: idOf(record),
+      displayName: `${stateOf(record).fqdn} ${record.type} ${record.value}`,
       props: record,
-      state: state(record),
+      state: stateOf(record),
     }));
+    return { objects };
   },
 });
-
-/** Validates during planning and points to the invalid property. */
-function problems({ type, value }: Props): Diagnostic[] {
-  if (type !== "A" || /^\d{1,3}(\.\d{1,3}){3}$/.test(value)) return [];
-  return [{
-    severity: "error",
-    summary: "Invalid IPv4 address",
-    detail: `An A record requires an IPv4 address, not "${value}".`,
-    propPath: ["props", "value"],
-  }];
-}

@@ -1,16 +1,12 @@
 // An ephemeral resource that issues a token for one zone, and revokes it at the
 // end of the run.
-//
-//   props   { zone }
-//   result  { zone }, and { token } under `sensitive`
-import { EphemeralResourceProvider } from "@denobridge/script-sdk";
+import { ephemeralResource } from "@denobridge/script-sdk";
+import { z } from "npm:zod@^4.3.6";
 import { Api } from "./api.ts";
 
-export interface Result {
-  zone: string;
-  /** Never displayed or stored in state. */
-  sensitive: { token: string };
-}
+const Props = z.object({ zone: z.string() });
+const Result = Props.extend({ sensitive: z.object({ token: z.string() }) });
+const PrivateData = z.object({ id: z.string() });
 
 interface Session {
   id: string;
@@ -22,14 +18,11 @@ interface Session {
 /** Renews one minute before expiry. */
 const renewAt = ({ expires }: Session) => expires - 60;
 
-export default new EphemeralResourceProvider<
-  { zone: string },
-  Result,
-  { id: string }
->({
-  async open({ zone }, context) {
+export default ephemeralResource(Props, Result, PrivateData).methods({
+  async open(call) {
+    const { zone } = call.props;
     const path = `/zones/${zone}/sessions`;
-    const session = await new Api(context).call<Session>("POST", path);
+    const session = await new Api(call).request<Session>("POST", path);
     return {
       result: { zone, sensitive: { token: session.token } },
       renewAt: renewAt(session),
@@ -37,13 +30,11 @@ export default new EphemeralResourceProvider<
     };
   },
 
-  async renew({ id }, context) {
-    const path = `/sessions/${id}`;
-    const session = await new Api(context).call<Session>("PATCH", path);
+  async renew(call) {
+    const path = `/sessions/${call.privateData.id}`;
+    const session = await new Api(call).request<Session>("PATCH", path);
     return { renewAt: renewAt(session) };
   },
 
-  async close({ id }, context) {
-    await new Api(context).remove(`/sessions/${id}`);
-  },
+  close: (call) => new Api(call).remove(`/sessions/${call.privateData.id}`),
 });

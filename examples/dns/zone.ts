@@ -1,24 +1,24 @@
 // A data source that lists the records in a zone.
-//
-//   props   { zone }
-//   result  { serial, records }
-import { DatasourceProvider } from "@denobridge/script-sdk";
-import { Api, type DnsRecord } from "./api.ts";
+import { dataSource } from "@denobridge/script-sdk";
+import { z } from "npm:zod@^4.3.6";
+import { Api, DnsRecord } from "./api.ts";
 
-export interface Result {
-  /** Increases with every change. */
-  serial: number;
-  records: DnsRecord[];
-}
+const Props = z.object({ zone: z.string() });
 
-export default new DatasourceProvider<{ zone: string }, Result>({
-  async read({ zone }, context) {
-    const api = new Api(context);
-    const found = await api.find<{ serial: number }>(`/zones/${zone}`);
-    if (!found) throw new Error(`Zone ${zone} not found.`);
-    return {
-      serial: found.serial,
-      records: await api.call("GET", `/zones/${zone}/records`),
-    };
+const Result = z.object({
+  serial: z.int().describe("Increases with every change."),
+  records: z.array(DnsRecord),
+});
+
+export default dataSource(Props, Result).methods({
+  async read(call) {
+    const api = new Api(call);
+    const path = `/zones/${call.props.zone}`;
+
+    const zone = await api.find<{ serial: number }>(path);
+    if (!zone) throw new Error(`Zone ${call.props.zone} not found.`);
+
+    const records = await api.request<DnsRecord[]>("GET", `${path}/records`);
+    return { result: { serial: zone.serial, records } };
   },
 });

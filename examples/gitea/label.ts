@@ -1,5 +1,5 @@
 import { RestResource } from "@denobridge/script-sdk/rest";
-import { z } from "zod";
+import { z } from "npm:zod@^4.3.6";
 import { api } from "./_api.ts";
 
 const owner = { $parent: "repository.owner" };
@@ -15,6 +15,9 @@ export default new RestResource(api, {
       .meta({ "x-equality": "case-insensitive" }),
     description: z.string().default(""),
   }).meta({
-    examples: [{ ...label, color: "FF00AA" }, { ...label, color: "00ff00" }],
+    examples: [
+      { ...label, color: "FF00AA" },
+      { ...label, name: "b", color: "00ff00", description: "B" },
+    ],
   }),
 });

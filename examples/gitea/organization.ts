@@ -1,5 +1,5 @@
 import { RestResource } from "@denobridge/script-sdk/rest";
-import { z } from "zod";
+import { z } from "npm:zod@^4.3.6";
 import { api } from "./_api.ts";
 
 export default new RestResource(api, {
@@ -11,6 +11,9 @@ export default new RestResource(api, {
     description: z.string().default(""),
     visibility: z.enum(["public", "limited", "private"]).default("public"),
   }).meta({
-    examples: [{ name: "check", description: "A" }, { name: "check" }],
+    examples: [
+      { name: "check" },
+      { name: "check", fullName: "A", description: "A", visibility: "limited" },
+    ],
   }),
 });

@@ -1,5 +1,5 @@
 import { RestResource } from "@denobridge/script-sdk/rest";
-import { z } from "zod";
+import { z } from "npm:zod@^4.3.6";
 import { api } from "./_api.ts";
 
 const key = { owner: { $parent: "organization.name" }, name: "check" };
@@ -18,7 +18,10 @@ export default new RestResource(api, {
     autoInit: z.boolean().default(false)
       .meta({ "x-unreadable": true, "x-replaces": true }),
   }).meta({
-    examples: [{ ...key, hasWiki: false }, { ...key, description: "A" }],
+    examples: [
+      { ...key, autoInit: true, hasWiki: false },
+      { ...key, autoInit: true, description: "A", private: false },
+    ],
   }),
   state: z.object({ cloneUrl: z.string().meta({ "x-stable": true }) }),
 });

@@ -1,5 +1,5 @@
 import { RestResource } from "@denobridge/script-sdk/rest";
-import { z } from "zod";
+import { z } from "npm:zod@^4.3.6";
 import { api } from "./_api.ts";
 
 // Gitea expands `issues` and `pull_request` to several events.
@@ -32,7 +32,10 @@ export default new RestResource(api, {
   }).meta({
     examples: [{ ...hook, events: ["push"] }, {
       ...hook,
+      url: "http://127.0.0.1:9/other",
+      contentType: "form",
       events: ["wiki", "fork"],
+      active: false,
     }],
   }),
 });

@@ -1,10 +1,11 @@
-import { ZodResourceProvider } from "@denobridge/script-sdk";
+import { resource } from "@denobridge/script-sdk";
 import { dirname, join } from "node:path";
 import { z } from "npm:zod@^4.3.6";
 import { checksum } from "./_checksum.ts";
 
 const Props = z.object({
-  source: z.string().describe("The folder to copy."),
+  source: z.string().meta({ "x-contents": true })
+    .describe("The folder to copy."),
   target: z.string().meta({ "x-replaces": true })
     .describe("The folder to copy to. Other files in it are left alone."),
 });
@@ -67,27 +68,20 @@ async function sync(
     await Deno.copyFile(join(source, path), destination);
   }
 
-  return { files };
+  return { state: { files } };
 }
 
-export default new ZodResourceProvider(Props, State, {
-  async create(props, { signal }) {
-    return { id: props.target, state: await sync(props, {}, signal) };
-  },
+export default resource(Props, State).options({
+  description: "Keeps a copy of a folder up to date.",
+}).methods({
+  create: ({ props, signal }) => sync(props, {}, signal),
 
   // After a takeover, the state has no `files` yet.
-  update: (_id, props, _current, state, { signal }) =>
-    sync(props, state.files ?? {}, signal),
+  update: ({ props, state, signal }) => sync(props, state.files ?? {}, signal),
 
-  async delete(_id, { target }, state) {
+  async delete({ props, state }) {
     for (const path of Object.keys(state.files ?? {})) {
-      await remove(target, path);
+      await remove(props.target, path);
     }
   },
-
-  async modifyPlan(_id, _type, props) {
-    // There are no props in a destroy, and an unknown source is null.
-    if (!props?.source) return;
-    return { plannedState: { files: await scan(props.source) } };
-  },
-}, { alwaysPlan: true, description: "Keeps a copy of a folder up to date." });
+});

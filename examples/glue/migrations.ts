@@ -1,4 +1,4 @@
-import { ZodResourceProvider } from "@denobridge/script-sdk";
+import { type PropsCall, resource } from "@denobridge/script-sdk";
 import { join } from "node:path";
 // @ts-types="npm:@types/pg@^8.15"
 import pg from "npm:pg@^8.16";
@@ -8,14 +8,11 @@ import { checksum } from "./_checksum.ts";
 const Props = z.object({
   databaseUrl: z.string().meta({ "x-sensitive": true })
     .describe("A URL such as `postgres://user:password@host/database`."),
-  folder: z.string()
+  folder: z.string().meta({ "x-contents": true })
     .describe("The folder whose `.sql` files run in order of their names."),
 });
 
-const State = z.object({
-  applied: z.record(z.string(), z.string())
-    .describe("The checksum of each applied migration, by file name."),
-});
+type Props = z.infer<typeof Props>;
 
 interface Migration {
   name: string;
@@ -36,11 +33,6 @@ async function readMigrations(folder: string): Promise<Migration[]> {
     migrations.push({ name, sql: text, checksum: checksum(normalized) });
   }
   return migrations;
-}
-
-function stateOf(migrations: Migration[]): z.infer<typeof State> {
-  const entries = migrations.map(({ name, checksum }) => [name, checksum]);
-  return { applied: Object.fromEntries(entries) };
 }
 
 /** Returns the pending migrations. Fails if an applied one was edited or removed. */
@@ -89,7 +81,7 @@ async function applyPending(client: pg.Client, migrations: Migration[]) {
   await client.query("COMMIT");
 }
 
-async function migrate(props: z.infer<typeof Props>, signal: AbortSignal) {
+async function migrate({ props, signal }: PropsCall<Props>): Promise<void> {
   const migrations = await readMigrations(props.folder);
 
   const client = new pg.Client({
@@ -108,20 +100,8 @@ async function migrate(props: z.infer<typeof Props>, signal: AbortSignal) {
     signal.removeEventListener("abort", disconnect);
     await disconnect();
   }
-
-  return stateOf(migrations);
 }
 
-export default new ZodResourceProvider(Props, State, {
-  async create(props, { signal }) {
-    return { id: crypto.randomUUID(), state: await migrate(props, signal) };
-  },
-
-  update: (_id, props, _current, _state, { signal }) => migrate(props, signal),
-
-  async modifyPlan(_id, _type, props) {
-    // There are no props in a destroy, and an unknown folder is null.
-    if (!props?.folder) return;
-    return { plannedState: stateOf(await readMigrations(props.folder)) };
-  },
-}, { alwaysPlan: true, description: "Applies SQL migrations to PostgreSQL." });
+export default resource(Props)
+  .options({ description: "Applies SQL migrations to PostgreSQL." })
+  .methods({ create: migrate, update: migrate });

@@ -1,6 +1,6 @@
 // A bucket resource. Its Zod schemas provide types, validation and docs.
-import { ZodResourceProvider } from "@denobridge/script-sdk";
-import { z } from "zod";
+import { resource } from "@denobridge/script-sdk";
+import { z } from "npm:zod@^4.3.6";
 import { Disk } from "./disk.ts";
 
 const Rule = z.strictObject({
@@ -27,6 +27,15 @@ const Props = z.strictObject({
     description: "A redirect URL, or the index and error pages to serve.",
   }),
   tags: z.record(z.string(), z.string()).optional(),
+}).meta({
+  examples: [{ name: "example" }, {
+    name: "example",
+    access: "public",
+    maxSize: 2048,
+    rules: [{ prefix: "logs/", days: 30 }],
+    website: { index: "index.html" },
+    tags: { team: "web" },
+  }],
 });
 
 const State = z.object({
@@ -38,27 +47,28 @@ type Props = z.infer<typeof Props>;
 const file = (name: string) => `buckets/${name}.json`;
 const state = ({ name }: Props) => ({ url: `disk://${name}` });
 
-export default new ZodResourceProvider(Props, State, {
-  async create(props, context) {
-    const disk = new Disk(context);
+export default resource(Props, State).options({
+  description: "Manages an object storage bucket.",
+}).methods({
+  async create({ props, config }) {
+    const disk = new Disk(config);
     if (await disk.read(file(props.name))) {
       throw new Error(`Bucket ${props.name} already exists.`);
     }
+
     await disk.write(file(props.name), props);
     return { id: props.name, state: state(props) };
   },
 
-  async read(id, _props, context) {
-    const props = await new Disk(context).read<Props>(file(id));
+  async read({ id, config }) {
+    const props = await new Disk(config).read<Props>(file(id));
     return props ? { props, state: state(props) } : { exists: false };
   },
 
-  async update(id, props, _current, _state, context) {
-    await new Disk(context).write(file(id), props);
-    return state(props);
+  async update({ id, props, config }) {
+    await new Disk(config).write(file(id), props);
+    return { state: state(props) };
   },
 
-  async delete(id, _props, _state, context) {
-    await new Disk(context).remove(file(id));
-  },
-}, { description: "Manages an object storage bucket." });
+  delete: ({ id, config }) => new Disk(config).remove(file(id)),
+});

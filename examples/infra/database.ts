@@ -1,7 +1,7 @@
 // A resource with secrets: a write-only password that is never stored in state,
 // and a key that is stored as a sensitive value.
-import { ZodResourceProvider } from "@denobridge/script-sdk";
-import { z } from "zod";
+import { resource } from "@denobridge/script-sdk";
+import { z } from "npm:zod@^4.3.6";
 import { Disk } from "./disk.ts";
 
 const Props = z.strictObject({
@@ -10,6 +10,11 @@ const Props = z.strictObject({
   writeOnly: z.strictObject({
     password: z.string().min(8).meta({ description: "The owner's password." }),
   }).optional(),
+}).meta({
+  examples: [
+    { name: "example" },
+    { name: "example", owner: "ada", writeOnly: { password: "correct horse" } },
+  ],
 });
 
 const State = z.object({
@@ -27,7 +32,7 @@ interface Stored {
 }
 
 const file = (name: string) => `databases/${name}.json`;
-const state = (name: string, { key }: Stored) => ({
+const stateOf = (name: string, { key }: Stored) => ({
   address: `disk://${name}`,
   sensitive: { key },
 });
@@ -41,35 +46,36 @@ async function digest(password?: string): Promise<string | undefined> {
   }).join("");
 }
 
-export default new ZodResourceProvider(Props, State, {
-  async create({ name, owner, writeOnly }, context) {
+export default resource(Props, State).options({
+  description: "A database with one owner.",
+}).methods({
+  async create({ props: { name, owner, writeOnly }, config }) {
     const stored: Stored = {
       owner,
       password: await digest(writeOnly?.password),
       key: `key-of-${name}-${crypto.randomUUID()}`,
     };
-    await new Disk(context).write(file(name), stored);
-    return { id: name, state: state(name, stored) };
+    await new Disk(config).write(file(name), stored);
+    return { id: name, state: stateOf(name, stored) };
   },
 
-  async read(id, _props, context) {
-    const stored = await new Disk(context).read<Stored>(file(id));
+  async read({ id, config }) {
+    const stored = await new Disk(config).read<Stored>(file(id));
     if (!stored) return { exists: false };
+
     const { owner } = stored;
-    return { props: { name: id, owner }, state: state(id, stored) };
+    return { props: { name: id, owner }, state: stateOf(id, stored) };
   },
 
-  async update(id, { owner, writeOnly }, _current, known, context) {
-    const disk = new Disk(context);
+  async update({ id, props: { owner, writeOnly }, state, config }) {
+    const disk = new Disk(config);
     const before = await disk.read<Stored>(file(id));
-    const { key } = known.sensitive;
     const password = await digest(writeOnly?.password) ?? before?.password;
-    const stored = { owner, password, key };
+
+    const stored = { owner, password, key: state.sensitive.key };
     await disk.write(file(id), stored);
-    return state(id, stored);
+    return { state: stateOf(id, stored) };
   },
 
-  async delete(id, _props, _state, context) {
-    await new Disk(context).remove(file(id));
-  },
-}, { description: "A database with one owner." });
+  delete: ({ id, config }) => new Disk(config).remove(file(id)),
+});

@@ -4,8 +4,7 @@
 export class Disk {
   readonly #root: string;
 
-  /** Reads the provider configuration from a call's context. */
-  constructor({ config }: { config: unknown }) {
+  constructor(config: unknown) {
     const { root } = (config ?? {}) as { root?: string };
     if (!root) throw new Error("The provider configuration must set `root`.");
     this.#root = root;

@@ -1,6 +1,6 @@
 // A data source that reads the records of a DNS zone.
-import { ZodDatasourceProvider } from "@denobridge/script-sdk";
-import { z } from "zod";
+import { dataSource } from "@denobridge/script-sdk";
+import { z } from "npm:zod@^4.3.6";
 import { Disk } from "./disk.ts";
 
 const Props = z.strictObject({
@@ -16,12 +16,14 @@ const Result = z.object({
   })),
 });
 
-export default new ZodDatasourceProvider(Props, Result, {
-  async read({ name }, context) {
-    const zone = await new Disk(context).read<z.infer<typeof Result>>(
-      `zones/${name}.json`,
-    );
-    if (!zone) throw new Error(`Zone ${name} not found.`);
-    return zone;
+export default dataSource(Props, Result).options({
+  name: "Zone",
+  description: "Reads a DNS zone.",
+}).methods({
+  async read({ props, config }) {
+    const file = `zones/${props.name}.json`;
+    const result = await new Disk(config).read<z.infer<typeof Result>>(file);
+    if (!result) throw new Error(`Zone ${props.name} not found.`);
+    return { result };
   },
-}, { name: "Zone", description: "Reads a DNS zone." });
+});

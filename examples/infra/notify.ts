@@ -1,6 +1,6 @@
 // An action that records a notification.
-import { ZodActionProvider } from "@denobridge/script-sdk";
-import { z } from "zod";
+import { action } from "@denobridge/script-sdk";
+import { z } from "npm:zod@^4.3.6";
 import { Disk } from "./disk.ts";
 
 const Props = z.strictObject({
@@ -8,8 +8,10 @@ const Props = z.strictObject({
   urgency: z.union([z.literal("low"), z.literal("high")]).default("low"),
 });
 
-export default new ZodActionProvider(Props, {
-  async invoke({ message, urgency }, _progress, context) {
-    await new Disk(context).append("journal", `${urgency}: ${message}`);
+export default action(Props).options({
+  description: "Appends a message to the journal.",
+}).methods({
+  async invoke({ props: { message, urgency }, config }) {
+    await new Disk(config).append("journal", `${urgency}: ${message}`);
   },
-}, { description: "Appends a message to the journal." });
+});

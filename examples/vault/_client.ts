@@ -1,4 +1,4 @@
-import type { CallContext } from "@denobridge/script-sdk";
+import type { Call } from "@denobridge/script-sdk";
 
 interface Config {
   address: string;
@@ -7,7 +7,7 @@ interface Config {
 
 /** Calls Vault and returns the response's `data`, or `undefined` if there is none. */
 export async function vault<T>(
-  { config, signal }: CallContext,
+  { config, signal }: Call,
   method: "GET" | "POST" | "DELETE",
   path: string,
   body?: unknown,

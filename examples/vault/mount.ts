@@ -1,5 +1,5 @@
-import { type CallContext, ZodResourceProvider } from "@denobridge/script-sdk";
-import { z } from "zod";
+import { type Call, type PropsCall, resource } from "@denobridge/script-sdk";
+import { z } from "npm:zod@^4.3.6";
 import { vault } from "./_client.ts";
 
 // Vault reports its system-wide value for an omitted duration.
@@ -14,6 +14,8 @@ const Props = z.object({
 }).meta({
   examples: [{ path: "example" }, {
     path: "example",
+    type: "kv",
+    description: "An example",
     lease: { defaultSeconds: 600 },
   }],
 });
@@ -26,12 +28,12 @@ type Mounts = Record<
 >;
 type Tuning = { default_lease_ttl: number; max_lease_ttl: number };
 
-async function find(path: string, context: CallContext) {
-  const mounts = await vault<Mounts>(context, "GET", "sys/mounts");
+async function find(path: string, call: Call) {
+  const mounts = await vault<Mounts>(call, "GET", "sys/mounts");
   const mount = mounts?.[`${path}/`];
   if (!mount) return undefined;
   const { type, description, accessor } = mount;
-  const tuning = await vault<Tuning>(context, "GET", `sys/mounts/${path}/tune`);
+  const tuning = await vault<Tuning>(call, "GET", `sys/mounts/${path}/tune`);
   const lease = {
     defaultSeconds: tuning?.default_lease_ttl,
     maxSeconds: tuning?.max_lease_ttl,
@@ -42,44 +44,39 @@ async function find(path: string, context: CallContext) {
   };
 }
 
-async function tune(
-  { path, description = "", lease }: z.infer<typeof Props>,
-  context: CallContext,
-) {
-  await vault(context, "POST", `sys/mounts/${path}/tune`, {
+async function tune(call: PropsCall<z.infer<typeof Props>>) {
+  const { path, description = "", lease } = call.props;
+  await vault(call, "POST", `sys/mounts/${path}/tune`, {
     description,
     default_lease_ttl: lease?.defaultSeconds,
     max_lease_ttl: lease?.maxSeconds,
   });
-  const mount = await find(path, context);
+
+  const mount = await find(path, call);
   if (!mount) throw new Error(`The mount ${path} no longer exists.`);
-  return mount.state;
+  return { id: path, state: mount.state };
 }
 
-export default new ZodResourceProvider(Props, State, {
-  async create(props, context) {
-    const { path, type } = props;
-    await vault(context, "POST", `sys/mounts/${path}`, { type });
+export default resource(Props, State).options({
+  description: "A secrets engine.",
+  stateVersion: 1,
+}).methods({
+  async create(call) {
+    const { path, type } = call.props;
+    await vault(call, "POST", `sys/mounts/${path}`, { type });
+
     // Keeps the mount in the state if tuning fails.
-    await context.reportId(path);
-    return { id: path, state: await tune(props, context) };
+    await call.reportId(path);
+    return await tune(call);
   },
 
-  async read(id, _props, context) {
-    return await find(id, context) ?? { exists: false };
-  },
-
-  update: (_id, props, _current, _state, context) => tune(props, context),
-
-  async delete(id, _props, _state, context) {
-    await vault(context, "DELETE", `sys/mounts/${id}`);
-  },
+  read: async (call) => await find(call.id, call) ?? { exists: false },
+  update: tune,
+  delete: (call) => vault(call, "DELETE", `sys/mounts/${call.id}`),
 
   // Release 1 (_v1/mount.ts) stored `name` and `leaseHours`.
-  migrateState: ({ name, leaseHours, ...rest }) => ({
-    ...rest,
-    path: name,
-    type: "kv",
-    lease: { defaultSeconds: leaseHours * 3600 },
-  }),
-}, { description: "A secrets engine.", stateVersion: 1 });
+  migrateState({ attributes: { name, leaseHours, ...rest } }) {
+    const lease = { defaultSeconds: leaseHours * 3600 };
+    return { attributes: { ...rest, path: name, type: "kv", lease } };
+  },
+});

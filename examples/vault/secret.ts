@@ -1,5 +1,5 @@
-import { ZodResourceProvider } from "@denobridge/script-sdk";
-import { z } from "zod";
+import { resource } from "@denobridge/script-sdk";
+import { z } from "npm:zod@^4.3.6";
 import { vault } from "./_client.ts";
 
 const Props = z.object({
@@ -14,30 +14,33 @@ const Props = z.object({
   ],
 });
 
-export default new ZodResourceProvider(Props, {
-  async create({ mount, name, dataJson }, context) {
+export default resource(Props).options({
+  description: "A secret in an unversioned key-value engine.",
+}).methods({
+  async create(call) {
+    const { mount, name, dataJson } = call.props;
     const id = `${mount}/${name}`;
-    if (await vault(context, "GET", id)) {
+    if (await vault(call, "GET", id)) {
       throw new Error(`The secret ${id} already exists. Import it instead.`);
     }
-    await vault(context, "POST", id, JSON.parse(dataJson));
+
+    await vault(call, "POST", id, JSON.parse(dataJson));
     return { id };
   },
 
-  async read(id, _props, context) {
-    const data = await vault(context, "GET", id);
+  async read(call) {
+    const data = await vault(call, "GET", call.id);
     if (!data) return { exists: false };
-    const [mount, ...rest] = id.split("/");
+
+    const [mount, ...rest] = call.id.split("/");
     return {
       props: { mount, name: rest.join("/"), dataJson: JSON.stringify(data) },
     };
   },
 
-  async update(id, { dataJson }, _current, _state, context) {
-    await vault(context, "POST", id, JSON.parse(dataJson));
+  async update(call) {
+    await vault(call, "POST", call.id, JSON.parse(call.props.dataJson));
   },
 
-  async delete(id, _props, _state, context) {
-    await vault(context, "DELETE", id);
-  },
-}, { description: "A secret in an unversioned key-value engine." });
+  delete: (call) => vault(call, "DELETE", call.id),
+});

@@ -1,5 +1,5 @@
-import { type CallContext, ZodResourceProvider } from "@denobridge/script-sdk";
-import { z } from "zod";
+import { type PropsCall, resource } from "@denobridge/script-sdk";
+import { z } from "npm:zod@^4.3.6";
 import { vault } from "./_client.ts";
 
 // Vault converts policy names to lower case and sorts them.
@@ -25,7 +25,10 @@ const Props = z.object({
     description: "How often a token can be used; 0 is unlimited.",
   }),
 }).meta({
-  examples: [{ policies: ["Web", "audit"] }, { boundCidrs: ["192.0.2.1/32"] }],
+  examples: [
+    { name: "example", policies: ["Web", "audit"] },
+    { name: "example", boundCidrs: ["192.0.2.1/32"], maxUses: 3 },
+  ],
 });
 
 interface Role {
@@ -36,30 +39,35 @@ interface Role {
 
 const path = (name: string) => `auth/token/roles/${name}`;
 
-async function write(props: z.infer<typeof Props>, context: CallContext) {
-  await vault(context, "POST", path(props.name), {
+async function write(call: PropsCall<z.infer<typeof Props>>) {
+  const { props } = call;
+  await vault(call, "POST", path(props.name), {
     allowed_policies: props.policies ?? [],
     token_bound_cidrs: props.boundCidrs ?? [],
     token_num_uses: props.maxUses,
   });
 }
 
-export default new ZodResourceProvider(Props, {
-  async create(props, context) {
-    const id = props.name;
-    if (await vault(context, "GET", path(id))) {
+export default resource(Props).options({
+  description: "A template for tokens.",
+}).methods({
+  async create(call) {
+    const id = call.props.name;
+    if (await vault(call, "GET", path(id))) {
       throw new Error(`The role ${id} already exists. Import it instead.`);
     }
-    await write(props, context);
+
+    await write(call);
     return { id };
   },
 
-  async read(name, _props, context) {
-    const role = await vault<Role>(context, "GET", path(name));
+  async read(call) {
+    const role = await vault<Role>(call, "GET", path(call.id));
     if (!role) return { exists: false };
+
     return {
       props: {
-        name,
+        name: call.id,
         policies: role.allowed_policies,
         boundCidrs: role.token_bound_cidrs,
         maxUses: role.token_num_uses ?? 0,
@@ -67,9 +75,6 @@ export default new ZodResourceProvider(Props, {
     };
   },
 
-  update: (_name, props, _current, _state, context) => write(props, context),
-
-  async delete(name, _props, _state, context) {
-    await vault(context, "DELETE", path(name));
-  },
-}, { description: "A template for tokens." });
+  update: write,
+  delete: (call) => vault(call, "DELETE", path(call.id)),
+});

@@ -17,7 +17,7 @@ from datetime import datetime, timezone
 from pathlib import Path
 
 # Here the library is in this repository; in your project it is installed, or copied beside this file.
-sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "clients" / "python"))
+sys.path.append(str(Path(__file__).resolve().parent / "../../../clients/python"))
 
 from denobridge_integration import Integration, passed, warn  # noqa: E402
 

@@ -1,6 +1,6 @@
 // The mount resource of release 1. `migrateState` in ../mount.ts upgrades its state.
-import { ZodResourceProvider } from "@denobridge/script-sdk";
-import { z } from "zod";
+import { resource } from "@denobridge/script-sdk";
+import { z } from "npm:zod@^4.3.6";
 import { vault } from "../_client.ts";
 
 const Props = z.object({
@@ -10,26 +10,26 @@ const Props = z.object({
 
 type Mounts = Record<string, { config: { default_lease_ttl: number } }>;
 
-export default new ZodResourceProvider(Props, {
-  async create({ name, leaseHours }, context) {
+export default resource(Props).methods({
+  async create(call) {
+    const { name, leaseHours } = call.props;
     const config = { default_lease_ttl: `${leaseHours}h` };
-    await vault(context, "POST", `sys/mounts/${name}`, { type: "kv", config });
+    await vault(call, "POST", `sys/mounts/${name}`, { type: "kv", config });
     return { id: name };
   },
 
-  async read(name, _props, context) {
-    const mounts = await vault<Mounts>(context, "GET", "sys/mounts");
+  async read(call) {
+    const name = call.id;
+    const mounts = await vault<Mounts>(call, "GET", "sys/mounts");
     const config = mounts?.[`${name}/`]?.config;
     if (!config) return { exists: false };
     return { props: { name, leaseHours: config.default_lease_ttl / 3600 } };
   },
 
-  async update(name, { leaseHours }, _current, _state, context) {
-    const config = { default_lease_ttl: `${leaseHours}h` };
-    await vault(context, "POST", `sys/mounts/${name}/tune`, config);
+  async update(call) {
+    const config = { default_lease_ttl: `${call.props.leaseHours}h` };
+    await vault(call, "POST", `sys/mounts/${call.id}/tune`, config);
   },
 
-  async delete(name, _props, _state, context) {
-    await vault(context, "DELETE", `sys/mounts/${name}`);
-  },
+  delete: (call) => vault(call, "DELETE", `sys/mounts/${call.id}`),
 });

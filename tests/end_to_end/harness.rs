@@ -173,6 +173,9 @@ fn output_filters() -> Result<Vec<(Regex, &'static str)>> {
         (r"(127\.0\.0\.1|localhost):[0-9]+", "$1:[PORT]"),
         // The name of the module for unset variables depends on the environment.
         (r" --preload=\S+\.mjs", ""),
+        // The implicit grants depend on Deno's version.
+        (r"( --allow-sys=|,)cpus,systemMemoryInfo,\S+", ""),
+        (r"( --allow-env=|,)NODE_USE_SYSTEM_CA", ""),
         // The ids of providers.
         (r"::[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", "::[ID]"),
         // Ciphertexts are randomized.

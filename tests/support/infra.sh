@@ -2,13 +2,7 @@
 # already, so that nothing is downloaded. The package is ./infra, beside the case's own files.
 cp -R "$PROJECT/script-sdk" "$SANDBOX"
 cp -R "$PROJECT/examples/infra" "$PROJECT/examples/deno.json" .
-# One folder for each registry.
-for zod in "$NPM_CACHE"/*/zod; do
-  [ -d "$zod" ] || continue
-  registry=$DENO_DIR/npm/$(basename "$(dirname "$zod")")
-  mkdir -p "$registry"
-  cp -R "$zod" "$registry"
-done
+. "$SUPPORT/zod.sh"
 # Where descriptions are remembered.
 export XDG_CACHE_HOME=$SANDBOX/cache
 # The SDK of a package of scripts, as `pulumi package add` makes it.

@@ -95,7 +95,6 @@ def test_create_import_drift_and_destroy(host, gitea):
 
 
 @pytest.mark.parametrize("host", ["terraform"], indirect=True)
-@pytest.mark.warns("not exercised")
 def test_check_creates_and_removes_parents(host, gitea):
     config = json.dumps({"url": host.settings["url"]})
     report = host.run(denobridge_binary(), "check", host.package, "--yes", "--allow-requested", "--config", config)

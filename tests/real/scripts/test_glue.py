@@ -121,7 +121,8 @@ def test_create_change_fail_and_destroy(host, database, service):
     failed = host.apply(program)
     assert (failed.ok, failed.applied) == (False, {})
     assert "002.sql was edited or removed" in failed.diagnostics
-    assert "is unhealthy after 3s: status 503" in failed.diagnostics
+    assert "Timed out waiting for" in failed.diagnostics
+    assert "status 503" in failed.diagnostics
 
     # Destroying removes the copied files and the tag, and keeps the data.
     host.destroy().check()

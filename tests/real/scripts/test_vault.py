@@ -88,7 +88,6 @@ def test_upgrade_import_drift_and_destroy(host, vault):
 
 
 @pytest.mark.parametrize("host", ["terraform"], indirect=True)
-@pytest.mark.warns("not exercised")
 def test_check_has_no_findings(host, vault):
     config = json.dumps({name: host.settings[name] for name in ("address", "token")})
     report = host.run(denobridge_binary(), "check", host.package, "--yes", "--allow-requested", "--config", config)

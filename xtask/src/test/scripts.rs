@@ -23,6 +23,9 @@ const NODE_PROGRAMS: [&str; 5] = [
 /// The suffix of scripts with intentional syntax errors.
 const INVALID_SCRIPT_SUFFIX: &str = ".wrong.ts";
 
+/// Resolves the library's name, as denobridge does when it runs a script.
+const IMPORT_MAP_FLAG: &str = "--import-map=tests/import_map.json";
+
 /// Checks the formatting, lints and types of every script.
 pub(super) fn check(project: &Project, deno: &Path) -> Result<()> {
     let is_script = |name: &str| name.ends_with(".ts") || name.ends_with(".mjs");
@@ -32,7 +35,7 @@ pub(super) fn check(project: &Project, deno: &Path) -> Result<()> {
     let mut deno_scripts = scripts.clone();
     deno_scripts.retain(|script| NODE_PROGRAMS.iter().all(|path| !script.starts_with(project.path(path))));
 
-    for check in [&["fmt", "--check"][..], &["lint"], &["check"]] {
+    for check in [&["fmt", "--check"][..], &["lint"], &["check", IMPORT_MAP_FLAG]] {
         let files = if check.contains(&"fmt") { &scripts } else { &deno_scripts };
         let mut command = Command::new(deno);
         command.current_dir(project.root()).args(check).args(files).env("NO_COLOR", "1").env_remove("RUST_BACKTRACE");

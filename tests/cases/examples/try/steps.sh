@@ -1,10 +1,10 @@
-# examples/dns by the embedded host, as its README says.
+# examples/dns with `try` and the generic provider.
 # needs: deno
 . "$SUPPORT/dns_host.sh"
 traffic=0
 try() {
   traffic=$((traffic + 1))
-  denobridge try "$@" --allow "net=$host" --record "$SANDBOX/json-rpc-$traffic.log" \
+  denobridge try "$@" --no-schema --allow "net=$host" --record "$SANDBOX/json-rpc-$traffic.log" \
     --config "{\"api\": \"http://$host\"}" --sensitive-config '{"token": "open sesame"}' 2>&1
 }
 

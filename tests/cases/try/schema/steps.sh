@@ -32,6 +32,6 @@ step "a script that does not say, one that is none, and one that wants too much"
 run denobridge try ../scripts/record.ts schema
 echo 'export const shared = 1;' > shared.ts
 run denobridge try shared.ts schema
-echo 'export const host = Deno.env.get("HOST");' > greedy.ts
+echo 'export const host = Deno.readTextFileSync("host");' > greedy.ts
 run denobridge try greedy.ts schema | sed "s|file://[^ ]*/|file:///…/|"
 run denobridge try absent.ts schema | sed "s|file://[^ ]*/|file:///…/|g"

@@ -31,7 +31,7 @@ await serve({
 
     await (await fetch(`${url}/?token=${process.env.TOKEN}`)).body?.cancel();
     Deno.removeSync(Deno.makeTempFileSync());
-    Deno.env.set("OWN", Deno.hostname());
+    Deno.env.set("OWN", `${Deno.hostname()} ${Deno.osUptime()}`);
     new Deno.Command("true").outputSync();
     if (props.name === "node") spawnSync("false");
     if (props.name === "kill") {

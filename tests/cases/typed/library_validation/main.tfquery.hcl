@@ -1,0 +1,7 @@
+list "sites_site" "all" {
+  provider = sites
+
+  config {
+    name = "MyQuery"
+  }
+}

@@ -5,6 +5,7 @@ mod crud;
 mod docs;
 mod dynamic;
 mod framework;
+mod idle;
 mod import;
 mod integrations;
 mod migrate;
@@ -18,6 +19,7 @@ mod review;
 mod scaling;
 mod schema;
 mod scripts;
+mod sharing;
 mod startup;
 
 use std::fmt;
@@ -61,8 +63,14 @@ pub(crate) enum Workload {
     Openapi,
     /// 50 scripts under Pulumi, with and without the limit on Deno processes.
     Pool,
+    /// Planning 20 resources in 20 scripts, compared with one script.
+    Sharing,
+    /// The memory of idle scripts, compared with the script library of 0.3.0.
+    Idle,
     /// 1 and 100 script resources under Pulumi, compared with a Python dynamic provider.
     Dynamic,
+    /// 20 scripts under Pulumi, compared with 20 Python dynamic providers.
+    DynamicTypes,
     /// Adding the AWS provider and previewing 46 resources with generated SDKs, compared with the Go bridge.
     Preview,
     /// Adding the Google provider to a project, compared with the Go bridge.
@@ -101,7 +109,10 @@ impl Workload {
             Self::Rest => rest::run(bench),
             Self::Openapi => openapi::run(bench),
             Self::Pool => pool::run(bench),
+            Self::Sharing => sharing::run(bench),
+            Self::Idle => idle::run(bench),
             Self::Dynamic => dynamic::run(bench),
+            Self::DynamicTypes => dynamic::run_types(bench),
             Self::Preview => preview::run_aws(bench),
             Self::AddGoogle => preview::run_google(bench),
             Self::AddAzurerm => preview::run_azurerm(bench),

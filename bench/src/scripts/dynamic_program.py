@@ -27,6 +27,9 @@ class File(dynamic.Resource):  # type: ignore[misc]
     """Pulumi requires a subclass."""
 
 
-provider = FileProvider()
+types = [type(f"FileProvider{index}", (FileProvider,), {}) for index in range(int(os.environ["TYPE_COUNT"]))]
+providers = [provider_type() for provider_type in types]
+
 for index in range(int(os.environ["FILE_COUNT"])):
+    provider = providers[index % len(providers)]
     File(provider, f"file{index}", {"path": f"files/{index}", "text": os.environ["FILE_TEXT"]})

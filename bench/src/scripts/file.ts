@@ -1,19 +1,17 @@
 // A typed resource that manages one file. `dynamic_program.py` has the equivalent dynamic provider.
+// deno-lint-ignore-file no-import-prefix
 
-import { ResourceProvider } from "../../../script-sdk/mod.ts";
+import { z } from "npm:zod@^4.3.6";
+import { resource } from "../../../script-sdk/mod.ts";
 
-const props = {
-  type: "object",
-  properties: { path: { type: "string" }, text: { type: "string" } },
-  required: ["path", "text"],
-} as const;
+const Props = z.object({ path: z.string(), text: z.string() });
 
-export default new ResourceProvider<{ path: string; text: string }>({
-  create({ path, text }) {
-    Deno.writeTextFileSync(path, text);
-    return { id: path };
+export default resource(Props).methods({
+  create({ props }) {
+    Deno.writeTextFileSync(props.path, props.text);
+    return { id: props.path };
   },
-  read: (path) => ({ props: { path, text: Deno.readTextFileSync(path) } }),
-  update: (path, { text }) => Deno.writeTextFileSync(path, text),
-  delete: (path) => Deno.removeSync(path),
-}, { schema: { props } });
+  read: ({ id }) => ({ props: { path: id, text: Deno.readTextFileSync(id) } }),
+  update: ({ id, props }) => Deno.writeTextFileSync(id, props.text),
+  delete: ({ id }) => Deno.removeSync(id),
+});

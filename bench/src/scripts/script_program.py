@@ -4,5 +4,8 @@ import os
 
 import pulumi_glue  # type: ignore[import-not-found]
 
+types = [getattr(pulumi_glue, f"File{index}") for index in range(int(os.environ["TYPE_COUNT"]))]
+
 for index in range(int(os.environ["FILE_COUNT"])):
-    pulumi_glue.File(f"file{index}", path=f"files/{index}", text=os.environ["FILE_TEXT"])
+    file = types[index % len(types)]
+    file(f"file{index}", path=f"files/{index}", text=os.environ["FILE_TEXT"])

@@ -28,7 +28,7 @@ const SDK_METADATA: &str = "Metadata-Version: 2.1\nName: pulumi_glue\nVersion: 1
 /// Each step's name, its Pulumi command, and the text that the files must have afterwards.
 const STEPS: [(&str, &str, Option<&str>); 4] = [
     ("create", "up --yes", Some("first")),
-    ("preview", "preview --expect-no-changes", Some("first")),
+    ("preview", "preview --refresh --expect-no-changes", Some("first")),
     ("update", "up --yes", Some("second")),
     ("destroy", "destroy --yes", None),
 ];
@@ -36,27 +36,13 @@ const STEPS: [(&str, &str, Option<&str>); 4] = [
 /// The workload only needs the total CPU time, which is not sampled.
 const SAMPLING_INTERVAL: Duration = Duration::from_secs(60);
 
+const TOOLS: [Tool; 5] = [Tool::Deno, Tool::Pulumi, Tool::PulumiPython, Tool::LanguageHosts, Tool::LanguagePackages];
+
 pub(super) fn run(bench: &BenchContext) -> Result<Table> {
-    let tools = bench.install_tools(&[
-        Tool::Deno,
-        Tool::Pulumi,
-        Tool::PulumiPython,
-        Tool::LanguageHosts,
-        Tool::LanguagePackages,
-    ])?;
+    let tools = bench.install_tools(&TOOLS)?;
+    let mut table = new_table();
 
-    let projects = [Project::new(bench, &tools, SCRIPT_PROGRAM)?, Project::new(bench, &tools, DYNAMIC_PROGRAM)?];
-    projects[0].add_package(bench)?;
-
-    // The warm-up fills the caches of Deno, Python and denobridge.
-    for project in &projects {
-        project.measure(1)?;
-    }
-
-    let steps = STEPS.map(|(name, ..)| (name, name));
-    let columns = [&steps[..], &[("total", "total")]].concat();
-    let mut table = Table::new("CPU seconds of all processes for a Python program", &columns);
-
+    let projects = prepare(bench, &tools, 1)?;
     for count in [1, bench.scaled(100)] {
         let [script, dynamic] = bench.measure_cases(&projects, |project| project.measure(count))?;
 
@@ -67,14 +53,49 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
     Ok(table)
 }
 
+/// Compares programs that have one resource of each of many types.
+pub(super) fn run_types(bench: &BenchContext) -> Result<Table> {
+    let tools = bench.install_tools(&TOOLS)?;
+    let types = bench.scaled(20);
+
+    let projects = prepare(bench, &tools, types)?;
+    let [script, dynamic] = bench.measure_cases(&projects, |project| project.measure(types))?;
+
+    let mut table = new_table();
+    table.add_row(&format!("{types} scripts"), &script)?;
+    table.add_row(&format!("{types} dynamic providers"), &dynamic)?;
+    table.add_target("CPU of the preview, scripts / dynamic providers", script.ratio(&dynamic, "preview")?, 1.0);
+    Ok(table)
+}
+
+fn new_table() -> Table {
+    let steps = STEPS.map(|(name, ..)| (name, name));
+    let columns = [&steps[..], &[("total", "total")]].concat();
+    Table::new("CPU seconds of all processes for a Python program", &columns)
+}
+
+/// Creates a project with `types` scripts, and one with as many dynamic providers.
+fn prepare<'t>(bench: &BenchContext, tools: &'t ToolPaths, types: usize) -> Result<[Project<'t>; 2]> {
+    let script = Project::new(bench, tools, SCRIPT_PROGRAM, types)?;
+    let dynamic = Project::new(bench, tools, DYNAMIC_PROGRAM, types)?;
+    script.add_package(bench)?;
+
+    // The warm-up fills the caches of Deno, Python and denobridge.
+    script.measure(types)?;
+    dynamic.measure(types)?;
+    Ok([script, dynamic])
+}
+
 /// A Python project with an empty stack.
 struct Project<'t> {
     dir: PathBuf,
     tools: &'t ToolPaths,
+    /// The number of resource types, which the resources use in turn.
+    types: usize,
 }
 
 impl<'t> Project<'t> {
-    fn new(bench: &BenchContext, tools: &'t ToolPaths, program: &str) -> Result<Self> {
+    fn new(bench: &BenchContext, tools: &'t ToolPaths, program: &str, types: usize) -> Result<Self> {
         let dir = bench.create_temp_dir()?;
         let bin = dir.join("bin");
         fs::create_dir(&bin)?;
@@ -87,7 +108,7 @@ impl<'t> Project<'t> {
         bench.link_pulumi_plugin(&bin)?;
         write_executable(&bin.join("pulumi-resource-pulumi-python"), DYNAMIC_LAUNCHER)?;
 
-        let project = Self { dir, tools };
+        let project = Self { dir, tools, types };
         process::capture(&mut project.pulumi("stack init bench")?)?.into_stdout()?;
         Ok(project)
     }
@@ -98,7 +119,11 @@ impl<'t> Project<'t> {
         let manifest = json!({ "version": "1.0.0", "permissions": { "*": ["read=files", "write=files"] } });
         fs::create_dir(&package)?;
         fs::write(package.join("denobridge.json"), manifest.to_string())?;
-        fs::write(package.join("file.ts"), SCRIPT.replace("../../..", &bench.project.root().to_string_lossy()))?;
+
+        let source = SCRIPT.replace("../../..", &bench.project.root().to_string_lossy());
+        for index in 0..self.types {
+            fs::write(package.join(format!("file{index}.ts")), &source)?;
+        }
 
         // Pulumi's own Python host is too old to generate the SDK of a parameterized package.
         let generators = self.dir.join("generators");
@@ -125,6 +150,7 @@ impl<'t> Project<'t> {
         for (name, arguments, text) in STEPS {
             let mut command = self.pulumi(arguments)?;
             command.env("FILE_COUNT", count.to_string()).env("FILE_TEXT", text.unwrap_or_default());
+            command.env("TYPE_COUNT", self.types.to_string());
             let seconds = usage::measure(&mut command, SAMPLING_INTERVAL, drop)?.cpu.as_secs_f64();
 
             for index in 0..count {

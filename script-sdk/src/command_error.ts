@@ -74,6 +74,20 @@ export function findCommandOutput(thrown: unknown): CommandOutput | undefined {
   return undefined;
 }
 
+/**
+ * Splits the message of a `node:child_process` error, which has no type of its
+ * own, into its first line and the stderr that follows.
+ */
+export function splitChildProcessMessage(
+  text: string,
+): { message: string; commandOutput: CommandOutput } | undefined {
+  const match = text.match(/^(Command failed: [^\n]*)\n(.+)$/s);
+  if (match === null) return undefined;
+
+  const [, message, stderr] = match;
+  return { message, commandOutput: { stdout: "", stderr: getEnd(stderr) } };
+}
+
 /** Returns the last whole lines. A part of a secret would escape redaction. */
 function getEnd(text: string): string {
   if (text.length <= MAX_OUTPUT_LENGTH) return text;

@@ -4,7 +4,10 @@
  * @module
  */
 
-import { findCommandOutput } from "./command_error.ts";
+import {
+  findCommandOutput,
+  splitChildProcessMessage,
+} from "./command_error.ts";
 import { findHiddenDenial } from "./denials.ts";
 import { getScriptFrames } from "./frames.ts";
 import { lines } from "./lines.ts";
@@ -356,7 +359,18 @@ function toErrorObject(
   const codedError = toCodedError(thrown, options);
   const error = codedError ?? toInternalError(thrown, signal);
 
-  return options.sendsFrames ? withFrames(error, thrown) : error;
+  if (!options.sendsFrames) return error;
+  return withSeparateStderr(withFrames(error, thrown));
+}
+
+/** Moves a command's stderr out of the message, which integrations receive. */
+function withSeparateStderr(error: ErrorObject): ErrorObject {
+  const parts = splitChildProcessMessage(error.message);
+  if (parts === undefined) return error;
+
+  const { message, commandOutput } = parts;
+  const data = error.data as object | undefined;
+  return { ...error, message, data: { ...data, commandOutput } };
 }
 
 /**

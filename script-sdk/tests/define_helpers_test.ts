@@ -23,6 +23,7 @@ Deno.test("run passes its options and returns stdout", async () => {
   const stdout = await run("sh", ["-c", 'cat; pwd; echo "$A$B"'], options);
   equal(stdout, " in\n/\né");
   equal(await run("printenv", ["PWD"], options), "/");
+  equal(await run("cat", [], { ...options, trim: false }), " in\n");
 });
 
 Deno.test("run handles large and unread input", async () => {

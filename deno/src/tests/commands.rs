@@ -157,3 +157,17 @@ async fn run_quotes_both_streams_only_in_the_excerpt() {
     assert!(result.unwrap_err().to_string().contains("its output is secret"));
     assert_eq!(excerpt, None);
 }
+
+#[needs(deno)]
+#[tokio::test]
+async fn child_process_stderr_is_only_in_the_excerpt() {
+    let (fixture, mut spec) = start();
+    let exec = r#"(await import("node:child_process")).execSync(props.command); const TOKEN"#;
+    fixture.write_raw_script(&RUN_SCRIPT.replace("const TOKEN", exec));
+    spec.permissions = Permissions { all: true, ..Permissions::default() };
+
+    let (result, excerpt) = read(&fixture, &spec, json!({ "command": "echo reason $((6 * 7)) >&2; exit 3" })).await;
+
+    assert!(!result.unwrap_err().to_string().contains("reason 42"));
+    assert_eq!(excerpt.unwrap(), "Recent stderr of the command:\n  reason 42");
+}

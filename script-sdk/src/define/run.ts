@@ -18,11 +18,13 @@ export interface RunOptions {
   input?: string | Uint8Array;
   /** Keeps the output out of errors, and redacts stdout from later ones. */
   secret?: boolean;
+  /** Set to `false` to keep the final line break, as for a file's text. */
+  trim?: boolean;
   /** Stops the command. Defaults to the call's signal. */
   signal?: AbortSignal;
 }
 
-const OPTION_NAMES = ["cwd", "env", "input", "secret", "signal"];
+const OPTION_NAMES = ["cwd", "env", "input", "secret", "signal", "trim"];
 
 const FINAL_LINE_BREAK = /\r?\n$/;
 
@@ -52,7 +54,10 @@ export async function runCommand(
     readOutput(child.stdout, child.status),
     readOutput(child.stderr, child.status),
   ]);
-  if (status.success) return stdout.replace(FINAL_LINE_BREAK, "");
+  if (status.success) {
+    const { trim = true } = options;
+    return trim ? stdout.replace(FINAL_LINE_BREAK, "") : stdout;
+  }
 
   // The arguments may hold secrets that nothing has marked.
   const outcome = status.signal === null

@@ -3,6 +3,8 @@
 import json
 import shutil
 
+import pytest
+
 from scripts.host import Instance, Output
 
 HEADER = """
@@ -33,8 +35,8 @@ AS_CLASS = "export default new ZodResourceProvider(Props, { create: ({ site }) =
 AS_FUNCTION = "export default resource(Props).methods({ create: ({ props }) => upload(props.site) });"
 
 
-def install(host, definition, keywords):
-    manifest = {"name": "glue", "edition": 3, "permissions": {"*": ["read", "write", "run=sh"]}}
+def install(host, version, definition, keywords):
+    manifest = {"name": "glue", "version": version, "edition": 3, "permissions": {"*": ["read", "write", "run=sh"]}}
     upload = UPLOAD.replace("KEYWORDS", json.dumps(keywords))
 
     (host.package / "denobridge.json").write_text(json.dumps(manifest))
@@ -44,6 +46,8 @@ def install(host, definition, keywords):
     host.install()
 
 
+# Pulumi refreshes with the provider in the state, which belongs to the previous SDK.
+@pytest.mark.warns("has changed since its SDK was generated")
 def test_rewritten_class_adopts_contents(host):
     project = host.workspace.directory
     program = {
@@ -53,13 +57,13 @@ def test_rewritten_class_adopts_contents(host):
         "notice": Instance("Notice", {"site": Output("upload", "site")}),
     }
 
-    install(host, AS_CLASS, {})
+    install(host, "1.0.0", AS_CLASS, {})
     host.apply(program).check()
 
-    install(host, AS_FUNCTION, {})
+    install(host, "1.1.0", AS_FUNCTION, {})
     assert host.plan(program).check().planned == {}
 
-    install(host, AS_FUNCTION, {"x-contents": True})
+    install(host, "1.2.0", AS_FUNCTION, {"x-contents": True})
     assert host.apply(program).check().applied == {"upload": "update"}
 
     (project / "dist/page").write_text("edited")

@@ -24,18 +24,16 @@ impl Component {
             (&self.layout.write_only_rules, "writeOnlyProps", "write_only_props"),
         ] {
             let props = rules.with_declared_names(to_script(rules.shape(), config));
-            let compare_with =
-                |schema: &Json| find_stale_defaults(&rules.root(), &rules.root_with_props(schema), &props);
 
             // Only call the script if the configuration relies on a default.
-            if compare_with(&Json::Bool(true)).is_empty() {
+            if find_stale_defaults(&rules.root(), None, &props).is_empty() {
                 continue;
             }
             let Some(running) = self.running_schema(context).await.and_then(|schema| schema.get(field)) else {
                 continue;
             };
 
-            for path in compare_with(running) {
+            for path in find_stale_defaults(&rules.root(), Some(&rules.root_with_props(running)), &props) {
                 let root = Path::root().attribute(attribute);
                 let location: Path = root.steps().iter().chain(path.steps()).cloned().collect();
                 warnings.push(stale_default_warning(&self.script.file, &path).at(location));

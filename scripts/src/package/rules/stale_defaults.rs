@@ -4,15 +4,17 @@ use denobridge_core::cty::{Path, Value};
 
 use super::SchemaNode;
 
-/// Returns the omitted props of `value` that have a default in `loaded`, and another one or none in `running`.
+/// Returns the omitted props of `value` that have a default in `loaded`, and another one in `running` if it is given.
 pub(in crate::package) fn find_stale_defaults(
     loaded: &SchemaNode<'_>,
-    running: &SchemaNode<'_>,
+    running: Option<&SchemaNode<'_>>,
     value: &Value,
 ) -> Vec<Path> {
     if value.is_null() {
         let Some(default) = loaded.default_value() else { return Vec::new() };
-        if running.default_value().as_ref() != Some(&default) {
+
+        // A default that only the loaded schema has is a fix that `denobridge check` is trying.
+        if running.is_none_or(|running| running.default_value().is_some_and(|other| other != default)) {
             return vec![loaded.path.clone()];
         }
         return find_stale_defaults(loaded, running, &default);
@@ -23,12 +25,13 @@ pub(in crate::package) fn find_stale_defaults(
     }
 
     let loaded = loaded.for_value(value);
-    let running = running.for_value(value);
+    let running = running.map(|running| running.for_value(value));
 
     let mut paths = Vec::new();
     for key in loaded.keys(&[value]) {
         let child = key.get_or_null(value);
-        paths.extend(find_stale_defaults(&loaded.child(&key, &[value]), &running.child(&key, &[value]), child));
+        let running = running.as_ref().map(|running| running.child(&key, &[value]));
+        paths.extend(find_stale_defaults(&loaded.child(&key, &[value]), running.as_ref(), child));
     }
     paths
 }

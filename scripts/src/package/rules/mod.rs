@@ -20,6 +20,7 @@ mod keywords;
 mod matching;
 mod node;
 mod plan;
+mod positions;
 mod refresh;
 mod resets;
 mod spelling;

@@ -8,10 +8,9 @@ use std::collections::BTreeMap;
 use denobridge_core::cty::Value;
 use serde::{Deserialize, Serialize};
 
-use super::defaults::with_static_defaults;
-use super::tree::{ABSENT, ChildKey, child_keys, map_children};
+use super::positions::{Children, Position, walk};
+use super::tree::{ABSENT, child_keys, map_children};
 use super::{Comparator, SchemaNode};
-use crate::package::schema::Shape;
 
 /// Whether the last create or update had each `x-reset` prop in its configuration, by [`Position`].
 #[derive(Debug, Default, Deserialize, Serialize)]
@@ -21,7 +20,18 @@ impl ResetRecord {
     /// Returns the record for `state`, the result of applying `config`.
     pub(crate) fn new(comparator: Comparator<'_>, root: &SchemaNode<'_>, state: &Value, config: &Value) -> Self {
         let mut record = Self::default();
-        record.add(comparator, root, &Position::default(), state, &with_static_defaults(root, config));
+
+        walk(comparator, root, state, config, &mut |visit| {
+            if visit.node.reset_value().is_some() {
+                record.0.insert(visit.position.path.clone(), !visit.config.is_null());
+            }
+            if !visit.node.contains_resets() {
+                return Children::Skip;
+            }
+
+            // The server fills in every field of an omitted value.
+            if visit.config.is_null() { Children::Stored } else { Children::Configured }
+        });
         record
     }
 
@@ -29,59 +39,11 @@ impl ResetRecord {
         self.0.is_empty()
     }
 
-    fn add(
-        &mut self,
-        comparator: Comparator<'_>,
-        node: &SchemaNode<'_>,
-        position: &Position,
-        state: &Value,
-        config: &Value,
-    ) {
-        if node.reset_value().is_some() {
-            self.0.insert(position.path.clone(), !config.is_null());
-        }
-        if !node.contains_resets() {
-            return;
-        }
-
-        // The server fills in every field of an omitted value.
-        let outline = if config.is_null() { state } else { config };
-        let counterpart = comparator.match_prior_elements(node, state, outline);
-        for key in node.keys(&[outline]) {
-            let stored = counterpart(&key);
-            if let Some(position) = position.child(node, &key, state, stored) {
-                self.add(comparator, &node.child(&key, &[outline]), &position, stored, key.get_or_null(config));
-            }
-        }
-    }
-
     /// Returns `true` unless the server is known to have chosen the value at `position`.
     fn may_be_configured(&self, position: &Position) -> bool {
         // A record that lacks an element predates an outside change of the collection, so it proves no removal.
         let without_entry = self.is_empty() || !position.is_in_element;
         self.0.get(&position.path).copied().unwrap_or(without_entry)
-    }
-}
-
-/// The location of a value in the state, such as `.rules[0/2].port` for the first of two elements.
-///
-/// The elements of maps are numbered too, because their keys may be secret.
-#[derive(Default)]
-pub(super) struct Position {
-    pub path: String,
-    is_in_element: bool,
-}
-
-impl Position {
-    /// Returns the position of `child` in `parent`, or `None` for an element that the state lacks.
-    pub(super) fn child(&self, node: &SchemaNode<'_>, key: &ChildKey, parent: &Value, child: &Value) -> Option<Self> {
-        if let (Some(Shape::Object(_)), ChildKey::Field(name)) = (node.shape, key) {
-            return Some(Self { path: format!("{}.{name}", self.path), is_in_element: self.is_in_element });
-        }
-
-        let index = parent.children().position(|element| std::ptr::eq(element, child))?;
-        let count = parent.children().count();
-        Some(Self { path: format!("{}[{index}/{count}]", self.path), is_in_element: true })
     }
 }
 

@@ -6,16 +6,10 @@
  */
 
 import { isRecord } from "../diagnostics.ts";
-import { areEqualByRule } from "../equality.ts";
+import { areEquivalent, differsInPresence, pairElements } from "../equality.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
 import type { SchemaFunctions } from "../schema_functions.ts";
-import {
-  collectKeys,
-  getChild,
-  isContainer,
-  isEmpty,
-  isSameJson,
-} from "../values.ts";
+import { collectKeys, getChild, isContainer } from "../values.ts";
 
 /** Two values at the same position. */
 export interface Pair {
@@ -44,31 +38,27 @@ export class Comparison {
     if (this.#isSkipped(pair)) return true;
 
     const { schema, inheritedRules = [] } = pair;
-    const expected = pair.expected ?? schema.default ?? null;
-    const actual = pair.actual ?? schema.default ?? null;
-    if (isSameJson(expected, actual)) return true;
-
-    const ownRules = schema.getAll("x-equality");
-    if (isEmpty(expected) && isEmpty(actual)) {
-      if (ownRules.includes("empty-is-absent")) return true;
+    const rules = [...inheritedRules, ...schema.getAll("x-equality")];
+    if (
+      pair.isMapEntry &&
+      differsInPresence(schema, rules, pair.expected, pair.actual)
+    ) {
+      return false;
     }
 
-    const rules = [...inheritedRules, ...ownRules];
+    const expected = pair.expected ?? schema.default ?? null;
+    const actual = pair.actual ?? schema.default ?? null;
+    if (areEquivalent(schema, rules, expected, actual)) return true;
+
     const resolved = { schema, expected, actual, inheritedRules: rules };
     if (await this.#matchesParts(resolved)) return true;
 
     return await this.#matchesByFunction(resolved);
   }
 
-  /** Compares two strings, two arrays or two objects. */
+  /** Compares two arrays or two objects. */
   async #matchesParts(pair: Pair): Promise<boolean> {
-    const { schema, expected, actual, inheritedRules = [] } = pair;
-
-    if (typeof expected === "string" && typeof actual === "string") {
-      return inheritedRules.some((rule) =>
-        areEqualByRule(String(rule), expected, actual)
-      );
-    }
+    const { schema, expected, actual } = pair;
 
     if (Array.isArray(expected) && Array.isArray(actual)) {
       if (expected.length !== actual.length) return false;
@@ -110,26 +100,16 @@ export class Comparison {
     actualItems: unknown[],
   ): Promise<boolean> {
     const element = { schema: schema.child(0), inheritedRules };
-    const unmatched = new Set(actualItems.keys());
+    const pairing = pairElements(expectedItems, actualItems);
 
-    const takePartner = async (expected: unknown): Promise<boolean> => {
-      for (const index of unmatched) {
-        const actual = actualItems[index];
-        if (await this.matches({ ...element, expected, actual })) {
-          return unmatched.delete(index);
-        }
-      }
-      return false;
-    };
-
-    // An element that sets more fields has fewer partners, so it chooses first.
-    const bySize = expectedItems.toSorted((left, right) =>
-      collectKeys(right).length - collectKeys(left).length
-    );
-    for (const expected of bySize) {
-      if (!await takePartner(expected)) return false;
+    let step = pairing.next();
+    while (!step.done) {
+      const expected = expectedItems[step.value[0]];
+      const actual = actualItems[step.value[1]];
+      step = pairing.next(await this.matches({ ...element, expected, actual }));
     }
-    return true;
+
+    return step.value.size === expectedItems.length;
   }
 
   /** Whether one of the script's equality functions accepts two values. */

@@ -7,11 +7,10 @@
  */
 
 import { isRecord } from "../diagnostics.ts";
-import { areEqualByRule } from "../equality.ts";
+import { areEquivalent, differsInPresence, pairElements } from "../equality.ts";
 import type { PlainObject } from "../provider.ts";
 import { SchemaCursor } from "../schema_cursor.ts";
 import { collectKeys, getChild, isContainer, isEmpty } from "../values.ts";
-import { isSameOnWire } from "./call.ts";
 
 /** A value that differs from the expected one. */
 interface Difference {
@@ -26,16 +25,19 @@ export class Rules {
   readonly #cursor: SchemaCursor;
   readonly #parent: Rules | undefined;
   readonly #isRequired: boolean;
+  /** Whether the value is inside a field, at a key that the schema does not declare. */
+  readonly #isMapEntry: boolean;
 
   /** Creates the rules at `cursor`. */
   constructor(
     cursor: SchemaCursor,
     parent?: Rules,
-    { isRequired = false } = {},
+    { isRequired = false, isMapEntry = false } = {},
   ) {
     this.#cursor = cursor;
     this.#parent = parent;
     this.#isRequired = isRequired;
+    this.#isMapEntry = isMapEntry;
   }
 
   /**
@@ -172,6 +174,13 @@ export class Rules {
     return this.#parent === undefined;
   }
 
+  /** Whether the whole object has declared fields. */
+  get #hasSchema(): boolean {
+    return this.#parent
+      ? this.#parent.#hasSchema
+      : this.#cursor.fields.length > 0;
+  }
+
   /** Whether the server or a function supplies an omitted value. */
   get #isComputed(): boolean {
     const cursor = this.#cursor;
@@ -230,17 +239,23 @@ export class Rules {
   #findDifferences(expected: unknown, actual: unknown): Difference[] {
     // An omitted value accepts whatever the server or a function supplies.
     if (expected == null && this.#isComputed) return [];
-    if (expected == null && actual == null) return [];
+
+    const cursor = this.#cursor;
+    const equality = this.#collectInherited("x-equality");
+    if (expected == null && actual == null) {
+      const differs = this.#isMapEntry &&
+        differsInPresence(cursor, equality, expected, actual);
+      return differs ? [{ rules: this, isUnrecorded: false }] : [];
+    }
 
     // A required or unreadable value is only absent if it was never stored.
-    const cursor = this.#cursor;
     const isUnrecorded = actual == null &&
       (this.#isRequired || cursor.is("x-unreadable"));
     if (isUnrecorded) return [{ rules: this, isUnrecorded }];
 
     expected ??= cursor.default;
     actual ??= cursor.default;
-    if (this.#areEquivalent(expected, actual)) return [];
+    if (areEquivalent(cursor, equality, expected, actual)) return [];
 
     if (Array.isArray(expected) && Array.isArray(actual)) {
       actual = this.#alignElements(expected, actual);
@@ -277,19 +292,6 @@ export class Rules {
     return [left, right].every((value) => !value || isRecord(value));
   }
 
-  /** Whether two values are the same, or equal under an `x-equality` rule. */
-  #areEquivalent(left: unknown, right: unknown): boolean {
-    if (isSameOnWire(left, right)) return true;
-
-    if (isEmpty(left) && isEmpty(right)) {
-      return this.#cursor.getAll("x-equality").includes("empty-is-absent");
-    }
-    if (typeof left !== "string" || typeof right !== "string") return false;
-
-    const rules = this.#collectInherited("x-equality");
-    return rules.some((rule) => areEqualByRule(String(rule), left, right));
-  }
-
   /**
    * If the array is marked `unordered`, reorders `actual` so that each element
    * is at the index of an equal element of `expected`, where there is one.
@@ -297,7 +299,20 @@ export class Rules {
   #alignElements(expected: unknown[], actual: unknown[]): unknown[] {
     if (!this.#cursor.getAll("x-equality").includes("unordered")) return actual;
 
-    const { matches, unmatched } = this.#matchElements(expected, actual);
+    const pairing = pairElements(expected, actual);
+    let step = pairing.next();
+    while (!step.done) {
+      const [index, partner] = step.value;
+      step = pairing.next(
+        !this.#child(index).hasChanged(expected[index], actual[partner]),
+      );
+    }
+
+    const owners = step.value;
+    const matches = new Map(
+      [...owners].map(([partner, index]) => [index, actual[partner]]),
+    );
+    const unmatched = actual.filter((_, partner) => !owners.has(partner));
 
     // The other elements fill the gaps in their original order.
     const sorted: unknown[] = [];
@@ -310,31 +325,6 @@ export class Rules {
     }
 
     return [...sorted, ...unmatched];
-  }
-
-  /**
-   * Pairs each index of `expected` with an equal element of `actual`, if there
-   * is one. `unmatched` holds the elements of `actual` that remain.
-   */
-  #matchElements(
-    expected: unknown[],
-    actual: unknown[],
-  ): { matches: Map<number, unknown>; unmatched: unknown[] } {
-    const unmatched = [...actual];
-    const matches = new Map<number, unknown>();
-
-    for (const [index, item] of expected.entries()) {
-      const rules = this.#child(index);
-      const matchIndex = unmatched.findIndex((other) =>
-        !rules.hasChanged(item, other)
-      );
-      if (matchIndex === -1) continue;
-
-      matches.set(index, unmatched[matchIndex]);
-      unmatched.splice(matchIndex, 1);
-    }
-
-    return { matches, unmatched };
   }
 
   /** Whether a keyword is `true` here or on any parent. */
@@ -356,7 +346,10 @@ export class Rules {
    */
   #child(key: string | number, { parentExists = true } = {}): Rules {
     const isRequired = parentExists && this.#cursor.requires(String(key));
-    return new Rules(this.#cursor.child(key), this, { isRequired });
+    const isMapEntry = this.#hasSchema && !this.#isRoot &&
+      !this.#cursor.fields.includes(String(key));
+
+    return new Rules(this.#cursor.child(key), this, { isRequired, isMapEntry });
   }
 }
 

@@ -105,21 +105,36 @@ fn parse_timestamp(text: &str) -> Option<OffsetDateTime> {
 
 #[cfg(test)]
 mod tests {
+    use denobridge_sdk_gen::Edition;
+    use serde_json::json;
+
+    use super::super::{Comparator, FunctionCache, LifecycleRules};
     use super::*;
 
+    /// The script library's comparisons must pass these too.
+    const VECTORS: &str = include_str!("../../../../script-sdk/tests/equality_vectors.json");
+
     #[test]
-    fn string_rules_are_independent() {
-        let cases = [
-            ("case-insensitive", "Ärger", "äRGER", "Arger"),
-            ("json", r#"{"a": 1.0, "b": [1, 2]}"#, r#"{"b":[1,2],"a":1}"#, r#"{"a":1,"b":[2,1]}"#),
-            ("json", "9007199254740993", " 9007199254740993", "9007199254740992"),
-            ("timestamp", "2030-01-01T01:00:00+01:00", "2030-01-01T00:00:00.000Z", "2030-01-01T01:00:00Z"),
-            ("timestamp", "2030-01-01T00:00Z", "Tue, 01 Jan 2030 00:00:00 GMT", "2030-01-01T00:00:00.001Z"),
-        ];
-        for (rule, value, equal, different) in cases {
-            assert!(is_equal_by_rule(rule, &Value::string(value), &Value::string(equal)), "{equal}");
-            assert!(!is_equal_by_rule(rule, &Value::string(value), &Value::string(different)), "{different}");
-            assert!(!is_equal_by_rule(rule, &Value::string("{"), &Value::string("}")), "{rule} on malformed values");
+    fn comparator_passes_shared_vectors() {
+        let comparator = Comparator { functions: &FunctionCache::default() };
+        let mut failures = Vec::new();
+
+        for group in serde_json::from_str::<Vec<Json>>(VECTORS).unwrap() {
+            let props = json!({ "properties": { "value": group["schema"] } });
+            let rules = LifecycleRules::new(Some(&props), &[], Vec::new(), Edition::V3);
+            let node = rules.root().nested_attribute("value");
+
+            for (list, expected) in [("equal", true), ("different", false)] {
+                for pair in group[list].as_array().unwrap() {
+                    let [left, right] = [0, 1].map(|side| values::from_json(&pair[side]).unwrap());
+                    let results = [comparator.equal(&node, &left, &right), comparator.equal(&node, &right, &left)];
+                    if results != [expected; 2] {
+                        failures.push(format!("{pair} must be {list} under {}", group["schema"]));
+                    }
+                }
+            }
         }
+
+        assert!(failures.is_empty(), "{}", failures.join("\n"));
     }
 }

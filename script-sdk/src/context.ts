@@ -11,6 +11,9 @@ import { normalizeId, type ObjectId } from "./object_id.ts";
 /** The key of the internal function that makes the host redact a value. */
 export const reportSecret: unique symbol = Symbol("reportSecret");
 
+/** The key of the internal record of how an object entered the state. */
+export const objectOrigin: unique symbol = Symbol("objectOrigin");
+
 /** The last argument of every method of a script. */
 export interface CallContext {
   /**
@@ -36,6 +39,8 @@ export interface CallContext {
   warn(summary: string, detail?: string, propPath?: (string | number)[]): void;
   /** Redacts a value from the later logs and errors of this process. */
   [reportSecret]?(value: string): Promise<void>;
+  /** How the object entered the state, if the host has recorded that. */
+  readonly [objectOrigin]?: "create" | "import";
 }
 
 /** The last argument of a resource's `create`. */
@@ -76,6 +81,7 @@ export interface Caller {
   reportId?(id: string): void | Promise<void>;
   lock?(key: string): Promise<unknown>;
   reportSecret?(value: string): Promise<void>;
+  origin?: "create" | "import";
 }
 
 /**
@@ -94,6 +100,7 @@ export function createContext(
     signal: caller.signal,
     progress: (message) => caller.progress(message),
     [reportSecret]: caller.reportSecret,
+    [objectOrigin]: caller.origin,
     async reportId(id) {
       const normalizedId = normalizeId(id);
       if (normalizedId === undefined) {

@@ -82,6 +82,7 @@ export class ResourceUnderTest<
   readonly #provider: ResourceProvider<TProps, TState, TID>;
   #stored: StoredObject | undefined;
   #tainted = false;
+  #origin: "create" | "import" | undefined;
   /** The configuration of the last create or update. */
   #appliedProps: unknown;
 
@@ -179,6 +180,7 @@ export class ResourceUnderTest<
       planType,
       nextProps,
       ...this.#getCurrentFields(),
+      origin: this.#origin,
       unknownPaths: requestPaths,
     });
     return response ?? {};
@@ -287,6 +289,7 @@ export class ResourceUnderTest<
 
     this.#tainted = false;
     this.#appliedProps = undefined;
+    this.#origin = "import";
     this.#stored = {
       id: normalizeId(id),
       props,
@@ -359,6 +362,7 @@ export class ResourceUnderTest<
 
     const { state = null, sensitiveState = null } = response;
     this.#stored = { id, props, state, sensitiveState };
+    this.#origin = "create";
   }
 
   /** Updates the object. Throws if an output marked `x-stable` changes. */
@@ -370,6 +374,7 @@ export class ResourceUnderTest<
       nextProps: props,
       nextWriteOnlyProps: getWriteOnly(input),
       ...this.#getCurrentFields(),
+      origin: this.#origin,
     });
 
     const schema = await this.#fetchSchema();

@@ -28,6 +28,7 @@ mod function;
 mod import_id;
 mod interrupt;
 mod list;
+pub(crate) mod origin;
 mod package_methods;
 pub(crate) mod permission;
 mod remote_options;

@@ -53,6 +53,7 @@ impl ComponentFactory {
                     component,
                     schema,
                     shares_reads,
+                    needs_origin: Facts::needs_origin(&script.description),
                     name: name.clone(),
                     functions: Arc::clone(&self.functions),
                 });

@@ -93,6 +93,11 @@ impl Facts {
             .unwrap_or_default()
     }
 
+    /// Returns `true` if `modifyPlan` and `update` need to know whether the object was created or imported.
+    pub(super) fn needs_origin(description: &Description) -> bool {
+        description.props.as_ref().is_some_and(|props| props["x-component"]["needsOrigin"] == true)
+    }
+
     /// Returns the methods and options of a resource, or `None` if it has no props schema to declare them in.
     pub fn lifecycle(description: &Description) -> Option<Lifecycle> {
         description.props.as_ref().map(|props| Lifecycle::from_json(&props["x-component"]))

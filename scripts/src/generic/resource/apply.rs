@@ -11,6 +11,7 @@ use serde_json::{Value as Json, json};
 
 use super::super::call::{ScriptCall, attribute, props_json};
 use super::super::diagnostics::{ScriptMethod, append_note};
+use super::super::origin::Origin;
 use super::super::response::{InvalidResponse, Response};
 use super::super::values;
 use super::super::write_only::{self, ChangeStatus};
@@ -145,6 +146,7 @@ pub(super) async fn update(context: &Context, request: Update<'_>) -> Result<Out
         "currentSensitiveState": values::to_json(attribute(&prior, "sensitive_state")),
     });
     add_write_only_props(&mut params, "nextWriteOnlyProps", &config);
+    Origin::add_to(&mut params, private);
 
     let modules = ImportedModules::current(context, &planned).await;
     let (response, mut diagnostics) = call.request(&params).await?;

@@ -9,6 +9,7 @@ use serde_json::{Value as Json, json};
 
 use super::super::call::{SCRIPT_ATTRIBUTES, ScriptCall, attribute, props_json, script_runner};
 use super::super::diagnostics::ScriptMethod;
+use super::super::origin::Origin;
 use super::super::response::Response;
 use super::super::runtime::file_version;
 use super::super::write_only::{self, ChangeStatus};
@@ -289,6 +290,8 @@ fn modify_plan_params(plan: &PlanEdit) -> (Json, Vec<Vec<Json>>) {
         // JSON cannot represent unknown values, so list their paths separately.
         params["unknownPaths"] = json!(unknown);
     }
+
+    Origin::add_to(&mut params, &plan.private);
     (params, unknown)
 }
 

@@ -129,3 +129,37 @@ async fn configuring_computed_value_is_no_op() {
     assert_eq!(fixture.plan_ok(&plan(5), Some(&state)).await.action, Action::Update);
     assert_eq!(fixture.plan_ok(&fixture.config(&json!({ "name": "a" })), Some(&state)).await.action, Action::NoOp);
 }
+
+#[needs(deno)]
+#[tokio::test]
+async fn passes_origin_on_request() {
+    for needs_origin in [true, false] {
+        let facts = json!({ "needsOrigin": needs_origin });
+        let props = json!({ "properties": { "name": { "type": "string" } }, "x-component": facts });
+        let fixture = PackageFixture::new(json!({ "kind": "resource", "props": props })).await;
+
+        let written = json!({ "result": { "id": "x" } });
+        let read = json!({ "result": { "props": { "name": "a" } } });
+        let planned = json!({ "result": { "noChanges": true } });
+        fixture.set_responses(&json!({ "create": written, "update": written, "read": read, "modifyPlan": planned }));
+
+        let config = fixture.config(&json!({ "name": "a" }));
+        let created = fixture.resource().apply(&fixture.plan_ok(&config, None).await, &config).await.value;
+        let imported = fixture.resource().import("x").await.value;
+
+        for (state, origin) in [(created, r#""origin":"create""#), (imported, r#""origin":"import""#)] {
+            let state = fixture.refresh_ok(&state.unwrap()).await;
+            fixture.take_calls();
+
+            let config = fixture.config(&json!({ "name": "b" }));
+            let plan = fixture.plan_ok(&config, Some(&state)).await;
+            assert!(!fixture.resource().apply(&plan, &config).await.report.failed());
+
+            let calls = fixture.take_calls();
+            for method in ["modifyPlan", "update"] {
+                let call = calls.iter().find(|call| call.starts_with(method)).unwrap();
+                assert_eq!(call.contains(origin), needs_origin, "{call}");
+            }
+        }
+    }
+}

@@ -14,6 +14,7 @@ use super::super::layout::{OmittedProps, WRITE_ONLY_VERSION};
 use super::change::GenericChange;
 use super::read::{has_library_issues, into_warning};
 use super::{TypedResource, attribute, private_data};
+use crate::generic::origin::Origin;
 use crate::generic::{self, ScriptResource};
 use crate::package::rules::{
     Comparator, FunctionCache, Planner, SchemaNode, merge_outputs, restore_unreadable_values, visible_part,
@@ -83,6 +84,10 @@ impl TypedResource {
         let omitted = change.omitted.clone();
         let Outcome { state, mut diagnostics } = self.apply_generic(context, change, private).await;
         let Some(result) = state else { return Ok(Outcome { state: None, diagnostics }) };
+
+        if self.needs_origin && prior.is_null() {
+            diagnostics.extend(Origin::Create.store(private).err());
+        }
 
         // The object exists now, so it must be stored in the state even if a later step fails.
         let method = if prior.is_null() { "create" } else { "update" };

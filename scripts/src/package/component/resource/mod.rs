@@ -44,6 +44,8 @@ pub(in crate::package) struct TypedResource {
     pub schema: Schema,
     /// Whether the script can serve several refreshes from a single response.
     pub shares_reads: bool,
+    /// Whether to record for the script how each object entered the state.
+    pub needs_origin: bool,
     pub name: ComponentName,
     /// Runs the script while the provider is not configured.
     pub functions: Arc<ScriptFunction>,

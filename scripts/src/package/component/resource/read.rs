@@ -12,6 +12,7 @@ use denobridge_framework::{Context, ErasedResource, Outcome, PrivateData};
 use super::super::layout::OmittedProps;
 use super::super::{PackageData, diagnostics};
 use super::{TypedResource, attribute, private_data};
+use crate::generic::origin::Origin;
 use crate::generic::{self, ScriptResource};
 use crate::package::rules::{
     Comparator, FunctionCache, SchemaNode, find_reset_props, merge_remote, visible_part, with_fallback,
@@ -92,6 +93,9 @@ impl TypedResource {
         let visible = visible_part(&layout.rules.root(), &layout.to_fields(prior_state), &full);
         private_data::store_omitted_props(private, &omitted)?;
         private_data::store_hidden_values(private, &visible, &full)?;
+        if self.needs_origin && is_imported {
+            Origin::Import.store(private)?;
+        }
 
         let object = self.with_builtin_attributes(layout.with_fields(&state, &visible), &result);
 

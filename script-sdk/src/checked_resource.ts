@@ -71,6 +71,10 @@ export interface CheckOptions {
   getFixes: () => Fixes | undefined;
   /** Whether an output may have a value that its enum does not list. */
   acceptsNewEnumValues?: boolean;
+  /** Whether an invalid output fails a create. By default, each one does. */
+  failsCreate?: (state: unknown, path: Step[]) => boolean;
+  /** Whether an update may lack a required prop that the state lacks too. */
+  mayStayUnset?: (name: string) => boolean;
 }
 
 /** Wraps `methods` so that they receive and return parsed values. */
@@ -147,7 +151,13 @@ class CheckedResource {
 
     // A failed `create` may return a partial state, so its issues are noise.
     if (hasError(diagnostics)) return { ...rest, state, diagnostics };
-    return { ...rest, state, diagnostics: [...diagnostics, ...issues] };
+
+    const { failsCreate = () => true } = this.#options;
+    const graded = issues.map((issue): Diagnostic => {
+      const isFatal = failsCreate(rest.state, getRelativePath(issue));
+      return isFatal ? issue : { ...issue, severity: "warning" };
+    });
+    return { ...rest, state, diagnostics: [...diagnostics, ...graded] };
   }
 
   /**
@@ -198,7 +208,7 @@ class CheckedResource {
     const parsed = await parse(check);
     if (parsed.issues.length > 0) {
       const issues = await findViolations(check);
-      await rejectNewIssues(schema, issues, nextInput, currentInput);
+      await this.#rejectNewIssues(issues, nextInput, currentInput);
     }
 
     // Any remaining issues are in values that the object already has.
@@ -259,7 +269,7 @@ class CheckedResource {
       if (this.#readsWriteOnly) unknownPaths.push(["writeOnly"]);
 
       const { issues } = await validateKnown(schema, nextInput, unknownPaths);
-      await rejectNewIssues(schema, issues, nextInput, currentInput);
+      await this.#rejectNewIssues(issues, nextInput, currentInput);
     }
     if (!this.#methods.modifyPlan) return;
 
@@ -298,6 +308,33 @@ class CheckedResource {
       this.#cachedOutputSchema = SchemaCursor.of(exported);
     }
     return this.#cachedOutputSchema;
+  }
+
+  /** Throws a `DiagnosticsError` with the `issues` that the next props introduce. */
+  async #rejectNewIssues(
+    issues: Violation[],
+    nextProps: unknown,
+    currentProps: unknown,
+  ): Promise<void> {
+    const staysUnset = ({ path: [name] }: Violation): boolean => {
+      const value = getChild(nextProps, name) ?? getChild(currentProps, name);
+      if (!currentProps || value != null || name === "writeOnly") return false;
+
+      return this.#options.mayStayUnset?.(String(name)) ?? false;
+    };
+
+    const relevant = issues.filter((issue) => !staysUnset(issue));
+    const added = await selectNewIssues(
+      this.#propsSchema,
+      relevant,
+      nextProps,
+      currentProps,
+    );
+    if (added.length === 0) return;
+
+    throw new DiagnosticsError(
+      added.map((issue) => toDiagnostic(issue, "props")),
+    );
   }
 
   /** Parses stored props, if there are any. Never fails. */
@@ -508,21 +545,6 @@ function isUnreadable(
 
   return requiredFields.every((field) =>
     isUnreadable(cursor.child(field), undefined, [])
-  );
-}
-
-/** Throws a `DiagnosticsError` with the `issues` that the next props introduce. */
-async function rejectNewIssues(
-  schema: Schema,
-  issues: Violation[],
-  nextProps: unknown,
-  currentProps: unknown,
-): Promise<void> {
-  const added = await selectNewIssues(schema, issues, nextProps, currentProps);
-  if (added.length === 0) return;
-
-  throw new DiagnosticsError(
-    added.map((issue) => toDiagnostic(issue, "props")),
   );
 }
 

@@ -289,3 +289,20 @@ Deno.test("invalid text is reported, and blocks no destroy", async () => {
   await rejects(resource.create(), /status 422.*Zo/);
   deepEqual(summaries(await resource.delete()), []);
 });
+
+Deno.test("a failed read does not confirm another ID", async () => {
+  const create = async (name: string, ...reads: unknown[]): Promise<string> => {
+    await using server = sequence(404, { name }, ...reads);
+    const created = await thing(server, { path: "/things/{name}" }).create({
+      name: "My Web",
+    });
+    return created.id;
+  };
+
+  await rejects(create("job-7", 500), /"job-7".*\n.*may have been created/);
+  await rejects(create("job-7", 403, 404), /may have been created/);
+
+  equal(await create("my web", 500), "my web");
+  equal(await create("my-web", 404), "my-web");
+  equal(await create("my-web", 400, { name: "my-web" }), "my-web");
+});

@@ -29,6 +29,7 @@ Deno.test("a changed createOnly prop warns in the plan", async () => {
   const planned = await plan({ name: "a" }, { name: "b" });
   deepEqual(summaries(planned), ["The value cannot be changed"]);
   match(planned.diagnostics[0].detail, /-replace=ADDRESS.*pulumi up --replace/);
+  match(planned.diagnostics[0].detail, /dependent resources .* deleted/);
 
   await rejects(update({ name: "a" }, { name: "b" }), /restore the previous/);
   deepEqual(server.take(), []);
@@ -306,4 +307,91 @@ Deno.test("a trial sees the server's values", async () => {
 
   await send("configure", { config: { denobridgeTrialFixes: "{}" } });
   deepEqual(await refresh({ name: "A" }), { props: { name: "a" } });
+});
+
+Deno.test("only an edit of a listed prop replaces the object", async () => {
+  await using server = sequence({ name: "a", note: "new" });
+  const { plan, refresh, send, update } = thing(server, {
+    props: grantProps,
+    replaceOnChange: ["name"],
+    fixes: { options: { createOnly: ["name", "admin"] } },
+  });
+
+  deepEqual(await plan({ name: "a" }, { name: "b" }), {
+    requiresReplacement: true,
+  });
+  deepEqual(await plan({ name: "A" }, { name: "a" }), { noChanges: true });
+
+  const refreshed = await refresh({ name: "A", note: "old" });
+  deepEqual(refreshed.props, { name: "A", note: "new" });
+  deepEqual(summaries(refreshed), [DRIFT]);
+
+  server.take();
+  deepEqual(await plan({ name: "A" }, refreshed.props), { noChanges: true });
+  deepEqual(summaries(await update({ name: "A" }, refreshed.props)), []);
+  equal(server.take()[0], 'PATCH /things/1 {"note":"new"}');
+
+  // A stored fix never replaces.
+  const fixed = await plan({ name: "a" }, { name: "a", admin: true });
+  equal(fixed.requiresReplacement, undefined);
+
+  const { props } = await send("schema", {});
+  deepEqual(props["x-component"].warnings, []);
+  deepEqual(props["x-component"].rest.createOnly, ["name", "admin"]);
+});
+
+Deno.test("a PUT repeats the server's value of a listed prop", async () => {
+  await using server = sequence({ name: "a", note: "n" });
+  const { update } = thing(server, {
+    props: grantProps,
+    update: "PUT",
+    replaceOnChange: ["name"],
+  });
+
+  await update({ name: "A" }, { name: "A", note: "n" });
+  equal(server.take()[1], 'PUT /things/1 {"name":"a","note":"n"}');
+});
+
+Deno.test("a hidden value is only stored after an import", async () => {
+  await using server = sequence({
+    name: "a",
+    note: "***",
+    inner: { name: "a" },
+  });
+  const props = grantProps.extend({ inner: grantProps });
+  const currentProps = { name: "a", inner: { name: "a" } };
+  const edits = [{ pin: "1" }, { note: "n" }, {
+    inner: { name: "a", pin: "1" },
+  }];
+
+  for (
+    const options of [replaceOnChange, {
+      replaceOnChange: ["pin", "note", "inner"],
+    }]
+  ) {
+    const { send } = thing(server, { ...options, props });
+    const replaces = async (change: Json): Promise<boolean> =>
+      "requiresReplacement" in
+        await send("modifyPlan", { planType: "update", ...change });
+
+    for (const edit of edits) {
+      const nextProps = { ...currentProps, ...edit };
+      const change = { id: "1", currentProps, nextProps, origin: "import" };
+
+      equal(await replaces(change), false);
+      deepEqual(summaries(await send("update", change)), [
+        "The value was only stored",
+      ]);
+
+      equal(await replaces({ ...change, origin: "create" }), true);
+      equal(
+        await replaces({
+          ...change,
+          currentProps: nextProps,
+          nextProps: currentProps,
+        }),
+        true,
+      );
+    }
+  }
 });

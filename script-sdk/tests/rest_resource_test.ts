@@ -94,7 +94,10 @@ Deno.test("a merge keeps unmanaged fields and drops placeholders", async () => {
       props: z.object({
         name: z.string(),
         tags: z.record(z.string(), z.string()),
-        secret: z.string().optional().meta(unreadable),
+        secret: z.string().optional().meta({
+          ...unreadable,
+          "x-keep-when-removed": true,
+        }),
       }),
     }),
   );

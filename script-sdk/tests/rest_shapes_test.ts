@@ -137,7 +137,45 @@ Deno.test("an output can have a value that its enum lacks", async () => {
   deepEqual(summaries(await read("1")), []);
 
   await using invalid = sequence({ id: 1, status: true, steps: [], key: "k" });
-  await rejects(thing(invalid, { state }).create(), /state.status/);
+  const { diagnostics } = await thing(invalid, { state }).create();
+  deepEqual(diagnostics[0].propPath, ["state", "status"]);
+});
+
+Deno.test("a mistyped output warns in a create as in a read", async () => {
+  const once = { "x-unreadable": true, "x-sensitive": true };
+  const state = z.object({ size: z.int(), token: z.string().meta(once) });
+
+  await using server = sequence({ id: 1, name: "a", size: [], token: "t" });
+  const { create, read } = thing(server, { state });
+
+  const created = await create();
+  deepEqual([created.id, created.state.token], ["1", "t"]);
+  equal(created.diagnostics.length, 1);
+  deepEqual(created.diagnostics, (await read("1")).diagnostics);
+});
+
+Deno.test("an ID output that cannot be stored fails the create", async () => {
+  await using server = sequence({ id: "x" }, { id: "7" });
+  const { create } = thing(server, { state: z.object({ id: z.int() }) });
+
+  await rejects(create(), ({ answer }: Json) => answer.id === "x");
+  deepEqual(await create(), { id: "7", state: { id: 7 } });
+});
+
+Deno.test("a mistyped secret is never dropped with only a warning", async () => {
+  await using server = sequence({ id: 1, name: "a", grant: { code: "c" } });
+  const create = (type: z.ZodType, isSecret = true): Promise<Json> => {
+    const grant = type.meta({ "x-unreadable": true, "x-sensitive": isSecret });
+    return thing(server, { state: z.object({ grant }) }).create();
+  };
+
+  const created = await create(z.string());
+  equal(created.state.grant, '{"code":"c"}');
+  deepEqual(summaries(created), ["An output was stored as JSON text"]);
+
+  await rejects(create(z.int()), ({ answer }: Json) => answer.id === "1");
+  equal(summaries(await create(z.int(), false)).length, 1);
+  deepEqual(summaries(await create(z.object({ code: z.string() }))), []);
 });
 
 Deno.test("all credentials of an array are sent", async () => {

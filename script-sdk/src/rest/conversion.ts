@@ -7,7 +7,13 @@
 import { isRecord } from "../diagnostics.ts";
 import type { PlainObject } from "../provider.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
-import { getChild, isContainer, isEmpty, toRecord } from "../values.ts";
+import {
+  getChild,
+  getField,
+  isContainer,
+  isEmpty,
+  toRecord,
+} from "../values.ts";
 import { omitUndefined } from "../wire.ts";
 import {
   coerceScalar,
@@ -16,13 +22,24 @@ import {
   isUnset,
 } from "./fields.ts";
 import type { Layout } from "./layout.ts";
+import { isMask, type Mask, mayHaveMask, unmask } from "./masks.ts";
+import { stringifySecrets } from "./mistyped.ts";
 import type { Encoding } from "./options.ts";
 import type { Remote } from "./remote.ts";
 import { getPlaceholders, type Parameters } from "./template.ts";
 import { changesVariant } from "./variants.ts";
 
-/** Extracts the props from the API's object. */
+/** Extracts the props from the API's object. Masked ones keep their known values. */
 export function extractProps(remote: Remote, object: PlainObject): PlainObject {
+  const props = extractMaskedProps(remote, object);
+  return unmask(remote.layout.props, props, remote.props) as PlainObject;
+}
+
+/** Extracts the props as the server returned them, including any masks. */
+export function extractMaskedProps(
+  remote: Remote,
+  object: PlainObject,
+): PlainObject {
   const props: PlainObject = {};
 
   for (const name of remote.layout.propNames) {
@@ -52,13 +69,33 @@ function readProp(remote: Remote, object: PlainObject, name: string): unknown {
     return stored ?? undefined;
   }
 
-  const returned = fields.read(object, name, schema, stored);
+  const returned = readMaskedProp(remote, object, name);
   if (returned === undefined && !isInId) {
     return fields.readAbsent(layout.props, name, stored);
   }
 
+  if (isInId && isMask(returned)) return idPart;
+
   const value = returned ?? idPart;
   return isUnset(value, layout.props, name, stored) ? undefined : value;
+}
+
+/** Reads a prop as the server returned it, including any masks. */
+export function readMaskedProp(
+  { fields, layout, props }: Remote,
+  object: unknown,
+  name: string,
+): unknown {
+  // A `decode` function would reject a mask, or disguise it.
+  const raw = getField(object, fields.getMapping(name).read);
+  if (isMask(raw)) return raw;
+
+  return fields.read(
+    object,
+    name,
+    layout.props.child(name),
+    props?.[name] ?? null,
+  );
 }
 
 /**
@@ -209,7 +246,7 @@ function addUndeclaredProps(
 }
 
 /** Whether a prop belongs in the body of a step's request. */
-function isSent(
+export function isSent(
   layout: Layout,
   step: "create" | "update",
   name: string,
@@ -222,13 +259,13 @@ function isSent(
   const isInPath = getPlaceholders(path).includes(name);
   if (isInPath && !sendsWholeObject) return false;
 
-  const { createOnly, updateOnly } = layout.definition;
+  const { updateOnly } = layout.definition;
   if (step === "create") return !updateOnly?.includes(name);
   if (sendsWholeObject) return true;
 
   // A partial update omits the props that it cannot change.
   if (method === "PATCH" && layout.requiresReplacement(name)) return false;
-  return !createOnly?.includes(name);
+  return !layout.isFixedAtCreation(name);
 }
 
 /** Returns the names of the props that a loose schema does not declare. */
@@ -273,10 +310,45 @@ function getReadableNames(schema: SchemaCursor): string[] {
 }
 
 /**
+ * Returns the outputs of a resource, as {@linkcode readOutputs} finds them. A
+ * masked one keeps its value from the `responses` to a write, or from `stored`.
+ */
+export function extractOutputs(
+  remote: Remote,
+  objects: unknown[],
+  responses: unknown[],
+  stored?: unknown,
+): unknown {
+  const { context, layout } = remote;
+  let outputs = readOutputs(remote, objects, responses, stored);
+
+  // The response to a write may describe a job, so only decode it if necessary.
+  for (const response of responses) {
+    if (!mayHaveMask(outputs)) break;
+
+    const written = readOutputs(remote, [response], [response]);
+    outputs = unmask(layout.state, outputs, written, ({ text }) => text);
+  }
+
+  // A preview such as `sk-****1234` can be an output in its own right.
+  const keepIfNeeded = ({ text, isRequired }: Mask): unknown =>
+    isRequired || !isMask(text) ? text : undefined;
+  const storedValues = unmask(layout.state, stored, undefined);
+  outputs = unmask(layout.state, outputs, storedValues, keepIfNeeded);
+
+  return stringifySecrets(layout.state, outputs, (path) =>
+    context.warn(
+      "An output was stored as JSON text",
+      "The script declares a string, but the server returned another type.\n\nhint: correct the output's type in the script",
+      ["state", ...path],
+    ));
+}
+
+/**
  * Extracts the outputs from `objects`, of which earlier ones win. Unreadable
  * outputs come from the `responses` to a write, or else from `stored`.
  */
-export function extractOutputs(
+export function readOutputs(
   remote: Remote,
   objects: unknown[],
   responses: unknown[],

@@ -13,7 +13,7 @@ import {
   waitUntilReady,
 } from "./confirmation.ts";
 import { createRequestBody, extractOutputs } from "./conversion.ts";
-import { RestError } from "./error.ts";
+import { mayMeanMissing, RestError } from "./error.ts";
 import {
   type Created,
   extractJobResultId,
@@ -31,9 +31,6 @@ import {
 import type { RestResponse } from "./options.ts";
 import type { Remote, StepResult } from "./remote.ts";
 import { sendUpdate } from "./update.ts";
-
-/** The statuses besides 404 with which some APIs report a missing object. */
-const AMBIGUOUS_STATUSES = [400, 403];
 
 /**
  * Creates the object that `planned` describes, and returns its ID and outputs.
@@ -187,9 +184,7 @@ async function ensureIdIsFree(remote: Remote): Promise<void> {
     existing = await remote.find();
   } catch (error) {
     // Only continue if the create cannot overwrite an existing object.
-    const mayBeMissing = error instanceof RestError &&
-      AMBIGUOUS_STATUSES.includes(error.status);
-    if (!addsToCollection(remote) || !mayBeMissing) throw error;
+    if (!addsToCollection(remote) || !mayMeanMissing(error)) throw error;
 
     context.warn(
       "Could not check whether the object already exists",

@@ -12,7 +12,7 @@ import type { PlainObject } from "../provider.ts";
 import { type Infer, parseProps, type Schema } from "../schema.ts";
 import { omitUndefined } from "../wire.ts";
 import type { Api } from "./client.ts";
-import { extractOutputs } from "./conversion.ts";
+import { readOutputs } from "./conversion.ts";
 import type { RestDefinition } from "./definition.ts";
 import { type AnyDefinition, Layout } from "./layout.ts";
 import { findById, resolveLookup, validateLookup } from "./lookup.ts";
@@ -129,7 +129,7 @@ export class RestDataSource<TProps extends Schema, TResult extends Schema>
         : await resolveLookup(query, lookup);
       const object = await findById(remote);
 
-      const outputs = extractOutputs(remote, [object], []);
+      const outputs = readOutputs(remote, [object], []);
       return await parseLeniently(result, outputs) as Infer<TResult>;
     }
 

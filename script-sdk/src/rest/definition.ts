@@ -68,10 +68,11 @@ export interface RestDefinition<TProps extends Schema, TState>
   /** Defaults to PATCH. With `false`, every change replaces the object. */
   update?: Step<Infer<TProps>> | false;
   /**
-   * With `update: false`, only a changed configuration replaces the object. A
+   * Props that an update does not accept, or `true` for all props of a resource
+   * with `update: false`. Only a changed configuration replaces the object. A
    * different value on the server causes a warning.
    */
-  replaceOnChange?: boolean;
+  replaceOnChange?: boolean | string[];
   /** Defaults to DELETE. With `false`, a destroy leaves the object in place. */
   delete?: Step<Infer<TProps>> | false;
   /**
@@ -92,7 +93,7 @@ export interface RestDefinition<TProps extends Schema, TState>
   updateOnly?: string[];
   /**
    * Props that an update does not accept. Changing one warns in the plan and
-   * fails the update, unless it has `x-replaces`.
+   * fails the update, unless it has `x-replaces` or `replaceOnChange` lists it.
    */
   createOnly?: string[];
   /**

@@ -42,6 +42,7 @@ export function describeResource(
     warnings,
     importId: id.template,
     sharesReads: definition.read === "collection",
+    needsOrigin: layout.canRead && layout.replaceOnChangeProps.length > 0,
     rest: getRestFacts(layout, options),
   });
   return response;
@@ -50,7 +51,8 @@ export function describeResource(
 /** Marks the props and outputs that the definition restricts. */
 function addImpliedKeywords(layout: Layout, response: PlainObject): void {
   const { props, state, sensitiveState } = response;
-  const { createOnly, id } = layout;
+  const { id } = layout;
+  const createOnly = getCreateOnlyProps(layout);
 
   markProperties(
     props,
@@ -69,6 +71,13 @@ function addImpliedKeywords(layout: Layout, response: PlainObject): void {
   layout.markUnreadableProps(props);
   layout.markUnreadableOutputs(state);
   layout.markUnreadableOutputs(sensitiveState);
+}
+
+/** Returns the props that no update changes, although they lack `x-replaces`. */
+function getCreateOnlyProps(layout: Layout): string[] {
+  return layout.propNames.filter((name) =>
+    layout.isFixedAtCreation(name) && !layout.requiresReplacement(name)
+  );
 }
 
 /** Replaces `x-reset` with `x-computed` in a JSON Schema, at any depth. */
@@ -115,7 +124,7 @@ function getRestFacts(
     parents: layout.parents,
     isSingleton: layout.isSingleton,
     overwrites: definition.overwrite === true,
-    createOnly: layout.createOnly,
+    createOnly: getCreateOnlyProps(layout),
     updateMethod,
     updateDropsFields,
     replacesOnChange: layout.replacesOnChange,

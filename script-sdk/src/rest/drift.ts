@@ -37,7 +37,7 @@ export async function refreshProps(
   const props = extractProps(remote, object);
 
   // An imported object has no configured values yet.
-  if (!storedProps || !layout.replacesOnChange) return props;
+  if (!storedProps || layout.replaceOnChangeProps.length === 0) return props;
 
   await warnAboutDrift(remote, object);
   await warnAboutMissingValues(remote, object);
@@ -55,27 +55,42 @@ export async function refreshProps(
   return omitUndefined(props);
 }
 
+/** Returns the server's value of each `replaceOnChange` prop that has drifted. */
+export async function findDriftedProps(
+  remote: Remote,
+  object: PlainObject,
+): Promise<PlainObject> {
+  const { layout, props } = remote;
+  const names = layout.replaceOnChangeProps;
+  if (names.length === 0 || !layout.readsFields) return {};
+
+  const serverProps = extractServerProps(remote, object);
+  const drifted: PlainObject = {};
+
+  for (const name of names) {
+    const actual = serverProps[name];
+    if (!await propMatches(layout, name, props?.[name], actual, isNoDrift)) {
+      drifted[name] = actual;
+    }
+  }
+
+  return drifted;
+}
+
 /** Warns about each `replaceOnChange` prop for which `object` has another value. */
 export async function warnAboutDrift(
   remote: Remote,
   object: PlainObject,
 ): Promise<void> {
-  const { context, layout, props } = remote;
-  if (!layout.replacesOnChange || !layout.readsFields) return;
+  const { context } = remote;
+  const drifted = await findDriftedProps(remote, object);
 
-  const serverProps = extractServerProps(remote, object);
-
-  for (const name of layout.replaceOnChangeProps) {
-    const actual = serverProps[name];
-    if (await propMatches(layout, name, props?.[name], actual, isNoDrift)) {
-      continue;
-    }
-
+  for (const [name, actual] of Object.entries(drifted)) {
     const difference = describeDifference(remote, name, actual);
     context.warn(
       "The server has a different value",
       `${difference} It normalized or chose the value, someone changed it, or another object now has this ID. ` +
-        "The API cannot update the object, so the state keeps the configured value.\n\n" +
+        "The API cannot update this value, so the state keeps the configured value.\n\n" +
         `hint: to keep the object, look the value up on the server and configure it. Otherwise, ${REPLACE_ADVICE}\n` +
         FOREIGN_OBJECT_HINT,
       ["props", name],

@@ -114,3 +114,8 @@ export function acceptInvalidText(error: unknown): RestResponse {
 export function describeRequest(method: string, url: URL): string {
   return `${method} ${url.origin}${url.pathname}`;
 }
+
+/** Whether an error has a status besides 404 that some APIs use for a missing object. */
+export function mayMeanMissing(error: unknown): error is RestError {
+  return error instanceof RestError && [400, 403].includes(error.status);
+}

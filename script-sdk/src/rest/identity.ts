@@ -8,7 +8,10 @@
 import { normalizeId } from "../object_id.ts";
 import { getChild, isContainer, isSameJson } from "../values.ts";
 import { isAlike, pollUntilVisible } from "./confirmation.ts";
+import { mayMeanMissing } from "./error.ts";
 import { getHeaderUrl, getJobUrl, parseIdFromUrl, startsJob } from "./jobs.ts";
+import { getReason } from "./lost_create.ts";
+import { mayHaveMask } from "./masks.ts";
 import type { RestResponse } from "./options.ts";
 import type { Remote, StepResult } from "./remote.ts";
 import { collectStrings } from "./secrets.ts";
@@ -55,8 +58,35 @@ export async function resolveCreatedId(
 
   // The response and the props disagree: the server has normalized the name, or
   // the response describes something else. Prefer the object at the configured ID.
-  const serverObject = await remote.find().catch(() => null);
+  let serverObject: unknown;
+  try {
+    serverObject = remote.layout.canRead ? await remote.find() : null;
+  } catch (error) {
+    // A failed read proves no absence, so the returned ID needs other evidence.
+    if (!await isNewObject(remote, returnedId!, error)) {
+      throw new Error(
+        `The response names the ID "${returnedId}", which a read could not confirm: ${
+          getReason(error)
+        }`,
+      );
+    }
+  }
+
   return serverObject ? remote.extractId(serverObject) : returnedId;
+}
+
+/** Whether `id` names the new object, after a read of the configured ID has failed. */
+async function isNewObject(
+  remote: Remote,
+  id: string,
+  error: unknown,
+): Promise<boolean> {
+  if (isAlike(id, remote.id)) return true;
+
+  // A server that normalizes a name may reject the original one.
+  if (!mayMeanMissing(error)) return false;
+
+  return await pollUntilVisible(remote.withId(id)) !== null;
 }
 
 /** Returns the ID in a URL, with only the parents taken from the props. */
@@ -225,7 +255,7 @@ export function compareWithProps(
 
     const value = remote.props?.[name];
     const isScalar = value != null && !isContainer(value);
-    return isScalar && read(name) != null;
+    return isScalar && read(name) != null && !mayHaveMask(read(name));
   });
   if (comparableNames.length === 0) return "unknown";
 

@@ -28,6 +28,8 @@ import {
 
 const RESTORE_HINT =
   `hint: restore the previous value. To delete the object and create a new one, ${REPLACE_ADVICE}`;
+const OPT_IN_HINT =
+  "hint: to plan a replacement instead, the package's author can list the prop in `replaceOnChange`, or enable that setting in generator.json";
 
 /**
  * Warns about each changed `createOnly` prop, unless the object is replaced
@@ -55,8 +57,8 @@ export function warnAboutCreateOnlyProps(
     context.warn(
       "The value cannot be changed",
       `The API sets \`${name}\` only when it creates the object, so an update in place would fail. ` +
-        "Do not apply such an update: resources that are replaced because of the new value can be deleted " +
-        `before it fails.\n\n${RESTORE_HINT}`,
+        "Do not apply such an update: dependent resources that the plan replaces can be deleted before it fails, " +
+        `and are not created again until you restore the value.\n\n${RESTORE_HINT}\n${OPT_IN_HINT}`,
       ["props", name],
     );
   }

@@ -162,10 +162,24 @@ export class Layout {
    */
   get createOnly(): string[] {
     const names = this.definition.createOnly ?? [];
-    return names.filter((name) => !this.requiresReplacement(name));
+    return names.filter((name) =>
+      !this.requiresReplacement(name) && !this.#replacingNames.includes(name)
+    );
   }
 
-  /** Whether only a changed configuration replaces the object, and no drift. */
+  /** The props that `replaceOnChange` lists by name. */
+  get #replacingNames(): string[] {
+    const { replaceOnChange } = this.definition;
+    return Array.isArray(replaceOnChange) ? replaceOnChange : [];
+  }
+
+  /** Whether `createOnly` or `replaceOnChange` lists a prop. */
+  isFixedAtCreation(name: string): boolean {
+    const { createOnly = [] } = this.definition;
+    return createOnly.includes(name) || this.#replacingNames.includes(name);
+  }
+
+  /** Whether `replaceOnChange` applies to the whole object. */
   get replacesOnChange(): boolean {
     const { update, replaceOnChange } = this.definition;
     return update === false && replaceOnChange === true;
@@ -173,7 +187,11 @@ export class Layout {
 
   /** The props that the `replaceOnChange` option applies to. */
   get replaceOnChangeProps(): string[] {
-    if (!this.replacesOnChange) return [];
+    if (!this.replacesOnChange) {
+      return this.#replacingNames.filter((name) =>
+        !this.requiresReplacement(name)
+      );
+    }
 
     const { createOnly } = this;
     return this.propNames.filter((name) => {
@@ -219,6 +237,7 @@ export class Layout {
   requiresReplacement(name: string): boolean {
     const { update, createOnly } = this.definition;
     if (this.props.child(name).is("x-replaces")) return true;
+    if (this.#replacingNames.includes(name)) return this.parents.includes(name);
 
     // A change to a `createOnly` prop is refused instead.
     if (createOnly?.includes(name)) return false;

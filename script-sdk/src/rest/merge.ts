@@ -5,19 +5,12 @@
  */
 
 import { isRecord } from "../diagnostics.ts";
-import { jsonReplacer } from "../json_rpc.ts";
 import type { PlainObject } from "../provider.ts";
 import { getChild, isContainer, toRecord } from "../values.ts";
 import { createRequestBody } from "./conversion.ts";
 import type { Remote } from "./remote.ts";
 
-/** A placeholder for a secret, such as `****` or `[redacted]`. */
-const MASK = /^([*•]{3,}|\W*(redacted|masked|hidden)\W+|REDACTED)$/;
-
-/**
- * Applies `changes` to the API's object, to send it back as a whole. Throws if
- * the result would overwrite a secret with a mask such as `****`.
- */
+/** Applies `changes` to the API's object, to send it back as a whole. */
 export function createMergedBody(
   remote: Remote,
   object: PlainObject,
@@ -27,15 +20,6 @@ export function createMergedBody(
   const removals = createRemovalPatch(remote);
   const readableFields = applyMergePatch(object, removals);
   const merged = applyMergePatch(readableFields, changes);
-
-  // A custom body decides for itself which fields to send.
-  const maskPath = step.body ? undefined : findMask(merged, remote.props);
-  if (maskPath !== undefined) {
-    throw new Error(
-      `The API returned the field "${maskPath}" as a mask, which the update would write back\n` +
-        "hint: declare it as a prop with `x-unreadable`, or set `update.body`",
-    );
-  }
 
   // Merging has dropped the null fields, which a merge patch needs at any depth.
   if (step.mergePatch) return restoreNulls(merged, changes);
@@ -73,30 +57,6 @@ function createRemovalPatch({ layout, fields }: Remote): PlainObject {
   }
 
   return removals;
-}
-
-/**
- * Returns the path of the first mask in `body`, such as `****`, that `props` do
- * not contain.
- */
-function findMask(
-  body: unknown,
-  props: unknown,
-  path: string[] = [],
-): string | undefined {
-  if (typeof body === "string") {
-    if (!MASK.test(body)) return undefined;
-
-    const isConfigured = JSON.stringify(props, jsonReplacer).includes(body);
-    return isConfigured ? undefined : path.join(".");
-  }
-  if (!isContainer(body)) return undefined;
-
-  for (const [key, field] of Object.entries(body)) {
-    const maskPath = findMask(field, props, [...path, key]);
-    if (maskPath !== undefined) return maskPath;
-  }
-  return undefined;
 }
 
 /** Applies a JSON Merge Patch (RFC 7396), without modifying `target`. */

@@ -45,11 +45,18 @@ export interface StepResult {
   response?: RestResponse;
 }
 
+/** The result of a read. The object is `null` if it is missing. */
+export interface ReadResult extends StepResult {
+  object: PlainObject | null;
+}
+
 /** The inputs of a step that writes. */
 interface StepInput {
   body?: unknown;
   currentProps?: PlainObject | null;
   headers?: Record<string, string>;
+  /** Throws if the final body must not be sent. */
+  checkBody?: (body: unknown) => void;
 }
 
 /** An object on the server, during one call of a script. */
@@ -157,9 +164,12 @@ export class Remote {
       headers.set("content-type", "application/merge-patch+json");
     }
 
+    const body = await this.#createBody(step, input);
+    input.checkBody?.(body);
+
     const path = expand(step.path, this.parameters);
     const request = this.api.request(step.method, path, {
-      body: await this.#createBody(step, input),
+      body,
       encoding: step.encoding,
       headers: Object.fromEntries(headers),
       // The response is the only record of a new object's ID.
@@ -211,7 +221,7 @@ export class Remote {
   }
 
   /** Like `find`, but also returns the response. */
-  async read(): Promise<StepResult & { object: PlainObject | null }> {
+  async read(): Promise<ReadResult> {
     const { read } = this.layout.definition;
     if (read === false) throw new Error("The resource has no `read`");
     if (read === "exists") return { object: await this.#readStatus() };

@@ -5,10 +5,12 @@
  * @module
  */
 
-import type { PlanContext } from "../context.ts";
+import { objectOrigin, type PlanContext } from "../context.ts";
 import { DiagnosticsError } from "../diagnostics.ts";
 import type { PlainObject } from "../provider.ts";
+import type { Pair } from "./comparison.ts";
 import { isAlike } from "./confirmation.ts";
+import { readMaskedProp } from "./conversion.ts";
 import { describeDifference } from "./difference.ts";
 import {
   extractServerProps,
@@ -19,6 +21,7 @@ import {
 } from "./drift.ts";
 import { REPLACE_ADVICE } from "./error.ts";
 import type { Layout } from "./layout.ts";
+import { findMasks, unmask } from "./masks.ts";
 import type { Remote } from "./remote.ts";
 
 /** Whether a planned prop is wholly or partly unknown. */
@@ -130,7 +133,7 @@ async function findReplacingProp(
     const stored = storedProps[name];
     const actual = serverProps[name];
 
-    if (stored == null && isNeverImported(layout, name, actual)) {
+    if (await addsOnlyHiddenValues(remote, name, stored, object)) {
       unverifiedNames.push(name);
     } else if (!await adoptsServerValue(remote, name, stored, actual)) {
       warnIfAlike(remote, name, props?.[name], actual);
@@ -138,9 +141,11 @@ async function findReplacingProp(
     }
   }
 
-  if (!wasImported(layout, storedProps) && unverifiedNames.length > 0) {
+  if (!mayBeImported(remote, storedProps) && unverifiedNames.length > 0) {
     const [name] = unverifiedNames;
-    warnAboutAddedValue(remote, name);
+    if (remote.context[objectOrigin] === undefined) {
+      warnAboutAddedValue(remote, name);
+    }
     return name;
   }
 
@@ -148,21 +153,52 @@ async function findReplacingProp(
   return undefined;
 }
 
-/** Whether the state lacks a required prop, which a create would have stored. */
-function wasImported(layout: Layout, storedProps: PlainObject): boolean {
+/** Whether the object may have values that its state has never held. */
+function mayBeImported(
+  { context, layout }: Remote,
+  storedProps: PlainObject,
+): boolean {
+  const origin = context[objectOrigin];
+  if (origin !== undefined) return origin === "import";
+
+  // The state predates that record, or comes from a migration.
+  if (!layout.replacesOnChange) return true;
+
+  // A create would have stored every required prop.
   return layout.propNames.some((name) =>
     layout.props.requires(name) && storedProps[name] == null
   );
 }
 
-/** Whether an import would have left a prop unset, whatever its real value. */
-function isNeverImported(
-  layout: Layout,
+/** Whether an edit only sets values, at any depth, that an import cannot read. */
+async function addsOnlyHiddenValues(
+  remote: Remote,
   name: string,
-  actual: unknown,
-): boolean {
-  if (layout.props.child(name).is("x-unreadable")) return true;
-  return layout.props.requires(name) && actual === undefined;
+  stored: unknown,
+  object: PlainObject,
+): Promise<boolean> {
+  const { layout, props } = remote;
+  const schema = layout.props.child(name);
+  const planned = props?.[name];
+
+  const returned = schema.is("x-unreadable")
+    ? undefined
+    : readMaskedProp(remote, object, name);
+  if (stored == null && returned === undefined && layout.props.requires(name)) {
+    return true;
+  }
+
+  // Assume that the masks without a stored value hide the planned ones.
+  let assumed = stored;
+  if (findMasks(returned, stored, schema).length > 0) {
+    const withStored = unmask(schema, returned, stored, ({ text }) => text);
+    assumed = unmask(schema, withStored, planned);
+  }
+
+  const isSkipped = (pair: Pair): boolean =>
+    isLeftToServer(pair) ||
+    (pair.actual == null && pair.schema.is("x-unreadable"));
+  return await propMatches(layout, name, planned, assumed, isSkipped);
 }
 
 /** Whether an edit changes a prop from `stored` to the server's value. */

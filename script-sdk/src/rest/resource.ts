@@ -15,9 +15,14 @@ import type { JsonSchema } from "../json_schema.ts";
 import { dispatch, type PlainObject } from "../provider.ts";
 import { type ReadResult, ResourceProvider } from "../resource.ts";
 import type { Infer, Schema } from "../schema.ts";
+import { getChild } from "../values.ts";
 import type { StateOf } from "../zod.ts";
 import type { Api } from "./client.ts";
-import { extractOutputs, extractProps, hasOutputs } from "./conversion.ts";
+import {
+  extractMaskedProps,
+  extractOutputs,
+  hasOutputs,
+} from "./conversion.ts";
 import { createObject } from "./create.ts";
 import type { RestDefinition } from "./definition.ts";
 import { deleteObject } from "./delete.ts";
@@ -27,6 +32,8 @@ import { CharsetError } from "./error.ts";
 import { warnAboutCreateOnlyProps } from "./immutable.ts";
 import { type AnyDefinition, Layout } from "./layout.ts";
 import { SharedListings } from "./listings.ts";
+import { mayStayUnset } from "./masked_writes.ts";
+import { losesIdOrSecret } from "./mistyped.ts";
 import { warnIfRecreated } from "./recreation.ts";
 import { createClient, Remote } from "./remote.ts";
 import { plansReplacement } from "./replacement.ts";
@@ -84,7 +91,13 @@ export class RestResource<TProps extends Schema, TState = void>
       props,
       state,
       createRestMethods(shared),
-      { getFixes, acceptsNewEnumValues: true },
+      {
+        getFixes,
+        acceptsNewEnumValues: true,
+        failsCreate: (outputs, path) =>
+          losesIdOrSecret(shared.layout, outputs, path),
+        mayStayUnset: (name) => mayStayUnset(shared.layout, name),
+      },
     );
 
     super(methods, { ...definition, schema: { props, state, list } });
@@ -102,7 +115,11 @@ export class RestResource<TProps extends Schema, TState = void>
   ): Promise<unknown> {
     if (method === "configure") params = this.#applyTrialFixes(params);
 
-    const response = await super[dispatch](method, params, caller);
+    const origin = getChild(params, "origin") as Caller["origin"];
+    const response = await super[dispatch](method, params, {
+      ...caller,
+      origin,
+    });
     if (method !== "schema") return response;
 
     const { api, layout } = this.#shared;
@@ -265,7 +282,7 @@ async function readObject(
 
   // `denobridge check` needs the server's values to find their normalization.
   const props = isTrial
-    ? extractProps(remote, object)
+    ? extractMaskedProps(remote, object)
     : await refreshProps(remote, object);
 
   const outputs = extractOutputs(remote, [object], [], state);

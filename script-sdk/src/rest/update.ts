@@ -17,15 +17,26 @@ import {
   pollBriefly,
   waitUntilReady,
 } from "./confirmation.ts";
-import { createRequestBody, extractOutputs, hasOutputs } from "./conversion.ts";
+import {
+  createRequestBody,
+  extractOutputs,
+  hasOutputs,
+  isSent,
+} from "./conversion.ts";
+import { findDriftedProps } from "./drift.ts";
 import { RestError } from "./error.ts";
 import { omitsServerValue } from "./fields.ts";
 import { ensureUpdatable } from "./immutable.ts";
 import { awaitJob, hasUnobservedJob, isDeferred } from "./jobs.ts";
 import type { Layout } from "./layout.ts";
+import {
+  ensureNoCopiedMask,
+  findPropsToOmit,
+  mayEraseMaskedValue,
+} from "./masked_writes.ts";
 import { createMergedBody } from "./merge.ts";
 import type { RestResponse } from "./options.ts";
-import type { Remote, StepResult } from "./remote.ts";
+import type { ReadResult, Remote, StepResult } from "./remote.ts";
 import { needsMergePatch, warnAboutKeptValues } from "./removals.ts";
 import { collectSecrets } from "./secrets.ts";
 
@@ -54,7 +65,7 @@ export async function updateObject(
 
   warnAboutPatchedNulls(remote, currentProps);
   await remote.lock();
-  const updated = await sendUpdate(remote, currentProps);
+  const updated = await sendPlannedUpdate(remote, currentProps);
   const job = await awaitJob(remote, updated.response);
   const jobStatus: JobStatus = {
     hasJob: job !== undefined || isDeferred(updated.response),
@@ -158,16 +169,54 @@ function isReady({ layout }: Remote, object: PlainObject): boolean {
 }
 
 /**
+ * Sends an update without the changes that its plan did not show: those to
+ * masked values, and to drifted props that only a replacement can change.
+ */
+async function sendPlannedUpdate(
+  remote: Remote,
+  currentProps: PlainObject,
+): Promise<StepResult> {
+  const { layout } = remote;
+  const sendsFixedProp = layout.replaceOnChangeProps.some((name) =>
+    isSent(layout, "update", name)
+  );
+  const needsRead = sendsFixedProp || mayEraseMaskedValue(remote, currentProps);
+  if (!layout.readsFields || !needsRead) {
+    return await sendUpdate(remote, currentProps);
+  }
+
+  const read = await remote.read();
+  if (!read.object) return await sendUpdate(remote, currentProps, read);
+
+  const props = {
+    ...remote.props,
+    ...await findDriftedProps(remote, read.object),
+  };
+  const previousProps = { ...currentProps };
+  for (const name of findPropsToOmit(remote, currentProps, read.object)) {
+    delete props[name];
+    delete previousProps[name];
+  }
+
+  return await sendUpdate(remote.withId(remote.id, props), previousProps, read);
+}
+
+/**
  * Sends the update. If the body must include values from the server, reads the
- * object first.
+ * object first, unless the caller has a `read`.
  */
 export async function sendUpdate(
   remote: Remote,
   currentProps: PlainObject | null,
+  read?: ReadResult,
 ): Promise<StepResult> {
   const { merge } = remote.layout.getStep("update");
   if (merge || wouldResetServerValues(remote)) {
-    return await sendUpdateAfterRead(remote, currentProps);
+    return await sendUpdateAfterRead(
+      remote,
+      currentProps,
+      read ?? await remote.read(),
+    );
   }
 
   const body = createRequestBody(remote, "update", currentProps);
@@ -175,18 +224,18 @@ export async function sendUpdate(
 }
 
 /**
- * Reads the object, and sends an update that repeats the server's values.
+ * Sends an update that repeats the server's values from a read.
  * Starts over if the object changes between the read and the write.
  */
 async function sendUpdateAfterRead(
   remote: Remote,
   currentProps: PlainObject | null,
+  { object, response }: ReadResult,
   attempt = 1,
 ): Promise<StepResult> {
   const { layout } = remote;
   const { merge } = layout.getStep("update");
 
-  const { object, response } = await remote.read();
   if (!object) {
     throw new Error("The object no longer exists\nhint: refresh the state");
   }
@@ -194,16 +243,28 @@ async function sendUpdateAfterRead(
   const changes = createRequestBody(remote, "update", currentProps, object);
   const body = merge ? createMergedBody(remote, object, changes) : changes;
   const headers = createPreconditionHeaders(layout, response);
+  const checkBody = (sent: unknown): void =>
+    ensureNoCopiedMask(remote, body, sent);
 
   try {
-    return await remote.run("update", { body, currentProps, headers });
+    return await remote.run("update", {
+      body,
+      currentProps,
+      headers,
+      checkBody,
+    });
   } catch (error) {
     // Status 412 only proves a concurrent change if `If-Match` was sent.
     const isStale = error instanceof RestError && error.status === 412;
     if (!headers || !isStale) throw error;
 
     if (attempt < MERGE_ATTEMPTS) {
-      return await sendUpdateAfterRead(remote, currentProps, attempt + 1);
+      return await sendUpdateAfterRead(
+        remote,
+        currentProps,
+        await remote.read(),
+        attempt + 1,
+      );
     }
 
     throw new Error(

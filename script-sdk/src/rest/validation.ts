@@ -106,6 +106,12 @@ const STEP_OPTIONS = [
 const UPDATE_OPTIONS = [...STEP_OPTIONS, "ifMatch", "merge", "mergePatch"];
 const FIELD_OPTIONS = ["decode", "encode", "name", "read", "write"];
 const JOB_OPTIONS = ["interval", "isDone", "result", "timeout", "url"];
+const PROP_LISTS = [
+  "createOnly",
+  "replaceOnChange",
+  "unique",
+  "updateOnly",
+] as const;
 
 /** How deep to search schemas, which can be recursive. */
 const MAX_DEPTH = 4;
@@ -137,8 +143,10 @@ export function getDefinitionWarnings(layout: Layout): string[] {
     warnings.push("`exists` applies only to the errors of a `create` function");
   }
 
-  if (definition.replaceOnChange && !layout.replacesOnChange) {
-    warnings.push("`replaceOnChange` has no effect without `update: false`");
+  if (definition.replaceOnChange === true && !layout.replacesOnChange) {
+    warnings.push(
+      "`replaceOnChange` has no effect without `update: false`\nhint: list the props that an update does not accept",
+    );
   }
 
   for (const step of ["create", "update"] as const) {
@@ -172,7 +180,7 @@ function findUnsentProps(layout: Layout, step: "create" | "update"): string[] {
         definition.updateAfterCreate || definition.updateOnly?.includes(name),
       );
     }
-    return layout.requiresReplacement(name) || layout.createOnly.includes(name);
+    return layout.requiresReplacement(name) || layout.isFixedAtCreation(name);
   };
 
   const pathNames = getPlaceholders(path);
@@ -310,10 +318,12 @@ function validateFieldNames({ definition, props, state, id }: Layout): void {
   }
 }
 
-/** Throws if `createOnly`, `updateOnly` or `unique` lists an unknown prop. */
+/** Throws if an option such as `createOnly` lists an unknown prop. */
 function validatePropLists({ definition, propNames }: Layout): void {
-  for (const option of ["createOnly", "updateOnly", "unique"] as const) {
-    const names = definition[option] ?? [];
+  for (const option of PROP_LISTS) {
+    const names = definition[option];
+    if (!Array.isArray(names)) continue;
+
     const unknownName = names.find((name) => !propNames.includes(name));
     if (unknownName) {
       throw new Error(

@@ -1,0 +1,243 @@
+/**
+ * Keeps an update from overwriting or erasing a value that the server masks.
+ *
+ * @module
+ */
+
+import { DiagnosticsError, isRecord } from "../diagnostics.ts";
+import type { PlainObject } from "../provider.ts";
+import type { SchemaCursor } from "../schema_cursor.ts";
+import {
+  collectKeys,
+  getAtPath,
+  getChild,
+  isContainer,
+  isSameJson,
+  toArray,
+} from "../values.ts";
+import { createRequestBody, isSent, readMaskedProp } from "./conversion.ts";
+import { isKeptWhenRemoved } from "./fields.ts";
+import { hasUpdateRequest, type Layout } from "./layout.ts";
+import { findMasks, isAbsent, type Mask, parseJsonText } from "./masks.ts";
+import type { Remote } from "./remote.ts";
+
+/** The types of the values that servers do not mask. */
+const PUBLIC_TYPES: unknown[] = ["boolean", "integer", "null", "number"];
+
+/** Whether an update could harm a masked value, which only a read can tell. */
+export function mayEraseMaskedValue(
+  remote: Remote,
+  storedProps: PlainObject,
+): boolean {
+  const { layout, props } = remote;
+
+  return getOverwrittenProps(remote, storedProps).some((name) =>
+    findMasks(storedProps[name]).length > 0 ||
+    mayLackValue(
+      layout.props.child(name),
+      storedProps[name],
+      props?.[name],
+      isMergePatch(layout),
+    )
+  );
+}
+
+/**
+ * Returns the unchanged props that a PATCH must omit to preserve their masked
+ * values. Throws if the update cannot avoid erasing such a value.
+ */
+export function findPropsToOmit(
+  remote: Remote,
+  storedProps: PlainObject,
+  object: PlainObject,
+): string[] {
+  const { layout, props } = remote;
+
+  return getOverwrittenProps(remote, storedProps).filter((name) => {
+    const stored = storedProps[name];
+    const returned = readMaskedProp(remote, object, name);
+    const isErased = erasesMask(remote, name, returned, stored);
+
+    const isUnchanged = isSameJson(stored, props?.[name]);
+    const canOmit = isPartial(layout) && isUnchanged && !isNested(remote, name);
+    if (isErased && !canOmit) throw createErasureError(name);
+
+    // Earlier versions stored masks. If the user configured this value instead,
+    // the server already has it.
+    const repeatsMask = findMasks(stored).length > 0 &&
+      isSameJson(stored, returned);
+    return canOmit && (isErased || repeatsMask);
+  });
+}
+
+/**
+ * Throws if a request has a mask that `body` copied from the server's object.
+ * `sent` is the result of the step's `body` function, which may wrap or drop fields.
+ */
+export function ensureNoCopiedMask(
+  remote: Remote,
+  body: unknown,
+  sent: unknown,
+): void {
+  const format = ({ path }: Mask): string => path.join(".");
+  const sentPaths = findMasks(sent).map((mask) => `.${format(mask)}`);
+
+  const configured = createRequestBody(remote, "update");
+  const copiedPaths = findMasks(body, configured).map(format);
+  const path = copiedPaths.find((copied) =>
+    sentPaths.some((other) => other.endsWith(`.${copied}`))
+  );
+  if (path === undefined) return;
+
+  throw new Error(
+    `The API returned the field "${path}" as a mask, which the update would write back\n` +
+      "hint: declare it as a prop and configure its value, or remove it in `update.body`",
+  );
+}
+
+/**
+ * Whether an update works without a required prop. An import leaves a masked one
+ * unset, and `ignore_changes` keeps it so.
+ */
+export function mayStayUnset(layout: Layout, name: string): boolean {
+  return isPartial(layout) && layout.props.requires(name);
+}
+
+/** Returns the props whose values on the server an update can overwrite. */
+function getOverwrittenProps(
+  remote: Remote,
+  storedProps: PlainObject,
+): string[] {
+  const { layout, props } = remote;
+  const { method } = layout.getStep("update");
+
+  return layout.propNames.filter((name) => {
+    if (!layout.isWritten(name) || !isSent(layout, "update", name)) {
+      return false;
+    }
+    if (layout.id.names.includes(name)) return false;
+    if (props?.[name] != null || storedProps[name] != null) return true;
+
+    // An omitted prop is lost with the object around it, if an update can change it.
+    if (layout.isFixedAtCreation(name)) return false;
+    return method === "PUT" ||
+      (isNested(remote, name) && !isMergePatch(layout));
+  });
+}
+
+/** Whether an update preserves the top-level fields that it omits. */
+function isPartial(layout: Layout): boolean {
+  const { method, merge } = layout.getStep("update");
+  return method === "PATCH" && !merge && hasUpdateRequest(layout.definition);
+}
+
+/** Whether the server merges the nested objects of an update. */
+function isMergePatch(layout: Layout): boolean {
+  const { encoding, mergePatch } = layout.getStep("update");
+  return mergePatch ?? encoding === "form-brackets";
+}
+
+/** Whether `fields` maps a prop to a field of a nested object. */
+function isNested({ fields }: Remote, name: string): boolean {
+  const { write } = fields.getMapping(name);
+  return Array.isArray(write) ? write.length > 1 : String(write).includes(".");
+}
+
+/** Whether a mask could be in a place where neither value is set. */
+function mayLackValue(
+  schema: SchemaCursor,
+  stored: unknown,
+  planned: unknown,
+  isMerged: boolean,
+): boolean {
+  const mayLackField = (key: string): boolean =>
+    mayLackValue(
+      schema.child(key),
+      getChild(stored, key),
+      getChild(planned, key),
+      isMerged && isRecord(planned),
+    );
+
+  // A merge patch preserves the fields that it does not name.
+  if (isMerged && isRecord(planned)) {
+    return collectKeys(stored, planned).some(mayLackField);
+  }
+
+  const value = isAbsent(schema, stored) ? planned : stored;
+  if (isAbsent(schema, value)) return isMaskable(schema);
+  if (!isContainer(value)) return parseJsonText(value) !== undefined;
+
+  // A list or a map may lack a whole entry.
+  if (schema.fields.length === 0) return isMaskable(schema.child(0));
+
+  return [...schema.fields, ...collectKeys(value)].some(mayLackField);
+}
+
+/** Whether a value of this schema could be or contain a mask. */
+function isMaskable(schema: SchemaCursor): boolean {
+  if (schema.choices || isKeptWhenRemoved(schema)) return false;
+
+  const types = schema.getAll("type");
+  const isPublic = types.length > 0 &&
+    types.every((type) => PUBLIC_TYPES.includes(type));
+  return !isPublic || schema.is("x-sensitive");
+}
+
+/** Whether sending a prop would erase a value that is neither stored nor configured. */
+function erasesMask(
+  { layout, props }: Remote,
+  name: string,
+  returned: unknown,
+  stored: unknown,
+): boolean {
+  const schema = layout.props.child(name);
+  const unstored = findMasks(returned, stored, schema);
+
+  return findMasks(returned, props?.[name], schema).some((mask) => {
+    const storedMask = unstored.find(({ path }) => isSameJson(path, mask.path));
+    if (!storedMask || isKeptWhenRemoved(mask.schema)) return false;
+
+    // A merge patch preserves the fields that it omits from an object.
+    const path = [name, ...mask.path];
+    const hasParent = isContainer(getAtPath(props, path.slice(0, -1)));
+    const isOmitted = hasParent && getAtPath(props, path) === undefined;
+    if (isMergePatch(layout) && isOmitted && !mask.isEmbedded) return false;
+
+    // The plan shows the removal of a whole element.
+    const isUnmatched = mask.isInNewElement && !storedMask.isInNewElement;
+    return !isUnmatched || !replacesElement(stored, props?.[name], mask.path);
+  });
+}
+
+/**
+ * Whether a planned list on `path` has only stored elements, or others that set
+ * the masked field. Any other element may be an edit of the one with the mask.
+ */
+function replacesElement(
+  stored: unknown,
+  planned: unknown,
+  [key, ...rest]: string[],
+): boolean {
+  const before = parseJsonText(stored) ?? stored;
+  const after = parseJsonText(planned) ?? planned;
+  if (key === undefined) return false;
+
+  if (!Array.isArray(before)) {
+    return replacesElement(getChild(before, key), getChild(after, key), rest);
+  }
+  return toArray(after).every((item) =>
+    getAtPath(item, rest) != null ||
+    before.some((other) => isSameJson(item, other))
+  );
+}
+
+/** Creates the error for an update that would erase a masked value. */
+function createErasureError(name: string): DiagnosticsError {
+  return DiagnosticsError.at(
+    ["props", name],
+    "The update would erase a masked value",
+    `The server masks all or part of \`${name}\`, and that value is neither stored nor configured. Nothing was updated.\n\n` +
+      "hint: configure the value, and apply it once without ignoring its changes\n" +
+      "hint: if the API keeps a field that an update omits, mark it `x-keep-when-removed` in the script",
+  );
+}

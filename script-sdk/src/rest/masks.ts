@@ -1,0 +1,273 @@
+/**
+ * Replaces the masks in a response, such as `***`, with the values that they hide.
+ *
+ * @module
+ */
+
+import { areEqualByRule } from "../equality.ts";
+import { jsonReplacer, reviveExactInteger } from "../json_rpc.ts";
+import { SchemaCursor } from "../schema_cursor.ts";
+import {
+  collectKeys,
+  getChild,
+  isContainer,
+  isEmpty,
+  isSameJson,
+  toArray,
+  toCanonicalJson,
+} from "../values.ts";
+import { omitUndefined } from "../wire.ts";
+
+/** A placeholder for a whole secret, such as `****` or `[redacted]`. */
+const MASK =
+  /^([*•]{3,}|[^\w\s./]+ ?(redacted|masked|hidden) ?[^\w\s./]+|_+redacted_+)$/i;
+
+/** The hidden part of a value such as `sk-****1234`. */
+const GAP = /[*•]{3,}/;
+
+/** A token of which only the ends are shown. */
+const TOKEN_PREVIEW = /^[\w-]{0,12}[*•]{4,}[\w-]{0,12}$/;
+
+/** A URL whose password is masked. */
+const MASKED_URL = /^[\w+:]+\/\/[^\s/:]*:[*•]{3,}@/;
+
+/** The fields that identify an element of a list, the best first. */
+const IDENTIFIERS = ["id", "name", "key"];
+
+/** A position in a response. */
+interface Position {
+  schema: SchemaCursor;
+  path: string[];
+  isSensitive?: boolean;
+  isRequired?: boolean;
+  /** Whether it is in a list or in JSON text, which no API merges. */
+  isEmbedded?: boolean;
+  /** Whether it is in a list element that the known value lacks. */
+  isInNewElement?: boolean;
+}
+
+/** A mask for which no value is known. */
+export interface Mask extends Position {
+  text: string;
+}
+
+/** Returns the value to use in place of a mask, or `undefined` to omit it. */
+type Fallback = (mask: Mask) => unknown;
+
+/** Whether a value is a placeholder for a whole secret. */
+export function isMask(value: unknown): boolean {
+  return typeof value === "string" &&
+    (MASK.test(value) || value === "REDACTED");
+}
+
+/**
+ * Replaces each mask in `returned` with the value that `known` has in its place,
+ * even if that looks like a mask too. By default, the other masks are omitted.
+ */
+export function unmask(
+  schema: SchemaCursor,
+  returned: unknown,
+  known: unknown,
+  fallback: Fallback = () => undefined,
+): unknown {
+  return restore(returned, known, { schema, path: [] }, fallback);
+}
+
+/** Returns the masks in `returned` for which `known` has no value. */
+export function findMasks(
+  returned: unknown,
+  known?: unknown,
+  schema: SchemaCursor = SchemaCursor.of(),
+): Mask[] {
+  const masks: Mask[] = [];
+  unmask(schema, returned, known, (mask) => void masks.push(mask));
+  return masks;
+}
+
+/** Whether a value is absent, or is the empty one that an import stores instead. */
+export function isAbsent(schema: SchemaCursor, value: unknown): boolean {
+  if (value == null) return true;
+  if (!isEmpty(value)) return false;
+
+  const rules = schema.getAll("x-equality");
+  return rules.includes("empty-is-absent") || isSameJson(value, schema.default);
+}
+
+/** Returns the object or array in a string, if the string is JSON text. */
+export function parseJsonText(value: unknown): object | undefined {
+  if (typeof value !== "string" || !/^\s*[[{]/.test(value)) return undefined;
+
+  try {
+    return JSON.parse(value, reviveExactInteger);
+  } catch {
+    return undefined;
+  }
+}
+
+/** Whether a value needs a closer look. Most responses have no mask. */
+export function mayHaveMask(value: unknown): boolean {
+  const content = parseJsonText(value) ?? value;
+  if (isContainer(content)) return Object.values(content).some(mayHaveMask);
+
+  return typeof value === "string" && (isMask(value) || GAP.test(value));
+}
+
+/** Restores a value of any type. */
+function restore(
+  returned: unknown,
+  known: unknown,
+  position: Position,
+  fallback: Fallback,
+): unknown {
+  if (!mayHaveMask(returned)) return returned;
+
+  const { schema, path } = position;
+  const isSensitive = position.isSensitive || schema.is("x-sensitive");
+  if (typeof returned === "string") {
+    return restoreString(
+      returned,
+      known,
+      { ...position, isSensitive },
+      fallback,
+    );
+  }
+
+  const getPosition = (key: string): Position => ({
+    ...position,
+    schema: schema.child(key),
+    path: [...path, key],
+    isSensitive,
+    isRequired: schema.requires(key),
+  });
+
+  if (!Array.isArray(returned)) {
+    const entries = Object.entries(returned as object).map(([key, field]) => [
+      key,
+      restore(field, getChild(known, key), getPosition(key), fallback),
+    ]);
+    return omitUndefined(Object.fromEntries(entries));
+  }
+
+  const partners = findPartners(returned, toArray(known));
+  const items = returned.map((item, index) => {
+    const element = { ...getPosition(String(index)), isEmbedded: true };
+    element.isInNewElement ||= !partners.has(index);
+
+    return restore(item, partners.get(index), element, fallback);
+  });
+  return items.filter((item) => item !== undefined);
+}
+
+/** Restores a mask, a partly masked string, or JSON text with masks. */
+function restoreString(
+  text: string,
+  known: unknown,
+  position: Position,
+  fallback: Fallback,
+): unknown {
+  const { schema, isSensitive } = position;
+  if (text === known || schema.choices?.includes(text)) return text;
+
+  const content = parseJsonText(text);
+  if (content) {
+    const inner = { ...position, schema: SchemaCursor.of(), isEmbedded: true };
+    const restored = restore(
+      content,
+      parseJsonText(known) ?? known,
+      inner,
+      fallback,
+    );
+    if (isSameJson(restored, content)) return text;
+
+    // A server that masks JSON text also reformats it.
+    const json = JSON.stringify(restored, jsonReplacer);
+    const isKnown = typeof known === "string" &&
+      areEqualByRule("json", json, known);
+    return isKnown || isSameJson(restored, known) ? known : json;
+  }
+
+  // Prose can have asterisks too, so a partial mask needs more evidence.
+  const isPreview = isSensitive && TOKEN_PREVIEW.test(text);
+  const isMasked = isMask(text) || isPreview || MASKED_URL.test(text) ||
+    abbreviates(text, known);
+  if (!isMasked) return text;
+
+  return isAbsent(schema, known) ? fallback({ ...position, text }) : known;
+}
+
+/** Whether `text` is `known` with one part hidden, as in `sk-****1234`. */
+function abbreviates(text: string, known: unknown): boolean {
+  const parts = text.split(GAP);
+  if (parts.length !== 2 || typeof known !== "string") return false;
+
+  const [start, end] = parts;
+  const hidesPart = known.length > start.length + end.length;
+  return hidesPart && known.startsWith(start) && known.endsWith(end);
+}
+
+/**
+ * Returns the known element for each index of `items` that has one. Content
+ * comes before position, because a server may reorder a list.
+ */
+function findPartners(
+  items: unknown[],
+  known: unknown[],
+): Map<number, unknown> {
+  const partners = new Map<number, unknown>();
+  const free = new Set(known.keys());
+
+  for (const matches of [isSameJson, hasSameVisibleValues, hasSameIdentifier]) {
+    for (const [index, item] of items.entries()) {
+      if (partners.has(index)) continue;
+
+      const candidates = free.has(index) ? [index, ...free] : [...free];
+      const match = candidates.find((other) => matches(item, known[other]));
+      if (match === undefined) continue;
+
+      free.delete(match);
+      partners.set(index, known[match]);
+    }
+  }
+
+  // The server may have normalized an element that has no identifier.
+  if (items.length !== known.length) return partners;
+
+  for (const index of free) {
+    const isAnonymous =
+      findIdentifier(items[index], known[index]) === undefined;
+    if (isAnonymous && !partners.has(index)) partners.set(index, known[index]);
+  }
+  return partners;
+}
+
+/** Whether two values are equal wherever both are set and none is masked. */
+function hasSameVisibleValues(returned: unknown, known: unknown): boolean {
+  if (!isContainer(returned) || !isContainer(known)) {
+    return isSameJson(returned, known) || mayHaveMask(returned);
+  }
+
+  return collectKeys(returned).every((key) => {
+    const field = getChild(known, key);
+    return field == null ||
+      hasSameVisibleValues(getChild(returned, key), field);
+  });
+}
+
+/** Whether two elements have the same identifier, apart from its case. */
+function hasSameIdentifier(returned: unknown, known: unknown): boolean {
+  const key = findIdentifier(returned, known);
+  if (key === undefined) return false;
+
+  const spell = (item: unknown): string | undefined =>
+    toCanonicalJson(getChild(item, key))?.toLowerCase();
+  return spell(returned) === spell(known);
+}
+
+/** Returns the best identifying field that both elements show. */
+function findIdentifier(returned: unknown, known: unknown): string | undefined {
+  return IDENTIFIERS.find((name) => {
+    const value = getChild(returned, name);
+    return value != null && !mayHaveMask(value) &&
+      getChild(known, name) != null;
+  });
+}

@@ -106,6 +106,17 @@ pub(crate) fn is_credential_v3(name: &str) -> bool {
     }
 }
 
+/// Whether a name ends in `key` without naming a known kind of credential: `flag_key`, but not `api_key`.
+pub(crate) fn is_plain_key(name: &str) -> bool {
+    let folded = fold(name);
+    last_word(name) == "key" && !CREDENTIAL_ENDINGS.split_whitespace().any(|ending| folded.ends_with(ending))
+}
+
+/// Whether a resource is a variable, such as `project_variable` or `env_var`.
+pub(crate) fn is_variable(resource: &str) -> bool {
+    is_environment(resource) || last_word(resource) == "variable"
+}
+
 /// Whether a name is that of environment variables, such as `env` or `buildEnvVars`.
 pub(crate) fn is_environment(name: &str) -> bool {
     let words = words(name);

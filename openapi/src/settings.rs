@@ -8,7 +8,9 @@ use denobridge_process::user_file;
 use serde::{Deserialize, Serialize};
 
 use crate::Error;
+use crate::edition::MANIFEST_FILE;
 use crate::names::is_valid_resource_name;
+use crate::update::base_path;
 
 /// The name of the file in the package.
 pub const SETTINGS_FILE: &str = "generator.json";
@@ -24,6 +26,12 @@ pub struct Settings {
     /// The security schemes that get the plain settings, such as `token`. Edition 2 does not use them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) security: Vec<String>,
+    /// Whether editing a prop that no update accepts replaces the object. Otherwise, the update fails.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) replace_on_change: Option<bool>,
+    /// Whether names that the user chooses are public, and the values of variables are sensitive whatever their type.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) revised_secrets: Option<bool>,
     pub(crate) resources: BTreeMap<String, ResourceSettings>,
 }
 
@@ -61,8 +69,21 @@ pub(crate) enum Step {
 }
 
 impl Settings {
-    /// Reads the file of the package in `dir`. A new package has the defaults.
+    /// Reads the settings of the package in `dir`. Only a new package gets the rules that would change existing plans.
     pub fn read(dir: &Path) -> Result<Self, Error> {
+        let mut settings = Self::read_file(dir)?;
+
+        // The author may write the settings first, so only a manifest shows that the package exists.
+        let is_new = !dir.join(MANIFEST_FILE).exists() && !base_path(dir, MANIFEST_FILE).exists();
+        if is_new {
+            settings.replace_on_change.get_or_insert(true);
+            settings.revised_secrets.get_or_insert(true);
+        }
+        Ok(settings)
+    }
+
+    /// Reads the file as it is. A missing file counts as empty.
+    pub(crate) fn read_file(dir: &Path) -> Result<Self, Error> {
         let path = dir.join(SETTINGS_FILE);
         let invalid = |reason: String| Error::Read { location: path.display().to_string(), reason };
 

@@ -68,7 +68,7 @@ pub fn format_scripts(generated: &mut Generated, deno: &Path) -> Result<(), Erro
 /// Writes the package to `dir`, and returns the changes by file. It checks every file before it writes the first one.
 pub fn update_package(dir: &Path, generated: &Generated) -> Result<Vec<(String, Change)>, Error> {
     let mut update = Update { dir, writes: Vec::new(), changes: Vec::new() };
-    if Settings::read(dir)? != generated.settings {
+    if Settings::read_file(dir)? != generated.settings {
         update.writes.push((dir.join(SETTINGS_FILE), format!("{:#}\n", json!(generated.settings))));
     }
     update.writes.push((dir.join(SKIPPED_FILE), generated.skipped.clone()));

@@ -364,6 +364,16 @@ def test_encrypted_metadata_stays_encrypted(box):
 
 
 @since_0_4
+def test_regeneration_does_not_opt_in(box):
+    box.restore("reset")
+    settings = box.read("forge/generator.json")
+
+    box.run(GENERATE)
+
+    assert box.read("forge/generator.json") == settings
+
+
+@since_0_4
 def test_removed_prop_is_reset(box):
     open_stack(box, "reset")
     assert json.loads(box.read("forge/denobridge.json"))["edition"] == 3

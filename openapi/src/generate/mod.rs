@@ -78,7 +78,7 @@ pub fn generate(
     }
 
     let package = Package::new(name, spec, &operations, &connections, is_snake_case);
-    let examples = Examples::new(resources, edition);
+    let examples = Examples::new(spec, &operations, resources);
 
     let mut files = BTreeMap::from_iter(package.files.iter().cloned());
     for (resource, index) in resources.iter().zip(&connections.indexes) {
@@ -91,10 +91,11 @@ pub fn generate(
 
     let mut warnings = selection.warnings.clone();
     warnings.extend(resources.iter().flat_map(warnings::secrets_in_id));
+    warnings.extend(warnings::exposed_values(&settings, resources));
     warnings.extend(warnings::unused_security(&settings, &connections));
     warnings.extend(warnings::unsupported_security(&connections));
     warnings.extend(warnings::missing_verify_paths(resources, &operations, &connections, &package));
-    warnings.extend(warnings::missing_examples(resources, &examples));
+    warnings.extend(examples.warnings(resources));
     if let Some(first) = document.warnings.first() {
         warnings.push(format!("{first}; {SKIPPED_FILE} lists all unresolved references"));
     }

@@ -8,7 +8,7 @@ use crate::discovery::Catalog;
 use crate::edition::Spec;
 use crate::names::{Scope, resource_name};
 use crate::operation::{Operation, parent_key, path_key};
-use crate::resource::{Reading, Resource};
+use crate::resource::{Reading, Resource, revise_secrets};
 use crate::schema::Schema;
 use crate::settings::ResourceSettings;
 use crate::{Error, SETTINGS_FILE, Settings};
@@ -45,6 +45,13 @@ impl<'d> Selection<'d> {
         selection.add_named(configured);
         let discovered = selection.discover(operations, settings);
         selection.include(discovered, settings, patterns)?;
+
+        for resource in &mut selection.resources {
+            resource.replaces_on_change = settings.replace_on_change == Some(true);
+        }
+        if settings.revised_secrets == Some(true) {
+            revise_secrets(&mut selection.resources);
+        }
         Ok(selection)
     }
 

@@ -23,6 +23,7 @@ impl Effect {
     fn of(resource: &Resource<'_>, prop: &Attribute<'_>) -> Self {
         match prop.writes {
             _ if resource.update.is_none() => Self::Replace,
+            Writes::CreateOnly if resource.replaces_on_change => Self::Replace,
             Writes::CreateOnly => Self::Fail,
             Writes::Both | Writes::UpdateOnly => Self::Reset,
         }

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use crate::connection::Connections;
 use crate::note::abbreviate;
 use crate::operation::{Operation, path_key};
-use crate::render::{Examples, Package};
+use crate::render::Package;
 use crate::resource::Resource;
 use crate::{SETTINGS_FILE, Settings};
 
@@ -31,6 +31,22 @@ pub(super) fn secrets_in_id(resource: &Resource<'_>) -> Vec<String> {
         ));
     }
     warnings
+}
+
+/// Warns about the values that `revisedSecrets` would hide, until the author has decided on that setting.
+pub(super) fn exposed_values(settings: &Settings, resources: &[Resource<'_>]) -> Option<String> {
+    let names: Vec<_> = resources
+        .iter()
+        .filter_map(|resource| Some(format!("{}.{}", resource.name, resource.exposed_value()?.name)))
+        .collect();
+
+    (settings.revised_secrets.is_none() && !names.is_empty()).then(|| {
+        format!(
+            "these values may be secret, but are not generated as sensitive: {}; \
+             set `revisedSecrets` in {SETTINGS_FILE} to true, or to false to keep them as they are",
+            abbreviate(&names)
+        )
+    })
 }
 
 pub(super) fn unused_security(settings: &Settings, connections: &Connections<'_>) -> Option<String> {
@@ -86,16 +102,5 @@ pub(super) fn missing_verify_paths(
              set `verifyPath` in _api.ts to a path whose GET always succeeds",
             abbreviate(&names)
         )
-    })
-}
-
-pub(super) fn missing_examples<'r, 'd>(resources: &'r [Resource<'d>], examples: &Examples<'r, 'd>) -> Option<String> {
-    let mut names = Vec::new();
-    for resource in resources {
-        names.extend(examples.missing_values(resource).iter().map(|prop| format!("{}.{prop}", resource.name)));
-    }
-
-    (!names.is_empty()).then(|| {
-        format!("no safe value is known for these props, so set them in each script's examples: {}", abbreviate(&names))
     })
 }

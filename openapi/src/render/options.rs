@@ -9,6 +9,7 @@ use crate::operation::Encoding;
 use crate::resource::{Attribute, Reading, Request, Resource, Writes};
 use crate::schema::{Kind, Schema};
 
+const REPLACE_COMMENT: &str = "// An update cannot change these, so editing one replaces the object.\n";
 const CREATE_ONLY_COMMENT: &str = "// An update cannot change these: the plan warns, and the apply fails. Mark one\n\
                                    // \"x-replaces\" to delete the object and create a new one instead.\n";
 const CREATE_ONLY_COMMENT_V2: &str = "// Changing one of these is an error. Mark it \"x-replaces\" to delete the\n\
@@ -137,12 +138,12 @@ fn encoding_option(request: &Request<'_>) -> Option<String> {
 
 /// Renders the options that say which request can change each prop.
 pub(super) fn change_options(resource: &Resource<'_>) -> Vec<String> {
-    if resource.update.is_none() && resource.edition == Edition::V3 {
+    if resource.update.is_none() && (resource.edition == Edition::V3 || resource.replaces_on_change) {
         return vec![entry("replaceOnChange", "true")];
     }
 
-    // ID props are create-only, because a rename would otherwise replace the object. Parent IDs are exempt, because
-    // children must still follow a parent that is replaced.
+    // ID props are listed, because a normalized name would otherwise replace the object. Parent IDs are exempt,
+    // because children must still follow a parent that is replaced.
     let mut create_only: Vec<_> = resource
         .props
         .iter()
@@ -159,7 +160,9 @@ pub(super) fn change_options(resource: &Resource<'_>) -> Vec<String> {
     }
 
     let mut options = Vec::new();
-    if !create_only.is_empty() {
+    if !create_only.is_empty() && resource.replaces_on_change {
+        options.push(REPLACE_COMMENT.to_owned() + &entry("replaceOnChange", &literal(create_only)));
+    } else if !create_only.is_empty() {
         let comment = if resource.edition == Edition::V3 { CREATE_ONLY_COMMENT } else { CREATE_ONLY_COMMENT_V2 };
         options.push(comment.to_owned() + &entry("createOnly", &literal(create_only)));
     }

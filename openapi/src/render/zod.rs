@@ -200,7 +200,7 @@ impl Zod {
 
     /// Renders the Zod type of an output.
     ///
-    /// Outputs are optional and have no enums, because a response that fails validation would fail the create.
+    /// Outputs are optional and have no enums, because a response that fails validation would cause a warning.
     fn output_type(self, schema: &Schema<'_>, depth: usize) -> Option<String> {
         Some(match &schema.kind {
             // `None` omits the output: its schema is unavailable, nested too deeply or has no usable fields.

@@ -6,7 +6,7 @@ use super::bodies::Bodies;
 use super::identity::{IdPart, Identity};
 use crate::discovery::Operations;
 use crate::edition::Spec;
-use crate::names::{Siblings, describes_secret, fold, is_credential, is_environment, last_word, singular};
+use crate::names::{Siblings, describes_secret, fold, is_credential, is_variable, last_word, singular};
 use crate::note::{Note, Topic};
 use crate::operation::Encoding;
 use crate::schema::{Field, Kind, Schema, Variants};
@@ -305,7 +305,7 @@ pub(super) fn mark_secrets<'d>(
             && !is_descriptive(spec, attribute.field.name)
     };
 
-    let is_variable = is_environment(resource) || last_word(resource) == "variable";
+    let is_variable = is_variable(resource);
     let is_secret_value = |attribute: &Attribute<'d>| {
         let is_described = describes_secret(attribute.field.name, attribute.description);
         spec.is_v3() && is_free_string(attribute) && (is_described || (is_variable && attribute.field.is_value()))

@@ -35,7 +35,7 @@ pub(crate) struct IdPart<'d> {
     /// Whether the document marks the field or the parameter as secret.
     pub is_marked_secret: bool,
     /// Whether a name or a description suggests a secret.
-    is_suspicious: bool,
+    pub(super) is_suspicious: bool,
     /// Whether `field` is a path to a nested field, as opposed to a name with dots.
     pub is_nested: bool,
 }

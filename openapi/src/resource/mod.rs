@@ -7,6 +7,7 @@ mod id_field;
 mod identity;
 mod listing;
 mod request;
+mod secrets;
 
 use std::collections::HashSet;
 
@@ -17,6 +18,7 @@ use self::bodies::Bodies;
 pub(crate) use self::identity::Identity;
 use self::listing::Listing;
 pub(crate) use self::request::Request;
+pub(crate) use self::secrets::revise_secrets;
 use crate::discovery::Operations;
 use crate::edition::Spec;
 use crate::names::fold;
@@ -54,6 +56,8 @@ pub(crate) struct Resource<'d> {
     pub batch_field: Option<&'d str>,
     /// Whether the update accepts fields that are not props.
     pub has_unmanaged_fields: bool,
+    /// Whether editing a prop that the update does not accept replaces the object.
+    pub replaces_on_change: bool,
     /// Notes for the author about anything that the generator omitted or guessed.
     pub notes: Vec<Note>,
     /// Warnings about the resource's entry in the settings.
@@ -160,6 +164,7 @@ impl<'d> Resource<'d> {
             delete,
             list,
             has_unmanaged_fields,
+            replaces_on_change: false,
             notes,
         })
     }

@@ -20,10 +20,12 @@ pub(crate) struct Schema<'d> {
     pub is_nullable: bool,
     /// For a discriminator's field, the value that selects the first variant. Never set in edition 2.
     pub selector: Option<&'d str>,
-    /// Whether the document marks the value as secret. Never set in edition 2, which knows fewer keywords.
+    /// Whether the value is secret whatever its name and type. Never set in edition 2, which knows fewer keywords.
     is_secret: bool,
     /// Whether the context shows that the value can be a secret, as that of a variable can. Never set in edition 2.
     is_secret_value: bool,
+    /// Whether the value is a name that the user chooses, which is never guessed to be secret.
+    is_name: bool,
     /// Whether edition 3 has read the schema. It guesses secrets by more signs.
     is_v3: bool,
     /// Whether `sources` has the schemas of several variants.

@@ -16,6 +16,22 @@ impl Schema<'_> {
         is_marked || self.element().is_some_and(Self::is_marked_secret)
     }
 
+    /// Exempts the value from guesses, unless the document marks it as secret.
+    pub(crate) fn mark_as_name(&mut self) {
+        self.is_name = !self.is_marked_secret();
+    }
+
+    /// Makes the values of variables sensitive at any depth, including numbers, booleans and enums.
+    pub(crate) fn hide_secret_values(&mut self) {
+        self.is_secret |= self.is_secret_value;
+
+        match &mut self.kind {
+            Kind::Array(element) | Kind::Map(element) => element.hide_secret_values(),
+            Kind::Object(fields) => fields.iter_mut().for_each(|field| field.schema.hide_secret_values()),
+            _ => {}
+        }
+    }
+
     /// Whether a documented value is a URL with a password.
     fn shows_url_password(&self) -> bool {
         let values = [self.keyword("example"), self.keyword("default")].into_iter();
@@ -36,6 +52,7 @@ impl Field<'_> {
 
         match schema.kind {
             _ if self.schema.is_secret => true,
+            _ if self.schema.is_name => false,
             Kind::Any | Kind::Truncated if inner_fields.any(|(name, _)| is_credential(name)) => true,
             Kind::Boolean | Kind::Integer | Kind::Number | Kind::Enum(_) => false,
             _ if self.schema.is_secret_value => true,

@@ -1,6 +1,8 @@
 mod attributes;
 mod editions;
+mod examples;
 mod requests;
+mod settings;
 
 use std::fs;
 

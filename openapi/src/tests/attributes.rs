@@ -254,7 +254,7 @@ async fn examples_name_no_existing_object() {
     );
     assert_has_lines(
         &project.prepare(document).await.unwrap().warnings,
-        &["examples: pet.guards, pet.rack, pet.vetId"],
+        &["examples: pet.guards, pet.rack", "examples: pet.vetId"],
     );
 }
 

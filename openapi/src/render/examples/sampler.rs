@@ -5,10 +5,13 @@
 
 use serde_json::{Map, Value as Json, json};
 
-use super::{Examples, ask, ask_for_object, asks, invented_text, placeholder_email, placeholder_url};
+use super::collections::split_name;
+use super::questions::{ask, ask_for_object, asks};
+use super::{Examples, invented_text, placeholder_email, placeholder_url};
 use crate::document::elements;
 use crate::names::{fold, last_word, singular, words};
 use crate::render::zod::{is_open, named_fields};
+use crate::resource::Resource;
 use crate::schema::{Kind, Schema, Variants};
 
 /// A number that is too large to be the ID of an object, and still fits a 32-bit column.
@@ -47,10 +50,17 @@ const FREE_TEXT_WORDS: &str = "\
     label lastname location memo message name nickname note purpose reason remark street subject summary tag text \
     title topic value";
 
+/// The last words of path parameters that select a part of the API, rather than an object.
+const SELECTOR_WORDS: &str = "format kind language locale type version";
+
+/// The members that a membership creates, so that they need not exist.
+const TAG_WORDS: &str = "alias keyword label tag topic";
+
 /// Invents the values for one example.
 #[derive(Clone, Copy)]
 pub(super) struct Sampler<'e, 'r, 'd> {
     pub examples: &'e Examples<'r, 'd>,
+    pub resource: &'e Resource<'d>,
     /// The last word of the resource's name.
     pub noun: &'e str,
     /// 1 or 2. The two variants have different values where possible.
@@ -61,7 +71,46 @@ pub(super) struct Sampler<'e, 'r, 'd> {
     pub is_optional: bool,
 }
 
-impl Sampler<'_, '_, '_> {
+impl<'e, 'r, 'd> Sampler<'e, 'r, 'd> {
+    /// Creates a sampler for required props.
+    pub(super) fn new(examples: &'e Examples<'r, 'd>, resource: &'e Resource<'d>, noun: &'e str, variant: u8) -> Self {
+        Self { examples, resource, noun, variant, is_complete: false, is_optional: false }
+    }
+
+    /// A value for a parameter of the collection's path that no ancestor resource supplies.
+    pub(super) fn path_parameter(&self, name: &str, schema: &Schema<'_>) -> Json {
+        let reference = self.examples.find_reference(self.resource, name, schema);
+        reference.or_else(|| self.selector(name, schema)).unwrap_or_else(|| ask_for_object(name))
+    }
+
+    /// The document's value for a parameter such as `api_version`.
+    fn selector(&self, name: &str, schema: &Schema<'_>) -> Option<Json> {
+        // For a singleton, the value would select the object itself.
+        if !is_listed(SELECTOR_WORDS, &last_word(name)) || !self.resource.operations.has_own_id() {
+            return None;
+        }
+
+        // In `/versions/{version}`, the parameter names an existing object.
+        let (subject, _) = split_name(name);
+        if self.examples.collections.contains(&subject) {
+            return None;
+        }
+
+        let first_member = elements(schema.keyword("enum")).first().filter(|member| schema.accepts(member));
+        schema.valid_default().or(first_member).cloned()
+    }
+
+    /// A value for the member that a membership adds.
+    pub(super) fn member(&self, name: &str, schema: &Schema<'_>) -> Json {
+        if let Some(reference) = self.examples.find_reference(self.resource, name, schema) {
+            return reference;
+        }
+
+        let is_text = matches!(schema.kind, Kind::String) && !fold(name).ends_with("id");
+        let is_tag = is_text && is_listed(TAG_WORDS, self.noun) && schema.text("format").is_empty();
+        if is_tag { self.own_id(name, schema) } else { ask_for_object(name) }
+    }
+
     /// A value for the part of an ID that the user chooses.
     pub(super) fn own_id(&self, name: &str, schema: &Schema<'_>) -> Json {
         let value = match schema.kind {
@@ -75,7 +124,12 @@ impl Sampler<'_, '_, '_> {
 
     /// A value for a required field. Asks the author if no safe one exists.
     pub(super) fn required(&self, name: &str, schema: &Schema<'_>, is_secret: bool) -> Json {
-        if let Some(value) = self.sample(name, schema, is_secret) {
+        // A sampled string refers to nothing, whereas a sampled number may be an impossible ID.
+        let value = match self.sample(name, schema, is_secret) {
+            Some(text @ Json::String(_)) => Some(text),
+            sampled => self.reference(name, schema).or(sampled),
+        };
+        if let Some(value) = value {
             return value;
         }
 
@@ -85,6 +139,49 @@ impl Sampler<'_, '_, '_> {
             _ if self.is_reference(name, schema) => ask_for_object(name),
             _ => ask(&format!("a value for `{name}` that names no existing object")),
         }
+    }
+
+    /// A `$parent` for a required field that needs another object.
+    fn reference(&self, name: &str, schema: &Schema<'_>) -> Option<Json> {
+        // The example of an optional prop must not make the whole check depend on another resource.
+        if self.is_complete {
+            return None;
+        }
+
+        if let Kind::Array(item) = &schema.kind {
+            let needs_one_item = *schema.keyword("minItems") == 1;
+            return self.reference(&singular(name), item).filter(|_| needs_one_item).map(|item| json!([item]));
+        }
+
+        if let Kind::Object(_) = schema.kind {
+            return self.object_reference(name, schema);
+        }
+
+        // A number with a plural name, such as `nodes`, is a count.
+        let is_number = matches!(schema.kind, Kind::Integer | Kind::Number);
+        if is_number && singular(name) != name {
+            return None;
+        }
+
+        let may_be_id = (is_number && !is_quantity(name)) || schema.text("format") == "uuid";
+        if !may_be_id && !self.is_reference(name, schema) {
+            return None;
+        }
+
+        let inherited = self.examples.inherited(self.resource, name).filter(|_| schema.is_scalar());
+        self.examples.find_reference(self.resource, name, schema).or(inherited)
+    }
+
+    /// A reference such as `customer: { id }`, for an object that requires nothing but an ID.
+    fn object_reference(&self, name: &str, schema: &Schema<'_>) -> Option<Json> {
+        let inputs = || schema.fields().iter().filter(|field| !field.schema.is("readOnly"));
+        let id = inputs().find(|field| is_listed(ID_WORDS, field.name))?;
+        if inputs().any(|field| field.is_in_example() && field.name != id.name) {
+            return None;
+        }
+
+        let reference = self.examples.find_reference(self.resource, &format!("{name}_{}", id.name), &id.schema)?;
+        (id.is_required || self.is_reference(name, schema)).then(|| json!({ id.name: reference }))
     }
 
     /// A value for an optional field, if a safe one exists.
@@ -131,7 +228,8 @@ impl Sampler<'_, '_, '_> {
 
         let is_principal = is_listed(PRINCIPAL_WORDS, &last) && !is_quantity(name);
         let is_actor = matches!(&words[..], [.., verb, by] if verb.ends_with("ed") && by == "by");
-        let is_other_object = (is_principal || self.examples.names_resource(name)) && singular(name) != self.noun;
+        let is_own_name = singular(name) == self.noun || fold(name) == fold(&self.resource.name);
+        let is_other_object = (is_principal || self.examples.names_resource(name)) && !is_own_name;
 
         (is_id && !is_external) || is_actor || is_other_object
     }
@@ -197,7 +295,7 @@ impl Sampler<'_, '_, '_> {
             // The server might contact an address from the document.
             Some(example) if example.contains("://") => Some(placeholder_url(&self.invented())),
             Some(example) if example.contains('@') => Some(placeholder_email(&self.invented())),
-            Some(example) if is_listed(FORMAT_WORDS, &last_word(name)) => Some(json!(example)),
+            Some(example) if has_fixed_format(name) => Some(json!(example)),
             // A string can have a format that the document does not declare.
             _ if self.is_optional && !is_listed(FREE_TEXT_WORDS, &singular(&last_word(name))) => None,
             _ => self.text(schema),
@@ -302,10 +400,15 @@ fn is_listed(list: &str, word: &str) -> bool {
     list.split_whitespace().any(|listed| listed == word)
 }
 
+/// Whether a name is that of a string such as `timezone` or `country_code`.
+fn has_fixed_format(name: &str) -> bool {
+    words(name).iter().rfind(|word| *word != "code").is_some_and(|word| is_listed(FORMAT_WORDS, word))
+}
+
 /// Whether a name is that of a measurement, such as `disk_size` or `max_users`.
 fn is_quantity(name: &str) -> bool {
     let words = words(name);
-    let is_limit = words.first().is_some_and(|first| matches!(first.as_str(), "max" | "min" | "num"));
+    let is_limit = words.first().is_some_and(|first| is_listed("max maximum min minimum num", first));
 
     is_limit || words.last().is_some_and(|last| is_listed(QUANTITY_WORDS, last))
 }

@@ -17,7 +17,7 @@ pub(crate) fn candidates(target: &Target, examples: &[Props], problem: &Problem)
     let path = problem.path.as_deref().unwrap_or_default();
 
     let mut fixes = match problem.cause {
-        Cause::Normalized => vec![keyword(path, "x-equality", json!(problem.rule))],
+        Cause::Normalized => Vec::from_iter(problem.rule.map(|rule| keyword(path, "x-equality", json!(rule)))),
         Cause::ServerFilled | Cause::NotRemoved if target.has_edition_3 && target.is_singleton() => {
             vec![chosen_by_server(path, &Choice::Singleton)]
         }
@@ -33,7 +33,14 @@ pub(crate) fn candidates(target: &Target, examples: &[Props], problem: &Problem)
         Cause::NotRemoved => {
             let emptied = removals(target, path);
             let patched = entry_removals(target, &emptied);
-            [emptied, merges(target), patched, vec![keeps_removed_value(path)]].concat()
+            [
+                emptied,
+                merges(target),
+                patched,
+                Vec::from_iter(empty_reset(target, path)),
+                vec![keeps_removed_value(path)],
+            ]
+            .concat()
         }
         Cause::Overwritten | Cause::Cleared | Cause::NotUpdated => merges(target),
         Cause::UpdateFailed => failed_update(target, problem),
@@ -83,9 +90,18 @@ pub(crate) fn immutable(target: &Target, prop: &str) -> Fix {
 
     let description = format!(
         "add \"{prop}\" to the option `createOnly`, which refuses changes, because no update changed it. \
-         You can mark it \"x-replaces\" instead, but {consequence}"
+         To plan a replacement instead, list it in the script's option `replaceOnChange`; {consequence}"
     );
     Fix { description, ..option("createOnly", json!([prop])) }
+}
+
+/// Returns the proposal for a string whose surrounding whitespace the server changes. No built-in rule ignores that.
+pub(crate) fn ignore_whitespace(path: &str) -> Fix {
+    let description = format!(
+        "add `\"x-equality\": (a: string, b: string) => a.trim() === b.trim()` to the string schema of `{path}` \
+         in the script, because the values differ only in surrounding whitespace"
+    );
+    Fix { description, is_safe: false, changes: Fixes::default() }
 }
 
 pub(crate) fn reset(path: &str, value: &Json) -> Fix {
@@ -243,6 +259,20 @@ fn removals(target: &Target, path: &str) -> Vec<Fix> {
             .into();
     }
     fixes.into()
+}
+
+/// Returns the fix for a PUT that keeps an omitted string or list. Unlike a default, a reset is not sent by a create.
+fn empty_reset(target: &Target, path: &str) -> Option<Fix> {
+    let field = target.field(path)?;
+    let is_put = target.rest()?.update_method.as_deref() == Some("PUT");
+    let is_hidden = ["x-unreadable", "x-sensitive"].iter().any(|keyword| target.mentions(path, keyword));
+    if !target.has_edition_3 || !is_put || is_hidden || field.is_nested() || target.is_variant_field(path) {
+        return None;
+    }
+
+    let empty_values = [("string", json!("")), ("array", json!([]))];
+    let (_, empty) = empty_values.iter().find(|(name, _)| target.has_keyword(path, "type", *name))?;
+    Some(reset(path, empty))
 }
 
 /// Combines each fix that empties an object with `mergePatch`. A server that merges objects ignores an empty one, so

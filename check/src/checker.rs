@@ -8,6 +8,7 @@ use crate::origin::{Source, SourceKind};
 use crate::parents::{self, Parents};
 use crate::problem::Problem;
 use crate::prover::Prover;
+use crate::questions::{Question, Questions};
 use crate::run::Session;
 use crate::{Cause, Environment, Event, Finding, Fixes, ResourceReport, Severity, Status, Target, questions};
 
@@ -66,12 +67,9 @@ impl Checker<'_> {
         let parents =
             parents::required(target, self.options, &self.targets, self.host).map_err(|problem| fail(*problem))?;
 
-        let mut unanswered = questions::unanswered(&target.script.file, &target.used_examples(self.options));
-        for parent in &parents {
-            unanswered.extend(questions::unanswered(&parent.script.file, &[("", &parent.examples[0])]));
-        }
+        let unanswered = self.unanswered(target, &parents);
         if !unanswered.is_empty() {
-            return Err(fail_all(unanswered));
+            return Err(fail_all(unanswered.iter().map(Question::to_problem).collect()));
         }
 
         // Examples that refer to parents can only be validated once those parents exist.
@@ -85,6 +83,27 @@ impl Checker<'_> {
             self.environment.report(Event::Note(&note));
         }
         Ok(parents.len())
+    }
+
+    /// Adds each `$ask` that blocks a resource to `questions`. Returns `false` if there is none.
+    pub fn collect_questions(&self, index: usize, questions: &mut Questions) -> bool {
+        let target = &self.targets[index];
+        let Ok(parents) = parents::required(target, self.options, &self.targets, self.host) else { return false };
+
+        let unanswered = self.unanswered(target, &parents);
+        let is_blocked = !unanswered.is_empty();
+        for question in unanswered {
+            questions.add(&target.script.file, question);
+        }
+        is_blocked
+    }
+
+    fn unanswered(&self, target: &Target, parents: &[&Target]) -> Vec<Question> {
+        let mut unanswered = questions::unanswered(&target.script.file, &target.used_examples(self.options));
+        for parent in parents {
+            unanswered.extend(questions::unanswered(&parent.script.file, &[("", &parent.examples[0])]));
+        }
+        unanswered
     }
 
     /// Checks a resource that [`Self::prepare`] has accepted, and deletes the objects that it created.

@@ -35,6 +35,11 @@ impl Coverage {
         }
     }
 
+    /// Whether an update has added, changed or removed the value of the field at `path`.
+    pub(crate) fn is_changed(&self, path: &str) -> bool {
+        self.changed.contains(path)
+    }
+
     /// Whether an update has removed the value of the field at `path`.
     pub(crate) fn is_removed(&self, path: &str) -> bool {
         self.removed.contains(path)

@@ -15,6 +15,8 @@ const EQUALITY_MODES: [&str; 4] = ["empty-is-absent", "timestamp", "json", "case
 pub(super) enum DiffCause {
     /// The values are equal under this `x-equality`.
     Equality(&'static str),
+    /// The strings differ only in leading or trailing whitespace.
+    Whitespace,
     /// The server filled in an omitted prop.
     ServerFilled,
     /// The server did not return a configured prop.
@@ -93,11 +95,16 @@ fn diff_at(path: &Path, planned: &Value, actual: &Value) -> Vec<Difference> {
     let equality = EQUALITY_MODES.into_iter().find(|equality| is_equal_by_rule(equality, planned, actual));
     let cause = match equality {
         Some(equality) => DiffCause::Equality(equality),
+        None if is_equal_when_trimmed(planned, actual) => DiffCause::Whitespace,
         None if planned.is_null() => DiffCause::ServerFilled,
         None if actual.is_null() => DiffCause::NotReturned,
         None => DiffCause::Unexplained,
     };
     vec![difference(cause)]
+}
+
+pub(super) fn is_equal_when_trimmed(left: &Value, right: &Value) -> bool {
+    left.as_str().zip(right.as_str()).is_some_and(|(left, right)| left.trim() == right.trim())
 }
 
 /// Returns a field or element with the marks of its parent, or null if the child is missing.
@@ -166,6 +173,13 @@ mod tests {
     fn different_items_are_not_reordering() {
         assert_eq!(diff_causes(&json!([1, 1, 2]), &json!([1, 2, 2])), [("a[1]".to_owned(), DiffCause::Unexplained)]);
         assert_eq!(diff_causes(&json!([1, 1]), &json!([1])), [("a".to_owned(), DiffCause::Unexplained)]);
+    }
+
+    #[test]
+    fn detects_only_surrounding_whitespace() {
+        assert_eq!(diff_causes(&json!("a b\n"), &json!("a b"))[0].1, DiffCause::Whitespace);
+        assert_eq!(diff_causes(&json!("a b"), &json!(" a b\r\n"))[0].1, DiffCause::Whitespace);
+        assert_eq!(diff_causes(&json!("a b"), &json!("ab"))[0].1, DiffCause::Unexplained);
     }
 
     #[test]

@@ -34,6 +34,7 @@ pub use self::{
     finding::{Finding, ResourceReport, Severity, Status},
     fixes::{Fix, Fixes},
     problem::Cause,
+    questions::Questions,
     target::Target,
 };
 

@@ -5,7 +5,7 @@
 
 use crate::candidates::chosen_by_server;
 use crate::origin::Choice;
-use crate::problem::{Problem, quote_all};
+use crate::problem::quote_all;
 use crate::prover::Prover;
 use crate::{Cause, Event, Fixes};
 
@@ -23,8 +23,8 @@ impl Prover<'_> {
         for (problem, fix) in &self.fixed {
             let is_mark = problem.cause == Cause::ServerFilled && fix.is_safe;
             match problem.path.as_deref().filter(|_| is_mark) {
-                Some(path) if !self.is_settled(path) => {}
-                Some(path) if self.target.declares(path, "x-reset") && !self.coverage.is_removed(path) => {
+                Some(path) if self.has_error(path) => {}
+                Some(path) if self.target.declares(path, "x-reset") && !self.is_reset_proved(path) => {
                     proved.push((problem.clone(), chosen_by_server(path, &Choice::Unproved)));
                 }
                 _ => proved.push((problem.clone(), fix.clone())),
@@ -44,12 +44,22 @@ impl Prover<'_> {
         self.obsolete_marks = obsolete;
     }
 
+    /// A stored reset is never learned again, so it needs all probes. Until then, the field is only `x-computed`.
+    fn is_reset_proved(&self, path: &str) -> bool {
+        self.is_complete && self.coverage.is_removed(path)
+    }
+
     /// Whether all probes ran, and the prop that holds the field at `path` has no error left.
     fn is_settled(&self, path: &str) -> bool {
+        self.is_complete && !self.has_error(path)
+    }
+
+    /// Whether the prop that holds the field at `path` has an error that `--fix` does not resolve. A failed update of
+    /// several props does not show which of them is at fault.
+    fn has_error(&self, path: &str) -> bool {
         let prop = path.split_once('.').map_or(path, |(prop, _)| prop);
-        let is_error = |problem: &Problem| !problem.is_warning && problem.involves(prop);
         let proposed = self.fixed.iter().filter(|(_, fix)| !fix.is_safe).map(|(problem, _)| problem);
 
-        self.is_complete && !self.unfixed.iter().chain(proposed).any(is_error)
+        self.unfixed.iter().chain(proposed).any(|problem| !problem.is_warning && problem.involves_only(prop))
     }
 }

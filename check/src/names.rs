@@ -33,15 +33,30 @@ const REFERENCES: [&str; 26] = [
 /// The last words of names whose value is a credential.
 const SECRETS: [&str; 7] = ["credential", "key", "passphrase", "password", "salt", "secret", "token"];
 
+/// The words in names whose number is a count.
+const COUNT_WORDS: [&str; 6] = ["max", "maximum", "min", "minimum", "num", "per"];
+
 /// The last words of flags that only one object can have, so that setting one clears another's.
 const EXCLUSIVE_FLAGS: [&str; 4] = ["current", "default", "exclusive", "primary"];
 
 /// The first words of flags that let a write replace or delete other objects.
 const FORCING_FLAGS: [&str; 8] = ["adopt", "cascade", "force", "overwrite", "prune", "purge", "replace", "upsert"];
 
+/// The last words of flags that can prevent the object's deletion.
+const PROTECTING_FLAGS: [&str; 6] = ["immutable", "lock", "locked", "protect", "protected", "protection"];
+
 /// Whether a field such as `owner`, `teamIds` or `userName` may refer to a user or another object.
 pub(crate) fn is_reference(name: &str) -> bool {
     REFERENCES.contains(&subject(name).as_str())
+}
+
+/// Whether a single number with a name such as `maxUsers` or `seatsPerTeam` counts objects, rather than naming one.
+pub(crate) fn is_count(name: &str) -> bool {
+    let words = words(name);
+    let Some(last) = words.last().filter(|_| subject(name) != "id") else { return false };
+
+    let is_plural = last.ends_with('s') && !["alias", "is", "os", "ss", "us"].iter().any(|end| last.ends_with(end));
+    is_plural || words.iter().any(|word| COUNT_WORDS.contains(&word.as_str()))
 }
 
 /// Whether a field such as `apiKey` may hold a credential.
@@ -55,6 +70,11 @@ pub(crate) fn affects_other_objects(name: &str) -> bool {
     let is_among = |word: Option<&String>, list: &[&str]| word.is_some_and(|word| list.contains(&word.as_str()));
 
     is_among(words.last(), &EXCLUSIVE_FLAGS) || is_among(words.first(), &FORCING_FLAGS)
+}
+
+/// Whether setting a flag such as `locked` or `deletionProtectionEnabled` may prevent the cleanup.
+pub(crate) fn prevents_deletion(name: &str) -> bool {
+    words(name).iter().rfind(|word| *word != "enabled").is_some_and(|word| PROTECTING_FLAGS.contains(&word.as_str()))
 }
 
 /// Whether one name ends with the words of the other, as `default_visibility` and `visibility` do.
@@ -105,5 +125,8 @@ mod tests {
     fn recognizes_flags_with_side_effects() {
         assert!(affects_other_objects("isDefault") && affects_other_objects("force_delete"));
         assert!(!affects_other_objects("defaultDeleteBranch") && !affects_other_objects("allowForcePush"));
+
+        assert!(prevents_deletion("isLocked") && prevents_deletion("deletion_protection_enabled"));
+        assert!(!prevents_deletion("enabled") && !prevents_deletion("lockScreen"));
     }
 }

@@ -15,7 +15,7 @@ use crate::problem::Problem;
 use crate::prover::Prover;
 use crate::run::{Probe, Sample};
 use crate::variants::with_prop;
-use crate::{Cause, Fix, Fixes, Props};
+use crate::{Cause, Fix, Fixes, Props, names};
 
 /// The conclusion about one field.
 enum Verdict {
@@ -211,7 +211,8 @@ impl Prover<'_> {
 
         let scalars = origin::scalars(field.name(), value);
         let is_distinctive = scalars.iter().any(|(_, scalar)| origin::distinctive_text(scalar).is_some());
-        (is_distinctive && self.target.may_name_object(field)).then_some(Choice::Reference)
+        let is_count = value.is_number() && names::is_count(field.name()) && !field.is_reference;
+        (is_distinctive && !is_count && self.target.may_name_object(field)).then_some(Choice::Reference)
     }
 
     /// Returns one observation for each place in which the sample omits the field.
@@ -234,7 +235,7 @@ impl Prover<'_> {
 
     /// Uses the fix of each path for all later probes. Returns `false` if it adopts none.
     async fn adopt_all(&mut self, fixes: &[(String, Fix)]) -> bool {
-        if fixes.is_empty() || self.session.must_stop() {
+        if fixes.is_empty() || self.session.environment.is_interrupted() {
             return false;
         }
 

@@ -132,17 +132,25 @@ pub(crate) fn find_choice(
         return Some(Choice::Varies);
     }
 
+    // A count is no reference, even if it equals an ID.
+    let is_count = first.value.is_number() && names::is_count(name);
+    let is_relevant =
+        |source: &Source| !is_count || !names::is_reference(&source.name) || names::is_count(&source.name);
+
     for (name, value) in scalars(name, first.value) {
         // A source that matches in only some of the objects matches by chance.
         let find_source = |observation: &Observation<'_>| {
-            observation.sources.iter().find(|source| source.explains(name, value)).map(|source| source.describe())
+            let mut sources = observation.sources.iter().filter(|source| is_relevant(source));
+            sources.find(|source| source.explains(name, value)).map(|source| source.describe())
         };
         if observations.iter().all(|observation| find_source(observation).is_some()) {
             return find_source(first).map(Choice::Derived);
         }
 
-        if !is_member && let Some(choice) = choice_by_appearance(name, value, now) {
-            return Some(choice);
+        match choice_by_appearance(name, value, now) {
+            Some(Choice::Reference) if is_count => {}
+            Some(choice) if !is_member => return Some(choice),
+            _ => {}
         }
     }
     None
@@ -230,6 +238,7 @@ mod tests {
         let constants = json!({
             "admin": false, "enabled": true, "timeout": 30, "replicas": 1, "quota": 1_073_741_824, "state": "active",
             "userRole": "member", "ownerId": 0, "schedule": "@daily", "limits": { "cpu": 2, "zones": ["a"] },
+            "maxUsers": 5, "maximumAnnotations": 7, "seatsPerTeam": 3,
         });
         for (name, value) in constants.as_object().unwrap() {
             assert_eq!(choice(name, [value, value]), None, "{name}");
@@ -266,6 +275,8 @@ mod tests {
             ("signingKey", json!("abc"), Choice::Secret),
             ("pool", json!("3f2b8c1e-9d4a-4b6f-8e2d-5a7c9b1d3f50"), Choice::Secret),
             ("owner", json!(1), Choice::Reference),
+            ("users", json!([1]), Choice::Reference),
+            ("maxUserId", json!(1), Choice::Reference),
             ("contact", json!("root@example.org"), Choice::Reference),
             ("access", json!([{ "userId": 3 }]), Choice::Reference),
         ] {

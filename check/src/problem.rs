@@ -100,6 +100,8 @@ pub(crate) struct Problem {
     pub details: Vec<String>,
     /// Replaces the usual advice for the cause.
     pub hint: Option<&'static str>,
+    /// An edit of the script that explains the observed values, but that no probe can try.
+    pub proposal: Option<Fix>,
     pub is_warning: bool,
     /// The number of the probe's step, starting at 1.
     pub step: usize,
@@ -124,6 +126,7 @@ impl Problem {
             message: message.into(),
             details: Vec::new(),
             hint: None,
+            proposal: None,
             is_warning: false,
             step: 0,
             path: None,
@@ -165,6 +168,11 @@ impl Problem {
         self.prop() == Some(prop) || self.changed.iter().chain(&self.removed).any(|name| name == prop)
     }
 
+    /// Returns `true` if the problem involves `prop` and no other prop.
+    pub(crate) fn involves_only(&self, prop: &str) -> bool {
+        self.involves(prop) && self.changed.iter().chain(&self.removed).all(|path| path.split('.').next() == Some(prop))
+    }
+
     /// Returns `true` if both values describe the same problem, regardless of the step in which it occurred.
     pub(crate) fn is_same(&self, other: &Self) -> bool {
         self.cause == other.cause
@@ -174,6 +182,7 @@ impl Problem {
     }
 
     pub(crate) fn into_finding(self, fix: Option<Fix>, environment: &dyn Environment) -> Finding {
+        let fix = fix.or(self.proposal);
         let hint = fix.as_ref().map(|fix| fix.description.as_str()).or(self.hint).or(self.cause.advice());
         Finding {
             severity: if self.is_warning { Severity::Warning } else { Severity::Error },

@@ -58,10 +58,12 @@ impl<'e> Prover<'e> {
         self.target = target;
         self.hosts = hosts;
 
-        // The fix may have repaired updates, so a cached negative result is stale.
-        if self.can_update == Some(false) {
-            self.can_update = None;
-        }
+        self.retest_updates();
+    }
+
+    /// Discards a cached negative result of [`Self::can_update`], whose cause may be gone.
+    pub(crate) fn retest_updates(&mut self) {
+        self.can_update.take_if(|can_update| !*can_update);
     }
 
     pub(crate) async fn run(&mut self, probe: &Probe) -> Outcome {
@@ -132,7 +134,9 @@ impl<'e> Prover<'e> {
         let mut remaining = Vec::new();
         if matches!(problem.cause, Cause::NotUpdated | Cause::NotRemoved | Cause::NotReturned | Cause::UpdateFailed) {
             for prop in self.target.prop_names() {
-                if problem.involves(&prop) && self.is_immutable(&prop).await {
+                // An update that fails for another reason must not outweigh one that has changed the prop.
+                let was_changed = self.coverage.is_changed(&prop) || before.coverage.is_changed(&prop);
+                if problem.involves(&prop) && !was_changed && self.is_immutable(&prop).await {
                     remaining.push(immutable(&self.target, &prop));
                 }
             }
@@ -264,7 +268,7 @@ impl<'e> Prover<'e> {
     /// Returns the configurations that differ in the field at `path`. There are none for an output.
     pub(crate) fn variants(&self, path: &str) -> Variants {
         let Some(field) = self.target.field(path) else { return Variants::default() };
-        Variants::new(&self.target, &self.session.examples, field, self.session.options.is_probing)
+        Variants::new(&self.target, &self.session, field)
     }
 }
 

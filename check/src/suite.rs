@@ -29,6 +29,7 @@ impl Prover<'_> {
         // A fix can change the results of earlier probes, so repeat the suite until the probes find no new fix.
         for round in 1..=MAX_ROUNDS {
             self.unfixed.clear();
+            self.session.rejected.clear();
             self.coverage = Coverage::default();
 
             self.session.shows_steps = round == 1;
@@ -40,15 +41,15 @@ impl Prover<'_> {
                 return;
             }
 
-            // Stop if updates do not work at all, because further probes would only repeat that finding.
-            let has_failed_update = self.unfixed.iter().any(|problem| problem.cause == Cause::UpdateFailed);
-            if has_failed_update && self.session.options.is_probing && !self.can_update().await {
-                return;
-            }
-
             let known_fixes = self.fixed.len();
             if self.session.options.is_probing {
-                self.run_probes().await;
+                let accepted = self.screen_examples().await;
+
+                // Stop if updates do not work at all, because further probes would only repeat that finding.
+                if self.has_unfixed(Cause::UpdateFailed) && !self.can_update().await {
+                    return;
+                }
+                self.run_probes(accepted).await;
             }
 
             if self.session.must_stop() {
@@ -64,8 +65,38 @@ impl Prover<'_> {
         self.unfixed.push(Problem::error(Cause::Setup, "each round needed further fixes; apply them and check again"));
     }
 
-    async fn run_probes(&mut self) {
-        let mut accepted = vec![self.session.examples[0].clone()];
+    fn has_unfixed(&self, cause: Cause) -> bool {
+        self.unfixed.iter().any(|problem| problem.cause == cause)
+    }
+
+    /// Finds the largest example that a create accepts, from which the probes start. Returns the accepted examples.
+    async fn screen_examples(&mut self) -> Vec<Props> {
+        let first = self.session.examples[0].clone();
+        let is_reported = self.has_unfixed(Cause::UpdateFailed) || self.has_unfixed(Cause::CreateFailed);
+
+        let mut examples = self.session.examples.clone();
+        examples.sort_by_key(|example| std::cmp::Reverse(example.len()));
+        examples.retain(|example| example.len() > first.len());
+
+        for example in examples {
+            let probe = Probe::Create(example.clone());
+            let mut outcome = self.run(&probe).await;
+
+            // The lifecycle probe has usually failed for the same value.
+            if outcome.steps > 0 || !is_reported {
+                outcome = self.resolve(&probe, outcome).await;
+            }
+            if outcome.steps > 0 {
+                return vec![first, example];
+            }
+
+            self.session.rejected.push(example);
+            self.retest_updates();
+        }
+        vec![first]
+    }
+
+    async fn run_probes(&mut self, mut accepted: Vec<Props>) {
         for field in self.target.varied_fields() {
             self.probe_field(&field, &mut accepted).await;
         }
@@ -99,7 +130,7 @@ impl Prover<'_> {
         let findings_before = self.fixed.len() + self.unfixed.len();
 
         let mut sequence = Vec::new();
-        for props in Variants::for_probe(&self.target, &self.session.examples, field).all() {
+        for props in Variants::for_probe(&self.target, &self.session, field).all() {
             if accepted.contains(&props) || self.probe_create(field, &props).await {
                 accepted.push(props.clone());
                 sequence.push(props);
@@ -130,7 +161,7 @@ impl Prover<'_> {
     /// Returns whether the schema and the server accept a configuration.
     async fn probe_create(&mut self, field: &Field, props: &Props) -> bool {
         let Ok(resource) = self.target.resource(&self.hosts.main) else { return false };
-        if configuration(&resource, props).await.is_err() {
+        if self.session.rejected.contains(props) || configuration(&resource, props).await.is_err() {
             return false;
         }
 
@@ -140,6 +171,12 @@ impl Prover<'_> {
         // A generated combination of props may be invalid, so its rejection is at most a warning.
         if !self.session.examples.contains(props) && !self.session.environment.is_interrupted() {
             outcome.problems.retain(|problem| problem.cause != Cause::PlanFailed);
+
+            // The fields of a rejected object need no warnings of their own.
+            let rejections = self.unfixed.iter().filter(|problem| problem.cause == Cause::ValueRejected);
+            if rejections.filter_map(|problem| problem.path.as_deref()).any(|path| field.is_within(path)) {
+                outcome.problems.retain(|problem| problem.cause != Cause::CreateFailed);
+            }
 
             let path = &field.path;
             for problem in outcome.problems.iter_mut().filter(|problem| problem.cause == Cause::CreateFailed) {
@@ -154,7 +191,11 @@ impl Prover<'_> {
         }
 
         // A completed step means that the create succeeded, possibly after a fix.
-        self.resolve(&probe, outcome).await.steps > 0
+        let is_accepted = self.resolve(&probe, outcome).await.steps > 0;
+        if !is_accepted {
+            self.session.rejected.push(props.clone());
+        }
+        is_accepted
     }
 
     /// Checks that an update of one prop preserves the `x-computed` props that the configuration omits.

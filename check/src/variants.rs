@@ -6,6 +6,7 @@
 use serde_json::{Value as Json, json};
 
 use crate::field::Field;
+use crate::run::Session;
 use crate::{Props, Target, names};
 
 /// The number of values at which no more are derived for a field. Those of the examples are all tried.
@@ -21,17 +22,22 @@ pub(crate) struct Variants {
 }
 
 impl Variants {
-    /// Derives the configurations for `field`. Unless `is_probing` is set, only the values in the examples are used.
-    pub(crate) fn new(target: &Target, examples: &[Props], field: &Field, is_probing: bool) -> Self {
+    /// Derives the configurations for `field`. Without `--probe`, only the values in the examples are used.
+    pub(crate) fn new(target: &Target, session: &Session<'_>, field: &Field) -> Self {
+        let is_probing = session.options.is_probing;
+
         // A nested field may only occur in the values that are tried for the field that holds it.
-        let mut sources = examples.to_vec();
+        let mut sources = session.examples.clone();
         if let Some(parent) = field.parent_path().and_then(|path| target.field(path)) {
-            sources.extend(Self::new(target, examples, parent, is_probing).set);
+            sources.extend(Self::new(target, session, parent).set);
         }
 
         // Start from the largest configuration that sets the field, since it also sets any props that this one depends
-        // on. Reversing makes the earliest one win a tie.
-        let rank = |props: &&Props| (!field.values(props).is_empty(), !field.containers(props).is_empty(), props.len());
+        // on. Avoid a rejected one, whose variants would all fail. Reversing makes the earliest one win a tie.
+        let rank = |props: &&Props| {
+            let is_usable = !session.rejected.contains(props);
+            (is_usable, !field.values(props).is_empty(), !field.containers(props).is_empty(), props.len())
+        };
         let Some(base) = sources.iter().rev().max_by_key(rank) else { return Self::default() };
 
         let mut values = Vec::new();
@@ -58,11 +64,11 @@ impl Variants {
     }
 
     /// Derives the configurations for a probe. An object without values of its own takes those of its fields.
-    pub(crate) fn for_probe(target: &Target, examples: &[Props], field: &Field) -> Self {
-        let mut variants = Self::new(target, examples, field, true);
+    pub(crate) fn for_probe(target: &Target, session: &Session<'_>, field: &Field) -> Self {
+        let mut variants = Self::new(target, session, field);
         if variants.set.is_empty() {
             let nested = target.fields.iter().filter(|other| other.is_within(&field.path));
-            let configurations = nested.filter_map(|nested| Self::new(target, examples, nested, true).set.pop());
+            let configurations = nested.filter_map(|nested| Self::new(target, session, nested).set.pop());
             variants.set = configurations.take(MAX_VALUES).collect();
         }
         variants
@@ -98,10 +104,12 @@ impl Variants {
     }
 }
 
-/// Returns the values that the field's type offers, unless they could reach an object that the check does not own.
+/// Returns the values that the field's type offers, unless they could reach an object that the check does not own, or
+/// prevent the cleanup.
 fn declared_values(target: &Target, field: &Field) -> Vec<Json> {
     let path = &field.path;
-    if target.has_keyword(path, "type", "boolean") && !names::affects_other_objects(field.name()) {
+    let is_risky_flag = names::affects_other_objects(field.name()) || names::prevents_deletion(field.name());
+    if target.has_keyword(path, "type", "boolean") && !is_risky_flag {
         return vec![Json::Bool(true), Json::Bool(false)];
     }
 

@@ -8,7 +8,8 @@ use denobridge_scripts::package::is_equal_by_rule;
 use serde_json::{Value as Json, json};
 
 use super::{Object, Run};
-use crate::diff::{DiffCause, Difference, diff_values};
+use crate::candidates::ignore_whitespace;
+use crate::diff::{DiffCause, Difference, diff_values, is_equal_when_trimmed};
 use crate::problem::{Problem, quote_all};
 use crate::target::{field_path, to_json};
 use crate::{Cause, Event, Props, empty_values};
@@ -117,7 +118,8 @@ impl Run<'_, '_> {
         let actual = public_json(&difference.actual);
         let has_added_keys = matches!(cause, Cause::ServerFilled | Cause::Different) && self.has_added_keys(difference);
         let hint = has_added_keys.then_some(ADDED_KEYS_HINT);
-        self.record(Problem { path, rule, planned, actual, hint, ..Problem::error(cause, message) });
+        let proposal = path.as_deref().filter(|_| difference.cause == DiffCause::Whitespace).map(ignore_whitespace);
+        self.record(Problem { path, rule, planned, actual, hint, proposal, ..Problem::error(cause, message) });
     }
 
     /// Whether the server has added keys to a map. The keys of an untyped map differ one by one.
@@ -138,7 +140,7 @@ impl Run<'_, '_> {
 
             match cause {
                 // The values are equivalent, so the update worked.
-                DiffCause::Equality(_) => {}
+                DiffCause::Equality(_) | DiffCause::Whitespace => {}
                 // The configuration removed the value, but the server kept it.
                 _ if was_edited && has_old_value && planned.is_null() => return Cause::NotRemoved,
                 // The server did not return the value before the update either.
@@ -152,7 +154,7 @@ impl Run<'_, '_> {
         }
 
         match cause {
-            DiffCause::Equality(_) => Cause::Normalized,
+            DiffCause::Equality(_) | DiffCause::Whitespace => Cause::Normalized,
             DiffCause::ServerFilled => Cause::ServerFilled,
             DiffCause::NotReturned => Cause::NotReturned,
             DiffCause::Unexplained => Cause::Different,
@@ -170,6 +172,11 @@ impl Run<'_, '_> {
         let Some(field) = self.field_path(path) else { return false };
         let Some(before) = path.find(before) else { return false };
         let Some(after) = path.find(after) else { return false };
+
+        // The script may ignore whitespace with a function or `.trim()`, which the check cannot call.
+        if is_equal_when_trimmed(before, after) {
+            return true;
+        }
 
         let rules = self.target.keyword(&field, "x-equality");
         rules.into_iter().filter_map(Json::as_str).any(|rule| is_equal_by_rule(rule, before, after))

@@ -83,6 +83,8 @@ pub(crate) struct Session<'e> {
     pub options: Options,
     /// The example props. Never empty.
     pub examples: Vec<Props>,
+    /// The configurations from which no object could be created with the current fixes.
+    pub rejected: Vec<Props>,
     pub shows_steps: bool,
     /// The objects that could not be deleted.
     pub leftovers: Vec<String>,
@@ -105,6 +107,7 @@ impl<'e> Session<'e> {
             environment,
             options,
             examples,
+            rejected: Vec::new(),
             shows_steps: false,
             leftovers: Vec::new(),
             retained: Vec::new(),

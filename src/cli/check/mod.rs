@@ -11,7 +11,7 @@ use std::io::IsTerminal;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use denobridge_check::{Checker, Environment, Options, ResourceReport};
+use denobridge_check::{Checker, Environment, Options, Questions, ResourceReport};
 use denobridge_core::hinted::Hinted;
 use denobridge_deno::dev_tools::DevTools;
 use denobridge_scripts::generic::{GenericOptions, Runtime};
@@ -117,15 +117,19 @@ async fn check(
 
     // Prepare every resource before asking for confirmation. One that cannot be checked is reported right away.
     let mut ready = Vec::new();
+    let mut questions = Questions::default();
     for index in selection.selected {
         match checker.prepare(index).await {
             Ok(parent_count) => ready.push((parent_count, index)),
             Err(report) => {
-                terminal.print_findings(&report);
+                if !checker.collect_questions(index, &mut questions) {
+                    terminal.print_findings(&report.findings);
+                }
                 reports.push(report);
             }
         }
     }
+    terminal.print_findings(&questions.into_findings(&terminal));
 
     // Check parent resources first, so that the fixes found for a parent apply when its children are checked.
     ready.sort_unstable();
@@ -149,7 +153,7 @@ async fn check(
         printer.heading(&format!("{} ({})", target.type_name, target.script.file));
 
         let report = checker.check(index).await;
-        terminal.print_findings(&report);
+        terminal.print_findings(&report.findings);
         reports.push(report);
     }
 

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use denobridge_check::{Environment, Event, Hosts, ResourceReport, Severity, Status};
+use denobridge_check::{Environment, Event, Finding, Hosts, ResourceReport, Severity, Status};
 use denobridge_core::Diagnostic;
 use denobridge_core::cty::Value;
 use denobridge_scripts::generic::{GenericOptions, Runtime};
@@ -50,8 +50,8 @@ impl Terminal<'_> {
         Ok(Hosts { main, cleanup })
     }
 
-    pub(super) fn print_findings(&self, report: &ResourceReport) {
-        for finding in &report.findings {
+    pub(super) fn print_findings(&self, findings: &[Finding]) {
+        for finding in findings {
             match finding.severity {
                 Severity::Error => self.printer.failure(&finding.message),
                 Severity::Warning => self.printer.diagnostic(&Diagnostic::warning(&finding.message, "")),

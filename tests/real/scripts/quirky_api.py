@@ -24,6 +24,7 @@ _REWRITES: dict[str, tuple[str, Callable[[Any], Any]]] = {
     "returns_objects": ("tags", lambda tags: [{"name": tag} for tag in tags]),
     "returns_other_member": ("access", lambda _: "none"),
     "returns_seconds": ("note", lambda _: 3600),
+    "trims": ("note", str.strip),
     "uppercases_name": ("name", str.upper),
     "hides_flag": ("wiki", lambda _: None),
     "masks": ("note", lambda _: "****"),
@@ -51,6 +52,8 @@ class QuirkyApi:
         self.defaults: Callable[[Thing], Thing] = lambda _: {}
         # Returns the fields that an update stores, given the object and the request's body.
         self.rewrite_update: Callable[[Thing, Thing], Thing] = lambda _, body: body
+        # Returns whether a create or an update fails, given the request's body.
+        self.rejects: Callable[[Thing], bool] = lambda _: False
         self._ids = itertools.count(1)
         self._lock = threading.Lock()
 
@@ -71,6 +74,8 @@ class QuirkyApi:
     def _route(self, method: str, key: str, body: Thing) -> Reply:
         if key == "health":
             return 200, {}
+        if self.rejects(body):
+            return 422, {"message": "invalid value"}
         if not key:
             return self._create(body) if method == "POST" else self._list()
         if method == "GET" and "no_item_read" in self.quirks:
@@ -112,6 +117,8 @@ class QuirkyApi:
         if "create_ignores_flag" in self.quirks:
             thing.pop("wiki", None)
 
+        if "fails_after_storing_color" in self.quirks and "color" in body:
+            return 500, None
         if "create_returns_nothing" in self.quirks:
             return 201, None
         shown = self._show(thing) | {"token": thing["token"]}

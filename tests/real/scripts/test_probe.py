@@ -408,6 +408,101 @@ def test_rejected_and_withheld_values_are_untested(api, check):
     assert report["stored"] == {"verified": False, "untested": ["color", "isDefault", "rule.host"]}
 
 
+@pytest.mark.warns("another value of `color` failed")
+def test_bad_example_spares_other_props(api, check):
+    api.rejects = lambda body: body.get("color") == "bad"
+    api.defaults = lambda _: {"admin": False}
+    fields = "color: z.string().optional(), admin: z.boolean().optional(), wiki: z.boolean().optional()"
+    script = resource(fields, examples='{ name: "one" }, { name: "two", color: "bad", admin: true }')
+
+    report = check("--probe", "--fix", script=script, edition=3)
+    assert (codes(report), codes(report, "warning")) == (["update-failed"], ["value-rejected"])
+    assert report["stored"] == {"verified": False, "keywords": {"admin": {"x-reset": False}}}
+
+
+@pytest.mark.slow
+@pytest.mark.warns("another value of `rule` failed", "not exercised")
+def test_rejected_object_warns_once(api, check):
+    api.rejects = lambda body: body.get("rule") is not None
+    rule = "z.object({ host: z.string(), on: z.boolean().optional(), log: z.boolean().optional() })"
+    script = resource(f'rule: {rule}.optional().meta({{ examples: [{{ host: "a", on: true }}] }})')
+
+    assert codes(check("--probe", script=script, edition=3), "warning") == ["value-rejected", "not-exercised"]
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("quirk", ["rejects_updates", "fails_after_storing_color"])
+def test_stopped_probe_stores_its_marks(api, check, quirk):
+    api.quirks = {quirk}
+    api.defaults = lambda _: {"admin": False}
+    script = resource('admin: z.boolean().optional(), color: z.string().optional().meta({ examples: ["red"] })')
+
+    stored = check("--probe", "--fix", script=script, edition=3)["stored"]
+    assert stored == {"verified": False, "keywords": {"admin": {"x-computed": True}}}
+
+    api.quirks.clear()
+    api.things.clear()
+    stored = check("--probe", "--fix", script=script, edition=3)["stored"]
+    assert stored == {"verified": True, "keywords": {"admin": {"x-reset": False}}}
+
+
+@pytest.mark.slow
+def test_count_of_objects_is_no_reference(api, check):
+    api.defaults = lambda _: {"maximumThings": 500, "nextThing": 500}
+    number = "z.number().optional().meta({ examples: [600] })"
+    script = resource(f"maximumThings: {number}, nextThing: {number}")
+
+    keywords = check("--probe", "--fix", script=script, edition=3)["stored"]["keywords"]
+    assert keywords == {"maximumThings": {"x-reset": 500}, "nextThing": {"x-computed": True}}
+
+
+@pytest.mark.slow
+def test_proposal_for_trimmed_text_works(api, check):
+    api.quirks = {"trims", "ignores_null"}
+    examples = r'{ name: "one" }, { name: "two", note: "text\n" }'
+    report = check("--probe", "--fix", script=resource("note: z.string().optional()", examples=examples), edition=3)
+
+    [finding] = [finding for finding in report["findings"] if finding["code"] == "normalized"]
+    assert finding["fix"] == {"safe": False}
+
+    keyword = finding["hint"].split("`")[1]
+    script = resource(f"note: z.string().optional().meta({{ {keyword} }})", examples=examples)
+    report = check("--probe", "--fix", script=script, edition=3)
+    assert report["stored"]["verified"], report["findings"]
+
+
+@pytest.mark.slow
+def test_rest_replacement_is_only_proposed(api, check):
+    api.quirks = {"ignores_rename"}
+    fields = "wiki: z.boolean().optional()"
+
+    report = check("--probe", "--fix", script=resource(fields), edition=3)
+    assert report["stored"] == {"verified": True, "options": {"createOnly": ["name"]}}
+    assert "`replaceOnChange`" in report["findings"][0]["hint"]
+
+    assert check("--probe", script=resource(fields, 'replaceOnChange: ["name"]'), edition=3)["findings"] == []
+
+
+@pytest.mark.slow
+def test_updated_prop_is_not_create_only(api, check):
+    api.rejects = lambda body: any(thing["name"] == body.get("name") for thing in api.things.values())
+    script = resource("note: z.string()", examples='{ name: "one", note: "a" }, { name: "two", note: "b" }')
+
+    report = check("--probe", "--fix", script=script, edition=3)
+    assert (codes(report), report["stored"]) == (["update-failed"], {"verified": False})
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("accepts_empty", [True, False])
+def test_partial_put_gets_an_empty_reset(api, check, accepts_empty):
+    api.rewrite_update = lambda _, body: {name: value for name, value in body.items() if value or accepts_empty}
+    script = resource('note: z.string().optional().meta({ examples: ["a"] })', 'update: "PUT"')
+
+    fixed = {"verified": True, "keywords": {"note": {"x-reset": ""}}}
+    stored = check("--probe", "--fix", script=script, edition=3)["stored"]
+    assert stored == (fixed if accepts_empty else {"verified": False})
+
+
 @pytest.mark.critical
 def test_unanswered_example_stops_before_any_write(api, check):
     script = resource("hosts: z.array(z.number())", examples='{ name: "a", hosts: [{ $ask: "a spare host" }] }')

@@ -31,6 +31,7 @@ import {
   Provider,
 } from "./provider.ts";
 import { reportIdOnError, withStorableOutputs } from "./storable.ts";
+import { withNameAliases } from "./stored_names.ts";
 import { unwrapState } from "./update_result.ts";
 import { getChild, isSameJson, toRecord } from "./values.ts";
 import {
@@ -457,12 +458,13 @@ async function handleMigrateState(
   params: PlainObject,
   context: CallContext,
 ): Promise<PlainObject> {
-  if (!script.migrateState) throw RpcError.methodNotFound("migrateState");
+  const migrate = script.migrateState?.bind(script);
+  if (!migrate) throw RpcError.methodNotFound("migrateState");
 
-  const attributes = await script.migrateState(
-    params.attributes as PlainObject,
-    params.fromVersion as number,
-    context,
+  const stored = params.attributes as PlainObject;
+  const attributes = await withNameAliases(
+    stored,
+    () => migrate(stored, params.fromVersion as number, context),
   );
   return { attributes };
 }

@@ -110,3 +110,22 @@ async fn migration_uses_script_names_and_validates_result() {
         assert!(state.is_none() && diagnostics.has_errors(), "{diagnostics:#?}");
     }
 }
+
+#[needs(deno)]
+#[tokio::test]
+async fn migration_overrides_a_field_of_a_renamed_object() {
+    let codes = json!({ "value": [200], "type": ["list", "number"] });
+    let stored = json!({ "id": "x", "owner": "ops", "probe": { "timeout_seconds": "2s", "codes": codes } });
+
+    for check in [
+        json!({ "timeout_seconds": "2s", "timeoutSeconds": 2 }),
+        json!({ "timeoutSeconds": "2s", "timeout_seconds": 2 }),
+    ] {
+        let attributes = json!({ "owner": "ops", "healthCheck": check });
+        let responses = json!({ "migrateState": { "result": { "attributes": attributes } } });
+        let (fixture, state, _) = load_stored_state(0, stored.clone(), responses).await;
+
+        assert_eq!(fixture.last_params("migrateState")["attributes"]["probe"]["codes"], json!([200]));
+        assert_eq!(state_json(&state.unwrap())["health_check"], json!({ "timeout_seconds": 2 }));
+    }
+}

@@ -14,6 +14,7 @@ use super::super::layout::OmittedProps;
 use super::super::script::has_unknown_settings;
 use super::super::{PackageData, diagnostics};
 use super::lost_props::LostProps;
+use super::renames::{dynamic_content, normalize};
 use super::{TypedResource, attribute};
 use crate::generic::{self, values};
 use crate::package::names::camel_case;
@@ -206,31 +207,51 @@ fn with_script_names(shape: Option<&Shape>, stored: &Json, unwrap: bool) -> Json
 
     match (shape, stored) {
         (Some(Shape::Object(properties)), Json::Object(fields)) => {
-            let mut renamed = Vec::new();
-            for (name, field) in fields.iter().filter(|(_, field)| !field.is_null()) {
+            let mut renamed = Map::new();
+            for (name, field) in fields {
                 let by_attribute = properties.iter().find(|property| *property.terraform == **name);
-                let property = by_attribute.or_else(|| {
-                    properties.iter().find(|property| *property.script == **name || *property.pulumi == **name)
-                });
+                let property = by_attribute.or_else(|| properties.iter().find(|property| property.is_named(name)));
+
+                // A prop with a reserved name, such as `id`, takes precedence over the built-in attribute.
+                if let Some(property) = property
+                    && normalize(name) != normalize(&property.terraform)
+                    && !stored[&*property.terraform].is_null()
+                {
+                    continue;
+                }
 
                 let name = match property {
                     Some(property) => property.script.to_string(),
                     None => camel_case(name),
                 };
-                let value = with_script_names(property.map(|property| &property.shape), field, unwrap);
-                renamed.push((by_attribute.is_some(), name, value));
-            }
 
-            // If two fields get the same name, the last one wins. Put those that matched by attribute name last, so
-            // that a prop called `id` takes precedence over the object's ID.
-            renamed.sort_by_key(|(is_attribute, ..)| *is_attribute);
-            renamed.into_iter().map(|(_, name, field)| (name, field)).collect()
+                // Of two spellings, the last one wins, as in `{ ...stored, sizeGb: 1 }`.
+                if !field.is_null() {
+                    renamed.insert(name, with_script_names(property.map(|property| &property.shape), field, unwrap));
+                } else if by_attribute.is_none() && !unwrap {
+                    renamed.shift_remove(&name);
+                }
+            }
+            Json::Object(renamed)
         }
         (Some(Shape::Map(element)), Json::Object(entries)) => {
             entries.iter().map(|(key, item)| (key.clone(), with_script_names(Some(element), item, false))).collect()
         }
         (Some(Shape::List(element)), Json::Array(items)) => {
             items.iter().map(|item| with_script_names(Some(element), item, false)).collect()
+        }
+        (None, _) if unwrap => without_nested_wrappers(stored),
+        _ => stored.clone(),
+    }
+}
+
+/// Extracts the dynamic collections inside a removed object. Their `type` is an array, whereas the wrapper of a scalar
+/// looks like an ordinary object.
+fn without_nested_wrappers(stored: &Json) -> Json {
+    match stored {
+        Json::Object(_) if stored["type"].is_array() => dynamic_content(stored).clone(),
+        Json::Object(fields) => {
+            fields.iter().map(|(key, field)| (key.clone(), without_nested_wrappers(field))).collect()
         }
         _ => stored.clone(),
     }

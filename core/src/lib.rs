@@ -27,6 +27,8 @@ pub mod planning;
 pub mod provider;
 pub mod recording;
 pub mod schema;
+#[doc(hidden)]
+pub mod state_decoder;
 pub mod suggest;
 pub mod url;
 #[doc(hidden)]

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use denobridge_core::Diagnostics;
+use denobridge_core::schema::Schema;
 use serde_json::Value as Json;
 
 /// Upgrades stored state by one schema version.
@@ -14,6 +15,8 @@ pub type UpgradeStep = Arc<dyn Fn(Json) -> Result<Json, Diagnostics> + Send + Sy
 #[derive(Clone, Default)]
 pub struct StateUpgrades {
     steps: BTreeMap<i64, UpgradeStep>,
+    /// Builds the schema of each version whose step has an old model.
+    schemas: BTreeMap<i64, fn(i64) -> Schema>,
 }
 
 impl StateUpgrades {
@@ -24,7 +27,18 @@ impl StateUpgrades {
         F: Fn(Json) -> Result<Json, Diagnostics> + Send + Sync + 'static,
     {
         self.steps.insert(from, Arc::new(step));
+        self.schemas.remove(&from);
         self
+    }
+
+    pub(crate) fn with_schema(mut self, version: i64, schema: fn(i64) -> Schema) -> Self {
+        self.schemas.insert(version, schema);
+        self
+    }
+
+    /// Returns the schema that the step from `version` reads, if it declares one.
+    pub(crate) fn schema(&self, version: i64) -> Option<Schema> {
+        self.schemas.get(&version).map(|schema| schema(version))
     }
 
     /// Returns the steps from `version` to `current`, or `None` if one is missing.

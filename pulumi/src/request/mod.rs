@@ -17,6 +17,7 @@ mod provider_call;
 pub(crate) mod recovery;
 mod takeover;
 pub(crate) mod timeouts;
+mod upgrade_input;
 
 use std::collections::HashSet;
 use std::fmt::Display;

@@ -134,12 +134,6 @@ impl EngineRequest {
             return Err(StateError::Output(problem.clone()).into());
         }
 
-        let request = UpgradeResourceStateRequest {
-            type_name: Arc::clone(&self.type_name),
-            version: stored.kept.schema_version,
-            raw_state: RawState { json: stored.raw.clone(), ..RawState::default() },
-        };
-
         let outline = self.outline(outputs);
 
         // Raw state has no secret marks, so attach the decoded state for recordings to know which values to redact.
@@ -153,6 +147,14 @@ impl EngineRequest {
             let current = inputs.map(|inputs| self.outline(inputs).paths);
             call = call.with_extension(Arc::new(ConfiguredPaths { stored: configured, current }));
         }
+
+        let (call, raw) =
+            if is_current { (call, stored.raw.clone()) } else { self.upgrade_input(call, outputs, &stored).await };
+        let request = UpgradeResourceStateRequest {
+            type_name: Arc::clone(&self.type_name),
+            version: stored.kept.schema_version,
+            raw_state: RawState { json: raw, ..RawState::default() },
+        };
 
         let upgrade = self.call_provider(|provider, _| {
             let response = provider.upgrade_resource_state(&call, request);

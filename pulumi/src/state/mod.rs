@@ -11,6 +11,7 @@
 pub(crate) mod attempted_secrets;
 pub mod go_bridge;
 mod names;
+pub(crate) mod older;
 pub(crate) mod outline;
 pub mod own;
 mod raw;

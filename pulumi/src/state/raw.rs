@@ -1,7 +1,7 @@
 //! Builds Terraform state JSON, with Terraform names and all attributes present.
 
 use denobridge_core::cty::{Value, json};
-use denobridge_sdk_gen::{ObjectNames, Shape};
+use denobridge_sdk_gen::{Field, ObjectNames, Shape};
 use serde_json::{Map, Value as Json};
 
 use super::names::infer_terraform_name;
@@ -79,6 +79,12 @@ fn add_nested_removed_fields(raw: Option<&mut Json>, property: &PropertyValue, s
         }
         _ => {}
     }
+}
+
+/// Returns the value that Terraform stores for an unset attribute or block.
+pub(super) fn unset_json(field: &Field) -> Json {
+    let unset = inputs::field_value(field, None, inputs::Origin::State).ok();
+    unset.and_then(|value| json::to_json(&value, &field.ty).ok()).unwrap_or_default()
 }
 
 /// Converts a property to JSON without a schema.

@@ -4,6 +4,7 @@
 
 use denobridge_core::cty::{Type, json};
 use denobridge_core::provider::{RawState, UpgradeResourceStateRequest, UpgradeResourceStateResponse};
+use denobridge_core::state_decoder::StateDecoder;
 use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue};
 use serde_json::Value as Json;
 
@@ -60,6 +61,7 @@ async fn try_upgrade(
             if let Some(steps) = entry.upgrades.steps_between(request.version, current)
                 && !steps.is_empty()
             {
+                let stored = decode_with_old_schema(entry, &call, request.version).unwrap_or(stored);
                 return apply_steps(entry, steps, stored, type_name);
             }
 
@@ -85,6 +87,13 @@ async fn try_upgrade(
 
     let diagnostics = server.finalize_diagnostics(operation, &secrets, diagnostics);
     Ok(UpgradeResourceStateResponse { upgraded_state, diagnostics })
+}
+
+/// Returns the state as the old model of `version` describes it, if the host stores objects under its own names.
+fn decode_with_old_schema(entry: &ResourceEntry, call: &Call, version: i64) -> Option<Json> {
+    let decoder = call.extension::<StateDecoder>()?;
+    let raw = decoder.0(&entry.upgrades.schema(version)?)?;
+    json::parse(&raw).ok()
 }
 
 fn apply_steps(entry: &ResourceEntry, steps: Vec<UpgradeStep>, stored: Json, type_name: &str) -> Outcome {

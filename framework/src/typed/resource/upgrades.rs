@@ -43,7 +43,7 @@ impl Upgrades {
         from: i64,
         step: impl Fn(Old) -> Result<New, Failure> + Send + Sync + 'static,
     ) -> Self {
-        Self(self.0.from_version(from, move |stored| {
+        let steps = self.0.from_version(from, move |stored| {
             let (old, exact) = decode_old_model::<Old>(stored).map_err(|reason| {
                 let summary = format!("Failed to read state with schema version {from}");
                 Failure::new(summary, reason)
@@ -54,10 +54,13 @@ impl Upgrades {
                 let summary = format!("The upgrade from schema version {from} produced invalid state");
                 Failure::new(summary, format!("{error}.")).into_diagnostics()
             })
-        }))
+        });
+
+        Self(steps.with_schema(from, Old::schema))
     }
 
-    /// Adds a step that transforms the stored JSON, for formats that have no model.
+    /// Adds a step that transforms the stored JSON, for formats that have no model. The step can run several
+    /// times for one object, so it must be deterministic.
     #[must_use]
     pub fn json_step(self, from: i64, step: impl Fn(Json) -> Result<Json, Failure> + Send + Sync + 'static) -> Self {
         Self(self.0.from_version(from, move |stored| Ok(step(stored)?)))

@@ -21,6 +21,7 @@ use denobridge_sdk_gen::ObjectNames;
 use serde_json::{Map, Value as Json};
 
 pub use value_metadata::ValueMetadata;
+pub(super) use value_metadata::escape_key;
 
 use super::secrets::StateSecrets;
 use super::{DecodedState, META, StateError, StateMetadata, StoredIdentity, parse_metadata, raw};

@@ -111,6 +111,15 @@ impl ValueMetadata {
         value
     }
 
+    /// Returns the number that was rounded to `double`. The names in `pointer` may be in camel case.
+    pub(in crate::state) fn exact_number(&self, pointer: &str, double: f64) -> Option<&Number> {
+        let normalize = |pointer: &str| pointer.replace('_', "").to_lowercase();
+        let find_respelled = || self.numbers.keys().find(|stored| normalize(stored) == normalize(pointer));
+
+        let exact = self.numbers.get(pointer).or_else(|| self.numbers.get(find_respelled()?))?;
+        (exact.to_f64().to_bits() == double.to_bits()).then_some(exact)
+    }
+
     fn restore_numbers(&self, value: &Value, pointer: &mut String) -> Value {
         // Exact numbers are keyed by JSON pointer, so extend the pointer while visiting each child.
         let mut restore_child = |key: &str, child: &Value| {
@@ -205,6 +214,6 @@ fn represents_number(value: &Value, exact: &Number) -> bool {
 }
 
 /// Escapes a key for use in a JSON pointer (RFC 6901).
-fn escape_key(key: &str) -> String {
+pub(in crate::state) fn escape_key(key: &str) -> String {
     key.replace('~', "~0").replace('/', "~1")
 }

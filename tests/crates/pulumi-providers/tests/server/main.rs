@@ -20,6 +20,7 @@ mod load;
 mod process;
 mod rust_ids;
 mod rust_updates;
+mod rust_upgrades;
 mod sdk_deletions;
 mod sdk_engine;
 mod sdk_failures;

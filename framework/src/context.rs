@@ -208,6 +208,6 @@ impl UnknownSettings {
              or `--target` in Pulumi.",
             self.0.join(", ")
         );
-        Failure::new("Unknown provider setting", detail)
+        Failure::unknown_setting(detail)
     }
 }

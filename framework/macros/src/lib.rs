@@ -57,7 +57,13 @@ fn expand_component(kind: &ComponentSpec, arguments: TokenStream, item: TokenStr
 pub fn resource(arguments: TokenStream, item: TokenStream) -> TokenStream {
     let kind = ComponentSpec {
         unit_types: &["Private", "Identity"],
-        written: &[("UPDATES", "update"), ("GENERATES_CONFIG", "generate_config"), ("HAS_IDENTITY_METHOD", "identity")],
+        written: &[
+            ("UPDATES", "update"),
+            ("GENERATES_CONFIG", "generate_config"),
+            ("HAS_IDENTITY_METHOD", "identity"),
+            ("HAS_IMPORT_METHOD", "import"),
+            ("HAS_IDENTITY_IMPORT_METHOD", "import_by_identity"),
+        ],
         ..ComponentSpec::basic("Resource", "resource")
     };
     expand_component(&kind, arguments, item)

@@ -164,10 +164,14 @@ pub trait ErasedResource: Send + Sync {
     /// a version bump.
     ///
     /// In that case, [`ErasedResource::upgrade`] is also called for current-version state with mismatched types.
-    /// Planning an update then skips revalidation, because `ignore_changes` copies stored values into the
-    /// configuration.
     fn tolerates_invalid_state(&self) -> bool {
         false
+    }
+
+    /// Describes why a default import method always fails, for the test host.
+    #[doc(hidden)]
+    fn import_problem(&self) -> Option<String> {
+        None
     }
 
     /// Converts a state of an older schema version to the current one.

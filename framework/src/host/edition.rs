@@ -1,4 +1,5 @@
-//! Warns a provider's author about the rules that apply before edition 3, and about ineffective plan modifiers.
+//! Warns a provider's author about the rules that apply before edition 3, ineffective plan modifiers and imports
+//! that cannot work.
 
 use std::collections::BTreeSet;
 use std::io::Write as _;
@@ -41,6 +42,10 @@ impl EditionWarnings {
         for path in find_write_only_modifiers(rules, type_name, false) {
             self.0.lock().push(write_only_modifier_warning(&path));
         }
+    }
+
+    pub(crate) fn add_import_problem(&self, type_name: &str, problem: String) {
+        self.0.lock().push(Diagnostic::warning(format!("the default import of {type_name} always fails"), problem));
     }
 
     /// Returns the warnings, and prints those that this process has not printed yet.

@@ -64,6 +64,9 @@ pub(super) async fn schema(server: &Server, call: &Call, _: GetProviderSchemaReq
                 warnings.check_resource(type_name, &entry.rules.fields, entry.identity.is_some());
             }
             warnings.check_modifiers(type_name, &entry.rules.fields);
+            if let Some(problem) = entry.resource.import_problem() {
+                warnings.add_import_problem(type_name, problem);
+            }
         }
     }
 

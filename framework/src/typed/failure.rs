@@ -14,8 +14,15 @@ use crate::model::{ModelError, ModelProblem};
 pub struct Failure {
     /// The diagnostics to report. The server replaces an empty summary with one that names the operation.
     diagnostics: Diagnostics,
-    /// Whether the cause is a value that is unknown until apply.
-    is_unknown_value: bool,
+    cause: Cause,
+}
+
+/// Identifies the failures that can disappear during apply.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Cause {
+    UnknownValue,
+    UnknownSetting,
+    Other,
 }
 
 /// The result of a create or update: the new state, or an error with optional partial state.
@@ -48,11 +55,20 @@ impl Failure {
     /// Creates a failure from diagnostics.
     #[must_use]
     pub fn of(diagnostics: Diagnostics) -> Self {
-        Self { diagnostics, is_unknown_value: false }
+        Self { diagnostics, cause: Cause::Other }
     }
 
     pub(super) fn is_unknown_value(&self) -> bool {
-        self.is_unknown_value
+        self.cause == Cause::UnknownValue
+    }
+
+    /// Creates the error for provider data that depends on an unknown setting.
+    pub(crate) fn unknown_setting(detail: String) -> Self {
+        Self { cause: Cause::UnknownSetting, ..Self::new("Unknown provider setting", detail) }
+    }
+
+    pub(super) fn is_unknown_setting(&self) -> bool {
+        self.cause == Cause::UnknownSetting
     }
 
     /// Attaches the partial state that a failed create or update left behind. An unknown value in it is stored
@@ -99,7 +115,8 @@ impl<E: Into<Box<dyn Error + Send + Sync>>> From<E> for Failure {
             Diagnostic::error("", format_error_chain(&*error))
         };
 
-        Self { diagnostics: diagnostic.into(), is_unknown_value: is_caused_by_unknown_value(&*error) }
+        let cause = if is_caused_by_unknown_value(&*error) { Cause::UnknownValue } else { Cause::Other };
+        Self { diagnostics: diagnostic.into(), cause }
     }
 }
 

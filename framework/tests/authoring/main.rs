@@ -4,7 +4,10 @@
 mod editions;
 mod failures;
 mod flatten;
+mod ignored_values;
+mod imports;
 mod json_configs;
+mod plan_hooks;
 mod plans;
 mod settings;
 mod stored_state;

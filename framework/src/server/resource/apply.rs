@@ -4,7 +4,7 @@ use denobridge_core::cty::{PathStep, Value};
 use denobridge_core::provider::{ApplyResourceChangeRequest, ApplyResourceChangeResponse};
 use denobridge_core::{Call, Diagnostics, DynamicValue};
 
-use super::{ResourceEntry, Server, decode, decode_private, finalize_state, identity};
+use super::{ResourceEntry, Server, decode, decode_private, finalize_state, hook_update, identity};
 use crate::context::Context;
 use crate::erased::{Create, Delete, Outcome, Update};
 use crate::instances::{Instance, Phase};
@@ -168,14 +168,15 @@ impl ApplyOperation<'_> {
 
         let timeout = timeouts::operation_timeout(&entry.rules.fields, &planned, operation.verb);
         let outcome = if phase == Phase::Creating {
-            let request = Create { config, planned: planned.clone(), private };
+            let request = Create { config: config.clone(), planned: planned.clone(), private };
             let handler = |call| async { entry.resource.create(&context(call), request).await };
             self.server.run_with_timeout(timeout, self.call, operation, &self.secrets, handler).await
         } else if entry.rules.changes_only_timeouts(&self.prior, &planned) && !private.contains(PARTIAL_CREATE_KEY) {
             // Timeouts exist only in state, so there is nothing to update remotely.
             Ok(Outcome::of(planned.clone()))
         } else {
-            let request = Update { config, prior: self.prior.clone(), planned: planned.clone(), private };
+            let request =
+                Update { config: config.clone(), prior: self.prior.clone(), planned: planned.clone(), private };
             let handler = |call| async { entry.resource.update(&context(call), request).await };
             self.server.run_with_timeout(timeout, self.call, operation, &self.secrets, handler).await
         };
@@ -215,7 +216,11 @@ impl ApplyOperation<'_> {
                     new_identity = Some(identity.into());
                 }
 
-                finalize_state(entry, operation, &state, &mut diagnostics)
+                let new_state = finalize_state(entry, operation, &state, &mut diagnostics);
+                if phase == Phase::Updating && !diagnostics.has_errors() {
+                    diagnostics.extend(hook_update::unplanned_changes(entry, &config, &self.prior, &planned, &state));
+                }
+                new_state
             }
             None => {
                 if !diagnostics.has_errors() {

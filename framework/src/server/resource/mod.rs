@@ -2,6 +2,7 @@
 
 mod apply;
 mod generate_config;
+mod hook_update;
 mod identity;
 mod import;
 mod move_state;

@@ -50,11 +50,10 @@ async fn try_plan(
             .with_capability(entry.capability.clone())
     };
 
-    // Validate the configuration again, unless this is a delete or `ignore_changes` may have copied invalid stored
-    // values into the configuration.
+    // Validate again only for a new object. For an existing one, the host has validated the written configuration, and
+    // `ignore_changes` may since have copied computed or invalid values into it from the state.
     let mut diagnostics = Diagnostics::new();
-    let may_hold_invalid_state = !input.prior.is_null() && entry.resource.tolerates_invalid_state();
-    if !input.proposed.is_null() && !may_hold_invalid_state {
+    if input.prior.is_null() && !input.proposed.is_null() {
         diagnostics = validate_config(server, call, entry, type_name, &input.config, &context).await;
         if diagnostics.has_errors() {
             return Err(diagnostics);

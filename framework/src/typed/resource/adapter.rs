@@ -7,7 +7,7 @@ use denobridge_core::planning::same_value;
 use denobridge_core::provider::{Deferred, NO_UPDATE_KEY};
 use denobridge_core::schema::{IdentitySchema, Schema};
 
-use super::defaults::decode_stored_model;
+use super::defaults::{self, decode_stored_model};
 use super::planning::{ModifyPlanRequest, explain_unknown_value};
 use super::upgrades::Moved;
 use super::{Change, DeleteRequest, Planned, ReadRequest, Resource, Sought};
@@ -82,6 +82,7 @@ impl<R: Resource> ErasedResource for Adapter<R> {
         // The hook runs again during apply, with a known configuration. The plan of an update cannot wait until then,
         // because the hook could turn it into a replacement that the user never saw.
         match result {
+            Err(failure) if failure.is_unknown_setting() && creates_object => Diagnostics::new(),
             Err(failure) if failure.is_unknown_value() && !plan.config().is_wholly_known() => {
                 if creates_object {
                     Diagnostics::new()
@@ -124,6 +125,10 @@ impl<R: Resource> ErasedResource for Adapter<R> {
         let import = Sought { by: id, private: &mut private, warnings: &mut warnings };
         let result = self.0.import(context, import).await;
         finish_operation::<R>(context, result.map_err(Into::into), warnings, &private, request.private)
+    }
+
+    fn import_problem(&self) -> Option<String> {
+        defaults::import_problem::<R>(&self.0.schema())
     }
 
     fn identity_schema(&self) -> Option<IdentitySchema> {

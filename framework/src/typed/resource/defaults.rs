@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use denobridge_core::cty::{Path, Type, Value, json};
+use denobridge_core::cty::{Path, Type, Value, convert, json};
 use denobridge_core::planning::empty_block;
 use denobridge_core::schema::Schema;
 
 use super::Resource;
-use crate::model::{FieldRules, Model, ModelError, ModelValue};
+use crate::model::{FieldRules, Model, ModelError, ModelProblem, ModelValue};
 use crate::plan::PlanRules;
 use crate::server::resource::conform_json;
 use crate::stored_state::add_missing_fields;
@@ -16,14 +16,56 @@ use crate::typed::identity::Identity;
 
 /// Builds a state in which only `id` is set.
 pub(super) fn state_from_id<M: Model>(schema: &Schema, type_name: &str, id: &str) -> Result<M, Failure> {
-    if schema.block.attribute("id").is_none_or(|attribute| attribute.implied_type() != Type::String) {
+    if !has_string_id(schema) {
         let detail = format!(
-            "Resource type {type_name} cannot be imported by ID because it has no string attribute named \"id\"."
+            "Resource type {type_name} cannot be imported by ID because it has no string attribute named \"id\". \
+             The provider must add one, or implement `import`."
         );
         return Err(Failure::new("Import is not supported", detail));
     }
 
-    state_from_attributes(schema, type_name, "id", [("id".into(), Value::string(id))])
+    state_from_attributes(schema, [("id".into(), Value::string(id))])
+        .map_err(|error| import_failure(type_name, &error, "import"))
+}
+
+fn has_string_id(schema: &Schema) -> bool {
+    schema.block.attribute("id").is_some_and(|attribute| attribute.implied_type() == Type::String)
+}
+
+/// Parses an import ID as the identity, if that has one attribute and the resource has no string `id`.
+pub(super) fn identity_from_id<R: Resource>(schema: &Schema, id: &str) -> Result<Option<R::Identity>, Failure> {
+    let identity = R::Identity::identity_schema(R::IDENTITY_VERSION).filter(|_| !has_string_id(schema));
+    let Some([attribute]) = identity.as_ref().map(|identity| &identity.attributes[..]) else { return Ok(None) };
+
+    let name = &attribute.name;
+    let value = convert::convert(&Value::string(id), &attribute.ty).map_err(|error| {
+        Failure::new("Invalid import ID", format!("The ID must be the value of \"{name}\": {error}."))
+    })?;
+
+    Ok(Some(R::Identity::from_identity(&Value::object([(Arc::clone(name), value)]))?))
+}
+
+/// Describes a field that a default import method leaves null, although the model cannot hold null there.
+pub(super) fn import_problem<R: Resource>(schema: &Schema) -> Option<String> {
+    let sample = Value::string("1");
+    let check = |attributes: Vec<(Arc<str>, Value)>, method: &str| {
+        let error = state_from_attributes::<R::Model>(schema, attributes).err()?;
+        (*error.problem() == ModelProblem::Null).then(|| describe_null_field(&error, method))
+    };
+
+    if !R::HAS_IMPORT_METHOD
+        && has_string_id(schema)
+        && let Some(problem) = check(vec![("id".into(), sample.clone())], "import")
+    {
+        return Some(problem);
+    }
+
+    let identity = R::Identity::identity_schema(R::IDENTITY_VERSION).filter(|_| !R::HAS_IDENTITY_IMPORT_METHOD)?;
+    let mut attributes = Vec::new();
+    for attribute in &identity.attributes {
+        attributes.push((Arc::clone(&attribute.name), convert::convert(&sample, &attribute.ty).ok()?));
+    }
+    check(attributes, "import_by_identity")
 }
 
 /// Builds a state from the identity attributes with matching names.
@@ -42,27 +84,36 @@ pub(super) fn state_from_identity<M: Model>(schema: &Schema, type_name: &str, id
     }
 
     let attributes = entries().map(|(name, value)| (Arc::clone(name), value.clone()));
-    state_from_attributes(schema, type_name, "identity", attributes)
+    state_from_attributes(schema, attributes).map_err(|error| import_failure(type_name, &error, "import_by_identity"))
 }
 
 fn state_from_attributes<M: Model>(
     schema: &Schema,
-    type_name: &str,
-    by: &str,
     attributes: impl IntoIterator<Item = (Arc<str>, Value)>,
-) -> Result<M, Failure> {
+) -> Result<M, ModelError> {
     let mut state = empty_block(&schema.block);
     for (name, value) in attributes {
         state = state.with_attribute(name, value);
     }
 
-    M::from_value(&state).map_err(|error: ModelError| {
-        let detail = format!(
-            "The {by} alone is not enough to import {type_name}: {error}. The provider must implement import for \
-             this resource, or declare the field with `Tf` or `Option`."
-        );
-        Failure::new("Import is not supported", detail).at(error.path())
-    })
+    M::from_value(&state)
+}
+
+fn import_failure(type_name: &str, error: &ModelError, method: &str) -> Failure {
+    if *error.problem() != ModelProblem::Null {
+        return error.clone().into();
+    }
+
+    let detail = format!("Resource type {type_name} cannot be imported. {}", describe_null_field(error, method));
+    Failure::new("Import is not supported", detail).at(error.path())
+}
+
+fn describe_null_field(error: &ModelError, method: &str) -> String {
+    format!(
+        "\"{}\" is null until `read` runs. The provider must declare the field with `Tf` or `Option`, or implement \
+         `{method}`.",
+        error.path()
+    )
 }
 
 /// Converts a stored state to the current schema.

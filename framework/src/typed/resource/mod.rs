@@ -69,6 +69,14 @@ pub trait Resource: Sized + Send + Sync + 'static {
     #[doc(hidden)]
     const HAS_IDENTITY_METHOD: bool = true;
 
+    /// Whether [`Resource::import`] may be implemented. `#[resource]` sets this.
+    #[doc(hidden)]
+    const HAS_IMPORT_METHOD: bool = true;
+
+    /// Whether [`Resource::import_by_identity`] may be implemented. `#[resource]` sets this.
+    #[doc(hidden)]
+    const HAS_IDENTITY_IMPORT_METHOD: bool = true;
+
     /// The schema version. When existing state no longer matches the model, increase it and implement
     /// [`Resource::upgrades`] or [`Resource::upgrade`].
     const VERSION: i64 = 0;
@@ -92,8 +100,8 @@ pub trait Resource: Sized + Send + Sync + 'static {
 
     /// Validates the configuration as a whole, after the schema and the field validators accept it.
     ///
-    /// Runs during validation and before each create or update plan, possibly with an unconfigured provider. It must be
-    /// fast and must not do IO. Skipped while the configuration has unknown values that the model cannot represent.
+    /// Runs on the written configuration before each plan, possibly with an unconfigured provider. It must be fast and
+    /// must not do IO. Skipped while the configuration has unknown values that the model cannot represent.
     ///
     /// # Errors
     /// Return an error to reject the configuration. To warn instead, pass only warnings to [`Failure::of`].
@@ -114,6 +122,9 @@ pub trait Resource: Sized + Send + Sync + 'static {
     /// Runs for every plan that is not deferred, including deletes and plans without changes. Use [`ModifyPlanRequest`]
     /// to read the configuration and prior state, set computed attributes or force replacement. Terraform plans again
     /// during apply, and values that were known in the first plan must not change.
+    ///
+    /// If only this method starts an update, the other computed attributes keep their prior values. Call
+    /// [`ModifyPlanRequest::unknown`] for each one that the update changes.
     ///
     /// # Errors
     /// Return an error to fail the plan. If the error is a [`crate::model::ModelError`] for an unknown value, the plan
@@ -188,7 +199,8 @@ pub trait Resource: Sized + Send + Sync + 'static {
 
     /// Converts the import ID in [`ImportRequest::id`] to enough state for the [`Resource::read`] that follows.
     ///
-    /// The default sets the `id` attribute and leaves the others null, so their fields must accept null.
+    /// The default sets the `id` attribute and leaves the others null, so their fields must accept null. Without
+    /// `id`, it passes the ID to [`Resource::import_by_identity`] if the identity has one attribute.
     ///
     /// # Errors
     /// Return an error if the ID is invalid or the object does not exist.
@@ -197,8 +209,15 @@ pub trait Resource: Sized + Send + Sync + 'static {
         context: &Context,
         request: Sought<'_, Self, &str>,
     ) -> impl Future<Output = Result<Self::Model, Failure>> + Send {
-        let imported = defaults::state_from_id(&self.schema(), context.type_name(), request.by);
-        async { imported }
+        async move {
+            let Sought { by: id, private, warnings } = request;
+            let schema = self.schema();
+
+            match defaults::identity_from_id::<Self>(&schema, id)? {
+                Some(by) => self.import_by_identity(context, Sought { by, private, warnings }).await,
+                None => defaults::state_from_id(&schema, context.type_name(), id),
+            }
+        }
     }
 
     /// Converts the identity from an `import` block to enough state for the [`Resource::read`] that follows.

@@ -146,7 +146,8 @@ impl EngineRequest {
 
         // A partial result need not match the plan or have a complete identity.
         if reasons.is_empty() {
-            if !plan.legacy {
+            // Pulumi plans an update from the stored state, so the result also has any drift since the last refresh.
+            if !plan.legacy && plan.action == Action::Create {
                 violations.extend(rules::apply_result(block, &plan.planned, &actual));
             }
             violations.extend(identity_violations);

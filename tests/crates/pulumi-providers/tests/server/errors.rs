@@ -93,6 +93,18 @@ async fn partial_create_preserves_state() {
 }
 
 #[tokio::test]
+async fn update_stores_unplanned_drift() {
+    let mut server = TestServer::start().await;
+    let failure = server.create(json!({ "thingName": "liar", "size": 5 })).await.expect_err("fails");
+    let partial: ErrorResourceInitFailed = error_detail(&failure);
+    let stored = partial.properties.expect("outputs");
+
+    let updated = server.update(&stored, json!({ "thingName": "liar", "size": 6 }), false).await.expect("updates");
+
+    assert_eq!(struct_to_json(&updated.properties.expect("outputs"))["size"], 77);
+}
+
+#[tokio::test]
 async fn inconsistent_result_names_provider_and_keeps_state() {
     let mut server = TestServer::start().await;
     let failure = server.create(json!({ "thingName": "liar", "size": 5 })).await.expect_err("fails");

@@ -59,6 +59,10 @@ fn merge_input(input: &PropertyValue, actual: PropertyValue, shape: &Shape) -> P
             });
             PropertyValue::Object(merged.collect())
         }
+        // A flattened list or set is represented by its single element.
+        (PropertyValue::Object(_), actual @ PropertyValue::Object(_), Shape::List(element) | Shape::Set(element)) => {
+            merge_input(input, actual, element)
+        }
         (PropertyValue::Array(configured), PropertyValue::Array(actual), Shape::List(element)) => {
             // List elements pair by index. An extra element has no input, so keep all that a program could set.
             let merged = actual.into_iter().enumerate().map(|(index, item)| match configured.get(index) {
@@ -94,20 +98,24 @@ fn derived_input(names: &ObjectNames, field: &Field, object: &Value) -> Option<P
     Some(property)
 }
 
-/// Removes the attributes that a program cannot set from `value`, at every depth.
+/// Removes the attributes that a program cannot set, at every depth.
+pub(super) fn configurable_entries(entries: PropertyMap, names: &ObjectNames) -> PropertyMap {
+    entries
+        .into_iter()
+        .filter_map(|(name, value)| {
+            let field = names.by_pulumi(&name).filter(|field| field.is_input())?;
+            let value = configurable_parts(value, &field.shape);
+            Some((name, value))
+        })
+        .collect()
+}
+
 fn configurable_parts(value: PropertyValue, shape: &Shape) -> PropertyValue {
     match (value, shape) {
         (PropertyValue::Secret(inner), shape) => configurable_parts(*inner, shape).into_secret(),
-        (PropertyValue::Object(entries), Shape::Object(names)) => PropertyValue::Object(
-            entries
-                .into_iter()
-                .filter_map(|(name, value)| {
-                    let field = names.by_pulumi(&name).filter(|field| field.is_input())?;
-                    let value = configurable_parts(value, &field.shape);
-                    Some((name, value))
-                })
-                .collect(),
-        ),
+        (PropertyValue::Object(entries), Shape::Object(names)) => {
+            PropertyValue::Object(configurable_entries(entries, names))
+        }
         (PropertyValue::Object(entries), Shape::Map(element)) => PropertyValue::Object(
             entries.into_iter().map(|(key, value)| (key, configurable_parts(value, element))).collect(),
         ),

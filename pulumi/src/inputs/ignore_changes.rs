@@ -14,6 +14,7 @@ use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
 pub(crate) use self::drift::{unignored_drift, with_ignored_drift};
 pub(crate) use self::positions::find_unconfirmed_element;
+use super::derived::configurable_entries;
 use crate::property_value::{Output, PropertyMap, PropertyValue};
 use crate::translate::{inputs, outputs};
 
@@ -24,12 +25,7 @@ type PathSteps<'p> = &'p [PropertyStep];
 ///
 /// List elements match by index. Sets are unordered, so an index refers to the program's array, and that element
 /// matches the stored one that is equal apart from the ignored paths. An entirely ignored element keeps the old input.
-pub(crate) fn reset_ignored(
-    inputs: &mut PropertyMap,
-    state: &PropertyMap,
-    ignored: &[PropertyPath],
-    names: &ObjectNames,
-) {
+fn reset_ignored(inputs: &mut PropertyMap, state: &PropertyMap, ignored: &[PropertyPath], names: &ObjectNames) {
     let paths: Vec<_> = ignored.iter().map(PropertyPath::steps).filter(|steps| !steps.is_empty()).collect();
     if paths.is_empty() {
         return;
@@ -38,6 +34,16 @@ pub(crate) fn reset_ignored(
     let stored: PropertyMap =
         state.iter().map(|(name, value)| (name.clone(), with_secret_leaves(value, false))).collect();
     reset_entries(inputs, &stored, &paths, &EntrySchema::Fields(names));
+}
+
+/// Like [`reset_ignored`], but omits the read-only fields of the stored values, which no configuration may set.
+pub(crate) fn reset_ignored_inputs(
+    inputs: &mut PropertyMap,
+    state: &PropertyMap,
+    ignored: &[PropertyPath],
+    names: &ObjectNames,
+) {
+    reset_ignored(inputs, &configurable_entries(state.clone(), names), ignored, names);
 }
 
 /// The schema of an object's entries.

@@ -124,6 +124,7 @@ impl EngineRequest {
             }
         }
 
+        let inputs = self.without_rejected_drift(inputs, old_inputs, &current.value).await;
         let mut applied = self.encode_state_with_id(id, &current)?;
 
         // Only the program shows whether a removed input was renamed, so keep its output if there is nothing to store.

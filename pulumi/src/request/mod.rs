@@ -18,6 +18,7 @@ pub(crate) mod recovery;
 mod takeover;
 pub(crate) mod timeouts;
 mod upgrade_input;
+mod valid_inputs;
 
 use std::collections::HashSet;
 use std::fmt::Display;

@@ -219,7 +219,7 @@ impl EngineRequest {
         // Ignored properties and assets that arrive without content take their values from the state.
         if !ignored.is_empty() || properties.values().any(stored_assets::lacks_content) {
             let stored = outputs::root(prior, self.fields());
-            ignore_changes::reset_ignored(&mut properties, &stored, ignored, self.fields());
+            ignore_changes::reset_ignored_inputs(&mut properties, &stored, ignored, self.fields());
             stored_assets::restore(&mut properties, &stored);
         }
 

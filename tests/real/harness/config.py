@@ -34,6 +34,8 @@ class Resource:
     provider: str | None = None
     # How often the Pulumi resource was renamed with an alias. Terraform keeps the original name.
     renames: int = 0
+    # Terraform's spelling of the paths in `ignoreChanges`, if it differs.
+    ignore_changes: tuple[str, ...] = field(default=(), repr=False)
 
     @property
     def is_provider(self) -> bool:

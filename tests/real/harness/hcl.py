@@ -56,6 +56,5 @@ def _expression(value: Any) -> str:
 def _lifecycle(resource: Resource) -> Iterator[str]:
     if resource.protected:
         yield "prevent_destroy = true"
-    # The names must be the same in Terraform and Pulumi.
-    if ignored := resource.pulumi_options.get("ignoreChanges"):
+    if ignored := resource.ignore_changes or resource.pulumi_options.get("ignoreChanges"):
         yield f"ignore_changes = [{', '.join(ignored)}]"

@@ -63,11 +63,12 @@ fn has_unconfirmed_element(
                 let subpaths = paths_under_index(paths, index);
                 let element = outputs::element_shape(shape, index);
 
-                let is_confirmed = match (stored.len(), current.len()) {
-                    (1, 1) => true,
-                    (before, after) if selects_all(&subpaths) => before == after,
-                    _ => matches_stored(old, new, &subpaths, element),
-                };
+                // An entirely ignored element can only be recognized by its whole value.
+                let skipped = if selects_all(&subpaths) { &[] } else { subpaths.as_slice() };
+                let is_same = |candidate: &PropertyValue| matches_stored(old, candidate, skipped, element);
+
+                // In a list of the same length, an element was edited in place unless it appears somewhere else.
+                let is_confirmed = is_same(new) || (stored.len() == current.len() && !current.iter().any(is_same));
                 if is_confirmed {
                     has_unconfirmed_element(old, new, &subpaths, element)
                 } else {
@@ -119,5 +120,9 @@ mod tests {
         assert!(!is_unconfirmed(&stored, &[("app", "a:2"), ("proxy", "p:9")], "[0].image"));
         assert!(!is_unconfirmed(&stored, &[("renamed", "a:2")], "[0].image"));
         assert!(!is_unconfirmed(&stored, &[("proxy", "p:9"), ("app", "a:1")], "[\"*\"]"));
+
+        let stored = [("app", "a:1"), ("proxy", "p:9")];
+        assert!(!is_unconfirmed(&stored, &[("edited", "a:2"), stored[1]], "[0].image"));
+        assert!(!is_unconfirmed(&stored, &[("app", "a:2"), stored[1]], "[0]"));
     }
 }

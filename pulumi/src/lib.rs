@@ -48,7 +48,6 @@ pub mod server;
 mod service;
 pub mod state;
 pub mod translate;
-mod unplanned_outputs;
 
 pub use conventions::Conventions;
 pub use denobridge_sdk_gen::{ComponentKind, Edition, PackageOptions, SdkNames};

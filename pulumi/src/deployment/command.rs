@@ -8,6 +8,8 @@ use denobridge_process::inspect;
 pub(crate) struct EngineCommand {
     /// The command is `up`, `preview` or `watch`.
     pub(crate) is_update: bool,
+    /// The command is `up` without `--skip-preview`.
+    pub(super) previews_first: bool,
     /// `--refresh` is set.
     pub(crate) refreshes: bool,
     /// `--plan` is set, so the engine rejects any step that the saved preview lacks.
@@ -34,6 +36,7 @@ impl EngineCommand {
 
         Self {
             is_update: matches!(line.subcommand(), Some(Subcommand::Up | Subcommand::Preview | Subcommand::Watch)),
+            previews_first: matches!(line.subcommand(), Some(Subcommand::Up)) && !line.is_set("skip-preview"),
             refreshes: line.is_set("refresh"),
             follows_plan: line.option("plan").is_some(),
             targets: with_shorthand("target"),
@@ -116,6 +119,17 @@ mod tests {
             "up --replace other",
         ] {
             assert!(!parse(line).may_skip_dependent(URN), "{line}");
+        }
+    }
+
+    #[test]
+    fn only_plain_up_previews_first() {
+        for line in ["up", "up --yes --skip-preview=false"] {
+            assert!(parse(line).previews_first, "{line}");
+        }
+
+        for line in ["up --skip-preview", "up -yf", "preview", "watch"] {
+            assert!(!parse(line).previews_first, "{line}");
         }
     }
 

@@ -17,6 +17,7 @@ pub(crate) mod forecast;
 pub(crate) mod journal;
 pub(crate) mod live_objects;
 mod peers;
+mod preview;
 pub(crate) mod records;
 pub(crate) mod shared_state;
 pub(crate) mod snapshot;
@@ -34,8 +35,10 @@ use self::digest::Digest;
 use self::journal::Journal;
 use self::live_objects::ObjectRegistry;
 use self::peers::PeerGroup;
+use self::preview::PreviewRecord;
 use self::records::DependentRecords;
 use crate::engine::EngineLog;
+use crate::lifecycle::removed_settings::SettingEntry;
 use crate::options::{LifecycleOptions, PLAIN_RESULTS_ENV_VAR, REPLACEMENT_ORDER_ENV_VAR};
 use crate::package::PackageError;
 use crate::property_value::PropertyMap;
@@ -83,6 +86,7 @@ pub(crate) struct Deployment {
     pub(crate) journal: Journal,
     pub(crate) objects: Arc<ObjectRegistry>,
     pub(crate) peers: PeerGroup,
+    pub(crate) preview: PreviewRecord,
     home: Option<PathBuf>,
 }
 
@@ -99,8 +103,9 @@ pub(crate) struct ProviderProgress {
     pub(crate) settings: Option<Digest>,
     /// The name of the provider resource, or `default`.
     pub(crate) name: String,
-    /// The settings that DiffConfig found changed. Configure removes those that cannot affect resources.
-    pub(crate) changed_settings: BTreeSet<String>,
+    /// DiffConfig found a changed setting.
+    pub(crate) has_changed_settings: bool,
+    pub(crate) removed_entries: BTreeSet<SettingEntry>,
     /// The error of a failed Configure, if it is postponed until a request needs the provider.
     pub(crate) error: Option<String>,
 }
@@ -123,6 +128,8 @@ pub(crate) struct ResourceProgress {
     pub(crate) deletes_first: Option<DeleteFirstReason>,
     /// Whether Diff reported a replacement. If not, any replacement that follows was forced by the user.
     pub(crate) requires_replacement: bool,
+    /// Diff requested an update only to encrypt stored outputs.
+    pub(crate) only_encrypts: bool,
     /// Diff found that the object no longer exists.
     pub(crate) is_gone: bool,
     /// The paths of the `ignoreChanges` option, which Create does not receive.
@@ -158,7 +165,12 @@ pub(crate) enum DeleteFirstReason {
 
 impl Deployment {
     pub(crate) fn new(host: EngineEnvironment) -> Self {
-        Self { command: host.command, sdk: host.sdk, home: host.home, ..Self::default() }
+        let preview = match &host.home {
+            Some(home) if host.command.previews_first => PreviewRecord::of_parent_process(home),
+            _ => PreviewRecord::default(),
+        };
+
+        Self { command: host.command, sdk: host.sdk, home: host.home, preview, ..Self::default() }
     }
 
     /// Connects to the other plugin processes that serve this engine and the stack of `urn`.

@@ -9,7 +9,7 @@ use std::{fs, io};
 
 use super::digest::{Digest, ResourceKey};
 
-const DAY: Duration = Duration::from_secs(24 * 60 * 60);
+pub(super) const DAY: Duration = Duration::from_secs(24 * 60 * 60);
 
 /// How long a record is stored if no update checks its resource, as after the removal of a stack.
 const RETENTION_PERIOD: Duration = DAY.saturating_mul(365);
@@ -82,7 +82,7 @@ impl DependentRecords {
     }
 }
 
-fn age(path: &Path) -> Option<Duration> {
+pub(super) fn age(path: &Path) -> Option<Duration> {
     fs::metadata(path).ok()?.modified().ok()?.elapsed().ok()
 }
 

@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 use super::digest::{Digest, ResourceKey};
 use super::forecast::ReplacementForecast;
 use super::peers::Endpoint;
-use crate::unplanned_outputs::UnplannedOutputs;
 
 /// An entry in the [`Journal`](super::journal::Journal).
 #[derive(Debug, Deserialize, Serialize)]
@@ -41,7 +40,6 @@ pub(crate) enum Event {
     DependentsAnnounced(CascadeId),
     DeletionBegan(ReplacementId),
     Created(ReplacementId),
-    OutputsDiverged(UnplannedOutputs),
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -70,6 +68,9 @@ pub(crate) struct Parent {
     pub(crate) risk: DependentRisk,
     /// The replacement creates first by default, so probes mean that the program sets `deleteBeforeReplace`.
     pub(crate) order_is_explicit: bool,
+    /// The preview of this update showed the resource as unchanged. Plugins of other versions omit the field.
+    #[serde(default)]
+    pub(crate) was_unchanged: bool,
 }
 
 /// The effect that a replacement can have on the dependents that are kept.
@@ -123,7 +124,6 @@ pub(crate) struct SharedState {
     pub(crate) probing: Option<CascadeId>,
     /// A remote object has been deleted before its replacement was created.
     pub(crate) has_deleted_first: bool,
-    pub(crate) unplanned_outputs: Vec<UnplannedOutputs>,
     cascades: Vec<Cascade>,
     replacements: Vec<Replacement>,
     replacements_by_urn: HashMap<String, ReplacementId>,
@@ -172,7 +172,6 @@ impl SharedState {
                 cascade.providers.push(name);
                 self.kept_providers.entry(instance).or_insert(id);
             }
-            Event::OutputsDiverged(outputs) => self.unplanned_outputs.push(outputs),
             Event::ProbesEnded => self.probing = None,
             Event::DependentsAnnounced(id) => {
                 self.cascades[id.0].is_announced = true;

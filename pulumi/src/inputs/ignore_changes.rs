@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 use denobridge_core::matching::Candidates;
 use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
-pub(crate) use self::drift::{unignored_drift, with_ignored_drift};
+pub(crate) use self::drift::with_ignored_drift;
 pub(crate) use self::positions::find_unconfirmed_element;
 use super::derived::configurable_entries;
 use crate::property_value::{Output, PropertyMap, PropertyValue};

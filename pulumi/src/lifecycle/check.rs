@@ -140,7 +140,16 @@ impl EngineRequest {
         // Diff did not receive the program's values of ignored properties, so policies must check this plan.
         let request = if progress.ignored.is_empty() { self.speculative() } else { self.clone().with_preview(true) };
         let mut outputs = request.replaced_outputs(old_outputs, inputs).await?;
-        let parent = self.as_parent(progress.deletes_first.as_ref());
+
+        // After an empty diff, only an explicit option causes a replacement. A missing object has nothing to lose.
+        let was_unchanged =
+            progress.has_changes == Some(true) && !progress.is_gone && self.was_previewed_as_unchanged();
+        let parent = Parent { was_unchanged, ..self.as_parent(progress.deletes_first.as_ref()) };
+
+        // Delete would stop too, but by then the engine has deleted the dependents that belong to other plugins.
+        if was_unchanged && progress.deletes_first.is_some() {
+            return Err(self.unpreviewed_deletion_error(&self.subject.name));
+        }
 
         // A dependent can only block the deletion of an object that exists on a server.
         let is_gone = matches!(parent.risk, DependentRisk::Past | DependentRisk::Unpreviewed);
@@ -177,7 +186,12 @@ impl EngineRequest {
             _ if !self.deletes_remote_object() => DependentRisk::None,
             _ => DependentRisk::Pending,
         };
-        Parent { urn: Some(self.subject.urn.clone()), risk, order_is_explicit: deletes_first.is_none() }
+        Parent {
+            urn: Some(self.subject.urn.clone()),
+            risk,
+            order_is_explicit: deletes_first.is_none(),
+            was_unchanged: false,
+        }
     }
 
     /// Plans the new object of a replacement, to find out which outputs change.

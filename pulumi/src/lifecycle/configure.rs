@@ -4,15 +4,14 @@ use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
 use denobridge_core::cty::Value;
-use denobridge_core::hinted::Hinted;
 use denobridge_core::planning;
 use denobridge_core::provider::ConfigureProviderRequest;
 use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
 use super::check::{CheckedInputs, check_failure, mark_secret_inputs};
+use super::removed_settings::removed_entries;
 use crate::assets;
 use crate::changes::detailed_diff::{ChangeKind, DetailedDiff};
-use crate::deployment::RefreshStatus;
 use crate::deployment::digest::Digest;
 use crate::errors::{MissingSetting, RequestError};
 use crate::naming::python_names;
@@ -26,14 +25,6 @@ use crate::translate::{TranslateError, TranslateErrorKind};
 
 /// Configuration keys that belong to the engine.
 const ENGINE_KEYS: [&str; 4] = ["version", "pluginDownloadURL", "pluginChecksums", "parameterization"];
-
-/// Words in the names of settings that a provider adds to its resources, as in `default_tags`.
-const METADATA_WORDS: [&str; 3] = ["annotations", "labels", "tags"];
-
-/// Words in the names of settings that control how a provider authenticates, connects or logs.
-const CLIENT_WORDS: &str = "agent auth backoff burst ca cert certificate connections credentials debug insecure \
-    jwt key log logging login parallelism password proxy qps rate retries retry secret skip sslmode timeout tls token \
-    user username";
 
 /// The Terraform version reported to providers: the first that supports every feature of the `Provider` trait.
 const TERRAFORM_VERSION: &str = "1.14.0";
@@ -169,43 +160,6 @@ impl EngineRequest {
         provider.name = name.to_owned();
         provider.instance = Digest::from_parts([self.subject.package(), name]);
         provider.follows_go_bridge = self.follows_go_bridge();
-
-        provider.changed_settings.retain(|name| {
-            let Some(field) = self.fields().by_pulumi(name) else { return false };
-            let is_secret =
-                self.is_sensitive_setting(field) || settings.get(name).is_some_and(PropertyValue::contains_secret);
-            may_affect_resources(&field.terraform, is_secret)
-        });
-    }
-
-    /// Suggests a refresh, once for each provider instance, if changed settings may affect this existing resource.
-    ///
-    /// A bridged provider notices some changes only when it reads an object, such as the removal of a default tag.
-    pub(super) async fn warn_about_changed_settings(&self) {
-        let is_read = self.package.options.refresh_before_update || self.progress().refresh == RefreshStatus::Done;
-        if is_read || !self.is_bridged() || self.is_state_only() || self.is_unconfigured() {
-            return;
-        }
-
-        let message = {
-            let provider = self.deployment.provider_progress();
-            if provider.changed_settings.is_empty() {
-                return;
-            }
-
-            let names: Vec<_> = provider.changed_settings.iter().map(|name| format!("`{name}`")).collect();
-            format!(
-                "the change to {} of the {} provider {:?} may affect existing resources in ways that only a refresh \
-                 finds.",
-                names.join(", "),
-                self.package.served.name,
-                provider.name
-            )
-        };
-
-        let hint = "run `pulumi up --refresh` after this update";
-        self.engine_log().warn_once("", Hinted::new(message).or_hint(hint));
-        self.flush_log().await;
     }
 
     /// Defers a Configure error if an update is using the stored settings, whose credentials may have expired.
@@ -334,25 +288,20 @@ pub(crate) fn diff_config(old: &PropertyMap, new: &PropertyMap) -> DiffResponse 
 }
 
 /// Records the result of [`diff_config`] for the requests about the provider's resources.
-pub(crate) fn track_changed_settings(cascades: &CascadeTracker<'_>, changed: &[String]) {
+pub(crate) fn track_changed_settings(
+    cascades: &CascadeTracker<'_>,
+    changed: &[String],
+    old: &PropertyMap,
+    new: &PropertyMap,
+) {
     let mut provider = cascades.deployment.provider_progress();
     if provider.checked {
-        provider.changed_settings.extend(changed.iter().cloned());
+        provider.has_changed_settings |= !changed.is_empty();
+        provider.removed_entries.extend(removed_entries(old, new));
     } else if !changed.is_empty() && !provider.follows_go_bridge {
         // A DiffConfig without a CheckConfig means that the engine is probing this instance as a dependent.
         cascades.keep_provider(provider.instance);
     }
-}
-
-/// Guesses from a setting's Terraform name whether a change can affect resources. The result only selects a warning.
-fn may_affect_resources(name: &str, is_secret: bool) -> bool {
-    if name.split('_').any(|word| METADATA_WORDS.contains(&word)) {
-        return true;
-    }
-
-    // Other secrets are credentials, which change often.
-    let is_client_word = |word: &str| CLIENT_WORDS.split(' ').any(|known| known == word);
-    !is_secret && !name.split('_').any(is_client_word)
 }
 
 fn normalized_setting(settings: &PropertyMap, name: &str) -> Option<PropertyValue> {
@@ -371,7 +320,7 @@ fn is_same_setting(before: &PropertyValue, after: &PropertyValue) -> bool {
 }
 
 /// Returns the value that a setting encodes if it is a JSON string, or else the setting itself.
-fn decoded_setting(value: &PropertyValue) -> PropertyValue {
+pub(super) fn decoded_setting(value: &PropertyValue) -> PropertyValue {
     match value {
         PropertyValue::String(text) => parse_json_setting(text).unwrap_or_else(|_| value.clone()),
         other => other.clone(),
@@ -445,19 +394,6 @@ mod tests {
         assert_eq!(decode_typed_setting(&"".into(), &list), Ok(PropertyValue::Null));
         assert!(decode_typed_setting(&"[".into(), &list).is_err());
         assert_eq!(decode_typed_setting(&"[".into(), &Shape::String), Ok("[".into()));
-    }
-
-    #[test]
-    fn client_settings_affect_no_resources() {
-        for name in ["max_retries", "connect_timeout", "skip_tls_verify", "access_key", "ca_cert_file"] {
-            assert!(!may_affect_resources(name, false), "{name}");
-        }
-        for name in ["default_tags", "region", "address", "namespace", "catalog"] {
-            assert!(may_affect_resources(name, false), "{name}");
-        }
-
-        assert!(!may_affect_resources("client_id", true));
-        assert!(may_affect_resources("default_tags", true));
     }
 
     #[test]

@@ -18,6 +18,8 @@ impl EngineRequest {
         // If this creation is part of a replacement, first report the dependents that may be lost with the old object.
         let replacement = self.cascades().replacement();
         if let Some(replacement) = replacement {
+            self.deployment.preview.mark_replaced(&self.subject.urn);
+            self.warn_if_replacement_unpreviewed(replacement.cascade);
             self.cascades().announce(replacement.cascade);
             self.flush_log().await;
         }

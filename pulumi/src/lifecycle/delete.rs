@@ -55,6 +55,10 @@ impl EngineRequest {
         let keys = self.keys();
         let key = keys.stored(outputs);
         let replacement = self.deployment.journal.state().replacement_of(keys.urn, &key);
+        if let Some(replacement) = replacement.filter(|replacement| !replacement.is_created) {
+            self.ensure_deletion_previewed(replacement.cascade)?;
+        }
+
         self.with_progress(|progress| progress.deleted = true);
         if let Some(replacement) = replacement {
             self.cascades().begin_deletion(replacement);

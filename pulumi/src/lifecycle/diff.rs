@@ -69,18 +69,19 @@ impl EngineRequest {
         let mut diff = request.diff_edit(edit, exposure.as_ref()).await?;
         if diff.has_changes()
             && edit.has_changed_inputs()
-            && let Some(parent) = exposure.and_then(|exposure| exposure.unpreviewed_parent)
+            && let Some(parent) = exposure.as_ref().and_then(|exposure| exposure.unpreviewed_parent.as_ref())
         {
-            return Err(self.unpreviewed_change_error(urn_name(&parent)));
+            return Err(self.unpreviewed_change_error(urn_name(parent)));
         }
 
         self.with_progress(|progress| progress.has_changes = Some(diff.has_changes()));
         if progress.checked {
             self.warn_about_misspelled_paths(edit.ignored);
-            if diff.is_replacement() && !diff.is_gone {
-                self.warn_about_ignored_values(edit);
+
+            // The warning about a replaced dependency names an exposed resource.
+            if !diff.has_changes() && exposure.is_none() {
+                self.deployment.preview.mark_unchanged(&self.subject.urn);
             }
-            self.warn_if_replacement_unpreviewed(edit, &diff.response.replaces).await;
 
             // Set the flag even if nothing changed, because an earlier run may have deleted the object and failed to
             // replace it. The engine then creates the object anyway, but only probes its dependents if the flag is set.
@@ -91,11 +92,15 @@ impl EngineRequest {
                 progress.stored = Some(Arc::new(edit.outputs.clone()));
                 progress.requires_replacement = diff.is_replacement();
                 progress.deletes_first = diff.deletes_first.take();
+                progress.only_encrypts = diff.only_encrypts;
                 progress.is_gone = diff.is_gone;
                 progress.ignored = edit.ignored.to_vec();
             });
             guard::protect(self, edit, ObjectOrigin::Existing);
-            self.warn_about_changed_settings().await;
+
+            if !diff.has_changes() {
+                self.warn_about_removed_settings(edit).await;
+            }
         }
         Ok(diff.response)
     }
@@ -172,6 +177,16 @@ impl EngineRequest {
         if !diff.has_changes() && (is_marked || self.needs_rewrite(edit.outputs, &stored.value)) {
             diff.response = state_only_update(is_marked);
         }
+
+        if !diff.has_changes() && self.progress().checked && self.stores_secret_in_plaintext(&stored, edit)? {
+            self.info_once(&format!("the update of {:?} only encrypts a secret in its state", self.subject.name));
+            self.flush_log().await;
+
+            let has_detailed_diff = true;
+            diff.response = state_only_update(has_detailed_diff);
+            diff.only_encrypts = true;
+        }
+
         Ok(diff)
     }
 
@@ -296,10 +311,10 @@ impl EngineRequest {
             self.cascades().record(&[self.keys().record(edit.outputs, edit.old_inputs)]);
         }
 
-        let absence = if self.deployment.provider_progress().changed_settings.is_empty() {
-            "no longer exists"
-        } else {
+        let absence = if self.deployment.provider_progress().has_changed_settings {
             "was not found after a change to its provider (an object that exists elsewhere is not deleted)"
+        } else {
+            "no longer exists"
         };
         // Avoid a second warning for a dependent that its parent's warning already lists.
         let severity = if exposure.is_some() { LogSeverity::Info } else { LogSeverity::Warning };
@@ -353,6 +368,11 @@ impl EngineRequest {
 
     /// Responds to a probe, in which `properties` depend on a resource that the engine deletes first.
     async fn diff_probe(&self, edit: &ResourceEdit<'_>, properties: Vec<String>) -> Result<DiffResponse, RequestError> {
+        let probing = self.deployment.journal.state().probing;
+        if let Some(cascade) = probing {
+            self.ensure_deletion_previewed(cascade)?;
+        }
+
         let risk = self.cascades().risk();
         let is_previewed = risk != DependentRisk::Unpreviewed;
         if is_previewed && self.follows_go_bridge() {
@@ -365,6 +385,9 @@ impl EngineRequest {
         let may_change = predicted != *edit.old_inputs || self.stored_status(edit.outputs)? == ResourceStatus::Tainted;
         if is_previewed && !is_skipped && may_change {
             match self.probe_with(&ResourceEdit { inputs: &predicted, ..*edit }).await {
+                Ok(response) if !response.replaces.is_empty() && self.was_previewed_as_unchanged() => {
+                    return Err(self.unpreviewed_deletion_error(&self.subject.name));
+                }
                 Ok(response) if !response.replaces.is_empty() => return Ok(response),
                 // Ignore provider errors: a probe uses the stored inputs and settings, which the program may have
                 // corrected since.
@@ -494,7 +517,7 @@ impl EngineRequest {
             ..DiffResponse::default()
         };
         let unedited_causes = unedited_causes(&plan, edit, self.fields());
-        Ok(DiffOutcome { response, deletes_first, unedited_causes, is_gone: false })
+        Ok(DiffOutcome { response, deletes_first, unedited_causes, ..DiffOutcome::default() })
     }
 }
 
@@ -547,6 +570,8 @@ struct DiffOutcome {
     unedited_causes: Vec<String>,
     /// A read did not find the object.
     is_gone: bool,
+    /// The update only encrypts stored outputs.
+    only_encrypts: bool,
 }
 
 impl DiffOutcome {

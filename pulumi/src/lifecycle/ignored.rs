@@ -1,4 +1,4 @@
-//! Keeps the server's values of the properties in `ignoreChanges`, and warns where the option does not apply.
+//! Keeps the server's values of the properties in `ignoreChanges`, and warns about paths that match nothing.
 
 use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::same_value;
@@ -54,31 +54,9 @@ impl EngineRequest {
         let value =
             ignore_changes::with_ignored_drift(&stored.value, &current.value, edit.inputs, edit.ignored, self.fields())
                 .map_err(|error| self.provider_error(&[format!("property `{}`: {error}", error.path())]))?;
-        self.warn_about_unignored_drift(stored, &current, edit);
 
         let has_drifted = !same_value(&value, &stored.value);
         Ok(has_drifted.then(|| PriorState { value, ..stored.clone() }))
-    }
-
-    /// Names the other changes that the read for the ignored properties found, because the diff does not show them.
-    fn warn_about_unignored_drift(&self, stored: &PriorState, current: &PriorState, edit: &ResourceEdit<'_>) {
-        let drifted = ignore_changes::unignored_drift(
-            &stored.value,
-            &current.value,
-            edit.old_inputs,
-            edit.ignored,
-            self.fields(),
-        );
-        if drifted.is_empty() {
-            return;
-        }
-
-        let message = format!(
-            "`{}` of {:?} changed outside Pulumi. The update may undo that change, although its diff does not show it.",
-            drifted.join("`, `"),
-            self.subject.name
-        );
-        self.warn_once(&Hinted::new(message).or_hint("to see the change, run `pulumi preview --refresh`"));
     }
 
     /// Warns about each ignored path that has a Python or Terraform name. Python's SDK only translates whole names.
@@ -89,22 +67,5 @@ impl EngineRequest {
             let message = format!("`{path}` in `ignoreChanges` matches no property, so it has no effect.");
             self.warn_once(&Hinted::new(message).or_hint(format!("write `{correct}`")));
         }
-    }
-
-    /// Warns that a replacement takes ignored properties from the program, which the engine hides from Diff.
-    pub(super) fn warn_about_ignored_values(&self, edit: &ResourceEdit<'_>) {
-        let is_set = |path: &&PropertyPath| path.first_property().is_some_and(|name| edit.outputs.contains_key(name));
-        let paths: Vec<_> = edit.ignored.iter().filter(is_set).map(|path| format!("`{path}`")).collect();
-        if paths.is_empty() {
-            return;
-        }
-
-        let message = format!(
-            "`ignoreChanges` does not apply to the replacement of {:?}, so the new object gets the program's values \
-             for {}.",
-            self.subject.name,
-            paths.join(", ")
-        );
-        self.warn_once(&Hinted::new(message).or_hint("to keep the current values, set them in the program"));
     }
 }

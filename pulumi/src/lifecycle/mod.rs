@@ -9,4 +9,5 @@ mod diff;
 mod ignored;
 pub(crate) mod invoke;
 pub(crate) mod read;
+pub(crate) mod removed_settings;
 mod update;

@@ -62,8 +62,9 @@ impl EngineRequest {
 
         // If the plan is empty and only the stored state is outdated, rewrite the state without applying.
         let finishes_create = self.may_finish_creation(&stored, &self.stored_status(edit.outputs)?);
-        let only_state_changes = plan.action == Action::NoOp
+        let is_outdated = plan.action == Action::NoOp
             && ((refreshed && !finishes_create) || self.needs_rewrite(edit.outputs, &stored.value));
+        let only_state_changes = is_outdated || (self.progress().only_encrypts && !stored.is_unfinished());
 
         // The provider may write the whole object, so ignored properties need their current values.
         if !refreshed
@@ -85,32 +86,15 @@ impl EngineRequest {
             self.rewrite_outputs(&plan.prior, &plan.config)?
         } else {
             // Apply even an empty plan, because that is how a script finishes a failed creation.
-            self.apply_update(plan, &stored, edit).await?
+            let applied = self.apply(plan, edit.inputs).await?;
+            self.warn_if_id_changed(&stored, &applied.id).await;
+            applied.outputs
         };
 
         self.with_progress(|progress| progress.stored = None);
         let updated = ResourceEdit { outputs: &outputs, old_inputs: edit.inputs, ..*edit };
         guard::protect(self, &updated, ObjectOrigin::Existing);
         Ok(outputs)
-    }
-
-    /// Applies the plan, and reports the results that it did not predict.
-    async fn apply_update(
-        &self,
-        plan: ResourcePlan,
-        stored: &PriorState,
-        edit: &ResourceEdit<'_>,
-    ) -> Result<PropertyMap, RequestError> {
-        // Only a provider with the legacy type system may depart from its plan.
-        let planned = plan.legacy.then(|| self.preview_outputs(&plan));
-        let applied = self.apply(plan, edit.inputs).await?;
-
-        self.warn_if_id_changed(stored, &applied.id).await;
-        if let Some(planned) = planned {
-            self.share_unplanned_outputs(&planned, &applied.outputs);
-        }
-
-        Ok(applied.outputs)
     }
 
     async fn plan_update(&self, prior: PriorState, edit: &ResourceEdit<'_>) -> Result<ResourcePlan, RequestError> {

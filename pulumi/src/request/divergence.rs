@@ -1,13 +1,16 @@
 //! Reports the results of an update that the preview could not show.
+//!
+//! An update can change an output that its plan showed as unchanged. Terraform leaves the dependents for its next plan,
+//! but Pulumi passes the new value to them at once, which can replace one.
 
 use denobridge_core::hinted::Hinted;
+use denobridge_hosts::pulumi_state::urn_name;
 
+use super::EngineRequest;
 use super::prior_state::PriorState;
-use super::{EngineRequest, ResourceEdit};
-use crate::deployment::shared_state::Event;
+use crate::deployment::shared_state::CascadeId;
+use crate::errors::RequestError;
 use crate::lifecycle::read::GO_BRIDGE_MISSING_ID;
-use crate::property_value::PropertyMap;
-use crate::unplanned_outputs::UnplannedOutputs;
 
 impl EngineRequest {
     /// Warns if an update gave the `stored` object another ID, because the response to Update cannot carry one.
@@ -31,35 +34,44 @@ impl EngineRequest {
         self.flush_log().await;
     }
 
-    /// Tells the other provider instances about the outputs that differ from the `planned` ones.
-    pub(crate) fn share_unplanned_outputs(&self, planned: &PropertyMap, actual: &PropertyMap) {
-        if let Some(outputs) = UnplannedOutputs::find(&self.subject.name, planned, actual) {
-            self.deployment.journal.append(Event::OutputsDiverged(outputs));
+    /// Returns `true` if the preview of this update showed the resource as unchanged.
+    pub(crate) fn was_previewed_as_unchanged(&self) -> bool {
+        !self.follows_go_bridge() && self.deployment.preview.was_unchanged(&self.subject.urn)
+    }
+
+    /// Returns the name of the resource that started a replacement, if the preview showed it as unchanged.
+    fn unpreviewed_parent(&self, cascade: CascadeId) -> Option<String> {
+        let state = self.deployment.journal.state();
+        let parent = &state.cascade(cascade).parent;
+
+        parent.urn.as_deref().filter(|_| parent.was_unchanged).map(|urn| urn_name(urn).to_owned())
+    }
+
+    /// Stops a replacement that deletes first, unless the preview allowed for it.
+    pub(crate) fn ensure_deletion_previewed(&self, cascade: CascadeId) -> Result<(), RequestError> {
+        match self.unpreviewed_parent(cascade) {
+            Some(name) => Err(self.unpreviewed_deletion_error(&name)),
+            None => Ok(()),
         }
     }
 
-    /// Warns if one of the `properties` that force a replacement may come from an output that differs from its plan.
-    pub(crate) async fn warn_if_replacement_unpreviewed(&self, edit: &ResourceEdit<'_>, properties: &[String]) {
-        let cause = properties.iter().find_map(|property| {
-            let old = edit.old_inputs.get(property);
-            let new = edit.inputs.get(property)?;
-
-            let state = self.deployment.journal.state();
-            let outputs = state.unplanned_outputs.iter().find(|outputs| outputs.may_explain(old, new))?;
-            Some((property, outputs.name.clone()))
-        });
-        let Some((property, parent)) = cause else { return };
-
-        let name = &self.subject.name;
+    pub(crate) fn unpreviewed_deletion_error(&self, name: &str) -> RequestError {
         let message = format!(
-            "{name:?} is being replaced, and the preview may not have shown that. Its new `{property}` matches an \
-             output of {parent:?} that the provider changed without planning to."
+            "the preview showed {name:?} as unchanged, but the update would now delete it and create it again. \
+             {name:?} was not deleted."
         );
-        let hint = format!(
-            "to preview such a change, take the value from the inputs of {parent:?}. To prevent it, set the `protect` \
-             option on {name:?}"
-        );
+        let hint = "run `pulumi up` again. Its preview will show the replacement";
+
+        self.hinted_error(Hinted::new(message).or_hint(hint))
+    }
+
+    /// Warns about a replacement that creates first, unless the preview allowed for it.
+    pub(crate) fn warn_if_replacement_unpreviewed(&self, cascade: CascadeId) {
+        let Some(name) = self.unpreviewed_parent(cascade) else { return };
+
+        let message = format!("the preview showed {name:?} as unchanged, but the update replaces it.");
+        let hint = "a dependency may have returned an output that it did not plan. To preview such a change, use that \
+            resource's inputs instead of its outputs";
         self.warn_once(&Hinted::new(message).or_hint(hint));
-        self.flush_log().await;
     }
 }

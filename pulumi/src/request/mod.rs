@@ -11,6 +11,7 @@ mod identity;
 mod identity_id;
 mod inexact_types;
 mod invalid_utf8;
+mod new_secrets;
 pub(crate) mod plan;
 pub(crate) mod prior_state;
 mod provider_call;

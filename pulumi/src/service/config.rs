@@ -31,10 +31,12 @@ pub(super) async fn diff(
     request: DiffRequest,
 ) -> Result<DiffResponse, RequestError> {
     let subject = request.subject();
-    let response = diff_config(&wire::decode(request.old_inputs)?, &wire::decode(request.news)?);
+    let old = wire::decode(request.old_inputs)?;
+    let new = wire::decode(request.news)?;
+    let response = diff_config(&old, &new);
 
     instance.deployment.join(&instance.engine, &subject.urn);
-    track_changed_settings(&instance.cascades(&subject.urn), &response.diffs);
+    track_changed_settings(&instance.cascades(&subject.urn), &response.diffs, &old, &new);
     Ok(response)
 }
 

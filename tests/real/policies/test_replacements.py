@@ -34,7 +34,6 @@ def apply_and_change_source(project):
 
 
 @pytest.mark.parametrize(("old", "new"), [("bad", "good"), ("good", "bad")])
-@pytest.mark.warns("does not apply to the replacement")
 def test_checks_the_real_value_of_an_ignored_property(open_project, old, new):
     project = open_project("pulumi")
     project.write(copy=old)

@@ -192,21 +192,3 @@ def test_skipped_dependent_is_never_deleted(project, flags):
     pulumi.up(database_stack("UTF8"), preview=False).check()
 
     assert pulumi.up(database_stack("LATIN1"), flags=flags).check().deleted == ["database"]
-
-
-@pytest.mark.warns("changed without planning to")
-def test_unplanned_output_warns_of_replacement(project, session):
-    pulumi = project("vault_generic_secret", "postgresql_database")
-    session.shared(Vault).call("POST", f"/v1/sys/mounts/{pulumi.workspace.prefix}", {"type": "kv"})
-
-    def up(encoding):
-        # The provider plans `data` as unchanged, and changes it during the update.
-        settings = resource("vault_generic_secret", path="@/orders", data_json=f'{{"encoding":"{encoding}"}}')
-        orders = resource("postgresql_database", name="@", encoding="${settings.data.encoding}")
-        outcome = pulumi.up({"settings": settings, "orders": orders}, preview=False)
-        outcome.check()
-        return outcome
-
-    up("LATIN1")
-
-    assert 'Its new `encoding` matches an output of "settings"' in up("UTF8").diagnostics

@@ -176,18 +176,20 @@ def test_changed_client_setting_leaves_drift_alone(project, setting):
     assert outcome.diagnostics == ""
 
 
-@pytest.mark.warns("only a refresh finds")
+@pytest.mark.warns("removed from `defaultTags`")
 def test_removed_default_tags_suggest_one_refresh(project, session):
     pulumi = project("aws_iam_user")
     workspace = pulumi.workspace
     settings = workspace.providers["aws"]
     stack = {"user": resource("aws_iam_user", name="@"), "other": resource("aws_iam_user", name="@-other")}
-    for tags in ({"default_tags": [{"tags": {"team": "payments"}}]}, {}):
+
+    for team, suggestions in (("payments", 0), ("billing", 0), (None, 1)):
+        tags = {"default_tags": [{"tags": {"team": team}}]} if team else {}
         workspace.providers["aws"] = settings | tags
         pulumi.configure()
-        outcome = pulumi.up(stack, preview=False).check()
 
-    assert outcome.diagnostics.count("pulumi up --refresh") == 1
+        outcome = pulumi.up(stack, preview=False).check()
+        assert outcome.diagnostics.count("pulumi up --refresh") == suggestions
 
     pulumi.refresh().check()
     assert pulumi.up(stack, preview=False).check().diagnostics == ""

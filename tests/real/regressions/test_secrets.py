@@ -31,3 +31,25 @@ def test_imported_secret_does_not_become_the_id(project):
 
     assert '"id": "key"' in pulumi.export()
     assert encoded in pulumi.export("--show-secrets")
+
+
+def test_input_that_becomes_secret_is_encrypted(project):
+    pulumi = project("kubernetes_manifest", "kubernetes_config_map_v1")
+
+    def stack(password):
+        data = {"password": password, "user": "app"}
+        metadata = {"name": "@", "namespace": "default"}
+        manifest = {"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data}
+
+        return {
+            "copied": resource("kubernetes_manifest", manifest=manifest),
+            "nested": resource("kubernetes_config_map_v1", metadata=[{"name": "@-nested"}], data=data),
+        }
+
+    pulumi.up(stack(SECRET), preview=False).check()
+    assert SECRET in pulumi.export()
+
+    pulumi.up(stack({"fn::secret": SECRET}), preview=False).check()
+
+    assert SECRET not in pulumi.export()
+    assert not pulumi.preview().check().planned

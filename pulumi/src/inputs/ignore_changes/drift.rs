@@ -8,8 +8,8 @@ use denobridge_core::cty::Value;
 use denobridge_sdk_gen::{ObjectNames, PropertyPath, Shape};
 
 use super::{
-    EntrySchema, PathSteps, entry_schema, matches_stored, pair_set_elements, paths_under_index, paths_under_key,
-    reset_ignored, selects_all,
+    EntrySchema, PathSteps, entry_schema, pair_set_elements, paths_under_index, paths_under_key, reset_ignored,
+    selects_all,
 };
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::translate::{TranslateError, align, inputs, outputs};
@@ -52,30 +52,6 @@ pub(crate) fn with_ignored_drift(
     }
 
     Ok(state)
-}
-
-/// Returns the `old_inputs` that match the `stored` state but not the `current` one, apart from the `ignored` paths.
-pub(crate) fn unignored_drift<'i>(
-    stored: &Value,
-    current: &Value,
-    old_inputs: &'i PropertyMap,
-    ignored: &[PropertyPath],
-    names: &ObjectNames,
-) -> Vec<&'i str> {
-    let paths: Vec<_> = ignored.iter().map(PropertyPath::steps).collect();
-    let stored = outputs::root(stored, names);
-    let current = outputs::root(current, names);
-
-    let has_drifted = |name: &str, input: &PropertyValue| {
-        let Some(shape) = EntrySchema::Fields(names).shape(name) else { return false };
-        let subpaths = paths_under_key(&paths, name);
-        let matches = |state: &PropertyMap| {
-            matches_stored(input, state.get(name).unwrap_or(&PropertyValue::Null), &subpaths, shape)
-        };
-
-        matches(&stored) && !matches(&current)
-    };
-    old_inputs.iter().filter(|(name, input)| has_drifted(name, input)).map(|(name, _)| name.as_str()).collect()
 }
 
 fn to_state(properties: &PropertyMap, names: &ObjectNames) -> Result<Value, TranslateError> {

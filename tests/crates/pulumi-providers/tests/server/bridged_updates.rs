@@ -2,12 +2,12 @@
 
 use denobridge_core::cty::{Value, json};
 use denobridge_pulumi::proto::Struct;
-use denobridge_pulumi::proto::pulumirpc::UpdateRequest;
+use denobridge_pulumi::proto::pulumirpc::diff_response::DiffChanges;
 use serde_json::{Value as Json, json};
 
 use crate::bridged::BridgedServer;
 use crate::bridged_schema::schema;
-use crate::support::json_to_struct;
+use crate::support::{json_to_struct, secret, struct_to_json};
 
 /// Creates a server, and then changes attributes of its object behind the state's back.
 async fn create_with_drift(server: &mut BridgedServer, inputs: Json, drift: Json) -> Struct {
@@ -73,36 +73,37 @@ async fn warns_about_python_names_in_ignored_paths() {
 }
 
 #[tokio::test]
-async fn replacement_names_its_ignored_properties() {
+async fn refresh_keeps_rejected_drift_out_of_inputs() {
     let mut server = BridgedServer::start_default().await;
-    let old = json!({ "name": "a", "sizeGb": 2 });
-    let outputs = server.create(old.clone()).await;
+    let inputs = json!({ "name": "a", "note": "old", "sizeGb": 2, "disk": {} });
+    let drift = json!({ "note": "invalid", "size_gb": 9, "disk": [{ "size_gb": 0 }] });
+    let outputs = create_with_drift(&mut server, inputs.clone(), drift).await;
 
-    let new = json!({ "name": "b", "sizeGb": 2 });
-    server.check(new.clone()).await;
-    server.diff(&outputs, old, new, &["sizeGb", "note"]).await;
+    let refreshed = server.read("i-1", Some(outputs), Some(inputs)).await;
 
-    server.server.wait_for_log("gets the program's values for `sizeGb`.").await;
+    let expected = json!({ "name": "a", "note": "old", "sizeGb": 9, "disk": {} });
+    assert_eq!(refreshed.inputs, Some(json_to_struct(expected)));
+    assert_eq!(struct_to_json(&refreshed.properties.unwrap())["note"], "invalid");
 }
 
 #[tokio::test]
-async fn update_names_other_drift() {
+async fn new_nested_secret_only_rewrites_the_state() {
     let mut server = BridgedServer::start_default().await;
-    let inputs = |note| json!({ "name": "a", "note": note, "sizeGb": 2, "enabled": true });
-    let outputs = create_with_drift(&mut server, inputs("old"), json!({ "size_gb": 9, "enabled": false })).await;
+    let old = json!({ "name": "a", "tags": ["public", "canary-value"] });
+    let new = json!({ "name": "a", "tags": ["public", secret(json!("canary-value"))] });
+    let outputs = server.create(old.clone()).await;
+    server.check(new.clone()).await;
 
-    let request = UpdateRequest {
-        urn: server.urn.clone(),
-        olds: Some(outputs),
-        old_inputs: Some(json_to_struct(inputs("old"))),
-        news: Some(json_to_struct(inputs("new"))),
-        ignore_changes: vec!["sizeGb".to_owned()],
-        ..Default::default()
-    };
-    server.server.client.update(request).await.unwrap();
+    // An earlier version may have stored the secret input already.
+    for old_inputs in [old, new.clone()] {
+        assert_eq!(server.diff(&outputs, old_inputs, new.clone(), &[]).await.changes(), DiffChanges::DiffSome);
+    }
 
-    let warning = server.server.wait_for_log("changed outside Pulumi").await;
-    assert!(warning.message.starts_with("`enabled` of"), "{}", warning.message);
+    let updated = server.update(&outputs, new.clone(), &[], 0.0).await.unwrap();
+
+    assert_eq!(struct_to_json(&updated)["tags"], secret(json!(["public", "canary-value"])));
+    assert_eq!(server.acme.request_count("apply"), 1);
+    assert_eq!(server.diff(&updated, new.clone(), new, &[]).await.changes(), DiffChanges::DiffNone);
 }
 
 #[tokio::test]
@@ -147,21 +148,5 @@ async fn warns_if_update_changes_the_id() {
     for (note, warns) in [("new", false), ("id becomes i-2", true)] {
         server.update(&outputs, json!({ "name": "a", "note": note }), &[], 0.0).await.unwrap();
         assert_eq!(has_logged(&server, "changed the ID of \"t\""), warns, "{note}");
-    }
-}
-
-#[tokio::test]
-async fn warns_if_unplanned_output_replaces_a_dependent() {
-    let mut server = BridgedServer::start_default().await;
-    let old = json!({ "name": "db-red" });
-    let outputs = server.create(old.clone()).await;
-    server.update(&outputs, json!({ "name": "db-red", "note": "token becomes blue" }), &[], 0.0).await.unwrap();
-
-    server.urn = server.urn.replace("::t", "::dependent");
-    for (name, warns) in [("db-green", false), ("db-blue", true)] {
-        let new = json!({ "name": name });
-        server.check(new.clone()).await;
-        server.diff(&outputs, old.clone(), new, &[]).await;
-        assert_eq!(has_logged(&server, "`name` matches an output of \"t\""), warns, "{name}");
     }
 }

@@ -1,0 +1,102 @@
+//! Suggests a refresh if a resource keeps an entry that was removed from its provider's settings.
+//!
+//! Some providers only notice the removal of their last default tag when they read an object.
+
+use std::collections::BTreeSet;
+
+use denobridge_core::hinted::Hinted;
+
+use super::configure::{decoded_setting, is_engine_key};
+use crate::deployment::RefreshStatus;
+use crate::property_value::{PropertyMap, PropertyValue};
+use crate::request::{EngineRequest, ResourceEdit};
+
+/// A string that was nested in a provider setting, such as a default tag.
+#[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
+pub(crate) struct SettingEntry {
+    setting: String,
+    key: String,
+    value: String,
+}
+
+impl SettingEntry {
+    fn is_in(&self, properties: &PropertyMap) -> bool {
+        properties.values().flat_map(string_entries).any(|(key, value)| key == self.key && value == self.value)
+    }
+}
+
+/// Returns the entries of the `old` settings that the `new` ones lack.
+pub(super) fn removed_entries(old: &PropertyMap, new: &PropertyMap) -> BTreeSet<SettingEntry> {
+    &setting_entries(old) - &setting_entries(new)
+}
+
+fn setting_entries(settings: &PropertyMap) -> BTreeSet<SettingEntry> {
+    let mut entries = BTreeSet::new();
+
+    for (name, setting) in settings.iter().filter(|(name, _)| !is_engine_key(name)) {
+        for (key, value) in string_entries(&decoded_setting(setting.plain())) {
+            entries.insert(SettingEntry { setting: name.clone(), key: key.to_owned(), value: value.to_owned() });
+        }
+    }
+
+    entries
+}
+
+/// Returns the keys and values of the strings in objects, at every depth.
+fn string_entries(value: &PropertyValue) -> Vec<(&str, &str)> {
+    let mut entries: Vec<_> = value.plain().children().flat_map(string_entries).collect();
+
+    if let PropertyValue::Object(fields) = value.plain() {
+        for (key, field) in fields {
+            if let PropertyValue::String(text) = field.plain() {
+                entries.push((key, text));
+            }
+        }
+    }
+
+    entries
+}
+
+impl EngineRequest {
+    /// Checks a resource whose diff is empty. Warns once for each setting of a provider instance.
+    pub(super) async fn warn_about_removed_settings(&self, edit: &ResourceEdit<'_>) {
+        let is_read = self.package.options.refresh_before_update || self.progress().refresh == RefreshStatus::Done;
+        if is_read || !self.is_bridged() || self.is_unconfigured() {
+            return;
+        }
+
+        let message = {
+            let provider = self.deployment.provider_progress();
+            let is_kept = |entry: &&SettingEntry| entry.is_in(edit.outputs) && !entry.is_in(edit.inputs);
+            let Some(entry) = provider.removed_entries.iter().find(is_kept) else { return };
+
+            format!(
+                "existing resources still have a value that was removed from `{}` of the {} provider {:?}.",
+                entry.setting, self.package.served.name, provider.name
+            )
+        };
+
+        let hint = "to remove it, run `pulumi up --refresh` after this update";
+        self.engine_log().warn_once("", Hinted::new(message).or_hint(hint));
+        self.flush_log().await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn settings(region: &str, default_tags: &str) -> PropertyMap {
+        [("region".to_owned(), region.into()), ("defaultTags".to_owned(), default_tags.into())].into()
+    }
+
+    #[test]
+    fn finds_only_removed_nested_entries() {
+        let untagged = settings("east", "{}");
+        let tagged = settings("west", r#"{"tags":{"team":"payments"}}"#);
+        let tag = SettingEntry { setting: "defaultTags".into(), key: "team".into(), value: "payments".into() };
+
+        assert_eq!(removed_entries(&tagged, &untagged), [tag].into());
+        assert_eq!(removed_entries(&untagged, &tagged), [].into());
+    }
+}

@@ -1,0 +1,52 @@
+//! Finds stored outputs that reveal an input which has become secret.
+//!
+//! The engine keeps the outputs of an unchanged resource. It only encrypts an output if the whole input of that name is
+//! secret, so nested secrets and their copies need an update.
+
+use super::prior_state::PriorState;
+use super::{EngineRequest, ResourceEdit};
+use crate::errors::RequestError;
+use crate::lifecycle::check::mark_secret_inputs;
+use crate::property_value::PropertyValue;
+
+impl EngineRequest {
+    /// Returns `true` if writing the `stored` state again would encrypt such an output.
+    pub(crate) fn stores_secret_in_plaintext(
+        &self,
+        stored: &PriorState,
+        edit: &ResourceEdit<'_>,
+    ) -> Result<bool, RequestError> {
+        if !edit.inputs.values().any(PropertyValue::contains_secret) {
+            return Ok(false);
+        }
+
+        // The Go bridge marks fewer inputs and outputs. That difference alone must not change a switched stack.
+        let old_inputs = mark_secret_inputs(edit.old_inputs.clone(), self.fields());
+        let has_new_secret = edit.inputs.iter().any(|(name, input)| {
+            secret_count(input, false) > old_inputs.get(name).map_or(0, |old| secret_count(old, false))
+        });
+
+        let may_reveal = |name: &String, output: &PropertyValue| match edit.inputs.get(name) {
+            Some(input) if input.is_secret() => false,
+            Some(input) if input.contains_secret() && !output.contains_secret() => true,
+            _ => has_new_secret && !output.is_secret(),
+        };
+        let candidates: Vec<_> = edit.outputs.iter().filter(|(name, output)| may_reveal(name, output)).collect();
+        if candidates.is_empty() {
+            return Ok(false);
+        }
+
+        let config = self.config_with_prior(edit.inputs.clone(), &stored.value, edit.ignored)?;
+        let rewritten = self.speculative().rewrite_outputs(stored, &config)?;
+
+        Ok(candidates.iter().any(|(name, _)| rewritten.get(*name).is_some_and(PropertyValue::contains_secret)))
+    }
+}
+
+/// Counts the values in `value` that are secret or inside a secret.
+fn secret_count(value: &PropertyValue, inside_secret: bool) -> usize {
+    let is_secret = inside_secret || value.is_secret();
+    let nested: usize = value.plain().children().map(|child| secret_count(child, is_secret)).sum();
+
+    nested + usize::from(is_secret)
+}

@@ -125,7 +125,7 @@ async fn migration_overrides_a_field_of_a_renamed_object() {
         let responses = json!({ "migrateState": { "result": { "attributes": attributes } } });
         let (fixture, state, _) = load_stored_state(0, stored.clone(), responses).await;
 
-        assert_eq!(fixture.last_params("migrateState")["attributes"]["probe"]["codes"], json!([200]));
+        assert_eq!(fixture.last_params("migrateState")["attributes"]["probe"]["codes"], codes);
         assert_eq!(state_json(&state.unwrap())["health_check"], json!({ "timeout_seconds": 2 }));
     }
 }

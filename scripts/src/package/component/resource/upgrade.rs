@@ -14,7 +14,7 @@ use super::super::layout::OmittedProps;
 use super::super::script::has_unknown_settings;
 use super::super::{PackageData, diagnostics};
 use super::lost_props::LostProps;
-use super::renames::{dynamic_content, normalize};
+use super::renames::normalize;
 use super::{TypedResource, attribute};
 use crate::generic::{self, values};
 use crate::package::names::camel_case;
@@ -239,19 +239,6 @@ fn with_script_names(shape: Option<&Shape>, stored: &Json, unwrap: bool) -> Json
         }
         (Some(Shape::List(element)), Json::Array(items)) => {
             items.iter().map(|item| with_script_names(Some(element), item, false)).collect()
-        }
-        (None, _) if unwrap => without_nested_wrappers(stored),
-        _ => stored.clone(),
-    }
-}
-
-/// Extracts the dynamic collections inside a removed object. Their `type` is an array, whereas the wrapper of a scalar
-/// looks like an ordinary object.
-fn without_nested_wrappers(stored: &Json) -> Json {
-    match stored {
-        Json::Object(_) if stored["type"].is_array() => dynamic_content(stored).clone(),
-        Json::Object(fields) => {
-            fields.iter().map(|(key, field)| (key.clone(), without_nested_wrappers(field))).collect()
         }
         _ => stored.clone(),
     }

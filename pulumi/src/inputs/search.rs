@@ -81,7 +81,12 @@ pub(crate) async fn minimize_inputs(
     all_inputs: &PropertyMap,
 ) -> Result<PropertyMap, RequestError> {
     let outcome = search_minimal_inputs(request, prior, all_inputs, &|_| false, &[]).await?;
-    warn_unreadable_inputs(request, &outcome);
+
+    // With the `import` option, the program may set these inputs, and the diff that follows shows any difference.
+    if !request.deployment.command.is_update {
+        warn_unreadable_inputs(request, &outcome);
+    }
+
     Ok(outcome.inputs)
 }
 

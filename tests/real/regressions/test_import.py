@@ -1,5 +1,6 @@
 import pytest
 
+from harness.config import Resource
 from harness.servers.kubernetes import APPS, CORE
 from harness.servers.vault import Vault
 
@@ -43,6 +44,17 @@ def test_kubernetes_service(project, kubernetes):
     kubernetes.call("POST", f"{CORE}/services", {"metadata": {"name": pulumi.workspace.prefix}, "spec": spec})
 
     assert import_cleanly(pulumi, "default/@", unreadable="waitForLoadBalancer")["spec"]["selector"] == {"app": "web"}
+
+
+def test_import_option_does_not_warn(project, kubernetes):
+    pulumi = project("kubernetes_service_v1")
+    service = {"metadata": {"name": pulumi.workspace.prefix}, "spec": {"ports": [{"port": 80}]}}
+    kubernetes.call("POST", f"{CORE}/services", service)
+
+    attributes = {"metadata": [{"name": "@"}], "spec": [{"port": [{"port": 80}]}], "wait_for_load_balancer": False}
+    outcome = pulumi.up({"web": Resource("kubernetes_service_v1", attributes, {"import": "default/@"})}, preview=False)
+
+    assert outcome.check().diagnostics == ""
 
 
 def test_vault_pki_role(project, session):

@@ -1,4 +1,4 @@
-//! Tells an update which resources its preview showed as unchanged.
+//! Tells an update which resources its preview kept: those that it showed as unchanged or updated in place.
 //!
 //! In a plain `pulumi up`, one engine process runs the preview and the update, with new plugin processes for each. They
 //! share the file `PULUMI_HOME/denobridge/previews/ENGINE`, which has one line of JSON for each result.
@@ -27,7 +27,7 @@ pub(crate) struct PreviewRecord {
 
 struct RecordFile {
     writer: File,
-    /// Whether each resource was unchanged, by the hash of its URN.
+    /// Whether each resource was kept, by the hash of its URN.
     earlier: HashMap<Digest, bool>,
 }
 
@@ -40,23 +40,23 @@ impl PreviewRecord {
         Self { path, ..Self::default() }
     }
 
-    pub(crate) fn was_unchanged(&self, urn: &str) -> bool {
+    pub(crate) fn was_kept(&self, urn: &str) -> bool {
         self.file().is_some_and(|file| file.earlier.get(&Digest::from_parts([urn])) == Some(&true))
     }
 
-    pub(crate) fn mark_unchanged(&self, urn: &str) {
+    pub(crate) fn mark_kept(&self, urn: &str) {
         self.append(urn, true);
     }
 
-    /// Overrides [`Self::mark_unchanged`]. An option such as `replaceWith` replaces a resource despite an empty diff.
+    /// Overrides [`Self::mark_kept`]. An option such as `replaceWith` replaces a resource despite its diff.
     pub(crate) fn mark_replaced(&self, urn: &str) {
         self.append(urn, false);
     }
 
-    fn append(&self, urn: &str, is_unchanged: bool) {
+    fn append(&self, urn: &str, is_kept: bool) {
         let Some(file) = self.file() else { return };
 
-        let entry = serde_json::json!([Digest::from_parts([urn]), is_unchanged]);
+        let entry = serde_json::json!([Digest::from_parts([urn]), is_kept]);
         let _ = (&file.writer).write_all(format!("{entry}\n").as_bytes());
     }
 
@@ -112,18 +112,18 @@ mod tests {
     fn only_later_processes_see_results() {
         let home = tempfile::tempdir().unwrap();
         let preview = PreviewRecord::of_parent_process(home.path());
-        preview.mark_unchanged("database");
-        preview.mark_unchanged("key");
+        preview.mark_kept("database");
+        preview.mark_kept("key");
         preview.mark_replaced("key");
 
-        assert!(!preview.was_unchanged("database"));
+        assert!(!preview.was_kept("database"));
 
         let update = PreviewRecord::of_parent_process(home.path());
-        update.mark_unchanged("key");
+        update.mark_kept("key");
 
-        assert!(update.was_unchanged("database"));
-        assert!(!update.was_unchanged("key"));
-        assert!(!update.was_unchanged("new"));
+        assert!(update.was_kept("database"));
+        assert!(!update.was_kept("key"));
+        assert!(!update.was_kept("new"));
     }
 
     #[test]

@@ -68,9 +68,9 @@ pub(crate) struct Parent {
     pub(crate) risk: DependentRisk,
     /// The replacement creates first by default, so probes mean that the program sets `deleteBeforeReplace`.
     pub(crate) order_is_explicit: bool,
-    /// The preview of this update showed the resource as unchanged. Plugins of other versions omit the field.
+    /// The preview of this update showed no replacement. Plugins of other versions omit the field.
     #[serde(default)]
-    pub(crate) was_unchanged: bool,
+    pub(crate) is_unpreviewed: bool,
 }
 
 /// The effect that a replacement can have on the dependents that are kept.

@@ -142,12 +142,11 @@ impl EngineRequest {
         let mut outputs = request.replaced_outputs(old_outputs, inputs).await?;
 
         // After an empty diff, only an explicit option causes a replacement. A missing object has nothing to lose.
-        let was_unchanged =
-            progress.has_changes == Some(true) && !progress.is_gone && self.was_previewed_as_unchanged();
-        let parent = Parent { was_unchanged, ..self.as_parent(progress.deletes_first.as_ref()) };
+        let is_unpreviewed = progress.has_changes == Some(true) && !progress.is_gone && self.was_kept_by_preview();
+        let parent = Parent { is_unpreviewed, ..self.as_parent(progress.deletes_first.as_ref()) };
 
         // Delete would stop too, but by then the engine has deleted the dependents that belong to other plugins.
-        if was_unchanged && progress.deletes_first.is_some() {
+        if is_unpreviewed && progress.deletes_first.is_some() {
             return Err(self.unpreviewed_deletion_error(&self.subject.name));
         }
 
@@ -190,7 +189,7 @@ impl EngineRequest {
             urn: Some(self.subject.urn.clone()),
             risk,
             order_is_explicit: deletes_first.is_none(),
-            was_unchanged: false,
+            is_unpreviewed: false,
         }
     }
 

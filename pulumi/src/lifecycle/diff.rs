@@ -78,9 +78,10 @@ impl EngineRequest {
         if progress.checked {
             self.warn_about_misspelled_paths(edit.ignored);
 
-            // The warning about a replaced dependency names an exposed resource.
-            if !diff.has_changes() && exposure.is_none() {
-                self.deployment.preview.mark_unchanged(&self.subject.urn);
+            // A preview promises nothing about an update with unknown inputs, or a dependent that it named as exposed.
+            let is_conclusive = !diff.has_changes() || !edit.inputs.values().any(PropertyValue::contains_unknown);
+            if !diff.is_replacement() && is_conclusive && exposure.is_none() {
+                self.deployment.preview.mark_kept(&self.subject.urn);
             }
 
             // Set the flag even if nothing changed, because an earlier run may have deleted the object and failed to
@@ -385,7 +386,7 @@ impl EngineRequest {
         let may_change = predicted != *edit.old_inputs || self.stored_status(edit.outputs)? == ResourceStatus::Tainted;
         if is_previewed && !is_skipped && may_change {
             match self.probe_with(&ResourceEdit { inputs: &predicted, ..*edit }).await {
-                Ok(response) if !response.replaces.is_empty() && self.was_previewed_as_unchanged() => {
+                Ok(response) if !response.replaces.is_empty() && self.was_kept_by_preview() => {
                     return Err(self.unpreviewed_deletion_error(&self.subject.name));
                 }
                 Ok(response) if !response.replaces.is_empty() => return Ok(response),

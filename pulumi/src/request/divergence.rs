@@ -34,17 +34,17 @@ impl EngineRequest {
         self.flush_log().await;
     }
 
-    /// Returns `true` if the preview of this update showed the resource as unchanged.
-    pub(crate) fn was_previewed_as_unchanged(&self) -> bool {
-        !self.follows_go_bridge() && self.deployment.preview.was_unchanged(&self.subject.urn)
+    /// Returns `true` if the preview of this update showed the resource as unchanged or updated in place.
+    pub(crate) fn was_kept_by_preview(&self) -> bool {
+        !self.follows_go_bridge() && self.deployment.preview.was_kept(&self.subject.urn)
     }
 
-    /// Returns the name of the resource that started a replacement, if the preview showed it as unchanged.
+    /// Returns the name of the resource that started a replacement, if the preview kept it.
     fn unpreviewed_parent(&self, cascade: CascadeId) -> Option<String> {
         let state = self.deployment.journal.state();
         let parent = &state.cascade(cascade).parent;
 
-        parent.urn.as_deref().filter(|_| parent.was_unchanged).map(|urn| urn_name(urn).to_owned())
+        parent.urn.as_deref().filter(|_| parent.is_unpreviewed).map(|urn| urn_name(urn).to_owned())
     }
 
     /// Stops a replacement that deletes first, unless the preview allowed for it.
@@ -57,7 +57,7 @@ impl EngineRequest {
 
     pub(crate) fn unpreviewed_deletion_error(&self, name: &str) -> RequestError {
         let message = format!(
-            "the preview showed {name:?} as unchanged, but the update would now delete it and create it again. \
+            "the preview showed no replacement of {name:?}, but the update would now delete it and create it again. \
              {name:?} was not deleted."
         );
         let hint = "run `pulumi up` again. Its preview will show the replacement";
@@ -69,7 +69,7 @@ impl EngineRequest {
     pub(crate) fn warn_if_replacement_unpreviewed(&self, cascade: CascadeId) {
         let Some(name) = self.unpreviewed_parent(cascade) else { return };
 
-        let message = format!("the preview showed {name:?} as unchanged, but the update replaces it.");
+        let message = format!("the preview showed no replacement of {name:?}, but the update replaces it.");
         let hint = "a dependency may have returned an output that it did not plan. To preview such a change, use that \
             resource's inputs instead of its outputs";
         self.warn_once(&Hinted::new(message).or_hint(hint));

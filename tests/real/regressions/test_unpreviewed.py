@@ -1,4 +1,4 @@
-"""An update deletes nothing first that its preview showed as unchanged."""
+"""An update deletes nothing first that its preview showed as unchanged or updated in place."""
 
 import pytest
 
@@ -43,7 +43,7 @@ def test_unpreviewed_deletion_waits_for_next_update(pulumi, dependents):
     stopped = pulumi.up(stack("UTF8", **dependents))
 
     assert not stopped.ok
-    assert 'the preview showed "orders" as unchanged' in stopped.diagnostics
+    assert 'the preview showed no replacement of "orders"' in stopped.diagnostics
     assert stopped.deleted == []
 
     repeated = pulumi.deploy().check()
@@ -52,7 +52,20 @@ def test_unpreviewed_deletion_waits_for_next_update(pulumi, dependents):
     assert repeated.deleted_first("orders")
 
 
-@pytest.mark.warns('showed "unseen" as unchanged, but the update replaces it')
+def test_previewed_update_does_not_become_a_deletion(pulumi):
+    def orders(limit):
+        return resource("postgresql_database", name="@", encoding=ENCODING, connection_limit=limit)
+
+    pulumi.up(stack("LATIN1", orders=orders(5)), preview=False).check()
+
+    stopped = pulumi.up(stack("UTF8", orders=orders(6)))
+
+    assert stopped.planned["orders"] == "update"
+    assert 'the preview showed no replacement of "orders"' in stopped.diagnostics
+    assert stopped.deleted == []
+
+
+@pytest.mark.warns('showed no replacement of "unseen", but the update replaces it')
 def test_only_unpreviewed_replacement_warns(pulumi):
     def keys(encoding):
         return stack(encoding, unseen=key(), edited=key(encoding), forced=key(deleteBeforeReplace=True))
@@ -62,7 +75,7 @@ def test_only_unpreviewed_replacement_warns(pulumi):
     outcome = pulumi.up(keys("UTF8"), flags=Flags(replace=("forced",))).check()
 
     assert sorted(outcome.deleted) == ["edited", "forced", "unseen"]
-    assert outcome.diagnostics.count("as unchanged") == 1
+    assert outcome.diagnostics.count("showed no replacement") == 1
 
 
 @pytest.mark.slow

@@ -72,7 +72,7 @@ REPORTED = {
     "returns_objects": "not-returned",
     "returns_other_member": "different",
     "returns_seconds": "different",
-    "masks": "different",
+    "masks": "not-returned",
     "hides_flag": "not-returned",
     "renames_field": "not-returned",
     "wraps": "not-returned",

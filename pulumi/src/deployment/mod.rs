@@ -42,6 +42,7 @@ use crate::lifecycle::removed_settings::SettingEntry;
 use crate::options::{LifecycleOptions, PLAIN_RESULTS_ENV_VAR, REPLACEMENT_ORDER_ENV_VAR};
 use crate::package::PackageError;
 use crate::property_value::PropertyMap;
+use crate::proto::pulumirpc::CheckFailure;
 use crate::sdk_context::SdkContext;
 
 /// The engine's command and environment. The default value isolates an instance from both, for replays and tests.
@@ -117,6 +118,8 @@ pub(crate) struct ResourceProgress {
     pub(crate) checked: bool,
     /// The inputs that were unknown in Check.
     pub(crate) unknown_inputs: Vec<String>,
+    /// The failures that Check left for Diff, because `ignoreChanges` may explain them.
+    pub(crate) deferred_failures: Vec<CheckFailure>,
     /// Check supplied the name, because the program sets none.
     pub(crate) auto_named: bool,
     /// The stored outputs of the registered resource, until the engine decides to replace it.

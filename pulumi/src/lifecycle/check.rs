@@ -72,6 +72,8 @@ impl EngineRequest {
             failures.insert(0, naming_failure);
         }
 
+        let failures = self.defer_stored_failures(failures, &inputs, naming).await?;
+
         // Record the unknown inputs, so that Diff can tell them from the unknown values of a probe.
         let unknown_inputs = inputs
             .iter()

@@ -61,6 +61,8 @@ impl EngineRequest {
             _ => {}
         }
 
+        self.report_deferred_failures(edit.ignored)?;
+
         // The object may have been lost with a replaced dependency. If recreating that dependency changed the inputs,
         // fail rather than apply a change that the preview may not have shown.
         let exposure = Exposure::find(&self.deployment, self.keys(), edit);

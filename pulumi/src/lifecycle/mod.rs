@@ -4,6 +4,7 @@ mod action;
 pub(crate) mod check;
 pub(crate) mod configure;
 mod create;
+mod deferred_failures;
 mod delete;
 mod diff;
 mod ignored;

@@ -19,6 +19,12 @@ step "a property that must be given now"
 note "$title, $size, $owner" '"title", "owner"'
 run pu_preview
 
+step "an ignored property may be missing from the stored inputs, as after an import"
+cp Pulumi.yaml original.yaml
+echo '    options: { ignoreChanges: [owner] }' >> Pulumi.yaml
+run pu_preview
+mv original.yaml Pulumi.yaml
+
 step "another name of a property"
 note "$title, length: { type: \"integer\" }" '"title"'
 run pu_preview

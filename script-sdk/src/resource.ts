@@ -31,7 +31,6 @@ import {
   Provider,
 } from "./provider.ts";
 import { reportIdOnError, withStorableOutputs } from "./storable.ts";
-import { withNameAliases } from "./stored_names.ts";
 import { unwrapState } from "./update_result.ts";
 import { getChild, isSameJson, toRecord } from "./values.ts";
 import {
@@ -458,13 +457,12 @@ async function handleMigrateState(
   params: PlainObject,
   context: CallContext,
 ): Promise<PlainObject> {
-  const migrate = script.migrateState?.bind(script);
-  if (!migrate) throw RpcError.methodNotFound("migrateState");
+  if (!script.migrateState) throw RpcError.methodNotFound("migrateState");
 
-  const stored = params.attributes as PlainObject;
-  const attributes = await withNameAliases(
-    stored,
-    () => migrate(stored, params.fromVersion as number, context),
+  const attributes = await script.migrateState(
+    params.attributes as PlainObject,
+    params.fromVersion as number,
+    context,
   );
   return { attributes };
 }

@@ -38,6 +38,18 @@ async fn keeps_required_output_from_create() {
     assert_eq!(state_json(&state)["key"], "shown once");
 }
 
+fn stored_state(version: i64, stored: Json) -> StoredState {
+    StoredState {
+        type_name: "infra_bucket".to_owned(),
+        schema_version: version,
+        attributes: stored,
+        private: String::new(),
+        identity: None,
+        identity_schema_version: 0,
+        tainted: false,
+    }
+}
+
 /// Version 1 of a resource, and the result of opening a stored state with it.
 async fn load_stored_state(
     version: i64,
@@ -52,16 +64,7 @@ async fn load_stored_state(
     props["required"] = json!(["owner"]);
     let fixture = PackageFixture::new(json!({ "kind": "resource", "props": props, "stateVersion": 1 })).await;
     fixture.set_responses(&responses);
-    let stored = StoredState {
-        type_name: "infra_bucket".to_owned(),
-        schema_version: version,
-        attributes: stored,
-        private: String::new(),
-        identity: None,
-        identity_schema_version: 0,
-        tainted: false,
-    };
-    let step = fixture.resource().load(&stored).await;
+    let step = fixture.resource().load(&stored_state(version, stored)).await;
     (fixture, step.value, step.report.diagnostics)
 }
 
@@ -127,5 +130,61 @@ async fn migration_overrides_a_field_of_a_renamed_object() {
 
         assert_eq!(fixture.last_params("migrateState")["attributes"]["probe"]["codes"], codes);
         assert_eq!(state_json(&state.unwrap())["health_check"], json!({ "timeout_seconds": 2 }));
+    }
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn migration_gets_the_spelling_that_it_reads() {
+    let text = json!({ "type": "string" });
+    let props = object(json!({
+        "note": text,
+        "random": text,
+        "tags": { "type": "object", "additionalProperties": text },
+        "volume": object(json!({ "storageClass": text })),
+    }));
+    let fixture = PackageFixture::new(json!({ "kind": "resource", "props": props, "stateVersion": 1 })).await;
+
+    // The script evaluates the migration that the stored state contains.
+    let script = std::fs::read_to_string(fixture.script_path()).unwrap();
+    let method = r#"case "migrateState":
+        try {
+            const { code, disk, net, tags } = params.attributes;
+            return { result: { attributes: eval(`({ ${code} })`) } };
+        } catch {
+            return { error: { code: 1, message: "failed" } };
+        }
+        case "health":"#;
+    std::fs::write(fixture.script_path(), script.replace(r#"case "health":"#, method)).unwrap();
+
+    let tags = json!({ "cost_centre": "a" });
+    let cases = [
+        ("note: structuredClone(disk).storageClass", json!({ "note": "fast" })),
+        ("note: disk.storage_class", json!({ "note": "fast" })),
+        ("note: disk.storageClass, random: crypto.randomUUID()", json!({ "note": "fast" })),
+        (
+            "note: disk.storageClass.trim() + net.baseURL.trim(), tags: disk.tags",
+            json!({ "note": "fastu", "tags": tags }),
+        ),
+        ("note: disk.tags.cost_centre.trim() + disk.storageClass", json!({ "note": "afast" })),
+        (
+            "volume: { ...disk, storageClass: disk.storageClass ?? 'std' }",
+            json!({ "volume": { "storage_class": "fast" } }),
+        ),
+        ("note: tags.costCentre ?? 'none'", json!({ "note": "none" })),
+        ("note: disk.tags.costCentre ?? 'none', tags: disk.tags", json!({ "note": "none", "tags": tags })),
+        ("note: Object.keys(disk.tags) + disk.storageClass.trim()", json!({ "note": "cost_centrefast" })),
+        ("note: net.baseUrl.trim(), tags: net", json!({ "note": "u", "tags": { "baseUrl": "u" } })),
+    ];
+
+    for (code, expected) in cases {
+        let disk = json!({ "storage_class": "fast", "tags": tags });
+        let stored = json!({ "id": "x", "code": code, "disk": disk, "net": { "base_url": "u" }, "tags": tags });
+
+        let step = fixture.resource().load(&stored_state(0, stored)).await;
+        let state = state_json(&step.value.unwrap_or_else(|| panic!("{code}: {:?}", step.report.diagnostics)));
+        for (name, value) in expected.as_object().unwrap() {
+            assert_eq!(state[name], *value, "{code}");
+        }
     }
 }

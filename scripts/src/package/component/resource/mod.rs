@@ -16,6 +16,7 @@ mod stripped_props;
 mod takeover;
 mod timeouts;
 mod upgrade;
+mod upgrade_spelling;
 
 pub(super) use renames::Renamer;
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use denobridge_core::cty::{Type, Value, json};
 use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::empty_block;
+use denobridge_core::recording::MarkedState;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::erased::Upgrade;
 use denobridge_framework::{Context, Outcome, PrivateData};
@@ -15,6 +16,7 @@ use super::super::script::has_unknown_settings;
 use super::super::{PackageData, diagnostics};
 use super::lost_props::LostProps;
 use super::renames::normalize;
+use super::upgrade_spelling::{choose_input, without_markers};
 use super::{TypedResource, attribute};
 use crate::generic::{self, values};
 use crate::package::names::camel_case;
@@ -69,9 +71,9 @@ impl TypedResource {
         // The current schema cannot tell whether a removed attribute was sensitive. Pass every lost value as a
         // write-only prop, so that it is redacted.
         let secrets = Value::tuple(lost.values().map(|value| value_or_null(&with_script_names(None, value, true))));
-        let generic = self
-            .to_generic(context, &self.convertible_values(stored), &OmittedProps::new())
-            .with_attribute("write_only_props", secrets);
+        let object = self.convertible_values(stored);
+        let generic =
+            self.to_generic(context, &object, &OmittedProps::new()).with_attribute("write_only_props", secrets);
 
         // Terraform moves state before it configures the provider. The script then runs without permissions.
         let mut script_context = self.component.script.script_context(context);
@@ -79,7 +81,18 @@ impl TypedResource {
             script_context = script_context.with_provider_data(Some(self.functions.runner(context)? as _));
         }
 
-        let response = generic::migrate_state(&script_context, &generic, &self.migration_input(stored), version).await;
+        let trial = async |input: Json| {
+            let (migrated, _) = generic::migrate_state(&script_context, &generic, &input, version).await.ok()?;
+            let migrated = self.with_current_names(&without_markers(&migrated?)?);
+            Some(values::to_json(&self.apply_migration(&object, &migrated).ok()?))
+        };
+
+        // Only Pulumi's state has marks.
+        let is_pulumi = context.call().extension::<MarkedState>().is_some();
+        let shape = self.component.layout.rules.shape();
+        let input = choose_input(shape, &self.migration_input(stored), is_pulumi, trial).await;
+
+        let response = generic::migrate_state(&script_context, &generic, &input, version).await;
         let (migrated, diagnostics) = response.unwrap_or_else(|error| (None, error.into()));
         let diagnostics = self.component.layout.remap_diagnostics(diagnostics);
 

@@ -92,9 +92,16 @@ impl Target {
         let mut paths = stored.computed_paths();
         paths.retain(|path| self.field(path).is_some());
 
+        // A REST resource derives `x-stable` from `x-computed` for a prop that no update changes.
+        let is_fixed = |path: &&String| self.field(path).is_some_and(|field| !self.is_updatable(field.prop()));
+        let fixed_paths: Vec<_> = paths.iter().filter(is_fixed).collect();
+
         let Some(props) = self.script.description.props.as_mut().filter(|_| !paths.is_empty()) else { return };
         for path in &paths {
             edit_field(props, &path.split('.').collect::<Vec<_>>(), &|field| drop(field.shift_remove("x-computed")));
+        }
+        for path in fixed_paths {
+            edit_field(props, &path.split('.').collect::<Vec<_>>(), &|field| drop(field.shift_remove("x-stable")));
         }
 
         stored.remove_computed(&paths);
@@ -124,10 +131,8 @@ impl Target {
 
         // A REST resource reads its fixes at run time, so pass them in an extra provider setting. Other scripts do not
         // read schema keywords, so the schema that `with_fixes` changed is enough for them. The setting also reveals
-        // the differences that the resource would otherwise only warn about.
-        let hides_differences = |rest: &RestFacts| !rest.create_only.is_empty() || rest.replaces_on_change;
-        let may_differ_from_file = self.has_edition_3 || self.fixes != Fixes::default();
-        if self.rest().is_some_and(|rest| hides_differences(rest) || may_differ_from_file) {
+        // the differences that the resource would otherwise only warn about, and excuses the masked values of an import.
+        if self.rest().is_some() {
             let combined_fixes = self.stored_fixes().with(&self.fixes);
             setting = Some((TRIAL_SETTING, json!(combined_fixes).to_string()));
 

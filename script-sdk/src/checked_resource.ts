@@ -71,6 +71,8 @@ export interface CheckOptions {
   getFixes: () => Fixes | undefined;
   /** Whether an output may have a value that its enum does not list. */
   acceptsNewEnumValues?: boolean;
+  /** Text to append to the warning about an invalid output. */
+  outputAdvice?: string;
   /** Whether an invalid output fails a create. By default, each one does. */
   failsCreate?: (state: unknown, path: Step[]) => boolean;
   /** Whether an update may lack a required prop that the state lacks too. */
@@ -155,7 +157,7 @@ class CheckedResource {
     const { failsCreate = () => true } = this.#options;
     const graded = issues.map((issue): Diagnostic => {
       const isFatal = failsCreate(rest.state, getRelativePath(issue));
-      return isFatal ? issue : { ...issue, severity: "warning" };
+      return isFatal ? issue : this.#toOutputWarning(issue);
     });
     return { ...rest, state, diagnostics: [...diagnostics, ...graded] };
   }
@@ -390,10 +392,21 @@ class CheckedResource {
       const path = getRelativePath(issue);
       if (isUnreadable(this.#outputSchema, state, path)) continue;
 
-      context.warn(issue.summary, issue.detail, issue.propPath);
+      const { summary, detail, propPath } = this.#toOutputWarning(issue);
+      context.warn(summary, detail, propPath);
     }
 
     return value;
+  }
+
+  /** Converts the issue of an output to a warning. The host matches its summary. */
+  #toOutputWarning(issue: Diagnostic): Diagnostic {
+    const { outputAdvice } = this.#options;
+    const detail = outputAdvice
+      ? `${issue.detail}\n\n${outputAdvice}`
+      : issue.detail;
+
+    return { ...issue, severity: "warning", detail };
   }
 
   /** Returns the state in the result of `update`, without the object's ID. */

@@ -2,6 +2,7 @@
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { z } from "@zod/zod";
 import type { Json } from "../rest.ts";
+import { fakeApi } from "./fake_api.ts";
 import { sequence, summaries, thing } from "./rest_support.ts";
 
 const ERASES = /would erase a masked value/;
@@ -196,4 +197,117 @@ Deno.test("a required prop that an import omitted can stay unset", async () => {
     sendValue("***", undefined, undefined, { ...required, ...put }),
     /props.value/,
   );
+});
+
+Deno.test("a PATCH omits an unchanged masked prop", async () => {
+  const cases: [onServer: Json, stored: Json][] = [
+    ["***", "s"],
+    ["***", null],
+    ["sk-****34", "sk-1234"],
+    ['{"token":"***"}', '{"token":"s"}'],
+    [{ a: 1, b: "***" }, { a: 1, b: "s" }],
+  ];
+  for (const [onServer, stored] of cases) {
+    equal(await sendValue(onServer, stored, stored), undefined);
+  }
+
+  const value = z.string().default("d");
+  const withDefault = { props: props.extend({ value }) };
+  equal(await sendValue("***", "s", "s", withDefault), undefined);
+
+  equal(await sendValue("***", undefined, null), undefined);
+  equal(await sendValue("***", "s", null), null);
+  equal(await sendValue("***", "s", "new"), "new");
+  equal(await sendValue("s", "s", "s"), "s");
+});
+
+Deno.test("a PATCH sends a masked prop that the API needs", async () => {
+  for (const rejectsOmission of [true, false]) {
+    let object = { name: "a", value: "s" };
+    await using server = fakeApi(({ method, text }) => {
+      if (method === "PATCH") {
+        if (rejectsOmission && !text.includes("value")) return 422;
+        object = JSON.parse(text);
+      }
+      return { ...object, value: object.value && "***" };
+    });
+
+    const planned = { name: "b", value: "s" };
+    const updated = await thing(server, { props }).update(object, planned);
+    deepEqual([object, summaries(updated)], [planned, []]);
+  }
+});
+
+Deno.test("a run of X is a mask only in place of a secret", async () => {
+  const cases: [returned: Json, stored: Json, imported: Json][] = [
+    ["pg://me:XXXXXXXXXX@db", "pg://me:s@db", undefined],
+    ['{"token":"xxxxx"}', '{"token":"s"}', "{}"],
+    ["XXXXXX", "XXXXXX", "XXXXXX"],
+    ["pg://me:xxxx1@db", "pg://me:xxxx1@db", "pg://me:xxxx1@db"],
+  ];
+  const pin = z.string().optional().meta({ "x-sensitive": true });
+
+  for (const [value, stored, imported] of cases) {
+    await using server = sequence({ name: "a", value, pin: "XXXX" });
+    const { read, refresh } = thing(server, { props: props.extend({ pin }) });
+
+    const known = { name: "a", value: stored, pin: "1" };
+    deepEqual((await refresh(known)).props, known);
+
+    const result = (await read("1")).props;
+    deepEqual([result.value, result.pin], [imported, undefined]);
+  }
+});
+
+Deno.test("a masked password hides no drift in its URL", async () => {
+  await using server = sequence({ name: "pg://me:***@new" });
+  const refreshed = await thing(server).refresh({ name: "pg://me:$&@old" });
+
+  equal(refreshed.props.name, "pg://me:$&@new");
+});
+
+Deno.test("a PUT refuses a mask that an earlier version stored", async () => {
+  const value = z.string().meta({ "x-sensitive": true });
+  const secret = { ...put, props: props.extend({ value }) };
+
+  await rejects(sendValue("***", "***", "***", secret), /stored mask/);
+  for (const mask of ['{"token":"***"}', "pg://me:***@db"]) {
+    await rejects(sendValue(mask, mask, mask, put), /stored mask/);
+  }
+  equal(await sendValue("***", "***", "s", secret), "s");
+  equal(await sendValue("***", "s", "***", secret), "***");
+
+  // A state that records its origin has only configured values.
+  await using server = sequence({ name: "b", value: "***" });
+  await thing(server, secret).send("update", {
+    id: "1",
+    currentProps: { name: "a", value: "***" },
+    nextProps: { name: "b", value: "***" },
+    origin: "create",
+  });
+});
+
+Deno.test("the erasure error names every prop", async () => {
+  await using server = sequence({ value: "***", other: "***" });
+  const both = props.extend({ other: z.string().optional() });
+  const { update } = thing(server, { ...put, props: both });
+
+  await rejects(update({ name: "a" }, { name: "b" }), /`value`, `other`/);
+});
+
+Deno.test("x-keep-when-removed applies inside JSON text", async () => {
+  const value = z.string().optional().meta({ "x-keep-when-removed": true });
+  const kept = { ...put, props: props.extend({ value }) };
+
+  equal(await sendValue('{"b":"***"}', "{}", "{}", kept), "{}");
+});
+
+Deno.test("a check sees no difference in a masked value", async () => {
+  await using server = sequence({ name: "a", value: "***" });
+  const { read, refresh, send } = thing(server, { props });
+  await send("configure", { config: { denobridgeTrialFixes: "{}" } });
+
+  const expected = { name: "a", value: "s" };
+  deepEqual((await refresh({ name: "A", value: "s" })).props, expected);
+  deepEqual((await read("1")).props, expected);
 });

@@ -107,6 +107,7 @@ Deno.test("a reset never replaces the object", async () => {
 
   const { rules } = (await send("schema", {})).props.properties;
   deepEqual(rules.items.properties.tier, {
+    "x-stable": true,
     type: "string",
     "x-computed": true,
   });
@@ -379,9 +380,7 @@ Deno.test("a hidden value is only stored after an import", async () => {
       const change = { id: "1", currentProps, nextProps, origin: "import" };
 
       equal(await replaces(change), false);
-      deepEqual(summaries(await send("update", change)), [
-        "The value was only stored",
-      ]);
+      deepEqual(summaries(await send("update", change)), []);
 
       equal(await replaces({ ...change, origin: "create" }), true);
       equal(
@@ -394,4 +393,39 @@ Deno.test("a hidden value is only stored after an import", async () => {
       );
     }
   }
+});
+
+Deno.test("a listed prop that the server chooses is stable", async () => {
+  await using server = sequence(500);
+  const { props } = await thing(server, {
+    props: grantProps.extend({ inner: grantProps, other: grantProps }),
+    replaceOnChange: ["note", "tier", "inner"],
+  }).send("schema", {});
+
+  const { note, tier, inner, other } = props.properties;
+  const fields = [tier, inner.properties.tier, note, other.properties.tier];
+  deepEqual(fields.map((it) => "x-stable" in it), [true, true, false, false]);
+});
+
+Deno.test("a normalized value keeps an imported object", async () => {
+  await using server = sequence({ name: "eu" });
+  const plan = (options: Json, name: string, origin = "import") =>
+    thing(server, options).send("modifyPlan", {
+      planType: "update",
+      id: "1",
+      currentProps: { name: "eu" },
+      nextProps: { name },
+      origin,
+    });
+
+  const all = { update: false, replaceOnChange: "all" };
+  for (const options of [{ replaceOnChange: ["name"] }, all]) {
+    const planned = await plan(options, "EU");
+    equal(planned.requiresReplacement, undefined);
+    deepEqual(summaries(planned), ["The value was only stored"]);
+
+    equal((await plan(options, "us")).requiresReplacement, true);
+    equal((await plan(options, "EU", "create")).requiresReplacement, true);
+  }
+  equal((await plan(replaceOnChange, "EU")).requiresReplacement, true);
 });

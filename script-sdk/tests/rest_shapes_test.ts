@@ -151,6 +151,7 @@ Deno.test("a mistyped output warns in a create as in a read", async () => {
   const created = await create();
   deepEqual([created.id, created.state.token], ["1", "t"]);
   equal(created.diagnostics.length, 1);
+  equal(created.diagnostics[0].detail.includes("hint: correct"), true);
   deepEqual(created.diagnostics, (await read("1")).diagnostics);
 });
 

@@ -139,7 +139,8 @@ fn encoding_option(request: &Request<'_>) -> Option<String> {
 /// Renders the options that say which request can change each prop.
 pub(super) fn change_options(resource: &Resource<'_>) -> Vec<String> {
     if resource.update.is_none() && (resource.edition == Edition::V3 || resource.replaces_on_change) {
-        return vec![entry("replaceOnChange", "true")];
+        let scope = if resource.replaces_on_change { json!("all") } else { json!(true) };
+        return vec![entry("replaceOnChange", &literal(scope))];
     }
 
     // ID props are listed, because a normalized name would otherwise replace the object. Parent IDs are exempt,

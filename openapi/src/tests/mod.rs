@@ -110,7 +110,7 @@ paths:
     delete: {}
 ";
     project.generate(document).await.unwrap();
-    project.assert_contains("pet.ts", &["name: z.string()", "update: false", "replaceOnChange: true"]);
+    project.assert_contains("pet.ts", &["name: z.string()", "update: false", r#"replaceOnChange: "all""#]);
     project.assert_lacks("pet.ts", &["createOnly"]);
 }
 

@@ -30,13 +30,17 @@ import { getPlaceholders, type Parameters } from "./template.ts";
 import { changesVariant } from "./variants.ts";
 
 /** Extracts the props from the API's object. Masked ones keep their known values. */
-export function extractProps(remote: Remote, object: PlainObject): PlainObject {
+export function extractProps(
+  remote: Remote,
+  object: PlainObject,
+  known: unknown = remote.props,
+): PlainObject {
   const props = extractMaskedProps(remote, object);
-  return unmask(remote.layout.props, props, remote.props) as PlainObject;
+  return unmask(remote.layout.props, props, known) as PlainObject;
 }
 
 /** Extracts the props as the server returned them, including any masks. */
-export function extractMaskedProps(
+function extractMaskedProps(
   remote: Remote,
   object: PlainObject,
 ): PlainObject {
@@ -98,15 +102,23 @@ export function readMaskedProp(
   );
 }
 
+/** The adjustments to the body of an update. */
+interface BodyOptions {
+  /** The server's object, for a request that repeats the values that it chose. */
+  serverObject?: PlainObject;
+  /** The props to leave out, even if they have a default. */
+  omittedNames?: string[];
+}
+
 /**
  * Converts the props to a request body. An update clears the `storedProps` that
- * were removed, and repeats the values that the server chose in `serverObject`.
+ * were removed.
  */
 export function createRequestBody(
   remote: Remote,
   step: "create" | "update",
   storedProps?: PlainObject | null,
-  serverObject?: PlainObject,
+  options: BodyOptions = {},
 ): PlainObject {
   const clearableProps = getClearableProps(remote.layout, step, storedProps);
 
@@ -116,7 +128,7 @@ export function createRequestBody(
     : remote.props;
 
   const body: PlainObject = {};
-  addDeclaredProps(body, remote, step, { props, clearableProps, serverObject });
+  addDeclaredProps(body, remote, step, { ...options, props, clearableProps });
   addWriteOnlyProps(body, remote);
   addUndeclaredProps(body, remote, clearableProps);
   return body;
@@ -171,12 +183,10 @@ function getClearableProps(
 }
 
 /** The values from which the body of a request is built. */
-interface BodySources {
+interface BodySources extends BodyOptions {
   props: PlainObject | null;
   /** The stored props that the request clears if `props` lacks them. */
   clearableProps: PlainObject;
-  /** The server's object, for a request that repeats parts of it. */
-  serverObject: PlainObject | undefined;
 }
 
 /** Adds the props that the schema declares and the step sends to `body`. */
@@ -184,7 +194,7 @@ function addDeclaredProps(
   body: PlainObject,
   { layout, fields }: Remote,
   step: "create" | "update",
-  { props, clearableProps, serverObject }: BodySources,
+  { props, clearableProps, serverObject, omittedNames }: BodySources,
 ): void {
   // Each nested field of such a form stands alone, like that of a merge patch.
   const { merge, encoding, mergePatch = encoding === "form-brackets" } = layout
@@ -197,7 +207,7 @@ function addDeclaredProps(
   );
 
   for (const name of layout.propNames) {
-    if (!isSent(layout, step, name)) continue;
+    if (!isSent(layout, step, name) || omittedNames?.includes(name)) continue;
 
     // The server supplies a prop that is also an output, so it is not cleared.
     // A reset must still remove the keys that its value lacks.

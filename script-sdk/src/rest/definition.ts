@@ -68,11 +68,12 @@ export interface RestDefinition<TProps extends Schema, TState>
   /** Defaults to PATCH. With `false`, every change replaces the object. */
   update?: Step<Infer<TProps>> | false;
   /**
-   * Props that an update does not accept, or `true` for all props of a resource
+   * Props that an update does not accept, or "all" for all props of a resource
    * with `update: false`. Only a changed configuration replaces the object. A
-   * different value on the server causes a warning.
+   * different value on the server causes a warning. `true` is like "all", except
+   * that a normalized value replaces an imported object.
    */
-  replaceOnChange?: boolean | string[];
+  replaceOnChange?: boolean | "all" | string[];
   /** Defaults to DELETE. With `false`, a destroy leaves the object in place. */
   delete?: Step<Infer<TProps>> | false;
   /**

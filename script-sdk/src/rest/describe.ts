@@ -7,7 +7,7 @@
 import { addFacts } from "../describe.ts";
 import { isRecord } from "../diagnostics.ts";
 import type { PlainObject } from "../provider.ts";
-import { ensureArray, toRecord } from "../values.ts";
+import { ensureArray, getAtPath, toRecord } from "../values.ts";
 import { type Api, tryGetDefaultOptions } from "./client.ts";
 import { hasUpdateRequest, type Layout, markProperties } from "./layout.ts";
 import type { RestOptions } from "./options.ts";
@@ -42,7 +42,7 @@ export function describeResource(
     warnings,
     importId: id.template,
     sharesReads: definition.read === "collection",
-    needsOrigin: layout.canRead && layout.replaceOnChangeProps.length > 0,
+    needsOrigin: layout.canRead,
     rest: getRestFacts(layout, options),
   });
   return response;
@@ -66,7 +66,15 @@ function addImpliedKeywords(layout: Layout, response: PlainObject): void {
   markProperties(sensitiveState, "x-stable", () => layout.replacesOnChange);
 
   // A reset would be an edit, which replaces such an object.
-  if (layout.replacesOnChange) disableResets(props);
+  if (layout.replacesOnChange) visitSchemas(props, disableReset);
+
+  // An unknown value in the plan of an update would replace its users.
+  for (const name of layout.replaceOnChangeProps) {
+    visitSchemas(getAtPath(props, ["properties", name]), (schema) => {
+      disableReset(schema);
+      if (schema["x-computed"] === true) schema["x-stable"] = true;
+    });
+  }
 
   layout.markUnreadableProps(props);
   layout.markUnreadableOutputs(state);
@@ -80,14 +88,22 @@ function getCreateOnlyProps(layout: Layout): string[] {
   );
 }
 
-/** Replaces `x-reset` with `x-computed` in a JSON Schema, at any depth. */
-function disableResets(schema: unknown): void {
+/** Replaces `x-reset` with `x-computed`. */
+function disableReset(schema: PlainObject): void {
+  if (!("x-reset" in schema)) return;
+
+  delete schema["x-reset"];
+  schema["x-computed"] = true;
+}
+
+/** Calls `visit` for a JSON Schema and for each schema inside it. */
+function visitSchemas(
+  schema: unknown,
+  visit: (schema: PlainObject) => void,
+): void {
   if (!isRecord(schema)) return;
 
-  if ("x-reset" in schema) {
-    delete schema["x-reset"];
-    schema["x-computed"] = true;
-  }
+  visit(schema);
 
   const { items, prefixItems, additionalProperties, allOf, anyOf, oneOf } =
     schema;
@@ -101,8 +117,11 @@ function disableResets(schema: unknown): void {
   ];
   const named = [schema.properties, schema.$defs].map(toRecord);
 
-  unnamed.flatMap(ensureArray).forEach(disableResets);
-  named.flatMap(Object.values).forEach(disableResets);
+  const children = [
+    ...unnamed.flatMap(ensureArray),
+    ...named.flatMap(Object.values),
+  ];
+  for (const child of children) visitSchemas(child, visit);
 }
 
 /** Returns the metadata that `denobridge check` needs about a REST resource. */

@@ -182,7 +182,8 @@ export class Layout {
   /** Whether `replaceOnChange` applies to the whole object. */
   get replacesOnChange(): boolean {
     const { update, replaceOnChange } = this.definition;
-    return update === false && replaceOnChange === true;
+    return update === false &&
+      (replaceOnChange === true || replaceOnChange === "all");
   }
 
   /** The props that the `replaceOnChange` option applies to. */

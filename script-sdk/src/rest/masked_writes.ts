@@ -4,6 +4,7 @@
  * @module
  */
 
+import { objectOrigin } from "../context.ts";
 import { DiagnosticsError, isRecord } from "../diagnostics.ts";
 import type { PlainObject } from "../provider.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
@@ -18,11 +19,26 @@ import {
 import { createRequestBody, isSent, readMaskedProp } from "./conversion.ts";
 import { isKeptWhenRemoved } from "./fields.ts";
 import { hasUpdateRequest, type Layout } from "./layout.ts";
-import { findMasks, isAbsent, type Mask, parseJsonText } from "./masks.ts";
+import {
+  findMasks,
+  isAbsent,
+  type Mask,
+  mayHaveMask,
+  parseJsonText,
+  unmask,
+} from "./masks.ts";
 import type { Remote } from "./remote.ts";
 
 /** The types of the values that servers do not mask. */
 const PUBLIC_TYPES: unknown[] = ["boolean", "integer", "null", "number"];
+
+/** The unchanged masked props that a PATCH omits. */
+export interface Omissions {
+  /** The props whose stored values can be sent if the API needs them. */
+  known: string[];
+  /** The props whose real values only the server has. */
+  unknown: string[];
+}
 
 /** Whether an update could harm a masked value, which only a read can tell. */
 export function mayEraseMaskedValue(
@@ -32,7 +48,9 @@ export function mayEraseMaskedValue(
   const { layout, props } = remote;
 
   return getOverwrittenProps(remote, storedProps).some((name) =>
-    findMasks(storedProps[name]).length > 0 ||
+    mayHaveMask(storedProps[name]) ||
+    (canOmit(remote, storedProps, name) &&
+      isMaskable(layout.props.child(name))) ||
     mayLackValue(
       layout.props.child(name),
       storedProps[name],
@@ -50,24 +68,69 @@ export function findPropsToOmit(
   remote: Remote,
   storedProps: PlainObject,
   object: PlainObject,
-): string[] {
+): Omissions {
+  const omissions: Omissions = { known: [], unknown: [] };
+  const erasedNames: string[] = [];
+  const overwrittenNames: string[] = [];
+
+  for (const name of getOverwrittenProps(remote, storedProps)) {
+    const returned = { [name]: readMaskedProp(remote, object, name) };
+    const isErased = erasesMask(remote, returned, storedProps);
+    const storedMasks = findStoredMasks(remote, returned, storedProps);
+
+    if (!canOmit(remote, storedProps, name)) {
+      if (isErased) erasedNames.push(name);
+      if (storedMasks.some((mask) => mask.isSecret)) {
+        overwrittenNames.push(name);
+      }
+    } else if (isErased || storedMasks.length > 0) {
+      omissions.unknown.push(name);
+    } else if (
+      !isSameJson(unmask(remote.layout.props, returned, storedProps), returned)
+    ) {
+      omissions.known.push(name);
+    }
+  }
+
+  if (erasedNames.length > 0) throw createErasureError(erasedNames);
+  if (overwrittenNames.length > 0) {
+    throw createStoredMaskError(overwrittenNames);
+  }
+  return omissions;
+}
+
+/** Whether a prop is unchanged, and the server preserves it if the update omits it. */
+function canOmit(
+  remote: Remote,
+  storedProps: PlainObject,
+  name: string,
+): boolean {
   const { layout, props } = remote;
+  if (!isPartial(layout)) return false;
+  if (isNested(remote, name) && !isMergePatch(layout)) return false;
 
-  return getOverwrittenProps(remote, storedProps).filter((name) => {
-    const stored = storedProps[name];
-    const returned = readMaskedProp(remote, object, name);
-    const isErased = erasesMask(remote, name, returned, stored);
+  return isSameJson(storedProps[name] ?? null, props?.[name] ?? null);
+}
 
-    const isUnchanged = isSameJson(stored, props?.[name]);
-    const canOmit = isPartial(layout) && isUnchanged && !isNested(remote, name);
-    if (isErased && !canOmit) throw createErasureError(name);
+/** Returns the server's masks that an earlier version may have stored, and that the plan repeats. */
+function findStoredMasks(
+  { context, layout, props }: Remote,
+  returned: PlainObject,
+  storedProps: PlainObject,
+): Mask[] {
+  // No version that records the origin stores a mask.
+  if (context[objectOrigin] !== undefined) return [];
 
-    // Earlier versions stored masks. If the user configured this value instead,
-    // the server already has it.
-    const repeatsMask = findMasks(stored).length > 0 &&
-      isSameJson(stored, returned);
-    return canOmit && (isErased || repeatsMask);
-  });
+  const find = (value: unknown): Mask[] =>
+    findMasks(value, undefined, layout.props);
+  const has = (value: unknown, { path, text }: Mask): boolean =>
+    find(value).some((mask) =>
+      mask.text === text && isSameJson(mask.path, path)
+    );
+
+  return find(returned).filter((mask) =>
+    has(storedProps, mask) && has(props, mask)
+  );
 }
 
 /**
@@ -116,7 +179,7 @@ function getOverwrittenProps(
       return false;
     }
     if (layout.id.names.includes(name)) return false;
-    if (props?.[name] != null || storedProps[name] != null) return true;
+    if (props?.[name] !== undefined || storedProps[name] != null) return true;
 
     // An omitted prop is lost with the object around it, if an update can change it.
     if (layout.isFixedAtCreation(name)) return false;
@@ -164,18 +227,23 @@ function mayLackValue(
   }
 
   const value = isAbsent(schema, stored) ? planned : stored;
-  if (isAbsent(schema, value)) return isMaskable(schema);
+  if (isAbsent(schema, value)) return isErasable(schema);
   if (!isContainer(value)) return parseJsonText(value) !== undefined;
 
   // A list or a map may lack a whole entry.
-  if (schema.fields.length === 0) return isMaskable(schema.child(0));
+  if (schema.fields.length === 0) return isErasable(schema.child(0));
 
   return [...schema.fields, ...collectKeys(value)].some(mayLackField);
 }
 
+/** Whether omitting a value of this schema could erase a masked one. */
+function isErasable(schema: SchemaCursor): boolean {
+  return isMaskable(schema) && !isKeptWhenRemoved(schema);
+}
+
 /** Whether a value of this schema could be or contain a mask. */
 function isMaskable(schema: SchemaCursor): boolean {
-  if (schema.choices || isKeptWhenRemoved(schema)) return false;
+  if (schema.choices) return false;
 
   const types = schema.getAll("type");
   const isPublic = types.length > 0 &&
@@ -183,29 +251,30 @@ function isMaskable(schema: SchemaCursor): boolean {
   return !isPublic || schema.is("x-sensitive");
 }
 
-/** Whether sending a prop would erase a value that is neither stored nor configured. */
+/** Whether sending the props in `returned` would erase a value that is neither stored nor configured. */
 function erasesMask(
   { layout, props }: Remote,
-  name: string,
-  returned: unknown,
-  stored: unknown,
+  returned: PlainObject,
+  stored: PlainObject,
 ): boolean {
-  const schema = layout.props.child(name);
+  const schema = layout.props;
   const unstored = findMasks(returned, stored, schema);
 
-  return findMasks(returned, props?.[name], schema).some((mask) => {
+  return findMasks(returned, props, schema).some((mask) => {
     const storedMask = unstored.find(({ path }) => isSameJson(path, mask.path));
-    if (!storedMask || isKeptWhenRemoved(mask.schema)) return false;
+    if (!storedMask || mask.isKept || isKeptWhenRemoved(mask.schema)) {
+      return false;
+    }
 
     // A merge patch preserves the fields that it omits from an object.
-    const path = [name, ...mask.path];
+    const { path } = mask;
     const hasParent = isContainer(getAtPath(props, path.slice(0, -1)));
     const isOmitted = hasParent && getAtPath(props, path) === undefined;
     if (isMergePatch(layout) && isOmitted && !mask.isEmbedded) return false;
 
     // The plan shows the removal of a whole element.
     const isUnmatched = mask.isInNewElement && !storedMask.isInNewElement;
-    return !isUnmatched || !replacesElement(stored, props?.[name], mask.path);
+    return !isUnmatched || !replacesElement(stored, props, path);
   });
 }
 
@@ -232,12 +301,32 @@ function replacesElement(
 }
 
 /** Creates the error for an update that would erase a masked value. */
-function createErasureError(name: string): DiagnosticsError {
+function createErasureError(names: string[]): DiagnosticsError {
   return DiagnosticsError.at(
-    ["props", name],
+    ["props", names[0]],
     "The update would erase a masked value",
-    `The server masks all or part of \`${name}\`, and that value is neither stored nor configured. Nothing was updated.\n\n` +
+    `The server masks all or part of ${
+      quoteAll(names)
+    }, and that value is neither stored nor configured. Nothing was updated.\n\n` +
       "hint: configure the value, and apply it once without ignoring its changes\n" +
       "hint: if the API keeps a field that an update omits, mark it `x-keep-when-removed` in the script",
   );
+}
+
+/** Creates the error for an update that would overwrite a secret with its mask. */
+function createStoredMaskError(names: string[]): DiagnosticsError {
+  return DiagnosticsError.at(
+    ["props", names[0]],
+    "The update would send a stored mask",
+    `The state has the server's mask in ${
+      quoteAll(names)
+    }, which would overwrite the real value. Nothing was updated.\n\n` +
+      "hint: configure the real value, and apply it once without ignoring its changes\n" +
+      "hint: if that text is the real value, remove the resource from the state and import it",
+  );
+}
+
+/** Lists the names of props for a message. */
+function quoteAll(names: string[]): string {
+  return names.map((name) => `\`${name}\``).join(", ");
 }

@@ -17,6 +17,7 @@ import {
   toCanonicalJson,
 } from "../values.ts";
 import { omitUndefined } from "../wire.ts";
+import { isCredentialName } from "./secrets.ts";
 
 /** A placeholder for a whole secret, such as `****` or `[redacted]`. */
 const MASK =
@@ -28,8 +29,11 @@ const GAP = /[*•]{3,}/;
 /** A token of which only the ends are shown. */
 const TOKEN_PREVIEW = /^[\w-]{0,12}[*•]{4,}[\w-]{0,12}$/;
 
-/** A URL whose password is masked. */
-const MASKED_URL = /^[\w+:]+\/\/[^\s/:]*:[*•]{3,}@/;
+/** A placeholder that is a mask only in place of a secret. */
+const LETTER_MASK = /^(x{3,}|X{3,})$/;
+
+/** The password in a URL, after a capture of the text before it. */
+const URL_PASSWORD = /^([\w+:.-]+\/\/[^\s/:]*:)([^\s/?]+)(?=@)/;
 
 /** The fields that identify an element of a list, the best first. */
 const IDENTIFIERS = ["id", "name", "key"];
@@ -39,6 +43,8 @@ interface Position {
   schema: SchemaCursor;
   path: string[];
   isSensitive?: boolean;
+  /** Whether it is in JSON text that has `x-keep-when-removed`. */
+  isKept?: boolean;
   isRequired?: boolean;
   /** Whether it is in a list or in JSON text, which no API merges. */
   isEmbedded?: boolean;
@@ -49,6 +55,8 @@ interface Position {
 /** A mask for which no value is known. */
 export interface Mask extends Position {
   text: string;
+  /** Whether it is sensitive, is named like a credential, or is a URL's password. */
+  isSecret: boolean;
 }
 
 /** Returns the value to use in place of a mask, or `undefined` to omit it. */
@@ -109,7 +117,19 @@ export function mayHaveMask(value: unknown): boolean {
   const content = parseJsonText(value) ?? value;
   if (isContainer(content)) return Object.values(content).some(mayHaveMask);
 
-  return typeof value === "string" && (isMask(value) || GAP.test(value));
+  if (typeof value !== "string") return false;
+
+  return isSecretMask(value) || GAP.test(value) || isMaskedUrl(value);
+}
+
+/** Whether a string in place of a secret is a mask. */
+function isSecretMask(text: string): boolean {
+  return isMask(text) || LETTER_MASK.test(text);
+}
+
+/** Whether a string is a URL whose password is masked. */
+function isMaskedUrl(text: string): boolean {
+  return isSecretMask(URL_PASSWORD.exec(text)?.[2] ?? "");
 }
 
 /** Restores a value of any type. */
@@ -165,12 +185,17 @@ function restoreString(
   position: Position,
   fallback: Fallback,
 ): unknown {
-  const { schema, isSensitive } = position;
+  const { schema, path, isSensitive } = position;
   if (text === known || schema.choices?.includes(text)) return text;
 
   const content = parseJsonText(text);
   if (content) {
-    const inner = { ...position, schema: SchemaCursor.of(), isEmbedded: true };
+    const inner = {
+      ...position,
+      schema: SchemaCursor.of(),
+      isEmbedded: true,
+      isKept: position.isKept || schema.is("x-keep-when-removed"),
+    };
     const restored = restore(
       content,
       parseJsonText(known) ?? known,
@@ -188,11 +213,23 @@ function restoreString(
 
   // Prose can have asterisks too, so a partial mask needs more evidence.
   const isPreview = isSensitive && TOKEN_PREVIEW.test(text);
-  const isMasked = isMask(text) || isPreview || MASKED_URL.test(text) ||
-    abbreviates(text, known);
-  if (!isMasked) return text;
+  const isUrl = isMaskedUrl(text);
+  const isSecret = isSensitive || isUrl || isCredentialName(path.at(-1) ?? "");
+  const isWhole = isSecret ? isSecretMask(text) : isMask(text);
+  if (!isWhole && !isPreview && !isUrl && !abbreviates(text, known)) {
+    return text;
+  }
 
-  return isAbsent(schema, known) ? fallback({ ...position, text }) : known;
+  if (isAbsent(schema, known)) return fallback({ ...position, text, isSecret });
+  return isUrl ? restorePassword(text, known) : known;
+}
+
+/** Puts the known password into a URL, whose other parts may have drifted. */
+function restorePassword(url: string, known: unknown): unknown {
+  const password = URL_PASSWORD.exec(String(known))?.[2];
+  if (password === undefined) return known;
+
+  return url.replace(URL_PASSWORD, (_, start) => start + password);
 }
 
 /** Whether `text` is `known` with one part hidden, as in `sk-****1234`. */

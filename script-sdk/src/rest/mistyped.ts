@@ -12,6 +12,11 @@ import { getAtPath, isContainer } from "../values.ts";
 import type { Layout } from "./layout.ts";
 import { collectSecrets, isCredentialName } from "./secrets.ts";
 
+/** The effect of an invalid output, and its fix. */
+export const MISTYPED_OUTPUT_ADVICE =
+  "The server's response does not match the script. An output that cannot be converted to its declared type is null.\n\n" +
+  "hint: correct the output's schema in the script";
+
 /** Whether the invalid output at `path` loses an ID, or a secret that no read returns. */
 export function losesIdOrSecret(
   layout: Layout,

@@ -8,6 +8,7 @@
 import { objectOrigin, type PlanContext } from "../context.ts";
 import { DiagnosticsError } from "../diagnostics.ts";
 import type { PlainObject } from "../provider.ts";
+import { getChild } from "../values.ts";
 import type { Pair } from "./comparison.ts";
 import { isAlike } from "./confirmation.ts";
 import { readMaskedProp } from "./conversion.ts";
@@ -22,7 +23,7 @@ import {
 import { REPLACE_ADVICE } from "./error.ts";
 import type { Layout } from "./layout.ts";
 import { findMasks, unmask } from "./masks.ts";
-import type { Remote } from "./remote.ts";
+import { Remote } from "./remote.ts";
 
 /** Whether a planned prop is wholly or partly unknown. */
 export function hasUnknownValue(
@@ -75,7 +76,11 @@ export async function ensureNoReplacement(
   const editedNames = await findEditedProps(layout, props ?? {}, storedProps);
   if (editedNames.length === 0) return;
 
-  const name = await findReplacingProp(remote, editedNames, storedProps);
+  // The plan has already shown the warnings.
+  const context = { ...remote.context, warn() {} };
+  const quiet = new Remote(layout, remote.api, context, props, remote.id);
+
+  const name = await findReplacingProp(quiet, editedNames, storedProps);
   if (name === undefined) return;
 
   throw DiagnosticsError.at(
@@ -135,10 +140,15 @@ async function findReplacingProp(
 
     if (await addsOnlyHiddenValues(remote, name, stored, object)) {
       unverifiedNames.push(name);
-    } else if (!await adoptsServerValue(remote, name, stored, actual)) {
+      continue;
+    }
+    if (await adoptsServerValue(remote, name, stored, actual)) continue;
+
+    if (!await mayBeNormalized(remote, name, stored, object)) {
       warnIfAlike(remote, name, props?.[name], actual);
       return name;
     }
+    unverifiedNames.push(name);
   }
 
   if (!mayBeImported(remote, storedProps) && unverifiedNames.length > 0) {
@@ -151,6 +161,42 @@ async function findReplacingProp(
 
   for (const name of unverifiedNames) warnAboutStoredOnly(remote, name);
   return undefined;
+}
+
+/**
+ * Whether an import may have stored the server's spelling of the planned value.
+ * A real edit of the case or the order looks the same, so the plan must warn.
+ */
+async function mayBeNormalized(
+  remote: Remote,
+  name: string,
+  stored: unknown,
+  object: PlainObject,
+): Promise<boolean> {
+  const { context, layout, props } = remote;
+  if (context[objectOrigin] !== "import") return false;
+  if (layout.definition.replaceOnChange === true) return false;
+
+  const planned = props?.[name];
+  if (
+    planned == null || !isAlike(stored, readMaskedProp(remote, object, name))
+  ) return false;
+
+  const isRespelled = ({ expected, actual }: Pair): boolean =>
+    isAlike(expected, actual) || differsInTrailingSlash(expected, actual);
+  return await propMatches(
+    layout,
+    name,
+    planned,
+    stored,
+    (pair) => isLeftToServer(pair) || isRespelled(pair),
+  );
+}
+
+/** Whether one of two strings is the other with a trailing slash. */
+function differsInTrailingSlash(left: unknown, right: unknown): boolean {
+  if (typeof left !== "string" || typeof right !== "string") return false;
+  return left === `${right}/` || right === `${left}/`;
 }
 
 /** Whether the object may have values that its state has never held. */
@@ -190,9 +236,11 @@ async function addsOnlyHiddenValues(
 
   // Assume that the masks without a stored value hide the planned ones.
   let assumed = stored;
-  if (findMasks(returned, stored, schema).length > 0) {
-    const withStored = unmask(schema, returned, stored, ({ text }) => text);
-    assumed = unmask(schema, withStored, planned);
+  const shown = { [name]: returned };
+  const known = { [name]: stored };
+  if (findMasks(shown, known, layout.props).length > 0) {
+    const withStored = unmask(layout.props, shown, known, ({ text }) => text);
+    assumed = getChild(unmask(layout.props, withStored, props), name);
   }
 
   const isSkipped = (pair: Pair): boolean =>

@@ -18,11 +18,7 @@ import type { Infer, Schema } from "../schema.ts";
 import { getChild } from "../values.ts";
 import type { StateOf } from "../zod.ts";
 import type { Api } from "./client.ts";
-import {
-  extractMaskedProps,
-  extractOutputs,
-  hasOutputs,
-} from "./conversion.ts";
+import { extractOutputs, extractProps, hasOutputs } from "./conversion.ts";
 import { createObject } from "./create.ts";
 import type { RestDefinition } from "./definition.ts";
 import { deleteObject } from "./delete.ts";
@@ -33,7 +29,7 @@ import { warnAboutCreateOnlyProps } from "./immutable.ts";
 import { type AnyDefinition, Layout } from "./layout.ts";
 import { SharedListings } from "./listings.ts";
 import { mayStayUnset } from "./masked_writes.ts";
-import { losesIdOrSecret } from "./mistyped.ts";
+import { losesIdOrSecret, MISTYPED_OUTPUT_ADVICE } from "./mistyped.ts";
 import { warnIfRecreated } from "./recreation.ts";
 import { createClient, Remote } from "./remote.ts";
 import { plansReplacement } from "./replacement.ts";
@@ -53,6 +49,8 @@ interface SharedState {
   listings: SharedListings;
   /** Whether `denobridge check` is running the script. */
   isTrial?: boolean;
+  /** The props of each object's last refresh in a trial, by ID. */
+  trialProps: Map<string, PlainObject>;
 }
 
 /**
@@ -80,7 +78,13 @@ export class RestResource<TProps extends Schema, TState = void>
     const anyDefinition = definition as unknown as AnyDefinition;
     const layout = new Layout(anyDefinition);
     const listings = new SharedListings();
-    const shared = { api, definition: anyDefinition, layout, listings };
+    const shared = {
+      api,
+      definition: anyDefinition,
+      layout,
+      listings,
+      trialProps: new Map(),
+    };
 
     const { props, state } = anyDefinition;
     const list = createListSchema(layout.parents);
@@ -94,6 +98,7 @@ export class RestResource<TProps extends Schema, TState = void>
       {
         getFixes,
         acceptsNewEnumValues: true,
+        outputAdvice: MISTYPED_OUTPUT_ADVICE,
         failsCreate: (outputs, path) =>
           losesIdOrSecret(shared.layout, outputs, path),
         mayStayUnset: (name) => mayStayUnset(shared.layout, name),
@@ -258,7 +263,7 @@ function isListable({ list, path, read }: AnyDefinition): boolean {
 
 /** Reads the object's props and outputs. */
 async function readObject(
-  { isTrial, listings }: SharedState,
+  { isTrial, listings, trialProps }: SharedState,
   remote: Remote,
   context: ReadContext<unknown>,
 ): Promise<ReadResult<PlainObject, unknown>> {
@@ -280,9 +285,12 @@ async function readObject(
     return { exists: false };
   }
 
+  // No import can read a masked value, so a check must not report its absence.
+  if (isTrial && remote.props) trialProps.set(remote.id, remote.props);
+
   // `denobridge check` needs the server's values to find their normalization.
   const props = isTrial
-    ? extractMaskedProps(remote, object)
+    ? extractProps(remote, object, trialProps.get(remote.id))
     : await refreshProps(remote, object);
 
   const outputs = extractOutputs(remote, [object], [], state);

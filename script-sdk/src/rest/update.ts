@@ -29,6 +29,7 @@ import { omitsServerValue } from "./fields.ts";
 import { ensureUpdatable } from "./immutable.ts";
 import { awaitJob, hasUnobservedJob, isDeferred } from "./jobs.ts";
 import type { Layout } from "./layout.ts";
+import { sendMaskedPatch } from "./masked_patch.ts";
 import {
   ensureNoCopiedMask,
   findPropsToOmit,
@@ -192,13 +193,13 @@ async function sendPlannedUpdate(
     ...remote.props,
     ...await findDriftedProps(remote, read.object),
   };
-  const previousProps = { ...currentProps };
-  for (const name of findPropsToOmit(remote, currentProps, read.object)) {
-    delete props[name];
-    delete previousProps[name];
-  }
+  const planned = remote.withId(remote.id, props);
 
-  return await sendUpdate(remote.withId(remote.id, props), previousProps, read);
+  const omissions = findPropsToOmit(remote, currentProps, read.object);
+  if (omissions.known.length > 0 || omissions.unknown.length > 0) {
+    return await sendMaskedPatch(planned, currentProps, omissions);
+  }
+  return await sendUpdate(planned, currentProps, read);
 }
 
 /**
@@ -240,7 +241,9 @@ async function sendUpdateAfterRead(
     throw new Error("The object no longer exists\nhint: refresh the state");
   }
 
-  const changes = createRequestBody(remote, "update", currentProps, object);
+  const changes = createRequestBody(remote, "update", currentProps, {
+    serverObject: object,
+  });
   const body = merge ? createMergedBody(remote, object, changes) : changes;
   const headers = createPreconditionHeaders(layout, response);
   const checkBody = (sent: unknown): void =>

@@ -143,7 +143,11 @@ export function getDefinitionWarnings(layout: Layout): string[] {
     warnings.push("`exists` applies only to the errors of a `create` function");
   }
 
-  if (definition.replaceOnChange === true && !layout.replacesOnChange) {
+  const { replaceOnChange } = definition;
+  if (
+    replaceOnChange && !Array.isArray(replaceOnChange) &&
+    !layout.replacesOnChange
+  ) {
     warnings.push(
       "`replaceOnChange` has no effect without `update: false`\nhint: list the props that an update does not accept",
     );

@@ -72,7 +72,6 @@ REPORTED = {
     "returns_objects": "not-returned",
     "returns_other_member": "different",
     "returns_seconds": "different",
-    "masks": "not-returned",
     "hides_flag": "not-returned",
     "renames_field": "not-returned",
     "wraps": "not-returned",
@@ -96,7 +95,6 @@ REPRESENTATIVE = {
     "create_returns_nothing",
     "delete_fails",
     "ignores_delete",
-    "masks",
     "missing_delete_fails",
     "rejects_updates",
     "sorts",
@@ -157,6 +155,21 @@ def test_stores_proved_fix(api, check, quirk):
     api.quirks = {quirk}
     assert check("--probe", "--fix")["stored"] == FIXED[quirk] | {"verified": True}
     assert api.things == {}
+
+
+def test_masked_value_passes(api, check):
+    api.quirks = {"masks"}
+    report = check("--probe", "--fix")
+    assert (report["findings"], report["stored"]) == ([], {"verified": True})
+
+
+def test_replacing_prop_stays_computed(api, check):
+    api.quirks = {"chooses_value"}
+    script = resource("note: z.string().optional()", 'replaceOnChange: ["note"]')
+
+    for _ in range(2):
+        report = check("--probe", "--fix", script=script, edition=3)
+        assert report["stored"]["keywords"]["note"] == {"x-computed": True}
 
 
 def test_stored_fixes_apply_after_reload(api, check):

@@ -17,6 +17,7 @@ use crate::errors::RequestError;
 use crate::inputs::unknown_properties::{self, UnknownProperty};
 use crate::inputs::{ignore_changes, stored_assets, unknowns};
 use crate::property_value::PropertyMap;
+use crate::state::moved_secrets::StoredScalars;
 use crate::state::outline::Outline;
 use crate::state::{self, StateError};
 use crate::translate::{TranslateError, align, inputs, outputs};
@@ -117,7 +118,10 @@ impl EngineRequest {
             return self.foreign_state(outputs, old_inputs).await;
         }
         if let Some(former) = self.former_type(outputs) {
-            return self.migrate_state(former, outputs).await;
+            let moved = self.migrate_state(former, outputs).await?;
+            let nothing = Value::null(moved.value.ty());
+            let value = StoredScalars::of(outputs, old_inputs).mark_moved_secrets(moved.value, &nothing, self.fields());
+            return Ok(PriorState { value, ..moved });
         }
 
         let stored = state::read(self.conventions(), outputs, self.fields())?;
@@ -135,9 +139,11 @@ impl EngineRequest {
         }
 
         let outline = self.outline(outputs);
+        let has_other_schema = !is_current || outline.has_undeclared || !stored.problems.is_empty();
+        let scalars = if has_other_schema { StoredScalars::of(outputs, old_inputs) } else { StoredScalars::default() };
 
         // Raw state has no secret marks, so attach the decoded state for recordings to know which values to redact.
-        let mut call = self.call.clone().with_extension(Arc::new(MarkedState(outline.with_secrets(&stored.value))));
+        let mut call = self.call.clone().with_extension(Arc::new(MarkedState(scalars.with_secrets(&stored.value))));
 
         let configured = self.outline(old_inputs).paths;
         let block = &self.schema()?.block;
@@ -179,7 +185,7 @@ impl EngineRequest {
 
         // Restore the secret marks that raw state lost, and move each collection's mark to the secrets inside it.
         let value = self.secrets().narrow_marks(align::with_marks_of(&value, &stored.value), old_inputs);
-        let value = outline.mark_moved_secrets(value, &stored.value);
+        let value = scalars.mark_moved_secrets(value, &stored.value, self.fields());
 
         let state::StateMetadata { private, private_is_secret, identity, .. } = stored.kept;
         let identity = self.load_identity(identity).await?;

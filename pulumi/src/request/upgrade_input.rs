@@ -8,7 +8,7 @@
 //! | A bridged provider | The stored raw state delta |
 //! | A Rust step with an old model | That model, through a [`StateDecoder`] |
 //! | A Rust upgrade that reads JSON | Trial upgrades, which show whether it reads a value by name or iterates over it |
-//! | A script | None: the script library makes a field readable under both names |
+//! | A script | Trial migrations, which the script provider runs under both tools |
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -121,7 +121,7 @@ impl Encoder<'_> {
             (PropertyValue::Object(entries), Some(Shape::Object(names))) if may_be_object(entries, names) => {
                 self.entries(entries, Some(names), None, current, pointer).into()
             }
-            (PropertyValue::Object(entries), Some(Shape::Map(element))) => {
+            (PropertyValue::Object(entries), Some(Shape::Map(element))) if !is_element(entries, element) => {
                 self.entries(entries, None, Some(element), current, pointer).into()
             }
             (PropertyValue::Object(entries), _) => self.entries(entries, None, None, &Json::Null, pointer).into(),
@@ -194,7 +194,10 @@ impl Encoder<'_> {
             }
             other_names.remove(&name);
 
-            aliases.extend(other_names.into_iter().map(|alias| (alias, name.clone())));
+            // The keys of a declared map have no other names.
+            if element.is_none() {
+                aliases.extend(other_names.into_iter().map(|alias| (alias, name.clone())));
+            }
             raw.insert(name, value);
         }
 
@@ -247,6 +250,15 @@ fn dynamic_value(property: &PropertyValue, current: &Json) -> Json {
 
 fn may_be_object(entries: &PropertyMap, names: &ObjectNames) -> bool {
     entries.keys().any(|key| names.by_pulumi(key).is_some()) || entries.keys().all(|key| is_camel_case(key))
+}
+
+/// Returns `true` if `entries` are an object that an upgrade has yet to put into a map of `element`.
+fn is_element(entries: &PropertyMap, element: &Shape) -> bool {
+    let is_field = |(key, value): (&String, &PropertyValue)| {
+        matches!(element, Shape::Object(names) if names.by_pulumi(key).is_some())
+            && !matches!(value.plain(), PropertyValue::Object(_))
+    };
+    !has_one_kind(entries) || entries.iter().any(is_field)
 }
 
 /// Returns `true` if the values could be the elements of a map, which share a type.

@@ -8,7 +8,7 @@ use denobridge_pulumi::plugin;
 use denobridge_pulumi::proto::pulumirpc::ConfigureRequest;
 use serde_json::{Value as Json, json};
 
-use crate::support::{TestServer, json_to_struct, without_meta};
+use crate::support::{TestServer, json_to_struct, secret, without_meta};
 
 type Labels = Option<BTreeMap<String, String>>;
 
@@ -80,7 +80,8 @@ impl Resource for Volumes {
 async fn upgrade(upgrades: Upgrades, mut outputs: Json) -> Json {
     let provider = ProviderBuilder::new("demo").add_resource("demo_thing", Volumes(upgrades)).build().unwrap();
     let mut server = TestServer::serve(Arc::new(plugin("demo", "1.2.3").source(Arc::new(provider)))).await;
-    let request = ConfigureRequest { args: Some(json_to_struct(json!({}))), ..ConfigureRequest::default() };
+    let request =
+        ConfigureRequest { args: Some(json_to_struct(json!({}))), accept_secrets: true, ..ConfigureRequest::default() };
     server.client.configure(request).await.unwrap();
 
     outputs["__meta"] = r#"{"form":1,"schemaVersion":0,"numbers":{"/boot_disk/serial_no":"9007199254740993"}}"#.into();
@@ -167,4 +168,46 @@ async fn json_step_may_reject_extra_keys() {
         let outputs = json!({"disk": {"size": "20GB", "storageClass": "fast"}});
         assert_eq!(upgrade(step, outputs).await, json!({"note": "fast"}));
     }
+}
+
+#[tokio::test]
+async fn declared_map_has_no_aliases() {
+    let step = json_step(|old| json!({"note": old["labels"]["cost_centre"].as_str().unwrap_or("none")}));
+
+    assert_eq!(upgrade(step, json!({"labels": {"costCentre": "a"}})).await, json!({"note": "none"}));
+}
+
+#[tokio::test]
+async fn moved_secrets_stay_secret() {
+    let canary = secret(json!("canary"));
+    let moves = [
+        (json!({"disk": secret(json!([{"storageClass": "canary"}]))}), "/disk/0/storage_class"),
+        (json!({"disk": {"storageClass": canary}}), "/disk/storage_class"),
+        (json!({"note": [canary]}), "/note/0"),
+        (json!({"token": canary}), "/token"),
+    ];
+
+    for (mut outputs, pointer) in moves {
+        outputs["zone"] = "public".into();
+
+        for convert in [str::to_owned, str::to_uppercase] {
+            let step = json_step(move |old| {
+                let text = convert(old.pointer(pointer).and_then(Json::as_str).unwrap_or_default());
+                json!({"note": text, "labels": {text: "public"}, "placement": {"zone": old["zone"]}})
+            });
+            let upgraded = upgrade(step, outputs.clone()).await;
+
+            assert_eq!(upgraded["note"], secret(json!(convert("canary"))), "{pointer}");
+            assert_eq!(upgraded["labels"], secret(json!({convert("canary"): "public"})), "{pointer}");
+            assert_eq!(upgraded["placement"], json!({"zone": "public"}), "{pointer}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn untouched_secret_marks_no_other_output() {
+    let step = json_step(|old| json!({"note": old["note"], "placement": {"zone": "default"}}));
+    let upgraded = upgrade(step, json!({"note": secret(json!("canary"))})).await;
+
+    assert_eq!(upgraded, json!({"note": secret(json!("canary")), "placement": {"zone": "default"}}));
 }

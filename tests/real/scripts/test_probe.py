@@ -163,6 +163,7 @@ def test_masked_value_passes(api, check):
     assert (report["findings"], report["stored"]) == ([], {"verified": True})
 
 
+@pytest.mark.warns("not exercised")
 def test_replacing_prop_stays_computed(api, check):
     api.quirks = {"chooses_value"}
     script = resource("note: z.string().optional()", 'replaceOnChange: ["note"]')

@@ -171,6 +171,8 @@ async fn migration_gets_the_spelling_that_it_reads() {
             "volume: { ...disk, storageClass: disk.storageClass ?? 'std' }",
             json!({ "volume": { "storage_class": "fast" } }),
         ),
+        ("note: { zoneName: 'z', ...disk }.zoneName + disk.storageClass", json!({ "note": "zfast" })),
+        ("volume: { ...disk, storageClass: null }", json!({ "volume": { "storage_class": null } })),
         ("note: tags.costCentre ?? 'none'", json!({ "note": "none" })),
         ("note: disk.tags.costCentre ?? 'none', tags: disk.tags", json!({ "note": "none", "tags": tags })),
         ("note: Object.keys(disk.tags) + disk.storageClass.trim()", json!({ "note": "cost_centrefast" })),
@@ -178,7 +180,7 @@ async fn migration_gets_the_spelling_that_it_reads() {
     ];
 
     for (code, expected) in cases {
-        let disk = json!({ "storage_class": "fast", "tags": tags });
+        let disk = json!({ "storage_class": "fast", "zone_name": null, "tags": tags });
         let stored = json!({ "id": "x", "code": code, "disk": disk, "net": { "base_url": "u" }, "tags": tags });
 
         let step = fixture.resource().load(&stored_state(0, stored)).await;

@@ -241,8 +241,6 @@ fn with_script_names(shape: Option<&Shape>, stored: &Json, unwrap: bool) -> Json
                 // Of two spellings, the last one wins, as in `{ ...stored, sizeGb: 1 }`.
                 if !field.is_null() {
                     renamed.insert(name, with_script_names(property.map(|property| &property.shape), field, unwrap));
-                } else if by_attribute.is_none() && !unwrap {
-                    renamed.shift_remove(&name);
                 }
             }
             Json::Object(renamed)

@@ -70,7 +70,19 @@ pub(super) async fn choose_input<F: Future<Output = Option<Json>>>(
 
 /// Reveals the hidden keys that a trial migration copied.
 pub(super) fn without_markers(migrated: &Json) -> Option<Json> {
-    serde_json::from_str(&migrated.to_string().replace(MARKER, "")).ok()
+    serde_json::from_str(&without_nulls(migrated).to_string().replace(MARKER, "")).ok()
+}
+
+/// Removes null fields, which never override another spelling of the same field.
+fn without_nulls(value: &Json) -> Json {
+    match value {
+        Json::Array(items) => items.iter().map(without_nulls).collect(),
+        Json::Object(fields) => {
+            let set = fields.iter().filter(|(_, field)| !field.is_null());
+            set.map(|(key, field)| (key.clone(), without_nulls(field))).collect()
+        }
+        _ => value.clone(),
+    }
 }
 
 struct Trials<M> {
@@ -203,6 +215,11 @@ impl Speller<'_> {
     }
 
     fn names(&self, key: &str, value: &Json) -> Vec<String> {
+        // A respelled null would override the default in `{ sizeGb: 1, ...disk }`.
+        if value.is_null() {
+            return Vec::new();
+        }
+
         if self.is_pulumi {
             let key = key.strip_suffix("Value").filter(|name| is_reserved(PropertyScope::Nested, name)).unwrap_or(key);
             return if self.style == Style::Terraform { Vec::from_iter(snake_case(key)) } else { vec![key.to_owned()] };

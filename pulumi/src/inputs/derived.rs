@@ -12,7 +12,7 @@ use crate::translate::{align, inputs, outputs};
 
 /// Returns the inputs after a refresh, replacing each input that has drifted with the object's actual value.
 pub(crate) fn refreshed_inputs(old: &PropertyMap, prior: &Value, actual: &Value, names: &ObjectNames) -> PropertyMap {
-    let (config, _) = inputs::root(old, names, inputs::Origin::State);
+    let (config, errors) = inputs::root(old, names, inputs::Origin::State);
 
     let refresh = |name: &str, input: &PropertyValue| {
         let Some(field) = names.by_pulumi(name).filter(|field| !field.write_only) else { return Some(input.clone()) };
@@ -20,6 +20,11 @@ pub(crate) fn refreshed_inputs(old: &PropertyMap, prior: &Value, actual: &Value,
         else {
             return Some(input.clone());
         };
+
+        // An input of an earlier schema cannot show where the actual value has its secrets.
+        if input.contains_secret() && errors.iter().any(|error| error.path().first_property() == Some(name)) {
+            return Some(input.clone());
+        }
 
         // Keep the input if the object still matches it, or if the refresh did not change the attribute.
         let configured = config.attribute(&field.terraform);

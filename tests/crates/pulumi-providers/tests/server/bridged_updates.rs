@@ -87,6 +87,18 @@ async fn refresh_keeps_rejected_drift_out_of_inputs() {
 }
 
 #[tokio::test]
+async fn refresh_keeps_secret_of_a_retyped_input() {
+    let mut server = BridgedServer::start_default().await;
+    let inputs = json!({ "name": "a", "tags": [secret(json!("canary-value"))] });
+    let outputs = create_with_drift(&mut server, inputs, json!({ "tag": ["canary-value", "added"] })).await;
+
+    let older = json!({ "name": "a", "tags": { "first": secret(json!("canary-value")) } });
+    let refreshed = server.read("i-1", Some(outputs), Some(older.clone())).await;
+
+    assert_eq!(struct_to_json(&refreshed.inputs.unwrap()), older);
+}
+
+#[tokio::test]
 async fn new_nested_secret_only_rewrites_the_state() {
     let mut server = BridgedServer::start_default().await;
     let old = json!({ "name": "a", "tags": ["public", "canary-value"] });

@@ -2,7 +2,6 @@
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { z } from "@zod/zod";
 import type { Json } from "../rest.ts";
-import { fakeApi } from "./fake_api.ts";
 import { sequence, summaries, thing } from "./rest_support.ts";
 
 const ERASES = /would erase a masked value/;
@@ -199,43 +198,26 @@ Deno.test("a required prop that an import omitted can stay unset", async () => {
   );
 });
 
-Deno.test("a PATCH omits an unchanged masked prop", async () => {
+Deno.test("a PATCH omits only the masked props that it does not know", async () => {
   const cases: [onServer: Json, stored: Json][] = [
     ["***", "s"],
-    ["***", null],
     ["sk-****34", "sk-1234"],
     ['{"token":"***"}', '{"token":"s"}'],
     [{ a: 1, b: "***" }, { a: 1, b: "s" }],
   ];
   for (const [onServer, stored] of cases) {
-    equal(await sendValue(onServer, stored, stored), undefined);
+    deepEqual(await sendValue(onServer, stored, stored), stored);
   }
 
-  const value = z.string().default("d");
-  const withDefault = { props: props.extend({ value }) };
-  equal(await sendValue("***", "s", "s", withDefault), undefined);
-
+  equal(await sendValue("***", null, null), undefined);
   equal(await sendValue("***", undefined, null), undefined);
   equal(await sendValue("***", "s", null), null);
   equal(await sendValue("***", "s", "new"), "new");
   equal(await sendValue("s", "s", "s"), "s");
 });
 
-Deno.test("a PATCH sends a masked prop that the API needs", async () => {
-  for (const rejectsOmission of [true, false]) {
-    let object = { name: "a", value: "s" };
-    await using server = fakeApi(({ method, text }) => {
-      if (method === "PATCH") {
-        if (rejectsOmission && !text.includes("value")) return 422;
-        object = JSON.parse(text);
-      }
-      return { ...object, value: object.value && "***" };
-    });
-
-    const planned = { name: "b", value: "s" };
-    const updated = await thing(server, { props }).update(object, planned);
-    deepEqual([object, summaries(updated)], [planned, []]);
-  }
+Deno.test("an imported object accepts its mask as a configured value", async () => {
+  equal(await sendValue("***", undefined, "***", put), "***");
 });
 
 Deno.test("a run of X is a mask only in place of a secret", async () => {

@@ -25,20 +25,11 @@ import {
   type Mask,
   mayHaveMask,
   parseJsonText,
-  unmask,
 } from "./masks.ts";
 import type { Remote } from "./remote.ts";
 
 /** The types of the values that servers do not mask. */
 const PUBLIC_TYPES: unknown[] = ["boolean", "integer", "null", "number"];
-
-/** The unchanged masked props that a PATCH omits. */
-export interface Omissions {
-  /** The props whose stored values can be sent if the API needs them. */
-  known: string[];
-  /** The props whose real values only the server has. */
-  unknown: string[];
-}
 
 /** Whether an update could harm a masked value, which only a read can tell. */
 export function mayEraseMaskedValue(
@@ -49,8 +40,6 @@ export function mayEraseMaskedValue(
 
   return getOverwrittenProps(remote, storedProps).some((name) =>
     mayHaveMask(storedProps[name]) ||
-    (canOmit(remote, storedProps, name) &&
-      isMaskable(layout.props.child(name))) ||
     mayLackValue(
       layout.props.child(name),
       storedProps[name],
@@ -61,15 +50,15 @@ export function mayEraseMaskedValue(
 }
 
 /**
- * Returns the unchanged props that a PATCH must omit to preserve their masked
- * values. Throws if the update cannot avoid erasing such a value.
+ * Returns the unchanged props that a PATCH must omit, because only the server
+ * has their values. Throws if the update cannot avoid erasing such a value.
  */
 export function findPropsToOmit(
   remote: Remote,
   storedProps: PlainObject,
   object: PlainObject,
-): Omissions {
-  const omissions: Omissions = { known: [], unknown: [] };
+): string[] {
+  const omittedNames: string[] = [];
   const erasedNames: string[] = [];
   const overwrittenNames: string[] = [];
 
@@ -84,11 +73,7 @@ export function findPropsToOmit(
         overwrittenNames.push(name);
       }
     } else if (isErased || storedMasks.length > 0) {
-      omissions.unknown.push(name);
-    } else if (
-      !isSameJson(unmask(remote.layout.props, returned, storedProps), returned)
-    ) {
-      omissions.known.push(name);
+      omittedNames.push(name);
     }
   }
 
@@ -96,7 +81,7 @@ export function findPropsToOmit(
   if (overwrittenNames.length > 0) {
     throw createStoredMaskError(overwrittenNames);
   }
-  return omissions;
+  return omittedNames;
 }
 
 /** Whether a prop is unchanged, and the server preserves it if the update omits it. */
@@ -320,9 +305,9 @@ function createStoredMaskError(names: string[]): DiagnosticsError {
     "The update would send a stored mask",
     `The state has the server's mask in ${
       quoteAll(names)
-    }, which would overwrite the real value. Nothing was updated.\n\n` +
+    }, which may overwrite the real value. Nothing was updated.\n\n` +
       "hint: configure the real value, and apply it once without ignoring its changes\n" +
-      "hint: if that text is the real value, remove the resource from the state and import it",
+      "hint: if the API must receive that text, configure it, and import the object again",
   );
 }
 

@@ -29,7 +29,6 @@ import { omitsServerValue } from "./fields.ts";
 import { ensureUpdatable } from "./immutable.ts";
 import { awaitJob, hasUnobservedJob, isDeferred } from "./jobs.ts";
 import type { Layout } from "./layout.ts";
-import { sendMaskedPatch } from "./masked_patch.ts";
 import {
   ensureNoCopiedMask,
   findPropsToOmit,
@@ -195,11 +194,15 @@ async function sendPlannedUpdate(
   };
   const planned = remote.withId(remote.id, props);
 
-  const omissions = findPropsToOmit(remote, currentProps, read.object);
-  if (omissions.known.length > 0 || omissions.unknown.length > 0) {
-    return await sendMaskedPatch(planned, currentProps, omissions);
+  const omittedNames = findPropsToOmit(remote, currentProps, read.object);
+  if (omittedNames.length === 0) {
+    return await sendUpdate(planned, currentProps, read);
   }
-  return await sendUpdate(planned, currentProps, read);
+
+  const body = createRequestBody(planned, "update", currentProps, {
+    omittedNames,
+  });
+  return await planned.run("update", { body, currentProps });
 }
 
 /**

@@ -13,7 +13,10 @@ const SELECT_EDITION: &str = "select `Edition::V3` and build the provider with `
 
 /// A call extension in which a provider records the warnings, which the protocol would show to users instead.
 #[derive(Default)]
-pub(crate) struct EditionWarnings(Mutex<Diagnostics>);
+pub(crate) struct EditionWarnings {
+    rules: Mutex<Diagnostics>,
+    imports: Mutex<Diagnostics>,
+}
 
 impl EditionWarnings {
     /// Records the warnings for a resource of a provider that has not selected edition 3.
@@ -23,7 +26,7 @@ impl EditionWarnings {
             return;
         }
 
-        let mut warnings = self.0.lock();
+        let mut warnings = self.rules.lock();
         if !rules.fields.contains_key("id") {
             warnings.push(missing_id_warning(type_name, has_identity));
         }
@@ -40,28 +43,37 @@ impl EditionWarnings {
         }
 
         for path in find_write_only_modifiers(rules, type_name, false) {
-            self.0.lock().push(write_only_modifier_warning(&path));
+            self.rules.lock().push(write_only_modifier_warning(&path));
         }
     }
 
     pub(crate) fn add_import_problem(&self, type_name: &str, problem: String) {
-        self.0.lock().push(Diagnostic::warning(format!("the default import of {type_name} always fails"), problem));
+        let summary = format!("the default import of {type_name} always fails");
+        self.imports.lock().push(Diagnostic::warning(summary, problem));
     }
 
-    /// Returns the warnings, and prints those that this process has not printed yet.
+    /// Returns the warnings about rules and modifiers, and prints those that this process has not printed yet.
     pub(super) fn report(&self) -> Diagnostics {
-        static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
-
-        let warnings = self.0.lock().clone();
-        for warning in warnings.iter() {
-            if PRINTED.lock().insert(warning.summary.clone()) {
-                // The test harness hides the output of `eprintln!` unless the test fails.
-                let _ = writeln!(std::io::stderr(), "warning: {}\n  {}", warning.summary, warning.detail);
-            }
-        }
-
-        warnings
+        print_once(self.rules.lock().clone())
     }
+
+    /// Like [`Self::report`], for the warnings about imports.
+    pub(super) fn report_imports(&self) -> Diagnostics {
+        print_once(self.imports.lock().clone())
+    }
+}
+
+fn print_once(warnings: Diagnostics) -> Diagnostics {
+    static PRINTED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+
+    for warning in warnings.iter() {
+        if PRINTED.lock().insert(warning.summary.clone()) {
+            // The test harness hides the output of `eprintln!` unless the test fails.
+            let _ = writeln!(std::io::stderr(), "warning: {}\n  {}", warning.summary, warning.detail);
+        }
+    }
+
+    warnings
 }
 
 /// Returns the paths of the computed fields that keep their prior value only because they are inside a set.

@@ -132,6 +132,7 @@ pub struct Host {
     meta: Option<Value>,
     memory: Arc<ResultHistory>,
     edition_warnings: Diagnostics,
+    import_warnings: Diagnostics,
 }
 
 impl Host {
@@ -159,6 +160,7 @@ impl Host {
             meta: None,
             memory: Arc::default(),
             edition_warnings: edition_warnings.report(),
+            import_warnings: edition_warnings.report_imports(),
         })
     }
 
@@ -175,6 +177,12 @@ impl Host {
     #[must_use]
     pub fn edition_warnings(&self) -> &Diagnostics {
         &self.edition_warnings
+    }
+
+    /// Returns the warnings about models that a default import method cannot build. [`Host::start`] also prints them.
+    #[must_use]
+    pub fn import_warnings(&self) -> &Diagnostics {
+        &self.import_warnings
     }
 
     /// The provider's schema.

@@ -59,7 +59,7 @@ impl<M: Model> Resource for Ports<M> {
 
 async fn warnings(resource: impl Resource) -> String {
     let host = start_host(provider(resource).edition_3()).await;
-    host.edition_warnings().iter().map(ToString::to_string).collect()
+    host.import_warnings().iter().map(ToString::to_string).collect()
 }
 
 #[tokio::test]

@@ -78,9 +78,12 @@ impl StoredScalars {
         stored.clone().with_attribute("__undeclared", secrets.with_marks(Marks::SECRET))
     }
 
+    /// Returns `true` if `text` contains a secret, or is a part of one that was not stored in plaintext.
     fn contains_secret(&self, text: &str) -> bool {
-        self.secret.contains(text)
-            || self.secret.iter().any(|secret| secret.len() >= MIN_SUBSTRING_LENGTH && text.contains(secret))
+        let includes = |whole: &str, part: &str| part.len() >= MIN_SUBSTRING_LENGTH && whole.contains(part);
+        let is_new = !self.plaintext.contains(text);
+
+        self.secret.iter().any(|secret| secret == text || includes(text, secret) || (is_new && includes(secret, text)))
     }
 
     fn add(&mut self, value: &PropertyValue, is_inside_secret: bool) {

@@ -205,6 +205,14 @@ async fn moved_secrets_stay_secret() {
 }
 
 #[tokio::test]
+async fn extracted_part_of_a_secret_stays_secret() {
+    let step = json_step(|old| json!({"note": old["note"], "placement": {"zone": "canary"}}));
+    let upgraded = upgrade(step, json!({"note": secret(json!("user:canary"))})).await;
+
+    assert_eq!(upgraded["placement"], secret(json!({"zone": "canary"})));
+}
+
+#[tokio::test]
 async fn untouched_secret_marks_no_other_output() {
     let step = json_step(|old| json!({"note": old["note"], "placement": {"zone": "default"}}));
     let upgraded = upgrade(step, json!({"note": secret(json!("canary"))})).await;

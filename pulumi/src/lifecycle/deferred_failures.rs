@@ -3,12 +3,8 @@
 //! The engine replaces ignored properties with the stored inputs before Check, but only Diff receives `ignoreChanges`.
 //! After an import, those inputs can be invalid, as when the provider cannot read a required password.
 
-use denobridge_core::cty::Value;
-use denobridge_core::planning;
 use denobridge_sdk_gen::PropertyPath;
 
-use super::check::CheckedInputs;
-use crate::assets;
 use crate::errors::RequestError;
 use crate::naming::autoname::AutonamingOptions;
 use crate::property_value::{PropertyMap, PropertyValue};
@@ -16,38 +12,40 @@ use crate::proto::pulumirpc::CheckFailure;
 use crate::request::EngineRequest;
 
 impl EngineRequest {
-    /// Defers the `failures` if they are all about unchanged properties. Returns those that Check must report.
+    /// Defers the `failures` of unchanged properties. Returns those that Check must report.
     pub(super) async fn defer_stored_failures(
         &self,
-        failures: Vec<CheckFailure>,
+        mut failures: Vec<CheckFailure>,
         inputs: &PropertyMap,
         naming: &AutonamingOptions,
     ) -> Result<Vec<CheckFailure>, RequestError> {
+        let precedes_diff = self.deployment.command.is_update && !naming.is_new() && !self.is_action();
+        if failures.is_empty() || !precedes_diff {
+            return Ok(failures);
+        }
+
         let is_unchanged = |failure: &CheckFailure| {
             let plain = |inputs: &PropertyMap| inputs.get(&failure.property).map(PropertyValue::without_secrets);
             self.fields().by_pulumi(&failure.property).is_some() && plain(inputs) == plain(&naming.old_inputs)
         };
 
-        let precedes_diff = self.deployment.command.is_update && !naming.is_new() && !self.is_action();
-        if failures.is_empty() || !precedes_diff || !failures.iter().all(is_unchanged) {
-            return Ok(failures);
+        // Validation can stop at its first errors, so repeat it without those properties until the others pass.
+        let mut others = inputs.clone();
+        let mut deferred = Vec::new();
+
+        while !failures.is_empty() && failures.iter().all(is_unchanged) {
+            for field in failures.iter().filter_map(|failure| self.fields().by_pulumi(&failure.property)) {
+                let placeholder = if field.required { PropertyValue::Unknown } else { PropertyValue::Null };
+                others.insert(field.pulumi.to_string(), placeholder);
+            }
+            deferred.append(&mut failures);
+
+            failures = self.check_inputs(&others).await?.err().unwrap_or_default();
+            failures.retain(|failure| deferred.iter().all(|earlier| earlier.property != failure.property));
         }
 
-        let mut loaded = inputs.clone();
-        assets::load(&mut loaded).await?;
-        let Ok(config) = self.config_with_prior(loaded, &self.null_state()?.value, &[]) else { return Ok(failures) };
-
-        self.with_progress(|progress| progress.deferred_failures = failures);
-        if planning::conform_config(&self.schema()?.block, &config).is_ok() {
-            return Ok(Vec::new());
-        }
-
-        // The validation stopped at the schema, so the provider has yet to see the changed properties.
-        let diagnostics = self.validate(&CheckedInputs { config, own: Value::object::<&str>([]) }).await?;
-        let mut remaining = self.report_diagnostics(&diagnostics);
-        remaining.retain(|failure| !failure.property.is_empty() && !is_unchanged(failure));
-
-        Ok(remaining)
+        self.with_progress(|progress| progress.deferred_failures = deferred);
+        Ok(failures)
     }
 
     /// Reports the deferred failures, except those in properties with an `ignored` path.

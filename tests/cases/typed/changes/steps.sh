@@ -23,6 +23,10 @@ step "an ignored property may be missing from the stored inputs, as after an imp
 cp Pulumi.yaml original.yaml
 echo '    options: { ignoreChanges: [owner] }' >> Pulumi.yaml
 run pu_preview
+
+step "the other properties are still validated"
+note "$title, size: { type: \"integer\", minimum: 2 }, $owner" '"title", "owner"'
+run pu_preview
 mv original.yaml Pulumi.yaml
 
 step "another name of a property"

@@ -6,6 +6,8 @@ use super::{Attribute, Resource};
 use crate::names::{fold, is_credential, is_plain_key, is_variable};
 use crate::operation::path_key;
 
+const VALUE_SYNONYMS: [&str; 3] = ["content", "contents", "data"];
+
 /// Corrects the guesses about the secrets of all resources.
 pub(crate) fn revise_secrets(resources: &mut [Resource<'_>]) {
     // A child's reference to its parent is as secret as the parent's own ID.
@@ -89,6 +91,13 @@ impl<'d> Resource<'d> {
         for attribute in self.props.iter_mut().chain(&mut self.outputs) {
             attribute.is_secret |= holds_secret_value && attribute.is_value();
             attribute.field.schema.hide_secret_values();
+        }
+
+        // Some APIs accept the value under one name and return it under another.
+        if holds_secret_value && self.props.iter().any(Attribute::is_value) {
+            for output in &mut self.outputs {
+                output.is_secret |= VALUE_SYNONYMS.contains(&fold(output.field.name).as_str());
+            }
         }
     }
 }

@@ -56,6 +56,15 @@ async fn released_package_must_opt_in() {
 }
 
 #[tokio::test]
+async fn value_returned_as_data_is_sensitive() {
+    let fields = json!({ "value": { "type": "string" }, "data": { "type": "string", "readOnly": true } });
+    let document = pets(fields).to_string();
+
+    assert_eq!(guesses(&document).await, "");
+    assert!(guesses(document.replace("/pets", "/variables")).await.contains("variable.data"));
+}
+
+#[tokio::test]
 async fn value_of_any_type_is_sensitive() {
     let types = ["string", "integer", "boolean", "object", "array"].map(|name| json!({ "type": name }));
 

@@ -429,3 +429,16 @@ Deno.test("a normalized value keeps an imported object", async () => {
   }
   equal((await plan(replaceOnChange, "EU")).requiresReplacement, true);
 });
+
+Deno.test("only a configured listed prop warns about the server's value", async () => {
+  await using server = sequence({ name: "a", format: "sha1" });
+  const { refresh } = thing(server, {
+    props: z.object({ name: z.string(), format: z.string().optional() }),
+    replaceOnChange: ["format"],
+  });
+
+  deepEqual(summaries(await refresh({ name: "a" })), []);
+  deepEqual(summaries(await refresh({ name: "a", format: "sha256" })), [
+    "The server has a different value",
+  ]);
+});

@@ -82,10 +82,13 @@ export async function warnAboutDrift(
   remote: Remote,
   object: PlainObject,
 ): Promise<void> {
-  const { context } = remote;
+  const { context, layout, props } = remote;
   const drifted = await findDriftedProps(remote, object);
 
   for (const [name, actual] of Object.entries(drifted)) {
+    // The server may choose the value of a listed prop that is not configured.
+    if (props?.[name] == null && !layout.replacesOnChange) continue;
+
     const difference = describeDifference(remote, name, actual);
     context.warn(
       "The server has a different value",

@@ -66,9 +66,15 @@ impl Rehearsal<'_> {
     pub(super) fn changes(&self, steps: &[PreviewStep]) -> Vec<PlannedChange> {
         let providers: Vec<_> = self.placed.entries.iter().filter(|entry| entry.provided_package().is_some()).collect();
 
+        // An update without a diff only rewrites the state, as when the program makes an input secret.
+        let only_rewrites_state = |change: &PlannedChange| {
+            change.action == "update" && change.properties.is_empty() && self.placed.urns.contains(&change.id)
+        };
+
         steps
             .iter()
             .filter_map(PlannedChange::from_step)
+            .filter(|change| !only_rewrites_state(change))
             .filter(|change| change.action != "update" || providers.iter().all(|entry| entry.urn != change.id))
             .collect()
     }

@@ -8,6 +8,7 @@ use super::{EngineRequest, ResourceEdit};
 use crate::errors::RequestError;
 use crate::lifecycle::check::mark_secret_inputs;
 use crate::property_value::PropertyValue;
+use crate::state::go_bridge::DELTA;
 
 impl EngineRequest {
     /// Returns `true` if writing the `stored` state again would encrypt such an output.
@@ -29,6 +30,8 @@ impl EngineRequest {
         let may_reveal = |name: &String, output: &PropertyValue| match edit.inputs.get(name) {
             Some(input) if input.is_secret() => false,
             Some(input) if input.contains_secret() && !output.contains_secret() => true,
+            // The delta always encrypts the values that it copies.
+            None if name == DELTA => false,
             _ => has_new_secret && !output.is_secret(),
         };
         let candidates: Vec<_> = edit.outputs.iter().filter(|(name, output)| may_reveal(name, output)).collect();

@@ -26,6 +26,8 @@ GO_PROVIDER = "registry.terraform.io/brad-jones/denobridge"
 GENERATE = "denobridge new package forge --openapi openapi.json"
 AUTHOR_EDIT = "// The author added this line.\n"
 DEFAULT_PRIORITY = 3
+# Holds the user's `.terraform.d` in a fixture.
+LAUNCHER_DIR = "home.terraform.d"
 IMPORT = "denobridge import localhost/acme/everything 1.0.0 --ids ids.txt"
 MIGRATE = "denobridge migrate {} --names names.json --tool terraform --write"
 TRY = "denobridge try ../tests/scripts/record.ts --allow read,write --allow env=RECORD_TRACE --state state.json"
@@ -287,6 +289,48 @@ def dev(box: Sandbox) -> None:
     _replace_executables(box)
 
 
+def launcher(box: Sandbox) -> None:
+    """The launcher, marker and lock file of `dev`, and state with a content hash, timeouts and a renamed prop."""
+    (box.work / "site/upload.ts.txt").rename(box.work / "site/upload.ts")
+    box.use_only_mirror(box.home / ".terraform.d/plugins")
+    box.run("denobridge dev ./site")
+    box.run("terraform init")
+    _init(box)
+
+    box.run("terraform apply -auto-approve")
+    box.up()
+
+    box.edit("site/upload.ts", "folder", "bucket")
+    box.edit("site/upload.ts", '"x-replaces": true', '"x-replaces": true, "x-renamed-from": "folder"')
+    for program in ("main.tf", "Pulumi.yaml"):
+        box.edit(program, "folder", "bucket")
+
+    box.run("denobridge dev ./site")
+    box.run("terraform apply -auto-approve")
+    box.up()
+
+    _export(box)
+    shutil.rmtree(box.work / ".terraform")
+    (box.home / ".terraform.d").rename(box.work / LAUNCHER_DIR)
+    _replace_executables(box)
+
+
+def origins(box: Sandbox) -> None:
+    """A generated package with `replaceOnChange`, and a stack with a created and an imported object."""
+    document = json.loads((HERE / "projects/openapi/openapi.json").read_text())
+    schemas = document["components"]["schemas"]
+    del schemas["LabelInput"]["properties"]["legacy"]
+
+    # No update accepts the name.
+    edit = document["paths"]["/labels/{id}"]["patch"]["requestBody"]["content"]["application/json"]
+    edit["schema"] = {"type": "object", "properties": {"color": schemas["LabelInput"]["properties"]["color"]}}
+
+    (box.work / "openapi.json").write_text(json.dumps(document))
+    (box.work / "label-existing.json").write_text('{"id": "existing", "name": "docs", "color": "00aabb"}')
+    box.run(GENERATE)
+    _check_and_deploy(box)
+
+
 SCENARIOS = {
     "terraform": terraform,
     "scripts": scripts,
@@ -304,6 +348,8 @@ SCENARIOS = {
     "reset": reset,
     "takeover": takeover,
     "dev": dev,
+    "launcher": launcher,
+    "origins": origins,
 }
 
 

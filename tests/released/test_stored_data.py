@@ -10,7 +10,7 @@ import pytest
 from isolation import write_cli_config
 from label_api import label_api
 from sandbox import RELEASES
-from scenarios import AUTHOR_EDIT, DEFAULT_PRIORITY, GENERATE, GO_PROVIDER, IMPORT, MIGRATE, TRY
+from scenarios import AUTHOR_EDIT, DEFAULT_PRIORITY, GENERATE, GO_PROVIDER, IMPORT, LAUNCHER_DIR, MIGRATE, TRY
 from stack_keys import use_key_service
 
 
@@ -26,6 +26,7 @@ later_releases = releases_with("switch")
 since_0_2 = releases_with("options")
 since_0_3 = releases_with("sdks")
 since_0_4 = releases_with("dev")
+since_0_5 = releases_with("launcher")
 
 
 def json_lines(text):
@@ -449,6 +450,86 @@ def test_dev_project_works_in_a_fresh_clone(box):
 
     assert "No changes" in box.run("terraform plan")
     assert not (box.work / "terraform.d").exists()
+
+
+def open_launcher_project(box):
+    open_stack(box, "launcher")
+    (box.work / LAUNCHER_DIR).rename(box.home / ".terraform.d")
+    box.use_only_mirror(box.home / ".terraform.d/plugins")
+    box.run("terraform init -lockfile=readonly")
+
+
+@since_0_5
+def test_launcher_project_is_unchanged_by_dev(box):
+    open_launcher_project(box)
+    lock_file = box.read(".terraform.lock.hcl")
+
+    box.run("terraform plan -detailed-exitcode")
+    box.run("pulumi preview --refresh --expect-no-changes")
+
+    box.run("denobridge dev ./site")
+
+    box.run("terraform plan -detailed-exitcode")
+    box.run("pulumi preview --refresh --expect-no-changes")
+    assert box.read(".terraform.lock.hcl") == lock_file
+
+
+@since_0_5
+def test_content_hashes_detect_an_edit(box):
+    open_launcher_project(box)
+    box.append("public/index.html", "<p>More</p>")
+
+    box.run("terraform apply -auto-approve")
+    box.up()
+
+    assert box.read("journal") == "update terraform\nupdate pulumi\n"
+
+
+@since_0_5
+def test_stored_timeout_limits_a_delete(box):
+    open_launcher_project(box)
+
+    assert "timed out after 2s" in box.run("terraform destroy -auto-approve -no-color", fails=True)
+
+
+@since_0_5
+def test_recorded_prop_names_detect_a_rename(box):
+    open_launcher_project(box)
+
+    # Without the recorded names, an optional prop could be new instead of renamed.
+    box.edit("site/upload.ts", "bucket: z.string()", "bucket: z.string().optional()")
+    box.edit("site/upload.ts", ', "x-renamed-from": "folder"', "")
+    for file in ("site/upload.ts", "main.tf"):
+        box.edit(file, "bucket", "target")
+
+    assert "x-renamed-from" in box.run("terraform plan", fails=True)
+
+
+@since_0_5
+def test_origin_decides_about_a_replacement(box):
+    open_stack(box, "origins")
+    stored = resources(box)
+
+    # A difference in case is only stored for an imported object.
+    with label_api(box):
+        box.run("pulumi preview --refresh --expect-no-changes")
+        box.edit("Pulumi.yaml", "name: bug", "name: Bug")
+        box.edit("Pulumi.yaml", "name: docs", "name: Docs")
+        box.up()
+
+    deployed = resources(box)
+    assert deployed["created"]["id"] != stored["created"]["id"]
+    assert deployed["imported"]["id"] == "existing"
+
+
+@since_0_5
+def test_regeneration_keeps_generator_settings(box):
+    box.restore("origins")
+
+    box.run(GENERATE)
+
+    assert_contains(json.loads(box.read("forge/generator.json")), {"replaceOnChange": True, "revisedSecrets": True})
+    assert "replaceOnChange" in box.read("forge/label.ts")
 
 
 def test_try_state(box):

@@ -9,6 +9,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
+use memchr::{memchr2, memchr3_iter};
 use reqwest::Url;
 use sha2::{Digest as _, Sha256};
 
@@ -255,15 +256,17 @@ pub(super) struct StringLiteral<'t> {
 ///
 /// Every quote is treated as an opening quote.
 pub(super) fn string_literals(text: &str) -> impl Iterator<Item = StringLiteral<'_>> {
-    text.char_indices().filter(|(_, letter)| matches!(letter, '"' | '\'' | '`')).filter_map(|(start, quote)| {
+    memchr3_iter(b'"', b'\'', b'`', text.as_bytes()).filter_map(|start| {
+        let quote = text.as_bytes()[start];
         let rest = &text[start + 1..];
-        let end = rest.find([quote, '\n'])?;
+        let end = memchr2(quote, b'\n', rest.as_bytes())?;
 
         // A specifier's query and fragment are not part of the file path.
-        let path = rest[..end].split(['?', '#']).next()?;
+        let literal = &rest[..end];
+        let path = &literal[..memchr2(b'?', b'#', literal.as_bytes()).unwrap_or(end)];
 
         match path.split_once("${") {
-            Some((prefix, _)) => Some(StringLiteral { text: prefix, is_prefix: quote == '`' }),
+            Some((prefix, _)) => Some(StringLiteral { text: prefix, is_prefix: quote == b'`' }),
             None => Some(StringLiteral { text: path, is_prefix: false }),
         }
     })

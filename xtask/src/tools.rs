@@ -16,8 +16,10 @@ mod store;
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
+use std::panic::resume_unwind;
 use std::path::{Path, PathBuf};
 use std::process::Command;
+use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, anyhow};
@@ -26,6 +28,7 @@ use crate::process;
 use crate::project::Project;
 pub use catalog::Tool;
 use catalog::ToolSource;
+pub use go::go_flags;
 pub use newest::{NEWEST_PROGRAMS, install_newest};
 pub use python::system_interpreter;
 use store::{InstallSpec, ToolStore};
@@ -34,6 +37,7 @@ use store::{InstallSpec, ToolStore};
 pub struct ToolPaths {
     bin: PathBuf,
     paths: BTreeMap<Tool, PathBuf>,
+    installation_times: Vec<(Tool, Duration)>,
 }
 
 impl ToolPaths {
@@ -48,6 +52,11 @@ impl ToolPaths {
     /// The executable of a tool that may be absent.
     pub fn find(&self, tool: Tool) -> Option<&Path> {
         self.paths.get(&tool).map(PathBuf::as_path)
+    }
+
+    /// The tools that were missing, and how long each took to install.
+    pub fn installation_times(&self) -> &[(Tool, Duration)] {
+        &self.installation_times
     }
 
     /// The folder of installed tools. Put it first on PATH: `pulumi` finds its language hosts there.
@@ -85,18 +94,41 @@ pub fn install(project: &Project, required: &[Tool]) -> Result<ToolPaths> {
     let store = ToolStore::open(project)?;
     let _lock = store.lock()?;
 
-    let mut paths = BTreeMap::new();
-    for &tool in required {
-        let resolved = match locate(project, &store, tool)? {
-            Some(located) => located,
-            None => {
-                install_tool(project, &store, tool).with_context(|| format!("failed to install {}", tool.name()))?
-            }
-        };
-        print_status(tool, &resolved);
-        paths.insert(tool, resolved.path);
+    // Go's compiler uses the CPU while the other tools are downloaded.
+    let is_compiled = |tool: &Tool| matches!(tool.source(), Ok(ToolSource::Go));
+    let (compiled, downloaded): (Vec<Tool>, Vec<Tool>) = required.iter().copied().partition(is_compiled);
+    let resolve_all = |tools: &[Tool]| -> Result<Vec<_>> {
+        tools.iter().map(|&tool| Ok((tool, resolve(project, &store, tool)?))).collect()
+    };
+
+    let resolved = thread::scope(|scope| {
+        let compilation = scope.spawn(|| resolve_all(&compiled));
+        let mut resolved = resolve_all(&downloaded)?;
+        resolved.extend(compilation.join().unwrap_or_else(|panic| resume_unwind(panic))?);
+
+        anyhow::Ok(resolved)
+    })?;
+
+    let mut tools = ToolPaths { bin: store.bin_dir(), paths: BTreeMap::new(), installation_times: Vec::new() };
+    for (tool, ResolvedTool { path, origin, .. }) in resolved {
+        tools.paths.insert(tool, path);
+        if let ToolOrigin::Installed { elapsed, .. } = origin {
+            tools.installation_times.push((tool, elapsed));
+        }
     }
-    Ok(ToolPaths { bin: store.bin_dir(), paths })
+
+    Ok(tools)
+}
+
+/// Installs a tool unless it is up to date, and prints its status.
+fn resolve(project: &Project, store: &ToolStore, tool: Tool) -> Result<ResolvedTool> {
+    let resolved = match locate(project, store, tool)? {
+        Some(located) => located,
+        None => install_tool(project, store, tool).with_context(|| format!("failed to install {}", tool.name()))?,
+    };
+
+    print_status(tool, &resolved);
+    Ok(resolved)
 }
 
 /// Finds tools without installing them. Falls back to unpinned programs on PATH, so tests must use [`install`].
@@ -116,7 +148,7 @@ pub fn find(project: &Project, required: &[Tool]) -> Result<ToolPaths> {
             paths.insert(tool, path);
         }
     }
-    Ok(ToolPaths { bin: store.bin_dir(), paths })
+    Ok(ToolPaths { bin: store.bin_dir(), paths, installation_times: Vec::new() })
 }
 
 /// Returns the tool that provides a path below `.tools/`, such as `bin/deno` or `conda/bin/vault`.

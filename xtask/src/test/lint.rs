@@ -8,7 +8,7 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 
 use crate::project::Project;
-use crate::tools::{Tool, ToolPaths};
+use crate::tools::{Tool, ToolPaths, go_flags};
 use crate::{files, process};
 
 const IGNORE_FILE: &str = ".lintignore";
@@ -46,9 +46,11 @@ pub(super) fn check(project: &Project, tools: &ToolPaths) -> Result<()> {
 /// Checks the packages that contain `files`, with their tests. `go vet` cannot check part of a package.
 fn go_vet(files: &[PathBuf]) -> Result<()> {
     for package in files.iter().filter_map(|file| file.parent()).collect::<BTreeSet<_>>() {
-        process::capture(Command::new("go").args(["vet", "."]).current_dir(package))?
-            .into_stdout()
-            .with_context(|| format!("failed to vet {}", package.display()))?;
+        // With the flags of the tool's build, Go reuses the compiled dependencies.
+        let mut vet = Command::new("go");
+        vet.arg("vet").args(go_flags(package)).arg(".").current_dir(package);
+
+        process::capture(&mut vet)?.into_stdout().with_context(|| format!("failed to vet {}", package.display()))?;
     }
     Ok(())
 }

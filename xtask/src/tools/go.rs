@@ -9,8 +9,8 @@ use sha2::{Digest, Sha256};
 
 use super::Tool;
 use super::store::{self, InstallSpec, ToolStore};
-use crate::process;
 use crate::project::Project;
+use crate::{files, process};
 
 /// The build settings of a tool.
 struct GoProgram {
@@ -32,6 +32,27 @@ const LOCAL_PACKAGE: &str = ".";
 /// Disables inlining and debug information outside the standard library, which saves about a third of the compile time.
 /// Programs that the benchmarks measure must not use these flags.
 const FAST_BUILD_FLAGS: [&str; 2] = ["-gcflags=all=-l -dwarf=false", "-gcflags=std="];
+
+/// Saves compile time in the Pulumi CLI's cloud SDKs, which no test calls.
+const CLOUD_SDK_FLAGS: [&str; 5] = [
+    "-tags=disable_grpc_modules",
+    "-gcflags=cloud.google.com/...=-N -l -dwarf=false",
+    "-gcflags=github.com/Azure/...=-N -l -dwarf=false",
+    "-gcflags=github.com/aws/...=-N -l -dwarf=false",
+    "-gcflags=google.golang.org/api/...=-N -l -dwarf=false",
+];
+
+/// The Go workspace in which a module is built, if its directory has this file.
+const WORKSPACE_FILE: &str = "fast-start.work";
+
+/// The modules that are built with [`FAST_BUILD_FLAGS`].
+const FAST_BUILD_MODULES: [&str; 4] =
+    ["tests/tools/java-dotnet", "tests/tools/languages", "tests/tools/pulumi", "tests/tools/pulumi-yaml"];
+
+/// Returns the compiler flags of the module in `dir`. Go compiles a dependency again for each set of flags.
+pub fn go_flags(dir: &Path) -> &'static [&'static str] {
+    if FAST_BUILD_MODULES.iter().any(|module| dir.ends_with(module)) { &FAST_BUILD_FLAGS } else { &[] }
+}
 
 fn go_program(tool: Tool) -> Result<GoProgram> {
     Ok(match tool {
@@ -136,7 +157,7 @@ pub(super) fn install_spec(project: &Project, tool: Tool) -> Result<InstallSpec>
     let go_sum = read("go.sum")?;
     let version = required_version(&go_mod, program.module)
         .with_context(|| format!("{} does not require {}", pin.join("go.mod").display(), program.module))?;
-    let source = if program.package == LOCAL_PACKAGE { read_sources(&pin)? } else { Vec::new() };
+    let source = read_sources(&pin)?;
 
     let mut digest = Sha256::new();
     let pinned = [go_mod.as_str(), &go_sum, program.package, program.version_variable.unwrap_or_default()];
@@ -150,15 +171,9 @@ pub(super) fn install_spec(project: &Project, tool: Tool) -> Result<InstallSpec>
     Ok(InstallSpec { name: tool.name(), path, version: version.to_owned(), fingerprint })
 }
 
-/// The contents of a local package's Go files, in a stable order.
+/// The contents of a module's Go files and workspace, in a stable order.
 fn read_sources(dir: &Path) -> Result<Vec<String>> {
-    let entries = std::fs::read_dir(dir).with_context(|| format!("failed to read {}", dir.display()))?;
-    let mut files: Vec<PathBuf> = entries
-        .filter_map(Result::ok)
-        .map(|entry| entry.path())
-        .filter(|file| file.extension().is_some_and(|extension| extension == "go"))
-        .collect();
-    files.sort();
+    let files = files::find(dir, &|name| name.ends_with(".go") || name == WORKSPACE_FILE)?;
 
     files
         .iter()
@@ -217,15 +232,18 @@ fn build_in(module: &Path, store: &ToolStore, tool: Tool, spec: &InstallSpec) ->
 
     let mut build = Command::new("go");
     build.current_dir(module);
-    build.arg("build").env("GOGC", "400");
-    if matches!(tool, Tool::Pulumi | Tool::PulumiYaml | Tool::LanguageHosts | Tool::PulumiJava | Tool::PulumiDotnet) {
-        build.args(FAST_BUILD_FLAGS);
+    build.arg("build").args(go_flags(Path::new(program.pin))).env("GOGC", "400");
+    if tool == Tool::Pulumi {
+        build.args(CLOUD_SDK_FLAGS);
     }
 
     // Fail if the modules do not match the committed checksums.
     build.args(["-mod=readonly", "-ldflags", &linker_flags, "-o"]).arg(&binary).arg(program.package);
+
     // A user's go.work would add other modules.
-    process::run(build.env("GOWORK", "off"))?;
+    let workspace = module.join(WORKSPACE_FILE);
+    build.env("GOWORK", if workspace.exists() { &workspace } else { Path::new("off") });
+    process::run(&mut build)?;
 
     store.commit(spec, &binary)
 }

@@ -78,6 +78,20 @@ on_disk() {
 # The text files that the case's scripts have left.
 texts() { ls | grep '\.txt$' | grep -v '^expected\.txt$' || echo "no file"; }
 
+# write_launcher FILE: writes a script that runs denobridge under the script's name. Compressing a debug build into a release,
+# and hashing it for every Terraform command, would take most of a case's time.
+write_launcher() {
+  rm -f "$1"
+  printf '#!/bin/bash\nexec -a "$0" %q "$@"\n' "$PROGRAMS/denobridge" > "$1"
+  chmod +x "$1"
+}
+
+# Runs `denobridge build` with a launcher in place of the executable.
+build_with_launcher() {
+  write_launcher "$SANDBOX/launcher"
+  denobridge build "$@" --binary "$(terraform version -json | pick 'it["platform"]' | tr -d '"')=$SANDBOX/launcher"
+}
+
 # The parameter in the YAML SDK below a folder.
 parameter_of() {
   grep -rh '^ *value:' "$1" | sed 's/.*value: *//' | base64 -d

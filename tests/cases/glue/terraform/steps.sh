@@ -3,7 +3,7 @@
 # needs: deno, terraform
 . "$SUPPORT/glue.sh"
 export TF_CLI_CONFIG_FILE=$PWD/mirror.rc
-printf 'provider_installation {\n  filesystem_mirror { path = "%s" }\n}\n' "$PWD/terraform.d/plugins" > mirror.rc
+printf 'provider_installation {\n  filesystem_mirror { path = "%s" }\n}\n' "$HOME/.terraform.d/plugins" > mirror.rc
 problems() { tf "$@" | sed -n '/^\(Error\|Warning\)/,$p'; }
 id_of() { terraform show -json | pick "[r['values']['id'] for r in it['values']['root_module']['resources'] if r['name'] == '$1']"; }
 quiet denobridge dev ./glue

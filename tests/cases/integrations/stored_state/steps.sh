@@ -8,6 +8,7 @@ printf 'provider_installation {\n  filesystem_mirror { path = "%s" }\n}\n' "$SAN
 flags=()
 [ "$host" = terraform ] || flags=(--tofu)
 quiet denobridge wrap "$PROGRAMS/terraform-provider-time" --as hashicorp/time --version 0.13.1 --dir "$SANDBOX/mirror" "${flags[@]}"
+write_launcher "$(find "$SANDBOX/mirror" -name 'terraform-provider-time*')"
 quiet "$host" init
 quiet "$host" apply -auto-approve
 mv terraform.tfstate original.json

@@ -1,6 +1,6 @@
 terraform {
   required_providers {
-    sites = { source = "local/sites" }
+    sites = { source = "denobridge.invalid/local/sites" }
   }
 }
 

@@ -3,7 +3,7 @@
 # needs: deno, terraform, pulumi
 . "$SUPPORT/infra.sh"
 export TF_CLI_CONFIG_FILE=$PWD/mirror.rc
-printf 'provider_installation {\n  filesystem_mirror { path = "%s" }\n}\n' "$PWD/terraform.d/plugins" > mirror.rc
+printf 'provider_installation {\n  filesystem_mirror { path = "%s" }\n}\n' "$HOME/.terraform.d/plugins" > mirror.rc
 
 # edited FILE EDIT COMMAND...: prints the problems that the command reports after an edit, and undoes the edit.
 edited() {

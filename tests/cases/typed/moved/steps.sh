@@ -2,7 +2,7 @@
 # needs: deno, terraform
 . "$SUPPORT/infra.sh"
 mkdir data
-quiet denobridge build ./infra --address acme/infra
+quiet build_with_launcher ./infra --address acme/infra
 python3 -m zipfile -e dist/terraform/*.zip release
 chmod +x release/terraform-provider-*
 cat > overrides.rc <<END

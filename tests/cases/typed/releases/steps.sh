@@ -5,13 +5,10 @@
 . "$SUPPORT/note.sh"
 printf 'provider_installation {\n  filesystem_mirror { path = "%s" }\n}\n' "$PWD/mirror" > mirror.rc
 export TF_CLI_CONFIG_FILE=$PWD/mirror.rc
-# Releasing a launcher avoids compressing a debug build for every version. typed/terraform releases the real binary.
-printf '#!/bin/bash\nexec -a "$0" %q "$@"\n' "$PROGRAMS/denobridge" > launcher
-platform=$(terraform version -json | pick 'it["platform"]' | tr -d '"')
 # Releases what the script says now, and has Terraform take it.
 release() {
   rm -rf dist
-  quiet denobridge build ./notes ${1:+--version "$1"} --address acme/notes --mirror mirror --binary "$platform=launcher"
+  quiet build_with_launcher ./notes ${1:+--version "$1"} --address acme/notes --mirror mirror
   terraform init -upgrade -no-color | grep "^- Installed"
 }
 plan() { tf plan "$@" | grep -v ": Refreshing state"; }

@@ -9,7 +9,7 @@ calls() {
   : > calls
 }
 printf 'provider_installation {\n  filesystem_mirror { path = "%s" }\n}\n' "$PWD/mirror" > tfrc
-quiet denobridge build ./pkg --address acme/demo --mirror mirror
+quiet build_with_launcher ./pkg --address acme/demo --mirror mirror
 quiet terraform init
 
 step "Ctrl-C during concurrent creates stores each ID"

@@ -2,6 +2,7 @@
 
 import json
 import os
+import shlex
 import shutil
 import signal
 from collections.abc import Iterable, Mapping
@@ -25,6 +26,8 @@ from harness.workspace import Workspace
 
 _PROJECT = {"name": "test", "runtime": "yaml"}
 _STACK = "dev"
+# Hides `denobridge run` from the plugin.
+_LAUNCHER_WITHOUT_SETTINGS = '#!/bin/bash\nunset "${{!DENOBRIDGE_@}}"\nexec -a "$0" {} "$@"\n'
 
 
 class Installation:
@@ -200,6 +203,20 @@ class GoBridgeOrder(Pulumi):
         super().__init__(workspace)
         # Set only now, because all workspaces share the packages that the base class generates.
         workspace.env["DENOBRIDGE_REPLACEMENT_ORDER"] = "go-bridge"
+
+
+class OtherPlugin(Pulumi):
+    """The same project with a plugin that knows nothing about policies. Unlike the Go bridge, it needs no build."""
+
+    def _install(self, session: Session) -> Installation:
+        def install() -> Installation:
+            launcher = session.mkdir("other-plugin") / "launcher"
+            launcher.write_text(_LAUNCHER_WITHOUT_SETTINGS.format(shlex.quote(str(denobridge_binary()))))
+            launcher.chmod(0o755)
+
+            return Installation(session, launcher)
+
+        return session.once(OtherPlugin, install)
 
 
 class GoBridge(Pulumi):

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from harness.pulumi import GoBridge, Pulumi
+from harness.pulumi import GoBridge, OtherPlugin, Pulumi
 from harness.sandbox import ROOT, denobridge_binary, provider_binary, write_cli_config
 from harness.workspace import Workspace
 
@@ -123,9 +123,9 @@ class PulumiProject(Project):
     replace = "--replace=urn:pulumi:dev::test::local:index/file:File::database"
     flags = ("--json", "--skip-preview", "--refresh", "--parallel=1", "--continue-on-error", "--diff")
 
-    def __init__(self, workspace, program, sends_events):
+    def __init__(self, workspace, program, sends_events, other_plugin=OtherPlugin):
         super().__init__(workspace, program)
-        self.pulumi = (Pulumi if sends_events else GoBridge)(workspace)
+        self.pulumi = (Pulumi if sends_events else other_plugin)(workspace)
         workspace.env["PULUMI_STACK"] = "dev"
 
     def write(self, **contents):
@@ -147,11 +147,18 @@ def terraform(open_project):
 
 
 @pytest.fixture
-def open_project(session):
+def open_project(request, session):
+    # CI does not build the Go bridge.
+    other_plugin = GoBridge if request.node.get_closest_marker("slow") else OtherPlugin
+
+    def open_with(program, sends_events=True):
+        if program == "pulumi":
+            return PulumiProject(workspace, program, sends_events, other_plugin)
+
+        return TerraformProject(workspace, program, sends_events)
+
     with Workspace(session, ["local_file"]) as workspace:
-        yield lambda program, sends_events=True: (PulumiProject if program == "pulumi" else TerraformProject)(
-            workspace, program, sends_events
-        )
+        yield open_with
 
 
 @pytest.fixture

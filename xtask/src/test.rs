@@ -1,5 +1,6 @@
 //! `cargo xtask test`: builds the selected tests, installs their tools and runs them. A missing tool fails the run.
 
+mod area;
 mod clippy;
 mod jobs;
 mod licences;
@@ -9,25 +10,31 @@ mod options;
 mod schedule;
 mod scripts;
 mod selection;
+mod slow_cases;
 mod summary;
+mod timings;
 
 use std::ffi::OsStr;
 use std::panic::resume_unwind;
 use std::process::Command;
 use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
-use std::time::Instant;
 use std::{env, io, thread};
 
 use anyhow::{Result, ensure};
 use denobridge_test_support::{Need, Needs, OVERRIDE_ENV_VARS, TOOLS_DIR_ENV_VAR};
 
+use self::area::Area;
 pub(crate) use self::options::Options;
 use self::selection::{DEFAULT_CASES, END_TO_END, Tier};
+use self::timings::Timings;
 use crate::project::Project;
 use crate::suite::{Test, TestSuite};
 use crate::tools::{self, Tool, ToolPaths};
 use crate::{differential, process};
+
+/// Receives the durations of the latest run.
+const TIMINGS_FILE: &str = "target/test-timings.txt";
 
 /// Runs the static checks, then the tests.
 pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
@@ -35,7 +42,7 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     signal_hook::flag::register_conditional_default(signal_hook::consts::SIGINT, Arc::new(AtomicBool::new(true)))?;
 
     if let Some(arguments) = &options.real {
-        return run_real_provider_tests(project, arguments);
+        return process::run(real_provider_command(project)?.args(arguments));
     }
 
     // Report missing prerequisites before the build.
@@ -46,35 +53,46 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     }
 
     let project = if options.runs_linters() { &project.with_clippy() } else { project };
+    let mut timings = Timings::default();
     if options.runs_linters() {
-        step("formatting, licences and links", || {
+        timings.step("formatting, licences and links", |_| {
             process::run(project.cargo().args(["fmt", "--all", "--check"]))?;
             licences::check(project)?;
             links::check(project)
         })?;
     }
 
-    let (suite, tools) = step("build and tools", || prepare(project, options))?;
+    let (suite, tools) = timings.step("build and tools", |parts| prepare(project, options, parts))?;
     let jobs = schedule::jobs(project, &tools, &suite, options)?;
 
     let cores = thread::available_parallelism()?.get();
-    let finished = step("tests", || jobs::run(jobs, cores, &mut io::stdout()))?;
+    let finished = timings.step("tests", |parts| {
+        let finished = jobs::run(jobs, cores, &mut io::stdout())?;
+        for job in &finished {
+            parts.add(&job.name, job.duration);
+        }
+        Ok(finished)
+    })?;
 
+    timings.save(&project.path(TIMINGS_FILE))?;
     summary::print(finished, &options.omitted())
 }
 
-fn prepare(project: &Project, options: &Options) -> Result<(TestSuite, ToolPaths)> {
+fn prepare(project: &Project, options: &Options, timings: &mut Timings) -> Result<(TestSuite, ToolPaths)> {
+    let mut tool_timings = Timings::default();
+
     // The build keeps the CPU busy during downloads, and the linters use the core that its last steps leave idle.
     let (suite, tools) = thread::scope(|scope| {
-        let installation = scope.spawn(|| install_tools_and_lint(project, options));
-        let suite = build(project, options)?;
+        let installation = scope.spawn(|| install_tools_and_lint(project, options, &mut tool_timings));
+        let suite = timings.measure("build the workspace", || build(project, options))?;
         let tools = installation.join().unwrap_or_else(|panic| resume_unwind(panic))?;
 
         anyhow::Ok((suite, tools))
     })?;
+    timings.extend(tool_timings);
 
     let selected = selected_tests(&suite, options)?;
-    if options.selects_area() {
+    if options.selects_subset() {
         install_needs(project, selected)?;
     }
 
@@ -90,19 +108,27 @@ fn build(project: &Project, options: &Options) -> Result<TestSuite> {
 }
 
 /// Installs the tools of whole tiers, then checks the TypeScript, Python, shell and Go files and the workflows.
-fn install_tools_and_lint(project: &Project, options: &Options) -> Result<ToolPaths> {
-    let required = if options.runs(Tier::Extended) {
+fn install_tools_and_lint(project: &Project, options: &Options, timings: &mut Timings) -> Result<ToolPaths> {
+    let required = if options.runs(Tier::Slow) {
         Tool::for_all_suites().collect()
+    } else if options.runs(Tier::Extended) {
+        Tool::for_ci().collect()
     } else if options.runs(Tier::Default) {
         vec![Tool::Deno, Tool::Terraform]
+    } else if options.area == Some(Area::Scripts) {
+        vec![Tool::Deno]
     } else {
         Vec::new()
     };
+
     let tools = tools::install(project, &required)?;
+    for (tool, duration) in tools.installation_times() {
+        timings.add(&format!("install {}", tool.name()), *duration);
+    }
 
     if options.runs_linters() {
-        scripts::check(project, tools.get(Tool::Deno)?)?;
-        lint::check(project, &tools)?;
+        timings.measure("lint TypeScript", || scripts::check(project, tools.get(Tool::Deno)?))?;
+        timings.measure("lint Python, shell, Go and workflows", || lint::check(project, &tools))?;
     }
 
     Ok(tools)
@@ -151,13 +177,16 @@ fn ensure_system_meets(needs: impl IntoIterator<Item = Need>) -> Result<()> {
     Ok(())
 }
 
-/// Installs the programs on the PATH of every test. A test calls xtask to install each provider or server that it uses.
-fn run_real_provider_tests(project: &Project, arguments: &[String]) -> Result<()> {
+/// Returns the pytest command for a selection of real-provider tests, and installs the programs on the PATH of every
+/// test. A test calls xtask to install each provider or server that it uses.
+fn real_provider_command(project: &Project) -> Result<Command> {
     let required = [Tool::Python, Tool::Deno, Tool::Terraform, Tool::OpenTofu, Tool::PulumiYaml, Tool::Pulumi];
     let tools = tools::install(project, &required)?;
 
     let mut pytest = differential::test_command(project, &tools, "not languages")?;
-    process::run(pytest.args(arguments).env("DENOBRIDGE_TEST_INSTALLER", env::current_exe()?))
+    pytest.env("DENOBRIDGE_TEST_INSTALLER", env::current_exe()?);
+
+    Ok(pytest)
 }
 
 /// Removes the user's settings that would change the result of a Rust test.
@@ -191,14 +220,4 @@ pub(crate) fn run_end_to_end(
     }
 
     Ok(())
-}
-
-fn step<T>(name: &str, action: impl FnOnce() -> Result<T>) -> Result<T> {
-    println!("\n== {name}");
-    let started = Instant::now();
-
-    let result = action()?;
-    println!("== {name} took {} s", started.elapsed().as_secs());
-
-    Ok(result)
 }

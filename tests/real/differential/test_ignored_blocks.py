@@ -175,7 +175,8 @@ def contents(kubernetes, tool, block):
     return item | {"labels": metadata.get("labels"), "annotations": metadata.get("annotations")}
 
 
-@pytest.mark.parametrize("seed", [0, *(pytest.param(seed, marks=pytest.mark.slow) for seed in (1, 2, 3))])
+@pytest.mark.slow
+@pytest.mark.parametrize("seed", range(4))
 def test_ignored_blocks_match_terraform(session, kubernetes, seed):
     random = Random(seed)
     numbers = iter(range(100, 1000))

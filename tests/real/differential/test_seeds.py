@@ -16,6 +16,8 @@ SEEDS = {
     Suite.GO_BRIDGE: [1, 3, 24, 26, 215],
     Suite.UPDATES: [1],
 }
+# This sequence needs no Go bridge. The tests in `regressions` cover the bugs that the other seeds detect.
+CI_CASE = "maintenance-17"
 CASES = {
     str(seed) if suite is Suite.EDITS else f"{suite}-{seed}": generate(seed, suite)
     for suite, seeds in SEEDS.items()
@@ -79,7 +81,9 @@ def test_seeds_cover_every_feature():
     assert FEATURES - covered == set()
 
 
-@pytest.mark.parametrize("case", CASES)
+@pytest.mark.parametrize(
+    "case", [pytest.param(case, marks=() if case == CI_CASE else pytest.mark.slow) for case in CASES]
+)
 # The sequences run concurrently, so they share their expected warnings. They include failures, drift and replacements.
 @pytest.mark.warns("has outdated values", "is tainted", "a value that was removed from")
 @pytest.mark.warns("changed the ID", "may be lost", "may require a replacement", "no longer exists")

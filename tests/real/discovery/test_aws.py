@@ -69,6 +69,7 @@ def record_provider_pids(tools):
     return lambda: [int(pid) for pid in tools.read("pids").split()]
 
 
+@pytest.mark.slow
 def test_finds_what_terraform_query_finds(tools):
     blocks = []
     for name in aws_account.TYPES:
@@ -93,9 +94,10 @@ def test_finds_what_terraform_query_finds(tools):
     assert {type_name for type_name, _ in expected} == set(aws_account.TYPES)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     "target",
-    ["terraform", "tofu", *(pytest.param(it, marks=pytest.mark.slow) for it in ("yaml", "python", "typescript"))],
+    ["terraform", "tofu", "yaml", "python", "typescript"],
 )
 def test_code_plans_only_reported_updates(tools, ids, target):
     importer = Importer(tools, "aws", target)
@@ -119,6 +121,7 @@ def test_code_plans_only_reported_updates(tools, ids, target):
     assert "0 to import, 34 already managed" in importer.write(*SETTINGS, ALL_TYPES)
 
 
+@pytest.mark.slow
 def test_inline_rules_have_one_owner(tools, ids):
     importer = Importer(tools, "aws")
     rules = ["--type=aws_vpc_security_group_ingress_rule"]
@@ -158,6 +161,7 @@ def test_existing_project_keeps_its_files_and_names(tools, ids):
     assert "identity" not in added
 
 
+@pytest.mark.slow
 def test_filters_and_unsearched_types(tools):
     importer = Importer(tools, "aws")
     types = "aws_route,aws_route_table,aws_route53_record,aws_security_group,aws_s3_objec*,aws_iam_group"
@@ -193,6 +197,7 @@ def test_failed_type_is_not_empty(tools):
     assert any("aws_iam_role_* may miss objects" in warning for warning in report["warnings"])
 
 
+@pytest.mark.slow
 def test_explicit_parent_and_timeout(tools):
     importer = Importer(tools, "aws")
     flags = ["--type=aws_iam_role*", "--exclude-type=aws_iam_role,*_attachment"]
@@ -236,6 +241,7 @@ def test_by_id_writes_no_identity(tools, ids):
     assert importer.changes() == {}
 
 
+@pytest.mark.slow
 def test_scan_survives_a_provider_crash(tools):
     pids = record_provider_pids(tools)
     tools.workspace.gate = RequestHook(lambda count: os.kill(pids()[-1], signal.SIGKILL) if count == 4 else None)
@@ -245,6 +251,7 @@ def test_scan_survives_a_provider_crash(tools):
     assert "Searched 3 of 3 selected types. 3 to import" in output
 
 
+@pytest.mark.slow_variants("SIGHUP")
 @pytest.mark.parametrize("name", ["SIGINT", "SIGHUP"])
 def test_interrupt_writes_nothing(tools, name):
     pids = record_provider_pids(tools)
@@ -257,6 +264,7 @@ def test_interrupt_writes_nothing(tools, name):
         os.kill(pids()[-1], 0)
 
 
+@pytest.mark.slow
 def test_pulumi_do_lists_importable_ids(tools, ids):
     package = "--package=denobridge aws --include=aws_route"
     command = ["pulumi", "do", package, "aws:index/route:Route", "list", f"--route-table-id={ids['table']}"]

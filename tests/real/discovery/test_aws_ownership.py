@@ -86,6 +86,7 @@ def test_instance_owns_its_root_volume(tools, moto):
     assert ("root_block_device" in importer.code(), "ebs_block_device" in importer.code()) == (True, False)
 
 
+@pytest.mark.slow
 def test_list_of_names_has_references(tools, moto):
     moto.aws("iam", "create_group", GroupName="devs")
     moto.aws("iam", "create_user", UserName="member")

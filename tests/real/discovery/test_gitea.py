@@ -26,7 +26,8 @@ def gitea(own_session):
     return server
 
 
-@pytest.mark.parametrize("target", ["terraform", pytest.param("tofu", marks=pytest.mark.slow), "yaml"])
+@pytest.mark.slow
+@pytest.mark.parametrize("target", ["terraform", "tofu", "yaml"])
 def test_code_plans_no_change(tools_for, gitea, target):
     tools = tools_for()
     write_package(tools.workspace, tools.root / "gitea")

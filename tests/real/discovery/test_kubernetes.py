@@ -1,11 +1,14 @@
 """Imports Kubernetes objects by ID."""
 
+import pytest
+
 from discovery.importer import Importer, with_status
 from harness.servers.kubernetes import Kubernetes
 from harness.workspace import Workspace
 from migrate.tools import Tools
 
 
+@pytest.mark.slow
 def test_binary_values_and_versioned_types(session):
     with Workspace(session, ["kubernetes_secret_v1"]) as workspace:
         tools, server, name = Tools(workspace), session.shared(Kubernetes), workspace.prefix

@@ -28,6 +28,7 @@ def test_url_credentials_are_not_printed(tools_for):
     assert "Hidden" not in tools.transcript
 
 
+@pytest.mark.slow
 def test_rust_provider_runs_in_the_project(tools_for):
     tools = tools_for()
     tools.offer("example.com/demo/sqlite", ROOT / "target/debug/terraform-provider-sqlite")
@@ -71,6 +72,7 @@ def test_zero_parallelism_is_a_usage_error(tools_for):
     assert "0 is not in 1.." in result.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("target", "step"), [("yaml", "package add"), ("yaml", "stack init"), ("terraform", "init")])
 def test_failed_import_finishes_when_repeated(tools_for, target, step):
     tools = tools_for("random_id")

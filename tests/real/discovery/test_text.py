@@ -14,7 +14,7 @@ from harness.servers.vault import Vault
 from migrate import awkward
 
 SEEDS = [int(seed) for seed in os.environ.get("MIGRATE_SEEDS", "1").split()]
-TARGETS = ["terraform", "yaml", *(pytest.param(it, marks=pytest.mark.slow) for it in ("tofu", "python", "typescript"))]
+TARGETS = ["terraform", "yaml", "tofu", "python", "typescript"]
 
 # Vault's limits for the metadata of an entity.
 MAX_ENTRIES = 64
@@ -53,6 +53,7 @@ def random_json(random: Random, reference: str) -> str:
     )
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("target", TARGETS)
 def test_text_is_exact_and_readable(own_session, tools_for, target, seed):

@@ -49,6 +49,7 @@ def test_code_plans_no_change(tools, target):
     assert "0 to import, 5 already managed" in importer.write(*SETTINGS, "--ids=ids.txt")
 
 
+@pytest.mark.slow
 def test_existing_program_must_declare_new_resources(tools):
     importer = Importer(tools, "vault", "yaml")
     importer.write(*SETTINGS, "--ids=ids.txt", "--name=store")
@@ -106,6 +107,7 @@ def test_imports_versioned_secret(tools, vault, target):
     assert importer.changes() == {}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("target", ["terraform", "yaml"])
 def test_refers_to_managed_objects(tools, vault, target):
     entity = vault.call("POST", "/v1/identity/entity", {"name": target})["data"]["id"]

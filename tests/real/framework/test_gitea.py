@@ -82,6 +82,7 @@ def pulumi_host(workspace, release):
     return SimpleNamespace(apply=apply, destroy=lambda: pulumi.destroy().check())
 
 
+@pytest.mark.slow_variants("terraform", "pulumi")
 @pytest.mark.parametrize("tool_name", ["terraform", "tofu", "pulumi"])
 def test_lifecycle(session, workspace, release, tool_name):
     server, name = session.shared(Gitea), workspace.prefix

@@ -15,6 +15,7 @@ from harness.sandbox import ROOT, SetupError, tool
 DIGITS = ["123456789012345678901234567890", "0.1000000000000000000000000000001", "0.1", "0.30000000000000004"]
 
 
+@pytest.mark.slow
 def test_guide_compiles_with_its_dependencies(artifacts, tmp_path):
     guide = (ROOT / "docs/guides/write-a-rust-provider.md").read_text()
     (tmp_path / "main.rs").write_text(guide.split("```rust\n")[1].split("```")[0])
@@ -27,6 +28,7 @@ def test_guide_compiles_with_its_dependencies(artifacts, tmp_path):
     assert result.returncode == 0, result.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.default_features
 def test_serde_json_has_its_default_behavior(terraform, workspace):
     text = json.dumps('{"weight":33.30,"kind":"Split"}')
@@ -95,6 +97,7 @@ def test_pulumi_finishes_a_failed_create(pulumi, workspace, timeout):
     assert not file.exists()
 
 
+@pytest.mark.slow
 def test_equal_value_can_be_partly_unknown(terraform, workspace):
     for release, prefix in enumerate((r"{\"key\":", r"{ \"key\": ")):
         (workspace.directory / "main.tf").write_text(f"""
@@ -112,6 +115,7 @@ def test_equal_value_can_be_partly_unknown(terraform, workspace):
     assert "No changes" in terraform("plan")
 
 
+@pytest.mark.slow
 def test_respelled_set_can_be_partly_unknown(terraform, workspace):
     def apply(first, second):
         (workspace.directory / "main.tf").write_text(f"""
@@ -153,6 +157,7 @@ def test_numbers_stay_exact_under_pulumi(pulumi):
     assert r"{\"form\":1,\"schemaVersion\":0,\"numbers\":" in pulumi.export()
 
 
+@pytest.mark.slow
 def test_panic_is_one_error_with_its_location(terraform, workspace):
     (workspace.directory / "main.tf").write_text('resource "parity_exact" "a" { mode = "panic" }\n')
     with pytest.raises(SetupError, match=r"Location: \S+main.rs:\d+") as failure:
@@ -160,6 +165,7 @@ def test_panic_is_one_error_with_its_location(terraform, workspace):
     assert "crashed" not in str(failure.value)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("host", ["terraform", "tofu"])
 def test_host_attaches_in_debug_mode(terraform, workspace, providers, host):
     (workspace.directory / "main.tf").write_text('resource "parity_root" "a" { key = "a" }\n')

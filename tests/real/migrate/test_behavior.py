@@ -142,6 +142,7 @@ resource random_pet two {
 """
 
 
+@pytest.mark.slow
 def test_unusual_valid_syntax_migrates(tools_for):
     tools = tools_for("random_pet")
     tools.write("tf/main.tf", UNUSUAL_SYNTAX)
@@ -171,6 +172,7 @@ resource "random_id" "server" {
 """
 
 
+@pytest.mark.slow
 @pytest.mark.warns("not part of this migration")
 def test_ignores_blocks_without_instances(tools_for):
     tools = tools_for("random_pet")
@@ -195,6 +197,7 @@ resource "local_sensitive_file" "digits" {
 """
 
 
+@pytest.mark.slow
 def test_json_secrets_stay_strings(tools_for):
     tools = tools_for("local_sensitive_file")
     tools.write("tf/main.tf", JSON_SECRETS)
@@ -345,6 +348,7 @@ resource "aws_vpc_security_group_ingress_rule" "rule" {
 """
 
 
+@pytest.mark.slow
 @pytest.mark.warns("null with the variables' defaults")
 def test_null_arguments_stay_unset(tools_for):
     tools = tools_for("aws_security_group")
@@ -364,6 +368,7 @@ def test_null_arguments_stay_unset(tools_for):
     assert not re.search(r"(name_prefix|egress) +=", tools.read("out/migrated.tf"))
 
 
+@pytest.mark.slow
 def test_included_types_grow_with_the_project(tools_for):
     tools = tools_for("vault_policy", "vault_mount")
     policy = 'resource "vault_policy" "app" {\n  name = "@_app"\n  policy = "# no rights"\n}\n'
@@ -381,6 +386,7 @@ def test_included_types_grow_with_the_project(tools_for):
     assert tools.pulumi_outcome("pu", "up").applied == {}
 
 
+@pytest.mark.slow
 def test_updates_a_state_without_identity(tools_for):
     tools = tools_for("kubernetes_config_map_v1", executable="tofu")
     code = """

@@ -14,6 +14,7 @@ from harness.sandbox import denobridge_binary
 WAIT_SECONDS = 60
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("program", ["pulumi", "terraform"])
 def test_sigterm_stops_child_processes(tools_for, program):
     tools = tools_for("random_pet")
@@ -48,6 +49,7 @@ def test_sigterm_stops_child_processes(tools_for, program):
                     os.kill(int(child), signal.SIGKILL)
 
 
+@pytest.mark.slow
 def test_release_commands_suit_the_shell(tools_for):
     tools = tools_for("random_pet")
     tools.write("tf/main.tf", r"""resource "random_pet" "site" { for_each = toset(["it's $a\\b", "staying"]) }""")

@@ -148,6 +148,7 @@ output "password" {
 """
 
 
+@pytest.mark.slow_variants("python", "typescript")
 @pytest.mark.parametrize("language", PROGRAMS)
 def test_keys_and_outputs(tools_for, language):
     tools = tools_for("random_pet", EVERYTHING)
@@ -218,6 +219,7 @@ resource "random_pet" "reader" {
 """
 
 
+@pytest.mark.slow
 def test_guards_follow_data_sources_and_attributes(tools_for):
     tools = tools_for("random_pet", "local_file")
     tools.write("tf/main.tf", OBSERVED)
@@ -228,6 +230,7 @@ def test_guards_follow_data_sources_and_attributes(tools_for):
     assert re.findall(r"(\S+)-frozen: ", output) == ["file-text"]
 
 
+@pytest.mark.slow
 @pytest.mark.warns("frozen parts keep the old values")
 def test_warns_about_a_pending_change_to_a_frozen_value(tools_for):
     tools = tools_for("random_pet")
@@ -240,6 +243,7 @@ def test_warns_about_a_pending_change_to_a_frozen_value(tools_for):
     assert re.search(r"Terraform plans to change these arguments.*: random_pet\.a\.prefix\n", output)
 
 
+@pytest.mark.slow
 def test_output_waits_for_its_stage(tools_for):
     tools = tools_for("random_pet")
     pets = "".join(f'resource "random_pet" "{name}" {{}}\n' for name in "ab")

@@ -108,6 +108,7 @@ def set_variable(tools, name, value):
     tools.pulumi("pu", "config", "set-all", *(f"--plaintext={key}={value}" for key in keys))
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("language", ["yaml", "python", "typescript"])
 def test_call_waits_for_dependencies(tools_for, language):
     tools = tools_for(EVERYTHING)

@@ -72,7 +72,6 @@ def move_to_service(tools, service, backend):
     service.writes.clear()
 
 
-@pytest.mark.critical
 def test_stack_keeps_its_organization(tools, cloud):
     create_project(tools, PET, cloud)
     assert "the project has acme/app/prod" in tools.migrate(*TO_PULUMI, "--stack=prod", succeeds=False)
@@ -91,7 +90,6 @@ def test_failed_selection_does_not_fall_back(tools):
     assert "timeout" in tools.migrate("to-pulumi", "tf", "pu", succeeds=False)
 
 
-@pytest.mark.critical
 def test_import_uses_the_esc_environment(vault_tools, cloud, production):
     create_project(vault_tools, cloud=cloud)
     cloud.environment = {"environmentVariables": {"VAULT_ADDR": production, "VAULT_TOKEN": TOKEN}}
@@ -111,6 +109,7 @@ def test_import_uses_the_esc_environment(vault_tools, cloud, production):
     assert "defines ESC variables inline" in importer.run(*flags, succeeds=False)
 
 
+@pytest.mark.slow
 @pytest.mark.warns("differs from the project's setting")
 def test_overridden_setting_is_verified(vault_tools, production):
     create_project(vault_tools)
@@ -135,6 +134,7 @@ def test_object_belongs_to_one_instance(vault_tools, production):
     assert "1 already managed" in importer.run("--ids=ids", "--alias=b")
 
 
+@pytest.mark.slow_variants("manifest")
 @pytest.mark.parametrize("evidence", ["state", "manifest"])
 def test_native_package_is_not_replaced(tools, evidence):
     create_project(tools)
@@ -191,6 +191,7 @@ def test_rehearsal_keeps_objects_with_secrets(tools):
     assert CLEAN_PREVIEW in tools.migrate(*TO_PULUMI)
 
 
+@pytest.mark.slow
 def test_relative_cli_configuration(tools):
     tools.workspace.env["TF_CLI_CONFIG_FILE"] = "terraformrc"
     # Without the mirror, the tools must not reach a registry.
@@ -198,6 +199,7 @@ def test_relative_cli_configuration(tools):
     assert "1 to import" in Importer(tools, "random").write("--ids=ids")
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("executable", ["terraform", "tofu"])
 @pytest.mark.parametrize("backend", ["http", "cloud"])
 @pytest.mark.warns("setting was not evaluated")
@@ -217,6 +219,7 @@ def test_reading_takes_no_lock(tools_for, executable, backend):
         assert service.writes == []
 
 
+@pytest.mark.slow
 def test_remote_workspace_is_planned_locally(tools):
     tools.write("tf/main.tf", 'variable "prefix" {}\nresource "random_pet" "db" { prefix = var.prefix }\n')
     create_project(tools, PET + "    properties: {prefix: remote}\n")
@@ -270,6 +273,7 @@ resource "everything_everything" "one" { text = "a" }
 """
 
 
+@pytest.mark.slow
 @pytest.mark.warns("only its current value is copied")
 def test_console_reads_encrypted_workspace(tools_for):
     tools = tools_for(EVERYTHING, "random_pet", executable="tofu")
@@ -282,6 +286,7 @@ def test_console_reads_encrypted_workspace(tools_for):
     assert tools.pulumi("pu", "config", "get", "everything:endpoint").startswith("prod-")
 
 
+@pytest.mark.slow
 def test_new_stack_keeps_the_selection(tools):
     tools.migrate(*TO_PULUMI, "--no-verify")
     tools.migrate(*TO_PULUMI, "--no-verify", "--stack=prod")

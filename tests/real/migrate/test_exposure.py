@@ -128,6 +128,7 @@ output "followed" { value = try(random_pet.source.id, null) }
 """
 
 
+@pytest.mark.slow
 @pytest.mark.warns("outputs become secret")
 @pytest.mark.parametrize("language", PROGRAMS)
 def test_data_stays_readable(tools_for, language):
@@ -223,6 +224,7 @@ def test_secrecy_follows_sources(tools_for):
     assert len(inputs["texts"]) == 3
 
 
+@pytest.mark.slow
 def test_project_named_like_provider(tools_for):
     tools = tools_for("random_pet")
     tools.write("tf/main.tf", 'variable "words" {}\nresource "random_pet" "a" { length = var.words }\n')
@@ -264,6 +266,7 @@ resource "random_pet" "reader" {
 """
 
 
+@pytest.mark.slow
 def test_unrelated_setting_has_no_guard(tools_for):
     tools = tools_for("random_pet", "vault_mount")
     tools.write("tf/main.tf", tools.workspace.expand(MOUNT))

@@ -52,6 +52,7 @@ AFTER = {
 }
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("language", "file"), [("yaml", "Main.yaml"), ("python", "__main__.py"), ("typescript", "index.ts")]
 )
@@ -112,6 +113,7 @@ resource "everything_everything" "computed" { secret = title("hidden-literal") }
 """
 
 
+@pytest.mark.slow
 def test_each_variable_has_its_own_key(tools_for):
     tools = tools_for(EVERYTHING)
     secrets = {name: f"hidden-{name}" for name in ("db_pass", "only_secret", "mapped_word")}
@@ -156,6 +158,7 @@ resource "vault_generic_secret" "document" {
 """
 
 
+@pytest.mark.slow
 @pytest.mark.warns("keep stored values")
 def test_configuration_decides_only_if_it_is_certain(tools_for):
     tools = tools_for("random_pet", "postgresql_role", "vault_mount")
@@ -172,6 +175,7 @@ def test_configuration_decides_only_if_it_is_certain(tools_for):
     assert "passwordWo" in stack["app"]["propertyDependencies"]
 
 
+@pytest.mark.slow
 def test_pending_change_may_affect_a_derived_attribute(tools_for):
     tools = tools_for("aws_sns_topic")
     topic = 'resource "aws_sns_topic" "news" {\n name = "@_news"\n tags = { stage = "test" }\n}\n'
@@ -182,6 +186,7 @@ def test_pending_change_may_affect_a_derived_attribute(tools_for):
     assert "news (tags, tagsAll)" in tools.migrate("to-pulumi", "tf", "pu", "--write")
 
 
+@pytest.mark.slow
 @pytest.mark.warns("does not run provisioners")
 def test_warns_about_provisioners(tools_for):
     tools = tools_for("random_pet")
@@ -191,6 +196,7 @@ def test_warns_about_provisioners(tools_for):
     assert re.search(r"does not run provisioners.*: random_pet\.build", tools.migrate("to-pulumi", "tf", "pu"))
 
 
+@pytest.mark.slow
 def test_part_and_whole_do_not_share_a_key(tools_for):
     tools = tools_for("random_pet")
     variable = 'variable "tags" { default = { team = "a" } }\n'
@@ -207,6 +213,7 @@ def test_part_and_whole_do_not_share_a_key(tools_for):
     assert "tags-team-frozen: " in output
 
 
+@pytest.mark.slow
 def test_keys_do_not_depend_on_the_target(tools_for):
     tools = tools_for("random_pet")
     variables = 'variable "db" { default = { host = "a" } }\nvariable "db_host" { default = "b" }\n'

@@ -148,6 +148,7 @@ def tools(tools_for):
     return tools_for("random_pet", EVERYTHING)
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("language", PROGRAMS)
 def test_program_evaluates_to_the_input(tools, language, seed):
     # Pulumi's Node.js runtime drops this key when it serializes an object.
@@ -180,6 +181,7 @@ def terraform_type(resource):
     return f"{resource['type'].partition(':')[0]}_{resource['type'].rpartition(':')[2].lower()}"
 
 
+@pytest.mark.slow
 @pytest.mark.warns("code has their current values", "secrets will be written to the Terraform state")
 def test_hcl_evaluates_to_the_input(tools, seed):
     # A plain string that equals this secret may become a variable.

@@ -17,6 +17,7 @@ resource "local_sensitive_file" "notes" {
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("language", ["yaml", "python", "typescript"])
 @pytest.mark.warns("destination folder lacks", "secrets will be written to the Terraform state")
 def test_round_trip_with_modules(tools_for, language):

@@ -94,6 +94,7 @@ resource "tls_private_key" "key" {
 """
 
 
+@pytest.mark.slow
 def test_missing_settings_are_requested_first(tools_for):
     tools = tools_for(EVERYTHING, "tls_private_key")
     tools.write("tf/main.tf", UNSET)
@@ -133,6 +134,7 @@ resource "tls_private_key" "key" {
 """
 
 
+@pytest.mark.slow
 @pytest.mark.warns("secrets will be written to the Terraform state")
 def test_opentofu_keeps_explicit_registry_host(tools_for):
     tools = tools_for("random_pet", "tls_private_key", executable="tofu")
@@ -232,6 +234,7 @@ def test_settings_come_from_the_selected_workspace(tools_for):
     tools.pulumi("pu", "preview", "--expect-no-changes")
 
 
+@pytest.mark.slow
 @pytest.mark.warns("setting was not evaluated")
 def test_console_crash_affects_one_setting(tools_for):
     tools = tools_for(EVERYTHING)
@@ -271,6 +274,7 @@ module "child" {
 """
 
 
+@pytest.mark.slow
 def test_provider_for_each_moves_both_ways(tools_for):
     tools = tools_for(EVERYTHING, executable="tofu")
     tools.write("tf/main.tf", REPEATED)

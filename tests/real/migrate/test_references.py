@@ -117,6 +117,7 @@ def property_dependencies(stack):
     return {name: of(stack[name]) for name in DEPENDENCIES}
 
 
+@pytest.mark.slow
 def test_references_follow_expressions(tools_for):
     tools = tools_for("random_pet", EVERYTHING)
     tools.write("tf/main.tf", MAIN)
@@ -167,6 +168,7 @@ resource "random_id" "server" {
 """
 
 
+@pytest.mark.slow
 def test_later_stage_refers_to_earlier(tools_for):
     tools = tools_for("random_pet")
     tools.write("tf/main.tf", STAGES)
@@ -216,6 +218,7 @@ resource "everything_everything" "client" {
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("language", "file"), [("yaml", "Main.yaml"), ("python", "__main__.py"), ("typescript", "index.ts")]
 )
@@ -251,6 +254,7 @@ resource "postgresql_grant" "none" {
 """
 
 
+@pytest.mark.slow
 def test_return_prefers_known_attributes(tools_for):
     tools = tools_for("postgresql_grant")
     tools.write("tf/main.tf", tools.workspace.expand(GRANT))
@@ -305,6 +309,7 @@ random.Pet("derived", prefix=first.id.apply(str.upper))
 """
 
 
+@pytest.mark.slow
 @pytest.mark.warns("code has their current values")
 def test_return_keeps_component_dependencies(tools_for):
     tools = tools_for("random_pet")
@@ -318,6 +323,7 @@ def test_return_keeps_component_dependencies(tools_for):
     assert tools.instances("out")["random_pet.child"]["dependencies"] == ["random_pet.first"]
 
 
+@pytest.mark.slow
 @pytest.mark.warns("generation for go is untested")
 def test_other_languages_use_the_converter(tools_for):
     tools = tools_for("random_pet", "everything_everything")
@@ -345,6 +351,7 @@ resource "everything_everything" "client" {
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("language", ["yaml", "python", "typescript"])
 @pytest.mark.warns("not part of this migration")
 def test_encoded_strings_follow_their_sources(tools_for, language):

@@ -194,6 +194,7 @@ check "c{0}" {{
 """
 
 
+@pytest.mark.slow
 def test_check_results_are_not_changes(tools):
     tools.migrate(*TO_PULUMI, "--no-verify")
     # Terraform prints the results of checks in a random order.
@@ -203,6 +204,7 @@ def test_check_results_are_not_changes(tools):
     assert len(tools.instances("out")) == 3
 
 
+@pytest.mark.slow
 def test_rehearsal_reads_referenced_stacks(tools):
     tools.write("other/Pulumi.yaml", "name: other\nruntime: yaml\noutputs:\n  prefix: {fn::secret: prod}\n")
     tools.run("pulumi", "-C", "other", "stack", "init", "dev")
@@ -233,6 +235,7 @@ def test_another_value_in_the_source_is_no_excuse(tools):
     assert changed(tools.migrate(*TO_PULUMI)) == {"second"}
 
 
+@pytest.mark.slow
 @pytest.mark.warns("secrets will be written to the Terraform state")
 def test_repeated_runs_name_the_secrets(tools):
     tools.write("tf/main.tf", 'resource "random_pet" "first" {\n  keepers = { a = sensitive("hidden-first") }\n}\n')
@@ -249,6 +252,7 @@ def test_repeated_runs_name_the_secrets(tools):
         assert "random_pet_first_keepers" in tools.migrate(*TO_TERRAFORM).partition("Every plan needs")[2]
 
 
+@pytest.mark.slow
 def test_partial_warns_about_declared_resource(tools):
     tools.migrate(*TO_PULUMI, "--no-verify")
     tools.write("out/main.tf", DIFFERENT)
@@ -259,6 +263,7 @@ def test_partial_warns_about_declared_resource(tools):
     assert list(tools.instances("out")) == ["random_pet.first"]
 
 
+@pytest.mark.slow
 @pytest.mark.warns("not part of this migration")
 def test_partial_leaves_failing_resource_behind(tools):
     broken = 'resource "random_id" "broken" { byte_length = abs(4) }\n'

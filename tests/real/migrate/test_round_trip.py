@@ -116,6 +116,7 @@ def test_secrets_modules_and_lifecycle(tools_for, executable, passphrase):
     assert tools.leaks(secrets, "pu", "generated") == []
 
 
+@pytest.mark.slow
 @pytest.mark.warns("secrets will be written to the Terraform state")
 def test_postgresql(tools_for):
     config = {
@@ -138,6 +139,7 @@ def test_postgresql(tools_for):
     assert tools.leaks(["hidden-"], "pu", "generated") == []
 
 
+@pytest.mark.slow
 @pytest.mark.warns("secrets will be written to the Terraform state")
 def test_random_and_tls_update_and_destroy(tools_for):
     config = {
@@ -234,6 +236,7 @@ resource "denobridge_resource" "file" {
 """
 
 
+@pytest.mark.slow
 @pytest.mark.warns("destination folder lacks", "secrets will be written to the Terraform state")
 def test_typed_package_and_generic_script(tools_for):
     tools = tools_for()

@@ -116,6 +116,7 @@ resources:
 """
 
 
+@pytest.mark.slow
 @pytest.mark.warns("becomes `prevent_destroy`", "does not set `prevent_destroy`")
 def test_name_map_targets_an_existing_program(tools):
     tools.write("tf/main.tf", PETS)

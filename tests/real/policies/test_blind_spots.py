@@ -60,6 +60,7 @@ def test_tells_unset_from_configured(terraform):
     assert "time_static.b: configured" in output
 
 
+@pytest.mark.slow
 @pytest.mark.warns("where it is not set")
 def test_allows_an_unset_argument_in_a_plan(terraform):
     provider = tool("bin/terraform-provider-time")
@@ -87,6 +88,7 @@ def test_allows_an_unset_argument_in_a_plan(terraform):
     assert terraform.review("tfplan").returncode == 2
 
 
+@pytest.mark.slow
 @pytest.mark.warns("where it is not set")
 def test_allows_an_unset_argument_in_a_request(vault_project):
     vault_project.pulumi.write(resources={"apps": {"type": "vault:Mount", "properties": {"path": "a", "type": "kv"}}})
@@ -107,7 +109,6 @@ def test_allows_a_value_that_is_checked_later(open_project, program, sends_event
     assert "`content`" not in result.stdout + result.stderr
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("program", "sends_events"), [("terraform", True), ("pulumi", True), ("pulumi", False)])
 @pytest.mark.warns("may not recognize the resources")
 def test_blocks_a_value_that_stays_unknown(open_project, program, sends_events):

@@ -17,6 +17,7 @@ def fields_by_hook(events):
     return {event["hook"]: (set(event), set(event["run"]), bool(event["run"]["provider"])) for event in events}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("include", [[], ["plan", "provider-settings"]], ids=["default", "included"])
 @pytest.mark.warns("without the literals")
 def test_samples_have_the_fields_of_a_run(open_project, include):

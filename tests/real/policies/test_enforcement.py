@@ -28,6 +28,7 @@ def prepare(project, change):
     return {"force": [*project.apply, project.replace], "destroy": [*project.destroy]}.get(change, [*project.apply])
 
 
+@pytest.mark.slow_variants("pulumi-False", "terraform-True", "tofu-True")
 @pytest.mark.parametrize(("host", "sends_events"), list(itertools.product(HOSTS, (True, False))))
 @pytest.mark.warns("may not recognize the resources")
 def test_denied_change_applies_nothing(open_project, host, sends_events):
@@ -53,6 +54,7 @@ def test_denied_change_applies_nothing(open_project, host, sends_events):
         assert re.search(r"^error: \[policy\] .*database", result.stderr, re.MULTILINE), context
 
 
+@pytest.mark.slow_variants("tofu")
 @pytest.mark.parametrize(("host", "sends_events"), list(itertools.product(HOSTS, (True, False))))
 @pytest.mark.warns("may not recognize the resources")
 def test_each_change_is_reported_once(open_project, host, sends_events):
@@ -102,6 +104,7 @@ def test_provider_refuses_an_unchecked_command(open_project):
     assert list(project.objects()) == ["database.object"]
 
 
+@pytest.mark.slow_variants("tofu")
 @pytest.mark.parametrize("host", HOSTS[:2])
 def test_private_plan_behaves_like_one_command(open_project, host):
     project = open_project(host, False)
@@ -125,6 +128,7 @@ def test_private_plan_behaves_like_one_command(open_project, host):
     assert summaries == ["plan", "destroy"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("host", HOSTS[:2])
 def test_apply_receives_ephemeral_variables(open_project, host):
     project = open_project(host, False)
@@ -145,6 +149,7 @@ def test_apply_receives_ephemeral_variables(open_project, host):
         assert (project.directory / "key.txt").read_text() == expected
 
 
+@pytest.mark.slow
 def test_soft_policy_leaves_the_command_unchanged(open_project):
     project = open_project("terraform", False)
     create(project)
@@ -153,6 +158,7 @@ def test_soft_policy_leaves_the_command_unchanged(open_project):
     assert (project.objects(), project.events()) == ({}, [])
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("sends_events", [True, False])
 @pytest.mark.warns("may not recognize the resources")
 def test_update_may_skip_a_previewed_replacement(open_project, sends_events):

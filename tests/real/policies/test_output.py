@@ -41,7 +41,6 @@ def test_invalid_output_applies_nothing(terraform):
     assert not terraform.objects()
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("is_bridged", [True, False], ids=["denobridge", "other"])
 @pytest.mark.warns("may not recognize the resources")
 def test_reports_denial_during_update(open_project, is_bridged):

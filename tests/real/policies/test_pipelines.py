@@ -63,6 +63,7 @@ def test_guide(guided):
     assert outputs.read_text().count("exitcode=") == 1
 
 
+@pytest.mark.slow
 def test_guide_checks_values_and_totals(guided):
     assert follow(guided, "Check values and totals").returncode == 0
 
@@ -130,6 +131,7 @@ def test_mise(guided):
     assert_denied(guided.run("mise", "exec", "--", "terraform", "plan", "-destroy"))
 
 
+@pytest.mark.slow
 @pytest.mark.warns("receives sensitive values in plaintext")
 def test_conftest_example(guided):
     guided.workspace.env["DENOBRIDGE_INTEGRATIONS"] = str(ROOT / "examples/integrations/conftest/integrations.toml")
@@ -178,6 +180,7 @@ def test_detected_bypass_fails_the_run(open_project):
         assert project.run("sh", "-c", script).returncode == code, script
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("host", ["terraform", "tofu"])
 def test_apply_keeps_variables_and_workspace_notice(open_project, host):
     project = open_project(host, False)

@@ -2,8 +2,6 @@
 
 import pytest
 
-pytestmark = pytest.mark.slow
-
 POLICY = """
 import { fail, integration } from "@denobridge/script-sdk/integration";
 
@@ -49,6 +47,7 @@ def test_checks_the_real_value_of_an_ignored_property(open_project, old, new):
     assert (project.directory / "copy.object").read_text() == "good"
 
 
+@pytest.mark.slow
 def test_postpones_a_replacement_that_is_planned_again(open_project):
     project = open_project("pulumi")
     project.options["source"] = {"deleteBeforeReplace": False, "retainOnDelete": True}

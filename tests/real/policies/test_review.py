@@ -12,6 +12,7 @@ DATABASE = 'resource "terraform_data" "database" { triggers_replace = "v1" }\n'
 ALL_STEPS = ("--show-sames", "--show-replacement-steps")
 
 
+@pytest.mark.slow_variants("tofu")
 @pytest.mark.parametrize("host", ["terraform", "tofu"])
 def test_every_method_gives_the_same_verdict(open_project, host):
     project = open_project(host, False)
@@ -42,6 +43,7 @@ def test_reports_every_violation_once(terraform, mode, code, level):
     assert len(terraform.events()) == 60
 
 
+@pytest.mark.slow
 def test_budgets_add_up(terraform):
     files = [terraform.plan(DATABASE, unit) for unit in ("dev/db", "prod/db")]
     prices = {"currency": "USD", "types": {"terraform_data": {"each": 60}}}
@@ -201,6 +203,7 @@ def test_broken_policy_is_undecided(terraform):
     assert terraform.review("plan.json").returncode == 2
 
 
+@pytest.mark.slow
 def test_junit_keeps_text(terraform):
     message = """]]></failure> & "quoted" <b>"""
     terraform.plan(DATABASE)
@@ -210,6 +213,7 @@ def test_junit_keeps_text(terraform):
     assert [failure.text for failure in suites.iter("failure")] == [message]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("is_bridged", "type_name"), [(True, "local_file"), (False, "local:index/file:File")])
 @pytest.mark.warns("may not recognize the resources")
 def test_preview_has_the_names_of_a_deployment(open_project, is_bridged, type_name):
@@ -275,6 +279,7 @@ def test_copies_of_sensitive_outputs(terraform):
     assert plan["resource_changes"][0]["change"]["after"]["input"] == ["(sensitive)", "visible-name"]
 
 
+@pytest.mark.slow
 @pytest.mark.warns("omits the defaults")
 def test_replacement_has_unknown_results(open_project):
     project = open_project("pulumi")
@@ -288,6 +293,7 @@ def test_replacement_has_unknown_results(open_project):
     assert {"id" in event["unknown"]["planned_state"] for event in project.events()} == {True}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("host", ["terraform", "tofu"])
 @pytest.mark.warns("does not name its workspace")
 def test_saved_plan_names_its_workspace(open_project, host):

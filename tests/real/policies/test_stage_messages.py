@@ -7,6 +7,7 @@ import pytest
 HOOKS = ["plan-stage-start", "post-plan", "plan-stage-complete", "apply-stage-start", "apply-stage-complete"]
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("program", "mode"), [("terraform", "hard"), ("terraform", "soft"), ("pulumi", "hard")])
 def test_run_prints_each_stage_once(open_project, program, mode):
     project = open_project(program)
@@ -36,6 +37,7 @@ def test_message_is_redacted_in_each_output(terraform):
         assert "did not check" not in output
 
 
+@pytest.mark.slow
 def test_soft_run_explains_missing_verdict(open_project):
     project = open_project("terraform")
     project.record({"fail_mode": "soft"}, hooks=["plan-stage-complete"], note="12 credits")

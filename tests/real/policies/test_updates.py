@@ -79,6 +79,7 @@ def test_checks_unpreviewed_creations(open_project, is_bridged):
     assert is_created()
 
 
+@pytest.mark.slow
 @both_plugins
 @pytest.mark.warns("may not recognize the resources")
 def test_program_may_differ_from_its_preview(open_project, is_bridged):

@@ -1,5 +1,7 @@
 """Allowed Pulumi updates of a real server under a hard policy."""
 
+import pytest
+
 from harness.servers.vault import Vault
 
 
@@ -9,6 +11,7 @@ def up(project, *flags, **resources):
     assert result.returncode == 0, result.stdout + result.stderr
 
 
+@pytest.mark.slow
 def test_update_restores_what_a_replacement_removes(vault_project, session):
     vault_project.use_policy("test", hook="post-plan")
     path = vault_project.workspace.prefix

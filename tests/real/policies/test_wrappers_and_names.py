@@ -28,6 +28,7 @@ def test_shim_must_pass_variables_to_plan_and_apply(terraform):
     assert "large" in state.read_text()
 
 
+@pytest.mark.slow
 @pytest.mark.warns("could not compare the arguments")
 def test_shim_without_log_warns_once(terraform):
     terraform.record(hooks=["post-plan"])
@@ -42,6 +43,7 @@ def test_shim_without_log_warns_once(terraform):
     assert (result.returncode, result.stderr.count("the tool did not log them")) == (0, 1), result
 
 
+@pytest.mark.slow
 @pytest.mark.warns("could not compare the arguments")
 def test_shim_may_pass_a_temporary_variable_file(terraform):
     terraform.record(hooks=["post-plan"])
@@ -62,6 +64,7 @@ def test_shim_may_pass_a_temporary_variable_file(terraform):
     assert "large" in (terraform.directory / "terraform.tfstate").read_text()
 
 
+@pytest.mark.slow
 def test_cached_schemas_give_the_same_events(terraform):
     mirror = terraform.workspace.session.mkdir("mirror")
     package = mirror / "registry.terraform.io/hashicorp/local/1.0.0/linux_amd64"
@@ -89,7 +92,6 @@ def test_cached_schemas_give_the_same_events(terraform):
     assert [warm[key] for key in ("planned_state", "redacted")] == [cold[key] for key in ("planned_state", "redacted")]
 
 
-@pytest.mark.slow
 @pytest.mark.warns("may not recognize the resources", "no plan has a provider", "omits the defaults")
 def test_pulumi_names_are_reported_once(open_project):
     project = open_project("pulumi", False)

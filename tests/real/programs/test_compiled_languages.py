@@ -32,6 +32,7 @@ def create(language, workspace, source, has_policy):
     return program
 
 
+@pytest.mark.slow
 @pytest.mark.warns("specific to this machine")
 def test_go_program_needs_plain_results_for_a_sensitive_lookup(workspace, has_policy):
     program = create(Go, workspace, "volume.go.txt", has_policy)

@@ -3,6 +3,7 @@
 import pytest
 
 
+@pytest.mark.slow_variants("python-policy", "typescript")
 def test_bridged_provider(program):
     project = program("password_file", "random_password", "local_file")
     file = project.directory / "password.txt"
@@ -25,6 +26,7 @@ def test_bridged_provider(program):
     assert not file.exists()
 
 
+@pytest.mark.slow
 @pytest.mark.warns("specific to this machine")
 def test_script_package(program):
     project = program("note", scripts="notes")
@@ -51,6 +53,7 @@ def test_script_package(program):
     assert not file.exists()
 
 
+@pytest.mark.slow
 @pytest.mark.warns("specific to this machine")
 def test_embedded_scripts(program):
     project = program("note", scripts="notes", options=["--embed-scripts"])

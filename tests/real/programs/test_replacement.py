@@ -19,14 +19,17 @@ def replace(program):
     return run
 
 
+@pytest.mark.slow
 def test_true_deletes_first(replace):
     # The ID is only a part of the file's name, which does not prove that the name changes.
     assert replace(deleteSuffixFirst=True) == {"suffix": ["delete", "create"], "file": ["create", "delete"]}
 
 
+@pytest.mark.slow
 def test_false_creates_the_dependent_first(replace):
     assert replace(deleteFileFirst=False)["file"] == ["create", "delete"]
 
 
+@pytest.mark.slow
 def test_random_id_is_created_first_by_default(replace):
     assert replace()["suffix"] == ["create", "delete"]

@@ -215,12 +215,14 @@ def connect(session, chain, *, is_trusted=True, version=ssl.TLSVersion.TLSv1_3):
     return connected, result.stderr
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("name", ACCEPTED)
 def test_accepts_valid_chains(session, name):
     connected, error = connect(session, ACCEPTED[name])
     assert connected == [True, True], error
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("key", ["P-256", "P-384", "rsa:1024", "rsa:2048", "ed25519"])
 def test_accepts_valid_chains_over_tls_1_2(session, key):
     chain = [ca(), server("certificatePolicies=critical,1.2.3.4", key=key)]

@@ -17,6 +17,7 @@ def import_cleanly(pulumi, import_id, unreadable=None):
     return program["resources"]["imported"]["properties"]
 
 
+@pytest.mark.slow
 def test_postgresql_role_without_inherit(project):
     pulumi = project("postgresql_role")
     pulumi.workspace.sql("create role @ noinherit")
@@ -24,6 +25,7 @@ def test_postgresql_role_without_inherit(project):
     assert import_cleanly(pulumi, "@")["inherit"] is False
 
 
+@pytest.mark.slow
 @pytest.mark.warns("cannot read back these inputs")
 def test_kubernetes_deployment(project, kubernetes):
     pulumi = project("kubernetes_deployment_v1")
@@ -37,6 +39,7 @@ def test_kubernetes_deployment(project, kubernetes):
     assert properties["spec"]["template"]["spec"]["containers"][0]["image"] == "web:1"
 
 
+@pytest.mark.slow
 @pytest.mark.warns("cannot read back these inputs")
 def test_kubernetes_service(project, kubernetes):
     pulumi = project("kubernetes_service_v1")
@@ -46,6 +49,7 @@ def test_kubernetes_service(project, kubernetes):
     assert import_cleanly(pulumi, "default/@", unreadable="waitForLoadBalancer")["spec"]["selector"] == {"app": "web"}
 
 
+@pytest.mark.slow
 def test_import_option_does_not_warn(project, kubernetes):
     pulumi = project("kubernetes_service_v1")
     service = {"metadata": {"name": pulumi.workspace.prefix}, "spec": {"ports": [{"port": 80}]}}
@@ -57,6 +61,7 @@ def test_import_option_does_not_warn(project, kubernetes):
     assert outcome.check().diagnostics == ""
 
 
+@pytest.mark.slow
 def test_vault_pki_role(project, session):
     pulumi = project("vault_pki_secret_backend_role")
     vault, mount = session.shared(Vault), pulumi.workspace.prefix

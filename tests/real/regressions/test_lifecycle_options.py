@@ -65,6 +65,7 @@ def test_package_order_does_not_override_a_dependent(project, plugin, sdk, delet
     assert outcome.diagnostics == ""
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("plugin", "stored", "variable", "deletes_first"),
     [
@@ -92,6 +93,7 @@ def test_variable_selects_the_order_unless_one_is_stored(project, plugin, stored
     assert re.findall(r"(\w+) +Diff ", replay.stdout) == ["same"]
 
 
+@pytest.mark.slow
 def test_invalid_order_variable_is_rejected(project):
     pulumi = project("vault_policy")
     pulumi.workspace.env["DENOBRIDGE_REPLACEMENT_ORDER"] = "go"
@@ -112,6 +114,7 @@ def rotate_token(pulumi, token):
     pulumi.configure()
 
 
+@pytest.mark.slow
 @pytest.mark.warns("may be lost")
 def test_expired_stored_credentials_do_not_fail_a_probe(project):
     pulumi = project("postgresql_database", "vault_policy")
@@ -131,6 +134,7 @@ def drift_policy(pulumi):
     return lambda: vault.call("GET", path)["data"]["policy"]
 
 
+@pytest.mark.slow
 @pytest.mark.warns("has outdated values")
 def test_refresh_option_corrects_drift_in_existing_resources(project):
     pulumi = project("vault_policy")
@@ -147,6 +151,7 @@ def test_refresh_option_corrects_drift_in_existing_resources(project):
     assert json.loads(pulumi.export())["deployment"]["resources"][-1]["refreshBeforeUpdate"]
 
 
+@pytest.mark.slow
 @pytest.mark.warns("has outdated values")
 def test_refresh_option_survives_expired_stored_credentials(project):
     pulumi = project("vault_policy")
@@ -176,6 +181,7 @@ def test_changed_client_setting_leaves_drift_alone(project, setting):
     assert outcome.diagnostics == ""
 
 
+@pytest.mark.slow
 @pytest.mark.warns("removed from `defaultTags`")
 def test_removed_default_tags_suggest_one_refresh(project, session):
     pulumi = project("aws_iam_user")

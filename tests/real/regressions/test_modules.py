@@ -52,6 +52,7 @@ def test_adoption_deletes_a_removed_resource(pulumi):
     assert "secret-file" not in files(pulumi)
 
 
+@pytest.mark.slow
 def test_adoption_with_refresh(pulumi):
     pulumi.up(CONFIG).check()
     before = files(pulumi)
@@ -73,6 +74,7 @@ def test_stack_drops_modules_with_aliases(pulumi):
     assert files(pulumi) == before
 
 
+@pytest.mark.slow
 def test_import_uses_the_module(pulumi):
     pulumi.use_options("--modules")
     pulumi.write()
@@ -81,6 +83,7 @@ def test_import_uses_the_module(pulumi):
     assert not pulumi.deploy().check().completed
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(("options", "is_suggested"), [((), True), (("--modules",), False)])
 def test_large_package_suggests_modules(pulumi, options, is_suggested):
     workspace = pulumi.workspace

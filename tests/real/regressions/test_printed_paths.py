@@ -44,6 +44,7 @@ def initialize(session, host, installation, provider):
     session.run([tool(f"bin/{host}"), "init"], cwd=project, env={"TF_CLI_CONFIG_FILE": str(project / "cli.tfrc")})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("host", ["terraform", "tofu"])
 def test_wrap(session, folder, host):
     output = denobridge(session, folder, *WRAP, "--dir", "mirror")

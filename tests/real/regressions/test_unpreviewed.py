@@ -32,9 +32,7 @@ def key(keeper=ENCODING, **options):
     [
         pytest.param({"orders": resource("postgresql_database", name="@", encoding=ENCODING)}, id="conflict"),
         pytest.param({"orders": key(deleteBeforeReplace=True)}, id="option"),
-        pytest.param(
-            {"orders": key(deleteBeforeReplace=True), "child": key("${orders.hex}")}, id="child", marks=pytest.mark.slow
-        ),
+        pytest.param({"orders": key(deleteBeforeReplace=True), "child": key("${orders.hex}")}, id="child"),
     ],
 )
 def test_unpreviewed_deletion_waits_for_next_update(pulumi, dependents):

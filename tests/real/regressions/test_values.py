@@ -7,6 +7,7 @@ from harness.servers.kubernetes import CORE
 from harness.servers.relay import listen
 
 
+@pytest.mark.slow
 def test_manifest_accepts_an_unknown_value(project, kubernetes):
     pulumi = project("kubernetes_manifest", "random_integer")
     manifest = {
@@ -22,6 +23,7 @@ def test_manifest_accepts_an_unknown_value(project, kubernetes):
     assert created["data"] == {"host": "db", "mode": "fast"}
 
 
+@pytest.mark.slow
 @pytest.mark.warns("invalid UTF-8")
 def test_data_source_reads_a_file_that_is_not_utf8(project):
     pulumi = project("local_file")
@@ -57,6 +59,7 @@ def test_object_is_recorded_if_the_response_is_not_utf8(project):
     assert [method for method in methods if method != "GET"] == ["POST", "DELETE"]
 
 
+@pytest.mark.slow
 def test_preview_shows_an_unknown_entry_in_a_new_map(project):
     pulumi = project("kubernetes_config_map_v1", "random_integer")
     pulumi.up({"settings": resource("kubernetes_config_map_v1", metadata=[{"name": "@"}])}).check()

@@ -47,6 +47,7 @@ def install(host, version, definition, keywords):
 
 
 # Pulumi refreshes with the provider in the state, which belongs to the previous SDK.
+@pytest.mark.slow_variants("opentofu", "pulumi")
 @pytest.mark.warns("has changed since its SDK was generated")
 def test_rewritten_class_adopts_contents(host):
     project = host.workspace.directory

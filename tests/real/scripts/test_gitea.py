@@ -19,6 +19,7 @@ def gitea(session, host):
     return lambda method, path, body=None: server.call(method, f"/api/v1{path}", body, missing_ok=True)
 
 
+@pytest.mark.slow_variants("opentofu", "terraform")
 def test_create_import_drift_and_destroy(host, gitea):
     name = host.workspace.prefix
     owner = Output("org", "name")
@@ -94,6 +95,7 @@ def test_create_import_drift_and_destroy(host, gitea):
     assert not {name, old} & {it["name"] for it in gitea("GET", f"/users/{USERNAME}/tokens")}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("host", ["terraform"], indirect=True)
 def test_check_creates_and_removes_parents(host, gitea):
     config = json.dumps({"url": host.settings["url"]})

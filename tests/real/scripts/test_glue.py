@@ -65,6 +65,7 @@ def create_repository(host):
     return host.run("git", "rev-parse", "HEAD").strip()
 
 
+@pytest.mark.slow
 def test_create_change_fail_and_destroy(host, database, service):
     def tags():
         return host.run("git", "ls-remote", "--tags", "origin").split()

@@ -17,6 +17,7 @@ def blocks(language):
     return re.findall(rf"^```(?:{language})\n(.*?)^```", GUIDE, re.MULTILINE | re.DOTALL)
 
 
+@pytest.mark.slow
 @pytest.mark.warns("is partly verified", "not exercised", "resources are unverified")
 def test_guide(session):
     gitea = session.shared(Gitea)

@@ -76,6 +76,7 @@ export default new ZodResourceProvider(Props, {
 """
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("host", ["pulumi"], indirect=True)
 def test_create_first_and_awkward_default(host):
     install(host, {"certificate": CERTIFICATE})
@@ -115,6 +116,7 @@ def test_check_reports_lost_values(host):
     assert report.count('add "x-unreadable": true') >= 2
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("host", ["terraform"], indirect=True)
 def test_rest_starter_passes_its_checks(host, session):
     deno, port = host.workspace.env["DENOBRIDGE_DENO"], free_port()

@@ -88,23 +88,6 @@ REPORTED = {
     "ignores_delete": "not-deleted",
 }
 
-# One quirk for each part of the check. The others run with `cargo xtask test --all`.
-REPRESENTATIVE = {
-    "chooses_value",
-    "clears_omitted",
-    "create_returns_nothing",
-    "delete_fails",
-    "ignores_delete",
-    "missing_delete_fails",
-    "rejects_updates",
-    "sorts",
-    "truncates_list",
-}
-
-
-def quirk_cases(quirks):
-    return [pytest.param(quirk, marks=() if quirk in REPRESENTATIVE else pytest.mark.slow) for quirk in quirks]
-
 
 @pytest.fixture
 def api():
@@ -142,6 +125,7 @@ def codes(report, severity="error"):
     return [finding["code"] for finding in report["findings"] if finding["severity"] == severity]
 
 
+@pytest.mark.slow_variants("quirks0-hand_written", "quirks1")
 @pytest.mark.parametrize("script", [DRAFT, HAND_WRITTEN], ids=["rest", "hand_written"])
 @pytest.mark.parametrize("quirks", [set(), {"allows_duplicates", "rotates_token", "update_returns_nothing"}])
 def test_correct_resource_has_no_findings(api, check, script, quirks):
@@ -150,19 +134,23 @@ def test_correct_resource_has_no_findings(api, check, script, quirks):
     assert (report["findings"], report["stored"], api.things) == ([], {}, {})
 
 
-@pytest.mark.parametrize("quirk", quirk_cases(FIXED))
+@pytest.mark.parametrize(
+    "quirk", [pytest.param(quirk, marks=() if quirk == "sorts" else pytest.mark.slow) for quirk in FIXED]
+)
 def test_stores_proved_fix(api, check, quirk):
     api.quirks = {quirk}
     assert check("--probe", "--fix")["stored"] == FIXED[quirk] | {"verified": True}
     assert api.things == {}
 
 
+@pytest.mark.slow
 def test_masked_value_passes(api, check):
     api.quirks = {"masks"}
     report = check("--probe", "--fix")
     assert (report["findings"], report["stored"]) == ([], {"verified": True})
 
 
+@pytest.mark.slow
 @pytest.mark.warns("not exercised")
 def test_replacing_prop_stays_computed(api, check):
     api.quirks = {"chooses_value"}
@@ -173,13 +161,15 @@ def test_replacing_prop_stays_computed(api, check):
         assert report["stored"]["keywords"]["note"] == {"x-computed": True}
 
 
+@pytest.mark.slow
 def test_stored_fixes_apply_after_reload(api, check):
     api.quirks = {"uppercases_name", "ignores_rename", "rejects_null", "ignores_null", "token_only_once"}
     assert check("--probe", "--fix")["status"] == "passed"
     assert check("--probe")["findings"] == []
 
 
-@pytest.mark.parametrize("quirk", quirk_cases(REPORTED))
+@pytest.mark.slow
+@pytest.mark.parametrize("quirk", REPORTED)
 @pytest.mark.warns(
     "Server-chosen values are missing", "The object still exists", "Zod Validation Issue", "does not match the schema"
 )
@@ -203,6 +193,7 @@ def test_replacement_is_only_proposed(api, check):
     assert report["stored"]["keywords"] == {"tags": {"default": []}}
 
 
+@pytest.mark.slow
 @pytest.mark.warns("list failed", "not exercised", "update failed to")
 def test_default_check_only_warns_about_list_and_removal(api, check):
     api.quirks = {"rejects_null", "lists_by_post"}
@@ -211,7 +202,6 @@ def test_default_check_only_warns_about_list_and_removal(api, check):
     assert codes(report, "warning") == ["update-failed", "list-failed", "not-exercised"]
 
 
-@pytest.mark.critical
 @pytest.mark.parametrize(
     ("name", "quirk", "flags", "code"),
     [
@@ -232,7 +222,6 @@ def test_existing_object_is_untouched(api, check, name, quirk, flags, code):
     assert set(api.writes) == ({("POST", "/things")} if code == "takes-over" else set())
 
 
-@pytest.mark.critical
 @pytest.mark.warns("not exercised")
 def test_any_required_string_may_be_the_key(api, check):
     api.quirks = {"returns_existing"}
@@ -254,6 +243,7 @@ def test_blanking_a_hidden_prop_is_only_proposed(api, check):
     assert (report["findings"][0]["fix"]["safe"], report["stored"]) == (False, {})
 
 
+@pytest.mark.slow
 @pytest.mark.warns("not exercised")
 def test_fixes_normalized_create_only_prop(api, check):
     api.quirks = {"uppercases_name"}
@@ -263,6 +253,7 @@ def test_fixes_normalized_create_only_prop(api, check):
     )
 
 
+@pytest.mark.slow
 @pytest.mark.warns("not exercised")
 def test_probes_computed_prop_with_one_value(api, check):
     api.quirks = {"ignores_site"}
@@ -271,7 +262,6 @@ def test_probes_computed_prop_with_one_value(api, check):
     assert finding["fix"]["options"] == {"createOnly": ["site"]}
 
 
-@pytest.mark.critical
 @pytest.mark.warns("only one such object")
 def test_singleton_is_probed_only_when_named(api, check):
     original = {"id": "theirs", "name": "mine", "site": "home", "wiki": True}
@@ -292,7 +282,6 @@ def resource(fields, options="", api="api", examples='{ name: "one" }, { name: "
     return f'new RestResource({api}, {{ path: "/things/{{id}}", props: {props}, fixes, {options} }});'
 
 
-@pytest.mark.critical
 @pytest.mark.warns("not exercised")
 def test_stores_only_proved_constants_as_resets(api, check):
     api.defaults = lambda thing: {
@@ -409,6 +398,7 @@ def test_ignored_removal_is_no_default(api, check):
     assert (codes(report), report["stored"]) == (["not-removed"], {"verified": False})
 
 
+@pytest.mark.slow
 @pytest.mark.warns("another value of `color` failed", "not exercised")
 def test_rejected_and_withheld_values_are_untested(api, check):
     api.quirks = {"rejects_color"}
@@ -422,6 +412,7 @@ def test_rejected_and_withheld_values_are_untested(api, check):
     assert report["stored"] == {"verified": False, "untested": ["color", "isDefault", "rule.host"]}
 
 
+@pytest.mark.slow
 @pytest.mark.warns("another value of `color` failed")
 def test_bad_example_spares_other_props(api, check):
     api.rejects = lambda body: body.get("color") == "bad"
@@ -517,7 +508,6 @@ def test_partial_put_gets_an_empty_reset(api, check, accepts_empty):
     assert stored == (fixed if accepts_empty else {"verified": False})
 
 
-@pytest.mark.critical
 def test_unanswered_example_stops_before_any_write(api, check):
     script = resource("hosts: z.array(z.number())", examples='{ name: "a", hosts: [{ $ask: "a spare host" }] }')
     [finding] = check("--probe", script=script)["findings"]
@@ -526,12 +516,13 @@ def test_unanswered_example_stops_before_any_write(api, check):
     assert finding["message"] == "thing.ts needs an example value for `hosts`: a spare host"
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("edition", "quirk", "options"),
     [
         (3, "", {"verifyPath": "/things"}),
-        pytest.param(2, "", None, marks=pytest.mark.slow),
-        pytest.param(3, "lists_by_post", None, marks=pytest.mark.slow),
+        (2, "", None),
+        (3, "lists_by_post", None),
     ],
 )
 @pytest.mark.warns("with a wrong base URL")
@@ -554,7 +545,6 @@ def test_fixes_normalized_prop_without_update(api, check):
     assert (report["stored"], codes(report, "warning")) == ({"verified": True, "keywords": keywords}, [])
 
 
-@pytest.mark.slow
 def test_singleton_without_delete_keeps_its_values(api, check):
     original = {"id": "theirs", "name": "mine", "wiki": True}
     api.things["theirs"] = dict(original)
@@ -565,16 +555,16 @@ def test_singleton_without_delete_keeps_its_values(api, check):
     assert api.things == {"theirs": original}
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize(
     ("field", "value"),
     [
         pytest.param("wiki: z.boolean().default(true)", "", id="default"),
-        pytest.param("wiki: z.boolean().optional()", "wiki: false", id="optional", marks=pytest.mark.slow),
+        pytest.param("wiki: z.boolean().optional()", "wiki: false", id="optional"),
         pytest.param(
             "retry: z.object({ jitter: z.boolean().optional() }).optional()",
             "retry: { jitter: false }",
             id="nested",
-            marks=pytest.mark.slow,
         ),
     ],
 )
@@ -645,7 +635,6 @@ def test_stores_no_reset_without_update(api, check):
     assert stored == {"verified": True, "keywords": {"wiki": {"x-computed": True}}}
 
 
-@pytest.mark.slow
 def test_derived_value_spares_existing_object(api, check):
     api.quirks = {"returns_existing"}
     api.key = "access"

@@ -106,6 +106,7 @@ class Scenario:
         self.expect(self.host.plan(self.program).check().planned, {})
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("seeds", batches(), ids=lambda seeds: f"{seeds[0]}-{seeds[-1]}")
 @pytest.mark.warns(r"^\[script\] +at ", "does not match the schema", "x-equality function failed")
 def test_generated_resources(host, seeds):

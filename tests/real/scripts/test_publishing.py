@@ -87,7 +87,8 @@ class Reader:
         return {file: file.stat().st_mtime_ns for file in self.root.glob("data/*")}
 
 
-@pytest.mark.parametrize("terraform", ["terraform", pytest.param("tofu", marks=pytest.mark.slow)])
+@pytest.mark.slow
+@pytest.mark.parametrize("terraform", ["terraform", "tofu"])
 def test_guide(session, terraform):
     with Workspace(session, []) as workspace:
         reader = Reader(session, workspace, terraform)

@@ -2,6 +2,8 @@
 
 import sys
 
+import pytest
+
 from harness.language_hosts import LanguageHosts
 from harness.mirror import Mirror
 from harness.sandbox import ROOT, TOOLS_BIN, denobridge_binary
@@ -16,6 +18,7 @@ provider_installation {{
 """
 
 
+@pytest.mark.slow
 def test_examples_generate_sdks(session):
     project = session.mkdir("project")
     home = session.mkdir("home")

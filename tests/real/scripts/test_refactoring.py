@@ -243,7 +243,7 @@ def test_variable_replaces_edit_of_script(host, reads):
     project.assert_tracks(project.objects())
 
 
-@pytest.mark.slow
+@pytest.mark.slow_variants("opentofu")
 def test_rename_stops_if_an_output_keeps_the_name(host):
     script = Script("member", "Member", reads=False)
     project = Project(host, {"a": script})
@@ -295,6 +295,7 @@ def test_rename_stops_with_outdated_record(host):
     assert STOPPED in host.plan(program).diagnostics
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("host", ["terraform"], indirect=True)
 def test_missing_object_warns_only_after_a_change(host):
     script = Script("member", "Member")

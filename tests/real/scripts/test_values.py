@@ -205,6 +205,7 @@ def assert_server_matches(api, before, objects, step):
     assert not failures, "\n".join(failures)
 
 
+@pytest.mark.slow_variants("pulumi")
 @pytest.mark.parametrize("host", ["terraform", "pulumi"], indirect=True)
 @pytest.mark.warns("with a wrong base URL")
 def test_server_holds_configuration(host):

@@ -27,6 +27,7 @@ def install(host, **overrides):
     host.install()
 
 
+@pytest.mark.slow_variants("terraform", "pulumi")
 def test_upgrade_import_drift_and_destroy(host, vault):
     def read(path):
         response = vault.call("GET", f"/v1/{path}", missing_ok=True)
@@ -87,6 +88,7 @@ def test_upgrade_import_drift_and_destroy(host, vault):
     assert roles() == other_roles
 
 
+@pytest.mark.slow
 @pytest.mark.parametrize("host", ["terraform"], indirect=True)
 def test_check_has_no_findings(host, vault):
     config = json.dumps({name: host.settings[name] for name in ("address", "token")})

@@ -6,9 +6,10 @@ use std::time::Duration;
 use anyhow::Result;
 use denobridge_test_support::TOOLS_DIR_ENV_VAR;
 
+use super::area::{Area, REAL_PROVIDER_DIRS};
 use super::jobs::{Job, Load};
-use super::selection::{COMPILE_FAIL, END_TO_END, Tier, is_critical};
-use super::{Options, scripts, set_test_env};
+use super::selection::{COMPILE_FAIL, END_TO_END, Tier};
+use super::{Options, real_provider_command, scripts, set_test_env};
 use crate::project::Project;
 use crate::suite::{Test, TestBinary, TestSuite};
 use crate::tools::{Tool, ToolPaths};
@@ -23,27 +24,24 @@ const SUITE_TIMEOUT: Duration = Duration::from_secs(20 * 60);
 /// The Deno projects that have a `test` task.
 const TYPESCRIPT_PROJECTS: [&str; 2] = ["script-sdk", "examples"];
 
-/// Returns the jobs. Tests for lost data and leaked secrets come first. The longest suites follow, so that no core is
-/// idle at the end.
+/// Returns the jobs. The longest suites come first, so that no core is idle at the end.
 pub(super) fn jobs(project: &Project, tools: &ToolPaths, suite: &TestSuite, options: &Options) -> Result<Vec<Job>> {
     let mut schedule = Schedule { project, tools, options, jobs: Vec::new() };
     let cases = suite.binaries().find(|binary| binary.target == END_TO_END);
     let other_binaries = || suite.binaries().filter(|binary| binary.target != END_TO_END);
 
     if let Some(cases) = cases {
-        schedule.add_rust("end-to-end cases: data loss and secrets", cases, |test| is_critical(&test.name))?;
+        schedule.add_rust("end-to-end cases", cases, |_| true)?;
     }
     if options.runs(Tier::Extended) {
-        schedule.add_real_providers()?;
+        schedule.add_releases()?;
     }
-    if let Some(cases) = cases {
-        schedule.add_rust("end-to-end cases: other cases", cases, |test| !is_critical(&test.name))?;
-    }
+    schedule.add_real_providers()?;
 
     if options.runs(Tier::Extended) {
-        schedule.add_releases_and_docs()?;
+        schedule.add_docs();
     }
-    if options.runs(Tier::Default) {
+    if options.runs(Tier::Default) || options.area == Some(Area::Scripts) {
         schedule.add_typescript()?;
     }
 
@@ -106,31 +104,38 @@ impl Schedule<'_> {
     }
 
     fn add_real_providers(&mut self) -> Result<()> {
-        let others = if self.options.runs(Tier::Slow) {
-            "not (critical or languages)"
-        } else {
-            "not (critical or languages or slow)"
-        };
+        let markers = if self.options.runs(Tier::Slow) { "not languages" } else { "not (languages or slow)" };
 
-        for (name, markers) in [("data loss and secrets", "critical"), ("other tests", others)] {
-            let command = differential::test_command(self.project, self.tools, markers)?;
-            self.add_serial(&format!("real providers: {name}"), command);
+        for (dir, area) in REAL_PROVIDER_DIRS {
+            let mut command = if self.options.runs(Tier::Extended) {
+                differential::test_command(self.project, self.tools, markers)?
+            } else if self.options.area == Some(area) {
+                real_provider_command(self.project)?
+            } else {
+                continue;
+            };
+
+            command.arg(dir);
+            self.add_serial(&format!("real providers: {dir}"), command);
         }
 
         Ok(())
     }
 
-    fn add_releases_and_docs(&mut self) -> Result<()> {
+    fn add_releases(&mut self) -> Result<()> {
+        self.add_serial("compatibility with releases", released::test_command(self.project, self.tools)?);
+
+        Ok(())
+    }
+
+    fn add_docs(&mut self) {
         if self.options.runs_linters() {
             self.add_serial("rustdoc", released::rustdoc_lint_command(self.project));
         }
-        self.add_serial("compatibility with releases", released::test_command(self.project, self.tools)?);
 
         let mut doctests = self.project.cargo();
         set_test_env(doctests.args(["test", "--workspace", "--doc", "--no-fail-fast"]));
         self.jobs.push(Job::new("doctests", doctests, Load::AllCores, SUITE_TIMEOUT));
-
-        Ok(())
     }
 
     fn add_serial(&mut self, name: &str, command: Command) {

@@ -1,5 +1,6 @@
 //! Assigns every Rust test and end-to-end case to exactly one tier.
 
+use super::slow_cases::SLOW_CASES;
 use crate::suite::{Test, TestBinary};
 
 /// The test executable of the end-to-end cases.
@@ -13,6 +14,9 @@ pub(super) const DEFAULT_TARGETS: [&str; 2] = [END_TO_END, "bridge"];
 
 /// The tools that the default tier may use.
 const DEFAULT_NEEDS: [&str; 3] = ["deno", "python", "terraform"];
+
+/// The tool that CI does not install, because it takes minutes to build.
+const SLOW_NEED: &str = "go_bridge";
 
 /// The end-to-end cases of the default tier.
 pub(super) const DEFAULT_CASES: &[&str] = &[
@@ -29,34 +33,14 @@ pub(super) const DEFAULT_CASES: &[&str] = &[
     "typed/terraform",
 ];
 
-/// The end-to-end cases that do not fit into the time limit of CI.
-const SLOW_CASES: [&str; 3] = ["install/dist", "opentofu/stored_state", "reports/U43_large_messages"];
-
 /// The suffix of the variant that repeats a case with re-encoded requests.
 const REENCODED_SUFFIX: &str = " (re-encoded)";
 
-/// The re-encoded variants that CI runs contain one of these words.
-const REENCODED_KEYWORDS: [&str; 2] = ["/life_cycle", "/secrets"];
+/// The cases that CI also runs re-encoded.
+const REENCODED_CASES: [&str; 2] = ["pulumi/secrets", "terraform/life_cycle"];
 
 /// The cases that have their own `cargo xtask` commands.
 const SEPARATE_CASE_PREFIXES: [&str; 2] = ["browser/", "peers/"];
-
-/// An end-to-end case runs first if its name contains one of these words, which indicate lost data or leaked secrets.
-const CRITICAL_KEYWORDS: [&str; 13] = [
-    "canary",
-    "credentials",
-    "damaged",
-    "delete",
-    "interrupted",
-    "killed",
-    "move",
-    "partial",
-    "replace",
-    "secret",
-    "sensitive",
-    "upgrade",
-    "write_only",
-];
 
 /// A part of the tests. `.ci/run` runs the first two.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -77,17 +61,21 @@ impl Tier {
             _ => Self::Extended,
         };
 
+        if tier != Self::Separate && test.needs.iter().any(|need| need.name == SLOW_NEED) {
+            return Self::Slow;
+        }
+
         let needs_other_tools = test.needs.iter().any(|need| !DEFAULT_NEEDS.contains(&need.name));
         if tier == Self::Default && needs_other_tools { Self::Extended } else { tier }
     }
 
     fn of_case(name: &str) -> Self {
-        let is_slow_variant =
-            name.ends_with(REENCODED_SUFFIX) && !REENCODED_KEYWORDS.iter().any(|keyword| name.contains(keyword));
+        let case = name.split_once(" (").map_or(name, |(case, _)| case);
+        let is_slow_variant = name.ends_with(REENCODED_SUFFIX) && !REENCODED_CASES.contains(&case);
 
         if SEPARATE_CASE_PREFIXES.iter().any(|prefix| name.starts_with(prefix)) {
             Self::Separate
-        } else if is_slow_variant || SLOW_CASES.contains(&name) {
+        } else if is_slow_variant || SLOW_CASES.contains(&case) {
             Self::Slow
         } else if DEFAULT_CASES.contains(&name) {
             Self::Default
@@ -95,11 +83,6 @@ impl Tier {
             Self::Extended
         }
     }
-}
-
-/// Returns `true` if an end-to-end case tests for lost data or leaked secrets.
-pub(super) fn is_critical(name: &str) -> bool {
-    CRITICAL_KEYWORDS.iter().any(|keyword| name.contains(keyword))
 }
 
 #[cfg(test)]
@@ -119,14 +102,16 @@ mod tests {
         assert_eq!(tier("lib", "denobridge_deno", "runs", "deno, go"), Tier::Extended);
         assert_eq!(tier("test", "bridge", "runs", ""), Tier::Default);
         assert_eq!(tier("test", "registry", "runs", ""), Tier::Extended);
+        assert_eq!(tier("test", "registry", "runs", "go_bridge"), Tier::Slow);
     }
 
     #[test]
     fn selects_slow_cases() {
         assert_eq!(Tier::of_case("install/dist"), Tier::Slow);
-        assert_eq!(Tier::of_case("pulumi/http (re-encoded)"), Tier::Slow);
-        assert_eq!(Tier::of_case("pulumi/http"), Tier::Extended);
-        assert_eq!(Tier::of_case("pulumi/life_cycle (re-encoded)"), Tier::Extended);
+        assert_eq!(Tier::of_case("integrations/terraform (Terraform 1.11)"), Tier::Slow);
+        assert_eq!(Tier::of_case("pulumi/life_cycle (re-encoded)"), Tier::Slow);
+        assert_eq!(Tier::of_case("pulumi/life_cycle"), Tier::Extended);
+        assert_eq!(Tier::of_case("pulumi/secrets (re-encoded)"), Tier::Extended);
         assert_eq!(Tier::of_case("peers/aws"), Tier::Separate);
     }
 }

@@ -196,12 +196,17 @@ impl Tool {
         [Self::Python, Self::CondaEnvironment].into_iter().chain(PROVIDERS.map(|(name, _)| Self::Provider(name)))
     }
 
-    /// The tools that `cargo xtask test --extended` needs. Downloads come first, while the CPU is busy with other builds.
-    pub fn for_all_suites() -> impl Iterator<Item = Self> {
+    /// The tools that `cargo xtask test --extended` needs.
+    pub fn for_ci() -> impl Iterator<Item = Self> {
         Self::for_real_providers()
             .chain([Self::Actionlint, Self::PulumiPython, Self::Gitea, Self::Pipelines, Self::LanguagePackages])
             .chain(Self::for_tests())
-            .chain([Self::ParityProvider, Self::LanguageHosts, Self::GoBridge])
+            .chain([Self::ParityProvider, Self::LanguageHosts])
+    }
+
+    /// The tools that `cargo xtask test --all` needs.
+    pub fn for_all_suites() -> impl Iterator<Item = Self> {
+        Self::for_ci().chain([Self::GoBridge])
     }
 
     /// The tools that `cargo xtask languages` needs.

@@ -28,22 +28,7 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v6
-        with:
-          go-version: stable
-          cache: false
-      - uses: actions/setup-node@v5
-        with:
-          node-version: 22
-      - name: Install the other prerequisites
-        run: |
-          rustup toolchain install
-          sudo apt-get update
-          sudo apt-get install --yes build-essential procps python3-venv
-      - name: Free disk space for the test tools and the build
-        run: sudo rm -rf /usr/local/lib/android
-      - name: Allow the user namespaces that some tests create
-        run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0
+      - uses: ./.github/actions/prerequisites
       - run: cargo xtask release check
       - run: cargo xtask test --all
       - run: cargo xtask cross

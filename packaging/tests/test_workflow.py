@@ -9,7 +9,7 @@ from rehearsal import STEPS
 WORKFLOW = (ROOT / ".github/workflows/release.yml").read_text()
 
 # The commands that prepare a runner or run the tests. They do not affect the released files.
-PREPARATION = ("cargo xtask cross", "cargo xtask test ", "git config ", "pipx install ", "rustup ", "sudo ")
+PREPARATION = ("cargo xtask cross", "cargo xtask test ", "git config ", "pipx install ", "rustup ")
 
 
 def workflow_commands() -> list[str]:

@@ -1,0 +1,25 @@
+name: Test prerequisites
+description: Prepares an Ubuntu runner for the extended tests. See docs/contributing/testing.md.
+
+runs:
+  using: composite
+  steps:
+    - uses: actions/setup-go@v6
+      with:
+        go-version: stable
+        cache: false
+    - uses: actions/setup-node@v5
+      with:
+        node-version: 22
+    - name: Install the other prerequisites
+      shell: bash
+      run: |
+        rustup toolchain install
+        sudo apt-get update
+        sudo apt-get install --yes build-essential procps python3-venv
+    - name: Free disk space for the test tools and the build
+      shell: bash
+      run: sudo rm -rf /usr/local/lib/android
+    - name: Allow the user namespaces that some tests create
+      shell: bash
+      run: sudo sysctl --write kernel.apparmor_restrict_unprivileged_userns=0

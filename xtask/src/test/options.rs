@@ -10,7 +10,7 @@ use crate::suite::{Test, TestBinary};
 #[derive(Args)]
 #[command(group = ArgGroup::new("subset").multiple(true).conflicts_with_all(["extended", "all", "real", "area"]))]
 pub(crate) struct Options {
-    /// Run the linters and the other tests of CI instead. This needs Go and Node.js, and takes up to 45 minutes.
+    /// Run the linters and the other tests of CI instead. This needs Go and Node.js, and takes up to an hour.
     #[arg(long, conflicts_with = "all")]
     extended: bool,
     /// Run the default tests, the extended ones, and the slow ones. Needs Go and Node.js.

@@ -16,7 +16,7 @@ const ROWS: &[(&str, &str, &str)] = &[
     ("`download_timeout`", "deno/src/limits.rs", "download"),
     ("`max_message_bytes`", "deno/src/limits.rs", "message_bytes, message_bytes"),
     ("`max_processes_per_script`", "deno/src/limits.rs", "processes"),
-    ("Nesting of script", "scripts/src/generic/values.rs core/src/limits.rs", "MAX_VALUE_DEPTH"),
+    ("Nesting of script", "scripts/src/client/values.rs core/src/limits.rs", "MAX_VALUE_DEPTH"),
     ("Nesting of a Pulumi", "pulumi/src/property_value/wire.rs", "MAX_NESTING"),
     ("Nesting of Pulumi", "pulumi/src/property_value/wire.rs", "MAX_RECORD_NESTING"),
     ("Decimal places", "core/src/limits.rs", "MAX_NUMBER_DIGITS"),

@@ -9,7 +9,7 @@ use super::package_types::{
     ValidateParams,
 };
 use super::types::*;
-use crate::generic::validate::Verdict;
+use crate::client::validate::Verdict;
 use crate::package::Description;
 
 /// Builds the OpenRPC document that lists the methods of one kind of script.

@@ -10,9 +10,9 @@ use denobridge_framework::Context;
 use denobridge_framework::erased::{ErasedAction, Progress};
 use serde_json::json;
 
-use super::call::{ScriptCall, props_json};
-use super::diagnostics::ScriptMethod;
 use super::schema;
+use crate::client::call::{ScriptCall, props_json};
+use crate::client::diagnostics::ScriptMethod;
 
 /// The generic action.
 pub(crate) struct ScriptAction;
@@ -24,7 +24,7 @@ impl ErasedAction for ScriptAction {
     }
 
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
-        super::call::validate(context, config)
+        crate::client::call::validate(context, config)
     }
 
     async fn invoke(&self, context: &Context, config: Value, progress: &Progress) -> Diagnostics {

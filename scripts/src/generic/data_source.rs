@@ -9,9 +9,10 @@ use denobridge_framework::Context;
 use denobridge_framework::erased::{ErasedDataSource, ReadResult};
 use serde_json::json;
 
-use super::call::{ScriptCall, props_json};
-use super::diagnostics::ScriptMethod;
-use super::{schema, unknown_settings};
+use super::schema;
+use crate::client::call::{ScriptCall, props_json};
+use crate::client::diagnostics::ScriptMethod;
+use crate::lifecycle::unknown_settings;
 
 /// The generic data source.
 pub(crate) struct ScriptDataSource;
@@ -23,7 +24,7 @@ impl ErasedDataSource for ScriptDataSource {
     }
 
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
-        super::call::validate(context, config)
+        crate::client::call::validate(context, config)
     }
 
     async fn read(&self, context: &Context, config: Value) -> ReadResult {

@@ -17,11 +17,11 @@ use denobridge_framework::Context;
 use denobridge_framework::erased::{ErasedFunction, argument_error};
 use serde_json::{Value as Json, json};
 
-use super::call::ScriptCall;
-use super::diagnostics::ScriptMethod;
-use super::runtime::{HintProvider, Runtime, ScriptRunner, SharedScript};
-use super::settings::Settings;
-use super::values;
+use crate::client::call::ScriptCall;
+use crate::client::diagnostics::ScriptMethod;
+use crate::client::runtime::{HintProvider, Runtime, ScriptRunner, SharedScript};
+use crate::client::settings::Settings;
+use crate::client::values;
 use denobridge_deno::{ScriptError, ScriptErrorKind};
 
 /// Parameter positions, for argument errors.

@@ -8,8 +8,8 @@ use denobridge_core::hinted::Hinted;
 use denobridge_core::{Diagnostic, Diagnostics};
 use serde_json::{Map, Value as Json};
 
-use super::response::JsonKind;
-use super::values;
+use crate::client::response::JsonKind;
+use crate::client::values;
 use denobridge_deno::object_id;
 
 const EXAMPLE_ID: &str = r#"{"id": "the-object", "path": "./script.ts", "permissions": {"allow": ["read"]}}"#;

@@ -12,10 +12,10 @@ use denobridge_framework::Context;
 use denobridge_framework::erased::{ErasedListResource, ListItem, ListQuery, ListSink};
 use serde_json::{Value as Json, json};
 
-use super::call::{ScriptCall, attribute, props_json};
-use super::diagnostics::ScriptMethod;
-use super::response::{Response, type_mismatch};
 use super::{remote_options, resource, schema};
+use crate::client::call::{ScriptCall, attribute, props_json};
+use crate::client::diagnostics::ScriptMethod;
+use crate::client::response::{Response, type_mismatch};
 
 /// The generic list resource.
 pub(crate) struct ScriptListResource;
@@ -32,7 +32,7 @@ impl ErasedListResource for ScriptListResource {
 }
 
 async fn list(context: &Context, query: ListQuery, sink: &ListSink) -> Result<Diagnostics, Diagnostic> {
-    super::call::validate_permissions(&query.config)?;
+    crate::client::call::validate_permissions(&query.config)?;
     let call = ScriptCall::new(context, ScriptMethod::List, &query.config, &[])?;
 
     // A limit that is not positive means that there is no limit.

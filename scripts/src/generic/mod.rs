@@ -18,33 +18,14 @@
 //! then return that state. `health` may declare missing methods and the option `alwaysPlan`.
 
 mod action;
-mod call;
-mod configuration;
 mod data_source;
-mod diagnostics;
-mod ephemeral;
-mod extra_fields;
+pub(crate) mod ephemeral;
 mod function;
 mod import_id;
-mod interrupt;
 mod list;
-pub(crate) mod origin;
-mod package_methods;
-pub(crate) mod permission;
-mod remote_options;
-mod resource;
-mod response;
-pub(crate) mod revision;
-mod runtime;
-mod schema;
-pub(crate) mod sensitive_fields;
-mod settings;
-#[doc(hidden)]
-pub mod traffic;
-mod unknown_settings;
-pub(crate) mod validate;
-pub(crate) mod values;
-mod write_only;
+pub(crate) mod remote_options;
+pub(crate) mod resource;
+pub(crate) mod schema;
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -56,28 +37,22 @@ use denobridge_core::{Diagnostics, Provider};
 use denobridge_framework::provider::Configured;
 use denobridge_framework::{BuildError, ConfigureContext, ProviderBuilder};
 
+use crate::client::settings::{self, version_conflict_warning};
+
+pub use crate::client::runtime::{HintProvider, Runtime};
+#[doc(hidden)]
+pub use crate::client::traffic;
 #[doc(hidden)]
 pub use resource::ScriptResource;
-pub use runtime::{HintProvider, Runtime};
 
 // Used by typed components.
 pub(crate) use action::ScriptAction;
-pub(crate) use call::attribute;
 pub(crate) use data_source::ScriptDataSource;
-pub(crate) use diagnostics::{ZOD_ISSUE_SUMMARY, display_location, truncate_path};
 pub(crate) use ephemeral::ScriptEphemeralResource;
-pub(crate) use extra_fields::ExtraFields;
 pub(crate) use function::ScriptFunction;
 pub(crate) use list::ScriptListResource;
-pub(crate) use package_methods::{evaluate, hash_contents, migrate_state};
-pub(crate) use resource::{
-    APPLIED_DEFAULTS_KEY, PlanResponse, WRITE_ONLY_VERSION, is_imported, is_partially_created, mark_imported,
-    outside_changes, plan_with_script, planned_defaults, takeover,
-};
-pub(crate) use runtime::{ScriptRunner, SharedScript};
+pub(crate) use resource::{WRITE_ONLY_VERSION, is_imported, is_partially_created, mark_imported};
 pub(crate) use schema::{permission_attributes as permissions_schema, provider as provider_schema};
-pub(crate) use settings::{Settings, version_conflict_warning};
-pub(crate) use write_only::{DETECT_WRITE_ONLY_CHANGES, copy_hashes};
 
 // Names from earlier releases, kept for compatibility.
 #[doc(hidden)]

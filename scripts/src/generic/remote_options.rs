@@ -5,13 +5,13 @@ use denobridge_core::cty::{Path, Value};
 use denobridge_core::hinted::Hinted;
 use denobridge_framework::Context;
 
-use super::runtime::ScriptRunner;
+use crate::client::runtime::ScriptRunner;
 use denobridge_deno::{Permissions, ScriptSpec, Transport};
 
 /// Returns a warning for each option that the component's script ignores because it is remote.
 ///
 /// Only a configured provider knows which scripts are remote. Both hosts validate a component again at that point.
-pub(super) fn warnings(context: &Context, config: &Value) -> Vec<Diagnostic> {
+pub(crate) fn warnings(context: &Context, config: &Value) -> Vec<Diagnostic> {
     let Some(scripts) = context.provider_data::<ScriptRunner>() else { return Vec::new() };
     let Some(spec) = scripts.script_spec(config).ok().filter(ScriptSpec::is_remote) else { return Vec::new() };
 

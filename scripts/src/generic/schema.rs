@@ -5,7 +5,7 @@ use std::sync::Arc;
 use denobridge_core::cty::Type;
 use denobridge_core::schema::{Annotations, Attribute, Block, Description, DescriptionKind, Nesting, Schema};
 
-use super::write_only::DETECT_WRITE_ONLY_CHANGES;
+use crate::lifecycle::write_only::DETECT_WRITE_ONLY_CHANGES;
 use denobridge_deno::limits::setting;
 
 fn with_description(mut attribute: Attribute, text: &str) -> Attribute {
@@ -187,7 +187,7 @@ fn remote_attributes() -> Vec<Attribute> {
 }
 
 /// Returns the schema of `denobridge_resource`.
-pub(super) fn resource() -> Schema {
+pub(crate) fn resource() -> Schema {
     let mut attributes = script_attributes(
         "The desired properties of the object, in a format that the script defines. Defaults to `{}`.",
     );
@@ -229,14 +229,14 @@ pub(super) fn resource() -> Schema {
 }
 
 /// Returns the schema of `denobridge_datasource`.
-pub(super) fn data_source() -> Schema {
+pub(crate) fn data_source() -> Schema {
     let mut attributes = script_attributes("The properties to pass to the script. Defaults to `{}`.");
     attributes.extend(result_attributes());
     schema(attributes, "Reads data with a Deno script.")
 }
 
 /// Returns the schema of `denobridge_ephemeral_resource`.
-pub(super) fn ephemeral_resource() -> Schema {
+pub(crate) fn ephemeral_resource() -> Schema {
     let mut attributes = script_attributes("The properties to pass to the script. Defaults to `{}`.");
     attributes.extend(result_attributes());
     schema(
@@ -247,7 +247,7 @@ pub(super) fn ephemeral_resource() -> Schema {
 }
 
 /// Returns the schema of the `denobridge_resource` list resource.
-pub(super) fn list_resource() -> Schema {
+pub(crate) fn list_resource() -> Schema {
     schema(
         script_attributes("The search criteria, in a format that the script defines. Defaults to `{}`."),
         "Lists existing objects with a Deno script.",
@@ -255,7 +255,7 @@ pub(super) fn list_resource() -> Schema {
 }
 
 /// Returns the schema of `denobridge_action`.
-pub(super) fn action() -> Schema {
+pub(crate) fn action() -> Schema {
     schema(
         script_attributes("The properties to pass to the script. Defaults to `{}`."),
         "Runs an action with a Deno script.",

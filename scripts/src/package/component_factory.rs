@@ -14,8 +14,8 @@ use super::definition::PackageScript;
 use super::facts::{Facts, has_flag};
 use super::schema::{SchemaLocation, markdown_description, without_computed};
 use super::{Kind, ProviderError, ScriptPackage, deprecation_message, edition, validation};
+use crate::client::sensitive_fields::SensitiveFields;
 use crate::generic::ScriptFunction;
-use crate::generic::sensitive_fields::SensitiveFields;
 
 /// The settings that all components of a package share.
 #[derive(Clone)]

@@ -8,7 +8,7 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use serde_json::Value as Json;
 
 use super::schema::{OnMissing, Property, SchemaLocation, Shape, from_script, read_object};
-use crate::generic::{attribute, values};
+use crate::client::{attribute, values};
 
 /// Whether the consumer lets the package read a variable.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -9,7 +9,7 @@ use serde::Deserialize;
 use serde_json::Value as Json;
 
 use super::{Description, ScriptPackage, edition};
-use crate::generic::SharedScript;
+use crate::client::SharedScript;
 
 /// The metadata that a script declares about its component.
 #[derive(Clone, Debug, Default, Deserialize)]

@@ -8,7 +8,7 @@ use denobridge_deno::permission::PermissionRule;
 use reqwest::Url;
 
 use super::schema::Property;
-use crate::generic::attribute;
+use crate::client::attribute;
 
 fn referenced_setting(rule: &PermissionRule) -> Option<&str> {
     if rule.kind != "net" {

@@ -27,7 +27,8 @@ use super::schema::{
 };
 use super::validation::ObjectValidator;
 use super::{ProviderError, ScriptPackage, edition, net_placeholders};
-use crate::generic::{Runtime, Settings, permissions_schema, provider_schema, version_conflict_warning};
+use crate::client::{Settings, version_conflict_warning};
+use crate::generic::{Runtime, permissions_schema, provider_schema};
 use denobridge_deno::Permissions;
 
 /// The attribute that grants permissions.

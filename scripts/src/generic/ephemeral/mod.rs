@@ -13,9 +13,10 @@ use denobridge_framework::erased::{ErasedEphemeralResource, OpenResult, RenewRes
 use denobridge_framework::{Context, PrivateData, PrivateDataError};
 use serde_json::{Value as Json, json};
 
-use super::call::{SCRIPT_ATTRIBUTES, ScriptCall, attribute, props_json, script_runner};
-use super::diagnostics::ScriptMethod;
-use super::{schema, values};
+use super::schema;
+use crate::client::call::{SCRIPT_ATTRIBUTES, ScriptCall, attribute, props_json, script_runner};
+use crate::client::diagnostics::ScriptMethod;
+use crate::client::values;
 
 pub(crate) use leases::LeaseTable;
 
@@ -36,7 +37,7 @@ impl ErasedEphemeralResource for ScriptEphemeralResource {
     }
 
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
-        super::call::validate(context, config)
+        crate::client::call::validate(context, config)
     }
 
     async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> OpenResult {

@@ -6,8 +6,8 @@ use denobridge_core::Diagnostic;
 use denobridge_core::hinted::Hinted;
 use serde_json::Value as Json;
 
-use super::super::call::ScriptCall;
-use super::super::response::{InvalidResponse, Response, type_mismatch};
+use crate::client::call::ScriptCall;
+use crate::client::response::{InvalidResponse, Response, type_mismatch};
 
 /// The minimum renewal interval. Terraform would renew in a tight loop if the time were in the past.
 const MIN_INTERVAL: Duration = Duration::from_secs(1);

@@ -16,10 +16,10 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use tokio::sync::Mutex;
 
-use super::super::call::{ScriptCall, attribute};
-use super::super::diagnostics::ScriptMethod;
-use super::super::runtime::{FileVersion, file_version};
 use super::script_digest::{self, DETECT_SCRIPT_CHANGES};
+use crate::client::call::{ScriptCall, attribute};
+use crate::client::diagnostics::ScriptMethod;
+use crate::client::runtime::{FileVersion, file_version};
 use denobridge_deno::ScriptSpec;
 use denobridge_deno::command::ConfigurationFile;
 use denobridge_deno::imports::local_modules;
@@ -35,14 +35,14 @@ const DIGEST_BYTES: usize = 8;
 
 /// The digest of each local module, by its URL relative to the script.
 #[derive(Clone, Default, Serialize, Deserialize)]
-pub(in crate::generic) struct ImportedModules(BTreeMap<String, String>);
+pub(crate) struct ImportedModules(BTreeMap<String, String>);
 
 /// The modules of each version of a script, so that the script's resources share one run of `deno info`.
-pub(in crate::generic) type ModuleCache = Mutex<HashMap<(ScriptSpec, Option<FileVersion>), ImportedModules>>;
+pub(crate) type ModuleCache = Mutex<HashMap<(ScriptSpec, Option<FileVersion>), ImportedModules>>;
 
 impl ImportedModules {
     /// Reads the current modules of the object's script. The result is empty if change detection is off.
-    pub(super) async fn current(context: &Context, object: &Value) -> Self {
+    pub(crate) async fn current(context: &Context, object: &Value) -> Self {
         if !script_digest::is_enabled(object) {
             return Self::default();
         }
@@ -85,7 +85,7 @@ impl ImportedModules {
     }
 
     /// Replaces the stored modules.
-    pub(super) fn store(&self, private: &mut PrivateData) {
+    pub(crate) fn store(&self, private: &mut PrivateData) {
         if self.0.is_empty() {
             private.remove(KEY);
             return;
@@ -97,7 +97,7 @@ impl ImportedModules {
 
     /// Follows a change of `detect_script_changes` in an update that does not call the script. Modules that are already
     /// stored remain, because such an update does not apply their edits.
-    pub(super) async fn store_if_missing(context: &Context, object: &Value, private: &mut PrivateData) {
+    pub(crate) async fn store_if_missing(context: &Context, object: &Value, private: &mut PrivateData) {
         if !private.contains(KEY) || !script_digest::is_enabled(object) {
             Self::current(context, object).await.store(private);
         }
@@ -105,7 +105,7 @@ impl ImportedModules {
 }
 
 /// Returns a warning if a stored module has changed, but the plan has no update.
-pub(super) fn edit_warning(plan: &PlanEdit) -> Option<Diagnostic> {
+pub(crate) fn edit_warning(plan: &PlanEdit) -> Option<Diagnostic> {
     if plan.kind() != PlanKind::Update || !script_digest::is_enabled(plan.planned()) || plan.has_changes() {
         return None;
     }

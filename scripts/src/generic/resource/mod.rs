@@ -1,15 +1,8 @@
 //! `denobridge_resource`: a resource whose lifecycle a script manages.
 
-mod apply;
-mod defaults;
 pub(super) mod identity;
-pub(super) mod imported_modules;
-pub(crate) mod outside_changes;
-mod partial_create;
-mod plan;
-mod read;
-mod script_digest;
-pub(crate) mod takeover;
+pub(crate) mod imported_modules;
+pub(crate) mod script_digest;
 
 use async_trait::async_trait;
 use denobridge_core::cty::{Path, Type, Value};
@@ -21,22 +14,21 @@ use denobridge_framework::erased::{
 };
 use denobridge_framework::{Context, ErasedResource, Outcome, PlanEdit, PlanKind, PlanModifier, PrivateData};
 
-use super::call::attribute;
-use super::diagnostics::{ScriptMethod, append_note};
-use super::runtime::ScriptRunner;
 use super::{import_id, schema};
+use crate::client::call::attribute;
+use crate::client::diagnostics::{ScriptMethod, append_note};
+use crate::client::runtime::ScriptRunner;
 
-pub(crate) use defaults::{APPLIED_KEY as APPLIED_DEFAULTS_KEY, planned_defaults};
-pub(crate) use plan::{PlanResponse, plan_with_script};
+use crate::lifecycle::{defaults, partial_create, plan, takeover};
 
 /// The private data key that marks an imported object until its first read. That read sends null for missing props.
-const IMPORTED_KEY: &str = "imported";
+pub(crate) const IMPORTED_KEY: &str = "imported";
 
 /// The attribute that increments when the write-only props change.
 pub(crate) const WRITE_ONLY_VERSION: &str = "write_only_props_version";
 
 /// The attributes that hold the script's outputs.
-const STATE_ATTRIBUTES: [&str; 2] = ["state", "sensitive_state"];
+pub(crate) const STATE_ATTRIBUTES: [&str; 2] = ["state", "sensitive_state"];
 
 /// The generic resource.
 pub struct ScriptResource;
@@ -52,7 +44,7 @@ impl ErasedResource for ScriptResource {
     }
 
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
-        let mut diagnostics = super::call::validate(context, config);
+        let mut diagnostics = crate::client::call::validate(context, config);
         diagnostics.extend(script_digest::ineffective_warning(config));
         diagnostics
     }
@@ -189,7 +181,7 @@ fn import_outcome(attributes: Vec<(&'static str, Value)>, private: &mut PrivateD
         state = state.with_attribute(name, value);
     }
 
-    match super::call::validate_permissions(&state) {
+    match crate::client::call::validate_permissions(&state) {
         Ok(()) => Outcome::of(state),
         Err(error) => Outcome::failed(error),
     }
@@ -214,7 +206,7 @@ pub(crate) fn is_partially_created(private: &PrivateData) -> bool {
 ///
 /// The settings are compared after parsing, because equivalent permissions, for example, can be written in several
 /// ways.
-fn has_same_script_inputs(scripts: &ScriptRunner, prior: &Value, planned: &Value) -> bool {
+pub(crate) fn has_same_script_inputs(scripts: &ScriptRunner, prior: &Value, planned: &Value) -> bool {
     if !same_value(attribute(prior, "props"), attribute(planned, "props")) {
         return false;
     }

@@ -4,8 +4,8 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_test_macros::needs;
 use serde_json::json;
 
-use super::super::values::to_json;
 use super::{DATA_SOURCE, ProviderFixture, deno, value};
+use crate::client::values::to_json;
 
 async fn configure_with_unknown(fixture: &ProviderFixture, setting: &str) {
     let config = value(&json!({ "deno_binary_path": deno() })).with_attribute(setting, Value::unknown(Type::String));

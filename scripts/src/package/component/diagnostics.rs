@@ -6,7 +6,7 @@ use denobridge_core::{Diagnostic, Diagnostics};
 
 use super::AttributeLayout;
 use super::layout::WRITE_ONLY_VERSION;
-use crate::generic;
+use crate::client;
 use crate::package::schema::{TypeMismatch, resolve_path};
 
 impl AttributeLayout {
@@ -16,7 +16,7 @@ impl AttributeLayout {
             .into_iter()
             .map(|diagnostic| {
                 let path = self.remap_path(&diagnostic.attribute);
-                let (attribute, detail) = generic::display_location(path, diagnostic.detail);
+                let (attribute, detail) = client::display_location(path, diagnostic.detail);
                 Diagnostic { attribute, detail, ..diagnostic }
             })
             .collect()

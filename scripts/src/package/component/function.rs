@@ -16,7 +16,8 @@ use denobridge_framework::erased::{ErasedFunction, argument_error};
 use denobridge_sdk_gen::Edition;
 use serde_json::{Value as Json, json};
 
-use crate::generic::{ScriptFunction, validate, values};
+use crate::client::{validate, values};
+use crate::generic::ScriptFunction;
 use crate::package::error::SchemaErrorKind;
 use crate::package::names::{camel_case, snake_case};
 use crate::package::rules::{find_dropped_fields, with_declared_names};

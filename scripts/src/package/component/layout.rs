@@ -11,7 +11,8 @@ use denobridge_sdk_gen::{ComponentKind, Edition, native};
 use serde_json::Value as Json;
 
 use super::ComponentName;
-use crate::generic::{DETECT_WRITE_ONLY_CHANGES, values};
+use crate::client::values;
+use crate::lifecycle::DETECT_WRITE_ONLY_CHANGES;
 use crate::package::ProviderError;
 use crate::package::error::SchemaErrorKind;
 use crate::package::rules::{LifecycleRules, SchemaNode, with_nested_defaults, with_valid_nulls};

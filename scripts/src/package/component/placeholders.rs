@@ -11,7 +11,7 @@ use denobridge_core::schema::{Attribute, AttributeType};
 use super::contents_layout::HASH_SUFFIX;
 use super::resource::Renamer;
 use super::{AttributeLayout, ComponentName};
-use crate::generic;
+use crate::client;
 use crate::package::schema::{Shape, markdown_description};
 
 /// Returns `true` if the host strips undeclared attributes. Other hosts, and generated SDKs, need no placeholders.
@@ -92,7 +92,7 @@ pub(super) fn pad(value: &Value, ty: &Type) -> Value {
             Value::map((**element).clone(), entries.iter().map(|(key, entry)| (key, pad(entry, element))))
         }
         (ValueKind::Object(_), Type::Object(object)) => Value::object(
-            object.attributes.iter().map(|(name, ty)| (Arc::clone(name), pad(generic::attribute(value, name), ty))),
+            object.attributes.iter().map(|(name, ty)| (Arc::clone(name), pad(client::attribute(value, name), ty))),
         ),
         _ => return value.clone(),
     };

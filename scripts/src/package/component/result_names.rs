@@ -10,7 +10,7 @@ use denobridge_core::planning::same_value;
 use denobridge_sdk_gen::Edition;
 
 use super::AttributeLayout;
-use crate::generic::attribute;
+use crate::client::attribute;
 use crate::package::rules::{Spelling, respell_by_shape};
 use crate::package::schema::Property;
 

@@ -36,7 +36,7 @@ impl Component {
 
     /// Adds the generic component's result to the configuration, with an error if it violates the schema.
     pub(crate) fn with_result(&self, config: Value, result: &Value, method: &str) -> (Value, Option<Diagnostic>) {
-        let outputs = ["result", "sensitive_result"].map(|name| crate::generic::attribute(result, name));
+        let outputs = ["result", "sensitive_result"].map(|name| crate::client::attribute(result, name));
         let omitted = self.layout.omitted_props(&config);
         let (object, mismatches) = self.layout.with_outputs(config, outputs, &omitted, OnMissing::Report);
 

@@ -8,8 +8,8 @@ use denobridge_core::planning::empty_block;
 use denobridge_core::schema::Schema;
 use denobridge_framework::Context;
 
-use crate::generic::ScriptRunner;
-use crate::generic::sensitive_fields::SensitiveFields;
+use crate::client::ScriptRunner;
+use crate::client::sensitive_fields::SensitiveFields;
 use denobridge_deno::Permissions;
 use denobridge_deno::lifecycle::Lifecycle;
 

@@ -17,8 +17,9 @@ use serde_json::{Value as Json, json};
 
 use super::script::has_unknown_settings;
 use super::{Component, PackageData};
-use crate::generic::validate::{self, Issue, Verdict};
-use crate::generic::{ScriptFunction, values};
+use crate::client::validate::{self, Issue, Verdict};
+use crate::client::values;
+use crate::generic::ScriptFunction;
 use crate::package::validation::{Violation, issue_error};
 
 /// The field under which a schema library sees the write-only props.

@@ -12,7 +12,7 @@ use serde_json::Value as Json;
 
 use super::FolderError;
 use super::data_entry::DataEntry;
-use crate::generic::permission::check_permission;
+use crate::client::permission::check_permission;
 use crate::package::edition;
 use crate::package::location::is_url;
 use crate::package::sdk::DeclaredSdkNames;

@@ -21,7 +21,7 @@ use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
 use denobridge_sdk_gen::Edition;
 
-pub use crate::generic::permission::check_permission;
+pub use crate::client::permission::check_permission;
 #[doc(hidden)]
 pub use additions::has_new_edition_or_script;
 pub(crate) use builder::PackageBuilder;

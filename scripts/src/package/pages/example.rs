@@ -7,7 +7,7 @@ use denobridge_core::schema::Attribute;
 use serde_json::{Map, Value as Json};
 
 use super::fields::find_property;
-use crate::generic::values;
+use crate::client::values;
 use crate::package::schema::{Property, Shape};
 
 /// Words that HCL does not read as a plain key in an object.

@@ -6,7 +6,7 @@ use denobridge_core::cty::{Value, ValueKind};
 use serde_json::{Value as Json, json};
 
 use super::tree::ChildKey;
-use crate::generic::values;
+use crate::client::values;
 
 const UNION_KEYWORDS: [&str; 2] = ["anyOf", "oneOf"];
 

@@ -8,7 +8,7 @@ use time::OffsetDateTime;
 use time::format_description::well_known::{Iso8601, Rfc2822, Rfc3339};
 
 use super::tree::elements;
-use crate::generic::values;
+use crate::client::values;
 
 /// A built-in rule that treats certain different values as equal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use denobridge_core::cty::{Path, Value};
 use serde_json::{Value as Json, json};
 
-use crate::generic::values;
+use crate::client::values;
 
 /// The results of completed function calls, and the calls that are still pending.
 #[derive(Default)]

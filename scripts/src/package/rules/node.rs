@@ -11,7 +11,7 @@ use super::equality::EqualityRule;
 use super::keywords::{COMPUTED, DEFAULT_FUNCTION, EQUALITY, REPLACES, RESET, STABLE, UNREADABLE};
 use super::spelling;
 use super::tree::{self, ChildKey};
-use crate::generic::values;
+use crate::client::values;
 use crate::package::schema::{Property, Shape, to_script};
 
 /// The schemas of a component's props and outputs.

@@ -9,7 +9,7 @@ use super::defaults::with_static_defaults;
 use super::equality::is_empty;
 use super::tree::{ABSENT, ChildKey, child_keys, elements, insert_if_missing, map_children};
 use super::{Comparator, SchemaNode};
-use crate::generic::values;
+use crate::client::values;
 use crate::package::schema::{OnMissing, Shape, from_script};
 
 /// Replaces the null and missing fields of `value`, at any depth, with those of `fallback`.

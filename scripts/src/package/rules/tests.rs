@@ -13,7 +13,7 @@ use super::features::ElementFeatures;
 use super::matching::maximum_matching;
 use super::tree::ChildKey;
 use super::{Comparator, FunctionCache, LifecycleRules, find_dropped_fields};
-use crate::generic::values;
+use crate::client::values;
 
 thread_local! {
     static COMPARISONS: Cell<usize> = const { Cell::new(0) };

@@ -6,7 +6,7 @@ use denobridge_core::cty::Value;
 use jsonschema::Validator;
 
 use super::cursor::SchemaCursor;
-use crate::generic::values;
+use crate::client::values;
 use crate::package::validation::compile;
 
 /// The validator of each position in a schema. Compiling one copies the whole document, so it happens only once.

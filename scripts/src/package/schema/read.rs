@@ -12,7 +12,7 @@ use super::flatten::{FlatSchema, SchemaDocument};
 use super::reset::read_reset;
 use super::shape::{Property, SchemaMetadata, Shape};
 use super::{OnMissing, SchemaLocation, from_script, with_defaults};
-use crate::generic::values;
+use crate::client::values;
 use crate::package::ProviderError;
 use crate::package::error::SchemaErrorKind;
 use crate::package::names::{camel_case, snake_case};

@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 
 use super::shape::Shape;
 use super::{OnMissing, SchemaLocation, convert_nested, from_script};
-use crate::generic::values;
+use crate::client::values;
 use crate::package::ProviderError;
 use crate::package::error::SchemaErrorKind;
 use crate::package::rules::RESET;

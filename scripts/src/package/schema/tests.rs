@@ -5,7 +5,7 @@ use denobridge_core::schema::{Attribute, AttributeType, Nesting};
 use serde_json::{Value as Json, json};
 
 use super::*;
-use crate::generic::values;
+use crate::client::values;
 use crate::package::ProviderError;
 
 fn read_props(schema: &Json) -> Result<Vec<Property>, ProviderError> {

@@ -5,7 +5,7 @@ use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::{PackageFixture, build_provider, package, script, value};
-use crate::generic::values::to_json;
+use crate::client::values::to_json;
 
 fn zone_description(kind: &str) -> Json {
     json!({

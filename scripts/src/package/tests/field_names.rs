@@ -9,7 +9,7 @@ use serde_json::{Value as Json, json};
 
 use super::keywords::{NESTING_CASES, object, resource_fixture};
 use super::{PackageFixture, build_provider, package, script, state_json, value};
-use crate::generic::values::to_json;
+use crate::client::values::to_json;
 use crate::package::edition;
 use crate::package::rules::with_declared_names;
 

@@ -185,5 +185,5 @@ fn value(json: &Json) -> Value {
 /// A state as JSON; attributes that are null are left out.
 fn state_json(state: &ResourceState) -> Json {
     let entries = state.value.as_entries().unwrap().iter().filter(|(_, value)| !value.is_null());
-    entries.map(|(name, value)| (name.to_string(), crate::generic::values::to_json(value))).collect()
+    entries.map(|(name, value)| (name.to_string(), crate::client::values::to_json(value))).collect()
 }

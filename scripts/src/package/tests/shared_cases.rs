@@ -5,7 +5,7 @@ use denobridge_test_macros::needs;
 use serde_json::{Map, Value as Json, json};
 
 use super::{PackageFixture, state_json};
-use crate::generic::values;
+use crate::client::values;
 
 fn entries(object: &Json) -> impl Iterator<Item = (&String, &Json)> {
     object.as_object().into_iter().flatten()

@@ -7,7 +7,7 @@ use denobridge_core::suggest::similar;
 use denobridge_sdk_gen::Edition;
 
 use super::describe_subject;
-use crate::generic::truncate_path;
+use crate::client::truncate_path;
 use crate::package::names::snake_case;
 use crate::package::rules::{DropCause, DroppedField};
 

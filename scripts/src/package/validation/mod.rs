@@ -22,7 +22,7 @@ use super::ProviderError;
 use super::error::SchemaErrorKind;
 use super::rules::find_dropped_fields;
 use super::schema::{Property, ResolvedPath, SchemaLocation, Shape, resolve_path};
-use crate::generic::values;
+use crate::client::values;
 
 /// Validates an object against a schema.
 pub(super) struct ObjectValidator {
@@ -51,7 +51,7 @@ impl Violation {
 
 /// `detail` must have the full path, because Terraform can only point to an attribute or its direct elements.
 fn invalid_value_error(path: &Path, detail: String) -> Diagnostic {
-    Diagnostic::error("Invalid attribute value", detail).at(crate::generic::truncate_path(path))
+    Diagnostic::error("Invalid attribute value", detail).at(crate::client::truncate_path(path))
 }
 
 /// Converts the message of a schema library about the value at `steps` to a diagnostic.

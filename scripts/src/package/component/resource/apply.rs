@@ -14,8 +14,9 @@ use super::super::layout::{OmittedProps, WRITE_ONLY_VERSION};
 use super::change::GenericChange;
 use super::read::{has_library_issues, into_warning};
 use super::{TypedResource, attribute, private_data};
-use crate::generic::origin::Origin;
 use crate::generic::{self, ScriptResource};
+use crate::lifecycle;
+use crate::lifecycle::origin::Origin;
 use crate::package::rules::{
     Comparator, FunctionCache, Planner, SchemaNode, merge_outputs, restore_unreadable_values, visible_part,
     with_generated_defaults,
@@ -43,7 +44,7 @@ impl TypedResource {
         let Update { config, prior, planned, private } = request;
         let layout = &self.component.layout;
 
-        if let Some(id) = generic::takeover::pending_id(&prior, private) {
+        if let Some(id) = lifecycle::takeover::pending_id(&prior, private) {
             return self.apply_takeover(context, Update { config, prior, planned, private }, id).await;
         }
 

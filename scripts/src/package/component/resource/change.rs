@@ -6,6 +6,7 @@ use denobridge_framework::{Context, PrivateData};
 
 use super::{GENERIC_SCHEMA, TypedResource, attribute, private_data};
 use crate::generic;
+use crate::lifecycle;
 use crate::package::component::layout::{OmittedProps, WRITE_ONLY_VERSION};
 use crate::package::rules::{strip_pending_fields, with_static_defaults};
 
@@ -70,7 +71,7 @@ impl TypedResource {
         // Leave an unconfigured prop to the server if its planned value is unknown, or if the server has always chosen
         // it and `modifyPlan` supplied no default.
         let prior_omitted = private_data::load_omitted_props(private);
-        let defaults = generic::planned_defaults(private).apply_to(&Value::null(Type::Dynamic));
+        let defaults = lifecycle::planned_defaults(private).apply_to(&Value::null(Type::Dynamic));
         let without_default = layout.missing_props(&defaults);
         let mut omitted = layout.omitted_props(config);
         omitted.retain(|name| {
@@ -91,7 +92,7 @@ impl TypedResource {
         let attributes = [
             ("props", layout.script_props(&marked, &omitted)),
             ("write_only_props", layout.write_only_props(&marked)),
-            (generic::DETECT_WRITE_ONLY_CHANGES, layout.change_detection_flag(config)),
+            (lifecycle::DETECT_WRITE_ONLY_CHANGES, layout.change_detection_flag(config)),
         ];
         let config = self.component.script.build_input(context, &GENERIC_SCHEMA, attributes);
 

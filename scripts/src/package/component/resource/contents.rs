@@ -14,7 +14,9 @@ use serde_json::json;
 
 use super::super::script::has_unknown_settings;
 use super::{TypedResource, attribute};
-use crate::generic::{self, values};
+use crate::client;
+use crate::client::values;
+use crate::lifecycle;
 use crate::package::schema::Property;
 
 /// The result of comparing the current contents with the stored hashes.
@@ -100,7 +102,7 @@ impl TypedResource {
                 }
                 // An error would block a destroy, for which Terraform plans every resource.
                 Err(error) if !plan.has_changes() => {
-                    comparison.warnings.push(generic::outside_changes::to_warning(error))
+                    comparison.warnings.push(lifecycle::outside_changes::to_warning(error))
                 }
                 // The permissions may be unknown until the apply, which hashes the contents again.
                 Err(_) if has_unknown_settings(context) => {}
@@ -118,7 +120,7 @@ impl TypedResource {
             return Ok(false);
         }
 
-        let is_takeover = generic::takeover::pending_id(&request.prior, request.private).is_some();
+        let is_takeover = lifecycle::takeover::pending_id(&request.prior, request.private).is_some();
         let only_stores = is_takeover || self.has_same_fields(&request.planned, &request.prior);
 
         let mut is_changed = false;
@@ -181,7 +183,7 @@ impl TypedResource {
         let path = values::to_json(attribute(object, &property.terraform));
         let params = json!({ "path": path, "exclude": property.metadata.contents });
 
-        let result = generic::hash_contents(&script.script_context(context), &input, &params).await;
+        let result = client::hash_contents(&script.script_context(context), &input, &params).await;
         result.map_err(|error| error.at(Path::root().attribute(property.terraform.clone())))
     }
 }

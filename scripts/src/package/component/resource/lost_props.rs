@@ -19,7 +19,8 @@ use super::renames::{
     RENAMES_VARIABLE, dynamic_content, matching_alternatives, normalize, object_variants, undeclared_keys,
 };
 use super::timeouts::TIMEOUTS;
-use crate::generic::{DETECT_WRITE_ONLY_CHANGES, attribute, values};
+use crate::client::{attribute, values};
+use crate::lifecycle::DETECT_WRITE_ONLY_CHANGES;
 use crate::package::names::snake_case;
 use crate::package::schema::{Property, Shape};
 

@@ -35,7 +35,9 @@ use denobridge_framework::model::FieldRules;
 use denobridge_framework::{Context, ErasedResource, Outcome, PlanEdit, PlanModifier, PrivateData};
 
 use super::{Component, ComponentName};
-use crate::generic::{self, ScriptFunction, ScriptResource, attribute};
+use crate::client::attribute;
+use crate::generic::{self, ScriptFunction, ScriptResource};
+use crate::lifecycle;
 
 /// The schema of the generic resource.
 static GENERIC_SCHEMA: LazyLock<Schema> = LazyLock::new(|| ScriptResource.schema());
@@ -148,7 +150,7 @@ impl ErasedResource for TypedResource {
     }
 
     fn identity(&self, _: &Context, state: &Value) -> Option<Value> {
-        if generic::takeover::is_unadopted(state) {
+        if lifecycle::takeover::is_unadopted(state) {
             return Some(Value::null(Type::Dynamic));
         }
 
@@ -161,7 +163,7 @@ impl ErasedResource for TypedResource {
     }
 
     fn move_sources(&self) -> Vec<MoveSource> {
-        let mut sources = generic::takeover::sources();
+        let mut sources = lifecycle::takeover::sources();
         sources.push(MoveSource::of_type(generic::RESOURCE));
         sources
     }

@@ -9,6 +9,7 @@ use serde_json::{Map, Value as Json};
 
 use super::{TypedResource, attribute, private_data};
 use crate::generic::{self, ScriptResource};
+use crate::lifecycle;
 use crate::package::schema::TypeMismatch;
 
 const MOVE_FAILED: &str = "Failed to move resource";
@@ -70,7 +71,7 @@ pub(super) fn move_from_generic(resource: &TypedResource, request: Move<'_>) -> 
 
     // Keep the hashes of the write-only props, so that the next plan can tell whether those props changed.
     if let Ok(source) = PrivateData::decode(&request.source_private) {
-        generic::copy_hashes(&source, request.private).map_err(|error| to_error(error.to_string()))?;
+        lifecycle::copy_hashes(&source, request.private).map_err(|error| to_error(error.to_string()))?;
     }
 
     Ok(Outcome { state: Some(resource.convert_generic_object(&generic)), diagnostics: Diagnostics::new() })

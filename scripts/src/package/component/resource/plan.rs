@@ -10,7 +10,10 @@ use denobridge_framework::{Context, ErasedResource, PlanEdit, PlanKind};
 use super::super::diagnostics;
 use super::super::layout::WRITE_ONLY_VERSION;
 use super::{GENERIC_SCHEMA, TypedResource, attribute, private_data};
-use crate::generic::{self, DETECT_WRITE_ONLY_CHANGES, PlanResponse, ScriptResource, values};
+use crate::client::values;
+use crate::generic::{self, ScriptResource};
+use crate::lifecycle;
+use crate::lifecycle::{DETECT_WRITE_ONLY_CHANGES, PlanResponse};
 use crate::package::rules::{
     Comparator, Planner, SchemaNode, merge_outputs, visible_part, with_fallback, with_preserved_values,
 };
@@ -39,7 +42,7 @@ impl TypedResource {
         let layout = &self.component.layout;
         let prior = plan.prior().clone();
 
-        if let Some(id) = generic::takeover::pending_id(&prior, &plan.private) {
+        if let Some(id) = lifecycle::takeover::pending_id(&prior, &plan.private) {
             return self.plan_takeover(context, plan, id).await;
         }
 
@@ -105,7 +108,7 @@ impl TypedResource {
                 draft.applied = self.draft_plan(context, plan, &desired, &remote).await?.confirmed;
             }
 
-            let props_with_defaults = generic::planned_defaults(&plan.private).apply_to(&props);
+            let props_with_defaults = lifecycle::planned_defaults(&plan.private).apply_to(&props);
             let fields = self
                 .merge_script_plan(context, &config, &draft.applied, &props_with_defaults, response.planned_state)
                 .await?;
@@ -219,7 +222,7 @@ impl TypedResource {
         let mut generic = PlanEdit::of(&GENERIC_SCHEMA.block, modifiers, config, prior, proposed, plan.private.clone());
 
         let context = self.component.script.script_context(context);
-        let mut response = generic::plan_with_script(&context, &mut generic).await;
+        let mut response = lifecycle::plan_with_script(&context, &mut generic).await;
         response.diagnostics = self.component.layout.remap_diagnostics(response.diagnostics);
         if response.diagnostics.has_errors() {
             return Err(response.diagnostics);

@@ -5,7 +5,8 @@ use denobridge_core::cty::Value;
 use denobridge_framework::PrivateData;
 use serde::Serialize;
 
-use crate::generic::{ExtraFields, values};
+use crate::client::values;
+use crate::lifecycle::ExtraFields;
 use crate::package::component::layout::{AttributeLayout, OmittedProps};
 use crate::package::rules::{KeptRecord, ResetRecord};
 

@@ -12,8 +12,10 @@ use denobridge_framework::{Context, ErasedResource, Outcome, PrivateData};
 use super::super::layout::OmittedProps;
 use super::super::{PackageData, diagnostics};
 use super::{TypedResource, attribute, private_data};
-use crate::generic::origin::Origin;
+use crate::client;
 use crate::generic::{self, ScriptResource};
+use crate::lifecycle;
+use crate::lifecycle::origin::Origin;
 use crate::package::rules::{
     Comparator, FunctionCache, SchemaNode, find_reset_props, merge_remote, visible_part, with_fallback,
 };
@@ -30,7 +32,7 @@ impl TypedResource {
         self.check_stripped_props(context, &state, private).await?;
 
         let is_imported = generic::is_imported(private);
-        let is_moved = generic::takeover::pending_id(&state, private).is_some();
+        let is_moved = lifecycle::takeover::pending_id(&state, private).is_some();
         if is_moved || !(is_imported || self.lifecycle().reads) {
             return Ok(Outcome::of(state));
         }
@@ -46,7 +48,7 @@ impl TypedResource {
 
         let mut script_context = self.component.script.script_context(context);
         if self.shares_reads {
-            script_context = script_context.with_extension(Arc::new(generic::revision::SharesReads));
+            script_context = script_context.with_extension(Arc::new(client::revision::SharesReads));
         }
 
         let outcome = ScriptResource.read(&script_context, Read { state: object, private }).await;
@@ -225,7 +227,7 @@ fn is_same_id(returned: &Value, id: &Value) -> bool {
 
 /// Returns `true` if the script's schema library has already reported the invalid outputs.
 pub(super) fn has_library_issues(diagnostics: &Diagnostics) -> bool {
-    diagnostics.iter().any(|diagnostic| diagnostic.summary == generic::ZOD_ISSUE_SUMMARY)
+    diagnostics.iter().any(|diagnostic| diagnostic.summary == client::ZOD_ISSUE_SUMMARY)
 }
 
 pub(super) fn into_warning(diagnostic: Diagnostic) -> Diagnostic {

@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 use super::TypedResource;
 use super::private_data::{self, HIDDEN_VALUES_KEY, KEPT_RECORD_KEY, RESET_RECORD_KEY};
 use super::renames::normalize;
-use crate::generic::{APPLIED_DEFAULTS_KEY, ExtraFields};
+use crate::lifecycle::{APPLIED_DEFAULTS_KEY, ExtraFields};
 use crate::package::schema::{Property, Shape};
 
 impl TypedResource {

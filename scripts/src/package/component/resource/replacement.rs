@@ -6,7 +6,7 @@ use denobridge_core::planning::same_value;
 use denobridge_framework::{Context, PlanEdit, PrivateData};
 
 use super::{TypedResource, attribute, private_data};
-use crate::generic::planned_defaults;
+use crate::lifecycle::planned_defaults;
 use crate::package::rules::{Comparator, SchemaNode, with_fallback};
 
 impl TypedResource {

@@ -8,14 +8,14 @@ use denobridge_framework::{Context, PlanEdit, PlanKind, PrivateData};
 
 use super::super::diagnostics;
 use super::{TypedResource, private_data};
-use crate::generic;
+use crate::lifecycle;
 use crate::package::rules::{Comparator, KeptRecord, ResetRecord, Resetter, SchemaNode};
 
 impl TypedResource {
     /// Plans a change, including the resets of removed props.
     pub(super) async fn plan(&self, context: &Context, plan: &mut PlanEdit) -> Result<Diagnostics, Diagnostics> {
         let config = plan.config().clone();
-        let is_takeover = generic::takeover::pending_id(plan.prior(), &plan.private).is_some();
+        let is_takeover = lifecycle::takeover::pending_id(plan.prior(), &plan.private).is_some();
 
         if plan.kind() == PlanKind::Update
             && !is_takeover

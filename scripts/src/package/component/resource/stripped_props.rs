@@ -15,7 +15,9 @@ use super::lost_props::{LOST_PROPS_SUMMARY, LostProps, split_path};
 use super::renamed_records::rename_position;
 use super::renames::{RENAMES_VARIABLE, normalize};
 use super::{TypedResource, private_data};
-use crate::generic::{self, values};
+use crate::client;
+use crate::client::values;
+use crate::generic::{self};
 
 const PROP_RECORD_KEY: &str = "prop_names";
 
@@ -34,7 +36,7 @@ impl TypedResource {
     pub(super) fn record_props(&self, mut outcome: Outcome, private: &mut PrivateData) -> Outcome {
         if let Some(state) = outcome.state.as_ref().filter(|_| host_strips_state()) {
             let LostProps { present, missing, unset, .. } = self.list_props(state);
-            let outputs = self.output_names(|output| !generic::attribute(state, &output.terraform).is_null());
+            let outputs = self.output_names(|output| !client::attribute(state, &output.terraform).is_null());
 
             let record = PropRecord { version: self.schema.version, present, unset: &unset | &missing, outputs };
             outcome.diagnostics.extend(private_data::store(private, PROP_RECORD_KEY, &record).err());
@@ -130,7 +132,7 @@ impl TypedResource {
 
         let required = self.component.layout.props.iter().filter(|prop| prop.is_required_in_config());
         let added =
-            required.map(|prop| prop.terraform.to_string()).filter(|name| generic::attribute(state, name).is_null());
+            required.map(|prop| prop.terraform.to_string()).filter(|name| client::attribute(state, name).is_null());
 
         // The user has already decided about this type's lost values.
         let path = removed.chain(added).next().filter(|_| !self.has_requested_renames())?;

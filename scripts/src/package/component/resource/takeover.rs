@@ -11,7 +11,7 @@ use super::super::diagnostics;
 use super::super::layout::{OmittedProps, WRITE_ONLY_VERSION};
 use super::read::into_warning;
 use super::{TypedResource, attribute, private_data};
-use crate::generic::{DETECT_WRITE_ONLY_CHANGES, takeover};
+use crate::lifecycle::{DETECT_WRITE_ONLY_CHANGES, takeover};
 use crate::package::rules::{Comparator, Planner, SchemaNode, visible_part, with_fallback};
 
 /// The result of adopting the configured props.

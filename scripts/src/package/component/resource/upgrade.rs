@@ -18,7 +18,8 @@ use super::lost_props::LostProps;
 use super::renames::normalize;
 use super::upgrade_spelling::{choose_input, without_markers};
 use super::{TypedResource, attribute};
-use crate::generic::{self, values};
+use crate::client;
+use crate::client::values;
 use crate::package::names::camel_case;
 use crate::package::rules::{Comparator, FunctionCache, with_fallback};
 use crate::package::schema::{OnMissing, Shape, from_script};
@@ -82,7 +83,7 @@ impl TypedResource {
         }
 
         let trial = async |input: Json| {
-            let (migrated, _) = generic::migrate_state(&script_context, &generic, &input, version).await.ok()?;
+            let (migrated, _) = client::migrate_state(&script_context, &generic, &input, version).await.ok()?;
             let migrated = self.with_current_names(&without_markers(&migrated?)?);
             Some(values::to_json(&self.apply_migration(&object, &migrated).ok()?))
         };
@@ -92,7 +93,7 @@ impl TypedResource {
         let shape = self.component.layout.rules.shape();
         let input = choose_input(shape, &self.migration_input(stored), is_pulumi, trial).await;
 
-        let response = generic::migrate_state(&script_context, &generic, &input, version).await;
+        let response = client::migrate_state(&script_context, &generic, &input, version).await;
         let (migrated, diagnostics) = response.unwrap_or_else(|error| (None, error.into()));
         let diagnostics = self.component.layout.remap_diagnostics(diagnostics);
 

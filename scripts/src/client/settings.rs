@@ -10,7 +10,7 @@ use denobridge_core::hinted::Hinted;
 use super::call::attribute;
 use super::configuration;
 use super::interrupt::{InterruptGrace, has_terminal};
-use super::write_only::ChangeDetection;
+use crate::lifecycle::write_only::ChangeDetection;
 use denobridge_deno::install::ReleaseSource;
 use denobridge_deno::limits::setting;
 use denobridge_deno::{

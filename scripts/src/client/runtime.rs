@@ -14,13 +14,13 @@ use denobridge_framework::Context;
 use parking_lot::Mutex;
 use serde_json::Value as Json;
 
-use super::ephemeral::LeaseTable;
 use super::interrupt::InterruptGrace;
-use super::resource::imported_modules::ModuleCache;
 use super::sensitive_fields::SensitiveFields;
 use super::settings::Settings;
-use super::write_only::ChangeDetection;
 use super::{configuration, revision, traffic};
+use crate::generic::ephemeral::LeaseTable;
+use crate::generic::resource::imported_modules::ModuleCache;
+use crate::lifecycle::write_only::ChangeDetection;
 use denobridge_deno::call_record::CallRecord;
 use denobridge_deno::command::Location;
 use denobridge_deno::dev_tools::DevTools;
@@ -155,13 +155,13 @@ pub(crate) struct SharedScript {
 pub(crate) struct ScriptRunner {
     pool: Arc<Pool>,
     stop_limit: Duration,
-    pub(super) interrupt_grace: InterruptGrace,
+    pub(crate) interrupt_grace: InterruptGrace,
     /// The run settings that all scripts share.
     script: ScriptSpec,
     is_unknown: bool,
     config_is_unknown: bool,
     /// Whether `config` or `sensitive_config` is set.
-    pub(super) has_config: bool,
+    pub(crate) has_config: bool,
     /// The secrets in the provider's configuration.
     secrets: Secrets,
     /// The provider-wide default for detecting changes to write-only props. A resource may override it.
@@ -171,7 +171,7 @@ pub(crate) struct ScriptRunner {
     /// The ephemeral resources that are open.
     pub leases: LeaseTable,
     /// The local modules of the scripts that use `detect_script_changes`.
-    pub(super) imported_modules: ModuleCache,
+    pub(crate) imported_modules: ModuleCache,
     /// Scripts without `modifyPlan`, and the file version that was checked.
     without_modify_plan: Mutex<HashMap<ScriptSpec, Option<FileVersion>>>,
 }
@@ -190,7 +190,7 @@ impl Drop for ScriptRunner {
 const MUTATING_METHODS: [&str; 7] = ["create", "update", "delete", "open", "renew", "close", "invoke"];
 
 /// A file's modification time and size.
-pub(super) type FileVersion = (SystemTime, u64);
+pub(crate) type FileVersion = (SystemTime, u64);
 
 impl ScriptRunner {
     /// Returns `true` if the Deno settings are unknown, so that no script can run.
@@ -356,7 +356,7 @@ impl ScriptRunner {
 }
 
 /// Returns the current version of a local script. `None` for a remote one, which is assumed not to change during a run.
-pub(super) fn file_version(spec: &ScriptSpec) -> Option<FileVersion> {
+pub(crate) fn file_version(spec: &ScriptSpec) -> Option<FileVersion> {
     let current_dir = std::env::current_dir().ok()?;
     let location = Location::parse(&spec.script, &current_dir).ok()?;
 
@@ -370,7 +370,7 @@ fn string_attribute(object: &Value, name: &str) -> Option<String> {
 }
 
 /// Returns the `permissions` of a component, without unknown entries.
-pub(super) fn parse_permissions(object: &Value) -> Permissions {
+pub(crate) fn parse_permissions(object: &Value) -> Permissions {
     let Some(permissions) = object.attribute("permissions") else { return Permissions::default() };
     let read_list = |name| {
         let items = permissions.attribute(name).and_then(Value::as_elements).unwrap_or_default();

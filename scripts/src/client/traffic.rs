@@ -85,13 +85,13 @@ impl<'l> TrafficLine<'l> {
 
 /// The values and fields to redact from one call.
 #[derive(Clone, Copy)]
-pub(super) struct RedactionRules<'r> {
+pub(crate) struct RedactionRules<'r> {
     pub secrets: &'r Secrets,
     pub fields: &'r SensitiveFields,
 }
 
 /// Logs a request if tracing is enabled.
-pub(super) fn log_call(sink: &dyn LogSink, script: &str, method: &str, params: &Json, redaction: RedactionRules<'_>) {
+pub(crate) fn log_call(sink: &dyn LogSink, script: &str, method: &str, params: &Json, redaction: RedactionRules<'_>) {
     if !sink.enabled(LogLevel::Trace) {
         return;
     }
@@ -107,12 +107,12 @@ pub(super) fn log_call(sink: &dyn LogSink, script: &str, method: &str, params: &
 }
 
 /// Logs a progress message that is already redacted.
-pub(super) fn log_progress(sink: &dyn LogSink, script: &str, method: &str, message: &str) {
+pub(crate) fn log_progress(sink: &dyn LogSink, script: &str, method: &str, message: &str) {
     TrafficLine::Progress { method, told: message }.write(sink, script);
 }
 
 /// Logs a response or error if tracing is enabled. Errors are already redacted.
-pub(super) fn log_outcome(
+pub(crate) fn log_outcome(
     sink: &dyn LogSink,
     script: &str,
     method: &str,

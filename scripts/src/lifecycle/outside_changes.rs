@@ -5,13 +5,13 @@ use denobridge_core::{Diagnostic, Severity};
 use denobridge_framework::PlanEdit;
 use serde_json::Value as Json;
 
-use super::super::call::attribute;
-use super::super::diagnostics::append_note;
-use super::super::values;
-use super::STATE_ATTRIBUTES;
+use crate::client::call::attribute;
+use crate::client::diagnostics::append_note;
+use crate::client::values;
+use crate::generic::resource::STATE_ATTRIBUTES;
 
 /// Returns `true` if `planned`, the `plannedState` of a response, has an output that differs from the stored one.
-pub(super) fn changes_state(planned: &Json, stored: &Value) -> bool {
+pub(crate) fn changes_state(planned: &Json, stored: &Value) -> bool {
     let Json::Object(outputs) = planned else { return !is_same_output(planned, stored) };
     outputs.iter().any(|(name, output)| !is_same_output(output, attribute(stored, name)))
 }
@@ -36,7 +36,7 @@ fn is_same_output(planned: &Json, stored: &Value) -> bool {
 }
 
 /// Plans an update, after which the outputs may differ.
-pub(super) fn require_update(plan: &mut PlanEdit) {
+pub(crate) fn require_update(plan: &mut PlanEdit) {
     for name in STATE_ATTRIBUTES {
         plan.set(name, Value::unknown(Type::Dynamic));
     }

@@ -7,13 +7,15 @@ use denobridge_framework::erased::Read;
 use denobridge_framework::{Context, Outcome};
 use serde_json::{Value as Json, json};
 
-use super::super::call::{ScriptCall, attribute, props_json};
-use super::super::diagnostics::ScriptMethod;
-use super::super::response::Response;
-use super::super::{revision, unknown_settings, values};
-use super::{IMPORTED_KEY, partial_create};
+use super::partial_create;
+use super::unknown_settings;
+use crate::client::call::{ScriptCall, attribute, props_json};
+use crate::client::diagnostics::ScriptMethod;
+use crate::client::response::Response;
+use crate::client::{revision, values};
+use crate::generic::resource::IMPORTED_KEY;
 
-pub(super) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome, Diagnostic> {
+pub(crate) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome, Diagnostic> {
     let Read { state, private } = request;
     let props = attribute(&state, "props");
     let imported_without_props = props.is_null() && private.contains(IMPORTED_KEY);

@@ -8,7 +8,7 @@ use denobridge_framework::PrivateData;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-use super::values;
+use crate::client::values;
 
 /// Extra field values, each with its path. A path step is a field name or an array index.
 #[derive(Default, Serialize, Deserialize)]

@@ -7,10 +7,10 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::erased::{Create, Delete, Read, Update};
 use denobridge_framework::{Context, Outcome, PrivateData};
 
-use super::super::ExtraFields;
-use super::super::call::attribute;
-use super::super::diagnostics::ScriptMethod;
+use super::ExtraFields;
 use super::{apply, read};
+use crate::client::call::attribute;
+use crate::client::diagnostics::ScriptMethod;
 
 /// The private data key for the object's current defaults.
 pub(crate) const APPLIED_KEY: &str = "default_props";
@@ -19,11 +19,11 @@ pub(crate) const APPLIED_KEY: &str = "default_props";
 const PLANNED_KEY: &str = "planned_default_props";
 
 /// Discards the defaults of an earlier plan.
-pub(super) fn clear_planned(private: &mut PrivateData) {
+pub(crate) fn clear_planned(private: &mut PrivateData) {
     private.remove(PLANNED_KEY);
 }
 
-pub(super) fn store_planned(private: &mut PrivateData, defaults: &ExtraFields) -> Result<(), Diagnostic> {
+pub(crate) fn store_planned(private: &mut PrivateData, defaults: &ExtraFields) -> Result<(), Diagnostic> {
     if defaults.is_empty() && !private.contains(APPLIED_KEY) {
         return Ok(());
     }
@@ -37,7 +37,7 @@ pub(crate) fn planned_defaults(private: &PrivateData) -> ExtraFields {
 }
 
 /// Returns a copy of `object` with the stored defaults added to its props.
-pub(super) fn with_stored_defaults(object: &Value, private: &PrivateData) -> Value {
+pub(crate) fn with_stored_defaults(object: &Value, private: &PrivateData) -> Value {
     with_defaults(object, &ExtraFields::load(private, APPLIED_KEY))
 }
 
@@ -45,7 +45,7 @@ fn with_defaults(object: &Value, defaults: &ExtraFields) -> Value {
     object.clone().with_attribute("props", defaults.apply_to(attribute(object, "props")))
 }
 
-pub(super) async fn create(context: &Context, request: Create<'_>) -> Result<Outcome, Diagnostic> {
+pub(crate) async fn create(context: &Context, request: Create<'_>) -> Result<Outcome, Diagnostic> {
     let Create { config, planned, private } = request;
     let next = with_defaults(&planned, &planned_defaults(private));
 
@@ -53,7 +53,7 @@ pub(super) async fn create(context: &Context, request: Create<'_>) -> Result<Out
     Ok(commit_defaults(outcome, &planned, private))
 }
 
-pub(super) async fn update(context: &Context, request: Update<'_>) -> Result<Outcome, Diagnostic> {
+pub(crate) async fn update(context: &Context, request: Update<'_>) -> Result<Outcome, Diagnostic> {
     let Update { config, prior, planned, private } = request;
     let prior = with_stored_defaults(&prior, private);
     let next = with_defaults(&planned, &planned_defaults(private));
@@ -76,7 +76,7 @@ fn commit_defaults(mut outcome: Outcome, planned: &Value, private: &mut PrivateD
     outcome
 }
 
-pub(super) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome, Diagnostic> {
+pub(crate) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome, Diagnostic> {
     let Read { state, private } = request;
     let defaults = ExtraFields::load(private, APPLIED_KEY);
     let mut outcome = read::read(context, Read { state: with_defaults(&state, &defaults), private }).await?;
@@ -90,7 +90,7 @@ pub(super) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome
     Ok(outcome)
 }
 
-pub(super) async fn delete(context: &Context, request: Delete<'_>) -> Result<Diagnostics, Diagnostic> {
+pub(crate) async fn delete(context: &Context, request: Delete<'_>) -> Result<Diagnostics, Diagnostic> {
     let prior = with_stored_defaults(&request.prior, request.private);
     apply::delete(context, Delete { prior, ..request }).await
 }

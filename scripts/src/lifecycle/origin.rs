@@ -24,7 +24,7 @@ impl Origin {
     }
 
     /// Adds the recorded origin, if there is one, to the params of a request.
-    pub(super) fn add_to(params: &mut Json, private: &PrivateData) {
+    pub(crate) fn add_to(params: &mut Json, private: &PrivateData) {
         if let Ok(Some(origin)) = private.get::<Self>(KEY) {
             params[KEY] = json!(origin);
         }

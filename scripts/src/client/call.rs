@@ -13,17 +13,18 @@ use serde_json::{Value as Json, json};
 use super::diagnostics::{DiagnosticConverter, ScriptMethod, append_note};
 use super::response::{InvalidResponse, Response};
 use super::runtime::{ScriptRunner, parse_permissions};
-use super::{remote_options, values};
+use super::values;
+use crate::generic::remote_options;
 use denobridge_deno::call_record::CallRecord;
 use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_deno::object_id::ReportedId;
 use denobridge_deno::{CallOptions, ProgressSink, ScriptError, ScriptErrorKind, ScriptSpec, Transport};
 
 /// The attributes that control how a script runs. Changing one calls the script, like a change of props.
-pub(super) const SCRIPT_ATTRIBUTES: [&str; 4] = ["path", "config_file", "permissions", "transport"];
+pub(crate) const SCRIPT_ATTRIBUTES: [&str; 4] = ["path", "config_file", "permissions", "transport"];
 
 /// Validates a configuration without calling the script.
-pub(super) fn validate(context: &Context, config: &Value) -> Diagnostics {
+pub(crate) fn validate(context: &Context, config: &Value) -> Diagnostics {
     let attribute_error = |name: &str, kind| {
         let error = ScriptError { script: String::new(), method: None, kind };
         let detail = Hinted::new(error.detail()).or_optional_hint(error.advice()).spaced();
@@ -50,7 +51,7 @@ pub(super) fn validate(context: &Context, config: &Value) -> Diagnostics {
 }
 
 /// Validates the `permissions` of a configuration or an import.
-pub(super) fn validate_permissions(object: &Value) -> Result<(), Diagnostic> {
+pub(crate) fn validate_permissions(object: &Value) -> Result<(), Diagnostic> {
     Ok(parse_permissions(object).validate(".".as_ref())?)
 }
 
@@ -73,7 +74,7 @@ fn unrestricted_permissions_warning(config: &Value) -> Option<Diagnostic> {
 }
 
 /// One call of a script.
-pub(super) struct ScriptCall<'c> {
+pub(crate) struct ScriptCall<'c> {
     context: &'c Context,
     /// The script runner of the configured provider.
     pub scripts: Arc<ScriptRunner>,
@@ -90,7 +91,7 @@ pub(super) struct ScriptCall<'c> {
 
 impl<'c> ScriptCall<'c> {
     /// Prepares a call to the script that `object` identifies. Secrets in `object` and `others` are redacted.
-    pub(super) fn new(
+    pub(crate) fn new(
         context: &'c Context,
         operation: ScriptMethod,
         object: &Value,
@@ -105,7 +106,7 @@ impl<'c> ScriptCall<'c> {
     }
 
     /// Like [`Self::new`], but without a configured provider.
-    pub(super) fn with_scripts(
+    pub(crate) fn with_scripts(
         context: &'c Context,
         scripts: Arc<ScriptRunner>,
         operation: ScriptMethod,
@@ -138,7 +139,7 @@ impl<'c> ScriptCall<'c> {
     }
 
     /// Marks `currentProps` as omitted if the prior object has no props.
-    pub(super) fn with_prior(mut self, prior: &Value) -> Self {
+    pub(crate) fn with_prior(mut self, prior: &Value) -> Self {
         if attribute(prior, "props").is_null() {
             self.omitted.push("currentProps");
         }
@@ -146,13 +147,13 @@ impl<'c> ScriptCall<'c> {
     }
 
     /// Sends progress to `progress` instead of the operation's progress sink.
-    pub(super) fn with_progress(mut self, progress: ProgressSink) -> Self {
+    pub(crate) fn with_progress(mut self, progress: ProgressSink) -> Self {
         self.progress = Some(progress);
         self
     }
 
     /// Stores an ID that the script reports during the call in `reported_id`.
-    pub(super) fn with_reported_id(mut self, reported_id: &ReportedId) -> Self {
+    pub(crate) fn with_reported_id(mut self, reported_id: &ReportedId) -> Self {
         self.record.reported_id = Some(reported_id.clone());
         self.record.grace_with_id = self.scripts.interrupt_grace.with_id;
         self.record.deadline = self.context.call().deadline();
@@ -160,28 +161,28 @@ impl<'c> ScriptCall<'c> {
     }
 
     /// Returns `true` if the script depends on provider settings that are unknown until apply.
-    pub(super) async fn depends_on_unknown_settings(&self) -> bool {
+    pub(crate) async fn depends_on_unknown_settings(&self) -> bool {
         self.scripts.depends_on_unknown_settings(self.context, &self.spec).await
     }
 
     /// Returns the methods and options of the resource script.
-    pub(super) async fn lifecycle(&self) -> Result<Lifecycle, Diagnostic> {
+    pub(crate) async fn lifecycle(&self) -> Result<Lifecycle, Diagnostic> {
         self.scripts.lifecycle(self.context, &self.spec).await.map_err(|error| self.error_diagnostic(&error))
     }
 
     /// Adds secrets to redact from logs and messages.
-    pub(super) fn with_secrets(mut self, secrets: &Secrets) -> Self {
+    pub(crate) fn with_secrets(mut self, secrets: &Secrets) -> Self {
         self.secrets.extend(secrets);
         self
     }
 
     /// Redacts the call's secrets in a text that the script returned.
-    pub(super) fn redact(&self, text: &str) -> String {
+    pub(crate) fn redact(&self, text: &str) -> String {
         self.secrets.mask(text).into_owned()
     }
 
     /// Sends the request and returns the raw response.
-    pub(super) async fn send(&self, params: &Json) -> Result<Json, ScriptError> {
+    pub(crate) async fn send(&self, params: &Json) -> Result<Json, ScriptError> {
         let options = CallOptions {
             secrets: self.secrets.clone(),
             progress: self.progress.clone(),
@@ -192,13 +193,13 @@ impl<'c> ScriptCall<'c> {
     }
 
     /// Sends the request and parses the response.
-    pub(super) async fn request(&self, params: &Json) -> Result<(Response, Diagnostics), Diagnostic> {
+    pub(crate) async fn request(&self, params: &Json) -> Result<(Response, Diagnostics), Diagnostic> {
         let json = self.send(params).await.map_err(|error| self.error_diagnostic(&error))?;
         self.parse_response(json, &[])
     }
 
     /// Parses a response. `unknown` lists the paths of unknown values in the request.
-    pub(super) fn parse_response(
+    pub(crate) fn parse_response(
         &self,
         json: Json,
         unknown: &[Vec<Json>],
@@ -223,7 +224,7 @@ impl<'c> ScriptCall<'c> {
     }
 
     /// Returns the diagnostics of a response or of a listed object.
-    pub(super) fn diagnostics(&self, response: &Response, unknown: &[Vec<Json>]) -> Diagnostics {
+    pub(crate) fn diagnostics(&self, response: &Response, unknown: &[Vec<Json>]) -> Diagnostics {
         let converter = DiagnosticConverter {
             call: self.context.call(),
             script: &self.spec.script,
@@ -243,7 +244,7 @@ impl<'c> ScriptCall<'c> {
     }
 
     /// Adds the response's results to `object`.
-    pub(super) fn merge_results(&self, response: &Response, object: Value) -> Result<Value, Diagnostic> {
+    pub(crate) fn merge_results(&self, response: &Response, object: Value) -> Result<Value, Diagnostic> {
         let null = Value::null(Type::Dynamic);
         let read_field = |field| response.get_value(field, &null).map_err(|error| self.invalid_response(&error));
 
@@ -253,7 +254,7 @@ impl<'c> ScriptCall<'c> {
     }
 
     /// Reports an error for `done: false`. An omitted `done` counts as success.
-    pub(super) fn check_done(&self, response: &Response, diagnostics: &mut Diagnostics) -> Result<(), Diagnostic> {
+    pub(crate) fn check_done(&self, response: &Response, diagnostics: &mut Diagnostics) -> Result<(), Diagnostic> {
         let done = response.get_bool("done").map_err(|error| self.invalid_response(&error))?;
         if done == Some(false) && !diagnostics.has_errors() {
             diagnostics.push(self.contract_violation("did not complete the operation: it returned `done: false`."));
@@ -262,7 +263,7 @@ impl<'c> ScriptCall<'c> {
     }
 
     /// Returns the diagnostic for a failed call.
-    pub(super) fn error_diagnostic(&self, error: &ScriptError) -> Diagnostic {
+    pub(crate) fn error_diagnostic(&self, error: &ScriptError) -> Diagnostic {
         let permissions = &self.spec.permissions;
         let detail = error.detail();
 
@@ -293,18 +294,18 @@ impl<'c> ScriptCall<'c> {
         diagnostic
     }
 
-    pub(super) fn invalid_response(&self, error: &InvalidResponse) -> Diagnostic {
+    pub(crate) fn invalid_response(&self, error: &InvalidResponse) -> Diagnostic {
         self.operation.invalid_response(&redact_urls(&self.spec.script), error)
     }
 
     /// Builds the diagnostic for a contract violation, in the format `Script <path> <problem>`.
-    pub(super) fn contract_violation(&self, problem: impl std::fmt::Display) -> Diagnostic {
+    pub(crate) fn contract_violation(&self, problem: impl std::fmt::Display) -> Diagnostic {
         self.operation.error(format!("Script {} {problem}", redact_urls(&self.spec.script)))
     }
 }
 
 /// Returns the script runner, or an error if the provider has not been configured.
-pub(super) fn script_runner(context: &Context, operation: ScriptMethod) -> Result<Arc<ScriptRunner>, Diagnostic> {
+pub(crate) fn script_runner(context: &Context, operation: ScriptMethod) -> Result<Arc<ScriptRunner>, Diagnostic> {
     context.provider_data().ok_or_else(|| operation.error("The provider has not been configured yet."))
 }
 
@@ -318,7 +319,7 @@ pub(crate) fn attribute<'v>(object: &'v Value, name: &str) -> &'v Value {
 ///
 /// JSON-RPC scripts always expect an object. HTTP scripts expect null instead, so `ScriptCall` also tells the transport
 /// which params were omitted.
-pub(super) fn props_json(object: &Value) -> Json {
+pub(crate) fn props_json(object: &Value) -> Json {
     match attribute(object, "props") {
         props if props.is_null() => json!({}),
         props => values::to_json(props),

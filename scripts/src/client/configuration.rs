@@ -12,7 +12,7 @@ use super::values;
 use denobridge_deno::Configuration;
 
 /// Returns the params of `configure`. As in `modifyPlan`, unknown values are null and listed in `unknownPaths`.
-pub(super) fn script_configuration(provider: &Value) -> Configuration {
+pub(crate) fn script_configuration(provider: &Value) -> Configuration {
     let plain = attribute(provider, "config");
     let secret = attribute(provider, "sensitive_config");
 
@@ -32,17 +32,17 @@ pub(super) fn script_configuration(provider: &Value) -> Configuration {
 }
 
 /// Returns `true` if the user set `config` or `sensitive_config`.
-pub(super) fn is_set(configuration: &Configuration) -> bool {
+pub(crate) fn is_set(configuration: &Configuration) -> bool {
     configuration.params != Configuration::default().params
 }
 
 /// Returns `true` if part of the configuration is unknown until apply.
-pub(super) fn has_unknowns(configuration: &Configuration) -> bool {
+pub(crate) fn has_unknowns(configuration: &Configuration) -> bool {
     configuration.params.get("unknownPaths").is_some()
 }
 
 /// Returns a salted hash that identifies a configuration without revealing it. The salt differs in each process.
-pub(super) fn digest(configuration: &Configuration) -> String {
+pub(crate) fn digest(configuration: &Configuration) -> String {
     static SALT: LazyLock<[u8; 16]> = LazyLock::new(rand::random);
     let hash = Sha256::new().chain_update(*SALT).chain_update(configuration.params.to_string()).finalize();
     hex::encode(hash)

@@ -11,7 +11,7 @@ use denobridge_framework::{PlanEdit, PlanKind, PrivateData, PrivateDataError};
 
 const KEY: &str = "unfinished";
 
-pub(super) fn mark(private: &mut PrivateData, lifecycle: Lifecycle) -> Result<(), PrivateDataError> {
+pub(crate) fn mark(private: &mut PrivateData, lifecycle: Lifecycle) -> Result<(), PrivateDataError> {
     if !lifecycle.updates {
         private.mark_unrepairable();
         return Ok(());
@@ -20,7 +20,7 @@ pub(super) fn mark(private: &mut PrivateData, lifecycle: Lifecycle) -> Result<()
 }
 
 /// Adds a hint on keeping the object to the last error of an interrupted `create`.
-pub(super) fn explain_interruption(diagnostics: Diagnostics, id: &str, lifecycle: Lifecycle) -> Diagnostics {
+pub(crate) fn explain_interruption(diagnostics: Diagnostics, id: &str, lifecycle: Lifecycle) -> Diagnostics {
     let pulumi = if lifecycle.updates {
         "Pulumi keeps the object and calls \"update\"."
     } else {
@@ -38,16 +38,16 @@ pub(super) fn explain_interruption(diagnostics: Diagnostics, id: &str, lifecycle
     diagnostics.into_iter().collect()
 }
 
-pub(super) fn clear(private: &mut PrivateData) {
+pub(crate) fn clear(private: &mut PrivateData) {
     private.remove(KEY);
 }
 
-pub(super) fn is_marked(private: &PrivateData) -> bool {
+pub(crate) fn is_marked(private: &PrivateData) -> bool {
     private.contains(KEY)
 }
 
 /// Forces an update if the object is marked as partially created. Returns `true` if an update was forced.
-pub(super) fn plan_update(plan: &mut PlanEdit) -> bool {
+pub(crate) fn plan_update(plan: &mut PlanEdit) -> bool {
     let marked = plan.kind() == PlanKind::Update && is_marked(&plan.private);
     if marked {
         plan.expect_changes();

@@ -15,7 +15,7 @@ pub(crate) struct InterruptGrace {
 
 impl InterruptGrace {
     /// `stop_timeout` is `None` unless the user set it.
-    pub(super) fn new(stop_timeout: Option<Duration>, has_terminal: bool) -> Self {
+    pub(crate) fn new(stop_timeout: Option<Duration>, has_terminal: bool) -> Self {
         match stop_timeout {
             Some(limit) => Self { any_change: limit, with_id: None },
             None => Self { any_change: Duration::MAX, with_id: (!has_terminal).then_some(UNATTENDED_GRACE) },
@@ -24,7 +24,7 @@ impl InterruptGrace {
 }
 
 /// Returns `true` if the host runs at a terminal. A provider's own standard streams are always pipes.
-pub(super) fn has_terminal() -> bool {
+pub(crate) fn has_terminal() -> bool {
     if cfg!(unix) {
         std::fs::File::open("/dev/tty").is_ok()
     } else {

@@ -8,25 +8,25 @@ use denobridge_core::hinted::Hinted;
 
 const CAUSE: &str = "The provider configuration depends on values that are unknown until apply";
 
-pub(super) fn refresh_warning() -> Diagnostic {
+pub(crate) fn refresh_warning() -> Diagnostic {
     unknown_settings_warning("Refresh skipped", "this plan uses the stored state and may miss outside changes")
 }
 
-pub(super) fn always_plan_warning() -> Diagnostic {
+pub(crate) fn always_plan_warning() -> Diagnostic {
     unknown_settings_warning(
         "Check for outside changes skipped",
         "no change is planned for this resource, although it may need one",
     )
 }
 
-pub(super) fn import_error() -> Diagnostic {
+pub(crate) fn import_error() -> Diagnostic {
     unknown_settings_error(
         "the object cannot be imported",
         "use `-target` to apply the resources that the provider depends on, then retry the import",
     )
 }
 
-pub(super) fn data_source_error() -> Diagnostic {
+pub(crate) fn data_source_error() -> Diagnostic {
     unknown_settings_error(
         "the data source cannot be read",
         "to read it during apply, add the resources that the provider depends on to the data source's `depends_on`",

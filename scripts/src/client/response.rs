@@ -11,7 +11,7 @@ use denobridge_deno::object_id;
 
 /// A response that violates the contract. The message never includes a value.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
-pub(super) enum InvalidResponse {
+pub(crate) enum InvalidResponse {
     #[error("expected an object, found {0}")]
     NotAnObject(JsonKind),
     /// A field has the wrong type.
@@ -28,7 +28,7 @@ pub(super) enum InvalidResponse {
 
 /// The type of a JSON value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum JsonKind {
+pub(crate) enum JsonKind {
     Null,
     Boolean,
     Number,
@@ -38,7 +38,7 @@ pub(super) enum JsonKind {
 }
 
 impl JsonKind {
-    pub(super) fn from_json(json: &Json) -> Self {
+    pub(crate) fn from_json(json: &Json) -> Self {
         match json {
             Json::Null => Self::Null,
             Json::Bool(_) => Self::Boolean,
@@ -64,7 +64,7 @@ impl fmt::Display for JsonKind {
 }
 
 #[derive(Debug, Default)]
-pub(super) struct Response(Map<String, Json>);
+pub(crate) struct Response(Map<String, Json>);
 
 /// Fields that the contract defines. Any other field may be a misplaced part of the state or result.
 const CONTRACT_FIELDS: [&str; 12] = [
@@ -84,7 +84,7 @@ const CONTRACT_FIELDS: [&str; 12] = [
 
 impl Response {
     /// Parses a response. Null counts as an empty object.
-    pub(super) fn parse(json: Json) -> Result<Self, InvalidResponse> {
+    pub(crate) fn parse(json: Json) -> Result<Self, InvalidResponse> {
         match json {
             Json::Object(fields) => Ok(Self(fields)),
             Json::Null => Ok(Self(Map::new())),
@@ -92,23 +92,23 @@ impl Response {
         }
     }
 
-    pub(super) fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
     /// Returns a field of any type, or `None` if it is absent or null.
-    pub(super) fn get(&self, field: &str) -> Option<&Json> {
+    pub(crate) fn get(&self, field: &str) -> Option<&Json> {
         self.0.get(field).filter(|json| !json.is_null())
     }
 
-    pub(super) fn get_str(&self, field: &str) -> Result<Option<&str>, InvalidResponse> {
+    pub(crate) fn get_str(&self, field: &str) -> Result<Option<&str>, InvalidResponse> {
         let Some(json) = self.get(field) else { return Ok(None) };
         let text = json.as_str().ok_or_else(|| type_mismatch(field, "a string", json))?;
         Ok(Some(text))
     }
 
     /// Returns the object's ID. An empty string counts as absent.
-    pub(super) fn id(&self) -> Result<Option<String>, InvalidResponse> {
+    pub(crate) fn id(&self) -> Result<Option<String>, InvalidResponse> {
         let Some(json) = self.get("id") else { return Ok(None) };
         if json.as_str() == Some("") {
             return Ok(None);
@@ -119,14 +119,14 @@ impl Response {
     }
 
     /// Returns a boolean field, or an error if the field has another type.
-    pub(super) fn get_bool(&self, field: &str) -> Result<Option<bool>, InvalidResponse> {
+    pub(crate) fn get_bool(&self, field: &str) -> Result<Option<bool>, InvalidResponse> {
         let Some(json) = self.get(field) else { return Ok(None) };
         let value = json.as_bool().ok_or_else(|| type_mismatch(field, "a boolean", json))?;
         Ok(Some(value))
     }
 
     /// Returns the valid diagnostics, and an error for each malformed one.
-    pub(super) fn diagnostics(&self) -> (Vec<ScriptDiagnostic>, Vec<InvalidResponse>) {
+    pub(crate) fn diagnostics(&self) -> (Vec<ScriptDiagnostic>, Vec<InvalidResponse>) {
         let Some(json) = self.get("diagnostics") else { return (Vec::new(), Vec::new()) };
         let Some(items) = json.as_array() else {
             return (Vec::new(), vec![type_mismatch("diagnostics", "an array", json)]);
@@ -147,7 +147,7 @@ impl Response {
     ///
     /// This works around the Go provider's TypeScript library. When a result has diagnostics, that library does not
     /// split off `sensitive`, and omits the wrapping field for updates and data sources.
-    pub(super) fn normalize_legacy_fields(&mut self, plain_field: &str, sensitive_field: &str) {
+    pub(crate) fn normalize_legacy_fields(&mut self, plain_field: &str, sensitive_field: &str) {
         if self.get("diagnostics").is_none() {
             return;
         }
@@ -172,20 +172,20 @@ impl Response {
     }
 
     /// Converts a field to a value, keeping the types of `prior` where possible.
-    pub(super) fn get_value(&self, field: &'static str, prior: &Value) -> Result<Value, InvalidResponse> {
+    pub(crate) fn get_value(&self, field: &'static str, prior: &Value) -> Result<Value, InvalidResponse> {
         let Some(json) = self.get(field) else { return Ok(Value::null(Type::Dynamic)) };
         let value = if prior.is_known() { values::reconcile(prior, json) } else { values::from_json(json) };
         value.map_err(|error| InvalidResponse::Value { field, error })
     }
 }
 
-pub(super) fn type_mismatch(field: impl Into<String>, expected: &'static str, actual: &Json) -> InvalidResponse {
+pub(crate) fn type_mismatch(field: impl Into<String>, expected: &'static str, actual: &Json) -> InvalidResponse {
     InvalidResponse::FieldType { field: field.into(), expected, actual: JsonKind::from_json(actual) }
 }
 
 /// A diagnostic as a script reported it.
 #[derive(Clone, Debug, PartialEq)]
-pub(super) struct ScriptDiagnostic {
+pub(crate) struct ScriptDiagnostic {
     /// The reported severity. This may be any string, although the contract only defines `error` and `warning`.
     pub severity: String,
     pub summary: String,

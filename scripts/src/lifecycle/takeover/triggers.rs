@@ -12,7 +12,7 @@ use denobridge_framework::{PrivateData, PrivateDataError};
 use serde_json::Value as Json;
 use sha2::{Digest as _, Sha256};
 
-use crate::generic::values;
+use crate::client::values;
 
 const KEY: &str = "takeover_triggers";
 

@@ -10,15 +10,15 @@ static REVISION: AtomicU64 = AtomicU64::new(0);
 pub(crate) struct SharesReads;
 
 /// Returns a value that changes whenever a write starts or ends.
-pub(super) fn current() -> String {
+pub(crate) fn current() -> String {
     REVISION.load(Ordering::SeqCst).to_string()
 }
 
 /// A call that may change objects. Dropping it marks the end of the call.
-pub(super) struct Write;
+pub(crate) struct Write;
 
 impl Write {
-    pub(super) fn start() -> Self {
+    pub(crate) fn start() -> Self {
         REVISION.fetch_add(1, Ordering::SeqCst);
         Self
     }

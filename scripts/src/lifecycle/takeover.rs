@@ -15,11 +15,14 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::erased::{Move, MoveSource, Read, Update};
 use denobridge_framework::{Context, Outcome, PlanEdit, PrivateData, PrivateDataError};
 
-use super::super::call::{SCRIPT_ATTRIBUTES, ScriptCall, attribute, script_runner};
-use super::super::diagnostics::ScriptMethod;
-use super::super::{schema, values, write_only};
-use super::imported_modules::ImportedModules;
-use super::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION, read, script_digest};
+use super::read;
+use super::write_only;
+use crate::client::call::{SCRIPT_ATTRIBUTES, ScriptCall, attribute, script_runner};
+use crate::client::diagnostics::ScriptMethod;
+use crate::client::values;
+use crate::generic::resource::imported_modules::ImportedModules;
+use crate::generic::resource::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION, script_digest};
+use crate::generic::schema;
 
 pub(crate) use triggers::changed_triggers_warning;
 
@@ -150,13 +153,13 @@ pub(crate) fn difference_warning(names: &[&str]) -> Option<Diagnostic> {
 }
 
 /// Moves an object to the generic resource.
-pub(super) fn move_state(mut request: Move<'_>) -> Result<Outcome, Diagnostic> {
+pub(crate) fn move_state(mut request: Move<'_>) -> Result<Outcome, Diagnostic> {
     begin(&mut request)?;
     Ok(Outcome::of(empty_block(&schema::resource().block)))
 }
 
 /// Plans the takeover of a generic resource.
-pub(super) async fn plan(context: &Context, plan: &mut PlanEdit, id: Value) -> Result<Diagnostics, Diagnostics> {
+pub(crate) async fn plan(context: &Context, plan: &mut PlanEdit, id: Value) -> Result<Diagnostics, Diagnostics> {
     require_arguments(&schema::resource().block, plan.config())?;
 
     plan.set("id", id);
@@ -185,7 +188,7 @@ pub(super) async fn plan(context: &Context, plan: &mut PlanEdit, id: Value) -> R
 }
 
 /// Applies the takeover of a generic resource.
-pub(super) async fn apply(context: &Context, request: Update<'_>) -> Result<Outcome, Diagnostics> {
+pub(crate) async fn apply(context: &Context, request: Update<'_>) -> Result<Outcome, Diagnostics> {
     let Update { config, planned, private, .. } = request;
 
     let mut object = script_digest::resolve_unknown(planned);

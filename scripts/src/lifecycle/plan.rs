@@ -7,18 +7,17 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::{Context, PlanEdit, PlanKind};
 use serde_json::{Value as Json, json};
 
-use super::super::call::{SCRIPT_ATTRIBUTES, ScriptCall, attribute, props_json, script_runner};
-use super::super::diagnostics::ScriptMethod;
-use super::super::origin::Origin;
-use super::super::response::Response;
-use super::super::runtime::file_version;
-use super::super::write_only::{self, ChangeStatus};
-use super::super::{ExtraFields, unknown_settings, values};
 use super::apply::next_version;
-use super::{
-    STATE_ATTRIBUTES, WRITE_ONLY_VERSION, defaults, has_same_script_inputs, outside_changes, partial_create,
-    script_digest,
-};
+use super::origin::Origin;
+use super::write_only::{self, ChangeStatus};
+use super::{ExtraFields, unknown_settings};
+use super::{defaults, outside_changes, partial_create};
+use crate::client::call::{SCRIPT_ATTRIBUTES, ScriptCall, attribute, props_json, script_runner};
+use crate::client::diagnostics::ScriptMethod;
+use crate::client::response::Response;
+use crate::client::runtime::file_version;
+use crate::client::values;
+use crate::generic::resource::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION, has_same_script_inputs, script_digest};
 use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_deno::{ScriptError, ScriptErrorKind};
 
@@ -37,7 +36,7 @@ pub(crate) struct PlanResponse {
     pub lacks_update: bool,
 }
 
-pub(super) async fn modify(context: &Context, plan: &mut PlanEdit) -> Diagnostics {
+pub(crate) async fn modify(context: &Context, plan: &mut PlanEdit) -> Diagnostics {
     let response = plan_with_script(context, plan).await;
 
     if response.lacks_update && plan.requires_replace().is_empty() {

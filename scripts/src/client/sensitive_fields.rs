@@ -12,7 +12,7 @@ pub(crate) struct SensitiveFields(pub BTreeSet<Arc<str>>);
 
 impl SensitiveFields {
     /// Redacts the sensitive fields of a request or response, and adds their values to `secrets`.
-    pub(super) fn redact(&self, message: &mut Json, secrets: &mut Secrets) {
+    pub(crate) fn redact(&self, message: &mut Json, secrets: &mut Secrets) {
         let Json::Object(fields) = message else { return };
 
         // The top-level fields belong to the protocol, not to the schema.

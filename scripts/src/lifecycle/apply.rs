@@ -9,18 +9,19 @@ use denobridge_framework::erased::{Create, Delete, Update};
 use denobridge_framework::{Context, Outcome, PrivateData};
 use serde_json::{Value as Json, json};
 
-use super::super::call::{ScriptCall, attribute, props_json};
-use super::super::diagnostics::{ScriptMethod, append_note};
-use super::super::origin::Origin;
-use super::super::response::{InvalidResponse, Response};
-use super::super::values;
-use super::super::write_only::{self, ChangeStatus};
-use super::imported_modules::ImportedModules;
-use super::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION, has_same_script_inputs, partial_create, script_digest};
+use super::origin::Origin;
+use super::partial_create;
+use super::write_only::{self, ChangeStatus};
+use crate::client::call::{ScriptCall, attribute, props_json};
+use crate::client::diagnostics::{ScriptMethod, append_note};
+use crate::client::response::{InvalidResponse, Response};
+use crate::client::values;
+use crate::generic::resource::imported_modules::ImportedModules;
+use crate::generic::resource::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION, has_same_script_inputs, script_digest};
 use denobridge_deno::ScriptError;
 use denobridge_deno::object_id::ReportedId;
 
-pub(super) async fn create(context: &Context, request: Create<'_>) -> Result<Outcome, Diagnostic> {
+pub(crate) async fn create(context: &Context, request: Create<'_>) -> Result<Outcome, Diagnostic> {
     let Create { config, planned, private } = request;
     let reported = ReportedId::default();
     let call = ScriptCall::new(context, ScriptMethod::Create, &planned, &[&config])?.with_reported_id(&reported);
@@ -117,7 +118,7 @@ fn resolve_created_id(
     reported
 }
 
-pub(super) async fn update(context: &Context, request: Update<'_>) -> Result<Outcome, Diagnostic> {
+pub(crate) async fn update(context: &Context, request: Update<'_>) -> Result<Outcome, Diagnostic> {
     let Update { config, prior, planned, private } = request;
     let call = ScriptCall::new(context, ScriptMethod::Update, &planned, &[&config, &prior])?.with_prior(&prior);
 
@@ -222,7 +223,7 @@ fn update_write_only_version(
 }
 
 /// Returns the next version number for the write-only props of `prior`.
-pub(super) fn next_version(prior: &Value) -> Value {
+pub(crate) fn next_version(prior: &Value) -> Value {
     let version = attribute(prior, WRITE_ONLY_VERSION).as_number().and_then(denobridge_core::cty::Number::to_i64);
     Value::number(version.unwrap_or(0).saturating_add(1))
 }
@@ -283,7 +284,7 @@ fn resolve_unknown_fields(mut planned: Value, mut returned: Value) -> (Value, Va
     (planned, returned)
 }
 
-pub(super) async fn delete(context: &Context, request: Delete<'_>) -> Result<Diagnostics, Diagnostic> {
+pub(crate) async fn delete(context: &Context, request: Delete<'_>) -> Result<Diagnostics, Diagnostic> {
     let prior = &request.prior;
     let call = ScriptCall::new(context, ScriptMethod::Delete, prior, &[])?;
     if !call.lifecycle().await?.deletes {

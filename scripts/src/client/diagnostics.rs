@@ -21,7 +21,7 @@ const MISSING_SCRIPT_HINT: &str = "if the script has moved, update `path` and ap
 
 /// A script method that the provider calls.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum ScriptMethod {
+pub(crate) enum ScriptMethod {
     Create,
     Read,
     Update,
@@ -43,7 +43,7 @@ pub(super) enum ScriptMethod {
 
 impl ScriptMethod {
     /// Returns the method's name in the contract.
-    pub(super) fn name(self) -> &'static str {
+    pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Create => "create",
             Self::Read | Self::ReadData => "read",
@@ -86,7 +86,7 @@ impl ScriptMethod {
     }
 
     /// Returns the response fields that hold the method's plain and sensitive outputs, if it has any.
-    pub(super) fn result_fields(self) -> Option<(&'static str, &'static str)> {
+    pub(crate) fn result_fields(self) -> Option<(&'static str, &'static str)> {
         match self {
             Self::Create | Self::Read | Self::Update => Some(("state", "sensitiveState")),
             Self::ReadData | Self::Open => Some(("result", "sensitiveResult")),
@@ -104,12 +104,12 @@ impl ScriptMethod {
         }
     }
 
-    pub(super) fn error(self, detail: impl Into<String>) -> Diagnostic {
+    pub(crate) fn error(self, detail: impl Into<String>) -> Diagnostic {
         Diagnostic::error(self.error_summary(), detail)
     }
 
     /// Returns the diagnostic for a failed call. `hint` from the script's owner overrides the default hint.
-    pub(super) fn error_diagnostic(self, error: &ScriptError, hint: Option<String>) -> Diagnostic {
+    pub(crate) fn error_diagnostic(self, error: &ScriptError, hint: Option<String>) -> Diagnostic {
         let hint = hint.or_else(|| match &error.kind {
             // These methods use the path in the state, not the one in the configuration.
             ScriptErrorKind::Missing { .. } if matches!(self, Self::Read | Self::Delete) => {
@@ -134,7 +134,7 @@ impl ScriptMethod {
         }
     }
 
-    pub(super) fn invalid_response(self, script: &str, error: &InvalidResponse) -> Diagnostic {
+    pub(crate) fn invalid_response(self, script: &str, error: &InvalidResponse) -> Diagnostic {
         let message = format!("Script {script} returned an invalid response to \"{}\": {error}.", self.name());
         let hint = "this is a bug in the script; `denobridge contract` prints the expected format";
         self.error(Hinted::new(message).or_hint(hint).spaced())
@@ -142,7 +142,7 @@ impl ScriptMethod {
 }
 
 /// Converts a script's diagnostics to provider diagnostics.
-pub(super) struct DiagnosticConverter<'r> {
+pub(crate) struct DiagnosticConverter<'r> {
     /// The provider call in progress. An informational diagnostic is written to its log.
     pub call: &'r Call,
     /// The script's path as configured.
@@ -159,7 +159,7 @@ pub(super) struct DiagnosticConverter<'r> {
 
 impl DiagnosticConverter<'_> {
     /// Returns the diagnostics to show, in the script's order.
-    pub(super) fn convert_all(&self, reported: Vec<ScriptDiagnostic>) -> Diagnostics {
+    pub(crate) fn convert_all(&self, reported: Vec<ScriptDiagnostic>) -> Diagnostics {
         reported.into_iter().filter_map(|reported| self.convert(reported)).collect()
     }
 
@@ -328,7 +328,7 @@ pub(crate) fn display_location(path: Path, detail: String) -> (Path, String) {
 /// Adds a paragraph to a diagnostic's detail, keeping any hint last.
 ///
 /// The hint must be found in the text: scripts and [`HintProvider`](super::HintProvider) supply it already rendered.
-pub(super) fn append_note(detail: &str, note: &str) -> String {
+pub(crate) fn append_note(detail: &str, note: &str) -> String {
     let (text, hint) = detail.split_at(hint_offset(detail).unwrap_or(detail.len()));
     let paragraphs = [text.trim_end(), note, hint.trim_start()];
     paragraphs.into_iter().filter(|paragraph| !paragraph.is_empty()).collect::<Vec<_>>().join("\n\n")

@@ -15,9 +15,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use sha2::{Digest as _, Sha256};
 
-use super::call::attribute;
-use super::runtime::ScriptRunner;
-use super::values;
+use crate::client::call::attribute;
+use crate::client::runtime::ScriptRunner;
+use crate::client::values;
 
 /// The attribute, of the provider and of a resource, that switches change detection on or off.
 pub(crate) const DETECT_WRITE_ONLY_CHANGES: &str = "detect_write_only_changes";
@@ -43,7 +43,7 @@ struct LegacyHash {
 
 /// Whether the write-only props changed since the script last received them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum ChangeStatus {
+pub(crate) enum ChangeStatus {
     Unchanged,
     Changed,
     Unknown,
@@ -59,7 +59,7 @@ pub(crate) enum ChangeDetection {
 
 impl ChangeDetection {
     /// Returns the setting in a provider's or resource's configuration, if it is set.
-    pub(super) fn from_config(config: &Value) -> Option<Self> {
+    pub(crate) fn from_config(config: &Value) -> Option<Self> {
         let setting = attribute(config, DETECT_WRITE_ONLY_CHANGES);
         if !setting.is_known() {
             return Some(Self::Unknown);
@@ -72,7 +72,7 @@ impl ChangeDetection {
 ///
 /// The hash is stored even while detection is off. Turning detection on therefore causes an update only if the props
 /// differ from those that the script last received.
-pub(super) fn planned_change(context: &Context, plan: &PlanEdit) -> Result<ChangeStatus, PrivateDataError> {
+pub(crate) fn planned_change(context: &Context, plan: &PlanEdit) -> Result<ChangeStatus, PrivateDataError> {
     let provider_setting = context.provider_data::<ScriptRunner>().map(|scripts| scripts.detect_write_only_changes);
     let detection = ChangeDetection::from_config(plan.config()).or(provider_setting).unwrap_or(ChangeDetection::On);
     let props = attribute(plan.config(), "write_only_props");
@@ -88,7 +88,7 @@ pub(super) fn planned_change(context: &Context, plan: &PlanEdit) -> Result<Chang
 }
 
 /// Compares `props` with the stored hash.
-pub(super) fn detect_change(private: &PrivateData, props: &Value) -> Result<ChangeStatus, PrivateDataError> {
+pub(crate) fn detect_change(private: &PrivateData, props: &Value) -> Result<ChangeStatus, PrivateDataError> {
     if !props.is_wholly_known() {
         return Ok(ChangeStatus::Unknown);
     }
@@ -109,7 +109,7 @@ pub(super) fn detect_change(private: &PrivateData, props: &Value) -> Result<Chan
 }
 
 /// Stores the hash of the props that the script received.
-pub(super) fn store_hash(private: &mut PrivateData, props: &Value) -> Result<(), PrivateDataError> {
+pub(crate) fn store_hash(private: &mut PrivateData, props: &Value) -> Result<(), PrivateDataError> {
     private.remove(LEGACY_HASH_KEY);
     if props.is_null() {
         private.remove(SALTED_HASH_KEY);

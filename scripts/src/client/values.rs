@@ -271,7 +271,7 @@ fn numbers_equal(value: &Number, json: &serde_json::Number) -> bool {
 }
 
 /// Returns `true` if a script's JSON has a rounded copy of an integer in `value`, which [`equals_json`] accepts.
-pub(super) fn has_rounded_integer(value: &Value, json: &Json) -> bool {
+pub(crate) fn has_rounded_integer(value: &Value, json: &Json) -> bool {
     match (value.kind(), json) {
         (ValueKind::Number(exact), Json::Number(returned)) => {
             let differs = number_from_json(returned).is_ok_and(|returned| returned != *exact);

@@ -7,8 +7,8 @@ use denobridge_core::mask::Secrets;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
-use super::call::attribute;
-use super::values;
+use super::protocol::ConfigureRequest;
+use super::{attribute, values};
 use denobridge_deno::Configuration;
 
 /// Returns the params of `configure`. As in `modifyPlan`, unknown values are null and listed in `unknownPaths`.
@@ -16,19 +16,22 @@ pub(crate) fn script_configuration(provider: &Value) -> Configuration {
     let plain = attribute(provider, "config");
     let secret = attribute(provider, "sensitive_config");
 
-    let (config, mut unknown) = values::to_json_with_unknowns(plain, "config");
-    let (sensitive, unknown_secrets) = values::to_json_with_unknowns(secret, "sensitiveConfig");
-    unknown.extend(unknown_secrets);
+    let (config, mut unknown_paths) = values::to_json_with_unknowns(plain, "config");
+    let (sensitive_config, unknown_secrets) = values::to_json_with_unknowns(secret, "sensitiveConfig");
+    unknown_paths.extend(unknown_secrets);
 
-    let mut params = json!({ "config": config, "sensitiveConfig": sensitive });
-    if !unknown.is_empty() {
-        params["unknownPaths"] = json!(unknown);
-    }
+    let params = json!(ConfigureRequest { config, sensitive_config, unknown_paths, validate_only: None });
 
     let mut secrets = Secrets::default();
     secrets.add_all(secret);
     secrets.add_marked(plain);
     Configuration { params, secrets }
+}
+
+/// Returns the configuration for scripts that validate values before the provider is configured.
+pub(crate) fn for_validation() -> Configuration {
+    let request = ConfigureRequest { validate_only: Some(true), ..ConfigureRequest::default() };
+    Configuration { params: json!(request), secrets: Secrets::default() }
 }
 
 /// Returns `true` if the user set `config` or `sensitive_config`.

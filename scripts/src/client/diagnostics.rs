@@ -11,6 +11,7 @@ use denobridge_core::url::redact_urls;
 use denobridge_core::{Call, Diagnostic, Diagnostics, Severity};
 use serde_json::Value as Json;
 
+use super::SCRIPT_ATTRIBUTES;
 use super::response::{InvalidResponse, ScriptDiagnostic};
 use denobridge_deno::{ScriptError, ScriptErrorKind};
 
@@ -106,6 +107,11 @@ impl ScriptMethod {
 
     pub(crate) fn error(self, detail: impl Into<String>) -> Diagnostic {
         Diagnostic::error(self.error_summary(), detail)
+    }
+
+    /// Returns the error for a call that needs the provider's configuration.
+    pub(crate) fn unconfigured_error(self) -> Diagnostic {
+        self.error("The provider has not been configured yet.")
     }
 
     /// Returns the diagnostic for a failed call. `hint` from the script's owner overrides the default hint.
@@ -220,7 +226,7 @@ impl DiagnosticConverter<'_> {
         {
             return self.attribute_path("write_only_props", inner);
         }
-        if self.object.attribute(name).is_some() {
+        if self.object.attribute(name).is_some() || SCRIPT_ATTRIBUTES.contains(&name) {
             return self.attribute_path(name, rest);
         }
 
@@ -327,7 +333,7 @@ pub(crate) fn display_location(path: Path, detail: String) -> (Path, String) {
 
 /// Adds a paragraph to a diagnostic's detail, keeping any hint last.
 ///
-/// The hint must be found in the text: scripts and [`HintProvider`](super::HintProvider) supply it already rendered.
+/// The hint must be found in the text: scripts and [`HintProvider`](super::runtime::HintProvider) supply it already rendered.
 pub(crate) fn append_note(detail: &str, note: &str) -> String {
     let (text, hint) = detail.split_at(hint_offset(detail).unwrap_or(detail.len()));
     let paragraphs = [text.trim_end(), note, hint.trim_start()];

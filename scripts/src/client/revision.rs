@@ -6,9 +6,6 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 static REVISION: AtomicU64 = AtomicU64::new(0);
 
-/// A context extension that asks for the revision to be passed to `read`.
-pub(crate) struct SharesReads;
-
 /// Returns a value that changes whenever a write starts or ends.
 pub(crate) fn current() -> String {
     REVISION.load(Ordering::SeqCst).to_string()

@@ -7,28 +7,25 @@ use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant, SystemTime};
 
 use denobridge_core::call::{LogLevel, LogSink};
-use denobridge_core::cty::Value;
 use denobridge_core::mask::Secrets;
 use denobridge_core::url::redact_urls;
 use denobridge_framework::Context;
 use parking_lot::Mutex;
 use serde_json::Value as Json;
 
+use super::Script;
 use super::interrupt::InterruptGrace;
-use super::sensitive_fields::SensitiveFields;
 use super::settings::Settings;
 use super::{configuration, revision, traffic};
-use crate::generic::ephemeral::LeaseTable;
 use crate::generic::resource::imported_modules::ModuleCache;
+use crate::lifecycle::ephemeral::LeaseTable;
 use crate::lifecycle::write_only::ChangeDetection;
 use denobridge_deno::call_record::CallRecord;
 use denobridge_deno::command::Location;
 use denobridge_deno::dev_tools::DevTools;
 use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_deno::pool::PinGuard;
-use denobridge_deno::{
-    self as deno, CallOptions, Permissions, Pool, PoolOptions, ScriptError, ScriptErrorKind, ScriptSpec, Transport,
-};
+use denobridge_deno::{self as deno, CallOptions, Permissions, Pool, PoolOptions, ScriptError, ScriptSpec};
 use denobridge_process::children::Watcher;
 
 /// Tracks the process pools of its providers, so that the server can shut their scripts down gracefully.
@@ -218,24 +215,9 @@ impl ScriptRunner {
         context.call().cancellation().run_until_cancelled(requests_configuration).await.unwrap_or(true)
     }
 
-    /// Returns the run settings for a component's script. Its path, configuration file and permissions must be known.
-    pub(crate) fn script_spec(&self, object: &Value) -> Result<ScriptSpec, ScriptError> {
-        let script = string_attribute(object, "path").unwrap_or_default();
-        let to_error = |kind| ScriptError { script: script.clone(), method: None, kind };
-        if script.is_empty() {
-            return Err(to_error(ScriptErrorKind::NoPath));
-        }
-
-        let transport = Transport::parse(string_attribute(object, "transport").as_deref())
-            .map_err(|error| to_error(ScriptErrorKind::UnknownTransport(error)))?;
-
-        Ok(ScriptSpec {
-            transport: transport.unwrap_or(self.script.transport),
-            config_file: string_attribute(object, "config_file"),
-            permissions: parse_permissions(object),
-            script,
-            ..self.script.clone()
-        })
+    /// Returns the provider's run settings for the script at `location`.
+    pub(crate) fn spec(&self, location: &str, config_file: Option<String>, permissions: Permissions) -> ScriptSpec {
+        ScriptSpec { script: location.to_owned(), config_file, permissions, ..self.script.clone() }
     }
 
     /// Lets scripts with equal settings share a process for plans and reads.
@@ -254,42 +236,27 @@ impl ScriptRunner {
         self.pool.pin(spec)
     }
 
-    /// Returns the methods and options of a resource script. A package supplies them, and any other script is started.
-    pub(crate) async fn lifecycle(&self, context: &Context, spec: &ScriptSpec) -> Result<Lifecycle, ScriptError> {
-        let call = context.call();
-        if let Some(declared) = call.extension::<Lifecycle>() {
-            return Ok(*declared);
-        }
-
-        let options = CallOptions {
-            cancel: call.cancellation().clone(),
-            log: Some(Arc::new(ScriptLogSink(Arc::clone(call.log_sink())))),
-            ..CallOptions::default()
-        };
-        self.pool.lifecycle(spec, &options).await
+    /// Starts a resource script, and returns its methods and options.
+    pub(super) async fn lifecycle(&self, context: &Context, spec: &ScriptSpec) -> Result<Lifecycle, ScriptError> {
+        self.pool.lifecycle(spec, &call_options(context)).await
     }
 
     /// Returns the `schema` response of a running script. It is not logged, because a default may hold a secret.
-    pub(crate) async fn running_schema(&self, context: &Context, object: &Value) -> Result<Json, ScriptError> {
-        let call = context.call();
-        let options = CallOptions {
-            cancel: call.cancellation().clone(),
-            log: Some(Arc::new(ScriptLogSink(Arc::clone(call.log_sink())))),
-            ..CallOptions::default()
-        };
-        self.pool.call(&self.script_spec(object)?, "schema", &serde_json::json!({}), &options).await
+    pub(crate) async fn running_schema(&self, context: &Context, spec: &ScriptSpec) -> Result<Json, ScriptError> {
+        self.pool.call(spec, "schema", &serde_json::json!({}), &call_options(context)).await
     }
 
     /// Calls a script. Logging, cancellation and the default progress sink come from `context`.
-    pub(crate) async fn call(
+    pub(super) async fn call(
         &self,
         context: &Context,
-        spec: &ScriptSpec,
+        script: &Script,
         method: &str,
         params: &Json,
         options: CallOptions,
         record: &CallRecord,
     ) -> Result<Json, ScriptError> {
+        let spec = &script.spec;
         let call = context.call();
         let log = call.log_sink();
         let is_mutating = MUTATING_METHODS.contains(&method);
@@ -324,8 +291,7 @@ impl ScriptRunner {
         options.secrets.extend(&self.secrets);
 
         let started = Instant::now();
-        let fields = call.extension::<SensitiveFields>().unwrap_or_default();
-        let redaction = traffic::RedactionRules { secrets: &options.secrets, fields: &fields };
+        let redaction = traffic::RedactionRules { secrets: &options.secrets, fields: &script.sensitive_fields };
         traffic::log_call(&**log, &spec.script, method, params, redaction);
 
         // Advance the revision when a write starts and ends, which invalidates the responses that reads share.
@@ -355,6 +321,14 @@ impl ScriptRunner {
     }
 }
 
+/// Returns the options that connect a call to the cancellation and the log of `context`.
+fn call_options(context: &Context) -> CallOptions {
+    let call = context.call();
+    let log = ScriptLogSink(Arc::clone(call.log_sink()));
+
+    CallOptions { cancel: call.cancellation().clone(), log: Some(Arc::new(log)), ..CallOptions::default() }
+}
+
 /// Returns the current version of a local script. `None` for a remote one, which is assumed not to change during a run.
 pub(crate) fn file_version(spec: &ScriptSpec) -> Option<FileVersion> {
     let current_dir = std::env::current_dir().ok()?;
@@ -363,25 +337,6 @@ pub(crate) fn file_version(spec: &ScriptSpec) -> Option<FileVersion> {
     let metadata = Path::metadata(location.file()?).ok()?;
     let modified = metadata.modified().ok()?;
     Some((modified, metadata.len()))
-}
-
-fn string_attribute(object: &Value, name: &str) -> Option<String> {
-    object.attribute(name).and_then(Value::as_str).map(str::to_owned)
-}
-
-/// Returns the `permissions` of a component, without unknown entries.
-pub(crate) fn parse_permissions(object: &Value) -> Permissions {
-    let Some(permissions) = object.attribute("permissions") else { return Permissions::default() };
-    let read_list = |name| {
-        let items = permissions.attribute(name).and_then(Value::as_elements).unwrap_or_default();
-        items.iter().filter_map(Value::as_str).map(str::to_owned).collect()
-    };
-
-    Permissions {
-        all: permissions.attribute("all").and_then(Value::as_bool).unwrap_or(false),
-        allow: read_list("allow"),
-        deny: read_list("deny"),
-    }
 }
 
 /// Forwards script output to the log of a call or of the provider.

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use denobridge_core::mask::{MASK, Secrets};
 use serde_json::Value as Json;
 
-/// A call extension with the script's names for its sensitive fields, at any depth.
+/// The script's names for its sensitive fields, at any depth.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct SensitiveFields(pub BTreeSet<Arc<str>>);
 

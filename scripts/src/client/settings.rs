@@ -7,7 +7,7 @@ use denobridge_core::Diagnostic;
 use denobridge_core::cty::{self, Value};
 use denobridge_core::hinted::Hinted;
 
-use super::call::attribute;
+use super::attribute;
 use super::configuration;
 use super::interrupt::{InterruptGrace, has_terminal};
 use crate::lifecycle::write_only::ChangeDetection;

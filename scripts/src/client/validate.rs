@@ -1,18 +1,13 @@
 //! Calls `validate`, in which a script's schema library decides whether a value is valid.
 
-use std::sync::Arc;
-
 use denobridge_core::Diagnostic;
-use denobridge_core::cty::Value;
 use denobridge_core::excerpt::{MAX_MESSAGE_LENGTH, shorten};
 use denobridge_framework::Context;
 use schemars::JsonSchema;
 use serde::Deserialize;
-use serde_json::Value as Json;
 
-use super::call::ScriptCall;
-use super::diagnostics::ScriptMethod;
-use super::runtime::ScriptRunner;
+use super::protocol::ValidateRequest;
+use super::{Scope, Script};
 
 /// The result of a validation.
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -58,23 +53,22 @@ impl Verdict {
     }
 }
 
-/// Calls `validate`. `object` has the attributes of a generic component, which identify the script and the secrets.
-pub(crate) async fn request(
-    context: &Context,
-    scripts: Arc<ScriptRunner>,
-    object: &Value,
-    params: &Json,
-) -> Result<Verdict, Diagnostic> {
-    let method = ScriptMethod::Validate;
-    let call = ScriptCall::with_scripts(context, scripts, method, object, &[])
-        .map_err(|error| method.error_diagnostic(&error, None))?;
+impl Script {
+    /// Calls `validate`.
+    pub(crate) async fn validate(
+        &self,
+        context: &Context,
+        request: &ValidateRequest,
+        scope: Scope,
+    ) -> Result<Verdict, Diagnostic> {
+        let call = self.call(context, request, scope);
+        let response = call.send().await.map_err(|error| call.error_diagnostic(&error))?;
+        let mut verdict = Verdict::deserialize(&response)
+            .map_err(|_| call.contract_violation("did not return a valid list of `issues` from \"validate\"."))?;
 
-    let response = call.send(params).await.map_err(|error| call.error_diagnostic(&error))?;
-    let mut verdict = Verdict::deserialize(&response)
-        .map_err(|_| call.contract_violation("did not return a valid list of `issues` from \"validate\"."))?;
-
-    for issue in &mut verdict.issues {
-        issue.message = shorten(&call.redact(&issue.message), MAX_MESSAGE_LENGTH);
+        for issue in &mut verdict.issues {
+            issue.message = shorten(&call.redact(&issue.message), MAX_MESSAGE_LENGTH);
+        }
+        Ok(verdict)
     }
-    Ok(verdict)
 }

@@ -1,8 +1,9 @@
 //! Machine-readable script contracts, for tools and for authors who do not use the script SDK: one OpenRPC document for
 //! each kind of stdio script, and one OpenAPI document for HTTP scripts.
 //!
-//! The documents are generated from [`types`] and its doc comments. `denobridge contract` prints them, and
-//! `docs/reference` holds a copy. The end-to-end tests validate recorded traffic against them.
+//! The documents are generated from the requests that denobridge sends, and from [`types`].
+//! `denobridge contract` prints them, and `docs/reference` holds a copy. The end-to-end tests validate recorded traffic
+//! against them.
 
 pub mod http_types;
 mod openapi;

@@ -4,11 +4,13 @@ use schemars::{JsonSchema, SchemaGenerator};
 use serde_json::{Map, Value, json};
 
 use super::Contract;
-use super::package_types::{
-    EvaluateParams, Evaluated, HashContentsParams, Hashed, MigrateStateParams, Migrated, ReportSecretParams,
-    ValidateParams,
-};
+use super::package_types::{Evaluated, Hashed, Migrated, ReportSecretParams};
 use super::types::*;
+use crate::client::protocol::{
+    CallRequest, CloseRequest, ConfigureRequest, CreateRequest, DeleteRequest, EvaluateRequest, HashContentsRequest,
+    InvokeRequest, ListRequest, MigrateStateRequest, ModifyPlanRequest, OpenRequest, ReadDataRequest, ReadRequest,
+    RenewRequest, UpdateRequest, ValidateRequest,
+};
 use crate::client::validate::Verdict;
 use crate::package::Description;
 
@@ -19,7 +21,7 @@ pub(super) fn document(contract: Contract) -> Value {
         "health",
         "Checks that the script is ready. Called first in every process.",
     );
-    methods.add_optional::<ConfigureParams, Ignored>(
+    methods.add_optional::<ConfigureRequest, Ignored>(
         "configure",
         "Sends the provider configuration. Called once per process, before other methods, if `health` returned \
          `configure: true`.",
@@ -32,23 +34,23 @@ pub(super) fn document(contract: Contract) -> Value {
 
     match contract {
         Contract::Resource => add_resource_methods(&mut methods),
-        Contract::Datasource => methods.add_required::<PropsParams, Data>("read", "Reads the data source."),
+        Contract::Datasource => methods.add_required::<ReadDataRequest, Data>("read", "Reads the data source."),
         Contract::Ephemeral => {
-            methods.add_required::<PropsParams, Opened>("open", "Opens the ephemeral resource.");
-            methods.add_optional::<PrivateParams, OrNull<Renewed>>("renew", "Renews the ephemeral resource.");
-            methods.add_optional::<PrivateParams, OrNull<Done>>("close", "Closes the ephemeral resource.");
+            methods.add_required::<OpenRequest, Opened>("open", "Opens the ephemeral resource.");
+            methods.add_optional::<RenewRequest, OrNull<Renewed>>("renew", "Renews the ephemeral resource.");
+            methods.add_optional::<CloseRequest, OrNull<Done>>("close", "Closes the ephemeral resource.");
         }
-        Contract::Action => methods.add_required::<PropsParams, OrNull<Done>>("invoke", "Invokes the action."),
-        Contract::Function => methods.add_required::<CallParams, Data>("call", "Calls one of the script's functions."),
+        Contract::Action => methods.add_required::<InvokeRequest, OrNull<Done>>("invoke", "Invokes the action."),
+        Contract::Function => methods.add_required::<CallRequest, Data>("call", "Calls one of the script's functions."),
         Contract::Http => {}
     }
     if matches!(contract, Contract::Resource | Contract::Datasource | Contract::Ephemeral) {
-        methods.add_optional::<EvaluateParams, Evaluated>(
+        methods.add_optional::<EvaluateRequest, Evaluated>(
             "evaluate",
             "Calls the default and equality functions declared in the schema.",
         );
     }
-    methods.add_optional::<ValidateParams, Verdict>(
+    methods.add_optional::<ValidateRequest, Verdict>(
         "validate",
         "Decides whether a value is valid. Only called if its schema has `validate: true` in `x-component`.",
     );
@@ -97,20 +99,21 @@ fn contract_name(contract: Contract) -> &'static str {
 }
 
 fn add_resource_methods(methods: &mut MethodsBuilder) {
-    methods.add_required::<CreateParams, Created>("create", "Creates an object.");
+    methods.add_required::<CreateRequest, Created>("create", "Creates an object.");
     methods.add_notification::<ReportIdParams>(
         "reportId",
         "Reports the ID during `create`, so that the object is stored even if the call fails.",
         "script to bridge",
     );
-    methods.add_required::<ReadParams, Found>("read", "Reads the current props and state of an object.");
-    methods.add_required::<UpdateParams, Updated>("update", "Updates an object.");
-    methods.add_required::<DeleteParams, OrNull<Done>>("delete", "Deletes an object.");
-    methods.add_optional::<ModifyPlanParams, OrNull<PlanChanges>>("modifyPlan", "Reviews a planned change.");
+    methods.add_required::<ReadRequest, Found>("read", "Reads the current props and state of an object.");
+    methods.add_required::<UpdateRequest, Updated>("update", "Updates an object.");
+    methods.add_required::<DeleteRequest, OrNull<Done>>("delete", "Deletes an object.");
+    methods.add_optional::<ModifyPlanRequest, OrNull<PlanChanges>>("modifyPlan", "Reviews a planned change.");
     methods
-        .add_optional::<MigrateStateParams, Migrated>("migrateState", "Migrates stored state to the current schema.");
-    methods.add_optional::<HashContentsParams, Hashed>("hashContents", "Hashes the files of a prop with `x-contents`.");
-    methods.add_optional::<ListParams, Page>("list", "Lists existing objects.");
+        .add_optional::<MigrateStateRequest, Migrated>("migrateState", "Migrates stored state to the current schema.");
+    methods
+        .add_optional::<HashContentsRequest, Hashed>("hashContents", "Hashes the files of a prop with `x-contents`.");
+    methods.add_optional::<ListRequest, Page>("list", "Lists existing objects.");
 }
 
 struct MethodsBuilder {

@@ -47,37 +47,6 @@ pub struct Evaluated {
     pub results: Vec<Value>,
 }
 
-/// A value to validate.
-#[derive(JsonSchema)]
-#[schemars(rename_all = "camelCase")]
-#[doc(hidden)]
-pub struct ValidateParams {
-    /// The props, the search criteria or a function's argument. Unknown values are null.
-    pub props: Value,
-    /// The write-only props of a resource.
-    pub write_only_props: Option<Members>,
-    /// The stored props. An invalid value that has not changed is not an issue.
-    pub current_props: Option<Members>,
-    /// The paths of the unknown values, as in an issue. An index is a number.
-    pub unknown_paths: Option<Vec<Vec<Value>>>,
-    /// Whether `props` holds the search criteria of `list`.
-    pub list: Option<bool>,
-    /// The name of the function whose argument `props` holds.
-    pub function: Option<String>,
-    /// The position of that argument, from 0.
-    pub position: Option<u32>,
-}
-
-/// The files or folders to hash.
-#[derive(JsonSchema)]
-#[doc(hidden)]
-pub struct HashContentsParams {
-    /// The value of the prop: a path or a list of paths.
-    pub path: Value,
-    /// The patterns that the keyword excludes.
-    pub exclude: Vec<String>,
-}
-
 /// The result of `hashContents`.
 #[derive(JsonSchema)]
 #[doc(hidden)]

@@ -1,5 +1,8 @@
 //! Request and response types of the JSON-RPC contract. They only generate schemas: at run time, user values are
 //! converted field by field.
+//!
+//! These types are public, so they cannot gain fields. The OpenRPC documents take the params of script methods from the
+//! private types that denobridge sends.
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde_json::{Value, json};

@@ -1,13 +1,5 @@
 //! The generic provider: Terraform components that run any Deno script by its path.
 //!
-//! ```text
-//! resource, data_source, ephemeral, action, function, list ─► call ─► runtime ─► deno::Pool ─► script
-//!    │  values       cty ↔ JSON, keeping types and exact numbers
-//!    │  response     typed access to response fields
-//!    │  messages     script errors and diagnostics, formatted for users
-//!    └─ write_only   detects changed secrets without storing them
-//! ```
-//!
 //! Scripts use JSON-RPC over stdio. denobridge extends the Go provider's contract with optional request fields:
 //! - `read` receives the stored `state` and `sensitiveState`.
 //! - `modifyPlan` receives `unknownPaths` if `nextProps` has unknown values, which are sent as null. Each path is
@@ -19,13 +11,14 @@
 
 mod action;
 mod data_source;
-pub(crate) mod ephemeral;
+mod ephemeral;
 mod function;
 mod import_id;
 mod list;
-pub(crate) mod remote_options;
+mod remote_options;
 pub(crate) mod resource;
-pub(crate) mod schema;
+mod schema;
+mod script;
 
 #[cfg(test)]
 pub(crate) mod tests;
@@ -37,6 +30,7 @@ use denobridge_core::{Diagnostics, Provider};
 use denobridge_framework::provider::Configured;
 use denobridge_framework::{BuildError, ConfigureContext, ProviderBuilder};
 
+use crate::client::UnconfiguredRunner;
 use crate::client::settings::{self, version_conflict_warning};
 
 pub use crate::client::runtime::{HintProvider, Runtime};
@@ -45,13 +39,7 @@ pub use crate::client::traffic;
 #[doc(hidden)]
 pub use resource::ScriptResource;
 
-// Used by typed components.
-pub(crate) use action::ScriptAction;
-pub(crate) use data_source::ScriptDataSource;
-pub(crate) use ephemeral::ScriptEphemeralResource;
-pub(crate) use function::ScriptFunction;
-pub(crate) use list::ScriptListResource;
-pub(crate) use resource::{WRITE_ONLY_VERSION, is_imported, is_partially_created, mark_imported};
+// A package's provider has the same settings.
 pub(crate) use schema::{permission_attributes as permissions_schema, provider as provider_schema};
 
 // Names from earlier releases, kept for compatibility.
@@ -89,7 +77,7 @@ pub struct GenericOptions {
 /// Only on a bug in denobridge, because the components are fixed.
 pub fn provider(options: GenericOptions) -> Result<Arc<dyn Provider>, BuildError> {
     let GenericOptions { runtime, deno } = options;
-    let functions = function::ScriptFunction::new(runtime.clone(), deno);
+    let functions = function::ScriptFunction(UnconfiguredRunner::new(runtime.clone(), deno));
 
     let provider = ProviderBuilder::new(PROVIDER_NAME)
         .config_schema(schema::provider())

@@ -11,9 +11,11 @@ use denobridge_deno::{Permissions, ScriptSpec, Transport};
 /// Returns a warning for each option that the component's script ignores because it is remote.
 ///
 /// Only a configured provider knows which scripts are remote. Both hosts validate a component again at that point.
-pub(crate) fn warnings(context: &Context, config: &Value) -> Vec<Diagnostic> {
+pub(super) fn warnings(context: &Context, config: &Value) -> Vec<Diagnostic> {
     let Some(scripts) = context.provider_data::<ScriptRunner>() else { return Vec::new() };
-    let Some(spec) = scripts.script_spec(config).ok().filter(ScriptSpec::is_remote) else { return Vec::new() };
+    let Some(spec) = super::script::spec(&scripts, config).ok().filter(ScriptSpec::is_remote) else {
+        return Vec::new();
+    };
 
     // The provider's default transport is meant for its local scripts.
     let sets_transport = config.attribute("transport").is_some_and(|transport| transport.as_str().is_some());

@@ -5,35 +5,30 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::same_value;
 use denobridge_core::{Diagnostic, Diagnostics};
-use denobridge_framework::erased::{Create, Delete, Update};
-use denobridge_framework::{Context, Outcome, PrivateData};
-use serde_json::{Value as Json, json};
-
-use super::origin::Origin;
-use super::partial_create;
-use super::write_only::{self, ChangeStatus};
-use crate::client::call::{ScriptCall, attribute, props_json};
-use crate::client::diagnostics::{ScriptMethod, append_note};
-use crate::client::response::{InvalidResponse, Response};
-use crate::client::values;
-use crate::generic::resource::imported_modules::ImportedModules;
-use crate::generic::resource::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION, has_same_script_inputs, script_digest};
 use denobridge_deno::ScriptError;
 use denobridge_deno::object_id::ReportedId;
+use denobridge_framework::erased::{Create, Delete, Update};
+use denobridge_framework::{Context, Outcome, PrivateData};
 
-pub(crate) async fn create(context: &Context, request: Create<'_>) -> Result<Outcome, Diagnostic> {
+use super::object::{self, STATE_ATTRIBUTES, WRITE_ONLY_VERSION, props_json, write_only_json};
+use super::partial_create;
+use super::write_only::{self, ChangeStatus};
+use crate::client::diagnostics::append_note;
+use crate::client::protocol::{CreateRequest, DeleteRequest, Origin, UpdateRequest};
+use crate::client::response::{InvalidResponse, Response};
+use crate::client::{Scope, Script, ScriptCall, ScriptMethod, attribute};
+
+pub(super) async fn create(context: &Context, script: &Script, request: Create<'_>) -> Result<Outcome, Diagnostic> {
     let Create { config, planned, private } = request;
-    let reported = ReportedId::default();
-    let call = ScriptCall::new(context, ScriptMethod::Create, &planned, &[&config])?.with_reported_id(&reported);
-    let lifecycle = call.lifecycle().await?;
-    let modules = ImportedModules::current(context, &planned).await;
+    let lifecycle = script.lifecycle(context, ScriptMethod::Create).await?;
 
-    let mut params = json!({ "props": props_json(&planned) });
-    add_write_only_props(&mut params, "writeOnlyProps", &config);
+    let reported = ReportedId::default();
+    let request = CreateRequest { props: props_json(&planned), write_only_props: write_only_json(&config) };
+    let call = script.call(context, &request, Scope::of(&planned).redacting(&config)).with_reported_id(&reported);
 
     // Even a failed call may have created the object. Once there is an ID, errors are collected instead of returned, so
     // that the object still reaches the state.
-    let (id, response, mut diagnostics) = match call.send(&params).await {
+    let (id, response, mut diagnostics) = match call.send().await {
         Ok(json) => {
             let (response, mut diagnostics) =
                 call.parse_response(json, &[]).unwrap_or_else(|invalid| (Response::default(), invalid.into()));
@@ -56,8 +51,6 @@ pub(crate) async fn create(context: &Context, request: Create<'_>) -> Result<Out
         object = object.with_attribute(WRITE_ONLY_VERSION, Value::number(1));
     }
 
-    modules.store(private);
-
     // Write-only props are never stored, so later plans detect changes by their hash.
     if let Err(error) = write_only::store_hash(private, attribute(&config, "write_only_props")) {
         diagnostics.push(ScriptMethod::Create.error(error.to_string()));
@@ -72,7 +65,7 @@ pub(crate) async fn create(context: &Context, request: Create<'_>) -> Result<Out
         diagnostics.push(ScriptMethod::Create.error(error.to_string()));
     }
 
-    Ok(Outcome { state: Some(script_digest::resolve_unknown(object)), diagnostics })
+    Ok(Outcome { state: Some(object), diagnostics })
 }
 
 /// Recovers the object's ID from a failed `create`.
@@ -118,65 +111,54 @@ fn resolve_created_id(
     reported
 }
 
-pub(crate) async fn update(context: &Context, request: Update<'_>) -> Result<Outcome, Diagnostic> {
+pub(super) async fn update(context: &Context, script: &Script, request: Update<'_>) -> Result<Outcome, Diagnostic> {
     let Update { config, prior, planned, private } = request;
-    let call = ScriptCall::new(context, ScriptMethod::Update, &planned, &[&config, &prior])?.with_prior(&prior);
-
-    // Skip the script if the update changes nothing. Comparing the states is reliable, because a state that may change
-    // is either unknown in the plan or was given its new value by `modifyPlan`.
-    let is_unchanged = |name: &str| same_value(attribute(&planned, name), attribute(&prior, name));
-    let same_states = STATE_ATTRIBUTES.into_iter().all(is_unchanged);
-    let same_script =
-        has_same_script_inputs(&call.scripts, &prior, &planned) && !script_digest::has_changed(&prior, &planned);
-    if same_states && is_unchanged(WRITE_ONLY_VERSION) && same_script && !partial_create::is_marked(private) {
-        ImportedModules::store_if_missing(context, &planned, private).await;
-        return Ok(Outcome::of(script_digest::resolve_unknown(planned)));
-    }
 
     // Without `update`, only a change that does not affect the object is planned as an update.
-    if !call.lifecycle().await?.updates {
-        ImportedModules::default().store(private);
-        return store_without_update(&call, planned, &prior);
+    if !script.lifecycle(context, ScriptMethod::Update).await?.updates {
+        return store_without_update(script, planned, &prior);
     }
 
-    let mut params = json!({
-        "id": values::to_json(attribute(&prior, "id")),
-        "nextProps": props_json(&planned),
-        "currentProps": props_json(&prior),
-        "currentState": values::to_json(attribute(&prior, "state")),
-        "currentSensitiveState": values::to_json(attribute(&prior, "sensitive_state")),
-    });
-    add_write_only_props(&mut params, "nextWriteOnlyProps", &config);
-    Origin::add_to(&mut params, private);
+    let request = UpdateRequest {
+        id: object::to_json(&prior, "id"),
+        next_props: props_json(&planned),
+        current_props: props_json(&prior),
+        current_state: object::to_json(&prior, "state"),
+        current_sensitive_state: object::to_json(&prior, "sensitive_state"),
+        next_write_only_props: write_only_json(&config),
+        origin: Origin::load(private),
+    };
+    let call = script.call(context, &request, Scope::of(&planned).redacting(&config).with_prior(&prior));
 
-    let modules = ImportedModules::current(context, &planned).await;
-    let (response, mut diagnostics) = call.request(&params).await?;
+    let (response, mut diagnostics) = call.request().await?;
     if diagnostics.has_errors() {
         return Ok(Outcome { state: None, diagnostics });
     }
 
-    modules.store(private);
     partial_create::clear(private);
     reject_changed_id(&call, &response, &prior, &mut diagnostics);
 
     let planned = planned.with_attribute("id", attribute(&prior, "id").clone());
     let object = merge_states(&call, &response, planned, Some(&prior), &mut diagnostics);
     let object = update_write_only_version(object, &prior, &config, private)?;
-    Ok(Outcome { state: Some(script_digest::resolve_unknown(object)), diagnostics })
+    Ok(Outcome { state: Some(object), diagnostics })
 }
 
 /// Stores the new run settings of an object whose script has no `update`.
-fn store_without_update(call: &ScriptCall<'_>, planned: Value, prior: &Value) -> Result<Outcome, Diagnostic> {
-    let is_unchanged = |name| same_value(attribute(&planned, name), attribute(prior, name));
-    if !["props", WRITE_ONLY_VERSION].into_iter().chain(STATE_ATTRIBUTES).all(is_unchanged) {
-        return Err(call.contract_violation(
-            Hinted::new("has no \"update\" method, but an update was planned.")
-                .or_hint("plan again to replace the object")
-                .spaced(),
-        ));
+fn store_without_update(script: &Script, planned: Value, prior: &Value) -> Result<Outcome, Diagnostic> {
+    if has_changed_values(prior, &planned) {
+        let problem = Hinted::new("has no \"update\" method, but an update was planned.")
+            .or_hint("plan again to replace the object");
+        return Err(script.contract_violation(ScriptMethod::Update, problem.spaced()));
     }
 
-    Ok(Outcome::of(script_digest::resolve_unknown(planned)))
+    Ok(Outcome::of(planned))
+}
+
+/// Returns `true` if the props, the write-only props or the outputs of two objects differ.
+pub(super) fn has_changed_values(prior: &Value, planned: &Value) -> bool {
+    let mut names = ["props", WRITE_ONLY_VERSION].into_iter().chain(STATE_ATTRIBUTES);
+    names.any(|name| !same_value(attribute(planned, name), attribute(prior, name)))
 }
 
 fn reject_changed_id(call: &ScriptCall<'_>, response: &Response, prior: &Value, diagnostics: &mut Diagnostics) {
@@ -254,7 +236,7 @@ fn merge_states(
         // The script must return every value that it promised in the plan. Only unknown fields may take any value.
         let (expected, value) = resolve_unknown_fields(expected, value);
         if expected.is_known() && !same_value(&value, &expected) && !diagnostics.has_errors() {
-            let method = call.operation.name();
+            let method = call.method.name();
             let message = format!(
                 "returned a `{field}` from \"{method}\" that differs from the `plannedState` of \"modifyPlan\". \
                  Dependent resources were planned with incorrect values."
@@ -284,30 +266,21 @@ fn resolve_unknown_fields(mut planned: Value, mut returned: Value) -> (Value, Va
     (planned, returned)
 }
 
-pub(crate) async fn delete(context: &Context, request: Delete<'_>) -> Result<Diagnostics, Diagnostic> {
+pub(super) async fn delete(context: &Context, script: &Script, request: Delete<'_>) -> Result<Diagnostics, Diagnostic> {
     let prior = &request.prior;
-    let call = ScriptCall::new(context, ScriptMethod::Delete, prior, &[])?;
-    if !call.lifecycle().await?.deletes {
+    if !script.lifecycle(context, ScriptMethod::Delete).await?.deletes {
         return Ok(Diagnostics::new());
     }
 
-    let params = json!({
-        "id": values::to_json(attribute(prior, "id")),
-        "props": props_json(prior),
-        "state": values::to_json(attribute(prior, "state")),
-        "sensitiveState": values::to_json(attribute(prior, "sensitive_state")),
-    });
+    let request = DeleteRequest {
+        id: object::to_json(prior, "id"),
+        props: props_json(prior),
+        state: object::to_json(prior, "state"),
+        sensitive_state: object::to_json(prior, "sensitive_state"),
+    };
+    let call = script.call(context, &request, Scope::of(prior));
 
-    let (response, mut diagnostics) = call.request(&params).await?;
+    let (response, mut diagnostics) = call.request().await?;
     call.check_done(&response, &mut diagnostics)?;
     Ok(diagnostics)
-}
-
-fn add_write_only_props(params: &mut Json, field: &str, config: &Value) {
-    let props = attribute(config, "write_only_props");
-    if !props.is_null()
-        && let Json::Object(fields) = params
-    {
-        fields.insert(field.to_owned(), values::to_json(props));
-    }
 }

@@ -7,10 +7,8 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::erased::{Create, Delete, Read, Update};
 use denobridge_framework::{Context, Outcome, PrivateData};
 
-use super::ExtraFields;
-use super::{apply, read};
-use crate::client::call::attribute;
-use crate::client::diagnostics::ScriptMethod;
+use super::{ExtraFields, apply, partial_create};
+use crate::client::{Script, ScriptMethod, attribute};
 
 /// The private data key for the object's current defaults.
 pub(crate) const APPLIED_KEY: &str = "default_props";
@@ -45,20 +43,42 @@ fn with_defaults(object: &Value, defaults: &ExtraFields) -> Value {
     object.clone().with_attribute("props", defaults.apply_to(attribute(object, "props")))
 }
 
-pub(crate) async fn create(context: &Context, request: Create<'_>) -> Result<Outcome, Diagnostic> {
+pub(super) async fn create(context: &Context, script: &Script, request: Create<'_>) -> Result<Outcome, Diagnostic> {
     let Create { config, planned, private } = request;
     let next = with_defaults(&planned, &planned_defaults(private));
 
-    let outcome = apply::create(context, Create { config, planned: next, private }).await?;
+    let outcome = apply::create(context, script, Create { config, planned: next, private }).await?;
     Ok(commit_defaults(outcome, &planned, private))
 }
 
-pub(crate) async fn update(context: &Context, request: Update<'_>) -> Result<Outcome, Diagnostic> {
+/// Returns `true` if the script would see a change in an update, or must finish a failed create.
+pub(crate) fn needs_update(request: &Update<'_>) -> bool {
+    let Update { prior, planned, private, .. } = request;
+    let prior = with_stored_defaults(prior, private);
+    let next = with_defaults(planned, &planned_defaults(private));
+
+    // Comparing the states is reliable, because a state that may change is either unknown in the plan or was given its
+    // new value by `modifyPlan`.
+    apply::has_changed_values(&prior, &next) || partial_create::is_marked(private)
+}
+
+pub(super) async fn update(
+    context: &Context,
+    script: &Script,
+    request: Update<'_>,
+    script_changed: bool,
+) -> Result<Outcome, Diagnostic> {
+    let calls_script = script_changed || needs_update(&request);
+
     let Update { config, prior, planned, private } = request;
     let prior = with_stored_defaults(&prior, private);
     let next = with_defaults(&planned, &planned_defaults(private));
 
-    let outcome = apply::update(context, Update { config, prior, planned: next, private }).await?;
+    let outcome = if calls_script {
+        apply::update(context, script, Update { config, prior, planned: next, private }).await?
+    } else {
+        Outcome::of(next)
+    };
     Ok(commit_defaults(outcome, &planned, private))
 }
 
@@ -76,10 +96,11 @@ fn commit_defaults(mut outcome: Outcome, planned: &Value, private: &mut PrivateD
     outcome
 }
 
-pub(crate) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome, Diagnostic> {
+pub(super) async fn read(context: &Context, script: &Script, request: Read<'_>) -> Result<Outcome, Diagnostic> {
     let Read { state, private } = request;
     let defaults = ExtraFields::load(private, APPLIED_KEY);
-    let mut outcome = read::read(context, Read { state: with_defaults(&state, &defaults), private }).await?;
+    let mut outcome =
+        super::read::read(context, script, Read { state: with_defaults(&state, &defaults), private }).await?;
 
     if !defaults.is_empty()
         && let Some(refreshed) = outcome.state.take()
@@ -90,7 +111,7 @@ pub(crate) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome
     Ok(outcome)
 }
 
-pub(crate) async fn delete(context: &Context, request: Delete<'_>) -> Result<Diagnostics, Diagnostic> {
+pub(super) async fn delete(context: &Context, script: &Script, request: Delete<'_>) -> Result<Diagnostics, Diagnostic> {
     let prior = with_stored_defaults(&request.prior, request.private);
-    apply::delete(context, Delete { prior, ..request }).await
+    apply::delete(context, script, Delete { prior, ..request }).await
 }

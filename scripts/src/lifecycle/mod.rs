@@ -1,18 +1,104 @@
-//! Manages objects with a script, for generic and typed components alike.
+//! The operations of each kind of component, for generic and typed components alike.
+//!
+//! Each operation takes a [`Script`] and values in the format of [`object`]. This module has those of a resource.
 
-pub(crate) mod apply;
-pub(crate) mod defaults;
-pub(crate) mod extra_fields;
-pub(crate) mod origin;
+pub(crate) mod action;
+mod apply;
+pub(crate) mod data_source;
+mod defaults;
+pub(crate) mod ephemeral;
+mod extra_fields;
+pub(crate) mod function;
+pub(crate) mod list;
+pub(crate) mod object;
+mod origin;
 pub(crate) mod outside_changes;
-pub(crate) mod partial_create;
+mod partial_create;
 pub(crate) mod plan;
-pub(crate) mod read;
+mod read;
 pub(crate) mod takeover;
-pub(crate) mod unknown_settings;
+mod unknown_settings;
 pub(crate) mod write_only;
 
-pub(crate) use defaults::{APPLIED_KEY as APPLIED_DEFAULTS_KEY, planned_defaults};
+use denobridge_core::cty::Value;
+use denobridge_core::{Diagnostic, Diagnostics, Severity};
+use denobridge_framework::erased::{Create, Delete, Read, Update};
+use denobridge_framework::{Context, Outcome, PrivateData};
+
+use crate::client::diagnostics::append_note;
+use crate::client::{Script, ScriptMethod, attribute};
+
+pub(crate) use defaults::{APPLIED_KEY as APPLIED_DEFAULTS_KEY, needs_update, planned_defaults};
 pub(crate) use extra_fields::ExtraFields;
-pub(crate) use plan::{PlanResponse, plan_with_script};
+pub(crate) use plan::PlanResponse;
 pub(crate) use write_only::{DETECT_WRITE_ONLY_CHANGES, copy_hashes};
+
+/// The private data key that marks an imported object until its first read. That read sends null for missing props.
+const IMPORTED_KEY: &str = "imported";
+
+pub(crate) async fn create(context: &Context, script: &Script, request: Create<'_>) -> Outcome {
+    defaults::create(context, script, request).await.unwrap_or_else(Outcome::failed)
+}
+
+pub(crate) async fn read(context: &Context, script: &Script, request: Read<'_>) -> Outcome {
+    let error_context = ErrorContext::from_state(&request.state);
+    let outcome = defaults::read(context, script, request).await.unwrap_or_else(Outcome::failed);
+    error_context.annotate_outcome(outcome)
+}
+
+/// Applies an update. Skips the script if it would see no change, unless `script_changed` is set.
+pub(crate) async fn update(context: &Context, script: &Script, request: Update<'_>, script_changed: bool) -> Outcome {
+    let error_context = ErrorContext::from_state(&request.prior);
+    let outcome = defaults::update(context, script, request, script_changed).await.unwrap_or_else(Outcome::failed);
+    error_context.annotate_outcome(outcome)
+}
+
+pub(crate) async fn delete(context: &Context, script: &Script, request: Delete<'_>) -> Diagnostics {
+    let error_context = ErrorContext::from_state(&request.prior);
+    let diagnostics = defaults::delete(context, script, request).await.unwrap_or_else(Into::into);
+    error_context.annotate_diagnostics(diagnostics)
+}
+
+/// Marks the object as imported but not yet read.
+pub(crate) fn mark_imported(private: &mut PrivateData) -> Result<(), Diagnostic> {
+    private.set(IMPORTED_KEY, &true).map_err(|error| ScriptMethod::Read.error(error.to_string()))
+}
+
+/// Returns `true` if the object was imported and has not been read yet.
+pub(crate) fn is_imported(private: &PrivateData) -> bool {
+    private.contains(IMPORTED_KEY)
+}
+
+/// Returns `true` if the object's creation failed, so that its outputs may be incomplete.
+pub(crate) fn is_partially_created(private: &PrivateData) -> bool {
+    partial_create::is_marked(private)
+}
+
+/// Adds an object's ID to its errors. Terraform only identifies resources that are still in the configuration, so
+/// destroying three objects could otherwise print three identical errors.
+struct ErrorContext(Option<String>);
+
+impl ErrorContext {
+    fn from_state(state: &Value) -> Self {
+        Self(attribute(state, "id").as_str().map(|id| format!("{id:?}")))
+    }
+
+    fn annotate_outcome(&self, outcome: Outcome) -> Outcome {
+        Outcome { diagnostics: self.annotate_diagnostics(outcome.diagnostics), ..outcome }
+    }
+
+    fn annotate_diagnostics(&self, diagnostics: Diagnostics) -> Diagnostics {
+        let Some(id) = &self.0 else { return diagnostics };
+
+        diagnostics
+            .into_iter()
+            .map(|mut diagnostic| {
+                let mentions_id = diagnostic.summary.contains(id) || diagnostic.detail.contains(id);
+                if diagnostic.severity == Severity::Error && !mentions_id {
+                    diagnostic.detail = append_note(&diagnostic.detail, &format!("Object ID: {id}"));
+                }
+                diagnostic
+            })
+            .collect()
+    }
+}

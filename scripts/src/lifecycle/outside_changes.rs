@@ -5,10 +5,10 @@ use denobridge_core::{Diagnostic, Severity};
 use denobridge_framework::PlanEdit;
 use serde_json::Value as Json;
 
-use crate::client::call::attribute;
+use super::object::STATE_ATTRIBUTES;
+use crate::client::attribute;
 use crate::client::diagnostics::append_note;
 use crate::client::values;
-use crate::generic::resource::STATE_ATTRIBUTES;
 
 /// Returns `true` if `planned`, the `plannedState` of a response, has an output that differs from the stored one.
 pub(crate) fn changes_state(planned: &Json, stored: &Value) -> bool {

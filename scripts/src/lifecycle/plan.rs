@@ -4,22 +4,36 @@ use denobridge_core::cty::{Path, Type, Value};
 use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::same_value;
 use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_deno::lifecycle::Lifecycle;
+use denobridge_deno::{ScriptError, ScriptErrorKind};
 use denobridge_framework::{Context, PlanEdit, PlanKind};
 use serde_json::{Value as Json, json};
 
 use super::apply::next_version;
-use super::origin::Origin;
+use super::object::{self, STATE_ATTRIBUTES, WRITE_ONLY_VERSION, props_json};
 use super::write_only::{self, ChangeStatus};
-use super::{ExtraFields, unknown_settings};
-use super::{defaults, outside_changes, partial_create};
-use crate::client::call::{SCRIPT_ATTRIBUTES, ScriptCall, attribute, props_json, script_runner};
-use crate::client::diagnostics::ScriptMethod;
+use super::{ExtraFields, defaults, outside_changes, partial_create, unknown_settings};
+use crate::client::protocol::{ModifyPlanRequest, Origin, PlanType};
 use crate::client::response::Response;
 use crate::client::runtime::file_version;
-use crate::client::values;
-use crate::generic::resource::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION, has_same_script_inputs, script_digest};
-use denobridge_deno::lifecycle::Lifecycle;
-use denobridge_deno::{ScriptError, ScriptErrorKind};
+use crate::client::{Scope, Script, ScriptCall, ScriptMethod, ScriptRunner, attribute, values};
+
+/// The edits of a generic resource's script since the last apply. A typed resource has none.
+#[derive(Default)]
+pub(crate) struct ScriptEdits {
+    /// The run settings whose attributes changed.
+    pub attributes: Vec<&'static str>,
+    /// Whether the script runs differently. An edited attribute may only be spelled differently.
+    pub has_new_settings: bool,
+    pub has_new_code: bool,
+}
+
+/// The state of a plan after [`plan_writes`].
+#[derive(Clone, Copy)]
+pub(crate) struct PlannedWrites {
+    /// Whether the script must be called even if the props are unchanged.
+    is_required: bool,
+}
 
 /// The parts of a `modifyPlan` response that generic and typed resources apply differently.
 #[derive(Default)]
@@ -36,123 +50,79 @@ pub(crate) struct PlanResponse {
     pub lacks_update: bool,
 }
 
-pub(crate) async fn modify(context: &Context, plan: &mut PlanEdit) -> Diagnostics {
-    let response = plan_with_script(context, plan).await;
-
-    if response.lacks_update && plan.requires_replace().is_empty() {
-        if is_attribute_changed(plan, "props") {
-            plan.require_replace(Path::root().attribute("props"));
-        } else {
-            keep_states(plan);
-        }
-        return response.diagnostics;
-    }
-
-    // Without a schema, the other fields of a partial state cannot be planned, so the whole state stays unknown.
-    let Some(mut state) = response.planned_state.filter(|_| !response.is_state_partial) else {
-        return response.diagnostics;
-    };
-
-    // Terraform does not allow an object to gain fields after the plan, so plan the other current fields as unknown.
-    if let Some(current_fields) = attribute(plan.prior(), "state").as_entries() {
-        for name in current_fields.keys() {
-            if state.attribute(name).is_none() {
-                state = state.with_attribute(name.clone(), Value::unknown(Type::Dynamic));
-            }
-        }
-    }
-
-    plan.set("state", state);
-    response.diagnostics
-}
-
-/// Plans every attribute except `state`. The caller applies the planned state from the response.
-pub(crate) async fn plan_with_script(context: &Context, plan: &mut PlanEdit) -> PlanResponse {
-    match try_plan(context, plan).await {
-        Ok(response) => response,
-        Err(error) => PlanResponse { diagnostics: error.into(), ..PlanResponse::default() },
-    }
-}
-
-async fn try_plan(context: &Context, plan: &mut PlanEdit) -> Result<PlanResponse, Diagnostic> {
+/// The first step of a plan: a failed create or a new write-only value needs an update even if no prop changes.
+///
+/// Such an update resets every computed attribute to unknown, so the caller must set its own afterwards.
+pub(crate) fn plan_writes(runner: &ScriptRunner, plan: &mut PlanEdit) -> Result<PlannedWrites, Diagnostic> {
     defaults::clear_planned(&mut plan.private);
 
-    // A failed creation, an edited script or a new write-only value needs an update even if the props are unchanged.
     let is_partially_created = partial_create::plan_update(plan);
-    let digest = script_digest::planned_digest(plan);
-    let write_only_change = plan_write_only(context, plan)?;
-
-    // Set the digest last: detecting a change above resets every computed attribute to unknown, including this one.
-    if let Some(digest) = digest {
-        script_digest::set(plan, digest);
-    }
-
+    let write_only_change = plan_write_only(runner, plan)?;
     keep_equivalent_props(plan);
 
-    // A deletion has no planned object, so the prior state determines which script to run.
-    let object = match plan.kind() {
-        PlanKind::Delete => plan.prior().clone(),
-        PlanKind::Create | PlanKind::Update => plan.planned().clone(),
-    };
-    let scripts = script_runner(context, ScriptMethod::ModifyPlan)?;
-    let is_script_known = SCRIPT_ATTRIBUTES.iter().all(|name| attribute(&object, name).is_wholly_known());
-    let can_run = is_script_known && !scripts.is_deno_unknown();
+    Ok(PlannedWrites { is_required: write_only_change != ChangeStatus::Unchanged || is_partially_created })
+}
 
-    let prior = plan.prior().clone();
-    let config = plan.config().clone();
-    let new_call = || {
-        ScriptCall::new(context, ScriptMethod::ModifyPlan, &object, &[&prior, &config])
-            .map(|call| call.with_prior(&prior))
-    };
+/// Returns the object whose script is called. A deletion has no planned object.
+pub(crate) fn subject(plan: &PlanEdit) -> &Value {
+    match plan.kind() {
+        PlanKind::Delete => plan.prior(),
+        PlanKind::Create | PlanKind::Update => plan.planned(),
+    }
+}
 
-    // Only a typed resource declares its lifecycle without running its script.
-    let mut lifecycle = context.call().extension::<Lifecycle>().map(|declared| *declared).unwrap_or_default();
+/// The second step: plans every attribute except `state`. The caller applies the planned state from the response.
+pub(crate) async fn plan_with_script(
+    context: &Context,
+    script: &Script,
+    plan: &mut PlanEdit,
+    writes: PlannedWrites,
+    edits: &ScriptEdits,
+) -> Result<PlanResponse, Diagnostic> {
+    let can_run = !script.runner.is_deno_unknown();
+    let mut lifecycle = script.declared.unwrap_or_default();
 
     // If the script would see no difference, its outputs keep their values.
-    let needs_write = write_only_change != ChangeStatus::Unchanged || is_partially_created;
-    let is_equivalent = || {
-        can_run
-            && !needs_write
-            && !script_digest::has_changed(&prior, &object)
-            && has_same_script_inputs(&scripts, &prior, &object)
-    };
-    if plan.kind() == PlanKind::Update && (!plan.has_changes() || is_equivalent()) {
+    let is_edited = writes.is_required || edits.has_new_code || edits.has_new_settings;
+    let is_equivalent = can_run && !is_edited && !is_attribute_changed(plan, "props");
+    if plan.kind() == PlanKind::Update && (!plan.has_changes() || is_equivalent) {
         keep_states(plan);
 
         // With unknown settings, the script could look at the wrong server.
-        if scripts.has_unknown_settings() {
+        if script.runner.has_unknown_settings() {
             let warning = lifecycle.always_plans.then(unknown_settings::always_plan_warning);
             return Ok(PlanResponse { diagnostics: warning.into_iter().collect(), ..PlanResponse::default() });
         }
-        return Ok(plan_unchanged(&new_call()?, plan).await);
+        return Ok(plan_unchanged(context, script, plan, edits).await);
     }
 
     // If the script cannot run yet, it is called during apply, when Terraform plans again with known values.
     let mut response = PlanResponse::default();
     if can_run {
-        let call = new_call()?;
-        match call.scripts.lifecycle(context, &call.spec).await {
+        match script.try_lifecycle(context).await {
             Ok(declared) => {
                 lifecycle = declared;
-                response = call_modify_plan(&call, plan, lifecycle).await?;
+                response = call_modify_plan(context, script, plan, lifecycle, edits).await?;
             }
-            Err(error) if awaits_settings(&call, &error) => {}
-            Err(error) => return Err(call.error_diagnostic(&error)),
+            Err(error) if awaits_settings(script, &error) => {}
+            Err(error) => return Err(script.error_diagnostic(ScriptMethod::ModifyPlan, &error)),
         }
     }
 
     response.lacks_update = plan.kind() == PlanKind::Update && !lifecycle.updates;
-    if response.lacks_update && needs_write && plan.requires_replace().is_empty() {
-        require_replacement(plan, lifecycle);
+    if response.lacks_update && writes.is_required && plan.requires_replace().is_empty() {
+        require_replacement(plan, lifecycle, edits);
     }
     Ok(response)
 }
 
 /// Calls `modifyPlan` for an unchanged configuration, if the script has the option `alwaysPlan`. Never fails.
-async fn plan_unchanged(call: &ScriptCall<'_>, plan: &mut PlanEdit) -> PlanResponse {
+async fn plan_unchanged(context: &Context, script: &Script, plan: &mut PlanEdit, edits: &ScriptEdits) -> PlanResponse {
     let mut edited = plan.clone();
-    let result = match call.lifecycle().await {
-        Ok(lifecycle) if lifecycle.always_plans => call_modify_plan(call, &mut edited, lifecycle).await,
+    let result = match script.lifecycle(context, ScriptMethod::ModifyPlan).await {
+        Ok(lifecycle) if lifecycle.always_plans => {
+            call_modify_plan(context, script, &mut edited, lifecycle, edits).await
+        }
         Ok(_) => Ok(PlanResponse::default()),
         Err(error) => Err(error),
     };
@@ -168,7 +138,7 @@ async fn plan_unchanged(call: &ScriptCall<'_>, plan: &mut PlanEdit) -> PlanRespo
     PlanResponse { diagnostics, ..PlanResponse::default() }
 }
 
-fn keep_states(plan: &mut PlanEdit) {
+pub(crate) fn keep_states(plan: &mut PlanEdit) {
     for name in STATE_ATTRIBUTES {
         plan.set(name, attribute(plan.prior(), name).clone());
     }
@@ -176,8 +146,8 @@ fn keep_states(plan: &mut PlanEdit) {
 
 /// Returns `true` if the script rejected settings that are unknown. It received null for them, so it may still accept
 /// them once they are known.
-fn awaits_settings(call: &ScriptCall<'_>, error: &ScriptError) -> bool {
-    call.scripts.has_unknown_settings() && matches!(error.kind, ScriptErrorKind::NotConfigured { .. })
+fn awaits_settings(script: &Script, error: &ScriptError) -> bool {
+    script.runner.has_unknown_settings() && matches!(error.kind, ScriptErrorKind::NotConfigured { .. })
 }
 
 /// Keeps the prior props if only their types differ, which a script cannot see. This happens after an import, when the
@@ -200,7 +170,7 @@ fn keep_equivalent_props(plan: &mut PlanEdit) {
 }
 
 /// Plans a change of the write-only props as a new version number.
-fn plan_write_only(context: &Context, plan: &mut PlanEdit) -> Result<ChangeStatus, Diagnostic> {
+fn plan_write_only(runner: &ScriptRunner, plan: &mut PlanEdit) -> Result<ChangeStatus, Diagnostic> {
     match plan.kind() {
         PlanKind::Delete => return Ok(ChangeStatus::Unchanged),
         PlanKind::Create => {
@@ -211,7 +181,7 @@ fn plan_write_only(context: &Context, plan: &mut PlanEdit) -> Result<ChangeStatu
     }
 
     let change =
-        write_only::planned_change(context, plan).map_err(|error| ScriptMethod::ModifyPlan.error(error.to_string()))?;
+        write_only::planned_change(runner, plan).map_err(|error| ScriptMethod::ModifyPlan.error(error.to_string()))?;
     if change != ChangeStatus::Unchanged && !plan.has_changes() {
         // Write-only values are not in the state, so the framework cannot detect this update itself.
         plan.expect_changes();
@@ -227,71 +197,69 @@ fn plan_write_only(context: &Context, plan: &mut PlanEdit) -> Result<ChangeStatu
 }
 
 async fn call_modify_plan(
-    call: &ScriptCall<'_>,
+    context: &Context,
+    script: &Script,
     plan: &mut PlanEdit,
     lifecycle: Lifecycle,
+    edits: &ScriptEdits,
 ) -> Result<PlanResponse, Diagnostic> {
-    let ScriptCall { scripts, spec, .. } = call;
-    if scripts.lacks_modify_plan(spec) {
+    let Script { runner, spec, .. } = script;
+    if runner.lacks_modify_plan(spec) {
         return Ok(PlanResponse::default());
     }
 
+    let request = modify_plan_request(plan);
+    let scope = Scope::of(subject(plan)).redacting(plan.config()).with_prior(plan.prior());
+    let call = script.call(context, &request, scope);
+
     // Read the version before the call, so that an edit during the call invalidates the cached result.
     let version = file_version(spec);
-    let (params, unknown) = modify_plan_params(plan);
-    let json = match call.send(&params).await {
+    let json = match call.send().await {
         Ok(json) => json,
         Err(error) if error.is_method_not_found() => {
             // `modifyPlan` is optional. Cache its absence, so that later plans skip the call.
-            scripts.record_missing_modify_plan(spec, version);
+            runner.record_missing_modify_plan(spec, version);
             return Ok(PlanResponse::default());
         }
-        Err(error) if awaits_settings(call, &error) => return Ok(PlanResponse::default()),
+        Err(error) if awaits_settings(script, &error) => return Ok(PlanResponse::default()),
         Err(error) => return Err(call.error_diagnostic(&error)),
     };
 
     // The script can reject a deletion with an error, but there is no planned object for it to modify.
-    let (reply, diagnostics) = call.parse_response(json, &unknown)?;
+    let (reply, diagnostics) = call.parse_response(json, &request.unknown_paths)?;
     let mut response = PlanResponse { diagnostics, ..PlanResponse::default() };
     if response.diagnostics.has_errors() || plan.kind() == PlanKind::Delete {
         return Ok(response);
     }
 
-    if let Err(error) = apply_response(call, &reply, plan, lifecycle, &mut response) {
+    if let Err(error) = apply_response(&call, &reply, plan, lifecycle, edits, &mut response) {
         response.diagnostics.push(error);
     }
     Ok(response)
 }
 
-/// Returns the params of `modifyPlan`, and the paths of unknown values.
-fn modify_plan_params(plan: &PlanEdit) -> (Json, Vec<Vec<Json>>) {
+fn modify_plan_request(plan: &PlanEdit) -> ModifyPlanRequest {
     let plan_type = match plan.kind() {
-        PlanKind::Create => "create",
-        PlanKind::Update => "update",
-        PlanKind::Delete => "delete",
+        PlanKind::Create => PlanType::Create,
+        PlanKind::Update => PlanType::Update,
+        PlanKind::Delete => PlanType::Delete,
     };
-    let (next, unknown) = next_props(plan);
+    let (next_props, unknown_paths) = next_props(plan);
 
     let prior = plan.prior();
-    let current = |name: &str| if prior.is_null() { Json::Null } else { values::to_json(attribute(prior, name)) };
     let current_props =
         if prior.is_null() { Json::Null } else { props_json(&defaults::with_stored_defaults(prior, &plan.private)) };
 
-    let mut params = json!({
-        "id": current("id"),
-        "planType": plan_type,
-        "nextProps": next,
-        "currentProps": current_props,
-        "currentState": current("state"),
-        "currentSensitiveState": current("sensitive_state"),
-    });
-    if !unknown.is_empty() {
-        // JSON cannot represent unknown values, so list their paths separately.
-        params["unknownPaths"] = json!(unknown);
+    ModifyPlanRequest {
+        id: object::to_json(prior, "id"),
+        plan_type,
+        next_props,
+        current_props,
+        current_state: object::to_json(prior, "state"),
+        current_sensitive_state: object::to_json(prior, "sensitive_state"),
+        unknown_paths,
+        origin: Origin::load(&plan.private),
     }
-
-    Origin::add_to(&mut params, &plan.private);
-    (params, unknown)
 }
 
 fn next_props(plan: &PlanEdit) -> (Json, Vec<Vec<Json>>) {
@@ -311,6 +279,7 @@ fn apply_response(
     reply: &Response,
     plan: &mut PlanEdit,
     lifecycle: Lifecycle,
+    edits: &ScriptEdits,
     response: &mut PlanResponse,
 ) -> Result<(), Diagnostic> {
     let to_error = |error| call.invalid_response(&error);
@@ -328,12 +297,12 @@ fn apply_response(
 
     // The host plans the replacement object next, and that plan supplies its defaults and state.
     if (is_set("requiresReplacement")? && is_update) || (requires_update && !lifecycle.updates) {
-        require_replacement(plan, lifecycle);
+        require_replacement(plan, lifecycle, edits);
         return Ok(());
     }
 
     if let Some(modified) = reply.get("modifiedProps") {
-        response.keeps_props = apply_modified_props(call, plan, modified)?;
+        response.keeps_props = apply_modified_props(call, plan, modified, edits)?;
     }
     if requires_update {
         response.requires_update = true;
@@ -348,13 +317,9 @@ fn apply_response(
 }
 
 /// Requires replacement on an attribute that changed, because hosts ignore unchanged paths.
-fn require_replacement(plan: &mut PlanEdit, lifecycle: Lifecycle) {
-    let mut changed: Vec<&str> = ["props"]
-        .into_iter()
-        .chain(SCRIPT_ATTRIBUTES)
-        .chain([WRITE_ONLY_VERSION])
-        .filter(|name| is_attribute_changed(plan, name))
-        .collect();
+fn require_replacement(plan: &mut PlanEdit, lifecycle: Lifecycle, edits: &ScriptEdits) {
+    let mut changed = edits.attributes.clone();
+    changed.extend(["props", WRITE_ONLY_VERSION].into_iter().filter(|name| is_attribute_changed(plan, name)));
 
     // Attribute the replacement to `props`, unless only other attributes changed.
     let replaces_unedited = lifecycle.always_plans || !lifecycle.updates;
@@ -370,14 +335,19 @@ fn require_replacement(plan: &mut PlanEdit, lifecycle: Lifecycle) {
     }
 }
 
-fn is_attribute_changed(plan: &PlanEdit, name: &str) -> bool {
+pub(crate) fn is_attribute_changed(plan: &PlanEdit, name: &str) -> bool {
     !same_value(attribute(plan.prior(), name), attribute(plan.planned(), name))
 }
 
 /// Applies `modifiedProps`, which may equal the current props or add defaults.
 ///
 /// Returns `true` if the current props are kept.
-fn apply_modified_props(call: &ScriptCall<'_>, plan: &mut PlanEdit, modified: &Json) -> Result<bool, Diagnostic> {
+fn apply_modified_props(
+    call: &ScriptCall<'_>,
+    plan: &mut PlanEdit,
+    modified: &Json,
+    edits: &ScriptEdits,
+) -> Result<bool, Diagnostic> {
     let props = attribute(plan.planned(), "props").clone();
     let configured = if props.is_null() { Value::object::<&str>([]) } else { props.clone() };
 
@@ -396,7 +366,7 @@ fn apply_modified_props(call: &ScriptCall<'_>, plan: &mut PlanEdit, modified: &J
         && (equals_current(modified)
             || (only_adds_fields && equals_current(&values::to_json(&added_fields.apply_to(&configured)))))
     {
-        keep_prior_props(plan);
+        keep_prior_props(plan, edits);
         return Ok(true);
     }
 
@@ -413,17 +383,14 @@ fn apply_modified_props(call: &ScriptCall<'_>, plan: &mut PlanEdit, modified: &J
 }
 
 /// Keeps the current props in the plan, and cancels the update if nothing else changed.
-fn keep_prior_props(plan: &mut PlanEdit) {
+fn keep_prior_props(plan: &mut PlanEdit, edits: &ScriptEdits) {
     plan.set("props", attribute(plan.prior(), "props").clone());
 
-    let settings_changed = SCRIPT_ATTRIBUTES
-        .into_iter()
-        .chain([WRITE_ONLY_VERSION, write_only::DETECT_WRITE_ONLY_CHANGES])
-        .any(|name| is_attribute_changed(plan, name));
-    if !settings_changed
-        && !script_digest::has_changed(plan.prior(), plan.planned())
-        && !partial_create::is_marked(&plan.private)
-    {
+    let is_script_edited = edits.has_new_code || !edits.attributes.is_empty();
+    let write_only_attributes = [WRITE_ONLY_VERSION, write_only::DETECT_WRITE_ONLY_CHANGES];
+    let is_write_only_edited = write_only_attributes.into_iter().any(|name| is_attribute_changed(plan, name));
+
+    if !is_script_edited && !is_write_only_edited && !partial_create::is_marked(&plan.private) {
         plan.keep_prior();
     }
 }

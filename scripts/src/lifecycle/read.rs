@@ -5,55 +5,47 @@ use denobridge_core::cty::{Path, Value};
 use denobridge_core::hinted::Hinted;
 use denobridge_framework::erased::Read;
 use denobridge_framework::{Context, Outcome};
-use serde_json::{Value as Json, json};
+use serde_json::Value as Json;
 
-use super::partial_create;
-use super::unknown_settings;
-use crate::client::call::{ScriptCall, attribute, props_json};
-use crate::client::diagnostics::ScriptMethod;
+use super::object::{self, props_json};
+use super::{IMPORTED_KEY, partial_create, unknown_settings};
+use crate::client::protocol::ReadRequest;
 use crate::client::response::Response;
-use crate::client::{revision, values};
-use crate::generic::resource::IMPORTED_KEY;
+use crate::client::{Scope, Script, ScriptCall, ScriptMethod, attribute, revision, values};
 
-pub(crate) async fn read(context: &Context, request: Read<'_>) -> Result<Outcome, Diagnostic> {
+pub(super) async fn read(context: &Context, script: &Script, request: Read<'_>) -> Result<Outcome, Diagnostic> {
     let Read { state, private } = request;
     let props = attribute(&state, "props");
     let imported_without_props = props.is_null() && private.contains(IMPORTED_KEY);
 
-    let call = ScriptCall::new(context, ScriptMethod::Read, &state, &[])?;
-
     // While provider settings are unknown, a refresh can fall back to the stored state, but an import has none.
     if private.contains(IMPORTED_KEY) {
-        if call.depends_on_unknown_settings().await {
+        if script.depends_on_unknown_settings(context).await {
             return Err(unknown_settings::import_error());
         }
-    } else if call.scripts.has_unknown_settings() {
+    } else if script.runner.has_unknown_settings() {
         return Ok(Outcome { state: Some(state), diagnostics: unknown_settings::refresh_warning().into() });
     }
 
-    if !call.lifecycle().await?.reads {
+    if !script.lifecycle(context, ScriptMethod::Read).await?.reads {
         if private.contains(IMPORTED_KEY) {
-            return Err(call.contract_violation(
-                Hinted::new("has no \"read\" method, so it cannot import an object.")
-                    .or_hint("add a \"read\" method to the script")
-                    .spaced(),
-            ));
+            let problem = Hinted::new("has no \"read\" method, so it cannot import an object.")
+                .or_hint("add a \"read\" method to the script");
+            return Err(script.contract_violation(ScriptMethod::Read, problem.spaced()));
         }
         return Ok(Outcome::of(state));
     }
 
-    let mut params = json!({
-            "id": values::to_json(attribute(&state, "id")),
-            "props": if imported_without_props { Json::Null } else { props_json(&state) },
-            "state": values::to_json(attribute(&state, "state")),
-            "sensitiveState": values::to_json(attribute(&state, "sensitive_state")),
-    });
-    if context.call().extension::<revision::SharesReads>().is_some() {
-        // The revision changes with every write, which tells the script when a shared response is outdated.
-        params["revision"] = json!(revision::current());
-    }
+    let request = ReadRequest {
+        id: object::to_json(&state, "id"),
+        props: if imported_without_props { Json::Null } else { props_json(&state) },
+        state: object::to_json(&state, "state"),
+        sensitive_state: object::to_json(&state, "sensitive_state"),
+        revision: script.shares_reads.then(revision::current),
+    };
+    let call = script.call(context, &request, Scope::of(&state));
 
-    let (response, mut diagnostics) = call.request(&params).await?;
+    let (response, mut diagnostics) = call.request().await?;
     if diagnostics.has_errors() {
         return Ok(Outcome { state: None, diagnostics });
     }

@@ -6,23 +6,16 @@
 
 mod triggers;
 
-use denobridge_core::cty::{Type, Value};
+use denobridge_core::cty::Value;
 use denobridge_core::hinted::Hinted;
-use denobridge_core::planning::{empty_block, unknowns_as_null};
 use denobridge_core::schema::Block;
 use denobridge_core::well_known::FOREIGN_PULUMI_RESOURCE;
 use denobridge_core::{Diagnostic, Diagnostics};
-use denobridge_framework::erased::{Move, MoveSource, Read, Update};
-use denobridge_framework::{Context, Outcome, PlanEdit, PrivateData, PrivateDataError};
+use denobridge_framework::erased::{Move, MoveSource, Read};
+use denobridge_framework::{Context, Outcome, PrivateData, PrivateDataError};
 
-use super::read;
-use super::write_only;
-use crate::client::call::{SCRIPT_ATTRIBUTES, ScriptCall, attribute, script_runner};
-use crate::client::diagnostics::ScriptMethod;
-use crate::client::values;
-use crate::generic::resource::imported_modules::ImportedModules;
-use crate::generic::resource::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION, script_digest};
-use crate::generic::schema;
+use super::{read, write_only};
+use crate::client::{Script, ScriptMethod, attribute};
 
 pub(crate) use triggers::changed_triggers_warning;
 
@@ -109,19 +102,17 @@ pub(crate) fn require_arguments(block: &Block, config: &Value) -> Result<(), Dia
     Err(Diagnostic::error(ERROR_SUMMARY, detail))
 }
 
-/// Returns `true` if the script can run, which requires known settings.
-pub(crate) fn can_verify(context: &Context) -> bool {
-    script_runner(context, ScriptMethod::Read).is_ok_and(|scripts| !scripts.has_unknown_settings())
-}
-
-/// Reads `object`, a generic object with the stored ID and the configured props. Returns it unchanged if the script has
-/// no `read`, and fails if the object is not found.
-pub(crate) async fn verify(context: &Context, object: Value) -> Result<(Value, Diagnostics), Diagnostics> {
-    let call = ScriptCall::new(context, ScriptMethod::Read, &object, &[])?;
+/// Reads `object`, which has the stored ID and the configured props. Returns it unchanged if the script has no `read`,
+/// and fails if the object is not found.
+pub(crate) async fn verify(
+    context: &Context,
+    script: &Script,
+    object: Value,
+) -> Result<(Value, Diagnostics), Diagnostics> {
     let id = attribute(&object, "id").as_str().unwrap_or_default().to_owned();
 
     let request = Read { state: object, private: &mut PrivateData::default() };
-    let Outcome { state, mut diagnostics } = read::read(context, request).await?;
+    let Outcome { state, mut diagnostics } = read::read(context, script, request).await?;
     if let Some(found) = state {
         return Ok((found, diagnostics));
     }
@@ -130,7 +121,7 @@ pub(crate) async fn verify(context: &Context, object: Value) -> Result<(Value, D
         let message = format!("did not find an object with the stored ID {id:?}, so nothing was changed.");
         let hint = "if the script uses another ID for the object, remove the `moved` block or the alias, remove the \
                     old resource from the state, and import the object by that ID";
-        let error = call.contract_violation(Hinted::new(message).or_hint(hint).spaced());
+        let error = script.contract_violation(ScriptMethod::Read, Hinted::new(message).or_hint(hint).spaced());
         diagnostics.push(Diagnostic::error(ERROR_SUMMARY, error.detail));
     }
     Err(diagnostics)
@@ -150,58 +141,4 @@ pub(crate) fn difference_warning(names: &[&str]) -> Option<Diagnostic> {
     let hint = "take the object over with its current value, and then change the configuration";
     let detail = Hinted::new(message).or_hint(hint).spaced();
     Some(Diagnostic::warning("The object differs from its configuration", detail))
-}
-
-/// Moves an object to the generic resource.
-pub(crate) fn move_state(mut request: Move<'_>) -> Result<Outcome, Diagnostic> {
-    begin(&mut request)?;
-    Ok(Outcome::of(empty_block(&schema::resource().block)))
-}
-
-/// Plans the takeover of a generic resource.
-pub(crate) async fn plan(context: &Context, plan: &mut PlanEdit, id: Value) -> Result<Diagnostics, Diagnostics> {
-    require_arguments(&schema::resource().block, plan.config())?;
-
-    plan.set("id", id);
-    plan.set(WRITE_ONLY_VERSION, Value::number(1));
-
-    let planned = plan.planned();
-    let is_known = SCRIPT_ATTRIBUTES.iter().chain(&["props"]).all(|name| attribute(planned, name).is_wholly_known());
-    if !is_known || !can_verify(context) {
-        return Ok(Diagnostics::new());
-    }
-
-    let (found, mut diagnostics) = verify(context, unknowns_as_null(planned)).await?;
-
-    let found_props = attribute(&found, "props");
-    let configured = attribute(planned, "props").as_entries().into_iter().flatten();
-    let different: Vec<&str> = configured
-        .filter(|(name, value)| {
-            let actual = attribute(found_props, name);
-            !actual.is_null() && !values::equals_json(value, &values::to_json(actual))
-        })
-        .map(|(name, _)| &**name)
-        .collect();
-    diagnostics.extend(difference_warning(&different));
-    diagnostics.extend(changed_triggers_warning(&plan.private, plan.config()));
-    Ok(diagnostics)
-}
-
-/// Applies the takeover of a generic resource.
-pub(crate) async fn apply(context: &Context, request: Update<'_>) -> Result<Outcome, Diagnostics> {
-    let Update { config, planned, private, .. } = request;
-
-    let mut object = script_digest::resolve_unknown(planned);
-    for name in STATE_ATTRIBUTES {
-        object = object.with_attribute(name, Value::null(Type::Dynamic));
-    }
-
-    let (found, diagnostics) = verify(context, object.clone()).await?;
-    for name in STATE_ATTRIBUTES {
-        object = object.with_attribute(name, attribute(&found, name).clone());
-    }
-
-    finish(private, attribute(&config, "write_only_props"))?;
-    ImportedModules::current(context, &object).await.store(private);
-    Ok(Outcome { state: Some(object), diagnostics })
 }

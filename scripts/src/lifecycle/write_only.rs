@@ -8,14 +8,14 @@ use std::num::NonZeroU32;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use denobridge_core::cty::Value;
-use denobridge_framework::{Context, PlanEdit, PrivateData, PrivateDataError};
+use denobridge_framework::{PlanEdit, PrivateData, PrivateDataError};
 use rand::RngCore as _;
 use ring::pbkdf2;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use sha2::{Digest as _, Sha256};
 
-use crate::client::call::attribute;
+use crate::client::attribute;
 use crate::client::runtime::ScriptRunner;
 use crate::client::values;
 
@@ -72,9 +72,8 @@ impl ChangeDetection {
 ///
 /// The hash is stored even while detection is off. Turning detection on therefore causes an update only if the props
 /// differ from those that the script last received.
-pub(crate) fn planned_change(context: &Context, plan: &PlanEdit) -> Result<ChangeStatus, PrivateDataError> {
-    let provider_setting = context.provider_data::<ScriptRunner>().map(|scripts| scripts.detect_write_only_changes);
-    let detection = ChangeDetection::from_config(plan.config()).or(provider_setting).unwrap_or(ChangeDetection::On);
+pub(crate) fn planned_change(runner: &ScriptRunner, plan: &PlanEdit) -> Result<ChangeStatus, PrivateDataError> {
+    let detection = ChangeDetection::from_config(plan.config()).unwrap_or(runner.detect_write_only_changes);
     let props = attribute(plan.config(), "write_only_props");
 
     match detection {

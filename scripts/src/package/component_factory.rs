@@ -7,26 +7,26 @@ use denobridge_framework::hub::Component as ProviderComponent;
 use denobridge_sdk_gen::{ComponentKind, Edition};
 
 use super::component::{
-    AttributeLayout, Component, ComponentName, ComponentSchemas, Script, TypedAction, TypedDataSource, TypedEphemeral,
-    TypedList, TypedResource, build_validator,
+    AttributeLayout, Component, ComponentName, ComponentSchemas, DeclaredScript, TypedAction, TypedDataSource,
+    TypedEphemeral, TypedList, TypedResource, build_validator,
 };
 use super::definition::PackageScript;
 use super::facts::{Facts, has_flag};
 use super::schema::{SchemaLocation, markdown_description, without_computed};
 use super::{Kind, ProviderError, ScriptPackage, deprecation_message, edition, validation};
+use crate::client::UnconfiguredRunner;
 use crate::client::sensitive_fields::SensitiveFields;
-use crate::generic::ScriptFunction;
 
 /// The settings that all components of a package share.
 #[derive(Clone)]
 pub(super) struct ComponentFactory {
     edition: Edition,
     config_file: Option<String>,
-    functions: Arc<ScriptFunction>,
+    functions: Arc<UnconfiguredRunner>,
 }
 
 impl ComponentFactory {
-    pub(super) fn new(package: &ScriptPackage, functions: Arc<ScriptFunction>) -> Self {
+    pub(super) fn new(package: &ScriptPackage, functions: Arc<UnconfiguredRunner>) -> Self {
         Self { edition: edition::of_package(package), config_file: package.config_file.clone(), functions }
     }
 
@@ -76,9 +76,9 @@ impl ComponentFactory {
         Ok(components)
     }
 
-    fn build_script(&self, script: &PackageScript, layout: &AttributeLayout) -> Arc<Script> {
+    fn build_script(&self, script: &PackageScript, layout: &AttributeLayout) -> Arc<DeclaredScript> {
         let names = layout.props.iter().chain(&layout.state).flat_map(|property| property.sensitive_names());
-        Arc::new(Script {
+        Arc::new(DeclaredScript {
             file: script.file.clone(),
             location: script.location.clone(),
             config_file: self.config_file.clone(),

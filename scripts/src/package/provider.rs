@@ -18,7 +18,8 @@ use super::names::snake_case;
 use super::permissions::PermissionGrant;
 use super::provider_config::ProviderConfig;
 use super::{Description, Kind, ProviderError, ScriptPackage, edition, facts};
-use crate::generic::{GenericOptions, ScriptFunction};
+use crate::client::UnconfiguredRunner;
+use crate::generic::GenericOptions;
 
 /// Builds a package's provider, with one component for each script.
 ///
@@ -90,7 +91,7 @@ fn prepare(package: &Arc<ScriptPackage>, options: GenericOptions) -> Result<Prep
     let hints = PackageHints::new(package, &prefix, PermissionGrant::default()).for_functions();
     let shared = facts::shared_scripts(package, &BTreeMap::new());
     let functions =
-        Arc::new(ScriptFunction::new(runtime.clone(), deno).with_hints(Arc::new(hints)).with_sharing(shared));
+        Arc::new(UnconfiguredRunner::new(runtime.clone(), deno).with_hints(Arc::new(hints)).with_sharing(shared));
 
     let validator = Arc::clone(&configuration);
     let mut builder = ProviderBuilder::new(&prefix)

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::schema::{IdentityAttribute, IdentitySchema};
 
-use crate::client::call::attribute;
+use crate::client::attribute;
 
 /// The attributes of `permissions` and their names in an identity, which is flat.
 const PERMISSION_ATTRIBUTES: [(&str, &str); 3] = [("all", "allow_all"), ("allow", "allow"), ("deny", "deny")];

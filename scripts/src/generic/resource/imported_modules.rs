@@ -17,9 +17,8 @@ use sha2::{Digest as _, Sha256};
 use tokio::sync::Mutex;
 
 use super::script_digest::{self, DETECT_SCRIPT_CHANGES};
-use crate::client::call::{ScriptCall, attribute};
-use crate::client::diagnostics::ScriptMethod;
 use crate::client::runtime::{FileVersion, file_version};
+use crate::client::{Script, attribute};
 use denobridge_deno::ScriptSpec;
 use denobridge_deno::command::ConfigurationFile;
 use denobridge_deno::imports::local_modules;
@@ -42,28 +41,26 @@ pub(crate) type ModuleCache = Mutex<HashMap<(ScriptSpec, Option<FileVersion>), I
 
 impl ImportedModules {
     /// Reads the current modules of the object's script. The result is empty if change detection is off.
-    pub(crate) async fn current(context: &Context, object: &Value) -> Self {
+    pub(super) async fn current(context: &Context, script: &Script, object: &Value) -> Self {
         if !script_digest::is_enabled(object) {
             return Self::default();
         }
 
         // The modules only serve a warning, so a failure to read them must not fail the operation.
-        let modules = context.call().cancellation().run_until_cancelled(Self::cached(context, object)).await;
+        let modules = context.call().cancellation().run_until_cancelled(Self::cached(context, script)).await;
         modules.flatten().unwrap_or_default()
     }
 
-    async fn cached(context: &Context, object: &Value) -> Option<Self> {
-        let call = ScriptCall::new(context, ScriptMethod::Update, object, &[]).ok()?;
-
+    async fn cached(context: &Context, script: &Script) -> Option<Self> {
         // Without `update`, no edit of a script is applied.
-        if !call.lifecycle().await.ok()?.updates {
+        if !script.try_lifecycle(context).await.ok()?.updates {
             return None;
         }
 
-        let key = (call.spec.clone(), file_version(&call.spec));
-        let mut cache = call.scripts.imported_modules.lock().await;
+        let key = (script.spec.clone(), file_version(&script.spec));
+        let mut cache = script.runner.imported_modules.lock().await;
         if !cache.contains_key(&key) {
-            cache.insert(key.clone(), Self::resolve(&call.spec).await.unwrap_or_default());
+            cache.insert(key.clone(), Self::resolve(&script.spec).await.unwrap_or_default());
         }
         cache.get(&key).cloned()
     }
@@ -85,7 +82,7 @@ impl ImportedModules {
     }
 
     /// Replaces the stored modules.
-    pub(crate) fn store(&self, private: &mut PrivateData) {
+    pub(super) fn store(&self, private: &mut PrivateData) {
         if self.0.is_empty() {
             private.remove(KEY);
             return;
@@ -95,17 +92,15 @@ impl ImportedModules {
         let _ = private.set(KEY, self);
     }
 
-    /// Follows a change of `detect_script_changes` in an update that does not call the script. Modules that are already
-    /// stored remain, because such an update does not apply their edits.
-    pub(crate) async fn store_if_missing(context: &Context, object: &Value, private: &mut PrivateData) {
-        if !private.contains(KEY) || !script_digest::is_enabled(object) {
-            Self::current(context, object).await.store(private);
-        }
+    /// Returns `true` if an update that does not call the script must record the modules, because
+    /// `detect_script_changes` changed. Otherwise the stored ones remain, since such an update applies no edit.
+    pub(super) fn is_toggled(object: &Value, private: &PrivateData) -> bool {
+        !private.contains(KEY) || !script_digest::is_enabled(object)
     }
 }
 
 /// Returns a warning if a stored module has changed, but the plan has no update.
-pub(crate) fn edit_warning(plan: &PlanEdit) -> Option<Diagnostic> {
+pub(super) fn edit_warning(plan: &PlanEdit) -> Option<Diagnostic> {
     if plan.kind() != PlanKind::Update || !script_digest::is_enabled(plan.planned()) || plan.has_changes() {
         return None;
     }

@@ -2,33 +2,25 @@
 
 pub(super) mod identity;
 pub(crate) mod imported_modules;
-pub(crate) mod script_digest;
+mod plan;
+mod script_digest;
+mod takeover;
 
 use async_trait::async_trait;
-use denobridge_core::cty::{Path, Type, Value};
-use denobridge_core::planning::{empty_block, same_value};
+use denobridge_core::cty::{Type, Value};
+use denobridge_core::planning::empty_block;
 use denobridge_core::schema::{IdentitySchema, Schema};
-use denobridge_core::{Diagnostic, Diagnostics, Severity};
+use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::erased::{
     Create, Delete, Import, ImportIdentity, ImportTarget, Move, MoveSource, Read, Update,
 };
 use denobridge_framework::{Context, ErasedResource, Outcome, PlanEdit, PlanKind, PlanModifier, PrivateData};
 
-use super::{import_id, schema};
-use crate::client::call::attribute;
-use crate::client::diagnostics::{ScriptMethod, append_note};
-use crate::client::runtime::ScriptRunner;
-
-use crate::lifecycle::{defaults, partial_create, plan, takeover};
-
-/// The private data key that marks an imported object until its first read. That read sends null for missing props.
-pub(crate) const IMPORTED_KEY: &str = "imported";
-
-/// The attribute that increments when the write-only props change.
-pub(crate) const WRITE_ONLY_VERSION: &str = "write_only_props_version";
-
-/// The attributes that hold the script's outputs.
-pub(crate) const STATE_ATTRIBUTES: [&str; 2] = ["state", "sensitive_state"];
+use self::imported_modules::ImportedModules;
+use super::{import_id, schema, script};
+use crate::client::{Script, ScriptMethod, attribute};
+use crate::lifecycle::takeover::{deletion_warning, is_unadopted, pending_id};
+use crate::lifecycle::{self, mark_imported, object};
 
 /// The generic resource.
 pub struct ScriptResource;
@@ -40,59 +32,59 @@ impl ErasedResource for ScriptResource {
     }
 
     fn plan_modifiers(&self) -> Vec<PlanModifier> {
-        vec![PlanModifier::KeepState(Path::root().attribute("id"))]
+        object::plan_modifiers()
     }
 
     async fn validate(&self, context: &Context, config: &Value) -> Diagnostics {
-        let mut diagnostics = crate::client::call::validate(context, config);
+        let mut diagnostics = script::validate(context, config);
         diagnostics.extend(script_digest::ineffective_warning(config));
         diagnostics
     }
 
     async fn modify_plan(&self, context: &Context, plan: &mut PlanEdit) -> Diagnostics {
-        match takeover::pending_id(plan.prior(), &plan.private) {
+        match pending_id(plan.prior(), &plan.private) {
             None => {
                 let mut diagnostics = plan::modify(context, plan).await;
                 diagnostics.extend(imported_modules::edit_warning(plan));
                 diagnostics
             }
-            Some(_) if plan.kind() == PlanKind::Delete => takeover::deletion_warning().into(),
+            Some(_) if plan.kind() == PlanKind::Delete => deletion_warning().into(),
             Some(id) => takeover::plan(context, plan, id).await.unwrap_or_else(|errors| errors),
         }
     }
 
     async fn create(&self, context: &Context, request: Create<'_>) -> Outcome {
-        defaults::create(context, request).await.unwrap_or_else(Outcome::failed)
+        create(context, request).await.unwrap_or_else(Outcome::failed)
     }
 
     async fn read(&self, context: &Context, request: Read<'_>) -> Outcome {
-        if takeover::pending_id(&request.state, request.private).is_some() {
+        if pending_id(&request.state, request.private).is_some() {
             return Outcome::of(request.state);
         }
 
-        let error_context = ErrorContext::from_state(&request.state);
-        let outcome = defaults::read(context, request).await.unwrap_or_else(Outcome::failed);
-        error_context.annotate_outcome(outcome)
+        match script::of_object(context, ScriptMethod::Read, &request.state) {
+            Ok(script) => lifecycle::read(context, &script, request).await,
+            Err(error) => Outcome::failed(error),
+        }
     }
 
     async fn update(&self, context: &Context, request: Update<'_>) -> Outcome {
-        if takeover::pending_id(&request.prior, request.private).is_some() {
+        if pending_id(&request.prior, request.private).is_some() {
             return takeover::apply(context, request).await.unwrap_or_else(Outcome::failed);
         }
 
-        let error_context = ErrorContext::from_state(&request.prior);
-        let outcome = defaults::update(context, request).await.unwrap_or_else(Outcome::failed);
-        error_context.annotate_outcome(outcome)
+        update(context, request).await.unwrap_or_else(Outcome::failed)
     }
 
     async fn delete(&self, context: &Context, request: Delete<'_>) -> Diagnostics {
-        if takeover::is_unadopted(&request.prior) {
-            return takeover::deletion_warning().into();
+        if is_unadopted(&request.prior) {
+            return deletion_warning().into();
         }
 
-        let error_context = ErrorContext::from_state(&request.prior);
-        let diagnostics = defaults::delete(context, request).await.unwrap_or_else(Into::into);
-        error_context.annotate_diagnostics(diagnostics)
+        match script::of_object(context, ScriptMethod::Delete, &request.prior) {
+            Ok(script) => lifecycle::delete(context, &script, request).await,
+            Err(error) => error.into(),
+        }
     }
 
     async fn import(&self, _: &Context, request: Import<'_>) -> Outcome {
@@ -108,7 +100,7 @@ impl ErasedResource for ScriptResource {
     }
 
     fn move_sources(&self) -> Vec<MoveSource> {
-        takeover::sources()
+        lifecycle::takeover::sources()
     }
 
     async fn take_over(&self, _: &Context, request: Move<'_>) -> Outcome {
@@ -120,7 +112,7 @@ impl ErasedResource for ScriptResource {
     }
 
     fn identity(&self, context: &Context, state: &Value) -> Option<Value> {
-        if takeover::is_unadopted(state) {
+        if is_unadopted(state) {
             return Some(Value::null(Type::Dynamic));
         }
 
@@ -141,33 +133,48 @@ impl ErasedResource for ScriptResource {
     }
 }
 
-/// Adds an object's ID to its errors. Terraform only identifies resources that are still in the configuration, so
-/// destroying three objects could otherwise print three identical errors.
-struct ErrorContext(Option<String>);
+async fn create(context: &Context, request: Create<'_>) -> Result<Outcome, Diagnostic> {
+    let Create { config, planned, private } = request;
+    let script = script::of_object(context, ScriptMethod::Create, &planned)?;
+    let modules = ImportedModules::current(context, &script, &planned).await;
 
-impl ErrorContext {
-    fn from_state(state: &Value) -> Self {
-        Self(attribute(state, "id").as_str().map(|id| format!("{id:?}")))
+    let outcome = lifecycle::create(context, &script, Create { config, planned, private }).await;
+    Ok(record_script(outcome, Some(modules), private))
+}
+
+async fn update(context: &Context, request: Update<'_>) -> Result<Outcome, Diagnostic> {
+    let needs_update = lifecycle::needs_update(&request);
+
+    let Update { config, prior, planned, private } = request;
+    let script = script::of_object(context, ScriptMethod::Update, &planned)?;
+    let script_changed = has_new_settings(&script, &prior) || script_digest::has_changed(&prior, &planned);
+
+    let mut modules = None;
+    if script_changed || needs_update || ImportedModules::is_toggled(&planned, private) {
+        modules = Some(ImportedModules::current(context, &script, &planned).await);
     }
 
-    fn annotate_outcome(&self, outcome: Outcome) -> Outcome {
-        Outcome { diagnostics: self.annotate_diagnostics(outcome.diagnostics), ..outcome }
+    let outcome = lifecycle::update(context, &script, Update { config, prior, planned, private }, script_changed).await;
+    Ok(record_script(outcome, modules, private))
+}
+
+/// Stores the digests of the code that wrote an object.
+fn record_script(outcome: Outcome, modules: Option<ImportedModules>, private: &mut PrivateData) -> Outcome {
+    if outcome.state.is_some()
+        && let Some(modules) = modules
+    {
+        modules.store(private);
     }
 
-    fn annotate_diagnostics(&self, diagnostics: Diagnostics) -> Diagnostics {
-        let Some(id) = &self.0 else { return diagnostics };
+    Outcome { state: outcome.state.map(script_digest::resolve_unknown), ..outcome }
+}
 
-        diagnostics
-            .into_iter()
-            .map(|mut diagnostic| {
-                let mentions_id = diagnostic.summary.contains(id) || diagnostic.detail.contains(id);
-                if diagnostic.severity == Severity::Error && !mentions_id {
-                    diagnostic.detail = append_note(&diagnostic.detail, &format!("Object ID: {id}"));
-                }
-                diagnostic
-            })
-            .collect()
-    }
+/// Returns `true` if `script` runs with other settings than `prior` stores.
+///
+/// The settings are compared after parsing, because equivalent permissions, for example, can be written in several
+/// ways.
+fn has_new_settings(script: &Script, prior: &Value) -> bool {
+    script::spec(&script.runner, prior).ok().as_ref() != Some(&script.spec)
 }
 
 /// Returns the minimal state that `read` needs after an import.
@@ -181,37 +188,8 @@ fn import_outcome(attributes: Vec<(&'static str, Value)>, private: &mut PrivateD
         state = state.with_attribute(name, value);
     }
 
-    match crate::client::call::validate_permissions(&state) {
+    match script::validate_permissions(&state) {
         Ok(()) => Outcome::of(state),
         Err(error) => Outcome::failed(error),
     }
-}
-
-/// Marks the object as imported but not yet read.
-pub(crate) fn mark_imported(private: &mut PrivateData) -> Result<(), Diagnostic> {
-    private.set(IMPORTED_KEY, &true).map_err(|error| ScriptMethod::Read.error(error.to_string()))
-}
-
-/// Returns `true` if the object was imported and has not been read yet.
-pub(crate) fn is_imported(private: &PrivateData) -> bool {
-    private.contains(IMPORTED_KEY)
-}
-
-/// Returns `true` if the object's creation failed, so that its outputs may be incomplete.
-pub(crate) fn is_partially_created(private: &PrivateData) -> bool {
-    partial_create::is_marked(private)
-}
-
-/// Returns `true` if the script would run with the same settings and props for both objects.
-///
-/// The settings are compared after parsing, because equivalent permissions, for example, can be written in several
-/// ways.
-pub(crate) fn has_same_script_inputs(scripts: &ScriptRunner, prior: &Value, planned: &Value) -> bool {
-    if !same_value(attribute(prior, "props"), attribute(planned, "props")) {
-        return false;
-    }
-
-    let Ok(prior_spec) = scripts.script_spec(prior) else { return false };
-    let Ok(planned_spec) = scripts.script_spec(planned) else { return false };
-    prior_spec == planned_spec
 }

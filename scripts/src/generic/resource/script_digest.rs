@@ -9,20 +9,20 @@ use denobridge_core::planning::same_value;
 use denobridge_framework::{PlanEdit, PlanKind};
 use sha2::{Digest as _, Sha256};
 
-use crate::client::call::attribute;
+use crate::client::attribute;
 use denobridge_deno::command::Location;
 
 /// The attribute that enables detection.
-pub(crate) const DETECT_SCRIPT_CHANGES: &str = "detect_script_changes";
+pub(super) const DETECT_SCRIPT_CHANGES: &str = "detect_script_changes";
 /// The attribute that holds the digest.
 const SCRIPT_DIGEST: &str = "script_digest";
 
-pub(crate) fn is_enabled(object: &Value) -> bool {
+pub(super) fn is_enabled(object: &Value) -> bool {
     attribute(object, DETECT_SCRIPT_CHANGES).as_bool() == Some(true)
 }
 
 /// Returns a warning if detection is enabled for a script that is not a local file.
-pub(crate) fn ineffective_warning(config: &Value) -> Option<Diagnostic> {
+pub(super) fn ineffective_warning(config: &Value) -> Option<Diagnostic> {
     let script = attribute(config, "path").as_str().filter(|_| is_enabled(config))?;
     if !matches!(Location::parse(script, ".".as_ref()), Ok(Location::Remote(_))) {
         return None;
@@ -39,7 +39,7 @@ pub(crate) fn ineffective_warning(config: &Value) -> Option<Diagnostic> {
 ///
 /// A new digest stays unknown until apply. Otherwise, editing the script between plan and apply would make the host
 /// report an inconsistent result as a provider bug.
-pub(crate) fn planned_digest(plan: &mut PlanEdit) -> Option<Value> {
+pub(super) fn planned_digest(plan: &mut PlanEdit) -> Option<Value> {
     if plan.kind() == PlanKind::Delete {
         return None;
     }
@@ -56,12 +56,12 @@ pub(crate) fn planned_digest(plan: &mut PlanEdit) -> Option<Value> {
     None
 }
 
-pub(crate) fn set(plan: &mut PlanEdit, digest: Value) {
+pub(super) fn set(plan: &mut PlanEdit, digest: Value) {
     plan.set(SCRIPT_DIGEST, digest);
 }
 
 /// Returns `true` if the script differs from the one that last created or updated the object.
-pub(crate) fn has_changed(prior: &Value, planned: &Value) -> bool {
+pub(super) fn has_changed(prior: &Value, planned: &Value) -> bool {
     digests_differ(attribute(prior, SCRIPT_DIGEST), attribute(planned, SCRIPT_DIGEST))
 }
 
@@ -71,7 +71,7 @@ fn digests_differ(prior: &Value, planned: &Value) -> bool {
 }
 
 /// Fills in a digest that was unknown in the plan.
-pub(crate) fn resolve_unknown(object: Value) -> Value {
+pub(super) fn resolve_unknown(object: Value) -> Value {
     if attribute(&object, SCRIPT_DIGEST).is_known() {
         return object;
     }
@@ -100,7 +100,7 @@ fn current_digest(object: &Value, prior: &Value) -> Option<Value> {
 }
 
 /// Returns the absolute path of a script, if it is a local file.
-pub(crate) fn local_file(script: &str) -> Option<PathBuf> {
+pub(super) fn local_file(script: &str) -> Option<PathBuf> {
     let current_dir = std::env::current_dir().ok()?;
     let location = Location::parse(script, &current_dir).ok()?;
     location.file().map(std::path::Path::to_owned)

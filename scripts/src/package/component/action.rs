@@ -9,7 +9,8 @@ use denobridge_framework::erased::{ActionPlan, ErasedAction, Progress};
 use denobridge_framework::model::FieldRules;
 
 use super::Component;
-use crate::generic::ScriptAction;
+use crate::client::ScriptMethod;
+use crate::lifecycle::action;
 
 pub(in crate::package) struct TypedAction {
     pub component: Component,
@@ -37,16 +38,24 @@ impl ErasedAction for TypedAction {
     }
 
     async fn invoke(&self, context: &Context, config: Value, progress: &Progress) -> Diagnostics {
-        let component = &self.component;
-        let input = match component.prepare_input(context, &ScriptAction.schema(), &self.schema, &config).await {
-            Ok((input, _)) => input,
-            Err(errors) => return errors,
-        };
+        self.try_invoke(context, &config, progress).await.unwrap_or_else(|errors| errors)
+    }
+}
 
-        let mut diagnostics = component.stale_default_warnings(context, &config).await;
-        let context = component.script.script_context(context);
-        let reported = ScriptAction.invoke(&context, input, progress).await;
+impl TypedAction {
+    async fn try_invoke(
+        &self,
+        context: &Context,
+        config: &Value,
+        progress: &Progress,
+    ) -> Result<Diagnostics, Diagnostics> {
+        let component = &self.component;
+        let (input, _) = component.prepare_input(context, &self.schema, config).await?;
+        let script = component.script.configured(context, ScriptMethod::Invoke)?;
+
+        let mut diagnostics = component.stale_default_warnings(context, config).await;
+        let reported = action::invoke(context, &script, &input, progress).await.unwrap_or_else(Into::into);
         diagnostics.extend(component.layout.remap_diagnostics(reported));
-        diagnostics
+        Ok(diagnostics)
     }
 }

@@ -9,7 +9,8 @@ use denobridge_framework::erased::{ErasedDataSource, ReadResult};
 use denobridge_framework::model::FieldRules;
 
 use super::Component;
-use crate::generic::ScriptDataSource;
+use crate::client::ScriptMethod;
+use crate::lifecycle::data_source;
 
 pub(in crate::package) struct TypedDataSource {
     pub component: Component,
@@ -31,30 +32,31 @@ impl ErasedDataSource for TypedDataSource {
     }
 
     async fn read(&self, context: &Context, config: Value) -> ReadResult {
-        let component = &self.component;
-        let warnings = component.stale_default_warnings(context, &config).await;
-        let prepared = match component.with_generated_defaults(context, &self.schema, &config).await {
-            Ok(config) => component.prepare_input(context, &ScriptDataSource.schema(), &self.schema, &config).await,
-            Err(errors) => Err(errors),
-        };
-        let (input, config) = match prepared {
-            Ok(prepared) => prepared,
-            Err(errors) => return ReadResult::failed(errors),
-        };
+        self.try_read(context, &config).await.unwrap_or_else(ReadResult::failed)
+    }
+}
 
-        // The generic data source runs the script. Map its diagnostics and result back to the typed attributes.
-        let context = component.script.script_context(context);
-        let ReadResult { state, deferred, diagnostics } = ScriptDataSource.read(&context, input).await;
+impl TypedDataSource {
+    async fn try_read(&self, context: &Context, config: &Value) -> Result<ReadResult, Diagnostics> {
+        let component = &self.component;
+        let warnings = component.stale_default_warnings(context, config).await;
+        let config = component.with_generated_defaults(context, &self.schema, config).await?;
+        let (input, config) = component.prepare_input(context, &self.schema, &config).await?;
+
+        let script = component.script.configured(context, ScriptMethod::ReadData)?;
+        let ReadResult { state, deferred, diagnostics } =
+            data_source::read(context, &script, input).await.unwrap_or_else(ReadResult::failed);
+
         let mut diagnostics = component.layout.remap_diagnostics(diagnostics);
         diagnostics.extend(warnings);
-        let Some(result) = state else { return ReadResult { state: None, deferred, diagnostics } };
+        let Some(result) = state else { return Ok(ReadResult { state: None, deferred, diagnostics }) };
 
         let (state, error) = component.with_result(config, &result, "read");
         if let Some(error) = error {
             diagnostics.push(error);
-            return ReadResult { state: None, deferred, diagnostics };
+            return Ok(ReadResult { state: None, deferred, diagnostics });
         }
 
-        ReadResult { state: Some(state), deferred, diagnostics }
+        Ok(ReadResult { state: Some(state), deferred, diagnostics })
     }
 }

@@ -1,4 +1,4 @@
-//! Maps the diagnostics of generic components to typed attributes.
+//! Maps the diagnostics of scripts to typed attributes.
 
 use denobridge_core::cty::{Path, PathStep};
 use denobridge_core::hinted::Hinted;
@@ -10,7 +10,7 @@ use crate::client;
 use crate::package::schema::{TypeMismatch, resolve_path};
 
 impl AttributeLayout {
-    /// Rewrites the attribute paths of a generic component's diagnostics.
+    /// Rewrites the attribute paths of a script's diagnostics.
     pub(crate) fn remap_diagnostics(&self, diagnostics: Diagnostics) -> Diagnostics {
         diagnostics
             .into_iter()
@@ -22,7 +22,7 @@ impl AttributeLayout {
             .collect()
     }
 
-    /// Converts a generic attribute path to a typed one, or to the root if there is none.
+    /// Converts the path of a prop or an output to a typed one, or to the root if there is none.
     pub(crate) fn remap_path(&self, path: &Path) -> Path {
         let Some((PathStep::Attribute(first), rest)) = path.steps().split_first() else { return Path::root() };
         let steps: Vec<String> = rest.iter().filter_map(step_name).collect();

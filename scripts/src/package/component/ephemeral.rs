@@ -9,7 +9,8 @@ use denobridge_framework::model::FieldRules;
 use denobridge_framework::{Context, PrivateData};
 
 use super::Component;
-use crate::generic::ScriptEphemeralResource;
+use crate::client::ScriptMethod;
+use crate::lifecycle::ephemeral::{self, open_failure, renew_failure};
 
 pub(in crate::package) struct TypedEphemeral {
     pub component: Component,
@@ -31,48 +32,54 @@ impl ErasedEphemeralResource for TypedEphemeral {
     }
 
     async fn open(&self, context: &Context, config: Value, private: &mut PrivateData) -> OpenResult {
-        let component = &self.component;
-        let warnings = component.stale_default_warnings(context, &config).await;
-        let prepared = match component.with_generated_defaults(context, &self.schema, &config).await {
-            Ok(config) => {
-                component.prepare_input(context, &ScriptEphemeralResource.schema(), &self.schema, &config).await
-            }
-            Err(errors) => Err(errors),
-        };
-        let (input, config) = match prepared {
-            Ok(prepared) => prepared,
-            Err(errors) => return OpenResult { diagnostics: errors, ..OpenResult::default() },
-        };
+        self.try_open(context, &config, private).await.unwrap_or_else(open_failure)
+    }
 
-        // The generic ephemeral resource runs the script. Map its diagnostics and result back to the typed attributes.
-        let context = component.script.script_context(context);
-        let opened = ScriptEphemeralResource.open(&context, input, private).await;
+    async fn renew(&self, context: &Context, private: &mut PrivateData) -> RenewResult {
+        let result = match self.component.script.configured(context, ScriptMethod::Renew) {
+            Ok(script) => ephemeral::renew(context, &script, private).await.unwrap_or_else(renew_failure),
+            Err(error) => renew_failure(error),
+        };
+        RenewResult { diagnostics: self.component.layout.remap_diagnostics(result.diagnostics), ..result }
+    }
+
+    async fn close(&self, context: &Context, private: &PrivateData) -> Diagnostics {
+        let diagnostics = match self.component.script.configured(context, ScriptMethod::Close) {
+            Ok(script) => ephemeral::close(context, &script, private).await.unwrap_or_else(Into::into),
+            Err(error) => error.into(),
+        };
+        self.component.layout.remap_diagnostics(diagnostics)
+    }
+}
+
+impl TypedEphemeral {
+    async fn try_open(
+        &self,
+        context: &Context,
+        config: &Value,
+        private: &mut PrivateData,
+    ) -> Result<OpenResult, Diagnostics> {
+        let component = &self.component;
+        let warnings = component.stale_default_warnings(context, config).await;
+        let config = component.with_generated_defaults(context, &self.schema, config).await?;
+        let (input, config) = component.prepare_input(context, &self.schema, &config).await?;
+
+        let script = component.script.configured(context, ScriptMethod::Open)?;
+        let opened = ephemeral::open(context, &script, input, private).await.unwrap_or_else(open_failure);
+
         let mut diagnostics = component.layout.remap_diagnostics(opened.diagnostics);
         diagnostics.extend(warnings);
-        let Some(result) = opened.result else { return OpenResult { diagnostics, result: None, ..opened } };
+        let Some(result) = opened.result else { return Ok(OpenResult { diagnostics, result: None, ..opened }) };
 
         let (result, error) = component.with_result(config, &result, "open");
         if let Some(error) = error {
             diagnostics.push(error);
 
             // The host does not close a resource whose open failed.
-            let close_diagnostics = ScriptEphemeralResource.close(&context, private).await;
-            diagnostics.extend(component.layout.remap_diagnostics(close_diagnostics));
-            return OpenResult { diagnostics, ..OpenResult::default() };
+            diagnostics.extend(self.close(context, private).await);
+            return Err(diagnostics);
         }
 
-        OpenResult { diagnostics, result: Some(result), ..opened }
-    }
-
-    async fn renew(&self, context: &Context, private: &mut PrivateData) -> RenewResult {
-        let context = self.component.script.script_context(context);
-        let result = ScriptEphemeralResource.renew(&context, private).await;
-        RenewResult { diagnostics: self.component.layout.remap_diagnostics(result.diagnostics), ..result }
-    }
-
-    async fn close(&self, context: &Context, private: &PrivateData) -> Diagnostics {
-        let context = self.component.script.script_context(context);
-        let diagnostics = ScriptEphemeralResource.close(&context, private).await;
-        self.component.layout.remap_diagnostics(diagnostics)
+        Ok(OpenResult { diagnostics, result: Some(result), ..opened })
     }
 }

@@ -12,8 +12,8 @@ use denobridge_core::schema::Schema;
 use denobridge_framework::Context;
 
 use super::{AttributeLayout, Component, placeholders};
-use crate::client;
-use crate::client::attribute;
+use crate::client::protocol::EvaluateRequest;
+use crate::client::{Scope, ScriptMethod, attribute};
 use crate::package::rules::{Comparator, FunctionCache, SchemaNode, visible_part, with_generated_defaults};
 use crate::package::schema::{OnMissing, Shape, from_script, to_script};
 
@@ -90,8 +90,9 @@ impl Component {
             }
 
             let secrets = Value::tuple(objects.iter().map(|object| mark_sensitive(&schema.block, object)));
-            let object = self.script.build_input(context, &Schema::default(), [("props", secrets)]);
-            let results = client::evaluate(&self.script.script_context(context), &object, &calls)
+            let script = self.script.configured(context, ScriptMethod::Evaluate)?;
+            let results = script
+                .evaluate(context, &EvaluateRequest { calls }, Scope::of_props(secrets))
                 .await
                 .map_err(|errors| self.layout.remap_diagnostics(errors))?;
             functions.store_results(&results);

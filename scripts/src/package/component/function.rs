@@ -7,17 +7,20 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use denobridge_core::Diagnostic;
 use denobridge_core::call::LogLevel;
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::provider::FunctionError;
 use denobridge_core::schema::{FunctionParameter, FunctionSignature};
+use denobridge_deno::Permissions;
 use denobridge_framework::Context;
 use denobridge_framework::erased::{ErasedFunction, argument_error};
 use denobridge_sdk_gen::Edition;
-use serde_json::{Value as Json, json};
+use serde_json::Value as Json;
 
-use crate::client::{validate, values};
-use crate::generic::ScriptFunction;
+use crate::client::protocol::ValidateRequest;
+use crate::client::{Scope, Script, UnconfiguredRunner, values};
+use crate::lifecycle::function::{self, diagnostics_to_error};
 use crate::package::error::SchemaErrorKind;
 use crate::package::names::{camel_case, snake_case};
 use crate::package::rules::{find_dropped_fields, with_declared_names};
@@ -27,11 +30,8 @@ use crate::package::schema::{
 use crate::package::validation::{ValueValidator, format_steps, has_library};
 use crate::package::{FunctionDescription, ParameterDescription, ProviderError, deprecation_message};
 
-/// The generic function that all of a package's functions share.
-type SharedScriptFunction = Arc<ScriptFunction>;
-
 pub(in crate::package) struct TypedFunction {
-    scripts: SharedScriptFunction,
+    scripts: Arc<UnconfiguredRunner>,
     /// The script's absolute path or URL.
     location: String,
     /// The script's path in the package.
@@ -61,7 +61,7 @@ impl TypedFunction {
         location: &str,
         name: &str,
         declaration: &FunctionDescription,
-        scripts: SharedScriptFunction,
+        scripts: Arc<UnconfiguredRunner>,
         edition: Edition,
     ) -> Result<(String, Self), ProviderError> {
         let schema_location = SchemaLocation::new(file, "functions").property(name);
@@ -100,6 +100,12 @@ impl TypedFunction {
         Ok((terraform_name, function))
     }
 
+    fn script(&self, context: &Context) -> Result<Script, Diagnostic> {
+        let runner = self.scripts.get(context)?;
+        let spec = runner.spec(&self.location, None, Permissions::default());
+        Ok(Script::new(runner, spec))
+    }
+
     /// Validates the arguments and converts them for the script.
     async fn convert_arguments(&self, context: &Context, arguments: Vec<Value>) -> Result<Vec<Value>, FunctionError> {
         let mut converted = Vec::with_capacity(arguments.len());
@@ -134,10 +140,15 @@ impl TypedFunction {
             return schema_error;
         }
 
-        let object = Value::object([("path", Value::string(&self.location)), ("props", value.clone())]);
-        let params = json!({ "function": self.name, "position": position, "props": values::to_json(value) });
-        let scripts = self.scripts.runner(context).map_err(|error| error.detail)?;
-        let verdict = validate::request(context, scripts, &object, &params).await.map_err(|error| error.detail)?;
+        let request = ValidateRequest {
+            function: Some(self.name.clone()),
+            position: Some(position),
+            props: values::to_json(value),
+            ..ValidateRequest::default()
+        };
+        let script = self.script(context).map_err(|error| error.detail)?;
+        let verdict =
+            script.validate(context, &request, Scope::of_props(value.clone())).await.map_err(|error| error.detail)?;
 
         match verdict.issues.into_iter().next() {
             Some(issue) if issue.path.is_empty() => Err(issue.message),
@@ -222,10 +233,10 @@ impl ErasedFunction for TypedFunction {
     }
 
     async fn call(&self, context: &Context, arguments: Vec<Value>) -> Result<Value, FunctionError> {
-        let mut generic_arguments = vec![Value::string(&self.location), Value::string(&self.name)];
-        generic_arguments.extend(self.convert_arguments(context, arguments).await?);
+        let arguments = self.convert_arguments(context, arguments).await?;
+        let script = self.script(context).map_err(|error| diagnostics_to_error(error.into()))?;
 
-        let result = self.scripts.call(context, generic_arguments).await.map_err(|error| {
+        let result = function::call(context, &script, Value::string(&self.name), arguments).await.map_err(|error| {
             // Renumber the argument, since the user did not pass the path and the function name.
             let argument = error.argument.map(|index| index - ARGUMENT_OFFSET).filter(|index| *index >= 0);
             FunctionError { argument, ..error }

@@ -12,7 +12,8 @@ use denobridge_framework::model::FieldRules;
 
 use super::resource::{self, TypedResource};
 use super::{Component, diagnostics};
-use crate::generic::ScriptListResource;
+use crate::client::ScriptMethod;
+use crate::lifecycle::list;
 
 pub(in crate::package) struct TypedList {
     /// The component whose props are the search criteria.
@@ -37,33 +38,21 @@ impl ErasedListResource for TypedList {
     }
 
     async fn list(&self, context: &Context, query: ListQuery, sink: &ListSink) -> Diagnostics {
-        let component = &self.component;
-        let input =
-            match component.prepare_input(context, &ScriptListResource.schema(), &self.schema, &query.config).await {
-                Ok((input, _)) => input,
-                Err(errors) => return errors,
-            };
-
-        // Run the generic list resource, and convert each item to the typed schema as it arrives.
-        let context = component.script.script_context(context);
-        let (generic_sink, mut items) = ListSink::channel();
-        let search =
-            async move { ScriptListResource.list(&context, ListQuery { config: input, ..query }, &generic_sink).await };
-        let forward = async move {
-            while let Some(item) = items.recv().await {
-                if !sink.push(self.convert_item(item)).await {
-                    // Dropping the receiver stops the search.
-                    break;
-                }
-            }
-        };
-
-        let (diagnostics, ()) = tokio::join!(search, forward);
-        component.layout.remap_diagnostics(diagnostics)
+        self.try_list(context, query, sink).await.unwrap_or_else(|errors| errors)
     }
 }
 
 impl TypedList {
+    async fn try_list(&self, context: &Context, query: ListQuery, sink: &ListSink) -> Result<Diagnostics, Diagnostics> {
+        let component = &self.component;
+        let (input, _) = component.prepare_input(context, &self.schema, &query.config).await?;
+        let script = component.script.configured(context, ScriptMethod::List)?;
+
+        let query = ListQuery { config: input, ..query };
+        let reported = list::list(context, &script, &query, sink, |item| self.convert_item(item)).await;
+        Ok(component.layout.remap_diagnostics(reported.unwrap_or_else(Into::into)))
+    }
+
     fn convert_item(&self, listed: ListItem) -> ListItem {
         let mut diagnostics = self.resource.component.layout.remap_diagnostics(listed.diagnostics);
         let object = listed.object.map(|object| {

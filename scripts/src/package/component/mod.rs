@@ -1,8 +1,8 @@
-//! Typed components. Each converts its attributes to the input of the matching generic component ([`crate::generic`]),
-//! delegates to it, and converts the result back.
+//! Typed components. Each converts its attributes to the script's own names, runs an operation of [`crate::lifecycle`],
+//! and converts the result back.
 //!
 //! ```text
-//! attributes ─► layout ─► props, state, … ─► generic component ─► script
+//! attributes ─► layout ─► props, state, … ─► lifecycle ─► client ─► script
 //!            ◄─        ◄─ state, paths    ◄─
 //! ```
 
@@ -33,18 +33,18 @@ pub(super) use layout::{AttributeLayout, ComponentSchemas};
 pub(super) use list::TypedList;
 pub(super) use name::{ComponentName, kind_name};
 pub(super) use resource::TypedResource;
-pub(super) use script::{PackageData, Script};
+pub(super) use script::{DeclaredScript, PackageData};
 
 use std::sync::Arc;
 
 use super::ProviderError;
 use super::schema::{Property, SchemaLocation};
 use super::validation::ObjectValidator;
-use crate::generic::ScriptFunction;
+use crate::client::UnconfiguredRunner;
 
 /// A component of a package.
 pub(super) struct Component {
-    pub script: Arc<Script>,
+    pub script: Arc<DeclaredScript>,
     pub layout: AttributeLayout,
     /// The `schema` response of the running script, once it has been requested.
     pub running_schema: tokio::sync::OnceCell<Option<serde_json::Value>>,
@@ -53,7 +53,7 @@ pub(super) struct Component {
     /// Validates the write-only props.
     pub write_only: Option<ObjectValidator>,
     /// Set if the script has a schema library. Runs the script while the provider is not configured.
-    pub library: Option<Arc<ScriptFunction>>,
+    pub library: Option<Arc<UnconfiguredRunner>>,
 }
 
 /// Builds the validator for an optional schema.

@@ -1,6 +1,6 @@
 //! Input and result conversion, shared by data sources and ephemeral resources.
 
-use denobridge_core::cty::Value;
+use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::mark_sensitive;
 use denobridge_core::schema::Schema;
 use denobridge_core::{Diagnostic, Diagnostics};
@@ -14,11 +14,10 @@ impl Component {
         object_with_defaults(&self.layout.props, config)
     }
 
-    /// Validates a configuration. Returns the generic component's input and the configuration with defaults.
+    /// Validates a configuration. Returns the script's input and the configuration with defaults.
     pub(crate) async fn prepare_input(
         &self,
         context: &Context,
-        generic: &Schema,
         schema: &Schema,
         config: &Value,
     ) -> Result<(Value, Value), Diagnostics> {
@@ -30,11 +29,14 @@ impl Component {
 
         let marked = mark_sensitive(&schema.block, &config);
         let props = self.layout.script_props(&marked, &self.layout.omitted_props(&config));
-        let input = self.script.build_input(context, generic, [("props", props)]);
+
+        // Diagnostics can refer to the results.
+        let null = Value::null(Type::Dynamic);
+        let input = Value::object([("props", props), ("result", null.clone()), ("sensitive_result", null)]);
         Ok((input, config))
     }
 
-    /// Adds the generic component's result to the configuration, with an error if it violates the schema.
+    /// Adds the script's result to the configuration, with an error if it violates the schema.
     pub(crate) fn with_result(&self, config: Value, result: &Value, method: &str) -> (Value, Option<Diagnostic>) {
         let outputs = ["result", "sensitive_result"].map(|name| crate::client::attribute(result, name));
         let omitted = self.layout.omitted_props(&config);

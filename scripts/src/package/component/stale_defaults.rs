@@ -5,12 +5,12 @@
 
 use denobridge_core::cty::{Path, Value};
 use denobridge_core::hinted::Hinted;
-use denobridge_core::schema::Schema;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::Context;
 use serde_json::Value as Json;
 
-use super::{Component, PackageData};
+use super::Component;
+use crate::client::ScriptMethod;
 use crate::package::rules::find_stale_defaults;
 use crate::package::schema::to_script;
 
@@ -43,16 +43,13 @@ impl Component {
     }
 
     async fn running_schema(&self, context: &Context) -> Option<&Json> {
-        let data = context.provider_data::<PackageData>()?;
-        if data.scripts.has_unknown_settings() {
+        let script = self.script.configured(context, ScriptMethod::ModifyPlan).ok()?;
+        if script.runner.has_unknown_settings() {
             return None;
         }
 
         // If the script cannot run, the operation itself reports the cause.
-        let request = || async {
-            let object = self.script.build_input(context, &Schema::default(), []);
-            data.scripts.running_schema(context, &object).await.ok()
-        };
+        let request = || async { script.runner.running_schema(context, &script.spec).await.ok() };
         self.running_schema.get_or_init(request).await.as_ref()
     }
 }

@@ -4,8 +4,6 @@
 //! such a schema therefore only triggers a `validate` call, and the library decides. Values that match the export need
 //! no call, because the library parses them in `modifyPlan`, `read` or `open`.
 
-use std::sync::Arc;
-
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::mark_sensitive;
 use denobridge_core::schema::Schema;
@@ -13,13 +11,12 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::Context;
 use denobridge_framework::model::FieldRules;
 use denobridge_sdk_gen::ComponentKind;
-use serde_json::{Value as Json, json};
 
 use super::script::has_unknown_settings;
 use super::{Component, PackageData};
-use crate::client::validate::{self, Issue, Verdict};
-use crate::client::values;
-use crate::generic::ScriptFunction;
+use crate::client::protocol::ValidateRequest;
+use crate::client::validate::{Issue, Verdict};
+use crate::client::{Scope, ScriptMethod, UnconfiguredRunner, values};
 use crate::package::validation::{Violation, issue_error};
 
 /// The field under which a schema library sees the write-only props.
@@ -111,7 +108,7 @@ impl Component {
     async fn request_verdict(
         &self,
         context: &Context,
-        functions: &ScriptFunction,
+        functions: &UnconfiguredRunner,
         schema: &Schema,
         config: &Value,
         prior: &Value,
@@ -121,21 +118,16 @@ impl Component {
             ("props", Value::tuple([marked, mark_sensitive(&schema.block, prior)])),
             ("write_only_props", self.layout.write_only_props(config)),
         ];
-        let mut object = self.script.build_input(context, &Schema::default(), secrets);
 
-        let scripts = match context.provider_data::<PackageData>() {
-            Some(data) if !data.scripts.is_deno_unknown() => Arc::clone(&data.scripts),
-            _ => {
-                object = object.with_attribute("permissions", Value::null(Type::Dynamic));
-                functions.runner(context)?
-            }
+        let script = match context.provider_data::<PackageData>() {
+            Some(data) if !data.scripts.is_deno_unknown() => self.script.configured(context, ScriptMethod::Validate)?,
+            _ => self.script.unconfigured(functions.get(context)?),
         };
 
-        let params = self.validate_params(config, prior);
-        validate::request(&self.script.script_context(context), scripts, &object, &params).await
+        script.validate(context, &self.validate_request(config, prior), Scope::of(&Value::object(secrets))).await
     }
 
-    fn validate_params(&self, config: &Value, prior: &Value) -> Json {
+    fn validate_request(&self, config: &Value, prior: &Value) -> ValidateRequest {
         let (props, unknown_props) = values::to_json_with_unknowns(&self.configured_props(config), "");
         let (write_only, mut unknown) =
             values::to_json_with_unknowns(&self.layout.write_only_props(config), WRITE_ONLY);
@@ -143,14 +135,14 @@ impl Component {
         // Skip the first step of each path, which is the empty root name.
         unknown.extend(unknown_props.into_iter().map(|path| path.into_iter().skip(1).collect::<Vec<_>>()));
 
-        let mut params = json!({ "props": props, "writeOnlyProps": write_only, "unknownPaths": unknown });
-        if !prior.is_null() {
-            params["currentProps"] = values::to_json(&self.configured_props(prior));
+        ValidateRequest {
+            props,
+            write_only_props: Some(write_only),
+            unknown_paths: Some(unknown),
+            current_props: (!prior.is_null()).then(|| values::to_json(&self.configured_props(prior))),
+            list: (self.layout.kind() == ComponentKind::ListResource).then_some(true),
+            ..ValidateRequest::default()
         }
-        if self.layout.kind() == ComponentKind::ListResource {
-            params["list"] = Json::Bool(true);
-        }
-        params
     }
 
     fn configured_props(&self, config: &Value) -> Value {

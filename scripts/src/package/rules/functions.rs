@@ -7,30 +7,32 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 
 use denobridge_core::cty::{Path, Value};
-use serde_json::{Value as Json, json};
+use serde_json::json;
 
+use crate::client::protocol::CallRequest;
 use crate::client::values;
 
 /// The results of completed function calls, and the calls that are still pending.
 #[derive(Default)]
 pub(in crate::package) struct FunctionCache {
     results: BTreeMap<String, Value>,
-    missing: RefCell<BTreeMap<String, Json>>,
+    missing: RefCell<BTreeMap<String, CallRequest>>,
 }
 
 impl FunctionCache {
     /// Returns `true` if an equality function accepts two values.
     pub(super) fn is_equal(&self, name: &str, left: &Value, right: &Value) -> bool {
-        let call = json!({ "function": name, "arguments": [values::to_json(left), values::to_json(right)] });
-        self.get_or_enqueue(call.to_string(), call).and_then(Value::as_bool) == Some(true)
+        let call =
+            CallRequest { function: name.to_owned(), arguments: vec![values::to_json(left), values::to_json(right)] };
+        self.get_or_enqueue(json!(call).to_string(), call).and_then(Value::as_bool) == Some(true)
     }
 
     /// Returns the result of a default function, if available. The function is called separately for each position.
     pub(super) fn generate_default(&self, name: &str, position: &Path) -> Option<&Value> {
-        self.get_or_enqueue(position.to_string(), json!({ "function": name, "arguments": [] }))
+        self.get_or_enqueue(position.to_string(), CallRequest { function: name.to_owned(), arguments: Vec::new() })
     }
 
-    fn get_or_enqueue(&self, key: String, call: Json) -> Option<&Value> {
+    fn get_or_enqueue(&self, key: String, call: CallRequest) -> Option<&Value> {
         let result = self.results.get(&key);
         if result.is_none() {
             self.missing.borrow_mut().insert(key, call);
@@ -39,7 +41,7 @@ impl FunctionCache {
     }
 
     /// Returns the calls whose results are missing.
-    pub(crate) fn pending_calls(&self) -> Vec<Json> {
+    pub(crate) fn pending_calls(&self) -> Vec<CallRequest> {
         self.missing.borrow().values().cloned().collect()
     }
 

@@ -7,16 +7,16 @@ use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::{same_value, unknowns_as_null};
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::erased::{Create, Read, Update};
-use denobridge_framework::{Context, ErasedResource, Outcome, PrivateData};
+use denobridge_framework::{Context, Outcome, PrivateData};
 
 use super::super::diagnostics;
 use super::super::layout::{OmittedProps, WRITE_ONLY_VERSION};
-use super::change::GenericChange;
+use super::change::ObjectChange;
 use super::read::{has_library_issues, into_warning};
 use super::{TypedResource, attribute, private_data};
-use crate::generic::{self, ScriptResource};
+use crate::client::protocol::Origin;
+use crate::client::{Script, ScriptMethod};
 use crate::lifecycle;
-use crate::lifecycle::origin::Origin;
 use crate::package::rules::{
     Comparator, FunctionCache, Planner, SchemaNode, merge_outputs, restore_unreadable_values, visible_part,
     with_generated_defaults,
@@ -81,9 +81,12 @@ impl TypedResource {
         };
         let fields = self.component.evaluate(context, &self.schema, &[&config, &prior], generate).await?;
 
-        let change = self.generic_change(context, &config, &prior, &layout.with_fields(&planned, &fields), private);
+        let change = self.object_change(&config, &prior, &layout.with_fields(&planned, &fields), private);
         let omitted = change.omitted.clone();
-        let Outcome { state, mut diagnostics } = self.apply_generic(context, change, private).await;
+
+        let method = if prior.is_null() { ScriptMethod::Create } else { ScriptMethod::Update };
+        let script = self.component.script.configured(context, method)?;
+        let Outcome { state, mut diagnostics } = self.write(context, &script, change, private).await;
         let Some(result) = state else { return Ok(Outcome { state: None, diagnostics }) };
 
         if self.needs_origin && prior.is_null() {
@@ -91,7 +94,7 @@ impl TypedResource {
         }
 
         // The object exists now, so it must be stored in the state even if a later step fails.
-        let method = if prior.is_null() { "create" } else { "update" };
+        let method = method.name();
         self.check_response(&result, &omitted, method, &mut diagnostics);
 
         let object = self.with_builtin_attributes(planned, &result);
@@ -102,7 +105,7 @@ impl TypedResource {
 
         // Some server-chosen props are only returned by `read`. The write succeeded, so read errors become warnings.
         if !merged.unread.is_empty() && !diagnostics.has_errors() {
-            let outcome = self.read_back(context, &result, private).await;
+            let outcome = self.read_back(context, &script, &result, private).await;
             diagnostics.extend(layout.remap_diagnostics(outcome.diagnostics).into_iter().map(into_warning));
 
             if let Some(remote) = outcome.state {
@@ -132,29 +135,34 @@ impl TypedResource {
         Ok(Outcome { state: Some(layout.with_fields(&object, &visible)), diagnostics })
     }
 
-    async fn apply_generic(&self, context: &Context, change: GenericChange, private: &mut PrivateData) -> Outcome {
-        let GenericChange { config, prior, planned, .. } = change;
+    /// Calls `create` or `update`.
+    async fn write(
+        &self,
+        context: &Context,
+        script: &Script,
+        change: ObjectChange,
+        private: &mut PrivateData,
+    ) -> Outcome {
+        let ObjectChange { config, prior, planned, .. } = change;
         let unknown = Value::unknown(Type::Dynamic);
         let planned = planned.with_attribute("state", unknown.clone()).with_attribute("sensitive_state", unknown);
 
-        let context = self.component.script.script_context(context);
         let outcome = if prior.is_null() {
-            ScriptResource.create(&context, Create { config, planned, private }).await
+            lifecycle::create(context, script, Create { config, planned, private }).await
         } else {
-            ScriptResource.update(&context, Update { config, prior, planned, private }).await
+            lifecycle::update(context, script, Update { config, prior, planned, private }, false).await
         };
 
         Outcome { diagnostics: self.component.layout.remap_diagnostics(outcome.diagnostics), ..outcome }
     }
 
     /// Reads an object that was just written, with retries, because many APIs are eventually consistent.
-    async fn read_back(&self, context: &Context, object: &Value, private: &PrivateData) -> Outcome {
-        let context = self.component.script.script_context(context);
+    async fn read_back(&self, context: &Context, script: &Script, object: &Value, private: &PrivateData) -> Outcome {
         let mut delays = READ_DELAYS_MS.into_iter();
 
         loop {
-            let outcome =
-                ScriptResource.read(&context, Read { state: object.clone(), private: &mut private.clone() }).await;
+            let request = Read { state: object.clone(), private: &mut private.clone() };
+            let outcome = lifecycle::read(context, script, request).await;
             if outcome.state.is_some() || outcome.diagnostics.has_errors() {
                 return outcome;
             }
@@ -270,11 +278,14 @@ impl TypedResource {
         unknowns_as_null(&resolved)
     }
 
-    /// Copies the ID and the write-only version from a generic object to `object`.
-    pub(super) fn with_builtin_attributes(&self, object: Value, generic: &Value) -> Value {
-        let object = object.with_attribute("id", attribute(generic, "id").clone());
+    /// Copies the ID and the write-only version from a script's object to `object`.
+    pub(super) fn with_builtin_attributes(&self, object: Value, script_object: &Value) -> Value {
+        let object = object.with_attribute("id", attribute(script_object, "id").clone());
         if self.component.layout.tracks_write_only_props() {
-            object.with_attribute(WRITE_ONLY_VERSION, attribute(generic, generic::WRITE_ONLY_VERSION).clone())
+            object.with_attribute(
+                WRITE_ONLY_VERSION,
+                attribute(script_object, lifecycle::object::WRITE_ONLY_VERSION).clone(),
+            )
         } else {
             object
         }

@@ -1,17 +1,16 @@
-//! Converts a typed resource's planned change to the format of the generic resource.
+//! Converts a typed resource's planned change to the script's format.
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::mark_sensitive;
-use denobridge_framework::{Context, PrivateData};
+use denobridge_framework::PrivateData;
 
-use super::{GENERIC_SCHEMA, TypedResource, attribute, private_data};
-use crate::generic;
-use crate::lifecycle;
+use super::{TypedResource, attribute, private_data};
+use crate::lifecycle::{self, object};
 use crate::package::component::layout::{OmittedProps, WRITE_ONLY_VERSION};
 use crate::package::rules::{strip_pending_fields, with_static_defaults};
 
-/// The objects of the generic resource for a create or an update.
-pub(super) struct GenericChange {
+/// The objects, in the script's format, of a create or an update.
+pub(super) struct ObjectChange {
     pub config: Value,
     pub prior: Value,
     pub planned: Value,
@@ -20,8 +19,8 @@ pub(super) struct GenericChange {
 }
 
 impl TypedResource {
-    /// Converts a typed object to the format of the generic resource.
-    pub(super) fn to_generic(&self, context: &Context, object: &Value, omitted: &OmittedProps) -> Value {
+    /// Converts a typed object to the script's format.
+    pub(super) fn to_object(&self, object: &Value, omitted: &OmittedProps) -> Value {
         let layout = &self.component.layout;
         let marked = mark_sensitive(&self.schema.block, object);
         let version = if layout.tracks_write_only_props() {
@@ -34,37 +33,30 @@ impl TypedResource {
             ("props", layout.script_props(&marked, omitted)),
             ("state", layout.script_state(&marked)),
             ("sensitive_state", layout.script_sensitive_state(&marked)),
-            (generic::WRITE_ONLY_VERSION, version),
+            (lifecycle::object::WRITE_ONLY_VERSION, version),
             ("id", attribute(object, "id").clone()),
         ];
-        self.component.script.build_input(context, &GENERIC_SCHEMA, attributes)
+        object::new(attributes)
     }
 
-    /// Converts a stored object to the format of the generic resource, including the fields kept in private data.
-    pub(super) fn stored_to_generic(
-        &self,
-        context: &Context,
-        object: &Value,
-        private: &PrivateData,
-        omitted: &OmittedProps,
-    ) -> Value {
+    /// Converts a stored object to the script's format, including the fields kept in private data.
+    pub(super) fn stored_to_object(&self, object: &Value, private: &PrivateData, omitted: &OmittedProps) -> Value {
         let layout = &self.component.layout;
         let fields = private_data::load_fields(layout, object, private);
         let object = layout.with_fields(object, &fields);
-        self.to_generic(context, &object, omitted)
+        self.to_object(&object, omitted)
     }
 
-    /// Converts a create or an update to the format of the generic resource.
+    /// Converts a create or an update to the script's format.
     ///
     /// The current and next props omit the same server-chosen values, so a script does not mistake them for changes.
-    pub(super) fn generic_change(
+    pub(super) fn object_change(
         &self,
-        context: &Context,
         config: &Value,
         prior: &Value,
         planned: &Value,
         private: &PrivateData,
-    ) -> GenericChange {
+    ) -> ObjectChange {
         let layout = &self.component.layout;
         let root = layout.rules.root();
 
@@ -81,7 +73,7 @@ impl TypedResource {
 
         // Strip the nested fields that the server has yet to choose from both the prior and the planned props.
         let configured = with_static_defaults(&root, &layout.to_fields(config));
-        let next = self.to_generic(context, planned, &omitted);
+        let next = self.to_object(planned, &omitted);
         let strip_pending = |object: Value| {
             let props =
                 strip_pending_fields(&root, attribute(&object, "props"), attribute(&next, "props"), &configured);
@@ -94,16 +86,16 @@ impl TypedResource {
             ("write_only_props", layout.write_only_props(&marked)),
             (lifecycle::DETECT_WRITE_ONLY_CHANGES, layout.change_detection_flag(config)),
         ];
-        let config = self.component.script.build_input(context, &GENERIC_SCHEMA, attributes);
+        let config = object::new(attributes);
 
         let prior = if prior.is_null() {
-            Value::null(GENERIC_SCHEMA.implied_type())
+            object::null()
         } else {
             // Keep a prop that the user configured before or configures now, so that the script sees its old value.
             let still_omitted = &prior_omitted & &omitted;
-            strip_pending(self.stored_to_generic(context, prior, private, &still_omitted))
+            strip_pending(self.stored_to_object(prior, private, &still_omitted))
         };
 
-        GenericChange { config, prior, planned: strip_pending(next.clone()), omitted }
+        ObjectChange { config, prior, planned: strip_pending(next.clone()), omitted }
     }
 }

@@ -6,16 +6,14 @@
 use denobridge_core::cty::{Path, Type, Value};
 use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::mark_sensitive;
-use denobridge_core::schema::Schema;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::erased::Update;
 use denobridge_framework::{Context, PlanEdit, PlanKind};
-use serde_json::json;
 
 use super::super::script::has_unknown_settings;
 use super::{TypedResource, attribute};
-use crate::client;
-use crate::client::values;
+use crate::client::protocol::HashContentsRequest;
+use crate::client::{Scope, ScriptMethod, values};
 use crate::lifecycle;
 use crate::package::schema::Property;
 
@@ -176,14 +174,14 @@ impl TypedResource {
         object: &Value,
         property: &Property,
     ) -> Result<Option<String>, Diagnostic> {
-        let script = &self.component.script;
-        let secrets = [("props", mark_sensitive(&self.schema.block, object))];
-        let input = script.build_input(context, &Schema::default(), secrets);
+        let request = HashContentsRequest {
+            path: values::to_json(attribute(object, &property.terraform)),
+            exclude: property.metadata.contents.clone().unwrap_or_default(),
+        };
+        let scope = Scope::of_props(mark_sensitive(&self.schema.block, object));
 
-        let path = values::to_json(attribute(object, &property.terraform));
-        let params = json!({ "path": path, "exclude": property.metadata.contents });
-
-        let result = client::hash_contents(&script.script_context(context), &input, &params).await;
+        let script = self.component.script.configured(context, ScriptMethod::HashContents)?;
+        let result = script.hash_contents(context, &request, scope).await;
         result.map_err(|error| error.at(Path::root().attribute(property.terraform.clone())))
     }
 }

@@ -20,7 +20,7 @@ mod upgrade_spelling;
 
 pub(super) use renames::Renamer;
 
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
 use async_trait::async_trait;
 use denobridge_core::cty::{Type, Value};
@@ -35,12 +35,8 @@ use denobridge_framework::model::FieldRules;
 use denobridge_framework::{Context, ErasedResource, Outcome, PlanEdit, PlanModifier, PrivateData};
 
 use super::{Component, ComponentName};
-use crate::client::attribute;
-use crate::generic::{self, ScriptFunction, ScriptResource};
-use crate::lifecycle;
-
-/// The schema of the generic resource.
-static GENERIC_SCHEMA: LazyLock<Schema> = LazyLock::new(|| ScriptResource.schema());
+use crate::client::{ScriptMethod, UnconfiguredRunner, attribute};
+use crate::{generic, lifecycle};
 
 pub(in crate::package) struct TypedResource {
     pub component: Component,
@@ -51,7 +47,7 @@ pub(in crate::package) struct TypedResource {
     pub needs_origin: bool,
     pub name: ComponentName,
     /// Runs the script while the provider is not configured.
-    pub functions: Arc<ScriptFunction>,
+    pub functions: Arc<UnconfiguredRunner>,
 }
 
 #[async_trait]
@@ -61,7 +57,7 @@ impl ErasedResource for TypedResource {
     }
 
     fn plan_modifiers(&self) -> Vec<PlanModifier> {
-        vec![PlanModifier::KeepState(denobridge_core::cty::Path::root().attribute("id"))]
+        lifecycle::object::plan_modifiers()
     }
 
     fn field_rules(&self) -> FieldRules {
@@ -127,16 +123,22 @@ impl ErasedResource for TypedResource {
         };
 
         let omitted = private_data::load_omitted_props(&private);
-        let prior = self.stored_to_generic(context, &stored, &private, &omitted);
+        let prior = self.stored_to_object(&stored, &private, &omitted);
+        if lifecycle::takeover::is_unadopted(&prior) {
+            return lifecycle::takeover::deletion_warning().into();
+        }
 
-        let context = self.component.script.script_context(context);
+        let script = match self.component.script.configured(context, ScriptMethod::Delete) {
+            Ok(script) => script,
+            Err(error) => return error.into(),
+        };
         let private = &private;
         let delete = |context| async move {
-            let diagnostics = ScriptResource.delete(&context, Delete { prior, private }).await;
+            let diagnostics = lifecycle::delete(&context, &script, Delete { prior, private }).await;
             Outcome { state: None, diagnostics }
         };
 
-        let outcome = self.with_timeout(&context, &request.prior, "delete", delete).await;
+        let outcome = self.with_timeout(context, &request.prior, "delete", delete).await;
         self.component.layout.remap_diagnostics(outcome.diagnostics)
     }
 
@@ -230,7 +232,7 @@ impl TypedResource {
             return Outcome::failed(Diagnostic::error("Invalid import ID", detail));
         }
 
-        match generic::mark_imported(private) {
+        match lifecycle::mark_imported(private) {
             Ok(()) => Outcome::of(empty_block(&self.schema.block).with_attribute("id", Value::string(id))),
             Err(error) => Outcome::failed(error),
         }

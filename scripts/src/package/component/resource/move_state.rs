@@ -74,7 +74,7 @@ pub(super) fn move_from_generic(resource: &TypedResource, request: Move<'_>) -> 
         lifecycle::copy_hashes(&source, request.private).map_err(|error| to_error(error.to_string()))?;
     }
 
-    Ok(Outcome { state: Some(resource.convert_generic_object(&generic)), diagnostics: Diagnostics::new() })
+    Ok(Outcome { state: Some(resource.to_attributes(&generic)), diagnostics: Diagnostics::new() })
 }
 
 fn move_error(resource: &TypedResource, reason: &str) -> Diagnostic {

@@ -1,19 +1,18 @@
 //! Plans changes to a typed resource.
 //!
-//! The schema's rules apply first. The generic resource then plans write-only props and calls the script's
+//! The schema's rules apply first. The lifecycle then plans write-only props and calls the script's
 //! `modifyPlan`.
 
 use denobridge_core::Diagnostics;
 use denobridge_core::cty::{Type, Value};
-use denobridge_framework::{Context, ErasedResource, PlanEdit, PlanKind};
+use denobridge_framework::{Context, PlanEdit, PlanKind};
 
 use super::super::diagnostics;
 use super::super::layout::WRITE_ONLY_VERSION;
-use super::{GENERIC_SCHEMA, TypedResource, attribute, private_data};
-use crate::client::values;
-use crate::generic::{self, ScriptResource};
-use crate::lifecycle;
-use crate::lifecycle::{DETECT_WRITE_ONLY_CHANGES, PlanResponse};
+use super::{TypedResource, attribute, private_data};
+use crate::client::{ScriptMethod, values};
+use crate::lifecycle::plan::{ScriptEdits, plan_with_script, plan_writes};
+use crate::lifecycle::{self, DETECT_WRITE_ONLY_CHANGES, PlanResponse, object};
 use crate::package::rules::{
     Comparator, Planner, SchemaNode, merge_outputs, visible_part, with_fallback, with_preserved_values,
 };
@@ -49,9 +48,8 @@ impl TypedResource {
         // A delete has no attributes to plan, but `modifyPlan` may still report diagnostics.
         if plan.kind() == PlanKind::Delete {
             let omitted = private_data::load_omitted_props(&plan.private);
-            let prior = self.stored_to_generic(context, &prior, &plan.private, &omitted);
-            let null = Value::null(GENERIC_SCHEMA.implied_type());
-            let (_, response) = self.plan_generic(context, plan, null.clone(), prior, null).await?;
+            let prior = self.stored_to_object(&prior, &plan.private, &omitted);
+            let (_, response) = self.plan_object(context, plan, object::null(), prior, object::null()).await?;
             return Ok(response.diagnostics);
         }
 
@@ -65,16 +63,16 @@ impl TypedResource {
         let mut unchanged = to_object(&draft.unchanged);
         let mut props_change = !self.has_same_fields(&unchanged, &prior);
 
-        // Let the generic resource call `modifyPlan`. If the rules consider the props equal, propose the prior props,
-        // so that the generic resource sees no change either.
-        let change = self.generic_change(context, &config, &prior, &to_object(&draft.full), &plan.private);
+        // Call `modifyPlan`. If the rules consider the props equal, propose the prior props,
+        // so that the script sees no change either.
+        let change = self.object_change(&config, &prior, &to_object(&draft.full), &plan.private);
         let props_source = if props_change { &change.planned } else { &change.prior };
         let props = attribute(props_source, "props").clone();
-        let generic_base = if prior.is_null() { &change.config } else { &change.prior };
-        let proposed = generic_base.clone().with_attribute("props", props.clone());
+        let script_base = if prior.is_null() { &change.config } else { &change.prior };
+        let proposed = script_base.clone().with_attribute("props", props.clone());
 
-        let (generic, response) = self.plan_generic(context, plan, change.config, change.prior, proposed).await?;
-        let prior_private = std::mem::replace(&mut plan.private, generic.private.clone());
+        let (script_plan, response) = self.plan_object(context, plan, change.config, change.prior, proposed).await?;
+        let prior_private = std::mem::replace(&mut plan.private, script_plan.private.clone());
 
         if response.keeps_props {
             // The script considers the configured props equal to the current ones, so draft again with the latter.
@@ -90,7 +88,7 @@ impl TypedResource {
             props_change = !self.has_same_fields(&unchanged, &prior);
         }
 
-        let mut planned = if props_change || generic.has_changes() {
+        let mut planned = if props_change || script_plan.has_changes() {
             // `modifyPlan` does not receive the write-only props, so it skips the rules that may read them.
             if self.component.write_only.is_some() {
                 let errors = self.component.check_with_library(context, &self.schema, &config, &prior).await;
@@ -102,7 +100,7 @@ impl TypedResource {
             // Before planning that a null `x-stable` output stays null, confirm it with the server. The output may be
             // new in the schema, and Pulumi plans without a refresh. If the read fails, the output stays unknown.
             if draft.confirmed != draft.applied
-                && !generic::is_partially_created(&prior_private)
+                && !lifecycle::is_partially_created(&prior_private)
                 && let Ok(Some(remote)) = self.fetch_remote(context, &prior, &prior_private).await
             {
                 draft.applied = self.draft_plan(context, plan, &desired, &remote).await?.confirmed;
@@ -121,7 +119,7 @@ impl TypedResource {
             // Discard the framework's plan, which knows neither equality rules nor stable values.
             plan.keep_prior();
 
-            let mut paths = self.script_replace_paths(&generic, &prior, &unchanged);
+            let mut paths = self.script_replace_paths(&script_plan, &prior, &unchanged);
             if props_change && !response.keeps_props {
                 paths.extend(self.schema_replace_paths(context, plan, &config, &prior_private).await?);
             }
@@ -135,7 +133,7 @@ impl TypedResource {
             let is_hidden_update = response.requires_update && self.has_same_fields(&planned, &prior);
             if is_hidden_update && !self.has_same_fields(&to_object(&draft.applied), &prior) {
                 planned = to_object(&draft.applied);
-            } else if is_hidden_update || !attribute(generic.planned(), "id").is_known() {
+            } else if is_hidden_update || !attribute(script_plan.planned(), "id").is_known() {
                 planned = planned.with_attribute("id", Value::unknown(Type::String));
             }
 
@@ -145,7 +143,7 @@ impl TypedResource {
         }
 
         if layout.tracks_write_only_props() {
-            let version = attribute(generic.planned(), generic::WRITE_ONLY_VERSION);
+            let version = attribute(script_plan.planned(), lifecycle::object::WRITE_ONLY_VERSION);
             planned = planned.with_attribute(WRITE_ONLY_VERSION, version.clone());
         }
         if layout.has_change_detection_flag() {
@@ -209,8 +207,8 @@ impl TypedResource {
         self.component.evaluate(context, &self.schema, &[config, plan.prior(), remote], draft).await
     }
 
-    /// Plans the generic resource, which calls `modifyPlan`.
-    async fn plan_generic(
+    /// Plans the object in the script's format, which calls `modifyPlan`.
+    async fn plan_object(
         &self,
         context: &Context,
         plan: &PlanEdit,
@@ -218,17 +216,20 @@ impl TypedResource {
         prior: Value,
         proposed: Value,
     ) -> Result<(PlanEdit, PlanResponse), Diagnostics> {
-        let modifiers = ScriptResource.plan_modifiers();
-        let mut generic = PlanEdit::of(&GENERIC_SCHEMA.block, modifiers, config, prior, proposed, plan.private.clone());
+        let script = self.component.script.configured(context, ScriptMethod::ModifyPlan)?;
+        let mut script_plan = object::start_plan(config, prior, proposed, plan.private.clone());
 
-        let context = self.component.script.script_context(context);
-        let mut response = lifecycle::plan_with_script(&context, &mut generic).await;
+        let writes = plan_writes(&script.runner, &mut script_plan)?;
+        let mut response = plan_with_script(context, &script, &mut script_plan, writes, &ScriptEdits::default())
+            .await
+            .map_err(|error| self.component.layout.remap_diagnostics(error.into()))?;
+
         response.diagnostics = self.component.layout.remap_diagnostics(response.diagnostics);
         if response.diagnostics.has_errors() {
             return Err(response.diagnostics);
         }
 
-        Ok((generic, response))
+        Ok((script_plan, response))
     }
 
     /// Merges the props and state that `modifyPlan` returned into the planned fields.

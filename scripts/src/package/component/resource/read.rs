@@ -7,15 +7,14 @@ use denobridge_core::mask::carry_marks;
 use denobridge_core::planning::empty_block;
 use denobridge_core::{Diagnostic, Diagnostics, Severity};
 use denobridge_framework::erased::Read;
-use denobridge_framework::{Context, ErasedResource, Outcome, PrivateData};
+use denobridge_framework::{Context, Outcome, PrivateData};
 
+use super::super::diagnostics;
 use super::super::layout::OmittedProps;
-use super::super::{PackageData, diagnostics};
 use super::{TypedResource, attribute, private_data};
-use crate::client;
-use crate::generic::{self, ScriptResource};
+use crate::client::protocol::Origin;
+use crate::client::{self, ScriptMethod};
 use crate::lifecycle;
-use crate::lifecycle::origin::Origin;
 use crate::package::rules::{
     Comparator, FunctionCache, SchemaNode, find_reset_props, merge_remote, visible_part, with_fallback,
 };
@@ -31,14 +30,14 @@ impl TypedResource {
         self.rename_records(private)?;
         self.check_stripped_props(context, &state, private).await?;
 
-        let is_imported = generic::is_imported(private);
+        let is_imported = lifecycle::is_imported(private);
         let is_moved = lifecycle::takeover::pending_id(&state, private).is_some();
         if is_moved || !(is_imported || self.lifecycle().reads) {
             return Ok(Outcome::of(state));
         }
 
         let omitted = private_data::load_omitted_props(private);
-        let mut object = self.stored_to_generic(context, &state, private, &omitted);
+        let mut object = self.stored_to_object(&state, private, &omitted);
         if is_imported {
             // After an import, only the ID is known.
             for name in ["props", "state", "sensitive_state"] {
@@ -46,12 +45,10 @@ impl TypedResource {
             }
         }
 
-        let mut script_context = self.component.script.script_context(context);
-        if self.shares_reads {
-            script_context = script_context.with_extension(Arc::new(client::revision::SharesReads));
-        }
+        let mut script = self.component.script.configured(context, ScriptMethod::Read)?;
+        script.shares_reads = self.shares_reads;
 
-        let outcome = ScriptResource.read(&script_context, Read { state: object, private }).await;
+        let outcome = lifecycle::read(context, &script, Read { state: object, private }).await;
         let mut diagnostics = layout.remap_diagnostics(outcome.diagnostics);
         let Some(result) = outcome.state else {
             if !diagnostics.has_errors() {
@@ -61,10 +58,8 @@ impl TypedResource {
             return Ok(Outcome { state: None, diagnostics });
         };
 
-        // The generic resource skips the script while provider settings are unknown, so there is nothing to merge.
-        let was_skipped =
-            context.provider_data::<PackageData>().is_some_and(|data| data.scripts.has_unknown_settings());
-        if was_skipped && !is_imported {
+        // The script is not called while provider settings are unknown, so there is nothing to merge.
+        if script.runner.has_unknown_settings() && !is_imported {
             return Ok(Outcome { state: Some(state), diagnostics });
         }
 
@@ -88,7 +83,7 @@ impl TypedResource {
             let remote = self.remote_fields(comparator, &result, &omitted);
             (merge_remote(comparator, root, &prior, &remote), find_reset_props(comparator, root, &prior, &remote))
         };
-        let converted = self.convert_generic_object(&result);
+        let converted = self.to_attributes(&result);
         let (full, reset_props) = self.component.evaluate(context, &self.schema, &[&state, &converted], merge).await?;
         diagnostics.extend(diagnostics::reset_to_default_warning(&reset_props, file));
 
@@ -120,21 +115,26 @@ impl TypedResource {
         private: &PrivateData,
     ) -> Result<Option<Value>, Diagnostics> {
         let omitted = private_data::load_omitted_props(private);
-        let state = self.stored_to_generic(context, object, private, &omitted);
+        let state = self.stored_to_object(object, private, &omitted);
 
-        let context = self.component.script.script_context(context);
-        let outcome = ScriptResource.read(&context, Read { state, private: &mut private.clone() }).await;
+        let script = self.component.script.configured(context, ScriptMethod::Read)?;
+        let outcome = lifecycle::read(context, &script, Read { state, private: &mut private.clone() }).await;
         if outcome.diagnostics.has_errors() {
             return Err(self.component.layout.remap_diagnostics(outcome.diagnostics));
         }
 
-        Ok(outcome.state.map(|remote| self.convert_generic_object(&remote)))
+        Ok(outcome.state.map(|remote| self.to_attributes(&remote)))
     }
 
-    /// Combines the props and outputs of a generic object. For a server-chosen prop, the output takes precedence.
-    pub(super) fn remote_fields(&self, comparator: Comparator<'_>, generic: &Value, omitted: &OmittedProps) -> Value {
+    /// Combines the props and outputs of a script's object. For a server-chosen prop, the output takes precedence.
+    pub(super) fn remote_fields(
+        &self,
+        comparator: Comparator<'_>,
+        script_object: &Value,
+        omitted: &OmittedProps,
+    ) -> Value {
         let layout = &self.component.layout;
-        let outputs = self.output_fields(generic);
+        let outputs = self.output_fields(script_object);
 
         let props = layout
             .props
@@ -143,17 +143,17 @@ impl TypedResource {
                 layout.is_configured(property, omitted) || attribute(&outputs, &property.script).is_null()
             })
             .filter_map(|property| {
-                let value = attribute(generic, "props").attribute(&property.script)?;
+                let value = attribute(script_object, "props").attribute(&property.script)?;
                 Some((Arc::clone(&property.script), value.clone()))
             });
         with_fallback(comparator, &layout.rules.root(), &Value::object(props), &outputs)
     }
 
-    /// Returns the declared fields of a generic object's state and sensitive state.
-    pub(super) fn output_fields(&self, generic: &Value) -> Value {
+    /// Returns the declared fields of a script object's state and sensitive state.
+    pub(super) fn output_fields(&self, script_object: &Value) -> Value {
         let mut fields = Vec::new();
         for (name, properties) in self.component.layout.output_properties() {
-            let state = attribute(generic, name);
+            let state = attribute(script_object, name);
             for property in properties {
                 let value = attribute(state, &property.script).clone();
                 fields.push((Arc::clone(&property.script), value));
@@ -162,31 +162,31 @@ impl TypedResource {
         Value::object(fields)
     }
 
-    /// Converts a generic object to typed attributes, without any prior state.
-    pub(super) fn convert_generic_object(&self, generic: &Value) -> Value {
+    /// Converts a script's object to typed attributes, without any prior state.
+    pub(super) fn to_attributes(&self, script_object: &Value) -> Value {
         let layout = &self.component.layout;
         let comparator = Comparator { functions: &FunctionCache::default() };
 
-        let remote = self.remote_fields(comparator, generic, &OmittedProps::new());
+        let remote = self.remote_fields(comparator, script_object, &OmittedProps::new());
         let fields = merge_remote(comparator, &layout.rules.root(), &Value::null(Type::Dynamic), &remote);
         let object = layout.with_fields(&empty_block(&self.schema.block), &fields);
-        self.with_builtin_attributes(object, generic)
+        self.with_builtin_attributes(object, script_object)
     }
 
     /// Returns the attributes of a listed object, and its values that do not match the schema.
-    pub(crate) fn convert_list_item(&self, generic: &Value) -> (Value, Vec<TypeMismatch>) {
-        let omitted = self.component.layout.missing_props(attribute(generic, "props"));
-        let object = self.component.layout.with_imported_names(self.convert_generic_object(generic));
+    pub(crate) fn convert_list_item(&self, script_object: &Value) -> (Value, Vec<TypeMismatch>) {
+        let omitted = self.component.layout.missing_props(attribute(script_object, "props"));
+        let object = self.component.layout.with_imported_names(self.to_attributes(script_object));
 
-        let mut mismatches = self.prop_mismatches(generic);
-        mismatches.extend(self.state_mismatches(generic, &omitted));
+        let mut mismatches = self.prop_mismatches(script_object);
+        mismatches.extend(self.state_mismatches(script_object, &omitted));
         (object, mismatches)
     }
 
-    pub(super) fn prop_mismatches(&self, generic: &Value) -> Vec<TypeMismatch> {
+    pub(super) fn prop_mismatches(&self, script_object: &Value) -> Vec<TypeMismatch> {
         let mut mismatches = Vec::new();
         for property in &self.component.layout.props {
-            let value = attribute(generic, "props").attribute(&property.script);
+            let value = attribute(script_object, "props").attribute(&property.script);
             convert_nested("props", &mut mismatches, |mismatches| {
                 convert_field(property, value, OnMissing::UseNull, mismatches)
             });
@@ -194,21 +194,21 @@ impl TypedResource {
         mismatches
     }
 
-    pub(super) fn state_mismatches(&self, generic: &Value, omitted: &OmittedProps) -> Vec<TypeMismatch> {
-        let states = [attribute(generic, "state"), attribute(generic, "sensitive_state")];
+    pub(super) fn state_mismatches(&self, script_object: &Value, omitted: &OmittedProps) -> Vec<TypeMismatch> {
+        let states = [attribute(script_object, "state"), attribute(script_object, "sensitive_state")];
         let (_, mismatches) =
             self.component.layout.with_outputs(Value::null(Type::Dynamic), states, omitted, OnMissing::Report);
         mismatches
     }
 
     /// Warns about fields of the state that no attribute holds.
-    pub(super) fn check_undeclared_fields(&self, generic: &Value, method: &str) -> Option<Diagnostic> {
+    pub(super) fn check_undeclared_fields(&self, script_object: &Value, method: &str) -> Option<Diagnostic> {
         let mut undeclared = Vec::new();
         for (name, properties) in self.component.layout.output_properties() {
-            let Some(fields) = attribute(generic, name).as_entries() else { continue };
+            let Some(fields) = attribute(script_object, name).as_entries() else { continue };
             for (field, value) in fields {
                 let is_declared = properties.iter().any(|property| property.script == *field);
-                let repeats_id = &**field == "id" && is_same_id(value, attribute(generic, "id"));
+                let repeats_id = &**field == "id" && is_same_id(value, attribute(script_object, "id"));
                 if !is_declared && !repeats_id && !value.is_null() {
                     undeclared.push(format!("`{name}.{field}`"));
                 }

@@ -53,11 +53,11 @@ impl TypedResource {
     }
 
     /// Returns the paths of the changed attributes, if the script requires a replacement.
-    pub(super) fn script_replace_paths(&self, generic: &PlanEdit, prior: &Value, planned: &Value) -> Vec<Path> {
+    pub(super) fn script_replace_paths(&self, script_plan: &PlanEdit, prior: &Value, planned: &Value) -> Vec<Path> {
         let layout = &self.component.layout;
 
         let mut paths = Vec::new();
-        for path in generic.requires_replace() {
+        for path in script_plan.requires_replace() {
             // A replacement that no edit caused is attributed to the ID.
             if path.first_attribute() == Some("id") {
                 paths.push(path.clone());
@@ -68,7 +68,7 @@ impl TypedResource {
                 continue;
             }
 
-            // The generic resource reports `props` as a whole, so find the individual props that changed.
+            // The lifecycle reports `props` as a whole, so find the individual props that changed.
             let mut changed: Vec<_> = layout
                 .props
                 .iter()
@@ -82,7 +82,7 @@ impl TypedResource {
             paths.extend(changed.iter().map(|prop| Path::root().attribute(prop.terraform.clone())));
         }
 
-        // Generic attributes without a typed counterpart were mapped to the root.
+        // Attributes without a typed counterpart were mapped to the root.
         paths.retain(|path| !path.is_root());
         paths
     }

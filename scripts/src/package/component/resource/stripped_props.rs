@@ -17,7 +17,7 @@ use super::renames::{RENAMES_VARIABLE, normalize};
 use super::{TypedResource, private_data};
 use crate::client;
 use crate::client::values;
-use crate::generic::{self};
+use crate::lifecycle;
 
 const PROP_RECORD_KEY: &str = "prop_names";
 
@@ -99,7 +99,7 @@ impl TypedResource {
 
     /// Fails if `read` may have missed an object because of a new prop, and the state is too old to have a record.
     pub(super) fn check_unrecorded_absence(&self, state: &Value, private: &PrivateData) -> Result<(), Diagnostic> {
-        if !host_strips_state() || private.contains(PROP_RECORD_KEY) || generic::is_imported(private) {
+        if !host_strips_state() || private.contains(PROP_RECORD_KEY) || lifecycle::is_imported(private) {
             return Ok(());
         }
 
@@ -122,7 +122,7 @@ impl TypedResource {
 
     /// Warns if `read` did not find an object after a prop was only added or only removed. The object may still exist.
     pub(super) fn absence_warning(&self, state: &Value, private: &PrivateData) -> Option<Diagnostic> {
-        if generic::is_imported(private) {
+        if lifecycle::is_imported(private) {
             return None;
         }
 

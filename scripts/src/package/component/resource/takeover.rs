@@ -9,8 +9,10 @@ use denobridge_framework::{Context, Outcome, PlanEdit, PlanKind, PrivateData};
 
 use super::super::diagnostics;
 use super::super::layout::{OmittedProps, WRITE_ONLY_VERSION};
+use super::super::script::has_unknown_settings;
 use super::read::into_warning;
 use super::{TypedResource, attribute, private_data};
+use crate::client::ScriptMethod;
 use crate::lifecycle::{DETECT_WRITE_ONLY_CHANGES, takeover};
 use crate::package::rules::{Comparator, Planner, SchemaNode, visible_part, with_fallback};
 
@@ -56,8 +58,7 @@ impl TypedResource {
         let mut planned = layout.planned_object(&stored, &config, &draft).with_attribute("id", id.clone());
         let mut diagnostics = Diagnostics::new();
 
-        let script_context = self.component.script.script_context(context);
-        if config.is_wholly_known() && takeover::can_verify(&script_context) {
+        if config.is_wholly_known() && !has_unknown_settings(context) {
             let adoption = self.adopt(context, &config, &stored, id).await?;
 
             // A value from `read` may change before the apply, so it stays unknown unless it equals the stored one.
@@ -141,11 +142,12 @@ impl TypedResource {
         let mut object = layout.with_fields(config, &fill_unknowns(&draft, &former));
         object = object.with_attribute("id", id);
         let omitted = layout.omitted_props(config);
-        let generic = self.stored_to_generic(context, &object, &PrivateData::default(), &omitted);
+        let script_object = self.stored_to_object(&object, &PrivateData::default(), &omitted);
 
-        let script_context = self.component.script.script_context(context);
-        let (found, diagnostics) =
-            takeover::verify(&script_context, generic).await.map_err(|errors| layout.remap_diagnostics(errors))?;
+        let script = self.component.script.configured(context, ScriptMethod::Read)?;
+        let (found, diagnostics) = takeover::verify(context, &script, script_object)
+            .await
+            .map_err(|errors| layout.remap_diagnostics(errors))?;
         let mut diagnostics = layout.remap_diagnostics(diagnostics);
 
         let reads = self.lifecycle().reads;
@@ -169,7 +171,7 @@ impl TypedResource {
             let different = different.map(|property| property.terraform.to_string()).collect();
             (fields, different)
         };
-        let secrets = [config, stored, &self.convert_generic_object(&found)];
+        let secrets = [config, stored, &self.to_attributes(&found)];
         let (fields, different) = self.evaluate_with_fallback(context, &secrets, merge).await;
 
         Ok(Adoption { fields, different, diagnostics })

@@ -14,7 +14,7 @@ use denobridge_framework::erased::Update;
 use denobridge_framework::{Context, Outcome, PlanEdit, PlanKind};
 
 use super::{TypedResource, attribute};
-use crate::generic;
+use crate::lifecycle;
 use crate::package::schema::markdown_description;
 
 pub(super) const TIMEOUTS: &str = "timeouts";
@@ -75,7 +75,7 @@ impl TypedResource {
 
     /// Keeps the retry of a failed create recognizable as an update without changes, even if it has a new timeout.
     pub(super) fn ignore_timeouts_in_retry(&self, request: &mut Update<'_>) {
-        if generic::is_partially_created(request.private)
+        if lifecycle::is_partially_created(request.private)
             && let Some(timeouts) = self.timeouts(&request.planned)
             && self.timeouts(&request.prior).is_some()
         {

@@ -11,15 +11,15 @@ use denobridge_framework::erased::Upgrade;
 use denobridge_framework::{Context, Outcome, PrivateData};
 use serde_json::{Map, Value as Json};
 
+use super::super::diagnostics;
 use super::super::layout::OmittedProps;
 use super::super::script::has_unknown_settings;
-use super::super::{PackageData, diagnostics};
 use super::lost_props::LostProps;
 use super::renames::normalize;
 use super::upgrade_spelling::{choose_input, without_markers};
 use super::{TypedResource, attribute};
-use crate::client;
-use crate::client::values;
+use crate::client::protocol::MigrateStateRequest;
+use crate::client::{Scope, ScriptMethod, values};
 use crate::package::names::camel_case;
 use crate::package::rules::{Comparator, FunctionCache, with_fallback};
 use crate::package::schema::{OnMissing, Shape, from_script};
@@ -73,17 +73,22 @@ impl TypedResource {
         // write-only prop, so that it is redacted.
         let secrets = Value::tuple(lost.values().map(|value| value_or_null(&with_script_names(None, value, true))));
         let object = self.convertible_values(stored);
-        let generic =
-            self.to_generic(context, &object, &OmittedProps::new()).with_attribute("write_only_props", secrets);
+        let scope =
+            Scope::of(&self.to_object(&object, &OmittedProps::new()).with_attribute("write_only_props", secrets));
 
         // Terraform moves state before it configures the provider. The script then runs without permissions.
-        let mut script_context = self.component.script.script_context(context);
-        if context.provider_data::<PackageData>().is_none() {
-            script_context = script_context.with_provider_data(Some(self.functions.runner(context)? as _));
-        }
+        let declared = &self.component.script;
+        let script = match declared.configured(context, ScriptMethod::MigrateState) {
+            Ok(script) => script,
+            Err(_) => declared.unconfigured(self.functions.get(context)?),
+        };
+        let migrate = async |attributes: Json| {
+            let request = MigrateStateRequest { attributes, from_version: version };
+            script.migrate_state(context, &request, scope.clone()).await
+        };
 
         let trial = async |input: Json| {
-            let (migrated, _) = client::migrate_state(&script_context, &generic, &input, version).await.ok()?;
+            let (migrated, _) = migrate(input).await.ok()?;
             let migrated = self.with_current_names(&without_markers(&migrated?)?);
             Some(values::to_json(&self.apply_migration(&object, &migrated).ok()?))
         };
@@ -93,7 +98,7 @@ impl TypedResource {
         let shape = self.component.layout.rules.shape();
         let input = choose_input(shape, &self.migration_input(stored), is_pulumi, trial).await;
 
-        let response = client::migrate_state(&script_context, &generic, &input, version).await;
+        let response = migrate(input).await;
         let (migrated, diagnostics) = response.unwrap_or_else(|error| (None, error.into()));
         let diagnostics = self.component.layout.remap_diagnostics(diagnostics);
 

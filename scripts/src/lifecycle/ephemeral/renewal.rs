@@ -6,7 +6,7 @@ use denobridge_core::Diagnostic;
 use denobridge_core::hinted::Hinted;
 use serde_json::Value as Json;
 
-use crate::client::call::ScriptCall;
+use crate::client::ScriptCall;
 use crate::client::response::{InvalidResponse, Response, type_mismatch};
 
 /// The minimum renewal interval. Terraform would renew in a tight loop if the time were in the past.
@@ -29,7 +29,7 @@ pub(super) fn renewal_time(
         return Ok((renew_at, None));
     }
 
-    let method = call.operation.name();
+    let method = call.method.name();
     let message = format!("returned `renewAt: {json}` from \"{method}\". The value was interpreted as milliseconds.");
     let mut warning = call
         .contract_violation(Hinted::new(message).or_hint("return `renewAt` as a Unix timestamp in seconds").spaced());

@@ -27,17 +27,17 @@ struct LeaseState {
 
 impl LeaseTable {
     /// Returns the script's private data, if a renewal replaced it.
-    pub(crate) fn latest_data(&self, key: &str) -> Option<Json> {
+    pub(super) fn latest_data(&self, key: &str) -> Option<Json> {
         self.0.lock().get(key)?.data.clone()
     }
 
     /// Records an opened resource, and holds `pin` until the resource is closed.
-    pub(crate) fn record_open(&self, key: &str, pin: Option<PinGuard>) {
+    pub(super) fn record_open(&self, key: &str, pin: Option<PinGuard>) {
         self.0.lock().insert(key.to_owned(), LeaseState { _pin: pin, ..LeaseState::default() });
     }
 
     /// Records a successful renewal and any new private data.
-    pub(crate) fn record_renewal(&self, key: &str, data: Option<Json>) {
+    pub(super) fn record_renewal(&self, key: &str, data: Option<Json>) {
         let mut leases = self.0.lock();
         let lease = leases.entry(key.to_owned()).or_default();
         lease.failure = Diagnostics::new();
@@ -47,12 +47,12 @@ impl LeaseTable {
     }
 
     /// Records a failed renewal.
-    pub(crate) fn record_failure(&self, key: &str, failure: Diagnostics) {
+    pub(super) fn record_failure(&self, key: &str, failure: Diagnostics) {
         self.0.lock().entry(key.to_owned()).or_default().failure = failure;
     }
 
     /// Removes a lease and returns the diagnostics of its last renewal, if that failed.
-    pub(crate) fn close(&self, key: &str) -> Diagnostics {
+    pub(super) fn close(&self, key: &str) -> Diagnostics {
         self.0.lock().remove(key).map(|lease| lease.failure).unwrap_or_default()
     }
 }

@@ -1,0 +1,95 @@
+//! A script with everything that is needed to call it.
+
+use std::fmt::Display;
+use std::sync::Arc;
+
+use denobridge_core::Diagnostic;
+use denobridge_core::cty::Path;
+use denobridge_core::hinted::HintLine;
+use denobridge_core::url::redact_urls;
+use denobridge_deno::lifecycle::Lifecycle;
+use denobridge_deno::{ScriptError, ScriptSpec};
+use denobridge_framework::Context;
+
+use super::diagnostics::ScriptMethod;
+use super::protocol::Request;
+use super::sensitive_fields::SensitiveFields;
+use super::{Scope, ScriptCall, ScriptRunner};
+
+/// A script that is ready to be called. A generic component builds it from its attributes, and a typed component from
+/// its package.
+pub(crate) struct Script {
+    pub runner: Arc<ScriptRunner>,
+    pub spec: ScriptSpec,
+    /// The methods and options that the schema declares. Without them, the script is started to report them.
+    pub declared: Option<Lifecycle>,
+    /// The fields to redact from the trace log.
+    pub sensitive_fields: Arc<SensitiveFields>,
+    /// Whether `read` receives a revision.
+    pub shares_reads: bool,
+}
+
+impl Script {
+    /// Creates a script that has no schema.
+    pub(crate) fn new(runner: Arc<ScriptRunner>, spec: ScriptSpec) -> Self {
+        Self { runner, spec, declared: None, sensitive_fields: Arc::default(), shares_reads: false }
+    }
+
+    /// Prepares to send `request`.
+    pub(crate) fn call<'c>(&'c self, context: &'c Context, request: &impl Request, scope: Scope) -> ScriptCall<'c> {
+        ScriptCall::new(context, self, request, scope)
+    }
+
+    /// Returns the methods and options of a resource. A failure is reported as one of `method`.
+    pub(crate) async fn lifecycle(&self, context: &Context, method: ScriptMethod) -> Result<Lifecycle, Diagnostic> {
+        self.try_lifecycle(context).await.map_err(|error| self.error_diagnostic(method, &error))
+    }
+
+    /// Like [`lifecycle`](Self::lifecycle), but returns the script's error.
+    pub(crate) async fn try_lifecycle(&self, context: &Context) -> Result<Lifecycle, ScriptError> {
+        match self.declared {
+            Some(declared) => Ok(declared),
+            None => self.runner.lifecycle(context, &self.spec).await,
+        }
+    }
+
+    /// Returns `true` if the script depends on provider settings that are unknown until apply.
+    pub(crate) async fn depends_on_unknown_settings(&self, context: &Context) -> bool {
+        self.runner.depends_on_unknown_settings(context, &self.spec).await
+    }
+
+    /// Builds the diagnostic for a contract violation, in the format `Script <path> <problem>`.
+    pub(crate) fn contract_violation(&self, method: ScriptMethod, problem: impl Display) -> Diagnostic {
+        method.error(format!("Script {} {problem}", redact_urls(&self.spec.script)))
+    }
+
+    /// Returns the diagnostic for a failed call.
+    pub(crate) fn error_diagnostic(&self, method: ScriptMethod, error: &ScriptError) -> Diagnostic {
+        let permissions = &self.spec.permissions;
+        let detail = error.detail();
+
+        // Deno rejects an unknown permission kind with a usage error such as `unexpected argument '--allow-foo'`. The
+        // user never wrote that flag, so report the entry in `permissions` that produced it.
+        for (list, entries) in [("allow", &permissions.allow), ("deny", &permissions.deny)] {
+            let mut kinds = entries.iter().filter_map(|entry| entry.split('=').next());
+            let is_rejected = |kind: &&str| {
+                ['=', '\''].iter().any(|end| detail.contains(&format!("unexpected argument '--{list}-{kind}{end}")))
+            };
+
+            if let Some(kind) = kinds.find(is_rejected)
+                && let Err(problem) = super::permission::check_permission(kind)
+            {
+                let detail = format!("Invalid entry in `permissions.{list}`: {problem}");
+                return Diagnostic::error("Unknown permission", detail).at(Path::root().attribute("permissions"));
+            }
+        }
+
+        let owner = self.runner.owner.as_ref();
+        let hint = match error.deny_list_advice(permissions) {
+            Some(advice) => owner.and_then(|owner| owner.deny_list_hint(error)).or(Some(HintLine(advice).to_string())),
+            None => owner.and_then(|owner| owner.hint(error)),
+        };
+
+        method.error_diagnostic(error, hint)
+    }
+}

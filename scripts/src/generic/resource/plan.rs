@@ -1,0 +1,69 @@
+//! Plans a change of the generic resource.
+
+use denobridge_core::cty::{Path, Type, Value};
+use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_framework::{Context, PlanEdit};
+
+use super::{has_new_settings, script_digest};
+use crate::client::{SCRIPT_ATTRIBUTES, ScriptMethod, attribute};
+use crate::generic::script;
+use crate::lifecycle::PlanResponse;
+use crate::lifecycle::plan::{self, ScriptEdits, is_attribute_changed, keep_states};
+
+pub(super) async fn modify(context: &Context, plan: &mut PlanEdit) -> Diagnostics {
+    let response = match plan_with_script(context, plan).await {
+        Ok(response) => response,
+        Err(error) => return error.into(),
+    };
+
+    if response.lacks_update && plan.requires_replace().is_empty() {
+        if is_attribute_changed(plan, "props") {
+            plan.require_replace(Path::root().attribute("props"));
+        } else {
+            keep_states(plan);
+        }
+        return response.diagnostics;
+    }
+
+    // Without a schema, the other fields of a partial state cannot be planned, so the whole state stays unknown.
+    let Some(mut state) = response.planned_state.filter(|_| !response.is_state_partial) else {
+        return response.diagnostics;
+    };
+
+    // Terraform does not allow an object to gain fields after the plan, so plan the other current fields as unknown.
+    if let Some(current_fields) = attribute(plan.prior(), "state").as_entries() {
+        for name in current_fields.keys() {
+            if state.attribute(name).is_none() {
+                state = state.with_attribute(name.clone(), Value::unknown(Type::Dynamic));
+            }
+        }
+    }
+
+    plan.set("state", state);
+    response.diagnostics
+}
+
+async fn plan_with_script(context: &Context, edit: &mut PlanEdit) -> Result<PlanResponse, Diagnostic> {
+    let runner = script::runner(context, ScriptMethod::ModifyPlan)?;
+
+    // Set the digest last, because either step may reset it to unknown.
+    let digest = script_digest::planned_digest(edit);
+    let writes = plan::plan_writes(&runner, edit)?;
+    if let Some(digest) = digest {
+        script_digest::set(edit, digest);
+    }
+
+    // Terraform plans again during apply, when the script's settings are known.
+    let object = plan::subject(edit);
+    if !SCRIPT_ATTRIBUTES.iter().all(|name| attribute(object, name).is_wholly_known()) {
+        return Ok(PlanResponse::default());
+    }
+
+    let script = script::of_object(context, ScriptMethod::ModifyPlan, object)?;
+    let edits = ScriptEdits {
+        attributes: SCRIPT_ATTRIBUTES.into_iter().filter(|name| is_attribute_changed(edit, name)).collect(),
+        has_new_settings: has_new_settings(&script, edit.prior()),
+        has_new_code: script_digest::has_changed(edit.prior(), object),
+    };
+    plan::plan_with_script(context, &script, edit, writes, &edits).await
+}

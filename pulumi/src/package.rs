@@ -57,6 +57,12 @@ pub struct ServedPackage {
 }
 
 impl ServedPackage {
+    /// Returns `true` if the package can take over the generic script resource. Such a package converts stored state
+    /// itself, as scripts do.
+    pub(crate) fn is_script_package(&self) -> bool {
+        !self.takes_over.is_empty()
+    }
+
     /// Generates the package schema. The text is not retained, because it is large and the engine requests it once.
     pub(crate) fn generate_schema(&self) -> Result<String, PackageError> {
         self.package.schema.generate().map_err(|error| self.unavailable_error("generate the schema", error))

@@ -30,6 +30,13 @@ type Callback = (...values: unknown[]) => unknown;
 
 const DEFAULT_FUNCTION = "x-default-function";
 
+/**
+ * Set while the library calls a default to find out whether it is a constant.
+ * The schema collector then throws if the default reads a variable.
+ */
+const PROBING_DEFAULT = Symbol.for("denobridge.probingDefault");
+Reflect.set(globalThis, PROBING_DEFAULT, false);
+
 /** The functions of a component's schemas, by name. */
 export class SchemaFunctions {
   readonly #functions: Callback[] = [];
@@ -261,6 +268,8 @@ function liftPlaceholder(_key: string, schema: unknown): unknown {
  * date.
  */
 function hasFunctionDefault(schema: unknown): boolean {
+  Reflect.set(globalThis, PROBING_DEFAULT, true);
+
   try {
     const first = readDefault(schema);
     const second = readDefault(schema);
@@ -277,6 +286,8 @@ function hasFunctionDefault(schema: unknown): boolean {
   } catch {
     // For example, the function needs a permission.
     return true;
+  } finally {
+    Reflect.set(globalThis, PROBING_DEFAULT, false);
   }
 }
 

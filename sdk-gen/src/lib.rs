@@ -19,6 +19,8 @@ pub mod native;
 mod options;
 mod package;
 mod path;
+#[doc(hidden)]
+pub mod spelling;
 mod translate;
 
 pub use bridged::{

@@ -123,7 +123,7 @@ pub async fn serve_terraform() -> Result<(), PluginError> {
         return Ok(wrapped::serve(wrapped).await?);
     }
 
-    let runtime = Runtime::default();
+    let runtime = Runtime::default().with_stripping_host(true);
     let layers = Layers::of_process(HostKind::Terraform, None)?;
     let (provider, address) = terraform_provider(runtime.clone(), &layers).await?;
 
@@ -151,7 +151,7 @@ pub async fn serve_terraform_debug() -> Result<(), PluginError> {
 /// Like [`serve_terraform_debug`], for projects that require the provider under the address `source`.
 #[doc(hidden)]
 pub async fn serve_terraform_debug_at(source: Option<String>) -> Result<(), PluginError> {
-    let runtime = Runtime::default();
+    let runtime = Runtime::default().with_stripping_host(true);
     let layers = Layers::of_process(HostKind::Terraform, None)?;
     let (provider, address) = terraform_provider(runtime.clone(), &layers).await?;
 
@@ -231,7 +231,7 @@ impl PluginPackages {
     ///
     /// Under the name `denobridge`, it also serves scripts and script packages.
     fn parameterized(plugin: PluginIdentity, environment: &Environment, layers: &Layers) -> Self {
-        let runtime = Runtime::default();
+        let runtime = Runtime::default().with_stripping_host(false);
 
         let (base, scripts) = if plugin.name == PROVIDER_NAME {
             let scripts =
@@ -255,7 +255,7 @@ impl PluginPackages {
 
     /// Creates the source for a package built by `denobridge build`.
     fn from_release(release: Release, layers: &Layers) -> Result<Self, PluginError> {
-        let runtime = Runtime::default();
+        let runtime = Runtime::default().with_stripping_host(false);
         let options = release.package_options()?;
         record_release(&release, layers);
 

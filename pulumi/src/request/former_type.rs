@@ -67,9 +67,8 @@ impl EngineRequest {
         }
 
         // A script can rename a prop without a new version.
-        let is_script_package = !self.package.served.takes_over.is_empty();
         let to_outputs = |value: &Value| translate::outputs::root(&value.clone().without_marks_deep(), self.fields());
-        is_script_package && to_outputs(&stored.value) != to_outputs(upgraded)
+        self.package.served.is_script_package() && to_outputs(&stored.value) != to_outputs(upgraded)
     }
 
     /// Calls the provider to convert the state that `former` stored.

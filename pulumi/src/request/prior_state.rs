@@ -10,6 +10,7 @@ use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::{rules, same_value};
 use denobridge_core::provider::{NO_UPDATE_KEY, RawState, UpgradeResourceStateRequest};
 use denobridge_core::recording::MarkedState;
+use denobridge_sdk_gen::spelling::StoredSpelling;
 use denobridge_sdk_gen::{ComponentKind, PropertyPath};
 
 use super::{EngineRequest, ResourceEdit};
@@ -144,6 +145,7 @@ impl EngineRequest {
 
         // Raw state has no secret marks, so attach the decoded state for recordings to know which values to redact.
         let mut call = self.call.clone().with_extension(Arc::new(MarkedState(scalars.with_secrets(&stored.value))));
+        call = call.with_extension(Arc::new(StoredSpelling::Pulumi));
 
         let configured = self.outline(old_inputs).paths;
         let block = &self.schema()?.block;

@@ -32,9 +32,8 @@ impl EngineRequest {
         }
 
         // A Rust provider may be the successor of a bridged one, whose outputs it can read if they include the ID.
-        let is_script_package = !self.package.served.takes_over.is_empty();
         let lacks_id = self.fields().fields().any(|field| field.is_id && !outputs.contains_key(&*field.pulumi));
-        is_script_package || lacks_id || outputs.contains_key(DYNAMIC_PROVIDER)
+        self.package.served.is_script_package() || lacks_id || outputs.contains_key(DYNAMIC_PROVIDER)
     }
 
     /// Converts the outputs of another provider.

@@ -43,8 +43,7 @@ impl EngineRequest {
         }
 
         let (raw, ambiguous) = older.encode(|_| Spelling::Current);
-        let is_script_package = !self.package.served.takes_over.is_empty();
-        if is_script_package {
+        if self.package.served.is_script_package() {
             return (call, to_bytes(raw));
         }
 

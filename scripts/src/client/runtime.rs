@@ -33,6 +33,7 @@ use denobridge_process::children::Watcher;
 pub struct Runtime {
     shared: Arc<RuntimeInner>,
     owner: Option<Arc<dyn HintProvider>>,
+    host_strips_attributes: Option<bool>,
 }
 
 #[derive(Default)]
@@ -46,14 +47,26 @@ impl Runtime {
     /// Creates a runtime with its own watcher instead of the process-wide one.
     #[must_use]
     pub fn with_watcher(watcher: Arc<Watcher>) -> Self {
-        Self { shared: Arc::new(RuntimeInner { watcher: Some(watcher), ..RuntimeInner::default() }), owner: None }
+        Self { shared: Arc::new(RuntimeInner { watcher: Some(watcher), ..RuntimeInner::default() }), ..Self::default() }
     }
 
     /// Creates a runtime that applies `dev_tools` to its scripts.
     #[doc(hidden)]
     #[must_use]
     pub fn with_dev_tools(dev_tools: DevTools) -> Self {
-        Self { shared: Arc::new(RuntimeInner { dev_tools, ..RuntimeInner::default() }), owner: None }
+        Self { shared: Arc::new(RuntimeInner { dev_tools, ..RuntimeInner::default() }), ..Self::default() }
+    }
+
+    /// Declares whether the host removes undeclared attributes from a state before the provider can upgrade it.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_stripping_host(self, strips_attributes: bool) -> Self {
+        Self { host_strips_attributes: Some(strips_attributes), ..self }
+    }
+
+    /// Without a declaration, as in a program that embeds this crate, Terraform's handshake variable decides.
+    pub(crate) fn host_strips_attributes(&self) -> bool {
+        self.host_strips_attributes.unwrap_or_else(|| std::env::var_os("TF_PLUGIN_MAGIC_COOKIE").is_some())
     }
 
     /// Returns the aids that the runtime applies to its scripts.
@@ -71,7 +84,7 @@ impl Runtime {
     /// Returns a handle to the same runtime that uses `owner` to supply the hints for script errors.
     #[doc(hidden)]
     pub fn with_hints(&self, owner: Arc<dyn HintProvider>) -> Self {
-        Self { shared: Arc::clone(&self.shared), owner: Some(owner) }
+        Self { owner: Some(owner), ..self.clone() }
     }
 
     /// Shuts down all scripts and kills those that do not exit. Later calls fail.

@@ -15,6 +15,7 @@ use super::facts::{Facts, has_flag};
 use super::schema::{SchemaLocation, markdown_description, without_computed};
 use super::{Kind, ProviderError, ScriptPackage, deprecation_message, edition, validation};
 use crate::client::UnconfiguredRunner;
+use crate::client::runtime::Runtime;
 use crate::client::sensitive_fields::SensitiveFields;
 
 /// The settings that all components of a package share.
@@ -22,12 +23,18 @@ use crate::client::sensitive_fields::SensitiveFields;
 pub(super) struct ComponentFactory {
     edition: Edition,
     config_file: Option<String>,
+    host_strips_attributes: bool,
     functions: Arc<UnconfiguredRunner>,
 }
 
 impl ComponentFactory {
-    pub(super) fn new(package: &ScriptPackage, functions: Arc<UnconfiguredRunner>) -> Self {
-        Self { edition: edition::of_package(package), config_file: package.config_file.clone(), functions }
+    pub(super) fn new(package: &ScriptPackage, functions: Arc<UnconfiguredRunner>, runtime: &Runtime) -> Self {
+        Self {
+            edition: edition::of_package(package),
+            config_file: package.config_file.clone(),
+            host_strips_attributes: runtime.host_strips_attributes(),
+            functions,
+        }
     }
 
     /// Builds a script's component, and its list resource if it has one.
@@ -46,7 +53,9 @@ impl ComponentFactory {
                     TypedResource::add_timeouts(&mut schema.block);
                 }
 
-                component.layout.add_placeholders(&mut schema.block.attributes, name);
+                if self.host_strips_attributes {
+                    component.layout.add_placeholders(&mut schema.block.attributes, name);
+                }
 
                 let shares_reads = Facts::of(&script.description).shares_reads;
                 let resource = Arc::new(TypedResource {
@@ -54,6 +63,7 @@ impl ComponentFactory {
                     schema,
                     shares_reads,
                     needs_origin: Facts::needs_origin(&script.description),
+                    host_strips_attributes: self.host_strips_attributes,
                     name: name.clone(),
                     functions: Arc::clone(&self.functions),
                 });

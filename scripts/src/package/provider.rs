@@ -93,6 +93,8 @@ fn prepare(package: &Arc<ScriptPackage>, options: GenericOptions) -> Result<Prep
     let functions =
         Arc::new(UnconfiguredRunner::new(runtime.clone(), deno).with_hints(Arc::new(hints)).with_sharing(shared));
 
+    let factory = ComponentFactory::new(package, Arc::new(functions.for_validation()), &runtime);
+
     let validator = Arc::clone(&configuration);
     let mut builder = ProviderBuilder::new(&prefix)
         .config_schema(configuration.schema())
@@ -125,7 +127,6 @@ fn prepare(package: &Arc<ScriptPackage>, options: GenericOptions) -> Result<Prep
         }
     }
 
-    let factory = ComponentFactory::new(package, Arc::new(functions.for_validation()));
     Ok(Prepared { builder, factory, scripts })
 }
 

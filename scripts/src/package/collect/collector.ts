@@ -42,6 +42,7 @@ interface Provider {
 }
 
 const METHOD_NOT_FOUND = -32601;
+const PROBING_DEFAULT = Symbol.for("denobridge.probingDefault");
 /** How long a script may still take to load after a background failure. */
 const GRACE_PERIOD_MS = 3000;
 const encoder = new TextEncoder();
@@ -121,8 +122,11 @@ function handleUnsetVariable(name: string): void {
   const { stack } = new Error();
 
   // The script library calls a default function to find out whether it is a
-  // constant such as `() => []`. An exception shows that it is not.
-  if (/\bat hasFunctionDefault \(/.test(String(stack))) {
+  // constant such as `() => []`. An exception shows that it is not. A vendored
+  // library from before 0.6.0 does not declare that call.
+  const isProbing = Reflect.get(globalThis, PROBING_DEFAULT) ??
+    String(stack).includes("at hasFunctionDefault (");
+  if (isProbing) {
     throw new Error(`${name} is unknown while schemas load`);
   }
 

@@ -14,17 +14,12 @@ use super::{AttributeLayout, ComponentName};
 use crate::client;
 use crate::package::schema::{Shape, markdown_description};
 
-/// Returns `true` if the host strips undeclared attributes. Other hosts, and generated SDKs, need no placeholders.
-pub(super) fn host_strips_state() -> bool {
-    std::env::var_os("TF_PLUGIN_MAGIC_COOKIE").is_some()
-}
-
 impl AttributeLayout {
     /// Adds placeholders to the attributes of a resource, and to the objects that this layout builds from now on.
     pub(crate) fn add_placeholders(&mut self, attributes: &mut Vec<Attribute>, name: &ComponentName) {
         let shape = self.rules.shape();
         let declared = attributes.len();
-        if !host_strips_state() || !add_placeholders(attributes, shape, &Renamer::new(name), "") {
+        if !add_placeholders(attributes, shape, &Renamer::new(name), "") {
             return;
         }
 

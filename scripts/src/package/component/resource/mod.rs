@@ -45,6 +45,8 @@ pub(in crate::package) struct TypedResource {
     pub shares_reads: bool,
     /// Whether to record for the script how each object entered the state.
     pub needs_origin: bool,
+    /// Whether the host removes undeclared attributes from a state before the provider can upgrade it.
+    pub host_strips_attributes: bool,
     pub name: ComponentName,
     /// Runs the script while the provider is not configured.
     pub functions: Arc<UnconfiguredRunner>,

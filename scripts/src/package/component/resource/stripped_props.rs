@@ -10,7 +10,6 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::{Context, Outcome, PrivateData};
 use serde::{Deserialize, Serialize};
 
-use super::super::placeholders::host_strips_state;
 use super::lost_props::{LOST_PROPS_SUMMARY, LostProps, split_path};
 use super::renamed_records::rename_position;
 use super::renames::{RENAMES_VARIABLE, normalize};
@@ -34,7 +33,7 @@ struct PropRecord {
 impl TypedResource {
     /// Records the props of the object that an operation returns.
     pub(super) fn record_props(&self, mut outcome: Outcome, private: &mut PrivateData) -> Outcome {
-        if let Some(state) = outcome.state.as_ref().filter(|_| host_strips_state()) {
+        if let Some(state) = outcome.state.as_ref().filter(|_| self.host_strips_attributes) {
             let LostProps { present, missing, unset, .. } = self.list_props(state);
             let outputs = self.output_names(|output| !client::attribute(state, &output.terraform).is_null());
 
@@ -65,7 +64,7 @@ impl TypedResource {
         let record: PropRecord = private.get(PROP_RECORD_KEY).ok()??;
 
         // After a change of version, the upgrade received the whole state.
-        (host_strips_state() && record.version == self.schema.version).then_some(record)
+        (self.host_strips_attributes && record.version == self.schema.version).then_some(record)
     }
 
     fn find_stripped_outputs(&self, state: &Value, record: &PropRecord) -> Option<LostProps> {
@@ -99,7 +98,7 @@ impl TypedResource {
 
     /// Fails if `read` may have missed an object because of a new prop, and the state is too old to have a record.
     pub(super) fn check_unrecorded_absence(&self, state: &Value, private: &PrivateData) -> Result<(), Diagnostic> {
-        if !host_strips_state() || private.contains(PROP_RECORD_KEY) || lifecycle::is_imported(private) {
+        if !self.host_strips_attributes || private.contains(PROP_RECORD_KEY) || lifecycle::is_imported(private) {
             return Ok(());
         }
 

@@ -5,10 +5,10 @@ use std::sync::Arc;
 use denobridge_core::cty::{Type, Value, json};
 use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::empty_block;
-use denobridge_core::recording::MarkedState;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::erased::Upgrade;
 use denobridge_framework::{Context, Outcome, PrivateData};
+use denobridge_sdk_gen::spelling::StoredSpelling;
 use serde_json::{Map, Value as Json};
 
 use super::super::diagnostics;
@@ -93,10 +93,9 @@ impl TypedResource {
             Some(values::to_json(&self.apply_migration(&object, &migrated).ok()?))
         };
 
-        // Only Pulumi's state has marks.
-        let is_pulumi = context.call().extension::<MarkedState>().is_some();
+        let spelling = *context.call().extension::<StoredSpelling>().unwrap_or_default();
         let shape = self.component.layout.rules.shape();
-        let input = choose_input(shape, &self.migration_input(stored), is_pulumi, trial).await;
+        let input = choose_input(shape, &self.migration_input(stored), spelling, trial).await;
 
         let response = migrate(input).await;
         let (migrated, diagnostics) = response.unwrap_or_else(|error| (None, error.into()));

@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use denobridge_sdk_gen::native::{PropertyScope, is_reserved};
+use denobridge_sdk_gen::spelling::StoredSpelling;
 use serde_json::{Map, Value as Json};
 
 use crate::package::names::{camel_case, pascal_case, snake_case};
@@ -47,14 +48,15 @@ type Choices = BTreeMap<Group, Keys>;
 pub(super) async fn choose_input<F: Future<Output = Option<Json>>>(
     shape: &Shape,
     stored: &Json,
-    is_pulumi: bool,
+    spelling: StoredSpelling,
     migrate: impl Fn(Json) -> F,
 ) -> Json {
-    let styles = if is_pulumi { [Style::Script, Style::Terraform] } else { [Style::Acronyms, Style::Script] };
+    let has_pulumi_names = spelling == StoredSpelling::Pulumi;
+    let styles = if has_pulumi_names { [Style::Script, Style::Terraform] } else { [Style::Acronyms, Style::Script] };
     let mut trials = Trials { migrate, results: BTreeMap::new(), unstable: BTreeSet::new() };
 
     for style in styles {
-        let input = trials.search(&Speller { shape, stored, style, is_pulumi }).await;
+        let input = trials.search(&Speller { shape, stored, style, has_pulumi_names }).await;
         if input == *stored {
             continue;
         }
@@ -151,7 +153,7 @@ struct Speller<'s> {
     shape: &'s Shape,
     stored: &'s Json,
     style: Style,
-    is_pulumi: bool,
+    has_pulumi_names: bool,
 }
 
 impl Speller<'_> {
@@ -183,7 +185,7 @@ impl Speller<'_> {
 
         // Terraform stores every field in snake case, so any other key reveals a map.
         let is_snake_case = |key: &String| snake_case(key).as_ref() == Some(key);
-        let may_be_object = self.is_pulumi || properties.is_some() || fields.keys().all(is_snake_case);
+        let may_be_object = self.has_pulumi_names || properties.is_some() || fields.keys().all(is_snake_case);
 
         // The fields of a declared object have camelCase names under both tools.
         let may_respell = may_be_object && (properties.is_none() || self.style != Style::Terraform);
@@ -220,7 +222,7 @@ impl Speller<'_> {
             return Vec::new();
         }
 
-        if self.is_pulumi {
+        if self.has_pulumi_names {
             let key = key.strip_suffix("Value").filter(|name| is_reserved(PropertyScope::Nested, name)).unwrap_or(key);
             return if self.style == Style::Terraform { Vec::from_iter(snake_case(key)) } else { vec![key.to_owned()] };
         }

@@ -6,17 +6,23 @@
 use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
+use std::time::{Duration, SystemTime};
 
+use denobridge_process::files::write_if_changed;
 use parking_lot::Mutex;
 use reqwest::Url;
 use sha2::{Digest as _, Sha256};
 
+use crate::install::cache_folder;
 use crate::library::{self, ALL_EXPORTS, VENDOR_DIR};
 
 /// The file that keeps a copy for editors out of Git. Its comments list the checksums that detect an edit.
 pub const GITIGNORE: &str = ".gitignore";
 
 const GITIGNORE_HEADER: &str = "# This copy serves editors and `deno test`. Scripts run with denobridge's own library.";
+
+/// The coarsest resolution of file times, which is that of FAT.
+const TIMESTAMP_RESOLUTION: Duration = Duration::from_secs(2);
 
 /// Returns the content of [`GITIGNORE`] for a copy with these files, which have relative paths.
 pub fn gitignore(files: &BTreeMap<PathBuf, Vec<u8>>) -> String {
@@ -39,8 +45,56 @@ pub fn is_vendored(dir: &Path) -> bool {
     }
 
     let listing = fs::read_to_string(dir.join(GITIGNORE)).unwrap_or_default();
-    let mut entries = listing.lines().filter_map(|line| line.strip_prefix("# ")?.split_once("  "));
-    entries.any(|(expected, name)| fs::read(dir.join(name)).is_ok_and(|content| checksum(&content) != expected))
+    let entries: Vec<_> = listing.lines().filter_map(|line| line.strip_prefix("# ")?.split_once("  ")).collect();
+
+    let marker = unedited_marker(dir, &entries);
+    if marker.as_deref().is_some_and(Path::exists) {
+        return false;
+    }
+
+    let is_edited =
+        |(expected, name): &(&str, &str)| fs::read(dir.join(name)).is_ok_and(|content| checksum(&content) != *expected);
+    if entries.iter().any(is_edited) {
+        return true;
+    }
+
+    // Without the marker, the next process reads the files again.
+    if let Some(marker) = marker {
+        let _ = write_if_changed(&marker, b"");
+    }
+    false
+}
+
+/// Returns the path of the file that marks this version of a copy as unedited, so that its files need not be read.
+///
+/// Returns `None` if a file is so new that another edit could leave its metadata unchanged.
+fn unedited_marker(dir: &Path, entries: &[(&str, &str)]) -> Option<PathBuf> {
+    let mut digest = Sha256::new().chain_update(dir.as_os_str().as_encoded_bytes());
+
+    for (expected, name) in entries {
+        let metadata = dir.join(name).metadata().ok()?;
+        let changed = change_time(&metadata)?;
+        if changed.elapsed().ok()? < TIMESTAMP_RESOLUTION {
+            return None;
+        }
+
+        digest.update(format!("{expected} {name} {} {changed:?}\n", metadata.len()));
+    }
+
+    Some(cache_folder()?.join("unedited-copies").join(hex::encode(&digest.finalize()[..16])))
+}
+
+/// Returns when a file last changed. On Unix, a tool that restores the modification time cannot hide the change.
+fn change_time(metadata: &fs::Metadata) -> Option<SystemTime> {
+    #[cfg(unix)]
+    {
+        use std::os::unix::fs::MetadataExt;
+
+        let since_epoch = Duration::new(metadata.ctime().try_into().ok()?, metadata.ctime_nsec().try_into().ok()?);
+        SystemTime::UNIX_EPOCH.checked_add(since_epoch)
+    }
+    #[cfg(not(unix))]
+    metadata.modified().ok()
 }
 
 /// Returns the checksum of a module. Ignores carriage returns, which Git can add on checkout.
@@ -53,6 +107,11 @@ pub(super) fn is_replaced(dir: &Path) -> bool {
     static DECISIONS: Mutex<BTreeMap<PathBuf, bool>> = Mutex::new(BTreeMap::new());
 
     *DECISIONS.lock().entry(dir.to_owned()).or_insert_with(|| !is_vendored(dir))
+}
+
+/// Returns `true` if `path` is part of a copy that the embedded library replaces.
+pub fn is_in_replaced_copy(path: &Path) -> bool {
+    path.ancestors().any(|dir| dir.ends_with(VENDOR_DIR) && is_replaced(dir))
 }
 
 /// Splits the URL of a module in a copy into the copy's folder and the module's path.

@@ -14,6 +14,7 @@ use reqwest::Url;
 use sha2::{Digest as _, Sha256};
 
 use denobridge_deno::command::ConfigurationFile;
+use denobridge_deno::imports::library_copy::is_in_replaced_copy;
 use denobridge_deno::library;
 use denobridge_process::files::without_dots;
 
@@ -134,7 +135,10 @@ impl FileCollector {
     fn add(&mut self, path: &Path) {
         // Deno also resolves imports lexically. Counting a file twice through different paths is harmless.
         let path = without_dots(path);
-        if self.hashes.len() <= MAX_FILES && self.seen.insert(path.clone()) && path.is_file() {
+        let is_new = self.hashes.len() <= MAX_FILES && self.seen.insert(path.clone());
+
+        // Scripts do not run a copy of the library that only serves editors.
+        if is_new && path.is_file() && !is_in_replaced_copy(&path) {
             self.hashes.insert(path.clone(), None);
             self.pending.push(path);
         }
@@ -156,7 +160,8 @@ impl FileCollector {
             // Symlinks to directories are skipped because they may form a cycle.
             if file_type.is_dir() {
                 let name = entry.file_name();
-                let is_excluded = name.to_string_lossy().starts_with('.') || name == "node_modules";
+                let is_excluded =
+                    name.to_string_lossy().starts_with('.') || name == "node_modules" || is_in_replaced_copy(&path);
                 if !is_excluded && self.hashes.len() <= MAX_FILES {
                     self.add_dir(&path);
                 }
@@ -318,6 +323,27 @@ mod tests {
         assert_eq!(last, digest());
         write("infra/deno.lock", "{}");
         assert!(Fingerprint::has_same_code(&last, &digest()) && last.digest() != digest().digest());
+    }
+
+    #[test]
+    fn reads_only_a_library_copy_that_runs() {
+        let reachable_files = |content: &str| {
+            let temp = tempfile::tempdir().unwrap();
+            let copy = temp.path().join(library::VENDOR_DIR);
+            let original = BTreeMap::from([(PathBuf::from("mod.ts"), b"original".to_vec())]);
+
+            fs::create_dir(&copy).unwrap();
+            fs::write(copy.join(".gitignore"), denobridge_deno::imports::library_copy::gitignore(&original)).unwrap();
+            fs::write(copy.join("mod.ts"), content).unwrap();
+            fs::write(temp.path().join("a.ts"), "import './denobridge-sdk/mod.ts';").unwrap();
+
+            let mut files = FileCollector::default();
+            files.add(&temp.path().join("a.ts"));
+            files.into_reachable_digests().unwrap().len()
+        };
+
+        assert_eq!(reachable_files("original"), 1);
+        assert_eq!(reachable_files("edited"), 2);
     }
 
     #[test]

@@ -13,6 +13,8 @@ pub struct Lifecycle {
     pub deletes: bool,
     /// Whether `modifyPlan` runs even if the configuration is unchanged.
     pub always_plans: bool,
+    /// Whether `modifyPlan` runs before a deletion.
+    pub plans_deletes: bool,
 }
 
 impl Default for Lifecycle {
@@ -22,7 +24,7 @@ impl Default for Lifecycle {
 }
 
 impl Lifecycle {
-    /// Reads the fields `missingMethods` and `alwaysPlan`, from a response to `health` or from a schema.
+    /// Reads the fields `missingMethods`, `alwaysPlan` and `plansDeletes`, from a response to `health` or from a schema.
     pub fn from_json(fields: &Value) -> Self {
         let missing = fields["missingMethods"].as_array().map(Vec::as_slice).unwrap_or_default();
         let has = |method: &str| missing.iter().all(|name| name != method);
@@ -32,6 +34,7 @@ impl Lifecycle {
             updates: has("update"),
             deletes: has("delete"),
             always_plans: fields["alwaysPlan"] == true,
+            plans_deletes: fields["plansDeletes"] != false,
         }
     }
 

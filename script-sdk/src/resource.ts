@@ -25,6 +25,7 @@ import {
   unwrapMethods,
 } from "./lifecycle.ts";
 import {
+  facts,
   lifecycle,
   type Methods,
   type PlainObject,
@@ -319,6 +320,11 @@ export class ResourceProvider<TProps, TState = void, TID = string>
 
     super({ ...resourceMethods, ...schemaMethods }, options);
     this[lifecycle] = capabilities;
+
+    // A wrapper's own `modifyPlan` only validates the next props.
+    if (!Reflect.get(unwrapMethods(script), "modifyPlan")) {
+      this[facts].plansDeletes = false;
+    }
   }
 }
 

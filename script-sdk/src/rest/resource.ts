@@ -12,7 +12,7 @@ import type { CallContext, Caller, ReadContext } from "../context.ts";
 import { isRecord } from "../diagnostics.ts";
 import type { Fixes } from "../fixes.ts";
 import type { JsonSchema } from "../json_schema.ts";
-import { dispatch, type PlainObject } from "../provider.ts";
+import { dispatch, facts, type PlainObject } from "../provider.ts";
 import { type ReadResult, ResourceProvider } from "../resource.ts";
 import type { Infer, Schema } from "../schema.ts";
 import { getChild } from "../values.ts";
@@ -107,6 +107,8 @@ export class RestResource<TProps extends Schema, TState = void>
 
     super(methods, { ...definition, schema: { props, state, list } });
     this.#shared = shared;
+
+    if (!definition.modifyPlan) this[facts].plansDeletes = false;
   }
 
   /**

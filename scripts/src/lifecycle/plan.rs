@@ -204,7 +204,8 @@ async fn call_modify_plan(
     edits: &ScriptEdits,
 ) -> Result<PlanResponse, Diagnostic> {
     let Script { runner, spec, .. } = script;
-    if runner.lacks_modify_plan(spec) {
+    let is_declined = plan.kind() == PlanKind::Delete && !lifecycle.plans_deletes;
+    if is_declined || runner.lacks_modify_plan(spec) {
         return Ok(PlanResponse::default());
     }
 

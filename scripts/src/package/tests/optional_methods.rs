@@ -198,3 +198,19 @@ async fn unchanged_resource_skips_modify_plan_by_default() {
     assert_eq!(plan.action, Action::NoOp);
     assert!(fixture.take_calls().is_empty());
 }
+
+#[needs(deno)]
+#[tokio::test]
+async fn destroy_calls_modify_plan_unless_declined() {
+    for (facts, expected) in [(json!({}), 1), (json!({ "plansDeletes": false }), 0)] {
+        let fixture = PackageFixture::new(description(&facts)).await;
+        fixture.set_responses(&json!({ "modifyPlan": { "result": {} } }));
+        let created = fixture.apply_ok(&json!({ "name": "a" }), None).await;
+        fixture.take_calls();
+
+        assert!(!fixture.resource().destroy(&created).await.report.failed());
+
+        let plans = fixture.take_calls().into_iter().filter(|call| call.starts_with("modifyPlan"));
+        assert_eq!(plans.count(), expected, "{facts}");
+    }
+}

@@ -340,6 +340,7 @@ impl ScriptError {
             Kind::Refused { error, .. } if error.code == REQUEST_CANCELLED => {
                 format!("The call to script {script} was cancelled")
             }
+            Kind::Refused { .. } if self.method.is_none() => format!("Script {script} failed to start"),
             Kind::Refused { .. } => format!("Script {script} reported an error"),
             Kind::PermissionDenied { .. } => format!("Script {script} is missing a permission"),
             Kind::BrokenAnswer { .. } => format!("Script {script} returned invalid JSON"),
@@ -413,7 +414,7 @@ impl ScriptError {
                     "\"{method}\" stopped before it finished. It may have made changes, and so may a command that it started."
                 )
             }
-            Kind::Refused { error, uncaught } => format_rpc_error(method, error, uncaught.as_deref()),
+            Kind::Refused { error, uncaught } => format_rpc_error(self.method.as_deref(), error, uncaught.as_deref()),
             Kind::PermissionDenied { message, denied, .. } => {
                 let note = if denied.is_relative_program() { RELATIVE_PROGRAM_NOTE } else { "" };
                 match &self.method {
@@ -454,9 +455,10 @@ fn format_partial_response(unfinished: &Option<Box<PartialResponse>>) -> String 
     }
 }
 
-fn format_rpc_error(method: &str, error: &RpcError, uncaught: Option<&str>) -> String {
+fn format_rpc_error(method: Option<&str>, error: &RpcError, uncaught: Option<&str>) -> String {
     let message = if error.message.is_empty() { "no message" } else { &error.message };
-    let mut text = format!("\"{method}\" failed: {}", shorten(message, MAX_MESSAGE_LENGTH));
+    let subject = method.map_or("Startup".to_owned(), |method| format!("\"{method}\""));
+    let mut text = format!("{subject} failed: {}", shorten(message, MAX_MESSAGE_LENGTH));
 
     // Every exception has the same code, which would not help the user.
     if error.code != INTERNAL_ERROR {

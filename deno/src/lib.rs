@@ -55,6 +55,7 @@ pub mod release;
 #[doc(hidden)]
 pub mod sandbox;
 mod script_log;
+mod stamp;
 #[doc(hidden)]
 pub mod stderr;
 pub mod version;

@@ -5,7 +5,7 @@
 //! process, and ten slow calls run in parallel (see `pool::scaling`). A script that returns `"concurrent": true` from
 //! `health` receives all calls in one process, and one that returns `"exclusive": true` receives one call at a time.
 //!
-//! The scripts of a package can share one more process for plans and reads (see `pool::sharing`).
+//! The scripts of a package can instead share one process for all calls (see `pool::sharing`).
 //!
 //! A process stops after [`Limits::idle`], when its script changes, after a cancelled or timed-out call, or with the
 //! pool. Calls that are running when the script changes finish on the old process.
@@ -18,7 +18,6 @@ mod entry;
 mod remote;
 mod scaling;
 mod sharing;
-mod stamp;
 #[cfg(test)]
 mod tests;
 
@@ -32,7 +31,7 @@ use super::lifecycle::Lifecycle;
 use super::limits::Limits;
 use super::lock::CallLock;
 use super::log::{LogSink, NoopLogSink};
-use super::process::CallOptions;
+use super::process::{CallOptions, Route, ScriptCapabilities};
 use super::program::Deno;
 use super::provider_config::Configuration;
 use budget::ProcessBudget;
@@ -136,8 +135,16 @@ pub struct Pool {
     /// not a concern.
     entries: Mutex<FxHashMap<ScriptSpec, Arc<ScriptEntry>>>,
     /// The scripts that may share a process.
-    memberships: OnceLock<FxHashMap<ScriptSpec, sharing::Membership>>,
+    sharing: OnceLock<sharing::Sharing>,
     healthy: remote::HealthyUrls,
+}
+
+/// The process for one call.
+struct Reservation {
+    lease: entry::ProcessLease,
+    /// The script's index, if the process is shared.
+    member: Option<usize>,
+    _lock: Option<CallLock>,
 }
 
 impl Pool {
@@ -157,7 +164,7 @@ impl Pool {
         let closed = CancellationToken::new();
         let shared =
             entry::PoolContext { options, budget, dev_tools: DevTools::default(), closed, tasks: TaskTracker::new() };
-        Self { shared, entries: Mutex::default(), memberships: OnceLock::new(), healthy: Mutex::default() }
+        Self { shared, entries: Mutex::default(), sharing: OnceLock::new(), healthy: Mutex::default() }
     }
 
     /// Applies `tools` to the scripts of a new pool. Without an inspector in `tools`, the environment can request one.
@@ -211,24 +218,17 @@ impl Pool {
 
         let entry = self.entry(spec).map_err(start_error)?;
 
-        // Boxing keeps the future of an ordinary call small.
-        if self.memberships.get().is_some_and(|memberships| !memberships.is_empty())
-            && let Some(outcome) = Box::pin(self.try_shared_call(&entry, method, params, options, record)).await
-        {
-            return outcome.map_err(call_error);
-        }
-
         // A process is usually free, so polling for it first avoids registering for cancellation.
         let lease = tokio::select! {
             biased;
-            lease = self.acquire_with_lock(&entry, options.log.as_ref()), if !self.is_aborted(options) => lease,
+            lease = self.reserve(&entry, options.log.as_ref()), if !self.is_aborted(options) => lease,
             () = options.cancel.cancelled() => Err(ScriptErrorKind::Cancelled { grace: Duration::ZERO }),
             () = self.shared.closed.cancelled() => Err(ScriptErrorKind::ShutDown),
         };
-        let (lease, _lock) = lease.map_err(start_error)?;
+        let Reservation { lease, member, _lock } = lease.map_err(start_error)?;
 
         let limit = self.shared.options.limits.call;
-        let outcome = lease.process().call_with_record(method, params, options, limit, record).await;
+        let outcome = lease.process().call(Route { member, method }, params, options, limit, record).await;
         drop(lease);
         outcome.map_err(call_error)
     }
@@ -247,7 +247,7 @@ impl Pool {
             biased;
             () = options.cancel.cancelled() => Err(ScriptErrorKind::Cancelled { grace: Duration::ZERO }),
             () = self.shared.closed.cancelled() => Err(ScriptErrorKind::ShutDown),
-            lifecycle = entry.lifecycle(options.log.as_ref()) => lifecycle,
+            lifecycle = entry.lifecycle(self.capabilities(&entry, options.log.as_ref())) => lifecycle,
         };
         lifecycle.map_err(start_error)
     }
@@ -262,8 +262,8 @@ impl Pool {
         }
 
         let Ok(entry) = self.entry(spec) else { return false };
-        match entry.acquire(None).await {
-            Ok(lease) => lease.process().configured,
+        match self.capabilities(&entry, None).await {
+            Ok(capabilities) => capabilities.configure,
             Err(kind) => matches!(kind, ScriptErrorKind::NotConfigured { .. }),
         }
     }
@@ -281,22 +281,39 @@ impl Pool {
         options.cancel.is_cancelled() || self.shared.closed.is_cancelled()
     }
 
-    /// Leases a process. For an exclusive script, also waits until no other call runs.
-    async fn acquire_with_lock(
+    /// Starts a script if necessary, and returns what it declares.
+    async fn capabilities(
         &self,
         entry: &Arc<ScriptEntry>,
         caller: Option<&Arc<dyn LogSink>>,
-    ) -> Result<(entry::ProcessLease, Option<CallLock>), ScriptErrorKind> {
+    ) -> Result<ScriptCapabilities, ScriptErrorKind> {
+        match self.find_member(entry, caller).await? {
+            Some(member) => Ok(member.acquire(entry, caller, &self.shared).await?.1),
+            None => Ok(entry.acquire(caller).await?.process().capabilities),
+        }
+    }
+
+    /// Leases the script's process. For an exclusive script, also waits until no other call runs.
+    async fn reserve(
+        &self,
+        entry: &Arc<ScriptEntry>,
+        caller: Option<&Arc<dyn LogSink>>,
+    ) -> Result<Reservation, ScriptErrorKind> {
+        if let Some(member) = self.find_member(entry, caller).await? {
+            let (lease, _) = member.acquire(entry, caller, &self.shared).await?;
+            return Ok(Reservation { lease, member: Some(member.index), _lock: None });
+        }
+
         loop {
             // Take the lock before the lease. Holding a lease while waiting would make the pool start more processes.
             let lock = entry.lock_if_exclusive().await?;
             let lease = self.acquire_live(entry, caller).await?;
 
             // A script only declares that it is exclusive once it has started. If the lock was skipped, retry with it.
-            let is_exclusive = lease.process().exclusive;
+            let is_exclusive = lease.process().capabilities.exclusive;
             entry.set_exclusive(is_exclusive);
             if lock.is_some() || !is_exclusive {
-                return Ok((lease, lock));
+                return Ok(Reservation { lease, member: None, _lock: lock });
             }
         }
     }
@@ -324,11 +341,6 @@ impl Pool {
         let entry = Arc::new(ScriptEntry::new(spec, self.shared.clone())?);
         entries.insert(spec.clone(), Arc::clone(&entry));
         Ok(entry)
-    }
-
-    fn group_entries(&self) -> impl Iterator<Item = &Arc<ScriptEntry>> {
-        let memberships = self.memberships.get().into_iter().flat_map(FxHashMap::values);
-        memberships.filter_map(sharing::Membership::group_entry)
     }
 
     /// Returns the methods and options that any script of the pool has declared, without starting one.

@@ -8,6 +8,7 @@ mod connection;
 mod decode;
 mod http_server;
 mod locking;
+mod members;
 
 use super::call_record::CallRecord;
 use super::certificates::share_trust;
@@ -28,12 +29,12 @@ use denobridge_process::children::Watcher;
 use denobridge_process::rpc::{self, LaunchedProcess};
 use serde_json::{Value, json};
 use std::ffi::OsString;
-use std::io;
 use std::path::PathBuf;
 use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
+use std::{fmt, io};
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
@@ -75,6 +76,22 @@ impl CallOptions {
     }
 }
 
+/// The method of a request, and the index of its script if the process is shared.
+#[derive(Clone, Copy)]
+pub(crate) struct Route<'m> {
+    pub(crate) member: Option<usize>,
+    pub(crate) method: &'m str,
+}
+
+impl fmt::Display for Route<'_> {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.member {
+            Some(index) => write!(formatter, "{index}/{}", self.method),
+            None => formatter.write_str(self.method),
+        }
+    }
+}
+
 /// A call that waits for its response.
 struct RunningCall<'c> {
     method: &'c str,
@@ -103,14 +120,14 @@ pub(crate) struct LaunchSpec {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 pub(crate) struct ScriptCapabilities {
     /// Whether the script accepts concurrent calls.
-    concurrent: bool,
+    pub(crate) concurrent: bool,
     /// Whether calls must not overlap, even in different processes.
-    exclusive: bool,
+    pub(crate) exclusive: bool,
     /// Whether the script requests the provider configuration.
-    configure: bool,
+    pub(crate) configure: bool,
     /// Whether the script requests cancellation notifications.
     cancel: bool,
-    lifecycle: Lifecycle,
+    pub(crate) lifecycle: Lifecycle,
 }
 
 impl ScriptCapabilities {
@@ -144,14 +161,8 @@ pub(crate) struct ScriptProcess {
     pub(crate) activity: Arc<ProcessActivity>,
     /// The time from spawning to the `health` response.
     pub(crate) start_time: Duration,
-    /// Whether the script accepts concurrent calls.
-    pub(crate) concurrent: bool,
-    /// Whether calls must not overlap, even in different processes.
-    pub(crate) exclusive: bool,
-    /// Whether the script requested the provider's configuration.
-    pub(crate) configured: bool,
-    /// The methods and options that a resource script declared.
-    pub(crate) lifecycle: Lifecycle,
+    pub(crate) capabilities: ScriptCapabilities,
+    members: members::Members,
     /// The number of calls, excluding `health` and `shutdown`.
     calls: AtomicU32,
 }
@@ -173,10 +184,8 @@ impl ScriptProcess {
             channel,
             activity: Arc::clone(&launch.activity),
             start_time,
-            concurrent: capabilities.concurrent,
-            exclusive: capabilities.exclusive,
-            configured: capabilities.configure,
-            lifecycle: capabilities.lifecycle,
+            capabilities,
+            members: members::Members::default(),
             calls: AtomicU32::new(0),
         }
     }
@@ -203,10 +212,7 @@ impl ScriptProcess {
             }
         };
 
-        process.concurrent = capabilities.concurrent;
-        process.exclusive = capabilities.exclusive;
-        process.configured = capabilities.configure;
-        process.lifecycle = capabilities.lifecycle;
+        process.capabilities = capabilities;
         process.shared.supports_cancel.store(capabilities.cancel, Ordering::SeqCst);
         process.start_time = started.elapsed();
 
@@ -224,14 +230,15 @@ impl ScriptProcess {
         configuration: &Configuration,
         limit: Duration,
     ) -> Result<ScriptCapabilities, ScriptErrorKind> {
-        let capabilities = self.check_health(limit).await?;
-        self.configure(capabilities, configuration, limit).await?;
+        let capabilities = self.check_health(None, limit).await?;
+        self.configure(None, capabilities, configuration, limit).await?;
         Ok(capabilities)
     }
 
     /// Sends the provider configuration if the script requested it.
     async fn configure(
         &self,
+        member: Option<usize>,
         capabilities: ScriptCapabilities,
         configuration: &Configuration,
         limit: Duration,
@@ -240,14 +247,19 @@ impl ScriptProcess {
             return Ok(());
         }
 
-        self.call("configure", &configuration.params, &CallOptions::default(), Some(limit))
+        self.call_for_startup(Route { member, method: "configure" }, &configuration.params, limit)
             .await
             .map_err(|reason| ScriptErrorKind::NotConfigured { reason: Box::new(reason) })?;
         Ok(())
     }
 
-    async fn check_health(&self, limit: Duration) -> Result<ScriptCapabilities, ScriptErrorKind> {
-        let result = self.call("health", &self.shared.health_params(), &CallOptions::default(), Some(limit)).await;
+    async fn check_health(
+        &self,
+        member: Option<usize>,
+        limit: Duration,
+    ) -> Result<ScriptCapabilities, ScriptErrorKind> {
+        let result =
+            self.call_for_startup(Route { member, method: "health" }, &self.shared.health_params(), limit).await;
         let response = result.map_err(|kind| match kind {
             ScriptErrorKind::Ended { exit, output, .. } => ScriptErrorKind::EndedAtStart { exit, output },
             ScriptErrorKind::CallTimeout { limit, output, .. } => ScriptErrorKind::StartTimeout { limit, output },
@@ -261,24 +273,22 @@ impl ScriptProcess {
         Ok(ScriptCapabilities::from_response(&response))
     }
 
-    /// Calls a method. `default_limit` applies if `options` has no timeout.
+    async fn call_for_startup(
+        &self,
+        route: Route<'_>,
+        params: &Value,
+        limit: Duration,
+    ) -> Result<Value, ScriptErrorKind> {
+        self.call(route, params, &CallOptions::default(), Some(limit), &CallRecord::default()).await
+    }
+
+    /// Calls a method, and fills in `record`. `default_limit` applies if `options` has no timeout.
     ///
     /// A cancelled, timed-out or dropped call retires the process. A non-concurrent process is also killed, because
     /// nothing else would stop it.
     pub(crate) async fn call(
         &self,
-        method: &str,
-        params: &Value,
-        options: &CallOptions,
-        default_limit: Option<Duration>,
-    ) -> Result<Value, ScriptErrorKind> {
-        self.call_with_record(method, params, options, default_limit, &CallRecord::default()).await
-    }
-
-    /// Like [`call`](Self::call), and fills in `record`.
-    pub(crate) async fn call_with_record(
-        &self,
-        method: &str,
+        route: Route<'_>,
         params: &Value,
         options: &CallOptions,
         default_limit: Option<Duration>,
@@ -291,13 +301,14 @@ impl ScriptProcess {
         let stderr_mark = self.shared.stderr.mark();
         let call_mark = self.shared.mark_call();
 
+        let method = route.method;
         let running = RunningCall { method, options, default_limit, record };
         let (lock_sender, lock_requests) = mpsc::unbounded_channel();
         let outcome = match &self.channel {
             CallTransport::Stdio => {
                 let reported_id = record.reported_id.clone();
                 let pending = PendingCall { progress: options.progress.clone(), reported_id, locks: Some(lock_sender) };
-                let mut call = self.shared.send(method, params, pending)?;
+                let mut call = self.shared.send(&route.to_string(), params, pending)?;
                 self.wait_for_response(Some(call.id), call.response(), lock_requests, running).await
             }
             CallTransport::Http { endpoint, longest } => {
@@ -347,7 +358,7 @@ impl ScriptProcess {
         let RunningCall { method, options, default_limit, record } = running;
 
         // The guard retires the process unless the call is marked as done below.
-        let mut call = CallGuard { shared: &self.shared, id, exclusive: !self.concurrent, done: false };
+        let mut call = CallGuard { shared: &self.shared, id, exclusive: !self.capabilities.concurrent, done: false };
 
         let cancelled = async {
             options.cancel.cancelled().await;
@@ -428,33 +439,17 @@ impl ScriptProcess {
     pub(crate) async fn admit_call(&self, limit: Duration) -> bool {
         let is_second_call = self.calls.fetch_add(1, Ordering::Relaxed) == 1;
         let uses_stdio = matches!(self.channel, CallTransport::Stdio);
-        if !is_second_call || !uses_stdio || self.concurrent {
+        if !is_second_call || !uses_stdio || self.capabilities.concurrent {
             return true;
         }
 
-        let health = self.call("health", &self.shared.health_params(), &CallOptions::default(), Some(limit)).await;
+        let route = Route { member: None, method: "health" };
+        let health = self.call_for_startup(route, &self.shared.health_params(), limit).await;
         if let Err(kind) = &health {
             self.shared.log.write(LogLevel::Debug, &format!("health check failed after the first call: {kind:?}"));
         }
 
         self.is_usable()
-    }
-
-    /// Completes once the process responds to a request or exits. Unlike a call, the future may be dropped.
-    pub(crate) async fn ping(&self) {
-        let connection = Arc::clone(&self.shared);
-
-        // The task outlives this future, so that a late response still has a receiver.
-        let request = tokio::spawn(async move {
-            let mut call = connection.send("health", &connection.health_params(), PendingCall::default())?;
-            call.response().await
-        });
-        let _ = request.await;
-    }
-
-    /// Kills the process, which fails its running calls.
-    pub(crate) fn kill(&self) {
-        self.shared.kill();
     }
 
     /// Routes output to `caller`. Returns a handle for [`release_caller`](Self::release_caller).
@@ -464,7 +459,7 @@ impl ScriptProcess {
 
     /// Marks a call as finished.
     pub(crate) fn release_caller(&self, number: u64) {
-        self.shared.log.release_caller(number, !self.concurrent);
+        self.shared.log.release_caller(number, !self.capabilities.concurrent);
     }
 
     /// Returns `true` if the process accepts another call.

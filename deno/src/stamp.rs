@@ -1,12 +1,12 @@
 //! Detects whether a script has changed since its process started.
 
-use crate::command::{ConfigurationFile, Location};
+use crate::command::ConfigurationFile;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
 /// File metadata of a script and its configuration. Changes to imported modules only apply to new processes.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub(super) struct ScriptStamp {
+pub(crate) struct ScriptStamp {
     script: Option<FileStamp>,
     configuration: Option<FileStamp>,
 }
@@ -21,8 +21,8 @@ struct FileStamp {
 
 impl ScriptStamp {
     /// Reads the current stamp. Fails with the script's path if it is missing or a directory.
-    pub(super) fn read(location: &Location, configuration: &ConfigurationFile) -> Result<Self, PathBuf> {
-        let script = match location.file() {
+    pub(crate) fn read(script: Option<&Path>, configuration: &ConfigurationFile) -> Result<Self, PathBuf> {
+        let script = match script {
             Some(path) => Some(read_file_stamp(path).ok_or_else(|| path.to_owned())?),
             None => None,
         };

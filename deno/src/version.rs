@@ -17,6 +17,8 @@ pub use self::VersionRequest as VersionWish;
 
 /// The oldest Deno that scripts run on.
 pub const MINIMUM: Version = Version::new(2, 0, 0);
+/// The first Deno with `--preload`.
+pub(crate) const PRELOAD_MINIMUM: Version = Version::new(2, 4, 0);
 /// The reason for [`MINIMUM`], as a clause for error messages.
 pub const MINIMUM_REASON: &str = "the script libraries use Deno 2 lock files and `jsr:` workspaces";
 

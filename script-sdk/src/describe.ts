@@ -33,7 +33,7 @@ import {
   validateKnown,
   validateProps,
 } from "./validation.ts";
-import { mapValues } from "./values.ts";
+import { getChild, mapValues, toRecord } from "./values.ts";
 import { omitUndefined } from "./wire.ts";
 
 /** The name and documentation of a component. */
@@ -225,15 +225,19 @@ function getOptionWarnings(kind: Kind, options: ComponentOptions): string[] {
 }
 
 /**
- * Merges `facts` into the `x-component` keyword of the props schema in a
- * response to `schema`. Does nothing if the response has no props schema.
+ * Merges `facts` into the `x-component` keyword in a response to `schema`: that
+ * of the props schema, if there is one, or that of each function's result.
  */
 export function addFacts(response: PlainObject, facts: PlainObject): void {
-  const { props } = response;
-  if (!isRecord(props)) return;
+  const signatures = Object.values(toRecord(response.functions));
+  const results = signatures.map((signature) => getChild(signature, "returns"));
 
-  const existing = props["x-component"] as PlainObject | undefined;
-  props["x-component"] = { ...existing, ...facts };
+  for (const schema of [response.props, ...results]) {
+    if (!isRecord(schema)) continue;
+
+    const existing = schema["x-component"] as PlainObject | undefined;
+    schema["x-component"] = { ...existing, ...facts };
+  }
 }
 
 /** The declaration of a function parameter. */

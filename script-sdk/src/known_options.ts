@@ -13,6 +13,7 @@ export const COMPONENT_OPTIONS = [
   "deprecated",
   "description",
   "exactIntegers",
+  "isolated",
   "name",
 ] as const;
 

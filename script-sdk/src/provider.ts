@@ -19,6 +19,9 @@ import type { Lifecycle } from "./lifecycle.ts";
 import { serveSoon } from "./server.ts";
 import { type Awaitable, joinSensitive } from "./wire.ts";
 
+// The host loads this module, but a release only contains the imported ones.
+import "./shared_process.ts";
+
 /** Options common to all providers. */
 export interface ProviderOptions {
   /**
@@ -26,6 +29,11 @@ export interface ProviderOptions {
    * receives one call at a time, across all its processes.
    */
   concurrent?: boolean;
+  /**
+   * Gives the script its own process in a package with `"process": "shared"`.
+   * Set it if the script changes global settings, such as a default client.
+   */
+  isolated?: boolean;
   /**
    * Whether integers above 2^53 arrive as `bigint`. A `bigint` in a response is
    * always serialized as a JSON number.
@@ -78,6 +86,11 @@ export abstract class Provider {
   constructor(methods: Methods, options: ProviderOptions = {}) {
     this.#methods = methods;
     this.#configure = options.configure;
+
+    if (!options.isolated && options.concurrent !== false) {
+      this[facts].canShareProcess = true;
+    }
+
     serveSoon(this, options);
   }
 

@@ -23,7 +23,6 @@ import {
   withWarnings,
 } from "./provider.ts";
 import { roundingWarnings } from "./rounded_integers.ts";
-import { SharedProcess } from "./shared_process.ts";
 import { UncaughtErrors } from "./uncaught.ts";
 import { getChild } from "./values.ts";
 
@@ -49,12 +48,39 @@ const METHODS_WITHOUT_DIAGNOSTICS = [
 /** Client libraries often fill the default of ten frames with their own. */
 const STACK_TRACE_LIMIT = 50;
 
+/** A provider with the options that it was constructed with. */
+export interface Served {
+  provider: Provider;
+  options: ProviderOptions;
+}
+
+/** Calls a provider's method on behalf of the current request. */
+export type Invoke = (
+  served: Served,
+  method: string,
+  params: unknown,
+) => Promise<unknown>;
+
+/** Handles every request except `shutdown`. */
+export type Router = (
+  method: string,
+  params: unknown,
+  invoke: Invoke,
+  incoming: Incoming,
+) => unknown;
+
 let concurrentByDefault = true;
 let isServing = false;
+let takeProvider: ((served: Served) => void) | undefined;
 
 /** Stops providers from reading stdin, because tests call them directly. */
 export function disableServer(): void {
   Reflect.set(globalThis, TESTING, true);
+}
+
+/** Passes each new provider to `callback`, instead of serving it. */
+export function interceptProviders(callback: (served: Served) => void): void {
+  takeProvider = callback;
 }
 
 /** Makes providers non-concurrent by default. */
@@ -76,7 +102,17 @@ export function serveSoon(provider: Provider, options: ProviderOptions): void {
     return;
   }
 
-  serveWhenLoaded(() => serve(provider, options));
+  const served = { provider, options };
+  if (takeProvider) {
+    takeProvider(served);
+    return;
+  }
+
+  const route: Router = (method, params, invoke) =>
+    method === "health"
+      ? describeHealth(served)
+      : invoke(served, method, params);
+  serveWhenLoaded(() => serve(route, options.exactIntegers));
 }
 
 /**
@@ -100,9 +136,9 @@ export function serveWhenLoaded(serve: () => Promise<void>): void {
 }
 
 /** Handles requests from the host until it disconnects. */
-async function serve(
-  provider: Provider,
-  options: ProviderOptions,
+export async function serve(
+  route: Router,
+  exactIntegers?: boolean,
 ): Promise<void> {
   if (Deno.stdin.isTerminal()) {
     console.error(
@@ -116,9 +152,9 @@ async function serve(
   Error.stackTraceLimit = Math.max(Error.stackTraceLimit, STACK_TRACE_LIMIT);
 
   const { readable, writable } = await connectToHost();
-  const handler = createHandler(provider, options, uncaught, () => connection);
+  const handler = createHandler(route, uncaught, () => connection);
   const connection: Connection = new Connection(writable, handler, {
-    exactIntegers: options.exactIntegers,
+    exactIntegers,
     sendsFrames: true,
     // The only request to the host waits for a lock, which can take any time.
     responseTimeoutSec: Infinity,
@@ -127,29 +163,23 @@ async function serve(
 }
 
 /**
- * Creates the handler that routes the host's requests to `provider`. A
- * connection needs its handler first, so the handler looks it up later.
+ * Creates the handler that passes the host's requests to `route`. A connection
+ * needs its handler first, so the handler looks it up later.
  */
 function createHandler(
-  provider: Provider,
-  options: ProviderOptions,
+  route: Router,
   uncaught: UncaughtErrors,
   getConnection: () => Connection,
 ): Handler {
-  const shared = SharedProcess.find();
-
-  // The other scripts receive their requests through this connection.
-  if (shared) disableServer();
-
   const callProvider = async (
-    target: Provider,
+    { provider, options }: Served,
     method: string,
     params: unknown,
     incoming: Incoming,
   ): Promise<unknown> => {
     const response = await uncaught.guard(method, incoming.signal, (signal) => {
       const caller = createHostCaller(getConnection(), { ...incoming, signal });
-      return target[dispatch](method, params, caller);
+      return provider[dispatch](method, params, caller);
     });
     if (METHODS_WITHOUT_DIAGNOSTICS.includes(method)) return response;
 
@@ -162,33 +192,23 @@ function createHandler(
   };
 
   return (method, params, incoming) => {
-    if (method === "health") return handleHealth(provider, options, params);
-
     if (method === "shutdown") {
       // Not awaited, because `shutDown` waits for this response.
       shutDown(getConnection());
       return {};
     }
 
-    if (!shared) return callProvider(provider, method, params, incoming);
-    return shared.handle(
-      method,
-      params,
-      (...request) => callProvider(...request, incoming),
-    );
+    if (method === "health" && getChild(params, "logLevels") === true) {
+      enableLevelPrefixes();
+    }
+
+    const invoke: Invoke = (...request) => callProvider(...request, incoming);
+    return route(method, params, invoke, incoming);
   };
 }
 
-/**
- * Applies the host's logging request, and reports the provider's capabilities.
- */
-function handleHealth(
-  provider: Provider,
-  options: ProviderOptions,
-  params: unknown,
-): PlainObject {
-  if (getChild(params, "logLevels") === true) enableLevelPrefixes();
-
+/** Returns the response to `health`, which lists a provider's capabilities. */
+export function describeHealth({ provider, options }: Served): PlainObject {
   return {
     ok: true,
     ...describeConcurrency(options.concurrent),

@@ -1,99 +1,79 @@
 /**
- * Serves the plans and reads of several scripts in one process.
+ * Serves several scripts of a package in one process.
  *
- * The host preloads a list of the scripts, and sends `INDEX/METHOD` to call one
- * of them. If a call fails, or if this process exits or blocks, the host
- * repeats the call in the script's own process.
+ * The host sends `INDEX/health` to load a script, one script at a time. It then
+ * sends `INDEX/METHOD` for each of the script's calls, starting with
+ * `configure`.
  *
  * @module
  */
 
-import { Provider } from "./provider.ts";
+import { reviveExactInteger } from "./json_rpc.ts";
+import {
+  describeHealth,
+  interceptProviders,
+  type Router,
+  serve,
+  type Served,
+} from "./server.ts";
 
-/** The key under which the host's module stores a {@linkcode Preload}. */
-const PRELOAD = Symbol.for("denobridge.shared");
+/** Imports a script. */
+export type Loader = () => Promise<{ default?: unknown }>;
 
-const LOAD_TIMEOUT_MS = 10_000;
+/** The providers of this process, in the order of their construction. */
+const providers: Served[] = [];
 
-/** The value that the host provides before any script loads. */
-interface Preload {
-  /** The functions that import the scripts, by index. */
-  scripts: Record<string, () => Promise<{ default?: unknown }>>;
-  /** Whether the working directory and the environment are as at the start. */
-  isUnchanged(): boolean;
+/** Handles requests for the scripts, and exits when the host disconnects. */
+export async function serveScripts(loaders: Loader[]): Promise<never> {
+  interceptProviders((served) => providers.push(served));
+
+  await serve(createRouter(loaders));
+  Deno.exit(0);
 }
 
-/** Calls a provider's method on behalf of the current request. */
-type Invoke = (
-  provider: Provider,
-  method: string,
-  params: unknown,
-) => Promise<unknown>;
+/** Creates the function that passes each request to its script. */
+function createRouter(loaders: Loader[]): Router {
+  const scripts: Served[] = [];
 
-/** Loads each script on its first call, and routes requests to it. */
-export class SharedProcess {
-  readonly #preload: Preload;
-  readonly #providers = new Map<string, Promise<Provider>>();
-  #configuration: unknown;
+  return async (route, params, invoke, incoming) => {
+    if (route === "health") return { ok: true, concurrent: true, cancel: true };
 
-  private constructor(preload: Preload) {
-    this.#preload = preload;
-  }
+    const [prefix, method] = route.split("/");
+    const index = Number(prefix);
 
-  /** Returns the router, if the host started this process for several scripts. */
-  static find(): SharedProcess | undefined {
-    const preload: Preload | undefined = Reflect.get(globalThis, PRELOAD);
-    return preload && new SharedProcess(preload);
-  }
-
-  /** Handles `configure`, or a request for one of the scripts. */
-  async handle(
-    route: string,
-    params: unknown,
-    invoke: Invoke,
-  ): Promise<unknown> {
-    if (route === "configure") {
-      this.#configuration = params;
-      return {};
+    if (method === "health") {
+      scripts[index] ??= await load(loaders[index]);
+      return describeHealth(scripts[index]);
     }
 
-    const [index, method] = route.split("/");
-    const loading = this.#providers.get(index) ?? this.#load(index, invoke);
-    this.#providers.set(index, loading);
-    const provider = await loading;
+    const script = scripts[index];
+    if (!script.options.exactIntegers) return invoke(script, method, params);
 
-    this.#ensureUnchanged();
-    const response = invoke(provider, method, params);
-    return await response.finally(() => this.#ensureUnchanged());
-  }
+    const request = JSON.parse(incoming.line!, reviveExactInteger);
+    return invoke(script, method, request.params);
+  };
+}
 
-  /** Loads a script, but leaves a slow one to its own process. */
-  async #load(index: string, invoke: Invoke): Promise<Provider> {
-    const timeout = Promise.withResolvers<never>();
-    const timer = setTimeout(timeout.reject, LOAD_TIMEOUT_MS, "slow import");
+/**
+ * Imports a script. Its provider is its default export, or else the one that
+ * was constructed during the import.
+ */
+async function load(loader: Loader): Promise<Served> {
+  const previousCount = providers.length;
+  const module = await loader();
 
-    try {
-      return await Promise.race([this.#start(index, invoke), timeout.promise]);
-    } finally {
-      clearTimeout(timer);
-    }
-  }
+  const exported = providers.find(({ provider }) =>
+    provider === module.default
+  );
+  if (exported) return exported;
 
-  /** Imports and configures a script. */
-  async #start(index: string, invoke: Invoke): Promise<Provider> {
-    const { default: provider } = await this.#preload.scripts[index]();
-    if (!(provider instanceof Provider)) {
-      throw new TypeError("the default export is not a provider");
-    }
+  // A provider may be constructed just after its module is evaluated.
+  await new Promise((resolve) => setTimeout(resolve));
 
-    await invoke(provider, "configure", structuredClone(this.#configuration));
-    return provider;
-  }
+  const constructed = providers.slice(previousCount);
+  if (constructed.length === 1) return constructed[0];
 
-  /** Prevents a script from reading the wrong folder or account. */
-  #ensureUnchanged(): void {
-    if (this.#preload.isUnchanged()) return;
-
-    throw new Error("a script changed the working directory or environment");
-  }
+  throw new Error(
+    `expected the script to construct one provider, found ${constructed.length}\nhint: make the provider the script's default export`,
+  );
 }

@@ -102,7 +102,7 @@ Deno.test("the other kinds receive named fields", async () => {
   deepEqual(seen, ["opened, renewed", "a"]);
 });
 
-Deno.test("process-wide options prevent sharing", async () => {
+Deno.test("isolated and exclusive scripts cannot share", async () => {
   const getFact = async (provider: Provider, name: string) =>
     getAtPath(await call(provider, "schema", {}), [
       "props",
@@ -111,17 +111,14 @@ Deno.test("process-wide options prevent sharing", async () => {
     ]);
   const methods = { create() {} };
 
-  equal(await getFact(resource(Props).methods(methods), "sharesProcess"), true);
-
-  for (
-    const options of [
-      { isolated: true },
-      { concurrent: false },
-      { exactIntegers: true },
-    ]
-  ) {
+  for (const options of [{}, { exactIntegers: true }]) {
     const provider = resource(Props).options(options).methods(methods);
-    equal(await getFact(provider, "sharesProcess"), undefined);
+    equal(await getFact(provider, "canShareProcess"), true);
+  }
+
+  for (const options of [{ isolated: true }, { concurrent: false }]) {
+    const provider = resource(Props).options(options).methods(methods);
+    equal(await getFact(provider, "canShareProcess"), undefined);
     equal(await getFact(provider, "warnings"), undefined);
   }
 });

@@ -22,6 +22,8 @@ import {
 } from "../mod.ts";
 import { call } from "../testing.ts";
 
+const SHAREABLE = { "x-component": { canShareProcess: true } };
+
 // deno-lint-ignore no-explicit-any
 async function said(provider: Provider): Promise<any> {
   return await call(provider, "schema", {});
@@ -76,7 +78,11 @@ Deno.test("a resource with schemas of Zod says all of it by itself", async () =>
           old: { type: "string", deprecated: true },
         },
         required: ["path"],
-        "x-component": { validate: true },
+        "x-component": {
+          validate: true,
+          canShareProcess: true,
+          plansDeletes: false,
+        },
       },
       writeOnlyProps: {
         type: "object",
@@ -180,7 +186,11 @@ Deno.test("plain classes describe themselves by JSON Schemas, or not at all", as
   const props = { type: "object", properties: { n: { type: "number" } } };
   const schema = { props: props as JsonSchema };
   const action = new ActionProvider({ invoke() {} }, { name: "Act", schema });
-  deepEqual(await said(action), { kind: "action", name: "Act", props });
+  deepEqual(await said(action), {
+    kind: "action",
+    name: "Act",
+    props: { ...props, ...SHAREABLE },
+  });
   const data = new DatasourceProvider({ read: () => 1 }, {
     schema: { ...schema, result: z.object({ r: z.string() }) },
   });
@@ -251,13 +261,13 @@ Deno.test("functions by name", async () => {
             "x-component": { validate: true },
           },
         }],
-        returns: { type: "string" },
+        returns: { type: "string", ...SHAREABLE },
       },
       sum: {
         deprecated: "Use +",
         parameters: [{ name: "first", schema: { type: "number" } }],
         variadic: { name: "more", schema: { type: "number" } },
-        returns: { type: "number" },
+        returns: { type: "number", ...SHAREABLE },
       },
     },
   });
@@ -348,5 +358,10 @@ Deno.test("declares former names", async () => {
 
   const { props } = await said(provider);
   equal(props.properties.group["x-renamed-from"], "team");
-  deepEqual(props["x-component"], { validate: true, renamedFrom: "Topic" });
+  deepEqual(props["x-component"], {
+    validate: true,
+    renamedFrom: "Topic",
+    canShareProcess: true,
+    plansDeletes: false,
+  });
 });

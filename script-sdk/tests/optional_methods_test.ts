@@ -30,6 +30,8 @@ Deno.test("replaces an edited object that has only create", async () => {
   assert.deepEqual(await factsOf(provider), {
     missingMethods: ["read", "update", "delete"],
     validate: true,
+    canShareProcess: true,
+    plansDeletes: false,
   });
 });
 

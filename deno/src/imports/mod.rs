@@ -11,6 +11,7 @@ mod import_map;
 pub mod library_copy;
 mod local_modules;
 mod node_modules;
+mod profile;
 mod project;
 mod relocate;
 mod scan;
@@ -27,6 +28,7 @@ use sha2::{Digest as _, Sha256};
 pub use self::import_map::relative_url;
 use self::import_map::{ImportMap, absolute_specifier};
 pub use self::local_modules::local_modules;
+pub(crate) use self::profile::ImportProfile;
 pub use self::project::Project;
 pub use self::relocate::{ModuleRelocator, ResolvedImport};
 use self::scan::ImportScan;
@@ -86,8 +88,7 @@ impl ScriptImports {
 
     /// Returns `true` if a script imports an `npm:` package that Deno would fail to find in `node_modules`.
     pub fn needs_npm_cache(&self) -> bool {
-        self.project.defaults_to_node_modules()
-            && self.scan.npm.iter().any(|import| !node_modules::is_installed(&import.module, &import.specifier))
+        self.scan.needs_npm_cache(&self.project)
     }
 
     /// Returns `true` if a script imports a package that is installed in `node_modules`.

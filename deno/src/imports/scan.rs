@@ -30,6 +30,8 @@ pub(super) struct ImportScan {
     pub copies: BTreeSet<PathBuf>,
     /// Imports of a copy that the embedded library replaces, each with the library file that it refers to.
     pub redirected: Vec<(Import, String)>,
+    /// The library files that are imported, from any copy.
+    pub library_files: BTreeSet<String>,
     /// Imports of npm packages. Each specifier is resolved through the import map and has no `npm:` prefix.
     pub npm: Vec<Import>,
     /// Imports of bare names that the import map does not resolve, such as packages in `node_modules` or workspace
@@ -76,9 +78,16 @@ impl ImportScan {
         scan
     }
 
+    /// Returns `true` if a script imports an `npm:` package that Deno would fail to find in `node_modules`.
+    pub(super) fn needs_npm_cache(&self, project: &Project) -> bool {
+        project.defaults_to_node_modules()
+            && self.npm.iter().any(|import| !super::node_modules::is_installed(&import.module, &import.specifier))
+    }
+
     /// Classifies an import. Returns its target if that is a local module.
     fn record(&mut self, import: Import, target: &str) -> Option<Url> {
         if let Some(file) = library::module_for_specifier(target) {
+            self.library_files.insert(file.to_owned());
             self.library.push((import, file.to_owned()));
             return None;
         }
@@ -87,6 +96,7 @@ impl ImportScan {
             if library_copy::is_replaced(&dir) {
                 self.redirected.push((import, file.to_owned()));
             }
+            self.library_files.insert(file.to_owned());
             self.copies.insert(dir);
             return None;
         }

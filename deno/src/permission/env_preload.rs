@@ -8,14 +8,10 @@ use std::ffi::OsString;
 use std::path::Path;
 
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
-use semver::Version;
 
 use super::rule::PermissionRule;
-use crate::version::cached_version;
+use crate::version::{PRELOAD_MINIMUM, cached_version};
 use crate::{Permissions, library};
-
-/// The first Deno with `--preload`.
-const PRELOAD_MIN_VERSION: Version = Version::new(2, 4, 0);
 
 const TEMPLATE: &str = include_str!("env_preload.js");
 const NAMES_PLACEHOLDER: &str = r#"["$NAMES"]"#;
@@ -29,7 +25,7 @@ impl Permissions {
     /// Returns `None` if the script does not need the module or cannot load it. Deno then refuses every variable that
     /// is not granted.
     pub(crate) async fn env_preload_flag(&self, deno: &Path, names: &BTreeSet<String>) -> Option<OsString> {
-        if self.grants_every_variable() || cached_version(deno).await.ok()? < PRELOAD_MIN_VERSION {
+        if self.grants_every_variable() || cached_version(deno).await.ok()? < PRELOAD_MINIMUM {
             return None;
         }
 

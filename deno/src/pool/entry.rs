@@ -8,20 +8,21 @@ mod tests;
 
 use super::budget::ProcessBudget;
 use super::scaling::{LoadSnapshot, ScalingStats};
-use super::sharing::Members;
-use super::stamp::ScriptStamp;
+use super::sharing::Group;
 use super::{PoolOptions, ScriptSpec};
 use crate::command::{ConfigurationFile, Location};
 use crate::error::ScriptErrorKind;
+use crate::http::Transport;
 use crate::lifecycle::Lifecycle;
 use crate::lock::CallLock;
 use crate::log::{LogLevel, LogSink};
-use crate::process::{ProcessPhase, ScriptProcess};
+use crate::process::{ProcessPhase, ScriptCapabilities, ScriptProcess};
 use crate::release::PreparedRelease;
+use crate::stamp::ScriptStamp;
 use parking_lot::Mutex;
 use std::collections::VecDeque;
 use std::io;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::pin::Pin;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Weak};
@@ -57,8 +58,8 @@ pub(super) struct ScriptEntry {
     location: Location,
     configuration: ConfigurationFile,
     working_dir: PathBuf,
-    /// The scripts that the processes may load, if they are shared.
-    members: Option<Members>,
+    /// The scripts that the process serves, if it is shared.
+    group: Option<Group>,
     /// The settings for a script that is part of a release, initialized when the script first starts.
     release: OnceCell<PreparedRelease>,
     pool: PoolContext,
@@ -105,7 +106,7 @@ impl EntryState {
         slots
             .iter_mut()
             .filter(|slot| slot.is_current(current))
-            .filter(|slot| slot.calls == 0 || slot.process.concurrent)
+            .filter(|slot| slot.calls == 0 || slot.process.capabilities.concurrent)
             .max_by_key(|slot| slot.last_used)
     }
 }
@@ -175,31 +176,8 @@ impl ScriptEntry {
         let location = Location::parse(&spec.script, &working_dir).map_err(path_error)?;
         let configuration = ConfigurationFile::parse(spec.config_file.as_deref(), &working_dir).map_err(path_error)?;
 
-        Ok(Self::with_paths(spec, pool, location, configuration, working_dir))
-    }
-
-    /// Creates the entry of shared processes, whose main module is this entry's script.
-    pub(super) fn for_group(&self, members: Members) -> Self {
-        let Self { spec, pool, location, configuration, working_dir, .. } = self;
-
-        let mut entry =
-            Self::with_paths(spec, pool.clone(), location.clone(), configuration.clone(), working_dir.clone());
-        entry.members = Some(members.compatible_with(location, configuration));
-
-        // Output between calls could come from any of the scripts.
-        entry.spec.script = Path::new(&spec.script).with_file_name("*").display().to_string();
-        entry
-    }
-
-    fn with_paths(
-        spec: &ScriptSpec,
-        pool: PoolContext,
-        location: Location,
-        configuration: ConfigurationFile,
-        working_dir: PathBuf,
-    ) -> Self {
-        Self {
-            members: None,
+        Ok(Self {
+            group: None,
             location,
             configuration,
             working_dir,
@@ -222,7 +200,15 @@ impl ScriptEntry {
             }),
             spec: spec.clone(),
             pool,
-        }
+        })
+    }
+
+    /// Creates the entry of a shared process, which has the settings of `member`.
+    pub(super) fn for_group(group: Group, member: &ScriptSpec, pool: PoolContext) -> Result<Self, ScriptErrorKind> {
+        let script = group.main_module().display().to_string();
+        let entry = Self::new(&ScriptSpec { script, transport: Transport::JsonRpc, ..member.clone() }, pool)?;
+
+        Ok(Self { group: Some(group), ..entry })
     }
 
     pub(super) fn spec(&self) -> &ScriptSpec {
@@ -239,7 +225,9 @@ impl ScriptEntry {
             return Ok(stamp.clone());
         }
 
-        let stamp = match ScriptStamp::read(&self.location, &self.configuration) {
+        // A shared process checks each of its scripts instead.
+        let script = self.location.file().filter(|_| self.group.is_none());
+        let stamp = match ScriptStamp::read(script, &self.configuration) {
             Ok(stamp) => stamp,
             Err(path) if path.is_dir() => return Err(ScriptErrorKind::Folder { path }),
             Err(path) => return Err(ScriptErrorKind::Missing { path }),
@@ -275,10 +263,10 @@ impl ScriptEntry {
         Ok(Some(lock))
     }
 
-    /// Returns the lifecycle of the script's current version. Only the first request for a version needs a process.
+    /// Returns the lifecycle of the script's current version. Only the first request for a version awaits `start`.
     pub(super) async fn lifecycle(
-        self: &Arc<Self>,
-        caller: Option<&Arc<dyn LogSink>>,
+        &self,
+        start: impl Future<Output = Result<ScriptCapabilities, ScriptErrorKind>>,
     ) -> Result<Lifecycle, ScriptErrorKind> {
         let current = self.current_stamp()?;
         if let Some((stamp, lifecycle)) = &*self.lifecycle.lock()
@@ -287,7 +275,7 @@ impl ScriptEntry {
             return Ok(*lifecycle);
         }
 
-        let lifecycle = self.acquire(caller).await?.process().lifecycle;
+        let lifecycle = start.await?.lifecycle;
         *self.lifecycle.lock() = Some((current, lifecycle));
         Ok(lifecycle)
     }

@@ -136,8 +136,13 @@ impl Connection {
         self.log.write(level, text);
     }
 
-    pub(super) fn kill(&self) {
+    /// Stops accepting calls. The running ones may finish.
+    pub(super) fn retire(&self) {
         self.retired.store(true, SeqCst);
+    }
+
+    pub(super) fn kill(&self) {
+        self.retire();
         self.session.kill.cancel();
     }
 
@@ -242,7 +247,7 @@ impl Connection {
         self.warn(&format!("malformed message on stdout ({reason}): {line}"));
 
         let error = ScriptErrorKind::BrokenAnswer { line, reason, object: object.map(Into::into) };
-        self.retired.store(true, SeqCst);
+        self.retire();
 
         let mut calls = self.session.calls();
         let pending_id = extract_request_id(head).filter(|id| calls.get(*id).is_some());
@@ -417,7 +422,7 @@ impl Drop for CallGuard<'_> {
         } else {
             // A cancelled call that outlives its grace period is notified twice, which is harmless.
             self.notify_cancelled();
-            self.shared.retired.store(true, SeqCst);
+            self.shared.retire();
         }
     }
 }

@@ -49,7 +49,7 @@ impl ScriptProcess {
 
             let transport = CallTransport::Http { endpoint, longest: limits.message_bytes };
             let process = Self::new(&launch, Arc::clone(&shared), transport, capabilities, start_time);
-            process.configure(capabilities, &launch.configuration, limits.start).await?;
+            process.configure(None, capabilities, &launch.configuration, limits.start).await?;
             shared.log.reset_idle_log();
             Ok(process)
         };

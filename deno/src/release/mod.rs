@@ -74,6 +74,10 @@ impl ReleaseDir {
         Some(Self { root: root.to_owned() })
     }
 
+    pub(crate) fn root(&self) -> &Path {
+        &self.root
+    }
+
     /// Returns the bundled Deno and its version, if the release is standalone.
     pub fn bundled_deno(&self) -> Option<(PathBuf, semver::Version)> {
         // An invalid descriptor is reported later, when a script starts.

@@ -6,18 +6,12 @@
 
 import type { DescriptionOptions } from "../describe.ts";
 import { COMPONENT_OPTIONS } from "../known_options.ts";
-import { facts, type Provider } from "../provider.ts";
+import type { Provider } from "../provider.ts";
 import { type Infer, type InferInput, isSchema } from "../schema.ts";
 import { rejectUnknownNames } from "./mistakes.ts";
 
 /** The options of every kind of component. */
-export interface ComponentOptions extends DescriptionOptions {
-  /**
-   * Gives the script its own process for plans and reads too. Set it if the
-   * script changes global settings, such as a library's default client.
-   */
-  isolated?: boolean;
-}
+export interface ComponentOptions extends DescriptionOptions {}
 
 /** A component that has its schemas, but no methods yet. */
 export interface Builder<TOptions, TMethods, TProvider> {
@@ -47,16 +41,13 @@ export function createBuilder<
   TProvider extends Provider,
 >(
   names: ComponentNames,
-  construct: (
-    methods: TMethods,
-    options: Omit<TOptions, "isolated">,
-  ) => TProvider,
+  construct: (methods: TMethods, options: TOptions) => TProvider,
   options: TOptions = {} as TOptions,
 ): Builder<TOptions, TMethods, TProvider> {
   return {
     options(added) {
       const ownNames = names.options ?? [];
-      const validNames = [...COMPONENT_OPTIONS, "isolated", ...ownNames];
+      const validNames = [...COMPONENT_OPTIONS, ...ownNames];
       rejectUnknownNames("option", added, validNames.sort());
 
       return createBuilder(names, construct, { ...options, ...added });
@@ -71,14 +62,7 @@ export function createBuilder<
         throw new TypeError(`The method \`${required}\` is required`);
       }
 
-      const { isolated, ...providerOptions } = options;
-      const provider = construct(methods, providerOptions);
-
-      // These options apply to a whole process.
-      const needsOwnProcess = isolated || options.exactIntegers ||
-        options.concurrent === false;
-      if (!needsOwnProcess) provider[facts].sharesProcess = true;
-      return provider;
+      return construct(methods, options);
     },
   };
 }

@@ -233,7 +233,7 @@ impl ScriptRunner {
         ScriptSpec { script: location.to_owned(), config_file, permissions, ..self.script.clone() }
     }
 
-    /// Lets scripts with equal settings share a process for plans and reads.
+    /// Lets scripts with equal settings share a process.
     pub(crate) fn allow_sharing(&self, scripts: Vec<SharedScript>) {
         let to_spec = |SharedScript { location, config_file, permissions }| ScriptSpec {
             script: location,
@@ -242,6 +242,11 @@ impl ScriptRunner {
             ..self.script.clone()
         };
         self.pool.allow_sharing(scripts.into_iter().map(to_spec));
+    }
+
+    /// Returns `true` if the script has run in a shared process.
+    pub(super) fn is_shared(&self, spec: &ScriptSpec) -> bool {
+        self.pool.is_shared(spec)
     }
 
     /// Returns a guard that stops the pool from evicting this script's processes to make room for other scripts.

@@ -8,13 +8,15 @@ use denobridge_core::cty::Path;
 use denobridge_core::hinted::HintLine;
 use denobridge_core::url::redact_urls;
 use denobridge_deno::lifecycle::Lifecycle;
-use denobridge_deno::{ScriptError, ScriptSpec};
+use denobridge_deno::{ScriptError, ScriptErrorKind, ScriptSpec};
 use denobridge_framework::Context;
 
-use super::diagnostics::ScriptMethod;
+use super::diagnostics::{ScriptMethod, append_note};
 use super::protocol::Request;
 use super::sensitive_fields::SensitiveFields;
 use super::{Scope, ScriptCall, ScriptRunner};
+
+const SHARED_PROCESS_NOTE: &str = "The package has `\"process\": \"shared\"`, so another script may be the cause.";
 
 /// A script that is ready to be called. A generic component builds it from its attributes, and a typed component from
 /// its package.
@@ -90,6 +92,12 @@ impl Script {
             None => owner.and_then(|owner| owner.hint(error)),
         };
 
-        method.error_diagnostic(error, hint)
+        let mut diagnostic = method.error_diagnostic(error, hint);
+        let affects_process =
+            matches!(error.kind, ScriptErrorKind::Ended { .. } | ScriptErrorKind::OutputClosed { .. });
+        if affects_process && self.runner.is_shared(&self.spec) {
+            diagnostic.detail = append_note(&diagnostic.detail, SHARED_PROCESS_NOTE);
+        }
+        diagnostic
     }
 }

@@ -1,15 +1,11 @@
 //! Component-level metadata, which a script declares in the `x-component` keyword of its props schema.
 
-use std::collections::BTreeMap;
-
-use denobridge_deno::Permissions;
 use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_sdk_gen::Edition;
 use serde::Deserialize;
 use serde_json::Value as Json;
 
 use super::{Description, ScriptPackage, edition};
-use crate::client::SharedScript;
 
 /// The metadata that a script declares about its component.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -120,21 +116,6 @@ impl Facts {
 /// Returns `true` if a script sets the flag `name` in `x-component`.
 pub(super) fn has_flag(description: &Description, name: &str) -> bool {
     description.props.as_ref().is_some_and(|props| props["x-component"][name] == true)
-}
-
-/// Returns the scripts that can share a process. A file without an entry in `permissions` runs without any.
-pub(super) fn shared_scripts(
-    package: &ScriptPackage,
-    permissions: &BTreeMap<String, Permissions>,
-) -> Vec<SharedScript> {
-    let scripts = package.scripts.iter().filter(|script| has_flag(&script.description, "sharesProcess"));
-    scripts
-        .map(|script| SharedScript {
-            location: script.location.clone(),
-            config_file: package.config_file.clone(),
-            permissions: permissions.get(&script.file).cloned().unwrap_or_default(),
-        })
-        .collect()
 }
 
 /// Whether the package has opted in to edition 3 or a later one.

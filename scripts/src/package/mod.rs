@@ -34,6 +34,7 @@ pub mod net_placeholders;
 #[doc(hidden)]
 pub mod pages;
 mod permissions;
+mod process_mode;
 mod provider;
 mod provider_config;
 #[doc(hidden)]

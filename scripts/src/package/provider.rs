@@ -16,8 +16,9 @@ use super::definition::PackageScript;
 use super::hints::PackageHints;
 use super::names::snake_case;
 use super::permissions::PermissionGrant;
+use super::process_mode::shared_scripts;
 use super::provider_config::ProviderConfig;
-use super::{Description, Kind, ProviderError, ScriptPackage, edition, facts};
+use super::{Description, Kind, ProviderError, ScriptPackage, edition};
 use crate::client::UnconfiguredRunner;
 use crate::generic::GenericOptions;
 
@@ -89,11 +90,17 @@ fn prepare(package: &Arc<ScriptPackage>, options: GenericOptions) -> Result<Prep
     let GenericOptions { runtime, deno } = options;
     let deno = deno.or_else(|| BundledDeno::from_package(package)?.select(None));
     let hints = PackageHints::new(package, &prefix, PermissionGrant::default()).for_functions();
-    let shared = facts::shared_scripts(package, &BTreeMap::new());
-    let functions =
-        Arc::new(UnconfiguredRunner::new(runtime.clone(), deno).with_hints(Arc::new(hints)).with_sharing(shared));
 
-    let factory = ComponentFactory::new(package, Arc::new(functions.for_validation()), &runtime);
+    // Neither runner grants permissions, and functions have no configuration file.
+    let (function_scripts, component_scripts): (Vec<_>, Vec<_>) =
+        package.scripts.iter().partition(|script| script.description.kind == Kind::Function);
+    let shared_functions = shared_scripts(function_scripts, None, &BTreeMap::new());
+    let shared_components = shared_scripts(component_scripts, package.config_file.as_deref(), &BTreeMap::new());
+
+    let runner = UnconfiguredRunner::new(runtime.clone(), deno);
+    let validation = Arc::new(runner.for_validation().with_sharing(shared_components));
+    let functions = Arc::new(runner.with_hints(Arc::new(hints)).with_sharing(shared_functions));
+    let factory = ComponentFactory::new(package, validation, &runtime);
 
     let validator = Arc::clone(&configuration);
     let mut builder = ProviderBuilder::new(&prefix)

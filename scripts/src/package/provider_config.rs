@@ -20,13 +20,14 @@ use super::folder::PackageRoot;
 use super::hints::{PackageHints, rewrite_setting_names};
 use super::names::camel_case;
 use super::permissions::{PermissionGrant, covers_entry, effective_permissions};
+use super::process_mode::shared_scripts;
 use super::rules::with_declared_names;
 use super::schema::{
     AttributeRole, Property, SchemaLocation, Shape, build_attribute, markdown_description, object_with_defaults,
     read_object, to_script_object, without_computed,
 };
 use super::validation::ObjectValidator;
-use super::{ProviderError, ScriptPackage, edition, net_placeholders};
+use super::{Kind, ProviderError, ScriptPackage, edition, net_placeholders};
 use crate::client::{Settings, version_conflict_warning};
 use crate::generic::{Runtime, permissions_schema, provider_schema};
 use denobridge_deno::Permissions;
@@ -223,7 +224,8 @@ impl ProviderConfig {
 
         let hints = PackageHints::new(&self.package, &self.provider, grant).with_requests(requests).with_denials(deny);
         let mut scripts = runtime.create_runner(settings, context.call.log_sink());
-        scripts.allow_sharing(super::facts::shared_scripts(&self.package, &permissions));
+        let components = self.package.scripts.iter().filter(|script| script.description.kind != Kind::Function);
+        scripts.allow_sharing(shared_scripts(components, self.package.config_file.as_deref(), &permissions));
 
         // `try` and `check` supply their own hints, which name command-line flags.
         if scripts.owner.is_none() {

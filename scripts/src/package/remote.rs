@@ -116,6 +116,7 @@ impl RemoteLoader<'_> {
             location: url,
             manifest: resolved.file.manifest,
             edition: resolved.file.edition,
+            process: resolved.file.process,
             sdk_names: resolved.file.sdk_names,
             stem: &resolved.stem,
             locations: resolved.scripts.into_iter().collect(),

@@ -18,8 +18,9 @@ impl ScriptEntry {
         PinGuard { _count: Arc::clone(&self.pins) }
     }
 
+    /// A shared process is always pinned, because its scripts may keep state in it for each other.
     pub(in crate::pool) fn is_pinned(&self) -> bool {
-        Arc::strong_count(&self.pins) > 1
+        self.group.is_some() || Arc::strong_count(&self.pins) > 1
     }
 
     /// Returns `true` if there are at least as many queued calls as pending process starts. A start becomes unnecessary

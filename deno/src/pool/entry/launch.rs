@@ -5,7 +5,7 @@ use crate::command::{Permissions, RunMode, arguments_with_flags};
 use crate::dev_tools::DevTools;
 use crate::error::ScriptErrorKind;
 use crate::http::Transport;
-use crate::imports::script_arguments;
+use crate::imports::ScriptImports;
 use crate::install::cache_folder;
 use crate::log::{LogLevel, LogSink};
 use crate::pool::PoolOptions;
@@ -101,8 +101,8 @@ impl ScriptEntry {
             arguments.extend(self.spec.permissions.env_preload_flag(&program, &names).await);
         }
 
-        if let Some(members) = &self.members {
-            let flag = members.preload_flag();
+        if let Some(group) = &self.group {
+            let flag = group.preload_flag();
             arguments.push(flag.map_err(|error| ScriptErrorKind::UnusablePath { reason: error.to_string() })?);
         }
 
@@ -163,16 +163,19 @@ impl ScriptEntry {
     ) -> io::Result<(Vec<OsString>, &[(OsString, OsString)])> {
         let Self { location, configuration, working_dir, .. } = self;
 
+        let scripts = self.group.as_ref().map_or(std::slice::from_ref(location), |group| &group.scripts);
+        let mut flags = permissions.flags(working_dir);
+
         let Some(release) = location.file().and_then(ReleaseDir::containing) else {
-            let arguments = script_arguments(mode, location, configuration, permissions, working_dir)?;
-            return Ok((arguments, &[]));
+            let configuration = configuration.in_mode(mode, location);
+            let dir = location.file().and_then(Path::parent);
+            flags.extend(ScriptImports::new(&configuration, dir, scripts).flags()?);
+
+            return Ok((arguments_with_flags(mode, location, &configuration, flags), &[]));
         };
 
-        let scripts = std::slice::from_ref(location);
         let prepared =
             self.release.get_or_try_init(|| release.prepare(deno, configuration, scripts, cache_folder())).await?;
-
-        let mut flags = permissions.flags(working_dir);
         flags.extend_from_slice(&prepared.flags);
 
         let arguments = arguments_with_flags(mode, location, &prepared.configuration, flags);
@@ -180,7 +183,7 @@ impl ScriptEntry {
     }
 
     /// Returns the path of the Deno executable, downloading it if necessary.
-    async fn locate_deno(&self, log: &Arc<dyn LogSink>) -> Result<PathBuf, ScriptErrorKind> {
+    pub(in crate::pool) async fn locate_deno(&self, log: &Arc<dyn LogSink>) -> Result<PathBuf, ScriptErrorKind> {
         let reporter = Arc::new(DownloadReporter { log: Arc::clone(log), script: self.spec.script.clone() });
 
         progress::report_to(reporter, self.spec.deno.locate())

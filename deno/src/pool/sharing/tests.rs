@@ -1,33 +1,57 @@
+use std::time::Duration;
+
 use denobridge_test_macros::needs;
 use serde_json::{Value, json};
 
+use crate::call_record::CallRecord;
+use crate::object_id::ReportedId;
 use crate::pool::tests::call;
 use crate::tests::{PoolFixture, oldest_deno};
 use crate::{CallOptions, Limits, ScriptSpec};
 
-/// Writes a resource that runs `top` as it loads and `read` in a read, and reports its process.
-fn write_script(fixture: &PoolFixture, name: &str, top: &str, read: &str) -> ScriptSpec {
-    let source = format!(
-        r#"import {{ resource }} from "@denobridge/script-sdk";
-        {top}
-        const Any = {{ safeParse: (data) => ({{ success: true, data }}) }};
-        const describe = () => ({{ state: {{ name: "{name}", pid: Deno.pid, mode: Deno.env.get("MODE") }} }});
-        export default resource(Any, Any).methods({{ create: describe, async read() {{ {read}; return describe(); }} }});"#
-    );
+const LIBRARY: &str = "@denobridge/script-sdk";
 
+fn write_source(fixture: &PoolFixture, name: &str, source: &str) -> ScriptSpec {
     let path = fixture.dir.path().join(format!("{name}.ts"));
+    std::fs::create_dir_all(path.parent().unwrap()).unwrap();
     std::fs::write(&path, source).unwrap();
 
     let mut spec = ScriptSpec { script: path.to_str().unwrap().to_owned(), ..fixture.spec() };
-    spec.permissions.allow = vec!["env=MODE".into(), format!("read={}", fixture.dir.path().join("sub").display())];
+    spec.permissions.allow = vec!["env=MODE".into(), "run".into()];
     spec
 }
 
+/// Writes a resource that runs `top` as it loads and `body` in each call, and reports its process.
+fn write_script(fixture: &PoolFixture, name: &str, top: &str, body: &str) -> ScriptSpec {
+    let source = format!(
+        r#"import {{ resource }} from "{LIBRARY}";
+        {top}
+        const Any = {{ safeParse: (data) => ({{ success: true, data }}) }};
+        async function handle(call) {{
+          {body};
+          return {{ state: {{ name: "{name}", pid: Deno.pid, loaded: globalThis.loaded }} }};
+        }}
+        export default resource(Any, Any).methods({{ create: handle, read: handle }});"#
+    );
+    write_source(fixture, name, &source)
+}
+
+/// Writes a class that is not exported, and that reports its process and its props.
+fn write_class(fixture: &PoolFixture, name: &str, library: &str, options: &str) -> ScriptSpec {
+    let source = format!(
+        r#"import {{ ResourceProvider }} from "{library}";
+        await new Promise((resolve) => setTimeout(resolve, 50));
+        const create = (props) => ({{ id: "a", state: {{ name: "{name}", pid: Deno.pid, size: String(props.size) }} }});
+        new ResourceProvider({{ create }}, {{ {options} }});"#
+    );
+    write_source(fixture, name, &source)
+}
+
 /// Returns a pool in which a correct script shares its process with another one.
-fn with_neighbour(top: &str, read: &str) -> (PoolFixture, ScriptSpec, ScriptSpec) {
+fn with_neighbour(top: &str, body: &str) -> (PoolFixture, ScriptSpec, ScriptSpec) {
     let fixture = PoolFixture::new(Limits::default());
-    let correct = write_script(&fixture, "correct", "", "await new Promise((done) => setTimeout(done, 200))");
-    let neighbour = write_script(&fixture, "neighbour", top, read);
+    let correct = write_script(&fixture, "correct", "", "");
+    let neighbour = write_script(&fixture, "nested/neighbour", top, body);
 
     fixture.pool.allow_sharing([correct.clone(), neighbour.clone()]);
     (fixture, correct, neighbour)
@@ -43,49 +67,93 @@ async fn read_error(fixture: &PoolFixture, spec: &ScriptSpec) -> String {
 
 #[needs(deno)]
 #[tokio::test]
-async fn shares_reads_but_not_writes() {
-    let (fixture, first, second) = with_neighbour("", "");
+async fn shares_every_call_and_loads_on_demand() {
+    let (fixture, first, second) = with_neighbour("globalThis.loaded = true;", "await call.run('echo')");
 
-    let first_read = state(&fixture, &first, "read").await;
-    let second_read = state(&fixture, &second, "read").await;
-    assert_eq!(second_read, json!({ "name": "neighbour", "pid": first_read["pid"] }));
+    let read = state(&fixture, &first, "read").await;
+    assert_eq!(read["loaded"], Value::Null);
 
-    let first_write = state(&fixture, &first, "create").await;
-    let second_write = state(&fixture, &second, "create").await;
-    assert_ne!(first_write["pid"], first_read["pid"]);
-    assert_ne!(second_write["pid"], first_read["pid"]);
-    assert_ne!(first_write["pid"], second_write["pid"]);
+    let created = state(&fixture, &second, "create").await;
+    assert_eq!(created, json!({ "name": "nested/neighbour", "pid": read["pid"], "loaded": true }));
+
+    let created = state(&fixture, &first, "create").await;
+    assert_eq!(created, json!({ "name": "correct", "pid": read["pid"], "loaded": true }));
+    assert_eq!(fixture.pool.process_count(), 1);
 }
 
 #[needs(deno)]
 #[tokio::test]
-async fn different_permissions_do_not_share() {
+async fn classes_keep_their_own_provider_and_options() {
     let fixture = PoolFixture::new(Limits::default());
-    let first = write_script(&fixture, "first", "", "");
-    let mut second = write_script(&fixture, "second", "", "");
-    second.permissions.allow.pop();
-    fixture.pool.allow_sharing([first.clone(), second.clone()]);
+    let exact = write_class(&fixture, "exact", LIBRARY, "exactIntegers: true");
+    let plain = write_class(&fixture, "plain", LIBRARY, "");
+    fixture.pool.allow_sharing([exact.clone(), plain.clone()]);
 
-    assert_ne!(state(&fixture, &first, "read").await["pid"], state(&fixture, &second, "read").await["pid"]);
+    let create = |spec| call(&fixture, spec, "create", json!({ "props": { "size": 9_007_199_254_740_993_u64 } }));
+    let (first, second) = tokio::join!(create(&exact), create(&plain));
+
+    let pid = &first["state"]["pid"];
+    assert_eq!(first["state"], json!({ "name": "exact", "pid": pid, "size": "9007199254740993" }));
+    assert_eq!(second["state"], json!({ "name": "plain", "pid": pid, "size": "9007199254740992" }));
+    assert!(!fixture.pool.lifecycle(&plain, &CallOptions::default()).await.unwrap().reads);
 }
 
 #[needs(deno)]
 #[tokio::test]
-async fn broken_script_fails_alone() {
-    for (top, read, expected) in [
-        ("throw new Error('at the top');", "", "at the top"),
-        ("import './missing.ts';", "", "missing.ts"),
-        ("", "Deno.exit(7)", "exit code 7"),
-        ("", "throw new Error('in a read')", "in a read"),
+async fn incompatible_scripts_have_their_own_process() {
+    let fixture = PoolFixture::new(Limits::default());
+    let first = write_class(&fixture, "first", LIBRARY, "");
+    let compat = write_class(&fixture, "compat", &format!("{LIBRARY}/compat"), "");
+    let mut restricted = write_class(&fixture, "restricted", LIBRARY, "");
+    restricted.permissions.allow.pop();
+    let other_project = write_class(&fixture, "project/other", LIBRARY, "");
+    std::fs::write(fixture.dir.path().join("project/deno.json"), "{}").unwrap();
+
+    let scripts = [first, compat, restricted, other_project];
+    fixture.pool.allow_sharing(scripts.clone());
+    for script in &scripts {
+        state(&fixture, script, "create").await;
+    }
+
+    assert_eq!(fixture.pool.process_count(), scripts.len());
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn failed_load_fails_only_its_own_calls() {
+    for (top, expected) in [
+        ("throw new Error('at the top');", "Startup failed: at the top"),
+        ("import './missing.ts';", "missing.ts"),
+        ("const = 1;", "neighbour.ts"),
+        ("Deno.readTextFileSync('secret');", "missing a permission"),
     ] {
-        // The script that is called first becomes the main module.
-        let (fixture, correct, broken) = with_neighbour(top, read);
-        let (error, result) = tokio::join!(read_error(&fixture, &broken), state(&fixture, &correct, "read"));
-        assert!(error.contains(expected), "{error}");
-        assert_eq!(result["name"], "correct");
+        let (fixture, correct, broken) = with_neighbour(top, "");
 
-        let (fixture, correct, broken) = with_neighbour(top, read);
-        let (result, error) = tokio::join!(state(&fixture, &correct, "read"), read_error(&fixture, &broken));
+        for _ in 0..2 {
+            let (error, result) = tokio::join!(read_error(&fixture, &broken), state(&fixture, &correct, "read"));
+            assert!(error.contains(expected), "{error}");
+            assert_eq!(result["name"], "correct");
+        }
+        assert_eq!(fixture.pool.process_count(), 1);
+    }
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn waiting_scripts_survive_a_fatal_load() {
+    for (ending, expected) in [("Deno.exit(7)", "exit code 7"), ("await new Promise(() => {})", "timed out")] {
+        let fixture = PoolFixture::new(Limits { start: Duration::from_secs(8), ..Limits::default() });
+        let top = format!("console.log('loading'); await new Promise((done) => setTimeout(done, 500)); {ending};");
+        let broken = write_script(&fixture, "broken", &top, "");
+        let correct = write_script(&fixture, "correct", "", "");
+        fixture.pool.allow_sharing([correct.clone(), broken.clone()]);
+
+        let later_read = async {
+            fixture.log.wait_for("broken.ts: loading").await;
+            state(&fixture, &correct, "read").await
+        };
+        let (error, result) = tokio::join!(read_error(&fixture, &broken), later_read);
+
         assert!(error.contains(expected), "{error}");
         assert_eq!(result["name"], "correct");
     }
@@ -93,44 +161,39 @@ async fn broken_script_fails_alone() {
 
 #[needs(deno)]
 #[tokio::test]
-async fn blocking_script_only_delays_others() {
-    let block = "console.log('blocking'); Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)";
-    let (fixture, correct, blocking) = with_neighbour("", block);
+async fn failed_call_is_not_repeated() {
+    let (fixture, _, failing) = with_neighbour("let calls = 0;", "throw new Error(`call ${++calls}`)");
 
-    let delayed_read = async {
-        fixture.log.wait_for("neighbour.ts: blocking").await;
-        state(&fixture, &correct, "read").await
+    for expected in ["call 1", "call 2"] {
+        let error = read_error(&fixture, &failing).await;
+        assert!(error.contains(expected) && error.contains("nested/neighbour.ts:"), "{error}");
+    }
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn exit_keeps_the_ids_of_other_scripts() {
+    let fixture = PoolFixture::new(Limits::default());
+    let body = "await call.reportId('made'); console.log('reported'); await new Promise(() => {})";
+    let creating = write_script(&fixture, "creating", "", body);
+    let exiting = write_script(&fixture, "exiting", "", "Deno.exit(7)");
+    fixture.pool.allow_sharing([creating.clone(), exiting.clone()]);
+
+    let id = ReportedId::default();
+    let mut record = CallRecord::default();
+    record.reported_id = Some(id.clone());
+
+    let params = json!({ "props": {} });
+    let options = CallOptions::default();
+    let exit = async {
+        fixture.log.wait_for("creating.ts: reported").await;
+        read_error(&fixture, &exiting).await
     };
-    tokio::select! {
-        error = read_error(&fixture, &blocking) => panic!("{error}"),
-        result = delayed_read => assert_eq!(result["name"], "correct"),
-    }
-}
+    let (created, _) =
+        tokio::join!(fixture.pool.call_with_record(&creating, "create", &params, &options, &record), exit);
 
-#[needs(deno)]
-#[tokio::test]
-async fn changed_process_settings_end_sharing() {
-    for (top, read) in [("process.env.MODE = 'other';", ""), ("", "process.chdir('sub')")] {
-        let (fixture, correct, neighbour) = with_neighbour(top, read);
-        std::fs::create_dir(fixture.dir.path().join("sub")).unwrap();
-
-        let changed = state(&fixture, &neighbour, "read").await;
-        let result = state(&fixture, &correct, "read").await;
-        assert_ne!(result["pid"], changed["pid"], "{top}{read}");
-        assert_eq!(result["mode"], Value::Null);
-    }
-}
-
-#[needs(deno)]
-#[tokio::test]
-async fn own_process_confirms_errors_and_absence() {
-    for outcome in ["return { exists: false }", "throw new Error('not found')"] {
-        let (fixture, disturbed, neighbour) = with_neighbour("globalThis.endpoint = 'other';", "");
-        write_script(&fixture, "correct", "", &format!("if (globalThis.endpoint) {outcome}"));
-
-        state(&fixture, &neighbour, "read").await;
-        assert_eq!(state(&fixture, &disturbed, "read").await["name"], "correct");
-    }
+    assert!(created.unwrap_err().to_string().contains("exit code 7"));
+    assert_eq!(id.get().as_deref(), Some("made"));
 }
 
 #[needs(deno)]
@@ -140,7 +203,7 @@ async fn edited_script_is_reloaded() {
     state(&fixture, &first, "read").await;
     state(&fixture, &second, "read").await;
 
-    write_script(&fixture, "neighbour", "", "return { state: 'edited' }");
+    write_script(&fixture, "nested/neighbour", "", "return { state: 'edited' }");
     assert_eq!(state(&fixture, &second, "read").await, "edited");
 }
 
@@ -154,4 +217,5 @@ async fn oldest_deno_uses_separate_processes() {
 
     assert_eq!(state(&fixture, &scripts[0], "read").await["name"], "first");
     assert_eq!(state(&fixture, &scripts[1], "read").await["name"], "second");
+    assert_eq!(fixture.pool.process_count(), 2);
 }

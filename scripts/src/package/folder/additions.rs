@@ -9,11 +9,11 @@ use super::{OnMissing, PackageDir};
 use crate::package::collect::{Collector, CollectorOptions, Outcome};
 use crate::package::{ScriptPackage, edition};
 
-/// Returns `true` if the package at `path` has another edition than `package`, or a script that is missing from the
-/// folder `copy`, which holds the files of `package`.
+/// Returns `true` if the package at `path` has another edition or process mode than `package`, or a script that is
+/// missing from the folder `copy`, which holds the files of `package`.
 pub async fn has_new_edition_or_script(call: &Call, path: &Path, package: &ScriptPackage, copy: &Path) -> bool {
     let Ok(dir) = PackageDir::discover(path, OnMissing::Skip) else { return false };
-    if changes_edition(package, dir.edition) {
+    if changes_edition(package, dir.edition) || !dir.process.is_stored_in(package) {
         return true;
     }
 

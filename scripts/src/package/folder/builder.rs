@@ -9,6 +9,7 @@ use denobridge_sdk_gen::Edition;
 
 use super::{FolderError, LOG_MODULE, LoadOptions, LoadedPackage, Manifest, check_name, name_of};
 use crate::package::collect::{CollectedScript, Outcome};
+use crate::package::process_mode::ProcessMode;
 use crate::package::sdk::DeclaredSdkNames;
 use crate::package::{Description, Kind, PackageScript, ScriptPackage, edition, env_fallback};
 
@@ -18,6 +19,7 @@ pub(crate) struct PackageBuilder<'a> {
     pub location: &'a str,
     pub manifest: Manifest,
     pub edition: Edition,
+    pub process: ProcessMode,
     pub sdk_names: DeclaredSdkNames,
     /// The fallback for the package name.
     pub stem: &'a str,
@@ -57,6 +59,7 @@ impl PackageBuilder<'_> {
             scripts,
         };
         edition::store(&mut package, self.edition);
+        self.process.store(&mut package);
 
         // A project may add a package twice under different names, and those SDKs must not collide.
         if own_name.is_ok_and(|name| name == package.name) {

@@ -15,6 +15,7 @@ use super::data_entry::DataEntry;
 use crate::client::permission::check_permission;
 use crate::package::edition;
 use crate::package::location::is_url;
+use crate::package::process_mode::ProcessMode;
 use crate::package::sdk::DeclaredSdkNames;
 
 /// The manifest's file name.
@@ -69,6 +70,7 @@ pub struct Manifest {
 pub(crate) struct ManifestFile {
     pub manifest: Manifest,
     pub edition: Edition,
+    pub process: ProcessMode,
     pub sdk_names: DeclaredSdkNames,
     pub(super) data: Vec<DataEntry>,
 }
@@ -83,6 +85,7 @@ struct Fields {
     schema: Option<String>,
     #[serde(deserialize_with = "edition::deserialize")]
     edition: Edition,
+    process: ProcessMode,
     name: Option<String>,
     version: Option<String>,
     description: Option<String>,
@@ -118,7 +121,7 @@ impl From<Fields> for ManifestFile {
             manifest.permissions.entry(WILDCARD_KEY.to_owned()).or_default().push(entry.request());
         }
 
-        Self { manifest, edition: fields.edition, sdk_names: fields.sdk, data: fields.data }
+        Self { manifest, edition: fields.edition, process: fields.process, sdk_names: fields.sdk, data: fields.data }
     }
 }
 
@@ -283,6 +286,7 @@ mod tests {
             ("{} {}", "trailing characters"),
             ("{\n  \"nmae\": \"infra\"\n}", "infra/denobridge.json, `nmae`: unknown field `nmae`"),
             (r#"{"edition": 4}"#, "`edition`: unknown edition 4, expected 1, 2 or 3"),
+            (r#"{"process": "one"}"#, "`process`: unknown variant `one`, expected `isolated` or `shared`"),
             (r#"{"edition": "2"}"#, "`edition`: invalid type"),
             (r#"{"version": 1}"#, "`version`: invalid type"),
             (r#"{"name": "Infra"}"#, "`name`: invalid package name \"Infra\""),

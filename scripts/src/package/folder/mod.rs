@@ -45,6 +45,7 @@ pub(crate) use self::discovery::is_glob;
 use self::discovery::{OnMissing, ScriptCandidate};
 use super::ScriptPackage;
 use super::collect::{Collector, encoding_warnings};
+use super::process_mode::ProcessMode;
 use super::sdk::DeclaredSdkNames;
 
 // Names from earlier releases, kept for compatibility.
@@ -79,6 +80,7 @@ struct PackageDir {
     root: PathBuf,
     manifest: Manifest,
     edition: Edition,
+    process: ProcessMode,
     sdk_names: DeclaredSdkNames,
     /// The fallback for the package name.
     stem: String,
@@ -155,6 +157,7 @@ impl PackageDir {
             location,
             manifest: self.manifest.clone(),
             edition: self.edition,
+            process: self.process,
             sdk_names: self.sdk_names.clone(),
             stem: &self.stem,
             locations,
@@ -175,13 +178,13 @@ impl PackageDir {
         let to_string = |name: Option<&std::ffi::OsStr>| name.unwrap_or_default().to_string_lossy().into_owned();
 
         if path.is_dir() {
-            let ManifestFile { manifest, edition, sdk_names, .. } = ManifestFile::of_folder(&path)?;
+            let ManifestFile { manifest, edition, process, sdk_names, .. } = ManifestFile::of_folder(&path)?;
             let candidates = discovery::find_candidates(&path, manifest.scripts.as_deref(), missing)?;
 
             // A path that ends in `..` has no file name until it is resolved.
             let resolved = path.canonicalize().unwrap_or_else(|_| path.clone());
             let stem = to_string(resolved.file_name());
-            return Ok(Self { stem, root: path, manifest, edition, sdk_names, candidates });
+            return Ok(Self { stem, root: path, manifest, edition, process, sdk_names, candidates });
         }
 
         // A single script is a package without a manifest.
@@ -190,6 +193,7 @@ impl PackageDir {
             root: root(&path),
             manifest: Manifest::default(),
             edition: Edition::default(),
+            process: ProcessMode::default(),
             sdk_names: DeclaredSdkNames::default(),
             candidates: vec![ScriptCandidate { file: to_string(path.file_name()), is_named: true }],
         })

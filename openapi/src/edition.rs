@@ -62,12 +62,13 @@ impl Spec<'_> {
     }
 }
 
-/// Gives a newly generated manifest the `edition` line of the previously generated one.
+/// Gives a newly generated manifest the `edition` and `process` lines of the previously generated one.
 ///
-/// A merge then sees no change to that line, so it neither changes the edition nor conflicts with the author's choice.
-pub(crate) fn keep_edition_line(generated: &str, base: &str) -> String {
-    let is_edition = |line: &str| line.starts_with("  \"edition\":");
-    let base_line = base.split_inclusive('\n').find(|line| is_edition(line)).unwrap_or_default();
+/// A merge then sees no change to those lines, so it neither opts in for the author nor conflicts with their choice.
+pub(crate) fn keep_opt_ins(generated: &str, base: &str) -> String {
+    let sets = |line: &str, field: &str| line.starts_with(&format!("  \"{field}\":"));
+    let base_line = |field| base.split_inclusive('\n').find(|line| sets(line, field)).unwrap_or_default();
 
-    generated.split_inclusive('\n').map(|line| if is_edition(line) { base_line } else { line }).collect()
+    let keep = |line| ["edition", "process"].into_iter().find(|field| sets(line, field)).map_or(line, base_line);
+    generated.split_inclusive('\n').map(keep).collect()
 }

@@ -10,7 +10,7 @@ use denobridge_process::files::write_if_changed;
 use denobridge_process::user_file;
 use serde_json::json;
 
-use crate::edition::{MANIFEST_FILE, keep_edition_line};
+use crate::edition::{MANIFEST_FILE, keep_opt_ins};
 use crate::resets::ResetTypes;
 use crate::{Error, Generated, SETTINGS_FILE, SKIPPED_FILE, Settings};
 
@@ -104,7 +104,7 @@ impl Update<'_> {
 
         let base = read(&base_path)?;
         let generated = match &base {
-            Some(base) if name == MANIFEST_FILE => &keep_edition_line(generated, base),
+            Some(base) if name == MANIFEST_FILE => &keep_opt_ins(generated, base),
             _ => generated,
         };
 

@@ -274,15 +274,24 @@ fn manifest(name: &str, spec: Spec<'_>, settings: &[Setting]) -> Json {
     }
 
     let required: Vec<_> = settings.iter().filter(|setting| setting.is_required).map(|setting| &setting.name).collect();
-    json!({
+    let mut manifest = json!({
         "name": name,
         "version": "0.1.0",
         "edition": spec.edition as u8,
+        "process": "shared",
         "description": summary(spec.document.root()["info"]["title"].as_str().unwrap_or(name)),
         "scripts": ["*.ts"],
         "config": { "type": "object", "properties": properties, "required": required },
         "permissions": { "*": permissions },
-    })
+    });
+
+    // Only an existing package has an earlier edition.
+    if !spec.is_v3()
+        && let Some(fields) = manifest.as_object_mut()
+    {
+        fields.shift_remove("process");
+    }
+    manifest
 }
 
 /// Finds an endpoint that returns the caller's account, such as `/me`, to verify access to the API.

@@ -101,3 +101,21 @@ async fn new_package_gets_edition_3() {
     project.assert_contains("denobridge.json", &[r#""edition": 3"#]);
     assert!(project.prepare(SHOP).await.unwrap().upgrade.is_empty());
 }
+
+#[tokio::test]
+async fn only_a_new_package_shares_a_process() {
+    let shared = "  \"process\": \"shared\",\n";
+    let project = Project::new();
+    project.generate(SHOP).await.unwrap();
+    project.generate(SHOP.replace("title: Shop", "title: Store")).await.unwrap();
+    project.assert_contains("denobridge.json", &["Store", shared]);
+
+    // Earlier releases wrote neither line.
+    for name in ["denobridge.json", ".generated/denobridge.json.base"] {
+        project.write(name, project.read(name).replace(shared, ""));
+    }
+    project.generate(SHOP).await.unwrap();
+
+    project.assert_contains("denobridge.json", &["Shop"]);
+    project.assert_lacks("denobridge.json", &["process"]);
+}

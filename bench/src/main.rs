@@ -4,6 +4,7 @@ mod bench;
 mod engine;
 mod fixture;
 mod package_project;
+mod readme_script;
 mod rest_server;
 mod samples;
 mod table;

@@ -45,11 +45,17 @@ impl PackageProject {
 
     /// Installs the package and creates the resources.
     pub(crate) fn deploy(&self, url: &str, resources: &str) -> Result<()> {
+        self.install(url, resources)?;
+        self.terraform(&["apply", "-auto-approve"])?;
+        Ok(())
+    }
+
+    /// Writes the configuration, and installs the package.
+    pub(crate) fn install(&self, url: &str, resources: &str) -> Result<()> {
         std::fs::write(self.dir.join("main.tf"), PROVIDER.replace("URL", url) + resources)?;
 
         self.denobridge(&["dev", "demo", "--mirror", "mirror"])?;
         self.terraform(&["init"])?;
-        self.terraform(&["apply", "-auto-approve"])?;
         Ok(())
     }
 
@@ -62,7 +68,7 @@ impl PackageProject {
         self.measure(Command::new(&self.binary).args(arguments))
     }
 
-    fn terraform(&self, arguments: &[&str]) -> Result<Json> {
+    pub(crate) fn terraform(&self, arguments: &[&str]) -> Result<Json> {
         self.measure(Command::new(self.tools.get(Tool::Terraform)?).args(arguments))
     }
 

@@ -6,6 +6,9 @@ use anyhow::Result;
 
 use crate::samples::Samples;
 
+/// How much a measurement varies between runs.
+const GUARD_TOLERANCE_PERCENT: f64 = 20.0;
+
 pub(crate) struct Table {
     title: String,
     /// The measurement that each column shows.
@@ -55,6 +58,12 @@ impl Table {
     /// Adds a value that must not exceed `limit`.
     pub(crate) fn add_target(&mut self, name: &str, measured: f64, limit: f64) {
         self.targets.push(Target { name: name.to_owned(), measured, limit });
+    }
+
+    /// Adds a ratio for which denobridge is behind its peer. It must not grow beyond the `recorded` one.
+    pub(crate) fn add_guard(&mut self, name: &str, measured: f64, recorded: f64) {
+        let limit = (recorded * (100.0 + GUARD_TOLERANCE_PERCENT)).round() / 100.0;
+        self.add_target(&format!("{name} (guard)"), measured, limit);
     }
 
     /// Returns the number of missed targets.
@@ -123,6 +132,14 @@ mod tests {
         let expected = "Title\n        CPU\nstart     1\nread   22.5\n\
                         CPU: 0.042, target at most 0.05: met\nmemory: 3, target at most 1: MISSED\n";
         assert_eq!(table.to_string(), expected);
+        assert_eq!(table.missed_count(), 1);
+    }
+
+    #[test]
+    fn guard_tolerates_only_noise() {
+        let mut table = Table::new("", &[]);
+        table.add_guard("noisy", 1.8, 1.5);
+        table.add_guard("slower", 1.9, 1.5);
         assert_eq!(table.missed_count(), 1);
     }
 

@@ -14,12 +14,12 @@ mod openapi;
 mod policy;
 mod pool;
 mod preview;
+mod readme;
 mod rest;
 mod review;
 mod scaling;
 mod schema;
 mod scripts;
-mod sharing;
 mod startup;
 
 use std::fmt;
@@ -63,8 +63,8 @@ pub(crate) enum Workload {
     Openapi,
     /// 50 scripts under Pulumi, with and without the limit on Deno processes.
     Pool,
-    /// Planning 20 resources in 20 scripts, compared with one script.
-    Sharing,
+    /// Life cycles of the README's script under Terraform, compared with `local_file`.
+    Readme,
     /// The memory of idle scripts, compared with the script library of 0.3.0.
     Idle,
     /// 1 and 100 script resources under Pulumi, compared with a Python dynamic provider.
@@ -109,7 +109,7 @@ impl Workload {
             Self::Rest => rest::run(bench),
             Self::Openapi => openapi::run(bench),
             Self::Pool => pool::run(bench),
-            Self::Sharing => sharing::run(bench),
+            Self::Readme => readme::run(bench),
             Self::Idle => idle::run(bench),
             Self::Dynamic => dynamic::run(bench),
             Self::DynamicTypes => dynamic::run_types(bench),

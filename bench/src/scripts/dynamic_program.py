@@ -1,4 +1,4 @@
-"""Declares files with a dynamic provider that is equivalent to `file.ts`."""
+"""Declares files with a dynamic provider that is equivalent to the README's script."""
 
 import os
 from pathlib import Path

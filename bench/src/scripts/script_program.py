@@ -1,4 +1,4 @@
-"""Declares files with the generated SDK of `file.ts`."""
+"""Declares files with the generated SDK of the README's script."""
 
 import os
 

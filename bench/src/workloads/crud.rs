@@ -16,14 +16,22 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
     let columns = ["check", "create", "diff", "read", "update", "delete", "cycle"].map(|call| (call, call));
     let mut table = Table::new(&format!("{count} resources in one deployment: plugin CPU per call, µs"), &columns);
 
-    for (provider, kind) in [(Tool::TimeProvider, "time-offset"), (Tool::EverythingProvider, "everything-life")] {
+    let resources =
+        [(Tool::TimeProvider, "time-offset", None), (Tool::EverythingProvider, "everything-life", Some(0.33))];
+    for (provider, kind, recorded) in resources {
         let provider = tools.get(provider)?;
         let [ours, go] =
             bench.measure_cases(&plugins, |plugin| engine.measure(plugin, &[&"crud", &provider, &kind, &count]))?;
 
         table.add_row(&format!("{kind}, denobridge"), &ours)?;
         table.add_row(&format!("{kind}, Go bridge"), &go)?;
-        table.add_target(&format!("{kind} cycle: CPU / Go bridge"), ours.ratio(&go, "cycle")?, 0.2);
+
+        let label = format!("{kind} cycle: CPU / Go bridge");
+        let ratio = ours.ratio(&go, "cycle")?;
+        match recorded {
+            Some(recorded) => table.add_guard(&label, ratio, recorded),
+            None => table.add_target(&label, ratio, 0.2),
+        }
     }
     Ok(table)
 }

@@ -6,16 +6,17 @@ use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
+use denobridge_bench_procfs::Process;
 use serde_json::{Value, json};
 use xtask::process;
 use xtask::project::install_binary;
 use xtask::tools::{Tool, ToolPaths};
 
 use crate::bench::BenchContext;
+use crate::readme_script;
 use crate::table::Table;
 use crate::usage;
 
-const SCRIPT: &str = include_str!("../scripts/file.ts");
 const SCRIPT_PROGRAM: &str = include_str!("../scripts/script_program.py");
 const DYNAMIC_PROGRAM: &str = include_str!("../scripts/dynamic_program.py");
 
@@ -33,8 +34,7 @@ const STEPS: [(&str, &str, Option<&str>); 4] = [
     ("destroy", "destroy --yes", None),
 ];
 
-/// The workload only needs the total CPU time, which is not sampled.
-const SAMPLING_INTERVAL: Duration = Duration::from_secs(60);
+const SAMPLING_INTERVAL: Duration = Duration::from_millis(100);
 
 const TOOLS: [Tool; 5] = [Tool::Deno, Tool::Pulumi, Tool::PulumiPython, Tool::LanguageHosts, Tool::LanguagePackages];
 
@@ -42,7 +42,7 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
     let tools = bench.install_tools(&TOOLS)?;
     let mut table = new_table();
 
-    let projects = prepare(bench, &tools, 1)?;
+    let projects = [with_scripts(bench, &tools, 1, "isolated")?, with_dynamic_providers(bench, &tools, 1)?];
     for count in [1, bench.scaled(100)] {
         let [script, dynamic] = bench.measure_cases(&projects, |project| project.measure(count))?;
 
@@ -58,32 +58,40 @@ pub(super) fn run_types(bench: &BenchContext) -> Result<Table> {
     let tools = bench.install_tools(&TOOLS)?;
     let types = bench.scaled(20);
 
-    let projects = prepare(bench, &tools, types)?;
-    let [script, dynamic] = bench.measure_cases(&projects, |project| project.measure(types))?;
+    let projects = [
+        with_scripts(bench, &tools, types, "shared")?,
+        with_scripts(bench, &tools, types, "isolated")?,
+        with_dynamic_providers(bench, &tools, types)?,
+    ];
+    let [shared, isolated, dynamic] = bench.measure_cases(&projects, |project| project.measure(types))?;
 
     let mut table = new_table();
-    table.add_row(&format!("{types} scripts"), &script)?;
+    table.add_row(&format!("{types} shared scripts"), &shared)?;
+    table.add_row(&format!("{types} isolated scripts"), &isolated)?;
     table.add_row(&format!("{types} dynamic providers"), &dynamic)?;
-    table.add_target("CPU of the preview, scripts / dynamic providers", script.ratio(&dynamic, "preview")?, 1.0);
+    table.add_target("CPU, shared scripts / dynamic providers", shared.ratio(&dynamic, "total")?, 1.0);
     Ok(table)
 }
 
 fn new_table() -> Table {
     let steps = STEPS.map(|(name, ..)| (name, name));
-    let columns = [&steps[..], &[("total", "total")]].concat();
+    let columns = [&steps[..], &[("total", "total"), ("peak RSS, MiB", "peak_mib")]].concat();
     Table::new("CPU seconds of all processes for a Python program", &columns)
 }
 
-/// Creates a project with `types` scripts, and one with as many dynamic providers.
-fn prepare<'t>(bench: &BenchContext, tools: &'t ToolPaths, types: usize) -> Result<[Project<'t>; 2]> {
-    let script = Project::new(bench, tools, SCRIPT_PROGRAM, types)?;
-    let dynamic = Project::new(bench, tools, DYNAMIC_PROGRAM, types)?;
-    script.add_package(bench)?;
+fn with_scripts<'t>(bench: &BenchContext, tools: &'t ToolPaths, types: usize, process: &str) -> Result<Project<'t>> {
+    let project = Project::new(bench, tools, SCRIPT_PROGRAM, types)?;
+    project.add_package(process)?;
 
     // The warm-up fills the caches of Deno, Python and denobridge.
-    script.measure(types)?;
-    dynamic.measure(types)?;
-    Ok([script, dynamic])
+    project.measure(types)?;
+    Ok(project)
+}
+
+fn with_dynamic_providers<'t>(bench: &BenchContext, tools: &'t ToolPaths, types: usize) -> Result<Project<'t>> {
+    let project = Project::new(bench, tools, DYNAMIC_PROGRAM, types)?;
+    project.measure(types)?;
+    Ok(project)
 }
 
 /// A Python project with an empty stack.
@@ -114,16 +122,13 @@ impl<'t> Project<'t> {
     }
 
     /// Writes the script package, generates its SDK and grants its permissions.
-    fn add_package(&self, bench: &BenchContext) -> Result<()> {
-        let package = self.dir.join("glue");
-        let manifest = json!({ "version": "1.0.0", "permissions": { "*": ["read=files", "write=files"] } });
-        fs::create_dir(&package)?;
-        fs::write(package.join("denobridge.json"), manifest.to_string())?;
-
-        let source = SCRIPT.replace("../../..", &bench.project.root().to_string_lossy());
-        for index in 0..self.types {
-            fs::write(package.join(format!("file{index}.ts")), &source)?;
-        }
+    fn add_package(&self, process_mode: &str) -> Result<()> {
+        let manifest = json!({
+            "version": "1.0.0",
+            "process": process_mode,
+            "permissions": { "*": ["read=files", "write=files"] },
+        });
+        readme_script::write_package(&self.dir.join("glue"), &manifest, self.types)?;
 
         // Pulumi's own Python host is too old to generate the SDK of a parameterized package.
         let generators = self.dir.join("generators");
@@ -146,12 +151,17 @@ impl<'t> Project<'t> {
     fn measure(&self, count: usize) -> Result<Value> {
         let mut measurements = json!({});
         let mut total = 0.0;
+        let mut peak: f64 = 0.0;
 
         for (name, arguments, text) in STEPS {
             let mut command = self.pulumi(arguments)?;
             command.env("FILE_COUNT", count.to_string()).env("FILE_TEXT", text.unwrap_or_default());
             command.env("TYPE_COUNT", self.types.to_string());
-            let seconds = usage::measure(&mut command, SAMPLING_INTERVAL, drop)?.cpu.as_secs_f64();
+
+            let usage = usage::measure(&mut command, SAMPLING_INTERVAL, |processes| {
+                peak = peak.max(processes.into_iter().flat_map(Process::peak_rss_mib).sum());
+            })?;
+            let seconds = usage.cpu.as_secs_f64();
 
             for index in 0..count {
                 let found = fs::read_to_string(self.dir.join(format!("files/{index}"))).ok();
@@ -163,6 +173,7 @@ impl<'t> Project<'t> {
         }
 
         measurements["total"] = json!(total);
+        measurements["peak_mib"] = json!(peak);
         Ok(measurements)
     }
 

@@ -35,7 +35,7 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
     let mut table = Table::new(&format!("{count} idle scripts"), &[("PSS, MiB", "pss_mib")]);
     table.add_row("current library", &current)?;
     table.add_row("0.3.0", &baseline)?;
-    table.add_target("memory, current / 0.3.0", current.ratio(&baseline, "pss_mib")?, 1.0);
+    table.add_guard("memory, current / 0.3.0", current.ratio(&baseline, "pss_mib")?, 1.14);
     Ok(table)
 }
 

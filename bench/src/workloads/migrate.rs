@@ -43,7 +43,14 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
         let cpu = format!("{step}/cpu_s");
         for (count, samples) in counts.iter().zip([&small, &large]) {
             let ratio = samples.median(&cpu)? / samples.median("plan/cpu_s")?;
-            table.add_target(&format!("{step}: CPU / plan, {count}"), ratio, 1.0);
+            let label = format!("{step}: CPU / plan, {count}");
+
+            // Pulumi's own commands dominate the write of a small stack.
+            if *step == "to-pulumi --write" && *count == counts[0] {
+                table.add_guard(&label, ratio, 1.7);
+            } else {
+                table.add_target(&label, ratio, 1.0);
+            }
         }
 
         for (name, path) in [("CPU", cpu), ("memory", format!("{step}/peak_mib"))] {

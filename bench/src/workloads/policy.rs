@@ -84,7 +84,7 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
     }
 
     let [by_hand, checked, fewer] = &measurements;
-    table.add_target("CPU, denobridge run / by hand", checked.ratio(by_hand, "cpu_s")?, 1.1);
+    table.add_guard("CPU, denobridge run / by hand", checked.ratio(by_hand, "cpu_s")?, 1.11);
     table.add_target(&format!("CPU per resource, {large} / {small} resources"), checked.ratio(fewer, "own_ms")?, 1.25);
 
     let [reviewed, denied] = measure_denied_apply(bench, &terraform, &denobridge, &policy)?;

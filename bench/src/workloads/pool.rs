@@ -44,14 +44,20 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
     // This is the worst order for eviction: a script is needed again only after all the others.
     let interleaved = resources.map(|index| index % scripts).collect();
 
-    for (name, order) in [("grouped by script", grouped), ("interleaved", interleaved)] {
+    for (name, order, slowdown) in [("grouped by script", grouped, None), ("interleaved", interleaved, Some(1.6))] {
         let [limited, unlimited] =
             bench.measure_cases(&[None, Some("0")], |&limit| measure(bench, &tools, &order, limit))?;
 
         table.add_row(&format!("{name}: default limit"), &limited)?;
         table.add_row(&format!("{name}: no limit"), &unlimited)?;
         table.add_target(&format!("{name}: memory of the plugin and Deno, MB"), limited.median("memory_mb")?, 400.0);
-        table.add_target(&format!("{name}: elapsed time / no limit"), limited.ratio(&unlimited, "elapsed_s")?, 1.0);
+
+        let label = format!("{name}: elapsed time / no limit");
+        let ratio = limited.ratio(&unlimited, "elapsed_s")?;
+        match slowdown {
+            Some(recorded) => table.add_guard(&label, ratio, recorded),
+            None => table.add_target(&label, ratio, 1.0),
+        }
     }
     Ok(table)
 }

@@ -1,53 +1,118 @@
-//! The cost of a plan whose resources each have their own script.
+//! Whole life cycles of the README's script under Terraform, compared with `local_file`.
 
 use std::fs;
 
-use anyhow::Result;
-use serde_json::json;
+use anyhow::{Result, ensure};
+use serde_json::{Value as Json, json};
+use xtask::project::install_binary;
+use xtask::tools::Tool;
 
 use crate::bench::BenchContext;
 use crate::package_project::PackageProject;
+use crate::readme_script;
 use crate::table::Table;
 
-const SCRIPT: &str = include_str!("../scripts/file.ts");
+const LOCAL_PROVIDER: Tool = Tool::Provider("local");
+
+/// The provider's folder in a mirror. Terraform does not compare the version with the executable.
+const LOCAL_MIRROR_DIR: &str = "mirror/registry.terraform.io/hashicorp/local/1.0.0";
+
+/// Each step's Terraform command, and whether the files exist afterwards.
+const STEPS: [(&[&str], bool); 3] = [
+    (&["apply", "-auto-approve"], true),
+    (&["plan", "-detailed-exitcode"], true),
+    (&["destroy", "-auto-approve"], false),
+];
+
+const COLUMNS: [(&str, &str); 5] =
+    [("apply", "apply"), ("plan", "plan"), ("destroy", "destroy"), ("total", "total"), ("peak RSS, MiB", "peak_mib")];
 
 pub(super) fn run(bench: &BenchContext) -> Result<Table> {
+    let mut table = Table::new("CPU seconds of all processes under Terraform", &COLUMNS);
+
+    for (count, limit) in [(1, 1.2), (bench.scaled(200), 0.45)] {
+        let projects = [with_scripts(bench, count, 1, "isolated")?, with_local_file(bench, count)?];
+        let [script, native] = bench.measure_cases(&projects, |project| measure(project, count))?;
+
+        table.add_row(&format!("{count} of one script"), &script)?;
+        table.add_row(&format!("{count} × local_file"), &native)?;
+        table.add_target(&format!("CPU, {count} of one script / local_file"), script.ratio(&native, "total")?, limit);
+    }
+
     let count = bench.scaled(20);
-    let projects = [deploy(bench, count, 1)?, deploy(bench, count, count)?];
-    let [one, many] = bench.measure_cases(&projects, PackageProject::plan)?;
+    let projects = [
+        with_scripts(bench, count, count, "shared")?,
+        with_scripts(bench, count, count, "isolated")?,
+        with_local_file(bench, count)?,
+    ];
+    let [shared, isolated, native] = bench.measure_cases(&projects, |project| measure(project, count))?;
 
-    let title = format!("`terraform plan` of {count} unchanged resources");
-    let mut table = Table::new(&title, &[("total CPU, s", "cpu_s"), ("peak RSS, MiB", "peak_mib")]);
-    table.add_row("1 script", &one)?;
-    table.add_row(&format!("{count} scripts"), &many)?;
-
-    table.add_target(&format!("CPU, {count} scripts / 1"), many.ratio(&one, "cpu_s")?, 1.5);
-    table.add_target(&format!("memory, {count} scripts / 1"), many.ratio(&one, "peak_mib")?, 1.5);
+    table.add_row(&format!("{count} shared scripts"), &shared)?;
+    table.add_row(&format!("{count} isolated scripts"), &isolated)?;
+    table.add_row(&format!("{count} × local_file"), &native)?;
+    table.add_target(&format!("CPU, {count} shared scripts / local_file"), shared.ratio(&native, "total")?, 1.1);
     Ok(table)
 }
 
-/// Creates `count` files with a package of `scripts` equal scripts.
-fn deploy(bench: &BenchContext, count: usize, scripts: usize) -> Result<PackageProject> {
+/// Prepares `count` resources, which use `scripts` scripts in turn.
+fn with_scripts(bench: &BenchContext, count: usize, scripts: usize, process: &str) -> Result<PackageProject> {
     let project = PackageProject::new(bench)?;
-    let package = project.dir.join("demo");
     let manifest = json!({
+        "edition": 3,
+        "process": process,
         "config": { "properties": { "url": { "type": "string" } } },
         "permissions": { "*": ["read", "write"] },
     });
-    fs::create_dir(&package)?;
-    fs::write(package.join("denobridge.json"), manifest.to_string())?;
+    readme_script::write_package(&project.dir.join("demo"), &manifest, scripts)?;
 
-    let source = SCRIPT.replace("../../../script-sdk/mod.ts", "@denobridge/script-sdk");
-    for index in 0..scripts {
-        fs::write(package.join(format!("file{index}.ts")), &source)?;
-    }
-
-    let mut blocks = String::new();
-    for index in 0..count {
+    let block = |index| {
         let kind = format!("demo_file{}", index % scripts);
-        blocks.push_str(&format!("resource {kind} r{index} {{\n path = \"{index}.txt\"\n text = \"a\"\n}}\n"));
+        format!("resource {kind} r{index} {{\n path = \"{index}.txt\"\n text = \"Hello\"\n}}\n")
+    };
+    project.install("unused", &(0..count).map(block).collect::<String>())?;
+
+    // The warm-up fills the caches of Deno and denobridge.
+    project.terraform(&["plan"])?;
+    Ok(project)
+}
+
+fn with_local_file(bench: &BenchContext, count: usize) -> Result<PackageProject> {
+    let project = PackageProject::new(bench)?;
+    let tools = bench.install_tools(&[LOCAL_PROVIDER])?;
+
+    let arch = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
+    let dir = project.dir.join(LOCAL_MIRROR_DIR).join(format!("linux_{arch}"));
+    fs::create_dir_all(&dir)?;
+    install_binary(tools.get(LOCAL_PROVIDER)?, &dir, "terraform-provider-local")?;
+
+    let block =
+        |index| format!("resource local_file r{index} {{\n filename = \"{index}.txt\"\n content = \"Hello\"\n}}\n");
+    fs::write(project.dir.join("main.tf"), (0..count).map(block).collect::<String>())?;
+
+    project.terraform(&["init"])?;
+    project.terraform(&["plan"])?;
+    Ok(project)
+}
+
+/// Runs all steps, and returns the CPU seconds of each and the peak memory.
+fn measure(project: &PackageProject, count: usize) -> Result<Json> {
+    let mut measurements = json!({});
+    let mut total = 0.0;
+    let mut peak: f64 = 0.0;
+
+    for (arguments, has_files) in STEPS {
+        let name = arguments[0];
+        let usage = project.terraform(arguments)?;
+
+        let is_expected = |index| project.dir.join(format!("{index}.txt")).exists() == has_files;
+        ensure!((0..count).all(is_expected), "the {name} left the wrong files");
+
+        measurements[name] = usage["cpu_s"].clone();
+        total += usage["cpu_s"].as_f64().unwrap_or(f64::NAN);
+        peak = peak.max(usage["peak_mib"].as_f64().unwrap_or(f64::NAN));
     }
 
-    project.deploy("unused", &blocks)?;
-    Ok(project)
+    measurements["total"] = json!(total);
+    measurements["peak_mib"] = json!(peak);
+    Ok(measurements)
 }

@@ -82,12 +82,18 @@ impl Group {
     }
 }
 
-/// Returns the directory of a script, unless its settings require a process of its own.
+/// Returns the directory of a script, unless its settings or its source require a process of its own.
 fn local_dir(spec: &ScriptSpec) -> Option<&Path> {
     let path = Path::new(&spec.script);
     let can_share = path.is_absolute() && !spec.fresh && spec.transport != Transport::Http;
 
-    path.parent().filter(|_| can_share)
+    path.parent().filter(|_| can_share && !uses_main_module(path))
+}
+
+/// Returns `true` if a script's source mentions a value that differs unless the script is the main module.
+fn uses_main_module(script: &Path) -> bool {
+    let source = std::fs::read_to_string(script).unwrap_or_default();
+    ["import.meta.main", "Deno.mainModule"].iter().any(|name| source.contains(name))
 }
 
 fn find_project(dir: &Path, spec: &ScriptSpec) -> Project {

@@ -109,7 +109,9 @@ async fn incompatible_scripts_have_their_own_process() {
     let other_project = write_class(&fixture, "project/other", LIBRARY, "");
     std::fs::write(fixture.dir.path().join("project/deno.json"), "{}").unwrap();
 
-    let scripts = [first, compat, restricted, other_project];
+    let main = write_script(&fixture, "main", "globalThis.loaded = import.meta.main;", "");
+
+    let scripts = [first, compat, restricted, other_project, main];
     fixture.pool.allow_sharing(scripts.clone());
     for script in &scripts {
         state(&fixture, script, "create").await;

@@ -29,7 +29,7 @@ pub async fn serve_debug(provider: Arc<dyn Provider>, options: ServeOptions) -> 
 
     let shutdown = CancellationToken::new();
     shutdown::cancel_on_interrupt(shutdown.clone());
-    shutdown::cancel_on_termination(shutdown.clone());
+    shutdown::cancel_on_termination(shutdown.clone(), None);
 
     // Debug mode has no handshake in which to negotiate a protocol version, so use the highest.
     let version = options.protocol_versions().into_iter().max().unwrap_or_default();

@@ -78,7 +78,7 @@ impl PluginEndpoint {
         S::Future: Send,
     {
         let Self { environment, listener, tls, shutdown, connections } = self;
-        shutdown::cancel_on_termination(shutdown.clone());
+        shutdown::cancel_on_termination(shutdown.clone(), Some(connections.clone()));
         shutdown::cancel_on_host_exit(shutdown.clone(), connections.clone());
 
         let certificate = tls.as_ref().map(|tls| tls.certificate.as_ref());

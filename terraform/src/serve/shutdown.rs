@@ -11,6 +11,10 @@ use super::connection::ConnectionCounter;
 #[cfg(unix)]
 const HOST_CHECK_INTERVAL: Duration = Duration::from_secs(1);
 
+/// How often to check that the host is still connected, after SIGTERM.
+#[cfg(unix)]
+const DISCONNECT_CHECK_INTERVAL: Duration = Duration::from_millis(100);
+
 /// Ignores Ctrl-C. The terminal sends the signal to both the host and the plugin, and the host is responsible for
 /// stopping the running calls.
 pub(super) fn ignore_interrupts() {
@@ -30,22 +34,28 @@ pub(super) fn cancel_on_interrupt(shutdown: CancellationToken) {
     });
 }
 
-/// Cancels `shutdown` on a request to terminate.
-pub(super) fn cancel_on_termination(shutdown: CancellationToken) {
+/// Cancels `shutdown` after a request to terminate, once the host has no open connection.
+///
+/// Some CI systems send SIGTERM to the whole process group. The host then stops the running calls as for Ctrl-C, and
+/// still needs their responses. Without `host`, the request takes effect at once.
+pub(super) fn cancel_on_termination(shutdown: CancellationToken, host: Option<ConnectionCounter>) {
     #[cfg(unix)]
     {
         use tokio::signal::unix::{SignalKind, signal};
 
         let Ok(mut terminations) = signal(SignalKind::terminate()) else { return };
         tokio::spawn(async move {
-            if terminations.recv().await.is_some() {
-                shutdown.cancel();
+            terminations.recv().await;
+
+            while host.as_ref().is_some_and(|connections| !connections.is_empty()) {
+                tokio::time::sleep(DISCONNECT_CHECK_INTERVAL).await;
             }
+            shutdown.cancel();
         });
     }
 
     #[cfg(not(unix))]
-    let _ = shutdown;
+    let _ = (shutdown, host);
 }
 
 /// Cancels `shutdown` when the host dies: the parent process has changed and no connection is open. Both conditions are

@@ -55,12 +55,17 @@ async fn shutdown_closes_streams_and_removes_socket() {
 }
 
 #[tokio::test]
-async fn ignores_sigint_and_exits_on_sigterm() {
+async fn sigterm_waits_for_the_host_to_disconnect() {
     let mut plugin = PluginProcess::start(PROGRAM).await;
     let mut provider = plugin.provider_client().await;
     send_signal(&plugin, Signal::INT);
     provider.get_provider_schema(pb::get_provider_schema::Request {}).await.unwrap();
+
     send_signal(&plugin, Signal::TERM);
+    tokio::time::sleep(std::time::Duration::from_millis(500)).await;
+    provider.get_provider_schema(pb::get_provider_schema::Request {}).await.unwrap();
+
+    drop(provider);
     let status = with_timeout("the end", plugin.child.wait()).await.unwrap();
     assert_eq!(status.code(), Some(0));
     assert!(!plugin.socket_path().exists());

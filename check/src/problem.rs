@@ -35,6 +35,7 @@ pub enum Cause {
     ListFailed,
     EmptyListFailed,
     NotListed,
+    FindFailed,
     AlreadyExists,
     TakesOver,
     ParallelWrites,
@@ -73,6 +74,7 @@ impl Cause {
                 "`delete` must succeed for a missing object. For a REST API, see `isNotFound`; it never sees status 401 \
                  or 403, so handle those in a `delete` function"
             }
+            Self::FindFailed => "`find` must return `{ id }` for the props of an existing object",
             Self::ListFailed | Self::EmptyListFailed | Self::NotListed => {
                 "`list` must return the IDs of all objects; for a REST API, see `list` and `paging`"
             }

@@ -312,6 +312,13 @@ impl ScriptError {
         matches!(self.kind, ScriptErrorKind::Cancelled { .. })
     }
 
+    /// Returns `true` if the script gave up on a request of its own, after a cancellation or a lost connection.
+    #[doc(hidden)]
+    pub fn is_unanswered(&self) -> bool {
+        let ScriptErrorKind::Refused { error, .. } = &self.kind else { return false };
+        error.code == REQUEST_CANCELLED || error.data.as_ref().is_some_and(|data| data["unanswered"] == true)
+    }
+
     /// Returns the diagnostic summary, without a trailing period.
     pub fn summary(&self) -> String {
         use ScriptErrorKind as Kind;
@@ -482,12 +489,15 @@ struct ExceptionData {
     frames: Vec<String>,
     /// The messages of the errors that led to this one.
     causes: Vec<String>,
+    /// See [`ScriptError::is_unanswered`].
+    #[serde(rename = "unanswered")]
+    _unanswered: bool,
 }
 
 /// Formats the `data` of an error as lines that follow its message.
 pub(crate) fn format_error_data(data: &Value) -> String {
     let exception = ExceptionData::deserialize(data).ok().filter(|_| data.is_object());
-    let Some(ExceptionData { frames, causes }) = exception else { return format!("\nError data: {data}") };
+    let Some(ExceptionData { frames, causes, .. }) = exception else { return format!("\nError data: {data}") };
 
     let frames = frames.iter().map(|frame| format!("\n    at {frame}"));
     let causes = causes.iter().map(|cause| format!("\nCaused by: {cause}"));

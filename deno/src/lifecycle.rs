@@ -15,6 +15,19 @@ pub struct Lifecycle {
     pub always_plans: bool,
     /// Whether `modifyPlan` runs before a deletion.
     pub plans_deletes: bool,
+    /// When to look for an existing object before a create.
+    pub finds: Finds,
+}
+
+/// When denobridge calls a script's `find`.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Finds {
+    /// The script has no `find`, or no `read`.
+    Never,
+    /// Only to adopt an object, because `create` has its own test for an existing one.
+    ToAdopt,
+    /// Before each create.
+    Always,
 }
 
 impl Default for Lifecycle {
@@ -24,12 +37,19 @@ impl Default for Lifecycle {
 }
 
 impl Lifecycle {
-    /// Reads the fields `missingMethods`, `alwaysPlan` and `plansDeletes`, from a response to `health` or from a schema.
+    /// Reads the fields `missingMethods`, `alwaysPlan`, `plansDeletes` and `find`, from a response to `health` or from a schema.
     pub fn from_json(fields: &Value) -> Self {
         let missing = fields["missingMethods"].as_array().map(Vec::as_slice).unwrap_or_default();
         let has = |method: &str| missing.iter().all(|name| name != method);
+        let finds = match fields["find"].as_str() {
+            _ if !has("read") => Finds::Never,
+            Some("adopt") => Finds::ToAdopt,
+            _ if fields["find"] == true => Finds::Always,
+            _ => Finds::Never,
+        };
 
         Self {
+            finds,
             reads: has("read"),
             updates: has("update"),
             deletes: has("delete"),

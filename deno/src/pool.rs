@@ -96,6 +96,23 @@ impl ScriptSpec {
         }
     }
 
+    /// Returns the variables that make Deno refuse every command of a script that may only run listed programs.
+    #[doc(hidden)]
+    pub fn variables_blocking_commands(&self) -> Vec<String> {
+        if self.is_remote() || !self.permissions.restricts_commands() {
+            return Vec::new();
+        }
+
+        let is_loader_setting = |name: &String| {
+            let is_set = self
+                .inherited
+                .variable(name, &self.environment)
+                .is_some_and(|value| !value.to_string_lossy().trim().is_empty());
+            is_set && ["LD_", "DYLD_"].iter().any(|prefix| name.to_uppercase().starts_with(prefix))
+        };
+        self.inherited.variable_names(&self.environment).into_iter().filter(is_loader_setting).collect()
+    }
+
     /// Returns `true` if a server runs the script.
     #[doc(hidden)]
     pub fn is_remote(&self) -> bool {
@@ -227,6 +244,11 @@ impl Pool {
         };
         let Reservation { lease, member, _lock } = lease.map_err(start_error)?;
 
+        // The log of a shared process names no script.
+        let member_options =
+            member.map(|_| CallOptions { log: Some(self.member_log(&entry, options.log.as_ref())), ..options.clone() });
+        let options = member_options.as_ref().unwrap_or(options);
+
         let limit = self.shared.options.limits.call;
         let outcome = lease.process().call(Route { member, method }, params, options, limit, record).await;
         drop(lease);
@@ -288,7 +310,7 @@ impl Pool {
         caller: Option<&Arc<dyn LogSink>>,
     ) -> Result<ScriptCapabilities, ScriptErrorKind> {
         match self.find_member(entry, caller).await? {
-            Some(member) => Ok(member.acquire(entry, caller, &self.shared).await?.1),
+            Some(member) => Ok(member.acquire(self, entry, caller).await?.1),
             None => Ok(entry.acquire(caller).await?.process().capabilities),
         }
     }
@@ -300,7 +322,7 @@ impl Pool {
         caller: Option<&Arc<dyn LogSink>>,
     ) -> Result<Reservation, ScriptErrorKind> {
         if let Some(member) = self.find_member(entry, caller).await? {
-            let (lease, _) = member.acquire(entry, caller, &self.shared).await?;
+            let (lease, _) = member.acquire(self, entry, caller).await?;
             return Ok(Reservation { lease, member: Some(member.index), _lock: None });
         }
 

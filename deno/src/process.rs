@@ -3,12 +3,13 @@
 mod activity;
 #[cfg(unix)]
 mod channel;
-mod command_output;
+mod commands;
 mod connection;
 mod decode;
 mod http_server;
 mod locking;
 mod members;
+mod tree;
 
 use super::call_record::CallRecord;
 use super::certificates::share_trust;
@@ -307,7 +308,14 @@ impl ScriptProcess {
         let outcome = match &self.channel {
             CallTransport::Stdio => {
                 let reported_id = record.reported_id.clone();
-                let pending = PendingCall { progress: options.progress.clone(), reported_id, locks: Some(lock_sender) };
+
+                // Terraform shows the progress of an action, but no provider's log.
+                let progress = options.progress.clone();
+                let output = commands::OutputTarget {
+                    log: options.log.clone(),
+                    progress: progress.clone().filter(|_| method == "invoke"),
+                };
+                let pending = PendingCall { progress, reported_id, output, locks: Some(lock_sender) };
                 let mut call = self.shared.send(&route.to_string(), params, pending)?;
                 self.wait_for_response(Some(call.id), call.response(), lock_requests, running).await
             }
@@ -329,7 +337,7 @@ impl ScriptProcess {
             }
             Err(ScriptErrorKind::Refused { error, uncaught }) => {
                 let mut error = Box::new(self.shared.log.redact_error(*error, &short_secrets));
-                let command_excerpt = command_output::take_excerpt(&mut error, &self.shared);
+                let command_excerpt = commands::take_excerpt(&mut error, &self.shared);
                 let kind = self.classify_error(ScriptErrorKind::Refused { error, uncaught }, stderr_mark).await;
 
                 // An uncaught exception is already quoted from stderr.
@@ -374,18 +382,24 @@ impl ScriptProcess {
         let limit = options.time_limit.or(default_limit);
         let timeout = locking::serve_lock_requests(&self.shared, requests, &options.cancel, limit);
 
-        let outcome = tokio::select! {
+        let error = tokio::select! {
             biased;
-            result = response => result,
-            grace = cancelled => return Err(ScriptErrorKind::Cancelled { grace }),
+            result = response => {
+                call.done = true;
+                return result;
+            }
+            grace = cancelled => ScriptErrorKind::Cancelled { grace },
             limit = timeout => {
                 let is_custom_timeout = Some(limit) != default_limit;
-                return Err(self.shared.timeout_error(limit, is_custom_timeout, options.cancel.is_cancelled()));
+                self.shared.timeout_error(limit, is_custom_timeout, options.cancel.is_cancelled())
             }
         };
 
-        call.done = true;
-        outcome
+        // The process may be killed next, so let its commands clean up. Storing a reported ID comes first.
+        if record.reported_id.as_ref().is_none_or(|id| id.get().is_none()) {
+            call.stop_commands().await;
+        }
+        Err(error)
     }
 
     /// Refines an error by detecting permission errors and the uncaught exception behind an "Internal error".
@@ -481,6 +495,8 @@ impl ScriptProcess {
             return;
         }
 
+        self.shared.commands.wait().await;
+
         // Let `sleep` compute the deadline, because `Instant::now() + grace` panics on overflow.
         let deadline = tokio::time::sleep(grace).deadline();
 
@@ -551,7 +567,8 @@ async fn spawn(
         log.warn(&format!("failed to start the process watcher; subprocesses may outlive the provider: {error}"));
     }
 
-    let connection = Arc::new(Connection::new(log, may_run_commands));
+    let commands = commands::Commands::new(spawned.child.id().unwrap_or_default(), limits.stop);
+    let connection = Connection::new(log, commands, may_run_commands);
     let process = LaunchedProcess { child: spawned.child, group: Box::new(spawned.group) };
     let messages = || decode::message_decoder(Arc::clone(&connection), limits.message_bytes);
 

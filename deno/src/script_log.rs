@@ -144,6 +144,11 @@ impl ScriptLog {
         sink.log(level, &self.script, &self.redact(message));
     }
 
+    /// Logs output that is known to belong to the call with the log `caller`.
+    pub(crate) fn write_to(&self, caller: Option<&Arc<dyn LogSink>>, level: LogLevel, message: &str) {
+        caller.unwrap_or(&self.provider).log(level, &self.script, &self.redact(message));
+    }
+
     pub(crate) fn log_lifecycle(&self, level: LogLevel, message: &str) {
         self.starter.log(level, &self.script, &self.redact(message));
     }

@@ -102,6 +102,7 @@ export function createCheckedResource(
     modifyPlan: resource.modifyPlan.bind(resource),
     migrateState: methods.migrateState?.bind(methods),
     list: methods.list?.bind(methods),
+    find: methods.find && resource.find.bind(resource),
   };
 
   // The host supplies the missing methods, so the wrapper must lack them too.
@@ -160,6 +161,12 @@ class CheckedResource {
       return isFatal ? issue : this.#toOutputWarning(issue);
     });
     return { ...rest, state, diagnostics: [...diagnostics, ...graded] };
+  }
+
+  /** Validates the props, and looks for an existing object. */
+  async find(input: unknown, context: CallContext): Promise<unknown> {
+    const props = await parseProps(this.#propsSchema, input);
+    return await this.#methods.find(props, context);
   }
 
   /**

@@ -5,8 +5,8 @@
  * @module
  */
 
-/** The most characters of each stream that the host receives. */
-const MAX_OUTPUT_LENGTH = 256 * 1024;
+/** The most characters that the host receives from each end of a stream. */
+const MAX_OUTPUT_LENGTH = 128 * 1024;
 
 /** The text that a command has printed. */
 export interface CommandOutput {
@@ -65,7 +65,7 @@ export function findCommandOutput(thrown: unknown): CommandOutput | undefined {
 
   for (const error of chain) {
     if (error instanceof CommandError && !error.isSecret) {
-      return { stdout: getEnd(error.stdout), stderr: getEnd(error.stderr) };
+      return { stdout: getEnds(error.stdout), stderr: getEnds(error.stderr) };
     }
     if (error instanceof Error) {
       chain.add(Object.getOwnPropertyDescriptor(error, "cause")?.value);
@@ -85,13 +85,19 @@ export function splitChildProcessMessage(
   if (match === null) return undefined;
 
   const [, message, stderr] = match;
-  return { message, commandOutput: { stdout: "", stderr: getEnd(stderr) } };
+  return { message, commandOutput: { stdout: "", stderr: getEnds(stderr) } };
 }
 
-/** Returns the last whole lines. A part of a secret would escape redaction. */
-function getEnd(text: string): string {
-  if (text.length <= MAX_OUTPUT_LENGTH) return text;
+/**
+ * Returns the first and the last whole lines. A part of a secret would escape
+ * redaction.
+ */
+function getEnds(text: string): string {
+  if (text.length <= 2 * MAX_OUTPUT_LENGTH) return text;
 
+  const start = text.slice(0, text.lastIndexOf("\n", MAX_OUTPUT_LENGTH) + 1);
   const lineBreak = text.indexOf("\n", text.length - MAX_OUTPUT_LENGTH);
-  return lineBreak === -1 ? "" : text.slice(lineBreak + 1);
+  const end = lineBreak === -1 ? "" : text.slice(lineBreak + 1);
+
+  return `${start}…\n${end}`;
 }

@@ -14,11 +14,28 @@ export const reportSecret: unique symbol = Symbol("reportSecret");
 /** The key of the internal record of how an object entered the state. */
 export const objectOrigin: unique symbol = Symbol("objectOrigin");
 
+/** The key of the internal signal that no grace period delays. */
+export const interruption: unique symbol = Symbol("interruption");
+
+/** The key of the host's internal services for commands. */
+export const commandHost: unique symbol = Symbol("commandHost");
+
+/** What the host does for the commands of one call. */
+export interface CommandHost {
+  /** Logs whole lines of output, and shows them to the user if `show` is set. */
+  log(text: string, show: boolean): void;
+  /** Stops all processes of a command. Rejects if the host cannot do that. */
+  stop(pid: number, marker: string): Promise<unknown>;
+  /** Resolves once the call has reported an ID. */
+  readonly idReported: Promise<void>;
+}
+
 /** The last argument of every method of a script. */
 export interface CallContext {
   /**
    * Aborted when the user interrupts the run or a timeout expires. Pass it to
-   * `fetch` and other cancellable APIs.
+   * `fetch` and other cancellable APIs, except for the request that creates an
+   * object. In a `create` without a reported ID, it is aborted four seconds late.
    */
   readonly signal: AbortSignal;
   /** The write-only props. Also in `props.writeOnly` if props are an object. */
@@ -41,6 +58,10 @@ export interface CallContext {
   [reportSecret]?(value: string): Promise<void>;
   /** How the object entered the state, if the host has recorded that. */
   readonly [objectOrigin]?: "create" | "import";
+  /** Like `signal`, but aborted at once even in a `create`. */
+  readonly [interruption]?: AbortSignal;
+  /** Absent if no host has made the call, as in a test. */
+  readonly [commandHost]?: CommandHost;
 }
 
 /** The last argument of a resource's `create`. */
@@ -82,6 +103,8 @@ export interface Caller {
   lock?(key: string): Promise<unknown>;
   reportSecret?(value: string): Promise<void>;
   origin?: "create" | "import";
+  interruption?: AbortSignal;
+  commands?: CommandHost;
 }
 
 /**
@@ -101,6 +124,8 @@ export function createContext(
     progress: (message) => caller.progress(message),
     [reportSecret]: caller.reportSecret,
     [objectOrigin]: caller.origin,
+    [interruption]: caller.interruption,
+    [commandHost]: caller.commands,
     async reportId(id) {
       const normalizedId = normalizeId(id);
       if (normalizedId === undefined) {

@@ -219,7 +219,7 @@ function addComponentMetadata(
 /** Returns a warning for each option that this kind of component lacks. */
 function getOptionWarnings(kind: Kind, options: ComponentOptions): string[] {
   const validNames = [...COMPONENT_OPTIONS, "fixes", "schema", "stateVersion"];
-  if (kind === "resource") validNames.push("alwaysPlan", "renamedFrom");
+  if (kind === "resource") validNames.push("alwaysPlan", "find", "renamedFrom");
 
   return findUnknownOptions(options, validNames).map(formatUnknownOption);
 }

@@ -12,6 +12,7 @@ import { findHiddenDenial } from "./denials.ts";
 import { getScriptFrames } from "./frames.ts";
 import { lines } from "./lines.ts";
 import { formatTrace, getCauses, getMessage } from "./thrown.ts";
+import { isUnanswered } from "./unanswered.ts";
 
 /** A request ID, chosen by the sender. */
 export type RequestId = string | number;
@@ -409,7 +410,12 @@ function toInternalError(error: unknown, signal: AbortSignal): ErrorObject {
   const denial = findHiddenDenial(error);
   if (denial !== undefined) causes.push(denial);
 
-  const data = causes.length > 0 ? { causes, ...commandData } : commandData;
+  let data: object | undefined = commandData;
+  if (causes.length > 0) data = { causes, ...data };
+  if (signal.aborted || isUnanswered(error)) {
+    data = { ...data, unanswered: true };
+  }
+
   return { code: code.internalError, message: getMessage(error), data };
 }
 

@@ -26,11 +26,14 @@ const KNOWN_METHODS: readonly string[] = [
 export interface Lifecycle {
   missingMethods?: string[];
   alwaysPlan?: true;
+  /** Whether to call `find` before each create, or only to adopt an object. */
+  find?: true | "adopt";
 }
 
 /** The options of a resource that affect its lifecycle. */
 interface LifecycleOptions {
   alwaysPlan?: boolean;
+  find?: boolean;
 }
 
 /** The values that a resource's `update` receives. */
@@ -94,6 +97,9 @@ export function describeLifecycle(
   const lifecycle: Lifecycle = {};
   if (missingMethods.length > 0) lifecycle.missingMethods = missingMethods;
   if (options?.alwaysPlan === true) lifecycle.alwaysPlan = true;
+  if (options?.find === true && Reflect.get(methods, "find")) {
+    lifecycle.find = true;
+  }
   return lifecycle;
 }
 
@@ -110,20 +116,29 @@ export function getLifecycleWarnings(
   if (options?.alwaysPlan && !Reflect.get(methods, "modifyPlan")) {
     warnings.push("the option `alwaysPlan` has no effect without `modifyPlan`");
   }
+  const canFind = ["find", "read"].every((name) => Reflect.get(methods, name));
+  if (options?.find && !canFind) {
+    warnings.push(
+      "`find` has no effect unless the resource has both `find` and `read`",
+    );
+  }
   if (Object.hasOwn(methods, "alwaysPlan")) {
     warnings.push(
       "`alwaysPlan` has no effect among the methods; move it to the options, which follow them",
     );
   }
 
-  return [...warnings, ...getUnknownMethodWarnings(methods)];
+  return [...warnings, ...getUnknownMethodWarnings(methods, options)];
 }
 
 /**
  * Returns a warning for each method that may be a misspelling of a missing one.
  * If no method is missing, unknown methods are assumed to be helpers.
  */
-function getUnknownMethodWarnings(methods: object): string[] {
+function getUnknownMethodWarnings(
+  methods: object,
+  options?: LifecycleOptions,
+): string[] {
   const { missingMethods } = describeLifecycle(methods);
   if (missingMethods === undefined) return [];
 
@@ -131,7 +146,10 @@ function getUnknownMethodWarnings(methods: object): string[] {
 
   const warnings: string[] = [];
   for (const [name, value] of Object.entries(methods)) {
-    if (typeof value !== "function" || KNOWN_METHODS.includes(name)) continue;
+    const isKnown = KNOWN_METHODS.includes(name) ||
+      (name === "find" && options?.find);
+    if (typeof value !== "function" || isKnown) continue;
+
     warnings.push(
       `denobridge never calls the method \`${name}\`, and the resource has no ${missing}; rename the method, or move a helper out of the methods`,
     );

@@ -24,6 +24,7 @@ import {
   getLifecycleWarnings,
   unwrapMethods,
 } from "./lifecycle.ts";
+import { normalizeId } from "./object_id.ts";
 import {
   facts,
   lifecycle,
@@ -57,6 +58,13 @@ export type WithState<TState> = [TState] extends [void] ? unknown
 export type CreateResult<TState, TID = string> =
   | Diagnostics
   | ({ id: TID | number | bigint } & WithState<TState> & Partial<Diagnostics>);
+
+/** The return value of `find`. */
+export type FindResult<TID = string> =
+  | { id: TID | number | bigint }
+  | null
+  | undefined
+  | void;
 
 /** The return value of `read`. */
 export type ReadResult<TProps, TState> =
@@ -219,6 +227,12 @@ export interface ResourceMethods<TProps, TState = void, TID = string>
     props: TProps,
     context: CreateContext,
   ): Awaitable<CreateResult<TState, TID>>;
+  /**
+   * Looks for an existing object before each create, if the option `find` is
+   * set. Without that option, the name is free for a helper.
+   */
+  // deno-lint-ignore no-explicit-any
+  find?: any;
 }
 
 /** Options for a {@linkcode ResourceProvider}. */
@@ -228,6 +242,11 @@ export interface ResourceOptions extends DescriptionOptions {
    * script can react to outside changes such as a new file.
    */
   alwaysPlan?: boolean;
+  /**
+   * Calls the method `find(props, context)` before each create. It returns
+   * `{ id }` if an object with the identity of the props exists.
+   */
+  find?: boolean;
   /** The version of the stored props and state; see `migrateState`. */
   stateVersion?: number;
   /**
@@ -349,6 +368,7 @@ function createResourceMethods(
 ): Methods {
   return {
     create: (params, context) => handleCreate(script, params, context),
+    find: (params, context) => handleFind(script, params, context),
     read: (params, context) => handleRead(script, params, context),
     update: (params, context) =>
       handleUpdate(script, stateSchema, params, context),
@@ -374,6 +394,30 @@ async function handleCreate(
     const response = toStateResponse(returned);
     return withStorableOutputs(response);
   });
+}
+
+/** Calls `find`. An invalid result fails, because it must not count as no match. */
+async function handleFind(
+  script: AnyResource,
+  params: PlainObject,
+  context: CallContext,
+): Promise<PlainObject> {
+  if (!script.find) throw RpcError.methodNotFound("find");
+
+  const props = joinProps(params.props, params.writeOnlyProps);
+  const returned = await script.find(props, context);
+  if (returned == null || returned === false) return {};
+
+  const { rest, diagnostics } = takeDiagnostics(returned);
+  if (hasError(diagnostics)) return { diagnostics };
+
+  const id = normalizeId(getChild(rest, "id"));
+  if (id === undefined) {
+    throw new TypeError(
+      "`find` must return `{ id }`, or nothing if no object matches",
+    );
+  }
+  return withDiagnostics({ id }, diagnostics);
 }
 
 /**

@@ -6,7 +6,8 @@
 
 import { connectToHost } from "./channel.ts";
 import { enableLevelPrefixes } from "./console.ts";
-import type { Caller } from "./context.ts";
+import type { Caller, CommandHost } from "./context.ts";
+import { withCreateGrace } from "./create_grace.ts";
 import {
   code,
   Connection,
@@ -125,7 +126,7 @@ export function serveWhenLoaded(serve: () => Promise<void>): void {
 
     if (isServing) {
       console.error(
-        "A script can define only one provider or integration, because each reads stdin.\nhint: move the others to separate files",
+        "A script can define only one provider or integration, because each reads stdin.\nhint: put each in its own file, and import shared code from a module that defines none",
       );
       Deno.exit(1);
     }
@@ -156,7 +157,7 @@ export async function serve(
   const connection: Connection = new Connection(writable, handler, {
     exactIntegers,
     sendsFrames: true,
-    // The only request to the host waits for a lock, which can take any time.
+    // The host limits its own waits, and that for a lock can take any time.
     responseTimeoutSec: Infinity,
   });
   await connection.run(readable);
@@ -179,7 +180,16 @@ function createHandler(
   ): Promise<unknown> => {
     const response = await uncaught.guard(method, incoming.signal, (signal) => {
       const caller = createHostCaller(getConnection(), { ...incoming, signal });
-      return provider[dispatch](method, params, caller);
+      if (method !== "create") {
+        return provider[dispatch](method, params, caller);
+      }
+
+      return withCreateGrace(
+        signal,
+        caller.commands.idReported,
+        (delayed) =>
+          provider[dispatch](method, params, { ...caller, signal: delayed }),
+      );
     });
     if (METHODS_WITHOUT_DIAGNOSTICS.includes(method)) return response;
 
@@ -245,14 +255,28 @@ function createSilentCaller(): Caller {
 }
 
 /** Creates a caller that forwards to the host, on behalf of one request. */
-function createHostCaller(connection: Connection, incoming: Incoming): Caller {
+function createHostCaller(
+  connection: Connection,
+  incoming: Incoming,
+): Caller & { commands: CommandHost } {
   const { id: requestId, signal } = incoming;
+  const idReported = Promise.withResolvers<void>();
 
   return {
     signal,
     reportSecret: (value) => connection.notify("reportSecret", { value }),
     lock: (key) => connection.request("lock", { key, requestId }),
-    reportId: (id) => connection.notify("reportId", { id, requestId }),
+    async reportId(id) {
+      await connection.notify("reportId", { id, requestId });
+      idReported.resolve();
+    },
+    interruption: signal,
+    commands: {
+      log: (text, show) =>
+        void connection.notify("commandOutput", { text, show, requestId }),
+      stop: (pid, marker) => connection.request("stopCommand", { pid, marker }),
+      idReported: idReported.promise,
+    },
     progress(message) {
       if (typeof message !== "string") {
         throw new RpcError(

@@ -114,6 +114,12 @@ fn release_provider(release: &Release, runtime: Runtime) -> Result<Arc<dyn Provi
     script_package::provider(&release.package, GenericOptions { runtime, deno: None }).map(with_reencoding)
 }
 
+/// Creates the runtime for a host's scripts. Only a host stores the objects that it adopts, so `try` and `check` never do.
+fn plugin_runtime(host: HostKind) -> Runtime {
+    let adopted_types = std::env::var(generic::ADOPT_VARIABLE).unwrap_or_default();
+    Runtime::default().with_stripping_host(host == HostKind::Terraform).with_adopted_types(&adopted_types)
+}
+
 /// Serves the provider to the parent Terraform process until it requests shutdown.
 ///
 /// # Errors
@@ -123,7 +129,7 @@ pub async fn serve_terraform() -> Result<(), PluginError> {
         return Ok(wrapped::serve(wrapped).await?);
     }
 
-    let runtime = Runtime::default().with_stripping_host(true);
+    let runtime = plugin_runtime(HostKind::Terraform);
     let layers = Layers::of_process(HostKind::Terraform, None)?;
     let (provider, address) = terraform_provider(runtime.clone(), &layers).await?;
 
@@ -151,7 +157,7 @@ pub async fn serve_terraform_debug() -> Result<(), PluginError> {
 /// Like [`serve_terraform_debug`], for projects that require the provider under the address `source`.
 #[doc(hidden)]
 pub async fn serve_terraform_debug_at(source: Option<String>) -> Result<(), PluginError> {
-    let runtime = Runtime::default().with_stripping_host(true);
+    let runtime = plugin_runtime(HostKind::Terraform);
     let layers = Layers::of_process(HostKind::Terraform, None)?;
     let (provider, address) = terraform_provider(runtime.clone(), &layers).await?;
 
@@ -231,7 +237,7 @@ impl PluginPackages {
     ///
     /// Under the name `denobridge`, it also serves scripts and script packages.
     fn parameterized(plugin: PluginIdentity, environment: &Environment, layers: &Layers) -> Self {
-        let runtime = Runtime::default().with_stripping_host(false);
+        let runtime = plugin_runtime(HostKind::Pulumi);
 
         let (base, scripts) = if plugin.name == PROVIDER_NAME {
             let scripts =
@@ -255,7 +261,7 @@ impl PluginPackages {
 
     /// Creates the source for a package built by `denobridge build`.
     fn from_release(release: Release, layers: &Layers) -> Result<Self, PluginError> {
-        let runtime = Runtime::default().with_stripping_host(false);
+        let runtime = plugin_runtime(HostKind::Pulumi);
         let options = release.package_options()?;
         record_release(&release, layers);
 

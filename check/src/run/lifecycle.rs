@@ -1,6 +1,9 @@
-//! The lifecycle probe, which every check runs. It applies each example, then imports and lists the object.
+//! The lifecycle probe, which every check runs. It applies each example, then imports, finds and lists the object.
+
+use denobridge_deno::lifecycle::Finds;
 
 use super::analysis::Stage;
+use super::steps::found_object;
 use super::{Run, id_of};
 use crate::problem::Problem;
 use crate::{Cause, Event, Props};
@@ -11,6 +14,7 @@ impl Run<'_, '_> {
         let listed_before = self.list(&examples[0]).await;
 
         self.apply_and_import(&examples).await?;
+        self.expect_found().await;
 
         // The remaining steps only produce warnings, unless the user requested the full set of probes.
         self.only_warns = !self.session.options.is_probing;
@@ -60,6 +64,33 @@ impl Run<'_, '_> {
         let plan = self.plan(&config, Some(&step.value?)).await?;
         self.expect_empty_plan(&plan, Stage::Import);
         Some(())
+    }
+
+    /// Repeats the create, which must fail because `find` returns the object.
+    async fn expect_found(&mut self) -> Option<()> {
+        if self.target.lifecycle.finds != Finds::Always {
+            return Some(());
+        }
+
+        let current = self.current.clone()?;
+        let config = self.configuration(&current.props).await?;
+        let id = id_of(&current.state.value);
+
+        self.unless_interrupted()?;
+        let plan = self.cleanup.plan(&config, None).await.value?;
+        let step = self.cleanup.apply(&plan, &config).await;
+
+        if found_object(&step.report).is_some_and(|detail| detail.contains(&format!("{id:?}"))) {
+            self.show(Event::Passed("find"));
+            return Some(());
+        }
+
+        let problem = Problem::error(Cause::FindFailed, "`find` does not return the object's ID");
+        self.record(problem.with_details(step.report.diagnostics.errors()));
+
+        let duplicate = step.value.filter(|second| id_of(&second.value) != id)?;
+        self.ensure_not_listed(&duplicate)?;
+        self.destroy(duplicate).await
     }
 
     async fn expect_listed(&mut self) -> Option<()> {

@@ -384,7 +384,7 @@ impl Run<'_, '_> {
         self.session.inventory.listings.get(&self.list_criteria(props).to_string())?.as_ref()
     }
 
-    fn halt(&mut self, cause: Cause, message: String) -> Option<()> {
+    pub(super) fn halt(&mut self, cause: Cause, message: String) -> Option<()> {
         let problem = Problem { is_warning: self.only_warns, ..Problem::error(cause, message) };
         self.session.halted_by = Some(problem.clone());
         self.record(problem);

@@ -2,7 +2,8 @@
 
 use denobridge_core::cty::Value;
 use denobridge_core::planning::Action;
-use denobridge_framework::host::{Plan, ResourceState};
+use denobridge_framework::host::{Plan, Report, ResourceState};
+use denobridge_scripts::generic::OBJECT_EXISTS_SUMMARY;
 
 use super::analysis::Stage;
 use super::{Object, Run, describe_object};
@@ -191,6 +192,9 @@ impl Run<'_, '_> {
             // Cleanup deletes the current object, so first verify that the object is new.
             self.claim(&state, props, config).await?;
             self.current = Some(Object { observed: state.value.clone(), state, props: props.clone() });
+        } else if found_object(&step.report).is_some() {
+            return self
+                .halt(Cause::AlreadyExists, "not checked, because `find` returned an existing object".to_owned());
         } else {
             // A create that returns no state may still have left an object on the server.
             let could_search = self.find_strays(props).await;
@@ -234,4 +238,10 @@ impl Run<'_, '_> {
         }
         step.value
     }
+}
+
+/// Returns the error text of a create that failed because `find` returned an object.
+pub(super) fn found_object(report: &Report) -> Option<&str> {
+    let error = report.diagnostics.iter().find(|diagnostic| diagnostic.summary == OBJECT_EXISTS_SUMMARY)?;
+    Some(&error.detail)
 }

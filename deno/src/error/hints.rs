@@ -8,6 +8,11 @@ use std::path::Path;
 use std::time::Duration;
 
 impl ScriptError {
+    /// The fix if a variable such as `LD_LIBRARY_PATH` makes Deno refuse a granted command.
+    #[doc(hidden)]
+    pub const LOADER_VARIABLE_HINT: &str = "Unset the variable for this run, as in `env -u LD_LIBRARY_PATH terraform \
+        apply`, or leave it out of the provider's `inherit_environment`, which a package has under `deno`.";
+
     /// Returns the suggested fix if the `deny` list of `permissions` caused the error. It replaces [`Self::advice`].
     #[doc(hidden)]
     pub fn deny_list_advice(&self, permissions: &Permissions) -> Option<String> {
@@ -97,6 +102,12 @@ impl ScriptError {
             }
             Kind::CallTimeout { .. } => {
                 Some(format!("If the script needs more time, increase `{}` in the provider's `limits`.", setting::CALL))
+            }
+            // Deno's error has no code, and the same class as a missing permission.
+            Kind::Refused { error, .. }
+                if error.message.contains("--allow-run permissions to spawn subprocess with") =>
+            {
+                Some(Self::LOADER_VARIABLE_HINT.to_owned())
             }
             Kind::Refused { .. } => None,
             Kind::PermissionDenied { denied, .. } => Some(permission_hint(denied, self.method.as_deref())),

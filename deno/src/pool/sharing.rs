@@ -66,6 +66,12 @@ impl Pool {
         Ok(members.get(own.spec()))
     }
 
+    /// Returns a log that attributes its lines to the script that has the entry `own`.
+    pub(super) fn member_log(&self, own: &ScriptEntry, caller: Option<&Arc<dyn LogSink>>) -> Arc<dyn LogSink> {
+        let sink = Arc::clone(caller.unwrap_or(&self.shared.options.log));
+        Arc::new(MemberLog { sink, script: own.spec().script.clone() })
+    }
+
     /// Returns the entry of each shared process.
     pub(super) fn group_entries(&self) -> impl Iterator<Item = &Arc<ScriptEntry>> {
         let members = self.members().into_iter().flat_map(FxHashMap::values);
@@ -81,15 +87,13 @@ impl Member {
     /// Leases the group's process, once it has loaded and configured the script.
     pub(super) async fn acquire(
         &self,
+        pool: &Pool,
         own: &ScriptEntry,
         caller: Option<&Arc<dyn LogSink>>,
-        pool: &PoolContext,
     ) -> Result<(ProcessLease, ScriptCapabilities), ScriptErrorKind> {
         let stamp = own.current_stamp()?;
-        let options = &pool.options;
-
-        let sink = Arc::clone(caller.unwrap_or(&options.log));
-        let log: Arc<dyn LogSink> = Arc::new(MemberLog { sink, script: own.spec().script.clone() });
+        let options = &pool.shared.options;
+        let log = pool.member_log(own, caller);
 
         // The script has received no request if the process stops accepting calls before it is loaded.
         loop {

@@ -1,6 +1,7 @@
 //! The lenient JSON-RPC protocol of scripts: stray output is logged, and a call fails only if its response is lost.
 
 use super::ProgressSink;
+use super::commands::{self, Commands, OutputTarget};
 use super::locking::LockRequest;
 use crate::error::{PartialResponse, ProcessExit, RecentOutput, ScriptErrorKind};
 use crate::log::LogLevel;
@@ -15,6 +16,7 @@ use parking_lot::Mutex;
 use serde_json::{Value, json};
 use std::process::ExitStatus;
 use std::sync::atomic::{AtomicBool, Ordering::SeqCst};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 use tokio::sync::mpsc::UnboundedSender;
 
@@ -22,6 +24,9 @@ use tokio::sync::mpsc::UnboundedSender;
 pub(super) struct Connection {
     pub(super) session: Session<Self>,
     pub(super) log: ScriptLog,
+    pub(super) commands: Commands,
+    /// Lets a background task respond to a request of the script.
+    this: Weak<Self>,
     /// Recent log lines.
     pub(super) stderr: OutputTail,
     /// The recent log lines that an error may show.
@@ -45,6 +50,7 @@ pub(super) struct Connection {
 pub(super) struct PendingCall {
     pub(super) progress: Option<ProgressSink>,
     pub(super) reported_id: Option<ReportedId>,
+    pub(super) output: OutputTarget,
     pub(super) locks: Option<UnboundedSender<LockRequest>>,
 }
 
@@ -58,6 +64,8 @@ pub(super) struct CallMark {
 
 /// The cancellation notification, named as in the Language Server Protocol.
 const CANCEL_METHOD: &str = "$/cancelRequest";
+/// How long a script may take to react to a cancellation, if it blocks its process.
+const CANCEL_HANDLING_TIMEOUT: Duration = Duration::from_secs(1);
 /// The number of stray lines that an error shows.
 const MAX_STRAY_LINES: u64 = 8;
 /// The maximum length of quoted output, in characters.
@@ -93,8 +101,10 @@ impl Protocol for Connection {
 }
 
 impl Connection {
-    pub(super) fn new(log: ScriptLog, may_run_commands: bool) -> Self {
-        Self {
+    pub(super) fn new(log: ScriptLog, commands: Commands, may_run_commands: bool) -> Arc<Self> {
+        Arc::new_cyclic(|this| Self {
+            this: Weak::clone(this),
+            commands,
             session: Session::default(),
             log,
             stderr: OutputTail::default(),
@@ -105,7 +115,7 @@ impl Connection {
             retired: AtomicBool::new(false),
             stray: OutputTail::default(),
             unfinished: Mutex::default(),
-        }
+        })
     }
 
     /// Returns the params of `health`: log lines may carry a level prefix, and there may be a separate channel.
@@ -197,15 +207,14 @@ impl Connection {
         let is_shared = mark.overlaps || calls != mark.calls;
         let heading = if is_shared { excerpt::SHARED_STDERR } else { excerpt::STDERR };
 
-        self.quote_end(heading, &self.quotable.lines_since(mark.line))
+        let lines = self.quotable.lines_since(mark.line);
+        self.quote(heading, &lines[lines.len().saturating_sub(MAX_STDERR_LINES)..])
     }
 
-    /// Quotes the last of `lines`.
-    pub(super) fn quote_end(&self, heading: &str, lines: &[String]) -> Option<String> {
+    pub(super) fn quote(&self, heading: &str, lines: &[String]) -> Option<String> {
         // Redact again, because a response may have declared a secret after the line was stored.
-        let recent = &lines[lines.len().saturating_sub(MAX_STDERR_LINES)..];
         let redacted: Vec<_> =
-            recent.iter().map(|line| shorten(&self.log.redact(line), MAX_STDERR_LINE_LENGTH)).collect();
+            lines.iter().map(|line| shorten(&self.log.redact(line), MAX_STDERR_LINE_LENGTH)).collect();
         excerpt::quote(heading, &redacted)
     }
 
@@ -294,6 +303,13 @@ impl Connection {
             ("invokeProgress", _) => self.handle_progress(params),
             ("reportId", _) => self.handle_report_id(params),
             ("reportSecret", _) => self.handle_report_secret(params),
+            ("commandOutput", _) => commands::log_output(self, params),
+            ("stopCommand", Some(id)) if self.may_run_commands => {
+                if let Some(connection) = self.this.upgrade() {
+                    commands::stop(connection, id.clone(), params);
+                }
+                return;
+            }
             ("lock", Some(id)) => return self.handle_lock(id, params),
             _ => {
                 self.log.write(LogLevel::Debug, &format!("ignoring call to unknown method `{method}`"));
@@ -408,6 +424,22 @@ impl CallGuard<'_> {
             let notification = message::encode_notification(CANCEL_METHOD, &json!({ "id": id }));
             self.shared.session.outbox.send(notification);
         }
+    }
+
+    /// Cancels the call, and waits for the commands that the script stops in response.
+    pub(super) async fn stop_commands(&self) {
+        let connection = self.shared;
+        if !connection.may_run_commands || !connection.supports_cancel.load(SeqCst) || self.id.is_none() {
+            return;
+        }
+
+        // The script handles messages in order, so its requests to stop commands precede this response.
+        self.notify_cancelled();
+        if let Ok(mut health) = connection.send("health", &connection.health_params(), PendingCall::default()) {
+            let _ = tokio::time::timeout(CANCEL_HANDLING_TIMEOUT, health.response()).await;
+        }
+
+        connection.commands.wait().await;
     }
 }
 

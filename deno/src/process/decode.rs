@@ -91,6 +91,6 @@ pub(super) fn command_output_decoder() -> impl FnMut(&Connection, &[u8]) {
 }
 
 /// Keeps only the start of a truncated line, because its end can hold a part of a secret that is too short to recognize.
-fn loggable_text<'t>(shared: &Connection, text: &'t str, is_truncated: bool) -> Cow<'t, str> {
+pub(super) fn loggable_text<'t>(shared: &Connection, text: &'t str, is_truncated: bool) -> Cow<'t, str> {
     if is_truncated { shared.excerpt(text).into() } else { text.into() }
 }

@@ -149,7 +149,8 @@ async fn run_quotes_both_streams_only_in_the_excerpt() {
     assert!(!error.contains("used"), "{error}");
 
     let excerpt = excerpt.unwrap();
-    assert!(excerpt.starts_with("Recent stdout of the command:\n  12\n"), "{excerpt}");
+    assert!(excerpt.starts_with("Recent stdout of the command:\n  first\n"), "{excerpt}");
+    assert!(excerpt.contains("  9\n  … (the debug log has the other lines)\n  12\n"), "{excerpt}");
     assert!(excerpt.ends_with("  (sensitive)\n\nRecent stderr of the command:\n  used (sensitive)"), "{excerpt}");
     assert_eq!(denobridge_core::excerpt::remove(&excerpt), "");
 

@@ -4,6 +4,8 @@ mod bad_scripts;
 #[cfg(unix)]
 mod commands;
 mod faults;
+#[cfg(unix)]
+mod run;
 pub(crate) mod server;
 
 use crate::log::{LogLevel, LogSink};

@@ -4,9 +4,15 @@
  * @module
  */
 
-import { type CallContext, reportSecret } from "../context.ts";
+import {
+  type CallContext,
+  commandHost,
+  interruption,
+  reportSecret,
+} from "../context.ts";
 import { runCommand, type RunOptions } from "./run.ts";
 import { type Condition, waitFor, type WaitOptions } from "./wait.ts";
+import { getScope } from "./wait_scope.ts";
 
 /** The fields that every method receives. */
 export interface Call extends Omit<CallContext, "writeOnly"> {
@@ -50,9 +56,26 @@ export function createCall<TContext extends CallContext, TFields>(
 ): TContext & Call & TFields {
   const helpers: Pick<Call, "run" | "waitFor"> = {
     async run(program, args = [], options = {}) {
-      const signal = options.signal ?? context.signal;
-      const stdout = await runCommand(program, args, { ...options, signal });
+      const scope = getScope();
+      const ownSignal = scope?.signal ?? context[interruption] ??
+        context.signal;
 
+      // The call's own signal must not delay the stop by a grace period.
+      const isOwn = options.signal === undefined ||
+        options.signal === context.signal || options.signal === ownSignal;
+      const signal = isOwn ? ownSignal : options.signal;
+
+      const command = runCommand(
+        program,
+        args,
+        { ...options, signal },
+        context[commandHost],
+      );
+      if (isOwn) scope?.commands.add(command);
+
+      const stdout = await command.finally(() =>
+        scope?.commands.delete(command)
+      );
       if (options.secret) await context[reportSecret]?.(stdout);
       return stdout;
     },

@@ -25,6 +25,7 @@ import type {
 const NAMES: ComponentNames = {
   methods: [
     "create",
+    "find",
     "read",
     "update",
     "delete",
@@ -38,7 +39,7 @@ const NAMES: ComponentNames = {
 /** A resource that has its schemas, but no methods yet. */
 export interface ResourceBuilder<TProps, TState, TNewState, TProvider> {
   /** Sets the resource's options. */
-  options(options: ComponentOptions & ZodResourceOptions): this;
+  options(options: ComponentOptions & Omit<ZodResourceOptions, "find">): this;
   /** Completes the resource. Make the result the script's default export. */
   methods<
     TCreated extends WriteResult<TNewState>,
@@ -95,7 +96,10 @@ export function resource<
   ): ZodResourceProvider<TProps, TState> => {
     const methods = toClassMethods(definition, stateSchema !== undefined);
     const schemas = stateSchema ? [propsSchema, stateSchema] : [propsSchema];
-    const args = [...schemas, methods, options];
+    const args = [...schemas, methods, {
+      ...options,
+      find: Boolean(definition.find),
+    }];
 
     const provider = Reflect.construct(ZodResourceProvider, args);
     provider[facts].timeouts = true;

@@ -71,6 +71,9 @@ function adaptAll(
       return { id, state: result.state };
     },
 
+    find: (props: unknown, context: CallContext) =>
+      definition.find(createCall(context, { props })),
+
     async read(id, props, context) {
       const result = await definition.read(createCall(context, { id, props }));
       rejectInvalidResult("read", result, READ_FIELDS);

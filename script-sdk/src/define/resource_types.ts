@@ -7,6 +7,7 @@
 import type { CreateContext, PlanContext } from "../context.ts";
 import type { ObjectId } from "../object_id.ts";
 import type {
+  FindResult,
   ListItem,
   ListQuery,
   PlanChanges,
@@ -114,6 +115,11 @@ export interface ResourceDefinition<
   create:
     & ((call: CreateCall<TProps>) => Awaitable<TCreated>)
     & Exact<TCreated, WriteResult<TNewState>>;
+  /**
+   * Returns `{ id }` if an object with the identity of the props exists. The
+   * create then fails, or adopts the object. Requires `read`.
+   */
+  find?: (call: PropsCall<TProps>) => Awaitable<FindResult | false>;
   /** Refreshes the object. After an import, `props` and `state` are `null`. */
   read?:
     & ((

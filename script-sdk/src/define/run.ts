@@ -5,8 +5,11 @@
  */
 
 import { CommandError } from "../command_error.ts";
+import type { CommandHost } from "../context.ts";
 import { importNodeModule } from "../node_module.ts";
+import { CommandLog } from "./command_log.ts";
 import { rejectUnknownNames } from "./mistakes.ts";
+import { MARKER_VARIABLE, stopOnAbort } from "./stop_command.ts";
 
 /** Options for `run`. */
 export interface RunOptions {
@@ -16,15 +19,25 @@ export interface RunOptions {
   env?: Readonly<Record<string, string | undefined>>;
   /** The standard input, which is empty by default. */
   input?: string | Uint8Array;
-  /** Keeps the output out of errors, and redacts stdout from later ones. */
+  /** Keeps the output out of logs and errors, and redacts stdout from later ones. */
   secret?: boolean;
+  /** Shows both streams as they arrive, unless `secret` is set. */
+  stream?: boolean;
   /** Set to `false` to keep the final line break, as for a file's text. */
   trim?: boolean;
   /** Stops the command. Defaults to the call's signal. */
   signal?: AbortSignal;
 }
 
-const OPTION_NAMES = ["cwd", "env", "input", "secret", "signal", "trim"];
+const OPTION_NAMES = [
+  "cwd",
+  "env",
+  "input",
+  "secret",
+  "signal",
+  "stream",
+  "trim",
+];
 
 const FINAL_LINE_BREAK = /\r?\n$/;
 
@@ -37,33 +50,47 @@ export async function runCommand(
   program: string,
   args: readonly string[],
   options: RunOptions,
+  host?: CommandHost,
 ): Promise<string> {
   if (!Array.isArray(args)) {
     throw new TypeError("The second argument of `run` must be an array");
   }
   rejectUnknownNames("option", options, OPTION_NAMES);
 
-  const env = { PWD: await resolveDirectory(options.cwd), ...options.env };
+  const marker = crypto.randomUUID();
+  const PWD = await resolveDirectory(options.cwd);
+  const env = { PWD, ...options.env, [MARKER_VARIABLE]: marker };
   options.signal?.throwIfAborted();
 
   const child = spawn(program, args, { ...options, env });
   if (options.input !== undefined) writeInput(child.stdin, options.input);
 
-  const [status, stdout, stderr] = await Promise.all([
+  // Stdout may hold a new secret, so it is only logged on request or on failure.
+  const { secret: isSecret = false, stream = false, trim = true } = options;
+  const createLog = (): CommandLog | undefined =>
+    host && !isSecret ? new CommandLog(host, stream) : undefined;
+
+  const result = Promise.all([
     child.status,
-    readOutput(child.stdout, child.status),
-    readOutput(child.stderr, child.status),
+    readOutput(child.stdout, child.status, stream ? createLog() : undefined),
+    readOutput(child.stderr, child.status, createLog()),
   ]);
+  const [status, stdout, stderr] = await stopOnAbort(
+    { program, child, marker },
+    result,
+    options.signal,
+    host,
+  );
   if (status.success) {
-    const { trim = true } = options;
     return trim ? stdout.replace(FINAL_LINE_BREAK, "") : stdout;
   }
+
+  if (!stream) createLog()?.write(`${stdout}\n`);
 
   // The arguments may hold secrets that nothing has marked.
   const outcome = status.signal === null
     ? `exited with code ${status.code}`
     : `was stopped by ${status.signal}`;
-  const isSecret = options.secret ?? false;
   const note = isSecret ? "; its output is secret" : "";
 
   const failure = { exitCode: status.code, stdout, stderr, isSecret };
@@ -89,7 +116,7 @@ async function resolveDirectory(cwd?: string): Promise<string | undefined> {
 function spawn(
   program: string,
   args: string[],
-  { cwd, env = {}, input, signal }: RunOptions,
+  { cwd, env = {}, input }: RunOptions,
 ): Deno.ChildProcess {
   const variables: Record<string, string> = {};
   for (const [name, value] of Object.entries(env)) {
@@ -100,7 +127,6 @@ function spawn(
     args,
     cwd,
     env: variables,
-    signal,
     stdin: input === undefined ? "null" : "piped",
     stdout: "piped",
     stderr: "piped",
@@ -139,9 +165,10 @@ function writeInput(
 async function readOutput(
   stream: ReadableStream<Uint8Array>,
   exit: Promise<unknown>,
+  log: CommandLog | undefined,
 ): Promise<string> {
   const reader = stream.getReader();
-  const text = readText(reader);
+  const text = readText(reader, log);
   await exit;
 
   // One long timer could expire unread while another call blocks the process.
@@ -156,13 +183,20 @@ async function readOutput(
 /** Decodes the rest of a stream as UTF-8. */
 async function readText(
   reader: ReadableStreamDefaultReader<Uint8Array>,
+  log: CommandLog | undefined,
 ): Promise<string> {
   const decoder = new TextDecoder();
 
   let text = "";
   while (true) {
     const { done, value } = await reader.read();
-    text += decoder.decode(value, { stream: !done });
-    if (done) return text;
+    const part = decoder.decode(value, { stream: !done });
+    text += part;
+    log?.write(part);
+
+    if (done) {
+      log?.end();
+      return text;
+    }
   }
 }

@@ -4,12 +4,13 @@
  * @module
  */
 
-import type { CallContext } from "../context.ts";
+import { type CallContext, interruption } from "../context.ts";
 import { findHiddenDenial } from "../denials.ts";
 import { DiagnosticsError } from "../diagnostics.ts";
 import { InterruptedError } from "../json_rpc.ts";
 import type { Awaitable } from "../wire.ts";
 import { rejectUnknownNames } from "./mistakes.ts";
+import { getScope, runInScope, type WaitScope } from "./wait_scope.ts";
 
 /** Returns a truthy value to end a wait. `signal` is aborted when it ends early. */
 export type Condition<T> = (
@@ -59,7 +60,10 @@ export async function waitFor<T>(
     `${Math.round((performance.now() - started) / 1000)}s`;
 
   const timeout = new AbortController();
-  const signal = AbortSignal.any([context.signal, timeout.signal]);
+  const outer = getScope()?.signal ?? context[interruption] ?? context.signal;
+  const signal = AbortSignal.any([outer, timeout.signal]);
+  const scope: WaitScope = { signal, commands: new Set() };
+
   const timeoutMs = toDelay(options.timeoutSeconds ?? Infinity);
   const timeoutTimer = setTimeout(() => timeout.abort(), timeoutMs);
   const progressTimer = setInterval(
@@ -71,8 +75,9 @@ export async function waitFor<T>(
   try {
     for (let attempt = 0; !signal.aborted; attempt++) {
       try {
-        const value = await untilAborted(condition(signal), signal);
-        if (value) return value;
+        const result = runInScope(scope, () => condition(signal));
+        const value = await untilAborted(result, signal);
+        if (value) return value as T;
         if (!signal.aborted) {
           lastError = value === "" ? EMPTY_RESULT : undefined;
         }
@@ -89,6 +94,9 @@ export async function waitFor<T>(
     clearTimeout(timeoutTimer);
     clearInterval(progressTimer);
   }
+
+  // The process may exit after this call, so let the commands clean up first.
+  await Promise.allSettled(scope.commands);
 
   const outcome = timeout.signal.aborted ? "Timed out" : "Stopped";
   throw new InterruptedError(

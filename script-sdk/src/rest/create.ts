@@ -43,10 +43,8 @@ export async function createObject(
   await planned.lock();
 
   // Many APIs would silently take over an existing object.
-  if (!planned.layout.definition.overwrite) {
-    await ensureIdIsFree(planned);
-    await ensureUnique(planned);
-  }
+  const existingId = await findExisting(planned);
+  if (existingId !== undefined) throw createExistsError(existingId);
 
   const created = await sendCreate(planned);
   const { id, jobStatus } = await awaitCreate(planned, created, context);
@@ -56,6 +54,18 @@ export async function createObject(
   if (created.loss) ensureNoOutputLost(remote, created.loss);
 
   return { id, ...await finishCreate(remote, created, jobStatus) };
+}
+
+/**
+ * Returns the ID of the object that a create would take over or duplicate. A
+ * resource that overwrites by design has none.
+ */
+export async function findExisting(
+  planned: Remote,
+): Promise<string | undefined> {
+  if (planned.layout.definition.overwrite) return undefined;
+
+  return await findById(planned) ?? await findByUniqueProps(planned);
 }
 
 /**
@@ -171,8 +181,8 @@ function needsUpdate({ layout, props }: Remote): boolean {
   return updateOnly.some((name) => props?.[name] != null);
 }
 
-/** Throws if the props determine the ID, and an object already has it. */
-async function ensureIdIsFree(remote: Remote): Promise<void> {
+/** Returns the ID if the props determine it, and an object already has it. */
+async function findById(remote: Remote): Promise<string | undefined> {
   const { layout, context } = remote;
   if (!remote.hasId || !layout.canRead) return;
 
@@ -192,7 +202,7 @@ async function ensureIdIsFree(remote: Remote): Promise<void> {
     );
   }
 
-  if (existing) throw createExistsError(remote.id);
+  return existing ? remote.id : undefined;
 }
 
 /**
@@ -206,8 +216,8 @@ function addsToCollection({ layout }: Remote): boolean {
   return method === "POST" && path !== layout.definition.path;
 }
 
-/** Throws if the collection has an object with the same `unique` props. */
-async function ensureUnique(remote: Remote): Promise<void> {
+/** Returns the ID of a listed object with the same `unique` props. */
+async function findByUniqueProps(remote: Remote): Promise<string | undefined> {
   const { layout, fields, props } = remote;
   const { unique = [] } = layout.definition;
   const hasUniqueValue = unique.some((name) => props?.[name] != null);
@@ -223,7 +233,7 @@ async function ensureUnique(remote: Remote): Promise<void> {
       const value = fields.read(object, name, layout.props.child(name));
       return layout.isSameValue(name, value, props?.[name]);
     });
-    if (isTaken) throw createExistsError(id);
+    if (isTaken) return id;
   }
 }
 

@@ -20,7 +20,7 @@ import type {
 /** Describes how an API stores one kind of object. */
 export interface RestDefinition<TProps extends Schema, TState>
   extends
-    Omit<ZodResourceOptions, "schema">,
+    Omit<ZodResourceOptions, "find" | "schema">,
     Pick<
       ResourceProviderMethods<Infer<TProps>, NoInfer<StateOf<TState>>>,
       "migrateState" | "modifyPlan"

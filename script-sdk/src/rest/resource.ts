@@ -8,18 +8,23 @@ import {
   type AnyResource,
   createCheckedResource,
 } from "../checked_resource.ts";
-import type { CallContext, Caller, ReadContext } from "../context.ts";
+import {
+  type CallContext,
+  type Caller,
+  interruption,
+  type ReadContext,
+} from "../context.ts";
 import { isRecord } from "../diagnostics.ts";
 import type { Fixes } from "../fixes.ts";
 import type { JsonSchema } from "../json_schema.ts";
-import { dispatch, facts, type PlainObject } from "../provider.ts";
+import { dispatch, facts, lifecycle, type PlainObject } from "../provider.ts";
 import { type ReadResult, ResourceProvider } from "../resource.ts";
 import type { Infer, Schema } from "../schema.ts";
 import { getChild } from "../values.ts";
 import type { StateOf } from "../zod.ts";
 import type { Api } from "./client.ts";
 import { extractOutputs, extractProps, hasOutputs } from "./conversion.ts";
-import { createObject } from "./create.ts";
+import { createObject, findExisting } from "./create.ts";
 import type { RestDefinition } from "./definition.ts";
 import { deleteObject } from "./delete.ts";
 import { describeResource } from "./describe.ts";
@@ -109,6 +114,10 @@ export class RestResource<TProps extends Schema, TState = void>
     this.#shared = shared;
 
     if (!definition.modifyPlan) this[facts].plansDeletes = false;
+
+    // `create` has its own test for an existing object.
+    this[lifecycle].find = "adopt";
+    this[facts].find = "adopt";
   }
 
   /**
@@ -179,7 +188,11 @@ function createRestMethods(shared: SharedState): AnyResource {
   const { definition } = shared;
 
   const methods: AnyResource = {
-    async create(props, context) {
+    async create(props, callContext) {
+      // The request that creates is never aborted, so it needs no grace period.
+      const signal = callContext[interruption] ?? callContext.signal;
+      const context = { ...callContext, signal };
+
       const planned = createRemote(shared, context, props);
       const { id, object, state } = await createObject(planned, context);
 
@@ -195,6 +208,10 @@ function createRestMethods(shared: SharedState): AnyResource {
         currentProps,
         state,
       ),
+    async find(props: PlainObject, context: CallContext) {
+      const id = await findExisting(createRemote(shared, context, props));
+      return id === undefined ? undefined : { id };
+    },
     migrateState: definition.migrateState?.bind(definition),
     modifyPlan: createModifyPlan(shared),
   };

@@ -329,6 +329,8 @@ export class ResourceUnderTest<
     const reportId = (id: string): void => this.#storeCreated(props, { id });
     this.#tainted = false;
 
+    await this.#ensureAbsent(params);
+
     try {
       const response = await this.#call("create", params, { reportId });
       this.#storeCreated(props, response);
@@ -349,6 +351,24 @@ export class ResourceUnderTest<
       // The next `apply` replaces the object, as Terraform does.
       this.#tainted = this.exists;
       throw error;
+    }
+  }
+
+  /** Throws if `find` returns an object that the create would duplicate. */
+  async #ensureAbsent(params: PlainObject): Promise<void> {
+    if (this.#provider[lifecycle].find !== true) return;
+
+    const { id } = await this.#call("find", params);
+    if (id === undefined) return;
+
+    const found = new ResourceUnderTest(this.#provider);
+    const { props } = params;
+    found.#stored = { id, props, state: null, sensitiveState: null };
+    if (!await found.refresh()) return;
+
+    const { action } = await found.plan(props as TProps);
+    if (action !== "replace") {
+      throw new Error(`The object "${id}" already exists`);
     }
   }
 

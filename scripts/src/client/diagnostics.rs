@@ -24,6 +24,7 @@ const MISSING_SCRIPT_HINT: &str = "if the script has moved, update `path` and ap
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ScriptMethod {
     Create,
+    Find,
     Read,
     Update,
     Delete,
@@ -47,6 +48,7 @@ impl ScriptMethod {
     pub(crate) fn name(self) -> &'static str {
         match self {
             Self::Create => "create",
+            Self::Find => "find",
             Self::Read | Self::ReadData => "read",
             Self::Update => "update",
             Self::Delete => "delete",
@@ -68,6 +70,7 @@ impl ScriptMethod {
     fn error_summary(self) -> &'static str {
         match self {
             Self::Create => "Failed to create resource",
+            Self::Find => "Failed to look for an existing object",
             Self::Read => "Failed to read resource",
             Self::Update => "Failed to update resource",
             Self::Delete => "Failed to delete resource",
@@ -92,6 +95,7 @@ impl ScriptMethod {
             Self::Create | Self::Read | Self::Update => Some(("state", "sensitiveState")),
             Self::ReadData | Self::Open => Some(("result", "sensitiveResult")),
             Self::Delete
+            | Self::Find
             | Self::ModifyPlan
             | Self::Renew
             | Self::Close

@@ -29,7 +29,7 @@ pub(crate) fn has_terminal() -> bool {
         std::fs::File::open("/dev/tty").is_ok()
     } else {
         // On Windows, CI jobs have a console too.
-        std::env::var_os("CI").is_none()
+        ["CI", "TF_BUILD"].into_iter().all(|name| std::env::var_os(name).is_none())
     }
 }
 

@@ -10,6 +10,7 @@ pub(crate) mod interrupt;
 mod package_methods;
 pub(crate) mod permission;
 pub(crate) mod protocol;
+mod resource_type;
 pub(crate) mod response;
 pub(crate) mod revision;
 pub(crate) mod runtime;
@@ -29,6 +30,7 @@ use denobridge_core::cty::{Type, Value};
 
 pub(crate) use call::ScriptCall;
 pub(crate) use diagnostics::{ScriptMethod, ZOD_ISSUE_SUMMARY, display_location, truncate_path};
+pub(crate) use resource_type::ResourceType;
 pub(crate) use runtime::{ScriptRunner, SharedScript};
 pub(crate) use scope::Scope;
 pub(crate) use script::Script;

@@ -25,6 +25,7 @@ macro_rules! requests {
 
 requests! {
     CreateRequest => Create,
+    FindRequest => Find,
     ReadRequest => Read,
     UpdateRequest => Update,
     DeleteRequest => Delete,
@@ -63,6 +64,16 @@ pub(crate) struct ConfigureRequest {
 #[serde(rename_all = "camelCase")]
 pub(crate) struct CreateRequest {
     /// The desired props.
+    pub props: Json,
+    /// Additional props that are never stored. Omitted if none are configured.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub write_only_props: Option<Json>,
+}
+
+#[derive(Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub(crate) struct FindRequest {
+    /// The props of the object that is about to be created.
     pub props: Json,
     /// Additional props that are never stored. Omitted if none are configured.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -19,6 +19,7 @@ use super::settings::Settings;
 use super::{configuration, revision, traffic};
 use crate::generic::resource::imported_modules::ModuleCache;
 use crate::lifecycle::ephemeral::LeaseTable;
+use crate::lifecycle::recovery::Ledger;
 use crate::lifecycle::write_only::ChangeDetection;
 use denobridge_deno::call_record::CallRecord;
 use denobridge_deno::command::Location;
@@ -34,6 +35,7 @@ pub struct Runtime {
     shared: Arc<RuntimeInner>,
     owner: Option<Arc<dyn HintProvider>>,
     host_strips_attributes: Option<bool>,
+    adopted_types: Arc<str>,
 }
 
 #[derive(Default)]
@@ -62,6 +64,13 @@ impl Runtime {
     #[must_use]
     pub fn with_stripping_host(self, strips_attributes: bool) -> Self {
         Self { host_strips_attributes: Some(strips_attributes), ..self }
+    }
+
+    /// Adopts existing objects of the resource types in a comma-separated list.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_adopted_types(self, list: &str) -> Self {
+        Self { adopted_types: list.into(), ..self }
     }
 
     /// Without a declaration, as in a program that embeds this crate, Terraform's handshake variable decides.
@@ -131,6 +140,8 @@ impl Runtime {
             secrets,
             detect_write_only_changes: settings.detect_write_only_changes,
             owner: self.owner.clone(),
+            adopted_types: Arc::clone(&self.adopted_types),
+            ledger: Ledger::default(),
             leases: LeaseTable::default(),
             imported_modules: ModuleCache::default(),
             without_modify_plan: Mutex::default(),
@@ -178,6 +189,10 @@ pub(crate) struct ScriptRunner {
     pub detect_write_only_changes: ChangeDetection,
     /// Overrides the generic provider's hints.
     pub owner: Option<Arc<dyn HintProvider>>,
+    /// The resource types whose existing objects to adopt, separated by commas.
+    pub(super) adopted_types: Arc<str>,
+    /// The objects of those types that this run has seen.
+    pub ledger: Ledger,
     /// The ephemeral resources that are open.
     pub leases: LeaseTable,
     /// The local modules of the scripts that use `detect_script_changes`.

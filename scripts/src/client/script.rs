@@ -14,7 +14,7 @@ use denobridge_framework::Context;
 use super::diagnostics::{ScriptMethod, append_note};
 use super::protocol::Request;
 use super::sensitive_fields::SensitiveFields;
-use super::{Scope, ScriptCall, ScriptRunner};
+use super::{ResourceType, Scope, ScriptCall, ScriptRunner};
 
 const SHARED_PROCESS_NOTE: &str = "The package has `\"process\": \"shared\"`, so another script may be the cause.";
 
@@ -29,12 +29,26 @@ pub(crate) struct Script {
     pub sensitive_fields: Arc<SensitiveFields>,
     /// Whether `read` receives a revision.
     pub shares_reads: bool,
+    /// The type whose objects the script manages, if it is a resource.
+    pub resource_type: Option<Arc<ResourceType>>,
 }
 
 impl Script {
     /// Creates a script that has no schema.
     pub(crate) fn new(runner: Arc<ScriptRunner>, spec: ScriptSpec) -> Self {
-        Self { runner, spec, declared: None, sensitive_fields: Arc::default(), shares_reads: false }
+        Self {
+            runner,
+            spec,
+            declared: None,
+            sensitive_fields: Arc::default(),
+            shares_reads: false,
+            resource_type: None,
+        }
+    }
+
+    /// Returns `true` if the user has asked to adopt existing objects of the script's type.
+    pub(crate) fn adopts(&self) -> bool {
+        self.resource_type.as_ref().is_some_and(|resource_type| resource_type.is_listed_in(&self.runner.adopted_types))
     }
 
     /// Prepares to send `request`.

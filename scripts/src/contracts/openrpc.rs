@@ -4,12 +4,14 @@ use schemars::{JsonSchema, SchemaGenerator};
 use serde_json::{Map, Value, json};
 
 use super::Contract;
-use super::package_types::{Evaluated, Hashed, Migrated, ReportSecretParams};
+use super::package_types::{
+    CommandOutputParams, Evaluated, Hashed, Match, Migrated, ReportSecretParams, StopCommandParams,
+};
 use super::types::*;
 use crate::client::protocol::{
-    CallRequest, CloseRequest, ConfigureRequest, CreateRequest, DeleteRequest, EvaluateRequest, HashContentsRequest,
-    InvokeRequest, ListRequest, MigrateStateRequest, ModifyPlanRequest, OpenRequest, ReadDataRequest, ReadRequest,
-    RenewRequest, UpdateRequest, ValidateRequest,
+    CallRequest, CloseRequest, ConfigureRequest, CreateRequest, DeleteRequest, EvaluateRequest, FindRequest,
+    HashContentsRequest, InvokeRequest, ListRequest, MigrateStateRequest, ModifyPlanRequest, OpenRequest,
+    ReadDataRequest, ReadRequest, RenewRequest, UpdateRequest, ValidateRequest,
 };
 use crate::client::validate::Verdict;
 use crate::package::Description;
@@ -70,6 +72,12 @@ pub(super) fn document(contract: Contract) -> Value {
         "Redacts a value from the later logs and errors of the process.",
         "script to bridge",
     );
+    methods.add_notification::<CommandOutputParams>(
+        "commandOutput",
+        "Logs the output of a command that a request has started.",
+        "script to bridge",
+    );
+    methods.add_request::<StopCommandParams>("stopCommand", "Stops all processes of a command, and waits for them.");
     methods.add_request::<LockParams>("lock", "Waits until no other call holds the key.");
     methods.add_required::<Nothing, Ignored>("shutdown", "Requests that the process exit. Always the last call.");
 
@@ -100,6 +108,10 @@ fn contract_name(contract: Contract) -> &'static str {
 
 fn add_resource_methods(methods: &mut MethodsBuilder) {
     methods.add_required::<CreateRequest, Created>("create", "Creates an object.");
+    methods.add_optional::<FindRequest, OrNull<Match>>(
+        "find",
+        "Looks for an existing object before a create. Only called if `health` or the schema declares `find`.",
+    );
     methods.add_notification::<ReportIdParams>(
         "reportId",
         "Reports the ID during `create`, so that the object is stored even if the call fails.",

@@ -1,4 +1,4 @@
-//! The messages of the methods that only typed packages call.
+//! The messages of the methods that only typed packages call, and of later extensions.
 
 use schemars::JsonSchema;
 use serde_json::Value;
@@ -61,4 +61,38 @@ pub struct Hashed {
 pub struct ReportSecretParams {
     /// The secret.
     pub value: String,
+}
+
+/// The result of `find`.
+#[derive(JsonSchema)]
+#[expect(dead_code, reason = "only generates a schema")]
+pub(super) struct Match {
+    /// The ID of the object with the identity of the props. Omitted if there is none.
+    #[schemars(length(min = 1), extend("type" = ["string", "number", "null"]))]
+    pub id: Option<String>,
+    /// Errors and warnings.
+    pub diagnostics: Option<Vec<Diagnostic>>,
+}
+
+/// Output of a command.
+#[derive(JsonSchema)]
+#[expect(dead_code, reason = "only generates a schema")]
+#[schemars(rename_all = "camelCase")]
+pub(super) struct CommandOutputParams {
+    /// Whole lines.
+    pub text: String,
+    /// Whether to show the lines to the user, instead of logging them at the debug level.
+    pub show: bool,
+    /// The ID of the request that started the command.
+    pub request_id: u64,
+}
+
+/// A command to stop.
+#[derive(JsonSchema)]
+#[expect(dead_code, reason = "only generates a schema")]
+pub(super) struct StopCommandParams {
+    /// The ID of the command's first process, which must be a child of the script.
+    pub pid: u32,
+    /// The command's value of `DENOBRIDGE_COMMAND_ID`.
+    pub marker: String,
 }

@@ -123,6 +123,10 @@ fn add_lifecycle(schema: &mut Schema) {
             "description": "Whether to call `modifyPlan` even if the configuration is unchanged.",
             "type": ["boolean", "null"],
         },
+        "find": {
+            "description": "Whether to call `find` before each create, or with `\"adopt\"` only to adopt an object.",
+            "enum": [true, false, "adopt", null],
+        },
     });
     add_properties(schema, properties);
 }

@@ -58,6 +58,12 @@ pub const EPHEMERAL_RESOURCE: &str = "denobridge_ephemeral_resource";
 pub const FUNCTION: &str = "call";
 /// Terraform's name of the action.
 pub const ACTION: &str = "denobridge_action";
+/// The variable that lists the resource types whose existing objects to adopt.
+#[doc(hidden)]
+pub const ADOPT_VARIABLE: &str = crate::lifecycle::recovery::ADOPT_VARIABLE;
+/// The summary of the error for a create whose object `find` has found.
+#[doc(hidden)]
+pub const OBJECT_EXISTS_SUMMARY: &str = crate::lifecycle::recovery::EXISTS_SUMMARY;
 /// The provider setting that specifies an integrations file.
 #[doc(hidden)]
 pub const INTEGRATIONS_SETTING: &str = "integrations";

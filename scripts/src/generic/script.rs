@@ -8,8 +8,8 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_deno::{Permissions, ScriptError, ScriptErrorKind, ScriptSpec, Transport};
 use denobridge_framework::Context;
 
-use super::remote_options;
-use crate::client::{Script, ScriptMethod, ScriptRunner, attribute};
+use super::{PROVIDER_NAME, RESOURCE, remote_options};
+use crate::client::{ResourceType, Script, ScriptMethod, ScriptRunner, attribute};
 
 /// Returns the script of `object`, whose run settings must be known. A failure is reported as one of `method`.
 pub(super) fn of_object(context: &Context, method: ScriptMethod, object: &Value) -> Result<Script, Diagnostic> {
@@ -20,6 +20,14 @@ pub(super) fn of_object(context: &Context, method: ScriptMethod, object: &Value)
         method.error_diagnostic(&error, hint)
     })?;
     Ok(Script::new(runner, spec))
+}
+
+/// Like [`of_object`], for the generic resource.
+pub(super) fn of_resource(context: &Context, method: ScriptMethod, object: &Value) -> Result<Script, Diagnostic> {
+    let resource_type =
+        ResourceType { terraform: RESOURCE.to_owned(), package: PROVIDER_NAME.to_owned(), pulumi: "Script".to_owned() };
+
+    Ok(Script { resource_type: Some(Arc::new(resource_type)), ..of_object(context, method, object)? })
 }
 
 /// Returns the script runner, or an error if the provider has not been configured.

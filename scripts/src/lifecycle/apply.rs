@@ -11,8 +11,8 @@ use denobridge_framework::erased::{Create, Delete, Update};
 use denobridge_framework::{Context, Outcome, PrivateData};
 
 use super::object::{self, STATE_ATTRIBUTES, WRITE_ONLY_VERSION, props_json, write_only_json};
-use super::partial_create;
 use super::write_only::{self, ChangeStatus};
+use super::{partial_create, recovery};
 use crate::client::diagnostics::append_note;
 use crate::client::protocol::{CreateRequest, DeleteRequest, Origin, UpdateRequest};
 use crate::client::response::{InvalidResponse, Response};
@@ -35,7 +35,13 @@ pub(super) async fn create(context: &Context, script: &Script, request: Create<'
             let id = resolve_created_id(&call, &response, reported.get(), &mut diagnostics);
             (id, response, diagnostics)
         }
-        Err(error) => recover_failed_create(&call, &error, reported.get()),
+        Err(error) => {
+            let (id, mut diagnostic) = recover_failed_create(&call, &error, reported.get());
+            if id.is_none() {
+                recovery::explain_lost_create(script, lifecycle, &error, &mut diagnostic);
+            }
+            (id, Response::default(), diagnostic.into())
+        }
     };
     let Some(id) = id else { return Ok(Outcome { state: None, diagnostics }) };
 
@@ -75,7 +81,7 @@ fn recover_failed_create(
     call: &ScriptCall<'_>,
     error: &ScriptError,
     reported: Option<String>,
-) -> (Option<String>, Response, Diagnostics) {
+) -> (Option<String>, Diagnostic) {
     let id = error.kind.object().filter(|id| !id.is_empty()).map(str::to_owned).or(reported);
 
     let mut diagnostic = call.error_diagnostic(error);
@@ -84,7 +90,7 @@ fn recover_failed_create(
         diagnostic.detail = append_note(&diagnostic.detail, &note);
     }
 
-    (id, Response::default(), diagnostic.into())
+    (id, diagnostic)
 }
 
 /// Returns the new object's ID.

@@ -39,23 +39,28 @@ pub(crate) fn with_stored_defaults(object: &Value, private: &PrivateData) -> Val
     with_defaults(object, &ExtraFields::load(private, APPLIED_KEY))
 }
 
+/// Returns a copy of `object` with the planned defaults added to its props.
+pub(super) fn with_planned_defaults(object: &Value, private: &PrivateData) -> Value {
+    with_defaults(object, &planned_defaults(private))
+}
+
 fn with_defaults(object: &Value, defaults: &ExtraFields) -> Value {
     object.clone().with_attribute("props", defaults.apply_to(attribute(object, "props")))
 }
 
 pub(super) async fn create(context: &Context, script: &Script, request: Create<'_>) -> Result<Outcome, Diagnostic> {
     let Create { config, planned, private } = request;
-    let next = with_defaults(&planned, &planned_defaults(private));
+    let next = with_planned_defaults(&planned, private);
 
     let outcome = apply::create(context, script, Create { config, planned: next, private }).await?;
-    Ok(commit_defaults(outcome, &planned, private))
+    Ok(commit(outcome, &planned, private))
 }
 
 /// Returns `true` if the script would see a change in an update, or must finish a failed create.
 pub(crate) fn needs_update(request: &Update<'_>) -> bool {
     let Update { prior, planned, private, .. } = request;
     let prior = with_stored_defaults(prior, private);
-    let next = with_defaults(planned, &planned_defaults(private));
+    let next = with_planned_defaults(planned, private);
 
     // Comparing the states is reliable, because a state that may change is either unknown in the plan or was given its
     // new value by `modifyPlan`.
@@ -72,17 +77,17 @@ pub(super) async fn update(
 
     let Update { config, prior, planned, private } = request;
     let prior = with_stored_defaults(&prior, private);
-    let next = with_defaults(&planned, &planned_defaults(private));
+    let next = with_planned_defaults(&planned, private);
 
     let outcome = if calls_script {
         apply::update(context, script, Update { config, prior, planned: next, private }).await?
     } else {
         Outcome::of(next)
     };
-    Ok(commit_defaults(outcome, &planned, private))
+    Ok(commit(outcome, &planned, private))
 }
 
-fn commit_defaults(mut outcome: Outcome, planned: &Value, private: &mut PrivateData) -> Outcome {
+pub(super) fn commit(mut outcome: Outcome, planned: &Value, private: &mut PrivateData) -> Outcome {
     // The planned defaults only take effect if the operation produced a state. They are stored in private data,
     // because `props` must stay as planned.
     if let Some(object) = outcome.state.take() {

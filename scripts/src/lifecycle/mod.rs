@@ -1,6 +1,7 @@
 //! The operations of each kind of component, for generic and typed components alike.
 //!
-//! Each operation takes a [`Script`] and values in the format of [`object`]. This module has those of a resource.
+//! Each operation takes a [`Script`] and values in the format of [`object`]. This module has those of a resource,
+//! except for a create, which starts in [`recovery`].
 
 pub(crate) mod action;
 mod apply;
@@ -16,13 +17,14 @@ pub(crate) mod outside_changes;
 mod partial_create;
 pub(crate) mod plan;
 mod read;
+pub(crate) mod recovery;
 pub(crate) mod takeover;
 mod unknown_settings;
 pub(crate) mod write_only;
 
 use denobridge_core::cty::Value;
 use denobridge_core::{Diagnostic, Diagnostics, Severity};
-use denobridge_framework::erased::{Create, Delete, Read, Update};
+use denobridge_framework::erased::{Delete, Read, Update};
 use denobridge_framework::{Context, Outcome, PrivateData};
 
 use crate::client::diagnostics::append_note;
@@ -36,11 +38,9 @@ pub(crate) use write_only::{DETECT_WRITE_ONLY_CHANGES, copy_hashes};
 /// The private data key that marks an imported object until its first read. That read sends null for missing props.
 const IMPORTED_KEY: &str = "imported";
 
-pub(crate) async fn create(context: &Context, script: &Script, request: Create<'_>) -> Outcome {
-    defaults::create(context, script, request).await.unwrap_or_else(Outcome::failed)
-}
-
 pub(crate) async fn read(context: &Context, script: &Script, request: Read<'_>) -> Outcome {
+    recovery::record_read(script, &request.state);
+
     let error_context = ErrorContext::from_state(&request.state);
     let outcome = defaults::read(context, script, request).await.unwrap_or_else(Outcome::failed);
     error_context.annotate_outcome(outcome)
@@ -54,6 +54,10 @@ pub(crate) async fn update(context: &Context, script: &Script, request: Update<'
 }
 
 pub(crate) async fn delete(context: &Context, script: &Script, request: Delete<'_>) -> Diagnostics {
+    if let Some(warning) = recovery::begin_deletion(script, &request.prior) {
+        return warning.into();
+    }
+
     let error_context = ErrorContext::from_state(&request.prior);
     let diagnostics = defaults::delete(context, script, request).await.unwrap_or_else(Into::into);
     error_context.annotate_diagnostics(diagnostics)

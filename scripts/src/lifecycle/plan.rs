@@ -3,6 +3,7 @@
 use denobridge_core::cty::{Path, Type, Value};
 use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::same_value;
+use denobridge_core::url::redact_urls;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_deno::{ScriptError, ScriptErrorKind};
@@ -109,6 +110,7 @@ pub(crate) async fn plan_with_script(
         }
     }
 
+    response.diagnostics.extend(blocked_commands_warning(script, plan, lifecycle));
     response.lacks_update = plan.kind() == PlanKind::Update && !lifecycle.updates;
     if response.lacks_update && writes.is_required && plan.requires_replace().is_empty() {
         require_replacement(plan, lifecycle, edits);
@@ -126,16 +128,35 @@ async fn plan_unchanged(context: &Context, script: &Script, plan: &mut PlanEdit,
         Ok(_) => Ok(PlanResponse::default()),
         Err(error) => Err(error),
     };
-    let response = result.unwrap_or_else(|error| PlanResponse { diagnostics: error.into(), ..PlanResponse::default() });
+    let mut response =
+        result.unwrap_or_else(|error| PlanResponse { diagnostics: error.into(), ..PlanResponse::default() });
 
     let requires_change = response.requires_update || !edited.requires_replace().is_empty();
     if requires_change && !response.diagnostics.has_errors() {
         *plan = edited;
+        response.diagnostics.extend(blocked_commands_warning(script, plan, Lifecycle::default()));
         return response;
     }
 
     let diagnostics = response.diagnostics.into_iter().map(outside_changes::to_warning).collect();
     PlanResponse { diagnostics, ..PlanResponse::default() }
+}
+
+/// Returns a warning if Deno will refuse the commands that the script is allowed to run.
+fn blocked_commands_warning(script: &Script, plan: &PlanEdit, lifecycle: Lifecycle) -> Option<Diagnostic> {
+    let calls_script = if plan.kind() == PlanKind::Delete { lifecycle.deletes } else { plan.has_changes() };
+    let variables = script.spec.variables_blocking_commands();
+    if !calls_script || variables.is_empty() {
+        return None;
+    }
+
+    let message = format!(
+        "While {} is set, Deno refuses every command of a script that may run only listed programs, such as {}.",
+        variables.join(" or "),
+        redact_urls(&script.spec.script)
+    );
+    let hint = ScriptError::LOADER_VARIABLE_HINT;
+    Some(Diagnostic::warning("The script cannot run commands", Hinted::new(message).or_hint(hint).spaced()))
 }
 
 pub(crate) fn keep_states(plan: &mut PlanEdit) {

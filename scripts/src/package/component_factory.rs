@@ -14,13 +14,14 @@ use super::definition::PackageScript;
 use super::facts::{Facts, has_flag};
 use super::schema::{SchemaLocation, markdown_description, without_computed};
 use super::{Kind, ProviderError, ScriptPackage, deprecation_message, edition, validation};
-use crate::client::UnconfiguredRunner;
 use crate::client::runtime::Runtime;
 use crate::client::sensitive_fields::SensitiveFields;
+use crate::client::{ResourceType, UnconfiguredRunner};
 
 /// The settings that all components of a package share.
 #[derive(Clone)]
 pub(super) struct ComponentFactory {
+    package_name: String,
     edition: Edition,
     config_file: Option<String>,
     host_strips_attributes: bool,
@@ -30,6 +31,7 @@ pub(super) struct ComponentFactory {
 impl ComponentFactory {
     pub(super) fn new(package: &ScriptPackage, functions: Arc<UnconfiguredRunner>, runtime: &Runtime) -> Self {
         Self {
+            package_name: package.name.clone(),
             edition: edition::of_package(package),
             config_file: package.config_file.clone(),
             host_strips_attributes: runtime.host_strips_attributes(),
@@ -86,7 +88,18 @@ impl ComponentFactory {
         Ok(components)
     }
 
-    fn build_script(&self, script: &PackageScript, layout: &AttributeLayout) -> Arc<DeclaredScript> {
+    fn build_script(
+        &self,
+        script: &PackageScript,
+        layout: &AttributeLayout,
+        name: &ComponentName,
+    ) -> Arc<DeclaredScript> {
+        let resource_type = (name.kind == ComponentKind::Resource).then(|| ResourceType {
+            terraform: name.terraform.clone(),
+            package: self.package_name.clone(),
+            pulumi: name.pulumi.clone(),
+        });
+
         let names = layout.props.iter().chain(&layout.state).flat_map(|property| property.sensitive_names());
         Arc::new(DeclaredScript {
             file: script.file.clone(),
@@ -94,6 +107,7 @@ impl ComponentFactory {
             config_file: self.config_file.clone(),
             sensitive_fields: Arc::new(SensitiveFields(names.collect())),
             lifecycle: Facts::lifecycle(&script.description),
+            resource_type: resource_type.map(Arc::new),
         })
     }
 
@@ -125,7 +139,7 @@ impl ComponentFactory {
         let has_library = props.is_some_and(validation::has_library);
 
         Ok(Component {
-            script: self.build_script(script, &layout),
+            script: self.build_script(script, &layout, schemas.name),
             props: build_validator(props, &layout.props, &location(field), has_library)?,
             write_only: build_validator(
                 schemas.write_only,

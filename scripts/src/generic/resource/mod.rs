@@ -19,6 +19,7 @@ use denobridge_framework::{Context, ErasedResource, Outcome, PlanEdit, PlanKind,
 use self::imported_modules::ImportedModules;
 use super::{import_id, schema, script};
 use crate::client::{Script, ScriptMethod, attribute};
+use crate::lifecycle::recovery::{self, Comparison};
 use crate::lifecycle::takeover::{deletion_warning, is_unadopted, pending_id};
 use crate::lifecycle::{self, mark_imported, object};
 
@@ -45,6 +46,9 @@ impl ErasedResource for ScriptResource {
         match pending_id(plan.prior(), &plan.private) {
             None => {
                 let mut diagnostics = plan::modify(context, plan).await;
+                if !diagnostics.has_errors() {
+                    diagnostics.extend(plan::plan_adoption(context, plan).await.unwrap_or_else(|errors| errors));
+                }
                 diagnostics.extend(imported_modules::edit_warning(plan));
                 diagnostics
             }
@@ -62,7 +66,7 @@ impl ErasedResource for ScriptResource {
             return Outcome::of(request.state);
         }
 
-        match script::of_object(context, ScriptMethod::Read, &request.state) {
+        match script::of_resource(context, ScriptMethod::Read, &request.state) {
             Ok(script) => lifecycle::read(context, &script, request).await,
             Err(error) => Outcome::failed(error),
         }
@@ -81,7 +85,7 @@ impl ErasedResource for ScriptResource {
             return deletion_warning().into();
         }
 
-        match script::of_object(context, ScriptMethod::Delete, &request.prior) {
+        match script::of_resource(context, ScriptMethod::Delete, &request.prior) {
             Ok(script) => lifecycle::delete(context, &script, request).await,
             Err(error) => error.into(),
         }
@@ -135,18 +139,24 @@ impl ErasedResource for ScriptResource {
 
 async fn create(context: &Context, request: Create<'_>) -> Result<Outcome, Diagnostic> {
     let Create { config, planned, private } = request;
-    let script = script::of_object(context, ScriptMethod::Create, &planned)?;
+    let script = script::of_resource(context, ScriptMethod::Create, &planned)?;
     let modules = ImportedModules::current(context, &script, &planned).await;
 
-    let outcome = lifecycle::create(context, &script, Create { config, planned, private }).await;
-    Ok(record_script(outcome, Some(modules), private))
+    let request = Create { config, planned: planned.clone(), private };
+    let created = recovery::create(context, &script, request, |found| compare(found, &planned)).await;
+    Ok(record_script(created.outcome, Some(modules), private))
+}
+
+async fn compare(found: Value, planned: &Value) -> Result<Comparison, Diagnostics> {
+    Ok(Comparison::of_props(&found, planned))
 }
 
 async fn update(context: &Context, request: Update<'_>) -> Result<Outcome, Diagnostic> {
+    recovery::take_planned_id(request.private);
     let needs_update = lifecycle::needs_update(&request);
 
     let Update { config, prior, planned, private } = request;
-    let script = script::of_object(context, ScriptMethod::Update, &planned)?;
+    let script = script::of_resource(context, ScriptMethod::Update, &planned)?;
     let script_changed = has_new_settings(&script, &prior) || script_digest::has_changed(&prior, &planned);
 
     let mut modules = None;

@@ -2,13 +2,14 @@
 
 use denobridge_core::cty::{Path, Type, Value};
 use denobridge_core::{Diagnostic, Diagnostics};
-use denobridge_framework::{Context, PlanEdit};
+use denobridge_framework::erased::Create;
+use denobridge_framework::{Context, PlanEdit, PlanKind};
 
-use super::{has_new_settings, script_digest};
-use crate::client::{SCRIPT_ATTRIBUTES, ScriptMethod, attribute};
+use super::{compare, has_new_settings, script_digest};
+use crate::client::{SCRIPT_ATTRIBUTES, Script, ScriptMethod, attribute};
 use crate::generic::script;
-use crate::lifecycle::PlanResponse;
 use crate::lifecycle::plan::{self, ScriptEdits, is_attribute_changed, keep_states};
+use crate::lifecycle::{PlanResponse, recovery};
 
 pub(super) async fn modify(context: &Context, plan: &mut PlanEdit) -> Diagnostics {
     let response = match plan_with_script(context, plan).await {
@@ -54,16 +55,33 @@ async fn plan_with_script(context: &Context, edit: &mut PlanEdit) -> Result<Plan
     }
 
     // Terraform plans again during apply, when the script's settings are known.
-    let object = plan::subject(edit);
-    if !SCRIPT_ATTRIBUTES.iter().all(|name| attribute(object, name).is_wholly_known()) {
-        return Ok(PlanResponse::default());
-    }
+    let Some(script) = known_script(context, edit)? else { return Ok(PlanResponse::default()) };
 
-    let script = script::of_object(context, ScriptMethod::ModifyPlan, object)?;
     let edits = ScriptEdits {
         attributes: SCRIPT_ATTRIBUTES.into_iter().filter(|name| is_attribute_changed(edit, name)).collect(),
         has_new_settings: has_new_settings(&script, edit.prior()),
-        has_new_code: script_digest::has_changed(edit.prior(), object),
+        has_new_code: script_digest::has_changed(edit.prior(), plan::subject(edit)),
     };
     plan::plan_with_script(context, &script, edit, writes, &edits).await
+}
+
+/// Names the object that a create will adopt, or records the one that the state has.
+pub(super) async fn plan_adoption(context: &Context, edit: &mut PlanEdit) -> Result<Diagnostics, Diagnostics> {
+    let Some(script) = known_script(context, edit)? else { return Ok(Diagnostics::new()) };
+
+    if edit.kind() != PlanKind::Create {
+        recovery::record_plan(context, &script, edit)?;
+        return Ok(Diagnostics::new());
+    }
+
+    let planned = edit.planned().clone();
+    let request = Create { config: edit.config().clone(), planned: planned.clone(), private: &mut edit.private };
+    recovery::plan_create(context, &script, request, |found| compare(found, &planned)).await
+}
+
+fn known_script(context: &Context, edit: &PlanEdit) -> Result<Option<Script>, Diagnostic> {
+    let object = plan::subject(edit);
+    let is_known = SCRIPT_ATTRIBUTES.iter().all(|name| attribute(object, name).is_wholly_known());
+
+    is_known.then(|| script::of_resource(context, ScriptMethod::ModifyPlan, object)).transpose()
 }

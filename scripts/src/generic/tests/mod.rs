@@ -8,6 +8,7 @@ mod example;
 mod lifecycle;
 mod optional_methods;
 mod planning;
+mod recovery;
 mod redaction;
 mod reported_id;
 mod responses;

@@ -9,7 +9,7 @@ use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_framework::Context;
 
 use crate::client::sensitive_fields::SensitiveFields;
-use crate::client::{Script, ScriptMethod, ScriptRunner};
+use crate::client::{ResourceType, Script, ScriptMethod, ScriptRunner};
 
 /// A script of a package, without the provider's configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -24,6 +24,8 @@ pub(in crate::package) struct DeclaredScript {
     pub sensitive_fields: Arc<SensitiveFields>,
     /// The methods and options that the schema declares.
     pub lifecycle: Option<Lifecycle>,
+    /// The names of the resource, if the script is one.
+    pub resource_type: Option<Arc<ResourceType>>,
 }
 
 /// The provider data of a configured package.
@@ -56,6 +58,11 @@ impl DeclaredScript {
         let spec = runner.spec(&self.location, self.config_file.clone(), permissions);
         let sensitive_fields = Arc::clone(&self.sensitive_fields);
 
-        Script { declared: self.lifecycle, sensitive_fields, ..Script::new(runner, spec) }
+        Script {
+            declared: self.lifecycle,
+            sensitive_fields,
+            resource_type: self.resource_type.clone(),
+            ..Script::new(runner, spec)
+        }
     }
 }

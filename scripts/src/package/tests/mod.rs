@@ -13,6 +13,7 @@ mod move_state;
 mod names;
 mod optional_methods;
 mod planning;
+mod recovery;
 mod redaction;
 mod renames;
 mod resets;
@@ -73,6 +74,19 @@ impl PackageFixture {
         Self::with_package(dir, &package, &json!({ "permissions": { "all": true } })).await
     }
 
+    /// Like [`Self::new`], in a run that adopts the existing objects of `types`.
+    async fn adopting(description: Json, types: &str) -> Self {
+        let dir = tempfile::tempdir().unwrap();
+        let package = Self::package(&dir, &Self::requested_permissions(&dir), description);
+
+        let runtime = Runtime::with_watcher(Watcher::new(WatcherProgram::None)).with_adopted_types(types);
+        let provider = provider(&package, GenericOptions { runtime, deno: Some(deno()) }).unwrap();
+        let fixture = Self::with_provider(dir, provider).await;
+
+        assert!(!fixture.configure(&json!({ "permissions": { "all": true } })).await.has_errors());
+        fixture
+    }
+
     fn requested_permissions(dir: &tempfile::TempDir) -> Vec<String> {
         let dir = dir.path().to_str().unwrap();
         vec![format!("read={dir}"), format!("write={dir}")]
@@ -91,8 +105,12 @@ impl PackageFixture {
     }
 
     async fn unconfigured(dir: tempfile::TempDir, package: &ScriptPackage) -> Self {
+        Self::with_provider(dir, build_provider(package).unwrap()).await
+    }
+
+    async fn with_provider(dir: tempfile::TempDir, provider: Arc<dyn Provider>) -> Self {
         std::fs::write(dir.path().join("played.ts"), include_str!("../../generic/tests/testdata/played.ts")).unwrap();
-        let host = Host::start(build_provider(package).unwrap(), HostOptions::default()).await.unwrap();
+        let host = Host::start(provider, HostOptions::default()).await.unwrap();
         Self { dir, host }
     }
 

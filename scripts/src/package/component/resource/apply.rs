@@ -17,6 +17,7 @@ use super::{TypedResource, attribute, private_data};
 use crate::client::protocol::Origin;
 use crate::client::{Script, ScriptMethod};
 use crate::lifecycle;
+use crate::lifecycle::recovery::{self, Comparison, Created};
 use crate::package::rules::{
     Comparator, FunctionCache, Planner, SchemaNode, merge_outputs, restore_unreadable_values, visible_part,
     with_generated_defaults,
@@ -81,21 +82,31 @@ impl TypedResource {
         };
         let fields = self.component.evaluate(context, &self.schema, &[&config, &prior], generate).await?;
 
-        let change = self.object_change(&config, &prior, &layout.with_fields(&planned, &fields), private);
+        let complete = layout.with_fields(&planned, &fields);
+        let change = self.object_change(&config, &prior, &complete, private);
         let omitted = change.omitted.clone();
 
         let method = if prior.is_null() { ScriptMethod::Create } else { ScriptMethod::Update };
         let script = self.component.script.configured(context, method)?;
-        let Outcome { state, mut diagnostics } = self.write(context, &script, change, private).await;
-        let Some(result) = state else { return Ok(Outcome { state: None, diagnostics }) };
+        let compare = |found| self.compare_found(context, &config, &complete, &change, found);
+        let Created { outcome, adopted } = write(context, &script, &change, private, compare).await;
+
+        let mut diagnostics = layout.remap_diagnostics(outcome.diagnostics);
+        let Some(result) = outcome.state else { return Ok(Outcome { state: None, diagnostics }) };
 
         if self.needs_origin && prior.is_null() {
-            diagnostics.extend(Origin::Create.store(private).err());
+            let origin = if adopted.is_some() { Origin::Import } else { Origin::Create };
+            diagnostics.extend(origin.store(private).err());
         }
 
-        // The object exists now, so it must be stored in the state even if a later step fails.
+        // A new object must be stored in the state even if a later step fails.
         let method = method.name();
         self.check_response(&result, &omitted, method, &mut diagnostics);
+        if let Some(id) = &adopted
+            && diagnostics.has_errors()
+        {
+            return Err(self.lost_output_errors(id, &result, &omitted));
+        }
 
         let object = self.with_builtin_attributes(planned, &result);
         let mut merged = self.merge_response(context, &config, &fields, &self.output_fields(&result), true).await;
@@ -132,28 +143,20 @@ impl TypedResource {
         diagnostics.extend(private_data::store_omitted_props(private, &(&omitted | &reset_props)).err());
         diagnostics.extend(self.store_records(context, &user_config, &full, private).await.err());
 
+        // An adopted object would be tainted by an error, and then replaced.
+        if adopted.is_some() && diagnostics.has_errors() {
+            return Err(diagnostics);
+        }
+
         Ok(Outcome { state: Some(layout.with_fields(&object, &visible)), diagnostics })
     }
 
-    /// Calls `create` or `update`.
-    async fn write(
-        &self,
-        context: &Context,
-        script: &Script,
-        change: ObjectChange,
-        private: &mut PrivateData,
-    ) -> Outcome {
-        let ObjectChange { config, prior, planned, .. } = change;
-        let unknown = Value::unknown(Type::Dynamic);
-        let planned = planned.with_attribute("state", unknown.clone()).with_attribute("sensitive_state", unknown);
+    fn lost_output_errors(&self, id: &str, result: &Value, omitted: &OmittedProps) -> Diagnostics {
+        let method = if self.lifecycle().updates { "update" } else { "read" };
+        let mismatches = self.state_mismatches(result, omitted);
 
-        let outcome = if prior.is_null() {
-            lifecycle::create(context, script, Create { config, planned, private }).await
-        } else {
-            lifecycle::update(context, script, Update { config, prior, planned, private }, false).await
-        };
-
-        Outcome { diagnostics: self.component.layout.remap_diagnostics(outcome.diagnostics), ..outcome }
+        let cause = diagnostics::mismatch_error(&mismatches, &self.component.script.file, method, "");
+        [recovery::lost_output_error(id)].into_iter().chain(cause).collect()
     }
 
     /// Reads an object that was just written, with retries, because many APIs are eventually consistent.
@@ -301,4 +304,25 @@ impl TypedResource {
         let detail = Hinted::new(message).or_hint(hint).spaced();
         Diagnostic::error("The result differs from the plan", detail)
     }
+}
+
+/// Calls `create` or `update`. `compare` receives an existing object that a create would duplicate.
+async fn write<F: Future<Output = Result<Comparison, Diagnostics>>>(
+    context: &Context,
+    script: &Script,
+    change: &ObjectChange,
+    private: &mut PrivateData,
+    compare: impl FnOnce(Value) -> F,
+) -> Created {
+    let config = change.config.clone();
+    let unknown = Value::unknown(Type::Dynamic);
+    let planned =
+        change.planned.clone().with_attribute("state", unknown.clone()).with_attribute("sensitive_state", unknown);
+
+    if change.prior.is_null() {
+        return recovery::create(context, script, Create { config, planned, private }, compare).await;
+    }
+
+    let request = Update { config, prior: change.prior.clone(), planned, private };
+    Created { outcome: lifecycle::update(context, script, request, false).await, adopted: None }
 }

@@ -8,6 +8,7 @@ mod move_state;
 mod plan;
 mod private_data;
 mod read;
+mod recovery;
 mod renamed_records;
 mod renames;
 mod replacement;
@@ -87,6 +88,10 @@ impl ErasedResource for TypedResource {
 
         diagnostics.extend(self.plan_contents(context, plan).await.unwrap_or_else(|errors| errors));
         self.plan_timeouts(plan);
+
+        if !diagnostics.has_errors() {
+            diagnostics.extend(self.plan_adoption(context, plan).await.unwrap_or_else(|errors| errors));
+        }
         diagnostics
     }
 
@@ -106,6 +111,8 @@ impl ErasedResource for TypedResource {
 
     async fn update(&self, context: &Context, request: Update<'_>) -> Outcome {
         let Update { config, prior, planned, private } = request;
+        lifecycle::recovery::take_planned_id(private);
+
         let request = Update { config, prior, planned: planned.clone(), private: &mut *private };
         let operation = if request.prior.is_null() { "create" } else { "update" };
 

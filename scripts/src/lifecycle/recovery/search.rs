@@ -1,0 +1,139 @@
+//! Looks for the object that a create would duplicate.
+
+use denobridge_core::cty::{Type, Value};
+use denobridge_core::planning::unknowns_as_null;
+use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_framework::erased::Read;
+use denobridge_framework::{Context, PrivateData};
+use serde_json::Value as Json;
+
+use crate::client::protocol::{FindRequest, ModifyPlanRequest, PlanType};
+use crate::client::{Scope, Script, attribute, values};
+use crate::lifecycle::object::{self, STATE_ATTRIBUTES, props_json, write_only_json};
+use crate::lifecycle::read::read;
+
+/// How a found object differs from the planned one.
+pub(crate) struct Comparison {
+    /// The object's props, as a refresh would store them.
+    pub props: Value,
+    /// Whether the schema marks a prop that differs as replacing.
+    pub is_replaced: bool,
+    /// The props that differ, by the names that the user writes.
+    pub changed: Vec<String>,
+    /// The configured props that `read` cannot confirm, by the script's names.
+    pub unreadable: Vec<String>,
+}
+
+impl Comparison {
+    /// Compares the props of a script that has no schema.
+    pub(crate) fn of_props(found: &Value, planned: &Value) -> Self {
+        let props = attribute(found, "props").clone();
+        let mut changed = Vec::new();
+        let mut unreadable = Vec::new();
+
+        let configured = attribute(planned, "props").as_entries().into_iter().flatten();
+        for (name, value) in configured.filter(|(_, value)| !value.is_null()) {
+            let actual = attribute(&props, name);
+
+            if actual.is_null() {
+                unreadable.push(name.to_string());
+            } else if !values::equals_json(value, &values::to_json(actual)) {
+                changed.push(name.to_string());
+            }
+        }
+
+        Self { props, is_replaced: false, changed, unreadable }
+    }
+}
+
+/// An existing object that could become the planned one without a replacement.
+pub(super) struct Match {
+    pub id: String,
+    /// The object as `read` returned it.
+    pub object: Value,
+    pub comparison: Comparison,
+    /// The warnings from `read`.
+    pub warnings: Diagnostics,
+}
+
+/// Calls `find`, reads what it finds, and compares that with `planned`.
+pub(super) async fn search<F: Future<Output = Result<Comparison, Diagnostics>>>(
+    context: &Context,
+    script: &Script,
+    config: &Value,
+    planned: &Value,
+    compare: impl FnOnce(Value) -> F,
+) -> Result<Option<Match>, Diagnostics> {
+    let Some(id) = find(context, script, config, planned).await? else { return Ok(None) };
+
+    let mut state = unknowns_as_null(planned).with_attribute("id", Value::string(&id));
+    for name in STATE_ATTRIBUTES {
+        state = state.with_attribute(name, Value::null(Type::Dynamic));
+    }
+
+    let outcome = read(context, script, Read { state, private: &mut PrivateData::default() }).await?;
+    if outcome.diagnostics.has_errors() {
+        return Err(outcome.diagnostics);
+    }
+    let Some(object) = outcome.state else { return Ok(None) };
+
+    let comparison = compare(object.clone()).await?;
+    let current = object.clone().with_attribute("props", comparison.props.clone());
+    if comparison.is_replaced || plans_replacement(context, script, &current, planned).await? {
+        return Ok(None);
+    }
+
+    Ok(Some(Match { id, object, comparison, warnings: outcome.diagnostics }))
+}
+
+async fn find(
+    context: &Context,
+    script: &Script,
+    config: &Value,
+    planned: &Value,
+) -> Result<Option<String>, Diagnostics> {
+    let request = FindRequest { props: props_json(planned), write_only_props: write_only_json(config) };
+    let call = script.call(context, &request, Scope::of(planned).redacting(config));
+
+    let (response, diagnostics) = call.request().await?;
+    if diagnostics.has_errors() {
+        return Err(diagnostics);
+    }
+
+    Ok(response.id().map_err(|error| call.invalid_response(&error))?)
+}
+
+/// Returns `true` if `modifyPlan` would replace `current` to give it the planned props.
+async fn plans_replacement(
+    context: &Context,
+    script: &Script,
+    current: &Value,
+    planned: &Value,
+) -> Result<bool, Diagnostics> {
+    let request = ModifyPlanRequest {
+        id: object::to_json(current, "id"),
+        plan_type: PlanType::Update,
+        next_props: props_json(planned),
+        current_props: props_json(current),
+        current_state: object::to_json(current, "state"),
+        current_sensitive_state: object::to_json(current, "sensitive_state"),
+        unknown_paths: Vec::new(),
+        origin: None,
+    };
+    let call = script.call(context, &request, Scope::of(planned).with_prior(current));
+
+    let json = match call.send().await {
+        Ok(json) => json,
+        Err(error) if error.is_method_not_found() => Json::Null,
+        Err(error) => return Err(call.error_diagnostic(&error).into()),
+    };
+    let (response, diagnostics) = call.parse_response(json, &[])?;
+    if diagnostics.has_errors() {
+        return Err(diagnostics);
+    }
+
+    let is_set = |name| -> Result<bool, Diagnostic> {
+        Ok(response.get_bool(name).map_err(|error| call.invalid_response(&error))? == Some(true))
+    };
+    Ok(is_set("requiresReplacement")? && !is_set("noChanges")?)
+}

@@ -1,0 +1,90 @@
+//! Compares an existing object with a typed resource's plan. [`recovery`] describes the steps.
+
+use denobridge_core::Diagnostics;
+use denobridge_core::cty::{Type, Value};
+use denobridge_core::planning::unknowns_as_null;
+use denobridge_framework::erased::Create;
+use denobridge_framework::{Context, PlanEdit, PlanKind};
+
+use super::super::layout::OmittedProps;
+use super::change::ObjectChange;
+use super::{TypedResource, attribute};
+use crate::client::ScriptMethod;
+use crate::lifecycle::recovery::{self, Comparison};
+use crate::package::rules::{Comparator, SchemaNode, merge_remote, strip_pending_fields, with_static_defaults};
+
+impl TypedResource {
+    /// Names the object that a create will adopt, or records the one that the state has.
+    pub(super) async fn plan_adoption(
+        &self,
+        context: &Context,
+        plan: &mut PlanEdit,
+    ) -> Result<Diagnostics, Diagnostics> {
+        let script = self.component.script.configured(context, ScriptMethod::ModifyPlan)?;
+        if !script.adopts() {
+            return Ok(Diagnostics::new());
+        }
+
+        if plan.kind() != PlanKind::Create {
+            recovery::record_plan(context, &script, plan)?;
+            return Ok(Diagnostics::new());
+        }
+
+        let config = plan.config().clone();
+        let planned = plan.planned().clone();
+        let change = self.object_change(&config, &Value::null(Type::Dynamic), &planned, &plan.private);
+
+        let request =
+            Create { config: change.config.clone(), planned: change.planned.clone(), private: &mut plan.private };
+        let compare = |found| self.compare_found(context, &config, &planned, &change, found);
+
+        let layout = &self.component.layout;
+        let result = recovery::plan_create(context, &script, request, compare).await;
+        result.map_err(|errors| layout.remap_diagnostics(errors))
+    }
+
+    /// Compares the object that `read` has returned with the plan, as a refresh and a plan would.
+    pub(super) async fn compare_found(
+        &self,
+        context: &Context,
+        config: &Value,
+        planned: &Value,
+        change: &ObjectChange,
+        found: Value,
+    ) -> Result<Comparison, Diagnostics> {
+        let layout = &self.component.layout;
+        let root = layout.rules.root();
+        let configured = layout.to_fields(config);
+        let expected = unknowns_as_null(&layout.to_fields(planned));
+
+        let compare = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
+            let remote = self.remote_fields(comparator, &found, &OmittedProps::new());
+            let actual = merge_remote(comparator, root, &expected, &remote);
+
+            let is_replaced = !comparator.replace_paths(root, &actual, &configured).is_empty();
+            let changed = comparator.edited_paths(root, &actual, &configured);
+            (actual, is_replaced, changed)
+        };
+        let secrets = [config, &self.to_attributes(&found)];
+        let (actual, is_replaced, changed) = self.component.evaluate(context, &self.schema, &secrets, compare).await?;
+
+        // The script must not mistake the values that the server chose for removed props.
+        let current = self.to_object(&layout.with_fields(config, &actual), &change.omitted);
+        let next = self.to_object(planned, &change.omitted);
+        let defaults = with_static_defaults(&root, &configured);
+        let props = strip_pending_fields(&root, attribute(&current, "props"), attribute(&next, "props"), &defaults);
+
+        let unreadable = layout
+            .props
+            .iter()
+            .map(|property| &property.script)
+            .filter(|name| root.nested_attribute(name).is_unreadable() && !attribute(&configured, name).is_null());
+
+        Ok(Comparison {
+            props,
+            is_replaced,
+            changed: changed.iter().map(ToString::to_string).collect(),
+            unreadable: unreadable.map(ToString::to_string).collect(),
+        })
+    }
+}

@@ -62,8 +62,8 @@ export class Api {
       method,
       headers: { authorization: `Bearer ${this.#token}` },
       body: body === undefined ? undefined : JSON.stringify(body),
-      // Aborts the request if the run is interrupted.
-      signal: this.#signal,
+      // An aborted POST could still create a record, whose ID would be lost.
+      signal: method === "POST" ? undefined : this.#signal,
     });
     if (!response.ok && response.status !== expected) {
       const reason = await response.text();

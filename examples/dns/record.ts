@@ -33,6 +33,9 @@ export default resource(Props, State).options({
     return { id: idOf(props), state: stateOf(props) };
   },
 
+  // The props determine the ID, so `read` decides whether the record exists.
+  find: ({ props }) => ({ id: idOf(props) }),
+
   async read(call) {
     const found = await new Api(call).find<DnsRecord>(pathOf(call.id));
     if (!found) return { exists: false };

@@ -51,14 +51,12 @@ export default resource(Props, State).options({
   description: "Manages an object storage bucket.",
 }).methods({
   async create({ props, config }) {
-    const disk = new Disk(config);
-    if (await disk.read(file(props.name))) {
-      throw new Error(`Bucket ${props.name} already exists.`);
-    }
-
-    await disk.write(file(props.name), props);
+    await new Disk(config).write(file(props.name), props);
     return { id: props.name, state: state(props) };
   },
+
+  // The name is the ID, so `read` decides whether the bucket exists.
+  find: ({ props }) => ({ id: props.name }),
 
   async read({ id, config }) {
     const props = await new Disk(config).read<Props>(file(id));

@@ -59,6 +59,8 @@ export default resource(Props, State).options({
     return { id: name, state: stateOf(name, stored) };
   },
 
+  find: ({ props }) => ({ id: props.name }),
+
   async read({ id, config }) {
     const stored = await new Disk(config).read<Stored>(file(id));
     if (!stored) return { exists: false };

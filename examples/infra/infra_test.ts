@@ -54,7 +54,7 @@ Deno.test("bucket names are unique", async () => {
   await using _here = await disk();
   await using object = resource(bucket);
   await object.apply(assets);
-  await rejects(resource(bucket).apply(assets), /Bucket our-assets already/);
+  await rejects(resource(bucket).apply(assets), /"our-assets" already exists/);
   const other = resource(bucket);
   await other.import("our-assets");
   deepEqual(other.props, assets);

@@ -18,7 +18,8 @@ export async function vault<T>(
     method,
     headers: { "X-Vault-Token": sensitive.token },
     body: JSON.stringify(body),
-    signal,
+    // An aborted POST could still create an object, whose ID would be lost.
+    signal: method === "POST" ? undefined : signal,
   });
   const text = await response.text();
   if (response.status === 404 && method !== "POST") return undefined;

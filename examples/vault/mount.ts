@@ -28,7 +28,7 @@ type Mounts = Record<
 >;
 type Tuning = { default_lease_ttl: number; max_lease_ttl: number };
 
-async function find(path: string, call: Call) {
+async function getMount(path: string, call: Call) {
   const mounts = await vault<Mounts>(call, "GET", "sys/mounts");
   const mount = mounts?.[`${path}/`];
   if (!mount) return undefined;
@@ -52,7 +52,7 @@ async function tune(call: PropsCall<z.infer<typeof Props>>) {
     max_lease_ttl: lease?.maxSeconds,
   });
 
-  const mount = await find(path, call);
+  const mount = await getMount(path, call);
   if (!mount) throw new Error(`The mount ${path} no longer exists.`);
   return { id: path, state: mount.state };
 }
@@ -70,7 +70,8 @@ export default resource(Props, State).options({
     return await tune(call);
   },
 
-  read: async (call) => await find(call.id, call) ?? { exists: false },
+  find: ({ props }) => ({ id: props.path }),
+  read: async (call) => await getMount(call.id, call) ?? { exists: false },
   update: tune,
   delete: (call) => vault(call, "DELETE", `sys/mounts/${call.id}`),
 

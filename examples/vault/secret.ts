@@ -20,13 +20,12 @@ export default resource(Props).options({
   async create(call) {
     const { mount, name, dataJson } = call.props;
     const id = `${mount}/${name}`;
-    if (await vault(call, "GET", id)) {
-      throw new Error(`The secret ${id} already exists. Import it instead.`);
-    }
-
     await vault(call, "POST", id, JSON.parse(dataJson));
     return { id };
   },
+
+  // Without this method, `create` would overwrite an existing secret.
+  find: ({ props }) => ({ id: `${props.mount}/${props.name}` }),
 
   async read(call) {
     const data = await vault(call, "GET", call.id);

@@ -52,14 +52,11 @@ export default resource(Props).options({
   description: "A template for tokens.",
 }).methods({
   async create(call) {
-    const id = call.props.name;
-    if (await vault(call, "GET", path(id))) {
-      throw new Error(`The role ${id} already exists. Import it instead.`);
-    }
-
     await write(call);
-    return { id };
+    return { id: call.props.name };
   },
+
+  find: ({ props }) => ({ id: props.name }),
 
   async read(call) {
     const role = await vault<Role>(call, "GET", path(call.id));

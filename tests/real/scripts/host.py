@@ -34,6 +34,8 @@ class Instance:
     type: str
     props: dict[str, Any]
     import_id: str | None = None
+    # Terraform only. Under Pulumi, the script's schema sets the order.
+    create_first: bool = False
 
 
 Program = dict[str, Instance]
@@ -77,6 +79,8 @@ def write_package(workspace: Workspace, folder: Path) -> None:
 
 
 class Host(ABC):
+    executable: Path
+
     def __init__(self, workspace: Workspace) -> None:
         self.workspace = workspace
         self.settings: dict[str, Any] = {"permissions": {"all": True}}

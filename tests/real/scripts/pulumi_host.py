@@ -14,13 +14,14 @@ from scripts.host import Host, Output, Program, TypedNull
 class PulumiHost(Host):
     def __init__(self, workspace: Workspace) -> None:
         super().__init__(workspace)
+        self.executable = tool("bin/pulumi")
         self._pulumi = Pulumi(workspace)
         self._plugin = workspace.session.mkdir("plugin") / "pulumi-resource-denobridge"
         self._plugin.symlink_to(denobridge_binary())
         workspace.env["PATH"] = f"{self._plugin.parent}:{workspace.env['PATH']}"
 
     def install(self) -> None:
-        schema = json.loads(self.run(tool("bin/pulumi"), "package", "get-schema", self._plugin, "--", "./package"))
+        schema = json.loads(self.run(self.executable, "package", "get-schema", self._plugin, "--", "./package"))
         (self.workspace.directory / f"sdks/{self.name}.yaml").write_text(json.dumps(Package(schema).declaration()))
 
     def plan(self, program: Program) -> Outcome:

@@ -18,7 +18,7 @@ _ARCHITECTURE = "amd64" if platform.machine() == "x86_64" else "arm64"
 class TerraformHost(Host):
     def __init__(self, workspace: Workspace, executable: str) -> None:
         super().__init__(workspace)
-        self._executable = tool(f"bin/{executable}")
+        self.executable = tool(f"bin/{executable}")
         self._schemas: dict[str, Any] = {}
         self._program: Program = {}
         cli_config = write_cli_config(workspace.directory / "terraformrc", mirror="mirror")
@@ -33,8 +33,8 @@ class TerraformHost(Host):
         self.run(denobridge_binary(), "build", self.package, f"--address={address}", "--mirror=mirror", binary, out)
         requirements = {"required_providers": {self.name: {"source": address}}}
         self._write("provider.tf.json", json.dumps({"terraform": requirements, "provider": {self.name: self.settings}}))
-        self.run(self._executable, "init", "-upgrade")
-        schemas = json.loads(self.run(self._executable, "providers", "schema", "-json"))
+        self.run(self.executable, "init", "-upgrade")
+        schemas = json.loads(self.run(self.executable, "providers", "schema", "-json"))
         self._schemas = schemas["provider_schemas"][address]["resource_schemas"]
 
     def plan(self, program: Program) -> Outcome:
@@ -49,7 +49,7 @@ class TerraformHost(Host):
         return self._operate("destroy", "-auto-approve")
 
     def _operate(self, *arguments: str) -> Outcome:
-        return terraform.outcome(*self.workspace.run([self._executable, *arguments, "-json"]))
+        return terraform.outcome(*self.workspace.run([self.executable, *arguments, "-json"]))
 
     def _write(self, name: str, text: str) -> None:
         (self.workspace.directory / name).write_text(text)
@@ -62,7 +62,11 @@ class TerraformHost(Host):
         lines = []
         for name, instance in program.items():
             kind = self._type(name)
-            lines += [f'resource "{kind}" "{name}" {{', *self._body(instance.props, self._schemas[kind]["block"]), "}"]
+            body = self._body(instance.props, self._schemas[kind]["block"])
+            if instance.create_first:
+                body.append("lifecycle { create_before_destroy = true }")
+
+            lines += [f'resource "{kind}" "{name}" {{', *body, "}"]
             if instance.import_id:
                 lines += ["import {", f"to = {kind}.{name}", f'id = "{instance.import_id}"', "}"]
         self._write("main.tf", "\n".join(lines) + "\n")

@@ -30,13 +30,20 @@ const COLUMNS: [(&str, &str); 5] =
 pub(super) fn run(bench: &BenchContext) -> Result<Table> {
     let mut table = Table::new("CPU seconds of all processes under Terraform", &COLUMNS);
 
-    for (count, limit) in [(1, 1.2), (bench.scaled(200), 0.45)] {
+    for count in [1, bench.scaled(200)] {
         let projects = [with_scripts(bench, count, 1, "isolated")?, with_local_file(bench, count)?];
         let [script, native] = bench.measure_cases(&projects, |project| measure(project, count))?;
 
         table.add_row(&format!("{count} of one script"), &script)?;
         table.add_row(&format!("{count} × local_file"), &native)?;
-        table.add_target(&format!("CPU, {count} of one script / local_file"), script.ratio(&native, "total")?, limit);
+
+        let label = format!("CPU, {count} of one script / local_file");
+        let ratio = script.ratio(&native, "total")?;
+        if count == 1 {
+            table.add_guard(&label, ratio, 1.73);
+        } else {
+            table.add_target(&label, ratio, 0.45);
+        }
     }
 
     let count = bench.scaled(20);

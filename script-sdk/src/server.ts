@@ -264,7 +264,10 @@ function createHostCaller(
 
   return {
     signal,
-    reportSecret: (value) => connection.notify("reportSecret", { value }),
+    // Logs take another way to the host, so they could overtake a notification.
+    async reportSecret(value) {
+      await connection.request("reportSecret", { value });
+    },
     lock: (key) => connection.request("lock", { key, requestId }),
     async reportId(id) {
       await connection.notify("reportId", { id, requestId });

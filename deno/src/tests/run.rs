@@ -160,6 +160,20 @@ async fn stdout_is_logged_only_on_failure_or_request() {
 
 #[needs(deno)]
 #[tokio::test]
+async fn secret_result_is_redacted_at_once() {
+    let (fixture, spec) = start(Limits::default());
+    let body = r#"for (let index = 0; index < 30; index++) {
+      console.error("output", await run("/bin/sh", ["-c", `echo token-number-${index + 10}`], { secret: true }));
+    }"#;
+    fixture.write_raw_script(&SCRIPT.replace("if (props.id) await reportId(props.id);", body));
+
+    create(&fixture, &spec, json!({ "command": "true" }), &patient()).await.unwrap();
+    fixture.pool.shutdown().await;
+    assert_eq!(log(&fixture, LogLevel::Error), ["(sensitive)"; 30]);
+}
+
+#[needs(deno)]
+#[tokio::test]
 async fn loader_variable_has_a_hint() {
     let (fixture, mut spec) = start(Limits::default());
     spec.environment.push(("LD_LIBRARY_PATH".into(), "/opt/lib".into()));

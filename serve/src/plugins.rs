@@ -14,6 +14,7 @@ use denobridge_core::hinted::HintLine;
 use denobridge_framework::BuildError;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
 use denobridge_integrations::run_state::CommandDir;
+use denobridge_process::inspect;
 use denobridge_pulumi::{Invocation, Options, PackageSource, StopReason};
 use denobridge_registry::Environment;
 use denobridge_scripts::generic::{self, GenericOptions, PROVIDER_NAME, Runtime};
@@ -117,7 +118,14 @@ fn release_provider(release: &Release, runtime: Runtime) -> Result<Arc<dyn Provi
 /// Creates the runtime for a host's scripts. Only a host stores the objects that it adopts, so `try` and `check` never do.
 fn plugin_runtime(host: HostKind) -> Runtime {
     let adopted_types = std::env::var(generic::ADOPT_VARIABLE).unwrap_or_default();
-    Runtime::default().with_stripping_host(host == HostKind::Terraform).with_adopted_types(&adopted_types)
+    let runtime = Runtime::default().with_stripping_host(host == HostKind::Terraform);
+    if adopted_types.is_empty() {
+        return runtime;
+    }
+
+    // The host's process is the parent of every provider process.
+    let run_id = inspect::parent_id().and_then(|id| Some(format!("{id}-{}", inspect::start_time(id)?)));
+    runtime.with_adopted_types(&adopted_types).with_run_id(run_id)
 }
 
 /// Serves the provider to the parent Terraform process until it requests shutdown.

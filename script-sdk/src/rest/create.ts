@@ -44,7 +44,10 @@ export async function createObject(
 
   // Many APIs would silently take over an existing object.
   const existingId = await findExisting(planned);
-  if (existingId !== undefined) throw createExistsError(existingId);
+  if (existingId !== undefined) {
+    const { message } = createExistsError(existingId);
+    throw new Error(`${message}, or list its type in DENOBRIDGE_ADOPT`);
+  }
 
   const created = await sendCreate(planned);
   const { id, jobStatus } = await awaitCreate(planned, created, context);

@@ -36,6 +36,7 @@ pub struct Runtime {
     owner: Option<Arc<dyn HintProvider>>,
     host_strips_attributes: Option<bool>,
     adopted_types: Arc<str>,
+    run_id: Option<String>,
 }
 
 #[derive(Default)]
@@ -71,6 +72,13 @@ impl Runtime {
     #[must_use]
     pub fn with_adopted_types(self, list: &str) -> Self {
         Self { adopted_types: list.into(), ..self }
+    }
+
+    /// Sets the value that the provider processes of one run have in common.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_run_id(self, run_id: Option<String>) -> Self {
+        Self { run_id, ..self }
     }
 
     /// Without a declaration, as in a program that embeds this crate, Terraform's handshake variable decides.
@@ -141,6 +149,7 @@ impl Runtime {
             detect_write_only_changes: settings.detect_write_only_changes,
             owner: self.owner.clone(),
             adopted_types: Arc::clone(&self.adopted_types),
+            run_id: self.run_id.clone(),
             ledger: Ledger::default(),
             leases: LeaseTable::default(),
             imported_modules: ModuleCache::default(),
@@ -191,6 +200,8 @@ pub(crate) struct ScriptRunner {
     pub owner: Option<Arc<dyn HintProvider>>,
     /// The resource types whose existing objects to adopt, separated by commas.
     pub(super) adopted_types: Arc<str>,
+    /// The value that the provider processes of this run have in common.
+    pub run_id: Option<String>,
     /// The objects of those types that this run has seen.
     pub ledger: Ledger,
     /// The ephemeral resources that are open.

@@ -44,8 +44,25 @@ export default resource(Props).methods({
     return props ? { props } : { exists: false };
   },
   update: async ({ id, props }) => void await send("PUT", id, props),
-  delete: async ({ id }) => void await send("DELETE", id),
+  async delete({ id }) {
+    await new Promise((resolve) => setTimeout(resolve, DELETE_DELAY));
+    await send("DELETE", id);
+  },
 });
+"""
+
+MOVED_TO_ANOTHER_CONFIGURATION = """\
+provider "ci" {
+  alias       = "other"
+  permissions = { all = true }
+}
+
+resource "ci_queue" "b" {
+  provider = ci.other
+  name     = "jobs"
+  zone     = "eu"
+  size     = 5
+}
 """
 
 SLOW = pytest.mark.slow
@@ -68,12 +85,12 @@ def api():
         server.shutdown()
 
 
-def install(host, api, *, create_first=False):
+def install(host, api, *, create_first=False, delete_delay=0):
     manifest = {"name": "ci", "version": "1.0.0", "permissions": {"*": ["net"]}}
     (host.package / "denobridge.json").write_text(json.dumps(manifest))
 
     script = SCRIPT.replace("URL", api.url).replace("CREATE_FIRST", json.dumps(create_first))
-    (host.package / "queue.ts").write_text(script)
+    (host.package / "queue.ts").write_text(script.replace("DELETE_DELAY", str(delete_delay)))
     host.install()
 
 
@@ -155,8 +172,7 @@ def test_interrupted_creates_recover(host, api, fault):
     api.dropped = set(lost)
 
     output = apply_with_fault(host, api, program, fault, late)
-    is_killed = fault == "SIGKILL" or (fault == "SIGTERM" and isinstance(host, PulumiHost))
-    if not is_killed:
+    if fault != "SIGKILL":
         assert len(stored_ids(host)) == len(program) - len(lost), output
         assert "The object may exist" in output
 
@@ -204,3 +220,18 @@ def test_managed_object_is_never_adopted(host, api):
     outcome = adopt(host, renamed)
     assert_converged(host, api, renamed if outcome.ok else program)
     assert (list(api.queues), api.deleted) == (["q0"], [])
+
+
+@pytest.mark.warns("Adopting the existing object", "Keeping the object")
+@pytest.mark.parametrize("host", ["terraform"], indirect=True)
+def test_other_configuration_deletes_no_adopted_object(host, api):
+    install(host, api, delete_delay=2000)
+    host.apply({"a": queue("jobs")}).check()
+
+    (host.workspace.directory / "main.tf").write_text(MOVED_TO_ANOTHER_CONFIGURATION)
+    host.workspace.env["DENOBRIDGE_ADOPT"] = "ci_queue"
+
+    # Terraform deletes and creates at once, so either can come first.
+    command = [host.executable, "apply", "-auto-approve", "-json"]
+    assert any(host.workspace.run(command)[0] for _ in range(2))
+    assert stored_ids(host) == list(api.queues) and len(api.queues) == 1

@@ -57,7 +57,7 @@ impl Ledger {
 }
 
 /// Returns the same key for every spelling of a script's path.
-fn script_key(script: &Script) -> String {
+pub(super) fn script_key(script: &Script) -> String {
     let location = &script.spec.script;
 
     match std::path::absolute(Path::new(location)) {

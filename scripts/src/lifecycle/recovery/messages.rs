@@ -29,8 +29,8 @@ pub(super) fn exists_error(script: &Script, id: &str) -> Diagnostic {
         redact_urls(&script.spec.script)
     );
     let hint = format!(
-        "if no other resource or project manages the object, adopt it by running once with {}. Or import it, with an \
-         `import` block in Terraform or the `import` option in Pulumi",
+        "if this resource replaces that object, let the replacement delete first. If no state has the object, import \
+         it, or adopt it by running once with {}",
         adopt_setting(script)
     );
     Diagnostic::error(EXISTS_SUMMARY, Hinted::new(message).or_hint(hint).spaced())
@@ -38,8 +38,8 @@ pub(super) fn exists_error(script: &Script, id: &str) -> Diagnostic {
 
 pub(super) fn in_state_error(id: &str) -> Diagnostic {
     let message = format!("The object {id:?} matches this resource, but the state has it too. Nothing was created.");
-    let hint = "if this resource replaces the object, let the replacement delete first. Otherwise, give the resource \
-                other props";
+    let hint = "if this resource replaces the object, let the replacement delete first, or untaint the object to keep it. \
+                If you have removed it from the state, import it. Otherwise, give the resource other props";
     Diagnostic::error(EXISTS_SUMMARY, Hinted::new(message).or_hint(hint).spaced())
 }
 

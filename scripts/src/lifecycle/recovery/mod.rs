@@ -5,6 +5,7 @@
 //! adopted, and an adopted one is never deleted in the same run.
 
 mod ledger;
+mod marks;
 mod messages;
 mod search;
 
@@ -18,6 +19,7 @@ use denobridge_framework::erased::{Create, Update};
 use denobridge_framework::{Context, Outcome, PlanEdit, PrivateData};
 
 use self::ledger::{Status, Subject};
+use self::marks::Mark;
 use self::search::{Match, search};
 use super::object::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION};
 use super::{apply, defaults, write_only};
@@ -87,12 +89,17 @@ pub(super) fn record_read(script: &Script, state: &Value) {
 pub(super) fn begin_deletion(script: &Script, prior: &Value) -> Option<Diagnostic> {
     let id = attribute(prior, "id").as_str().filter(|_| script.adopts())?;
 
+    // An adoption in another process sets and tests these marks in reverse, so at least one side sees the other.
+    Mark::deleted(script, id).set();
+    let is_adopted_elsewhere = Mark::adopted(script, id).is_set();
+
     script.runner.ledger.update(script, id, |status| {
-        if matches!(status, Some(Status::Adopted(_))) {
+        if is_adopted_elsewhere || matches!(status, Some(Status::Adopted(_))) {
             return Some(messages::kept_warning(id));
         }
 
         *status = Some(Status::Seen);
+        Mark::replaced(script, id).clear();
         None
     })
 }
@@ -119,8 +126,18 @@ pub(crate) async fn plan_create<F: Future<Output = Result<Comparison, Diagnostic
         return Ok(messages::cannot_find_warning(script).into());
     }
 
-    let found = search(context, script, &config, &planned, compare).await?;
-    let Some(found) = found.filter(|found| replaced.as_ref() != Some(&found.id)) else { return Ok(Diagnostics::new()) };
+    let Some(found) = search(context, script, &config, &planned, compare).await? else { return Ok(Diagnostics::new()) };
+
+    // A refresh shows a tainted object, and the previous plan shows one that is replaced for another reason.
+    let mark = Mark::replaced(script, &found.id);
+    let is_seen = script.runner.ledger.update(script, &found.id, |status| *status == Some(Status::Seen));
+    if is_seen || replaced.as_ref() == Some(&found.id) {
+        mark.set();
+        return Ok(Diagnostics::new());
+    }
+    if mark.is_set() {
+        return Ok(Diagnostics::new());
+    }
 
     let subject = subject(context);
     script.runner.ledger.update(script, &found.id, |status| match status {
@@ -179,17 +196,31 @@ async fn claim<F: Future<Output = Result<Comparison, Diagnostics>>>(
     let ledger = &script.runner.ledger;
     ledger.wait_for_creates().await;
 
+    let is_replaced = Mark::replaced(script, &found.id).is_set();
     let is_claimed = ledger.update(script, &found.id, |status| match status {
-        None | Some(Status::Announced(_)) => {
+        None | Some(Status::Announced(_)) if !is_replaced => {
             ensure_adoptable(&found, &request.config, lifecycle)?;
+            ensure_not_deleted(script, &found.id)?;
             *status = Some(Status::Adopted(subject(context)));
             Ok(true)
         }
         // The create proceeds as it does without the variable.
-        Some(_) if !is_match || lifecycle.finds == Finds::ToAdopt => Ok(false),
-        Some(_) => Err(messages::in_state_error(&found.id)),
+        _ if !is_match || lifecycle.finds == Finds::ToAdopt => Ok(false),
+        _ => Err(messages::in_state_error(&found.id)),
     })?;
     Ok(is_claimed.then_some((found, lifecycle)))
+}
+
+/// Reserves an object for adoption, unless another provider configuration has begun to delete it.
+fn ensure_not_deleted(script: &Script, id: &str) -> Result<(), Diagnostic> {
+    let adopted = Mark::adopted(script, id);
+    adopted.set();
+
+    if Mark::deleted(script, id).is_set() {
+        adopted.clear();
+        return Err(messages::in_state_error(id));
+    }
+    Ok(())
 }
 
 /// Without `update`, an object is only adopted if `read` confirms its props and returns its outputs.

@@ -76,7 +76,10 @@ impl PackageFixture {
 
     /// Like [`Self::new`], in a run that adopts the existing objects of `types`.
     async fn adopting(description: Json, types: &str) -> Self {
-        let dir = tempfile::tempdir().unwrap();
+        Self::adopting_in(tempfile::tempdir().unwrap(), description, types).await
+    }
+
+    async fn adopting_in(dir: tempfile::TempDir, description: Json, types: &str) -> Self {
         let package = Self::package(&dir, &Self::requested_permissions(&dir), description);
 
         let runtime = Runtime::with_watcher(Watcher::new(WatcherProgram::None)).with_adopted_types(types);

@@ -208,6 +208,25 @@ async fn replacement_adopts_nothing() {
 
 #[needs(deno)]
 #[tokio::test]
+async fn apply_never_adopts_the_object_that_its_plan_replaces() {
+    let stored = stored().await;
+    let planning = PackageFixture::adopting(with_find(), TYPE).await;
+    planning.set_responses(&existing(props()));
+
+    // Terraform refreshes a tainted object, and plans its replacement as a create.
+    planning.refresh(&stored).await;
+    assert_eq!(plan_text(&planning, &props(), None).await, "");
+
+    let applying = PackageFixture::adopting_in(planning.dir, with_find(), TYPE).await;
+    assert!(create_error(&applying, &props()).await.contains("but the state has it too"));
+
+    assert!(!applying.resource().destroy(&stored).await.report.failed());
+    let next_run = PackageFixture::adopting_in(applying.dir, with_find(), TYPE).await;
+    next_run.apply_ok(&props(), None).await;
+}
+
+#[needs(deno)]
+#[tokio::test]
 async fn adopted_object_is_not_deleted() {
     let stored = stored().await;
     let fixture = PackageFixture::adopting(with_find(), TYPE).await;

@@ -4,8 +4,15 @@
 pub(crate) use linux::Stat;
 #[cfg(target_os = "linux")]
 pub use linux::{arguments, executable, start_time};
+#[cfg(target_os = "macos")]
+pub use macos::arguments;
+#[cfg(not(any(target_os = "linux", target_os = "macos")))]
+pub use portable::arguments;
 #[cfg(not(target_os = "linux"))]
-pub use portable::{arguments, executable, start_time};
+pub use portable::{executable, start_time};
+
+#[cfg(any(test, target_os = "macos"))]
+mod macos;
 
 /// Returns the ID of this process's parent.
 pub fn parent_id() -> Option<u32> {
@@ -66,6 +73,7 @@ mod portable {
     }
 
     /// Returns the command line of a running process, including the program. Empty if it is unavailable.
+    #[cfg(any(test, not(target_os = "macos")))]
     pub fn arguments(id: u32) -> Vec<String> {
         let words = |process: &Process| process.cmd().iter().map(|word| word.to_string_lossy().into_owned()).collect();
         query_process(id, ProcessRefreshKind::nothing().with_cmd(UpdateKind::Always), words).unwrap_or_default()

@@ -3,16 +3,20 @@
 use denobridge_hosts::pulumi_command::{CommandLine, Subcommand};
 use denobridge_process::inspect;
 
-/// The parsed command line. The default value stands for an unknown command.
+/// The parsed command line. The default value stands for a client other than the engine.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct EngineCommand {
     /// The command is `up`, `preview` or `watch`.
     pub(crate) is_update: bool,
+    /// The command is `up` or `watch`.
+    pub(super) applies: bool,
+    /// The command line is unavailable, so it may have any option.
+    pub(crate) is_unreadable: bool,
     /// The command is `up` without `--skip-preview`.
     pub(super) previews_first: bool,
     /// `--refresh` is set.
     pub(crate) refreshes: bool,
-    /// `--plan` is set, so the engine rejects any step that the saved preview lacks.
+    /// `--plan` or `--strict` is set, so the engine rejects any step that the preview lacks.
     pub(crate) follows_plan: bool,
     targets: Vec<String>,
     excludes: Vec<String>,
@@ -27,7 +31,13 @@ impl EngineCommand {
         let words = inspect::parent_id().map(inspect::arguments).unwrap_or_default();
         let arguments = words.get(1..).unwrap_or_default();
 
-        Self::new(&CommandLine::parse(arguments, |name| std::env::var(name).ok()))
+        // A wrapper or a debugger may be the parent instead of the engine.
+        let line = CommandLine::parse(arguments, |name| std::env::var(name).ok());
+        if line.subcommand().is_none() { Self::unreadable() } else { Self::new(&line) }
+    }
+
+    pub(super) fn unreadable() -> Self {
+        Self { is_unreadable: true, ..Self::default() }
     }
 
     fn new(line: &CommandLine) -> Self {
@@ -36,9 +46,11 @@ impl EngineCommand {
 
         Self {
             is_update: matches!(line.subcommand(), Some(Subcommand::Up | Subcommand::Preview | Subcommand::Watch)),
+            applies: matches!(line.subcommand(), Some(Subcommand::Up | Subcommand::Watch)),
+            is_unreadable: false,
             previews_first: matches!(line.subcommand(), Some(Subcommand::Up)) && !line.is_set("skip-preview"),
             refreshes: line.is_set("refresh"),
-            follows_plan: line.option("plan").is_some(),
+            follows_plan: line.option("plan").is_some() || line.is_set("strict"),
             targets: with_shorthand("target"),
             excludes: line.values("exclude"),
             replacements: with_shorthand("replace"),
@@ -57,7 +69,7 @@ impl EngineCommand {
         let is_excluded =
             self.excludes.iter().any(|pattern| self.exclude_dependents || matches_urn_pattern(pattern, urn));
 
-        !is_targeted || is_excluded
+        !is_targeted || is_excluded || self.is_unreadable
     }
 
     /// Returns `true` if `--replace` names the resource.
@@ -131,6 +143,21 @@ mod tests {
         for line in ["up --skip-preview", "up -yf", "preview", "watch"] {
             assert!(!parse(line).previews_first, "{line}");
         }
+    }
+
+    #[test]
+    fn strict_update_follows_a_plan() {
+        for (line, follows_plan) in
+            [("up --plan a", true), ("up --strict", true), ("up --strict=false", false), ("up", false)]
+        {
+            assert_eq!(parse(line).follows_plan, follows_plan, "{line}");
+        }
+    }
+
+    #[test]
+    fn unreadable_command_may_skip_any_dependent() {
+        let command = EngineCommand::unreadable();
+        assert!(command.may_skip_dependent(URN) && !command.previews_first);
     }
 
     #[test]

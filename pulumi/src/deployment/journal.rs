@@ -27,15 +27,14 @@ struct Inner {
 
 impl Journal {
     /// Opens the log once. `deployment` returns a string that only the processes of one deployment have in common.
-    pub(super) fn join(&self, deployment: impl FnOnce() -> Option<String>) {
+    pub(super) fn join(&self, deployment: impl FnOnce() -> String) {
         let mut inner = self.0.lock();
         if inner.has_joined {
             return;
         }
-        let Some(deployment) = deployment() else { return };
 
         inner.has_joined = true;
-        let name = format!("denobridge-deployment-{}", Digest::from_parts([deployment]));
+        let name = format!("denobridge-deployment-{}", Digest::from_parts([deployment()]));
         match JournalFile::open(std::env::temp_dir().join(name)) {
             Ok(file) => inner.file = Some(file),
             Err(error) => inner.error = Some(error.to_string()),

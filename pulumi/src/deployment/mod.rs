@@ -61,7 +61,7 @@ impl EngineEnvironment {
     /// Reads the environment of this process. If the engine `attached` to the plugin, the parent is not the engine.
     pub(crate) fn from_process(attached: bool) -> Self {
         Self {
-            command: if attached { EngineCommand::default() } else { EngineCommand::from_parent_process() },
+            command: if attached { EngineCommand::unreadable() } else { EngineCommand::from_parent_process() },
             sdk: if attached { SdkContext::default() } else { SdkContext::from_process() },
             home: pulumi::home_dir(|name| std::env::var_os(name).map(PathBuf::from), std::env::home_dir()),
             replacement_order: std::env::var_os(REPLACEMENT_ORDER_ENV_VAR).map(|order| order.display().to_string()),
@@ -133,12 +133,25 @@ pub(crate) struct ResourceProgress {
     pub(crate) requires_replacement: bool,
     /// Diff requested an update only to encrypt stored outputs.
     pub(crate) only_encrypts: bool,
+    /// The engine replaces the resource, although the preview of this update did not show that.
+    pub(crate) is_unpreviewed: bool,
+    /// What Diff found, if a dependency's replacement has changed the object.
+    pub(crate) damage: Option<Damage>,
     /// Diff found that the object no longer exists.
     pub(crate) is_gone: bool,
     /// The paths of the `ignoreChanges` option, which Create does not receive.
     pub(crate) ignored: Vec<PropertyPath>,
     /// Delete was called.
     pub(crate) deleted: bool,
+}
+
+/// A change that the replacement of a dependency has made to a kept object.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Damage {
+    /// No preview has shown the change, so it waits for the next update.
+    New,
+    /// The change happened in an earlier update, and Diff shows its repair.
+    Shown,
 }
 
 /// The progress of the engine's refresh of a resource.
@@ -178,9 +191,17 @@ impl Deployment {
 
     /// Connects to the other plugin processes that serve this engine and the stack of `urn`.
     pub(crate) fn join(&self, engine: &EngineLog, urn: &str) {
-        if !urn.is_empty() {
-            self.journal.join(|| Some(format!("{} {}", engine.address()?, stack_digest(urn))));
+        if !urn.is_empty()
+            && let Some(address) = engine.address()
+        {
+            self.journal.join(|| format!("{address} {}", stack_digest(urn)));
+            self.preview.join(&address);
         }
+    }
+
+    /// Returns `true` if the command is known to apply its steps in this deployment.
+    pub(crate) fn is_applying(&self) -> bool {
+        self.command.applies && !self.preview.is_preview()
     }
 
     /// Returns the on-disk records of the stack of `urn`.

@@ -1,18 +1,19 @@
-//! Tells an update which resources its preview kept: those that it showed as unchanged or updated in place.
+//! Tells an update which replacements its preview showed.
 //!
 //! In a plain `pulumi up`, one engine process runs the preview and the update, with new plugin processes for each. They
-//! share the file `PULUMI_HOME/denobridge/previews/ENGINE`, which has one line of JSON for each result.
+//! share the file `PULUMI_HOME/denobridge/previews/ENGINE`, which has one line of JSON for each entry.
 //!
-//! Check and Diff do not state whether they belong to a preview. Every process therefore writes its results, and reads
-//! the file only once, before its first write. A process that finds a result for one of its resources runs the update.
+//! Check and Diff do not state whether they belong to a preview. But the engine serves each deployment at its own
+//! address, so every process records that address. The first one in the file is the preview's.
 
-use std::collections::HashMap;
+use std::collections::HashSet;
 use std::fs::{self, File};
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
 use denobridge_process::inspect;
+use serde::{Deserialize, Serialize};
 
 use super::digest::Digest;
 use super::records::{DAY, age};
@@ -22,13 +23,21 @@ use super::records::{DAY, age};
 pub(crate) struct PreviewRecord {
     path: Option<PathBuf>,
     /// `None` if the file cannot be opened. The update then runs as it does without a preview.
-    file: OnceLock<Option<RecordFile>>,
+    phase: OnceLock<Option<Phase>>,
 }
 
-struct RecordFile {
-    writer: File,
-    /// Whether each resource was kept, by the hash of its URN.
-    earlier: HashMap<Digest, bool>,
+enum Phase {
+    Preview(File),
+    /// Has the hashes of the subjects that the preview showed.
+    Update(HashSet<Digest>),
+}
+
+#[derive(Deserialize, Serialize)]
+enum Entry {
+    /// The hash of a deployment's address.
+    Deployment(Digest),
+    /// The hash of a subject.
+    Shown(Digest),
 }
 
 impl PreviewRecord {
@@ -40,46 +49,64 @@ impl PreviewRecord {
         Self { path, ..Self::default() }
     }
 
-    pub(crate) fn was_kept(&self, urn: &str) -> bool {
-        self.file().is_some_and(|file| file.earlier.get(&Digest::from_parts([urn])) == Some(&true))
+    /// Determines, once, whether the deployment at `address` is the preview or the update.
+    pub(super) fn join(&self, address: &str) {
+        self.phase.get_or_init(|| Phase::open(self.path.as_ref()?, Digest::from_parts([address])).ok());
     }
 
-    pub(crate) fn mark_kept(&self, urn: &str) {
-        self.append(urn, true);
+    /// Returns `true` in the preview of a `pulumi up`.
+    pub(super) fn is_preview(&self) -> bool {
+        matches!(self.phase.get(), Some(Some(Phase::Preview(_))))
     }
 
-    /// Overrides [`Self::mark_kept`]. An option such as `replaceWith` replaces a resource despite its diff.
-    pub(crate) fn mark_replaced(&self, urn: &str) {
-        self.append(urn, false);
+    /// Returns `true` in an update whose preview showed neither a replacement nor a possible loss of the resource.
+    pub(crate) fn omits(&self, urn: &str) -> bool {
+        matches!(self.phase.get(), Some(Some(Phase::Update(shown))) if !shown.contains(&Digest::from_parts([urn])))
     }
 
-    fn append(&self, urn: &str, is_kept: bool) {
-        let Some(file) = self.file() else { return };
-
-        let entry = serde_json::json!([Digest::from_parts([urn]), is_kept]);
-        let _ = (&file.writer).write_all(format!("{entry}\n").as_bytes());
+    /// Returns `true` in an update whose preview has marked `subject`.
+    pub(crate) fn has_shown(&self, subject: &str) -> bool {
+        matches!(self.phase.get(), Some(Some(Phase::Update(_)))) && !self.omits(subject)
     }
 
-    fn file(&self) -> Option<&RecordFile> {
-        self.file.get_or_init(|| RecordFile::open(self.path.as_ref()?).ok()).as_ref()
+    /// Records that the preview shows `subject`: the URN of a replacement or of a dependent that may be lost, or the
+    /// hash of a dependent's drift.
+    pub(crate) fn mark_shown(&self, subject: &str) {
+        if let Some(Some(Phase::Preview(file))) = self.phase.get() {
+            // Without the entry, the update is only more careful.
+            let _ = append(file, &Entry::Shown(Digest::from_parts([subject])));
+        }
     }
 }
 
-impl RecordFile {
-    fn open(path: &Path) -> io::Result<Self> {
+impl Phase {
+    fn open(path: &Path, deployment: Digest) -> io::Result<Self> {
         if let Some(dir) = path.parent().filter(|_| !path.exists()) {
             fs::create_dir_all(dir)?;
             remove_expired(dir)?;
         }
 
-        let writer = File::options().create(true).append(true).open(path)?;
+        let file = File::options().create(true).append(true).open(path)?;
+        append(&file, &Entry::Deployment(deployment))?;
 
-        // Another process may still be writing the last line.
+        // Plugins of other versions write other lines, and the last line may be unfinished.
         let text = fs::read_to_string(path)?;
-        let earlier = text.lines().filter_map(|line| serde_json::from_str::<(Digest, bool)>(line).ok()).collect();
+        let mut first_deployment = None;
+        let mut shown = HashSet::new();
+        for entry in text.lines().filter_map(|line| serde_json::from_str(line).ok()) {
+            match entry {
+                Entry::Deployment(digest) => _ = first_deployment.get_or_insert(digest),
+                Entry::Shown(digest) => _ = shown.insert(digest),
+            }
+        }
 
-        Ok(Self { writer, earlier })
+        Ok(if first_deployment == Some(deployment) { Self::Preview(file) } else { Self::Update(shown) })
     }
+}
+
+fn append(mut file: &File, entry: &Entry) -> io::Result<()> {
+    let line = serde_json::to_string(entry)? + "\n";
+    file.write_all(line.as_bytes())
 }
 
 /// Identifies the parent process, even after its ID is reused.
@@ -108,22 +135,32 @@ fn remove_expired(dir: &Path) -> io::Result<()> {
 mod tests {
     use super::*;
 
+    fn join(home: &Path, address: &str) -> PreviewRecord {
+        let record = PreviewRecord::of_parent_process(home);
+        record.join(address);
+        record
+    }
+
     #[test]
-    fn only_later_processes_see_results() {
+    fn update_sees_only_the_preview() {
         let home = tempfile::tempdir().unwrap();
-        let preview = PreviewRecord::of_parent_process(home.path());
-        preview.mark_kept("database");
-        preview.mark_kept("key");
-        preview.mark_replaced("key");
+        join(home.path(), "preview").mark_shown("key");
 
-        assert!(!preview.was_kept("database"));
+        let second_instance = join(home.path(), "preview");
+        assert!(second_instance.is_preview() && !second_instance.omits("database"));
 
-        let update = PreviewRecord::of_parent_process(home.path());
-        update.mark_kept("key");
+        join(home.path(), "update").mark_shown("database");
 
-        assert!(update.was_kept("database"));
-        assert!(!update.was_kept("key"));
-        assert!(!update.was_kept("new"));
+        let update = join(home.path(), "update");
+        assert!(update.omits("database") && !update.omits("key"));
+    }
+
+    #[test]
+    fn empty_preview_shows_nothing() {
+        let home = tempfile::tempdir().unwrap();
+        join(home.path(), "preview");
+
+        assert!(join(home.path(), "update").omits("database"));
     }
 
     #[test]
@@ -133,7 +170,7 @@ mod tests {
         old.set_modified(std::time::SystemTime::now() - DAY * 2).unwrap();
         File::create(dir.path().join("running")).unwrap();
 
-        RecordFile::open(&dir.path().join("new")).unwrap();
+        Phase::open(&dir.path().join("new"), Digest::default()).unwrap();
 
         assert!(!dir.path().join("old").exists());
         assert!(dir.path().join("running").exists());

@@ -68,7 +68,8 @@ pub(crate) struct Parent {
     pub(crate) risk: DependentRisk,
     /// The replacement creates first by default, so probes mean that the program sets `deleteBeforeReplace`.
     pub(crate) order_is_explicit: bool,
-    /// The preview of this update showed no replacement. Plugins of other versions omit the field.
+    /// The preview of this update showed no replacement, so the update stops before it deletes first. Plugins of other
+    /// versions omit the field.
     #[serde(default)]
     pub(crate) is_unpreviewed: bool,
 }

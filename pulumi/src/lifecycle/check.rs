@@ -144,12 +144,18 @@ impl EngineRequest {
         let mut outputs = request.replaced_outputs(old_outputs, inputs).await?;
 
         // After an empty diff, only an explicit option causes a replacement. A missing object has nothing to lose.
-        let is_unpreviewed = progress.has_changes == Some(true) && !progress.is_gone && self.was_kept_by_preview();
-        let parent = Parent { is_unpreviewed, ..self.as_parent(progress.deletes_first.as_ref()) };
+        let is_unpreviewed = progress.has_changes == Some(true) && !progress.is_gone && self.is_unpreviewed();
+        self.with_progress(|progress| progress.is_unpreviewed = is_unpreviewed);
 
         // Delete would stop too, but by then the engine has deleted the dependents that belong to other plugins.
-        if is_unpreviewed && progress.deletes_first.is_some() {
+        let must_stop = is_unpreviewed && !self.may_create_first();
+        if must_stop && progress.deletes_first.is_some() {
             return Err(self.unpreviewed_deletion_error(&self.subject.name));
+        }
+
+        let parent = Parent { is_unpreviewed: must_stop, ..self.as_parent(progress.deletes_first.as_ref()) };
+        if progress.deletes_first.is_some() {
+            self.warn_if_command_unreadable();
         }
 
         // A dependent can only block the deletion of an object that exists on a server.

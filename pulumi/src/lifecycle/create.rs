@@ -8,6 +8,10 @@ use crate::replacement::{exposure, order};
 use crate::request::plan::AppliedResource;
 use crate::request::{EngineRequest, ResourceEdit};
 
+/// The hint for a failed creation in a replacement that the preview did not show.
+const UNPREVIEWED_CONFLICT_HINT: &str =
+    "the old object was not deleted. If it causes this error, run `pulumi up` again to preview its replacement";
+
 impl EngineRequest {
     pub(crate) async fn create(&self, inputs: PropertyMap) -> Result<AppliedResource, RequestError> {
         if self.is_action() {
@@ -18,8 +22,9 @@ impl EngineRequest {
         // If this creation is part of a replacement, first report the dependents that may be lost with the old object.
         let replacement = self.cascades().replacement();
         if let Some(replacement) = replacement {
-            self.deployment.preview.mark_replaced(&self.subject.urn);
-            self.warn_if_replacement_unpreviewed(replacement.cascade);
+            if self.progress().is_unpreviewed {
+                self.warn_about_unpreviewed_replacement();
+            }
             self.cascades().announce(replacement.cascade);
             self.flush_log().await;
         }
@@ -53,7 +58,14 @@ impl EngineRequest {
     /// Adds a hint to a failed creation if the old object of its replacement has not been deleted.
     fn with_conflict_hint(&self, failure: RequestError, replacement: Option<Replacement>) -> RequestError {
         let old_exists = replacement.is_some_and(|replacement| !replacement.is_deleted && !replacement.is_gone);
-        match order::conflict_hint(&self.subject.name, self.progress().deletes_first.as_ref()) {
+        let progress = self.progress();
+        let hint = if progress.is_unpreviewed {
+            Some(UNPREVIEWED_CONFLICT_HINT.to_owned())
+        } else {
+            order::conflict_hint(&self.subject.name, progress.deletes_first.as_ref())
+        };
+
+        match hint {
             Some(hint) if old_exists && !self.is_state_only() => failure.with_hint(&hint),
             _ => failure,
         }

@@ -80,10 +80,21 @@ impl EngineRequest {
         if progress.checked {
             self.warn_about_misspelled_paths(edit.ignored);
 
-            // A preview promises nothing about an update with unknown inputs, or a dependent that it named as exposed.
-            let is_conclusive = !diff.has_changes() || !edit.inputs.values().any(PropertyValue::contains_unknown);
-            if !diff.is_replacement() && is_conclusive && exposure.is_none() {
-                self.deployment.preview.mark_kept(&self.subject.urn);
+            if !diff.planned_defaults.is_empty() && !self.is_foreign(edit.outputs) {
+                let name = &self.subject.name;
+                let changes = diff.planned_defaults.join(", ");
+                self.info_once(&format!("{name:?} gets new values for properties that the program omits: {changes}"));
+                self.flush_log().await;
+            }
+
+            // After a rename, the probe has listed the dependent under its old URN.
+            if exposure.as_ref().is_some_and(|exposure| exposure.has_new_risk && !exposure.is_through_provider) {
+                self.deployment.preview.mark_shown(&self.subject.urn);
+            }
+
+            // Only a replacement that the preview showed deletes an existing object first by default.
+            if diff.has_changes() && !diff.is_gone && self.is_unpreviewed() && self.may_create_first() {
+                diff.deletes_first = None;
             }
 
             // Set the flag even if nothing changed, because an earlier run may have deleted the object and failed to
@@ -148,7 +159,9 @@ impl EngineRequest {
             }
             // The engine has not seen the result of this read.
             CurrentState::Verified(refreshed) | CurrentState::Refreshed(refreshed) => {
-                self.warn_outdated_state(&stored, &refreshed);
+                if self.progress().damage.is_none() {
+                    self.warn_outdated_state(&stored, &refreshed);
+                }
                 self.diff_against_state(refreshed, edit).await?
             }
             CurrentState::Gone => return self.diff_missing(stored, edit, exposure).await,
@@ -232,54 +245,6 @@ impl EngineRequest {
         Ok(confirmed)
     }
 
-    /// Checks whether a dependent of a replaced resource still exists. Any drift is reported but not corrected.
-    async fn check_dependent(
-        &self,
-        current: CurrentState,
-        edit: &ResourceEdit<'_>,
-        exposure: &Exposure,
-    ) -> Result<CurrentState, RequestError> {
-        if self.is_state_only() || self.is_unconfigured() {
-            return Ok(current);
-        }
-
-        let name = &self.subject.name;
-        if exposure.is_through_provider {
-            self.info_once(&format!("{name:?} may be lost, because its provider's settings use a replaced resource"));
-        }
-
-        // Read the object unless that already happened. Once it is known to exist, later updates can skip this check.
-        let stored = match current {
-            CurrentState::Stored(stored) => stored,
-            CurrentState::Gone => return Ok(current),
-            CurrentState::Refreshed(_) | CurrentState::Verified(_) => {
-                exposure.resolve();
-                return Ok(current);
-            }
-        };
-        let refreshed = match self.read_or_warn(&stored).await? {
-            CurrentState::Verified(refreshed) => refreshed,
-            gone_or_unread => return Ok(gone_or_unread),
-        };
-        exposure.resolve();
-
-        // Only report drift in the properties that the program sets.
-        let drifted: Vec<_> = self
-            .outdated_inputs(&stored, &refreshed)
-            .filter(|field| edit.old_inputs.contains_key(&*field.pulumi))
-            .map(|field| format!("`{}`", field.pulumi))
-            .collect();
-        if !drifted.is_empty() {
-            let message = format!("the object of {name:?} differs from its state in {}", drifted.join(", "));
-            let hint = "to review and correct the difference, run `pulumi up --refresh`";
-            self.info_once(&Hinted::new(message).or_hint(hint));
-        }
-        self.flush_log().await;
-
-        // Return the stored state, so that the drift does not become part of the plan.
-        Ok(CurrentState::Stored(stored))
-    }
-
     /// Returns the diff for an object that no longer exists.
     ///
     /// If the preview mentioned the resource, the diff recreates the object. Otherwise the next update does.
@@ -350,7 +315,10 @@ impl EngineRequest {
         // Only recreate the object if the preview showed a step for the resource, or warned that it may be lost.
         let has_step = edit.has_changed_inputs() || self.stored_status(edit.outputs)? != ResourceStatus::Ready;
         let is_loss_unpreviewed = match exposure {
-            Some(exposure) => exposure.unpreviewed_parent.is_some(),
+            Some(exposure) => {
+                let is_unlisted = !exposure.is_earlier && !exposure.is_through_provider && self.is_unpreviewed();
+                exposure.unpreviewed_parent.is_some() || is_unlisted
+            }
             None => has_deleted_first,
         };
         if is_loss_unpreviewed && !has_step {
@@ -386,9 +354,13 @@ impl EngineRequest {
         let is_skipped = self.deployment.command.may_skip_dependent(&self.subject.urn);
         let predicted = self.cascades().predict(edit.old_inputs, &properties);
         let may_change = predicted != *edit.old_inputs || self.stored_status(edit.outputs)? == ResourceStatus::Tainted;
-        if is_previewed && !is_skipped && may_change {
+        self.warn_if_command_unreadable();
+
+        // A dependent that the preview did not list waits for its own Diff, which can still create first.
+        let is_unlisted = self.is_unpreviewed() && self.may_create_first();
+        if is_previewed && !is_skipped && !is_unlisted && may_change {
             match self.probe_with(&ResourceEdit { inputs: &predicted, ..*edit }).await {
-                Ok(response) if !response.replaces.is_empty() && self.was_kept_by_preview() => {
+                Ok(response) if !response.replaces.is_empty() && self.is_unpreviewed() => {
                     return Err(self.unpreviewed_deletion_error(&self.subject.name));
                 }
                 Ok(response) if !response.replaces.is_empty() => return Ok(response),
@@ -401,6 +373,8 @@ impl EngineRequest {
 
         // The dependent is kept. Record it, so that a later request can check whether it was lost with its parent.
         if risk != DependentRisk::None {
+            self.deployment.preview.mark_shown(&self.subject.urn);
+
             let keys = self.keys();
             self.deployment.journal.append(Event::DependentKept(KeptDependent {
                 name: self.subject.name.clone(),
@@ -520,7 +494,8 @@ impl EngineRequest {
             ..DiffResponse::default()
         };
         let unedited_causes = unedited_causes(&plan, edit, self.fields());
-        Ok(DiffOutcome { response, deletes_first, unedited_causes, ..DiffOutcome::default() })
+        let planned_defaults = changes::planned_defaults(self.fields(), &plan, edit);
+        Ok(DiffOutcome { response, deletes_first, unedited_causes, planned_defaults, ..DiffOutcome::default() })
     }
 }
 
@@ -571,6 +546,8 @@ struct DiffOutcome {
     deletes_first: Option<DeleteFirstReason>,
     /// See [`unedited_causes`].
     unedited_causes: Vec<String>,
+    /// See [`changes::planned_defaults`].
+    planned_defaults: Vec<String>,
     /// A read did not find the object.
     is_gone: bool,
     /// The update only encrypts stored outputs.

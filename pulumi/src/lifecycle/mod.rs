@@ -6,6 +6,7 @@ pub(crate) mod configure;
 mod create;
 mod deferred_failures;
 mod delete;
+mod dependents;
 mod diff;
 mod ignored;
 pub(crate) mod invoke;

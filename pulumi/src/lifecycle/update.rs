@@ -4,8 +4,10 @@ use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::Action;
 
 use crate::assets;
+use crate::deployment::Damage;
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
+use crate::replacement::exposure;
 use crate::replacement::guard::{self, ObjectOrigin};
 use crate::request::plan::ResourcePlan;
 use crate::request::prior_state::PriorState;
@@ -26,7 +28,10 @@ impl EngineRequest {
 
         // The engine only updates an unchanged resource if its last operation failed.
         let is_retry = self.is_bridged() && self.progress().has_changes == Some(false);
-        let (prior, mut refreshed) = match self.current_state(&stored, edit, is_retry).await? {
+        let damage = self.progress().damage;
+        let force_refresh = is_retry || damage == Some(Damage::Shown);
+
+        let (prior, mut refreshed) = match self.current_state(&stored, edit, force_refresh).await? {
             CurrentState::Stored(prior) => (prior, false),
             CurrentState::Refreshed(prior) | CurrentState::Verified(prior) => (prior, true),
             CurrentState::Gone => {
@@ -94,6 +99,13 @@ impl EngineRequest {
         self.with_progress(|progress| progress.stored = None);
         let updated = ResourceEdit { outputs: &outputs, old_inputs: edit.inputs, ..*edit };
         guard::protect(self, &updated, ObjectOrigin::Existing);
+
+        // The record of damage depends on the state, which has just changed.
+        match damage {
+            Some(Damage::New) => self.cascades().record(&[self.keys().record(&outputs, edit.inputs)]),
+            Some(Damage::Shown) => exposure::remove_record(&self.deployment, self.keys(), edit),
+            None => {}
+        }
         Ok(outputs)
     }
 

@@ -29,6 +29,7 @@ impl CascadeTracker<'_> {
     pub(crate) fn begin(&self, parent: Parent, old: Option<ResourceKey>, is_gone: bool, outputs: ReplacedOutputs) {
         let forecast = ReplacementForecast::new(outputs, None);
         self.deployment.objects.remove(self.urn);
+        self.deployment.preview.mark_shown(self.urn);
         self.deployment.journal.append(Event::ReplacementBegan { parent, old, is_gone, forecast });
 
         if let Some(error) = self.deployment.journal.error() {
@@ -71,6 +72,7 @@ impl CascadeTracker<'_> {
         });
 
         self.deployment.objects.remove(self.urn);
+        self.deployment.preview.mark_shown(self.urn);
         self.deployment.journal.append(Event::DependentReplaced { urn: self.urn.to_owned(), old, is_remote, forecast });
     }
 

@@ -12,6 +12,8 @@ use crate::request::ResourceEdit;
 pub(crate) struct Exposure {
     /// Whether any loss happened before this deployment, in which case the preview saw the same result.
     pub(crate) is_earlier: bool,
+    /// Whether this deployment deletes a dependency, so that its preview could not see every effect on the object.
+    pub(crate) has_new_risk: bool,
     /// The resource only depends on the replaced one through its provider instance.
     pub(crate) is_through_provider: bool,
     /// The URN of a dependency that this update recreated. Only set if the preview may not have listed this resource.
@@ -53,6 +55,7 @@ impl Exposure {
         let is_settled = cascades.iter().all(|cascade| cascade.has_finished);
         Some(Self {
             is_earlier,
+            has_new_risk: cascades.iter().any(|cascade| cascade.parent.risk != DependentRisk::Past),
             is_through_provider: probes.is_empty() && !was_recorded,
             unpreviewed_parent,
             record: if is_settled { record } else { None },

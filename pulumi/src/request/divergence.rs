@@ -11,6 +11,7 @@ use super::prior_state::PriorState;
 use crate::deployment::shared_state::CascadeId;
 use crate::errors::RequestError;
 use crate::lifecycle::read::GO_BRIDGE_MISSING_ID;
+use crate::options::ReplacementOrder;
 
 impl EngineRequest {
     /// Warns if an update gave the `stored` object another ID, because the response to Update cannot carry one.
@@ -23,23 +24,32 @@ impl EngineRequest {
             return;
         }
 
-        let message = format!(
-            "the update changed the ID of {:?}, but Pulumi keeps the old ID until a refresh. Dependents that use the \
-             ID still have the old one. A dependent that this update replaces or removes may survive, because its \
-             deletion refers to the old ID.",
-            self.subject.name
-        );
-        let hint = "run `pulumi up --refresh`, and check the server for surviving dependents";
-        self.warn_once(&Hinted::new(message).or_hint(hint));
+        let name = &self.subject.name;
+        self.warn_once(&format!("the ID of {name:?} has changed; run `pulumi up --refresh` to store the new one"));
         self.flush_log().await;
     }
 
-    /// Returns `true` if the preview of this update showed the resource as unchanged or updated in place.
-    pub(crate) fn was_kept_by_preview(&self) -> bool {
-        !self.follows_go_bridge() && self.deployment.preview.was_kept(&self.subject.urn)
+    /// Returns `true` if this update follows a preview that showed no replacement of the resource.
+    pub(crate) fn is_unpreviewed(&self) -> bool {
+        !self.follows_go_bridge() && self.deployment.preview.omits(&self.subject.urn)
     }
 
-    /// Returns the name of the resource that started a replacement, if the preview kept it.
+    /// Returns `true` if an unpreviewed replacement may create first. Otherwise, it stops before it deletes first.
+    pub(crate) fn may_create_first(&self) -> bool {
+        self.is_bridged() && self.replacement_order() == ReplacementOrder::CreateFirst
+    }
+
+    /// Warns that a replacement that deletes first cannot take the engine's options into account.
+    pub(crate) fn warn_if_command_unreadable(&self) {
+        if self.deployment.command.is_unreadable && !self.follows_go_bridge() {
+            let message = "failed to read Pulumi's command line, so a replacement is not checked against the preview, \
+                and replaces no dependent before its deletion.";
+            let hint = "let Pulumi start the plugin directly. A wrapper script must use `exec`";
+            self.engine_log().warn_once("", Hinted::new(message).or_hint(hint).to_string());
+        }
+    }
+
+    /// Returns the name of the resource that started a replacement, if it must not delete first.
     fn unpreviewed_parent(&self, cascade: CascadeId) -> Option<String> {
         let state = self.deployment.journal.state();
         let parent = &state.cascade(cascade).parent;
@@ -65,10 +75,9 @@ impl EngineRequest {
         self.hinted_error(Hinted::new(message).or_hint(hint))
     }
 
-    /// Warns about a replacement that creates first, unless the preview allowed for it.
-    pub(crate) fn warn_if_replacement_unpreviewed(&self, cascade: CascadeId) {
-        let Some(name) = self.unpreviewed_parent(cascade) else { return };
-
+    /// Warns about a replacement that the preview did not show.
+    pub(crate) fn warn_about_unpreviewed_replacement(&self) {
+        let name = &self.subject.name;
         let message = format!("the preview showed no replacement of {name:?}, but the update replaces it.");
         let hint = "a dependency may have returned an output that it did not plan. To preview such a change, use that \
             resource's inputs instead of its outputs";

@@ -85,8 +85,8 @@ def test_seeds_cover_every_feature():
     "case", [pytest.param(case, marks=() if case == CI_CASE else pytest.mark.slow) for case in CASES]
 )
 # The sequences run concurrently, so they share their expected warnings. They include failures, drift and replacements.
-@pytest.mark.warns("has outdated values", "is tainted", "a value that was removed from")
-@pytest.mark.warns("changed the ID", "may be lost", "may require a replacement", "no longer exists")
+@pytest.mark.warns("has outdated values", "is tainted", "a value that was removed from", "differs from its state")
+@pytest.mark.warns("the ID of .* has changed", "may be lost", "may require a replacement", "no longer exists")
 @pytest.mark.warns("deleting an old object also", "while another resource was deleted")
 def test_denobridge_matches_oracles(verdicts, case):
     verdict = verdicts[case].result()

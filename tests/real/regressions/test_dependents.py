@@ -101,6 +101,29 @@ def test_drift_is_left_alone(project):
     pulumi.up(stack | {"mount": resource("vault_mount", path="@", type="kv", local=True)}).check()
 
     assert [vault(pulumi, "GET", f"sys/policies/acl/@-{name}")["data"]["policy"] for name in stack] == ["# locked"] * 2
+    assert pulumi.preview().check().planned == {}
+
+
+@pytest.mark.warns("may be lost", "differs from its state")
+def test_next_preview_shows_the_repair_of_a_changed_dependent(project):
+    pulumi = project("postgresql_role")
+
+    def members():
+        return pulumi.workspace.sql("select count(*) from pg_auth_members where roleid = to_regrole('\"@-team\"')")
+
+    def up(limit):
+        options = {"replaceOnChanges": ["connectionLimit"]}
+        team = Resource("postgresql_role", {"name": "@-team", "connection_limit": limit}, options)
+        return pulumi.up({"team": team, "user": resource("postgresql_role", name="@-user", roles=["${team.name}"])})
+
+    up(1).check()
+    damaged = up(2).check()
+    assert (damaged.applied, members()) == ({"team": "replace"}, "0")
+    assert '"user" differs from its state in `roles`' in damaged.diagnostics
+
+    repaired = up(2).check()
+    assert (repaired.planned, repaired.applied, members()) == ({"user": "update"}, {"user": "update"}, "1")
+    assert pulumi.preview().check().planned == {}
 
 
 @pytest.mark.warns("may be lost")

@@ -105,7 +105,7 @@ def test_retained_object_in_the_way_explains_the_recovery(project):
     assert "remove `pendingReplacement`" in outcome.diagnostics
 
 
-@pytest.mark.warns("changed the ID")
+@pytest.mark.warns('the ID of "role" has changed; run `pulumi up --refresh`')
 def test_database_is_replaced_while_its_owner_is_renamed(project):
     pulumi = project("postgresql_database", "postgresql_role")
     for owner, encoding in (("@-a", "UTF8"), ("@-b", "LATIN1")):

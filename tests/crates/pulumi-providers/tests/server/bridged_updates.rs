@@ -159,6 +159,6 @@ async fn warns_if_update_changes_the_id() {
 
     for (note, warns) in [("new", false), ("id becomes i-2", true)] {
         server.update(&outputs, json!({ "name": "a", "note": note }), &[], 0.0).await.unwrap();
-        assert_eq!(has_logged(&server, "changed the ID of \"t\""), warns, "{note}");
+        assert_eq!(has_logged(&server, "the ID of \"t\" has changed"), warns, "{note}");
     }
 }

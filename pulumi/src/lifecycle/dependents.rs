@@ -1,0 +1,112 @@
+//! Checks a kept dependent of a replaced resource, which the server may have removed or changed.
+
+use denobridge_core::hinted::Hinted;
+use denobridge_core::planning::Action;
+
+use crate::deployment::Damage;
+use crate::errors::RequestError;
+use crate::property_value::PropertyMap;
+use crate::replacement::exposure::Exposure;
+use crate::request::prior_state::PriorState;
+use crate::request::recovery::CurrentState;
+use crate::request::{EngineRequest, ResourceEdit};
+use crate::translate::outputs;
+
+impl EngineRequest {
+    /// Returns the state to plan from. Damage only becomes part of the plan once a preview can show it.
+    pub(super) async fn check_dependent(
+        &self,
+        current: CurrentState,
+        edit: &ResourceEdit<'_>,
+        exposure: &Exposure,
+    ) -> Result<CurrentState, RequestError> {
+        if self.is_state_only() || self.is_unconfigured() {
+            return Ok(current);
+        }
+
+        let name = &self.subject.name;
+        if exposure.is_through_provider {
+            self.info_once(&format!("{name:?} may be lost, because its provider's settings use a replaced resource"));
+        }
+
+        // Read the object unless that already happened. Once it is known to be intact, later updates skip this check.
+        let stored = match current {
+            CurrentState::Stored(stored) => stored,
+            CurrentState::Gone => return Ok(current),
+            CurrentState::Refreshed(_) | CurrentState::Verified(_) => {
+                exposure.resolve();
+                return Ok(current);
+            }
+        };
+        let refreshed = match self.read_or_warn(&stored).await? {
+            CurrentState::Verified(refreshed) => refreshed,
+            gone_or_unread => return Ok(gone_or_unread),
+        };
+
+        let drifted = self.drifted_inputs(&stored, &refreshed, edit).await;
+        if drifted.is_empty() {
+            exposure.resolve();
+            return Ok(CurrentState::Stored(stored));
+        }
+
+        let names: Vec<_> = drifted.keys().map(|name| format!("`{name}`")).collect();
+        let difference = format!("the object of {name:?} differs from its state in {}", names.join(", "));
+        if !exposure.has_new_risk {
+            self.info_once(&format!("{difference} since a dependency was replaced, so this update repairs it"));
+            self.flush_log().await;
+
+            self.with_progress(|progress| progress.damage = Some(Damage::Shown));
+            return Ok(CurrentState::Refreshed(refreshed));
+        }
+
+        // A preview runs before the deletion, so the drift that it sees has another cause.
+        let drift_key = self.keys().record(&drifted, &PropertyMap::new());
+        let drift = format!("{}-{}", drift_key.urn, drift_key.state);
+        let is_older = self.deployment.preview.has_shown(&drift) && !exposure.is_earlier;
+        self.deployment.preview.mark_shown(&drift);
+
+        let message = Hinted::new(difference);
+        if self.deployment.is_applying() && !is_older {
+            self.with_progress(|progress| progress.damage = Some(Damage::New));
+            self.cascades().record(&[self.keys().record(edit.outputs, edit.old_inputs)]);
+
+            let hint = "a replaced dependency may have changed it. To preview the repair, run `pulumi up` on this \
+                machine, or `pulumi up --refresh` on another";
+            self.warn_once(&message.or_hint(hint));
+        } else {
+            if is_older {
+                exposure.resolve();
+            }
+            self.info_once(&message.or_hint("to review and correct the difference, run `pulumi up --refresh`"));
+        }
+        self.flush_log().await;
+
+        Ok(CurrentState::Stored(stored))
+    }
+
+    /// Returns the server's values of the unedited inputs that differ, if the provider would restore them.
+    async fn drifted_inputs(
+        &self,
+        stored: &PriorState,
+        refreshed: &PriorState,
+        edit: &ResourceEdit<'_>,
+    ) -> PropertyMap {
+        let is_edited = |name: &str| edit.changed_inputs().any(|changed| changed == name);
+        let is_ignored = |name: &str| edit.ignored.iter().any(|path| path.to_string() == name);
+        let current_value = |field| outputs::property_in(self.fields(), field, &refreshed.value).unwrap_or_default();
+
+        let drifted: PropertyMap = self
+            .outdated_inputs(stored, refreshed)
+            .filter(|field| !is_edited(&field.pulumi) && !is_ignored(&field.pulumi))
+            .map(|field| (field.pulumi.to_string(), current_value(field)))
+            .collect();
+        if drifted.is_empty() {
+            return drifted;
+        }
+
+        // A read may only spell a value differently.
+        let plan = self.speculative_plan(refreshed, edit.old_inputs.clone(), edit.ignored).await;
+        let is_intact = plan.is_ok_and(|plan| plan.action == Action::NoOp);
+        if is_intact { PropertyMap::new() } else { drifted }
+    }
+}

@@ -44,7 +44,7 @@ pub(crate) fn candidates(target: &Target, examples: &[Props], problem: &Problem)
         }
         Cause::Overwritten | Cause::Cleared | Cause::NotUpdated => merges(target),
         Cause::UpdateFailed => failed_update(target, problem),
-        Cause::LostOutput => vec![keyword(path, "x-unreadable", json!(true))],
+        Cause::LostOutput => vec![returned_once(target, path)],
         Cause::UnexpectedReplacement => vec![keyword(path, "x-stable", json!(true))],
         Cause::EmptyListFailed => vec![empty_list_status()],
         Cause::ReadFailed => vec![collection_read()],
@@ -59,6 +59,12 @@ pub(crate) fn candidates(target: &Target, examples: &[Props], problem: &Problem)
         Cause::ParallelWrites => return vec![lock(target)],
         _ => Vec::new(),
     };
+
+    // The server may reset or require the fields that a PATCH omits.
+    let may_need_all_props = matches!(problem.cause, Cause::Overwritten | Cause::Cleared | Cause::UpdateFailed);
+    if may_need_all_props && target.rest().is_some_and(|rest| rest.omits_unchanged) {
+        fixes.insert(0, option("omitUnchanged", json!(false)));
+    }
 
     // A response that omits an empty value looks as if the prop were unset, or had its default.
     let is_mismatch = matches!(problem.cause, Cause::NotReturned | Cause::Different | Cause::NotUpdated);
@@ -79,6 +85,18 @@ pub(crate) fn candidates(target: &Target, examples: &[Props], problem: &Problem)
     // Options can only be tried on REST resources. Schema keywords work for any script.
     fixes.retain(|fix| target.rest().is_some() || fix.changes.options.is_empty());
     fixes
+}
+
+/// Returns the fix for a value that only a write returns. Such an output is usually a credential.
+fn returned_once(target: &Target, path: &str) -> Fix {
+    let unreadable = keyword(path, "x-unreadable", json!(true));
+    let is_output = !target.fields.iter().any(|field| field.holds(path));
+
+    if is_output && target.has_edition_3 {
+        unreadable.and(keyword(path, "x-sensitive", json!(true)))
+    } else {
+        unreadable
+    }
 }
 
 /// Returns the fix for a prop that no update can change.

@@ -68,7 +68,7 @@ impl Coverage {
 
     fn is_exercised(&self, target: &Target, field: &Field, needs_removal: bool) -> bool {
         let path = &field.path;
-        if !self.set.contains(path) {
+        if !self.set.contains(path) || target.is_never_read(field) {
             return false;
         }
 

@@ -355,6 +355,11 @@ impl Target {
         !self.schemas_at_path(path).is_empty()
     }
 
+    /// Whether no read can confirm a field's value, although it is neither a secret nor write-only.
+    pub(crate) fn is_never_read(&self, field: &Field) -> bool {
+        self.inherits(field, "x-unreadable") && !self.inherits(field, "x-sensitive") && !field.is_write_only
+    }
+
     /// Whether a flag is set on the field, or on one that holds it.
     pub(crate) fn inherits(&self, field: &Field, flag: &str) -> bool {
         self.fields.iter().any(|outer| field.is_within(&outer.path) && self.has_keyword(&outer.path, flag, true))

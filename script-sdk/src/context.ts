@@ -14,6 +14,9 @@ export const reportSecret: unique symbol = Symbol("reportSecret");
 /** The key of the internal record of how an object entered the state. */
 export const objectOrigin: unique symbol = Symbol("objectOrigin");
 
+/** The key of the internal copy of a request's params, before any parsing. */
+export const rawRequest: unique symbol = Symbol("rawRequest");
+
 /** The key of the internal signal that no grace period delays. */
 export const interruption: unique symbol = Symbol("interruption");
 
@@ -58,6 +61,8 @@ export interface CallContext {
   [reportSecret]?(value: string): Promise<void>;
   /** How the object entered the state, if the host has recorded that. */
   readonly [objectOrigin]?: "create" | "import";
+  /** The params of the request. Only a REST resource has them. */
+  readonly [rawRequest]?: unknown;
   /** Like `signal`, but aborted at once even in a `create`. */
   readonly [interruption]?: AbortSignal;
   /** Absent if no host has made the call, as in a test. */
@@ -103,6 +108,7 @@ export interface Caller {
   lock?(key: string): Promise<unknown>;
   reportSecret?(value: string): Promise<void>;
   origin?: "create" | "import";
+  params?: unknown;
   interruption?: AbortSignal;
   commands?: CommandHost;
 }
@@ -124,6 +130,7 @@ export function createContext(
     progress: (message) => caller.progress(message),
     [reportSecret]: caller.reportSecret,
     [objectOrigin]: caller.origin,
+    [rawRequest]: caller.params,
     [interruption]: caller.interruption,
     [commandHost]: caller.commands,
     async reportId(id) {

@@ -188,15 +188,15 @@ impl Run<'_, '_> {
         let applied = self.resource.marked(&applied.value);
         let refreshed = self.resource.marked(&refreshed.value);
 
-        for Difference { path, planned, actual, cause } in diff_values(&applied, &refreshed) {
+        for Difference { path, actual, cause, .. } in diff_values(&applied, &refreshed) {
             let is_blank = cause == DiffCause::Unexplained && actual.as_str() == Some("");
             let is_configured = path.find(config).is_some_and(|value| !value.is_null());
             if is_configured || !(cause == DiffCause::NotReturned || is_blank) {
                 continue;
             }
 
-            let value = self.session.environment.format_value(&planned);
-            let message = format!("a refresh loses `{}`, which was {value}", self.script_path(&path));
+            // A value that no read returns may be a credential, so the message omits it.
+            let message = format!("a refresh loses `{}`", self.script_path(&path));
             self.record(Problem { path: self.field_path(&path), ..Problem::error(Cause::LostOutput, message) });
         }
     }

@@ -2,7 +2,7 @@
  * Reads what a page reports about the rest of its collection.
  *
  * Fields are recognized by their usual names. Such a guess can make a listing
- * throw, but never ends one early.
+ * throw. Only a name with one meaning, such as `total_pages`, ends one early.
  *
  * @module
  */
@@ -20,6 +20,8 @@ const TOTAL =
   /^(odata)?(count|numfound|total(count|elements|entries|hits|items|records|results|rows|size)?)$/;
 /** The number of pages, such as `total_pages`. */
 const PAGE_COUNT = /^(totalpages?|numpages|pagecount|lastpage|pages)$/;
+/** The names of that number which have no other meaning. */
+const CERTAIN_PAGE_COUNT = /^(totalpages|numpages)$/;
 /** The number of items on a full page, such as `per_page`. */
 const PAGE_SIZE = /^(limit|perpage|pagesize|maxresults)$/;
 /** A field that is set if a page follows, such as `has_more` or `next`. */
@@ -39,6 +41,8 @@ export class IncompleteListing extends Error {
 export interface PageInfo {
   total?: number;
   pageCount?: number;
+  /** The number of pages, if no other meaning is possible. */
+  certainPageCount?: number;
   pageSize?: number;
   /** The path of a field which states that another page follows. */
   nextPageField?: string;
@@ -81,6 +85,9 @@ export function readPageInfo(
   return {
     total,
     pageCount,
+    certainPageCount: paging.pageCount === undefined
+      ? guessCount(fields, CERTAIN_PAGE_COUNT, pageCountHeader)
+      : undefined,
     pageSize: guessCount(fields, PAGE_SIZE),
     nextPageField: nextPageMarker?.path,
     isLast: markers.length > 0 && !nextPageMarker,

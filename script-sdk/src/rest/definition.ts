@@ -74,6 +74,11 @@ export interface RestDefinition<TProps extends Schema, TState>
    * that a normalized value replaces an imported object.
    */
   replaceOnChange?: boolean | "all" | string[];
+  /**
+   * Whether a PATCH leaves out the unchanged `x-unreadable` props, so that it
+   * does not undo a change on the server. The API must keep omitted fields.
+   */
+  omitUnchanged?: boolean;
   /** Defaults to DELETE. With `false`, a destroy leaves the object in place. */
   delete?: Step<Infer<TProps>> | false;
   /**

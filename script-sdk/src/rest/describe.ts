@@ -10,6 +10,7 @@ import type { PlainObject } from "../provider.ts";
 import { ensureArray, getAtPath, toRecord } from "../values.ts";
 import { type Api, tryGetDefaultOptions } from "./client.ts";
 import { hasUpdateRequest, type Layout, markProperties } from "./layout.ts";
+import { isPartial } from "./masked_writes.ts";
 import type { RestOptions } from "./options.ts";
 import {
   getApiWarnings,
@@ -146,6 +147,7 @@ function getRestFacts(
     createOnly: getCreateOnlyProps(layout),
     updateMethod,
     updateDropsFields,
+    omitsUnchanged: definition.omitUnchanged ? isPartial(layout) : undefined,
     replacesOnChange: layout.replacesOnChange,
     readsStatusOnly: definition.read === "exists",
     verifyPath: definition.verifyPath ?? options?.verifyPath,

@@ -330,11 +330,13 @@ function createDefaultIdTemplate(names: string[], path: string): string {
 /**
  * Adds the options that `denobridge check` stored in `fixes` to a definition.
  * The script's own options win, except that the `createOnly` lists and the
- * `update` options are combined.
+ * `update` options are combined, and that a check can turn `omitUnchanged` off.
  */
 function withStoredOptions(definition: AnyDefinition): AnyDefinition {
   const storedOptions: Partial<AnyDefinition> = definition.fixes?.options ?? {};
   const merged = { ...storedOptions, ...definition };
+
+  if (storedOptions.omitUnchanged === false) merged.omitUnchanged = false;
 
   if (storedOptions.createOnly) {
     merged.createOnly = mergeCreateOnly(definition, storedOptions.createOnly);

@@ -104,14 +104,14 @@ function hidesSecret({ isSecret, path }: Mask, props: PlainObject): boolean {
 }
 
 /** Whether a prop is unchanged, and the server preserves it if the update omits it. */
-function canOmit(
+export function canOmit(
   remote: Remote,
   storedProps: PlainObject,
   name: string,
 ): boolean {
   const { layout, props } = remote;
   if (!isPartial(layout)) return false;
-  if (isNested(remote, name) && !isMergePatch(layout)) return false;
+  if (isNested(layout, name) && !isMergePatch(layout)) return false;
 
   return isSameJson(storedProps[name] ?? null, props?.[name] ?? null);
 }
@@ -188,25 +188,28 @@ function getOverwrittenProps(
     // An omitted prop is lost with the object around it, if an update can change it.
     if (layout.isFixedAtCreation(name)) return false;
     return method === "PUT" ||
-      (isNested(remote, name) && !isMergePatch(layout));
+      (isNested(layout, name) && !isMergePatch(layout));
   });
 }
 
 /** Whether an update preserves the top-level fields that it omits. */
-function isPartial(layout: Layout): boolean {
+export function isPartial(layout: Layout): boolean {
   const { method, merge } = layout.getStep("update");
   return method === "PATCH" && !merge && hasUpdateRequest(layout.definition);
 }
 
 /** Whether the server merges the nested objects of an update. */
-function isMergePatch(layout: Layout): boolean {
+export function isMergePatch(layout: Layout): boolean {
   const { encoding, mergePatch } = layout.getStep("update");
   return mergePatch ?? encoding === "form-brackets";
 }
 
 /** Whether `fields` maps a prop to a field of a nested object. */
-function isNested({ fields }: Remote, name: string): boolean {
-  const { write } = fields.getMapping(name);
+export function isNested({ definition }: Layout, name: string): boolean {
+  const mapping = definition.fields?.[name];
+  const isName = typeof mapping === "string" || Array.isArray(mapping);
+  const write = isName ? mapping : mapping?.write ?? mapping?.name;
+
   return Array.isArray(write) ? write.length > 1 : String(write).includes(".");
 }
 

@@ -29,6 +29,9 @@ const REL_NEXT = /;\s*rel\s*=\s*"?([^";,]*\s)?next\b/i;
 /** The start of a URL, a path or a query: `https://`, `/` or `?`. */
 const LINK_START = /^(https?:\/)?[/?]/;
 
+/** The statuses with which servers reject a page that does not exist. */
+const OUT_OF_RANGE_STATUSES: readonly unknown[] = [400, 404, 416, 422];
+
 /** A collection to iterate over. */
 export interface Listing {
   method: string;
@@ -103,7 +106,12 @@ async function* iterateNumberedPages(listing: Listing): AsyncGenerator<Json> {
     progress.itemsRead += pageItems.length;
 
     if (hasReachedDeclaredEnd(progress, response, paging)) break;
-    response = await requestNextNumberedPage(listing, progress);
+
+    const pageInfo = readPageInfo(response, paging);
+    const isLast = reportsEnd(progress, pageInfo);
+    if (isLast && pageInfo.certainPageCount === progress.pagesRead) break;
+
+    response = await requestNextNumberedPage(listing, progress, isLast);
   }
 
   // Some servers count items that they hide. So only enforce a guessed count if
@@ -133,13 +141,25 @@ function hasReachedDeclaredEnd(
   return hasAllItems || hasAllPages;
 }
 
+/** Whether a page reports that it is the last, and none of its fields disagrees. */
+function reportsEnd(
+  { itemsRead, pagesRead }: Progress,
+  { isLast, nextPageField, pageCount, total }: PageInfo,
+): boolean {
+  const isReported = isLast || pageCount !== undefined || total !== undefined;
+  const isComplete = itemsRead >= (total ?? 0) && pagesRead >= (pageCount ?? 0);
+  return isReported && isComplete && !nextPageField;
+}
+
 /**
- * Requests the next page by number or offset. Returns `undefined` for status
- * 404 on a page number, which some servers send after the last page.
+ * Requests the next page by number or offset. Returns `undefined` if the server
+ * rejects a page after the last: with status 404 for a page number, or as an
+ * invalid request after a page that `isLast`.
  */
 async function requestNextNumberedPage(
   listing: Listing,
   progress: Progress,
+  isLast: boolean,
 ): Promise<RestResponse | undefined> {
   const { style, first = 1 } = listing.paging;
   const position = style === "page"
@@ -149,8 +169,9 @@ async function requestNextNumberedPage(
   try {
     return await requestPage(listing, position);
   } catch (error) {
-    const isNotFound = error instanceof RestError && error.status === 404;
-    if (style === "page" && isNotFound) return undefined;
+    const status = error instanceof RestError ? error.status : undefined;
+    if (style === "page" && status === 404) return undefined;
+    if (isLast && OUT_OF_RANGE_STATUSES.includes(status)) return undefined;
 
     rethrowWithoutStatus(error);
   }

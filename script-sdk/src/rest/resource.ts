@@ -34,10 +34,15 @@ import { warnAboutCreateOnlyProps } from "./immutable.ts";
 import { type AnyDefinition, Layout } from "./layout.ts";
 import { SharedListings } from "./listings.ts";
 import { mayStayUnset } from "./masked_writes.ts";
+import { warnAboutMisplacedProps } from "./misplaced.ts";
 import { losesIdOrSecret, MISTYPED_OUTPUT_ADVICE } from "./mistyped.ts";
 import { warnIfRecreated } from "./recreation.ts";
 import { createClient, Remote } from "./remote.ts";
 import { plansReplacement } from "./replacement.ts";
+import {
+  omitUnplannedDefaults,
+  warnAboutUnplannedDefaults,
+} from "./unplanned_defaults.ts";
 import { updateObject } from "./update.ts";
 import { verifyAbsence } from "./verification.ts";
 
@@ -135,6 +140,7 @@ export class RestResource<TProps extends Schema, TState = void>
     const response = await super[dispatch](method, params, {
       ...caller,
       origin,
+      params,
     });
     if (method !== "schema") return response;
 
@@ -202,12 +208,14 @@ function createRestMethods(shared: SharedState): AnyResource {
       }
       return { id, state };
     },
-    update: (id, nextProps, currentProps, state, context) =>
-      updateObject(
-        createRemote(shared, context, nextProps, id),
-        currentProps,
-        state,
-      ),
+    update(id, nextProps, currentProps, state, context) {
+      const { layout, isTrial } = shared;
+      const omit = (props: PlainObject): PlainObject =>
+        omitUnplannedDefaults(layout, context, props);
+
+      const remote = createRemote(shared, context, omit(nextProps), id);
+      return updateObject(remote, omit(currentProps), state, isTrial);
+    },
     async find(props: PlainObject, context: CallContext) {
       const id = await findExisting(createRemote(shared, context, props));
       return id === undefined ? undefined : { id };
@@ -264,6 +272,7 @@ function createModifyPlan(shared: SharedState): AnyResource["modifyPlan"] {
     }
 
     warnAboutCreateOnlyProps(layout, plannedProps, currentProps, planContext);
+    warnAboutUnplannedDefaults(layout, planContext);
 
     // Such an update sends nothing. Unknown outputs would replace their users.
     const keepsOutputs = layout.replacesOnChange && hasOutputs(state);
@@ -306,6 +315,8 @@ async function readObject(
 
   // No import can read a masked value, so a check must not report its absence.
   if (isTrial && remote.props) trialProps.set(remote.id, remote.props);
+
+  if (isTrial) warnAboutMisplacedProps(remote, object);
 
   // `denobridge check` needs the server's values to find their normalization.
   const props = isTrial

@@ -4,11 +4,12 @@
  * @module
  */
 
+import { rawRequest } from "../context.ts";
 import { isRecord } from "../diagnostics.ts";
 import type { PlainObject } from "../provider.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
 import { getMessage } from "../thrown.ts";
-import { collectKeys, getChild } from "../values.ts";
+import { collectKeys, getAtPath, getChild, isSameJson } from "../values.ts";
 import { addSecrets } from "./client.ts";
 import {
   findIgnoredProps,
@@ -30,6 +31,7 @@ import { ensureUpdatable } from "./immutable.ts";
 import { awaitJob, hasUnobservedJob, isDeferred } from "./jobs.ts";
 import type { Layout } from "./layout.ts";
 import {
+  canOmit,
   ensureNoCopiedMask,
   findPropsToOmit,
   mayEraseMaskedValue,
@@ -54,6 +56,7 @@ export async function updateObject(
   remote: Remote,
   currentProps: PlainObject,
   currentState: unknown,
+  isTrial = false,
 ): Promise<unknown> {
   const { definition, props: propsSchema } = remote.layout;
   addSecrets(remote.api, collectSecrets(currentProps, propsSchema));
@@ -65,7 +68,8 @@ export async function updateObject(
 
   warnAboutPatchedNulls(remote, currentProps);
   await remote.lock();
-  const updated = await sendPlannedUpdate(remote, currentProps);
+  const unchangedNames = findUnchangedProps(remote, currentProps, isTrial);
+  const updated = await sendPlannedUpdate(remote, currentProps, unchangedNames);
   const job = await awaitJob(remote, updated.response);
   const jobStatus: JobStatus = {
     hasJob: job !== undefined || isDeferred(updated.response),
@@ -169,32 +173,64 @@ function isReady({ layout }: Remote, object: PlainObject): boolean {
 }
 
 /**
+ * Returns the props that the option `omitUnchanged` leaves out. A trial also
+ * leaves out optional readable ones, which show whether the server resets them.
+ */
+function findUnchangedProps(
+  remote: Remote,
+  currentProps: PlainObject,
+  isTrial: boolean,
+): string[] {
+  const { context, layout } = remote;
+  const request = context[rawRequest];
+  const finishesCreate = getChild(request, "unfinished") === true;
+  if (!layout.definition.omitUnchanged || finishesCreate) return [];
+
+  const isUnreadable = (name: string): boolean =>
+    !layout.canRead || layout.props.child(name).is("x-unreadable");
+  const isProbed = (name: string): boolean =>
+    isTrial && !layout.props.requires(name);
+
+  // The parsed props have their defaults, which would hide a first value.
+  const isUnedited = (name: string): boolean =>
+    isSameJson(
+      getAtPath(request, ["currentProps", name]) ?? null,
+      getAtPath(request, ["nextProps", name]) ?? null,
+    );
+
+  return layout.propNames.filter((name) =>
+    (isUnreadable(name) || isProbed(name)) && isUnedited(name) &&
+    !layout.id.names.includes(name) && canOmit(remote, currentProps, name)
+  );
+}
+
+/**
  * Sends an update without the changes that its plan did not show: those to
- * masked values, and to drifted props that only a replacement can change.
+ * `unchangedNames`, to masked values, and to drifted props that only a
+ * replacement can change.
  */
 async function sendPlannedUpdate(
   remote: Remote,
   currentProps: PlainObject,
+  unchangedNames: string[],
 ): Promise<StepResult> {
   const { layout } = remote;
   const sendsFixedProp = layout.replaceOnChangeProps.some((name) =>
     isSent(layout, "update", name)
   );
   const needsRead = sendsFixedProp || mayEraseMaskedValue(remote, currentProps);
-  if (!layout.readsFields || !needsRead) {
-    return await sendUpdate(remote, currentProps);
+  const read = layout.readsFields && needsRead
+    ? await remote.read()
+    : undefined;
+
+  let planned = remote;
+  const omittedNames = [...unchangedNames];
+  if (read?.object) {
+    const drifted = await findDriftedProps(remote, read.object);
+    planned = remote.withId(remote.id, { ...remote.props, ...drifted });
+    omittedNames.push(...findPropsToOmit(remote, currentProps, read.object));
   }
 
-  const read = await remote.read();
-  if (!read.object) return await sendUpdate(remote, currentProps, read);
-
-  const props = {
-    ...remote.props,
-    ...await findDriftedProps(remote, read.object),
-  };
-  const planned = remote.withId(remote.id, props);
-
-  const omittedNames = findPropsToOmit(remote, currentProps, read.object);
   if (omittedNames.length === 0) {
     return await sendUpdate(planned, currentProps, read);
   }

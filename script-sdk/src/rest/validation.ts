@@ -78,6 +78,7 @@ const RESOURCE_OPTIONS: (keyof AnyDefinition)[] = [
   "migrateState",
   "modifyPlan",
   "omitsEmpty",
+  "omitUnchanged",
   "overwrite",
   "paging",
   "path",

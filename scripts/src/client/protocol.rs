@@ -118,6 +118,9 @@ pub(crate) struct UpdateRequest {
     /// How the object entered the state. Only recorded if the schema has `needsOrigin: true` in `x-component`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,
+    /// Set to `true` if the update finishes a failed `create`. Otherwise omitted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unfinished: Option<bool>,
 }
 
 #[derive(Serialize, JsonSchema)]

@@ -133,6 +133,7 @@ pub(super) async fn update(context: &Context, script: &Script, request: Update<'
         current_sensitive_state: object::to_json(&prior, "sensitive_state"),
         next_write_only_props: write_only_json(&config),
         origin: Origin::load(private),
+        unfinished: partial_create::is_marked(private).then_some(true),
     };
     let call = script.call(context, &request, Scope::of(&planned).redacting(&config).with_prior(&prior));
 

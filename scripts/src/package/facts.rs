@@ -39,6 +39,8 @@ pub struct RestFacts {
     pub create_only: Vec<String>,
     /// Whether an update replaces the whole object with the props.
     pub update_drops_fields: bool,
+    /// Whether an update leaves out unchanged props.
+    pub omits_unchanged: bool,
     /// The HTTP method for updates, or `None` if updates are disabled or implemented by a function.
     pub update_method: Option<String>,
     /// Whether every change of the configuration replaces the object, although no prop is marked `x-replaces`.

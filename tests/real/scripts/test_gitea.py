@@ -1,5 +1,6 @@
 """Manages a real Gitea with examples/gitea."""
 
+import base64
 import json
 import shutil
 
@@ -7,7 +8,53 @@ import pytest
 
 from harness.sandbox import ROOT, denobridge_binary
 from harness.servers.gitea import PASSWORD, USERNAME, Gitea
+from harness.servers.http_api import HttpApi
 from scripts.host import Instance, Output
+
+# Gitea requires `login_name` in every update.
+USER = """\
+import { RestResource } from "@denobridge/script-sdk/rest";
+import { z } from "zod";
+import { api } from "./_api.ts";
+
+export default new RestResource(api, {
+  path: "/admin/users/{username}",
+  read: "/users/{username}",
+  create: { body: ({ body }) => ({ ...body, email: `${body.username}@example.org`, must_change_password: false }) },
+  update: { body: ({ body, props }) => ({ ...body, login_name: props.username }) },
+  omitUnchanged: true,
+  props: z.object({
+    username: z.string(),
+    fullName: z.string(),
+    password: z.string().meta({ "x-sensitive": true, "x-unreadable": true }),
+  }),
+});
+"""
+
+HOOK = """\
+import { RestResource } from "@denobridge/script-sdk/rest";
+import { z } from "zod";
+import { api } from "./_api.ts";
+import fixes from "./hook.fixes.json" with { type: "json" };
+
+const hook = { org: { $parent: "organization.name" }, url: "http://127.0.0.1:9/a", authorizationHeader: "Bearer one" };
+
+export default new RestResource(api, {
+  path: "/orgs/{org}/hooks/{id}",
+  create: { body: ({ body }) => ({ ...body, type: "gitea", config: { ...body.config, content_type: "json" } }) },
+  fields: { url: "config.url" },
+  omitUnchanged: true,
+  fixes,
+  props: z.object({
+    org: z.string(),
+    url: z.string(),
+    branchFilter: z.string().default(""),
+    authorizationHeader: z.string().meta({ "x-sensitive": true, "x-unreadable": true }),
+  }).meta({
+    examples: [hook, { ...hook, url: "http://127.0.0.1:9/b", branchFilter: "main", authorizationHeader: "Bearer two" }],
+  }),
+});
+"""
 
 
 @pytest.fixture
@@ -102,3 +149,35 @@ def test_check_creates_and_removes_parents(host, gitea):
     report = host.run(denobridge_binary(), "check", host.package, "--yes", "--allow-requested", "--config", config)
     assert "6 of 6 resources passed" in report
     assert gitea("GET", "/orgs/check") is None
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("host", ["terraform", "pulumi"], indirect=True)
+def test_update_keeps_a_changed_password(session, host, gitea):
+    name = host.workspace.prefix
+    (host.package / "user.ts").write_text(USER)
+    host.install()
+
+    props = {"username": name, "fullName": "Ann", "password": "hidden-first"}
+    host.apply({"ann": Instance("User", props)}).check()
+    gitea("PATCH", f"/admin/users/{name}", {"login_name": name, "password": "hidden-second"})
+    host.apply({"ann": Instance("User", props | {"fullName": "Anna"})}).check()
+
+    credentials = base64.b64encode(f"{name}:hidden-second".encode()).decode()
+    as_user = HttpApi(session.shared(Gitea).port, {"Authorization": f"Basic {credentials}"})
+    assert as_user.call("GET", "/api/v1/user")["full_name"] == "Anna"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("host", ["terraform"], indirect=True)
+def test_check_protects_the_secret_of_a_hook(host, gitea):
+    fixes = host.package / "hook.fixes.json"
+    fixes.write_text("{}")
+    (host.package / "hook.ts").write_text(HOOK)
+
+    # Gitea erases the authorization header that an update omits.
+    config = json.dumps({"url": host.settings["url"]})
+    flags = ["--probe", "--fix", "--yes", "--allow-requested", "--config", config]
+    host.run(denobridge_binary(), "check", host.package, "--resource=hook", *flags)
+
+    assert json.loads(fixes.read_text())["options"]["omitUnchanged"] is False

@@ -644,3 +644,32 @@ def test_derived_value_spares_existing_object(api, check):
     report = check("--probe", script=DRAFT.replace("props,", f"props: {props},"))
     assert codes(report) == ["already-exists"]
     assert api.things == {"theirs": {"id": "theirs", "access": "write", "token": "t"}}
+
+
+@pytest.mark.slow
+@pytest.mark.warns("not exercised")
+@pytest.mark.parametrize("is_secret", [False, True])
+def test_unread_prop_is_untested(api, check, is_secret):
+    keywords = json.dumps({"x-unreadable": True, "x-sensitive": is_secret, "examples": ["some text"]})
+    report = check("--probe", "--fix", script=resource(f"note: z.string().optional().meta({keywords})"))
+
+    assert ("note" in report["stored"].get("untested", [])) != is_secret
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("resets", [False, True])
+def test_omitting_props_stops_if_the_server_resets_them(api, check, resets):
+    if resets:
+        api.rewrite_update = lambda _, body: {"note": None} | body
+    report = check("--probe", "--fix", script=DRAFT.replace("fixes", "omitUnchanged: true, fixes"))
+
+    assert report["stored"].get("options") == ({"omitUnchanged": False} if resets else None)
+
+
+@pytest.mark.slow
+def test_output_that_is_returned_once_stays_hidden(api, check):
+    api.quirks = {"token_only_once"}
+    report = check("--probe", "--fix", edition=3)
+
+    assert report["stored"]["keywords"]["token"] == {"x-unreadable": True, "x-sensitive": True}
+    assert "first" not in json.dumps(report["findings"])

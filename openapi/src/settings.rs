@@ -32,6 +32,12 @@ pub struct Settings {
     /// Whether names that the user chooses are public, and the values of variables are sensitive whatever their type.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) revised_secrets: Option<bool>,
+    /// Whether the rules for secrets apply at any depth, and to every output that only the create returns.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) nested_secrets: Option<bool>,
+    /// Whether a PATCH leaves out the unchanged props that cannot be read back.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) omit_unchanged: Option<bool>,
     pub(crate) resources: BTreeMap<String, ResourceSettings>,
 }
 
@@ -78,6 +84,8 @@ impl Settings {
         if is_new {
             settings.replace_on_change.get_or_insert(true);
             settings.revised_secrets.get_or_insert(true);
+            settings.nested_secrets.get_or_insert(true);
+            settings.omit_unchanged.get_or_insert(true);
         }
         Ok(settings)
     }

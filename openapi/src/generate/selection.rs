@@ -48,6 +48,11 @@ impl<'d> Selection<'d> {
 
         for resource in &mut selection.resources {
             resource.replaces_on_change = settings.replace_on_change == Some(true);
+            resource.omits_unchanged = settings.omit_unchanged == Some(true) && resource.can_omit_unchanged();
+
+            if settings.nested_secrets == Some(true) {
+                resource.hide_nested_secrets();
+            }
         }
         if settings.revised_secrets == Some(true) {
             revise_secrets(&mut selection.resources);

@@ -91,6 +91,10 @@ fn write_options(resource: &Resource<'_>) -> Vec<String> {
             flags.push(entry("mergePatch", "true"));
         }
         push_step(&mut options, "update", update, "PATCH", &path, flags);
+
+        if resource.omits_unchanged {
+            options.push(entry("omitUnchanged", "true"));
+        }
     } else {
         options.push(entry("update", "false"));
     }

@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use super::bodies::Bodies;
 use super::identity::{IdPart, Identity};
 use crate::discovery::Operations;
-use crate::edition::Spec;
+use crate::edition::{Edition, Spec};
 use crate::names::{Siblings, describes_secret, fold, is_credential, is_variable, last_word, singular};
 use crate::note::{Note, Topic};
 use crate::operation::Encoding;
@@ -64,6 +64,7 @@ pub(crate) struct Attribute<'d> {
     pub writes: Writes,
     /// Whether the update accepts the field, but not `null` to clear it.
     pub update_rejects_null: bool,
+    pub is_required_in_update: bool,
     pub is_id_part: bool,
     /// Whether the context suggests a credential, even if the field's name does not.
     pub is_secret: bool,
@@ -87,6 +88,7 @@ impl<'d> Attribute<'d> {
             reference_field: None,
             writes: Writes::Both,
             update_rejects_null: bodies.update.field(field.name).is_some_and(|field| field.schema.rejects_null()),
+            is_required_in_update: bodies.update.field(field.name).is_some_and(|field| field.is_required),
             is_id_part: false,
             is_secret: false,
         }
@@ -112,6 +114,7 @@ impl<'d> Attribute<'d> {
             reference_field: None,
             writes: Writes::Both,
             update_rejects_null: false,
+            is_required_in_update: false,
             is_id_part: true,
             is_secret: spec.is_v3() && part.may_be_secret(),
         }
@@ -299,10 +302,7 @@ pub(super) fn mark_secrets<'d>(
     outputs: &mut [Attribute<'d>],
 ) {
     let is_free_string = |attribute: &Attribute<'d>| {
-        matches!(attribute.field.schema.kind, Kind::String)
-            && !attribute.is_id_part
-            && !attribute.field.schema.text("format").starts_with("date")
-            && !is_descriptive(spec, attribute.field.name)
+        !attribute.is_id_part && is_free_string(spec.edition, attribute.field.name, &attribute.field.schema)
     };
 
     let is_variable = is_variable(resource);
@@ -314,7 +314,7 @@ pub(super) fn mark_secrets<'d>(
     let holds_credential = is_credential(resource);
     for prop in props {
         // Most inputs of a credential are its settings, which the API also returns.
-        let is_content = CONTENT_WORDS.contains(&singular(&last_word(prop.field.name)).as_str());
+        let is_content = is_content(prop.field.name);
         let is_hidden = bodies.is_readable && prop.returned.is_none();
 
         let is_suspicious = holds_credential && (!spec.is_v3() || is_content || is_hidden);
@@ -331,12 +331,22 @@ pub(super) fn mark_secrets<'d>(
     }
 }
 
+/// Whether a field can hold the text of a credential.
+pub(super) fn is_free_string(edition: Edition, name: &str, schema: &Schema<'_>) -> bool {
+    matches!(schema.kind, Kind::String) && !schema.text("format").starts_with("date") && !is_descriptive(edition, name)
+}
+
+pub(super) fn is_content(name: &str) -> bool {
+    CONTENT_WORDS.contains(&singular(&last_word(name)).as_str())
+}
+
 /// Whether a field only describes a credential, or is its public part.
-fn is_descriptive(spec: Spec<'_>, name: &str) -> bool {
+fn is_descriptive(edition: Edition, name: &str) -> bool {
     let last = last_word(name);
     if DESCRIPTIVE_WORDS.contains(&last.as_str()) {
         return true;
     }
 
-    spec.is_v3() && (DESCRIPTIVE_WORDS_V3.contains(&singular(&last).as_str()) || fold(name).contains("publickey"))
+    edition == Edition::V3
+        && (DESCRIPTIVE_WORDS_V3.contains(&singular(&last).as_str()) || fold(name).contains("publickey"))
 }

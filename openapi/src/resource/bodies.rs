@@ -3,6 +3,7 @@
 use super::Reading;
 use super::listing::Listing;
 use crate::discovery::Operations;
+use crate::document::elements;
 use crate::edition::Spec;
 use crate::names::{fold, last_word, singular};
 use crate::operation::{Operation, literal_segments};
@@ -42,7 +43,7 @@ impl<'d> Bodies<'d> {
         reading: Reading,
         listing: Option<&Listing<'d>>,
     ) -> Result<Self, String> {
-        let create = operations.create.inputs(spec);
+        let create = single_object(spec, operations.create.inputs(spec));
         if create.fields().is_empty() && operations.create.has_inputs() {
             return Err(format!("the body of {} is not an object with named fields", operations.create));
         }
@@ -59,7 +60,7 @@ impl<'d> Bodies<'d> {
             return Err(format!("{read} does not return a JSON object"));
         }
 
-        let created = Schema::read(spec, operations.create.response);
+        let created = single_object(spec, Schema::read(spec, operations.create.response));
         // Unless the request's path identifies the new object, the response has to.
         if matches!(created.kind, Kind::Array(_)) && !operations.is_created_in_place() {
             return Err(format!("{} returns a list, not the new object", operations.create));
@@ -188,6 +189,22 @@ impl<'d> WrapperFinder<'_, 'd> {
         let object = response_wrapper.and_then(|name| object.field(name)).map_or(object, |field| &field.schema);
         let holds_object = only.schema.fields().iter().any(|field| object.field(field.name).is_some());
         (self.spec.is_v3() && holds_object && object.field(only.name).is_none()).then_some(only.name)
+    }
+}
+
+/// Returns the object of a schema that is either one object or a list. Returns any other schema unchanged.
+fn single_object<'d>(spec: Spec<'d>, schema: Schema<'d>) -> Schema<'d> {
+    if !spec.is_v3() || !matches!(schema.kind, Kind::Any) {
+        return schema;
+    }
+
+    let branches = ["oneOf", "anyOf"].into_iter().flat_map(|keyword| elements(schema.keyword(keyword)));
+    let (lists, others): (Vec<_>, Vec<_>) =
+        branches.map(|branch| Schema::read(spec, branch)).partition(|branch| matches!(branch.kind, Kind::Array(_)));
+
+    match <[_; 1]>::try_from(others) {
+        Ok([object]) if !lists.is_empty() && !object.fields().is_empty() => object,
+        _ => schema,
     }
 }
 

@@ -6,6 +6,7 @@ mod bodies;
 mod id_field;
 mod identity;
 mod listing;
+mod nested_secrets;
 mod request;
 mod secrets;
 
@@ -58,6 +59,8 @@ pub(crate) struct Resource<'d> {
     pub has_unmanaged_fields: bool,
     /// Whether editing a prop that the update does not accept replaces the object.
     pub replaces_on_change: bool,
+    /// Whether the script sets the option `omitUnchanged`.
+    pub omits_unchanged: bool,
     /// Notes for the author about anything that the generator omitted or guessed.
     pub notes: Vec<Note>,
     /// Warnings about the resource's entry in the settings.
@@ -165,6 +168,7 @@ impl<'d> Resource<'d> {
             list,
             has_unmanaged_fields,
             replaces_on_change: false,
+            omits_unchanged: false,
             notes,
         })
     }
@@ -190,6 +194,15 @@ impl<'d> Resource<'d> {
     /// Whether the object is a singleton that a destroy deletes, and whose existence a create can check.
     pub(crate) fn is_deletable_singleton(&self) -> bool {
         !self.operations.has_own_id() && self.delete.is_some() && self.reading != Reading::Never
+    }
+
+    /// Whether the update is a PATCH that accepts unreadable props, and requires none of them.
+    pub(crate) fn can_omit_unchanged(&self) -> bool {
+        let is_patch = self.update.as_ref().is_some_and(|update| update.method == "PATCH");
+        let is_unreadable = |prop: &&Attribute<'_>| prop.returned.is_none() && prop.writes != Writes::CreateOnly;
+
+        let mut unreadable = self.props.iter().filter(is_unreadable).peekable();
+        is_patch && unreadable.peek().is_some() && unreadable.all(|prop| !prop.is_required_in_update)
     }
 
     /// Whether a data source can return the object.

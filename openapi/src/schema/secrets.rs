@@ -9,7 +9,7 @@ use crate::names::{is_credential, is_credential_v3};
 const SECRECY_KEYWORDS: [&str; 3] = ["x-sensitive", "x-secret", "x-ms-secret"];
 const SECRECY_PHRASES: [&str; 5] = ["as sensitive", "is sensitive", "kept secret", "it secret", "confidential"];
 
-impl Schema<'_> {
+impl<'d> Schema<'d> {
     /// Whether the document marks the value or its elements as secret, as opposed to only suggesting it.
     pub(crate) fn is_marked_secret(&self) -> bool {
         let is_marked = self.text("format") == "password" || SECRECY_KEYWORDS.iter().any(|keyword| self.is(keyword));
@@ -28,6 +28,24 @@ impl Schema<'_> {
         match &mut self.kind {
             Kind::Array(element) | Kind::Map(element) => element.hide_secret_values(),
             Kind::Object(fields) => fields.iter_mut().for_each(|field| field.schema.hide_secret_values()),
+            _ => {}
+        }
+    }
+
+    /// Makes the fields that `is_secret` selects sensitive, at any depth. It also learns whether `returned` has each.
+    pub(crate) fn hide_fields(&mut self, returned: Option<&Self>, is_secret: &dyn Fn(&Field<'_>, bool) -> bool) {
+        match &mut self.kind {
+            Kind::Array(element) | Kind::Map(element) => {
+                element.hide_fields(returned.and_then(Self::element), is_secret)
+            }
+            Kind::Object(fields) => {
+                for field in fields.iter_mut() {
+                    let counterpart = returned.and_then(|returned| field.counterpart_in(returned));
+
+                    field.schema.is_secret |= is_secret(field, counterpart.is_some());
+                    field.schema.hide_fields(counterpart.as_ref(), is_secret);
+                }
+            }
             _ => {}
         }
     }

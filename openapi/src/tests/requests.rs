@@ -442,3 +442,18 @@ async fn listing_enables_lookup_and_verification() {
     );
     assert!(listed.prepare(document).await.unwrap().warnings.is_empty());
 }
+
+#[tokio::test]
+async fn create_of_one_or_many_uses_the_object() {
+    let one = json!({ "$ref": "#/components/schemas/Pet" });
+    let many = json!({ "type": "array", "items": one });
+
+    for schema in [json!({ "oneOf": [one, many] }), json!({ "anyOf": [many, one] })] {
+        let mut document = pets(json!({ "name": { "type": "string" } }));
+        document["paths"]["/pets"]["post"]["requestBody"]["content"]["application/json"]["schema"] = schema;
+
+        let project = Project::from(document).await;
+        project.assert_contains("pet.ts", &["name: z.string()"]);
+        project.assert_lacks("pet.ts", &["updateOnly"]);
+    }
+}

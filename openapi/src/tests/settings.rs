@@ -102,3 +102,45 @@ async fn name_of_a_parent_is_no_secret() {
 
     Project::from(document).await.assert_lacks("variable_note.ts", &["x-sensitive"]);
 }
+
+/// Returns the script of the only resource, in a new package and in a released one.
+async fn new_and_released(document: impl ToString, file: &str) -> [String; 2] {
+    let document = document.to_string();
+    let project = Project::from(&document).await;
+    let new = project.read(file);
+
+    project.write(SETTINGS_FILE, r#"{ "replaceOnChange": true, "revisedSecrets": true }"#);
+    project.generate(&document).await.unwrap();
+    [new, project.read(file)]
+}
+
+#[tokio::test]
+async fn only_new_packages_omit_optional_unreadable_props() {
+    let mut document = pets(json!({ "password": { "type": "string", "writeOnly": true } }));
+    let scripts = new_and_released(&document, "pet.ts").await;
+    assert_eq!(scripts.map(|script| script.contains("omitUnchanged: true")), [true, false]);
+
+    document["components"]["schemas"]["Pet"]["required"] = json!(["password"]);
+    Project::from(document).await.assert_lacks("pet.ts", &["omitUnchanged"]);
+    Project::from(pets(json!({ "name": { "type": "string" } }))).await.assert_lacks("pet.ts", &["omitUnchanged"]);
+}
+
+#[tokio::test]
+async fn only_new_packages_hide_nested_credentials() {
+    let text = json!({ "type": "string" });
+    let body = json!({ "readOnly": true, "properties": { "key": text, "description": text } });
+    let document = pets(json!({ "name": text, "body": body })).to_string();
+
+    let scripts = new_and_released(document.replace("/pets", "/api_keys"), "api_key.ts").await;
+    assert_eq!(scripts.map(|script| script.matches("x-sensitive").count()), [1, 0]);
+    assert_eq!(guesses(document).await, "");
+}
+
+#[tokio::test]
+async fn output_of_only_the_create_is_sensitive() {
+    let mut document = pets(json!({ "name": { "type": "string" } }));
+    let created = json!({ "properties": { "id": { "type": "integer" }, "pin": { "type": "integer" } } });
+    document["paths"]["/pets"]["post"]["responses"]["2XX"]["content"]["application/json"]["schema"] = created;
+
+    assert_eq!(guesses(document).await, "pet.pin");
+}

@@ -11,7 +11,10 @@ import { type Infer, type InferInput, isSchema } from "../schema.ts";
 import { rejectUnknownNames } from "./mistakes.ts";
 
 /** The options of every kind of component. */
-export interface ComponentOptions extends DescriptionOptions {}
+export interface ComponentOptions extends DescriptionOptions {
+  /** Gives the script its own process in a package with `"process": "shared"`. */
+  isolated?: boolean;
+}
 
 /** A component that has its schemas, but no methods yet. */
 export interface Builder<TOptions, TMethods, TProvider> {

@@ -17,6 +17,8 @@ pub(super) type Subject = Option<String>;
 pub(super) enum Status {
     /// The state has the object, but no plan has shown a resource that keeps it. It may be tainted, or deleted by now.
     Seen,
+    /// Like [`Self::Seen`], but the object also matches a planned create, which may be its replacement.
+    Matched(Subject),
     /// A resource in the state has the object.
     Managed(Subject),
     /// The plan of a new resource has announced the object's adoption.

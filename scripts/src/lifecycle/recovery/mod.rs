@@ -53,7 +53,9 @@ pub(crate) fn record_plan(context: &Context, script: &Script, plan: &mut PlanEdi
 
     let subject = subject(context);
     script.runner.ledger.update(script, &id, |status| match status {
-        Some(Status::Announced(other)) if !is_same(other, &subject) => Err(messages::clash_error(&id)),
+        Some(Status::Announced(other) | Status::Matched(other)) if !is_same(other, &subject) => {
+            Err(messages::clash_error(&id))
+        }
         // The deletion of the old entry is planned after the adoption, and must still be skipped.
         Some(Status::Adopted(_)) if plan.planned().is_null() => Ok(()),
         Some(Status::Adopted(other)) if !is_same(other, &subject) => Err(messages::clash_error(&id)),
@@ -128,20 +130,21 @@ pub(crate) async fn plan_create<F: Future<Output = Result<Comparison, Diagnostic
 
     let Some(found) = search(context, script, &config, &planned, compare).await? else { return Ok(Diagnostics::new()) };
 
-    // A refresh shows a tainted object, and the previous plan shows one that is replaced for another reason.
     let mark = Mark::replaced(script, &found.id);
-    let is_seen = script.runner.ledger.update(script, &found.id, |status| *status == Some(Status::Seen));
-    if is_seen || replaced.as_ref() == Some(&found.id) {
+    if replaced.as_ref() == Some(&found.id) {
         mark.set();
-        return Ok(Diagnostics::new());
-    }
-    if mark.is_set() {
         return Ok(Diagnostics::new());
     }
 
     let subject = subject(context);
     script.runner.ledger.update(script, &found.id, |status| match status {
-        Some(Status::Seen) => Ok(Diagnostics::new()),
+        // Terraform refreshes a tainted object, and then plans only its replacement.
+        Some(Status::Seen | Status::Matched(_)) => {
+            mark.set();
+            *status = Some(Status::Matched(subject));
+            Ok(Diagnostics::new())
+        }
+        None if mark.is_set() => Ok(Diagnostics::new()),
         Some(Status::Managed(other) | Status::Adopted(other)) if is_same(other, &subject) => Ok(Diagnostics::new()),
         Some(Status::Announced(other)) if is_same(other, &subject) => Ok(messages::announcement(&found.id).into()),
         Some(_) => Err(messages::clash_error(&found.id).into()),

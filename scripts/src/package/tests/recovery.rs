@@ -193,6 +193,19 @@ async fn two_owners_fail_the_plan() {
 
 #[needs(deno)]
 #[tokio::test]
+async fn second_owner_fails_between_a_refresh_and_its_plan() {
+    let stored = stored().await;
+    let fixture = PackageFixture::adopting(with_find(), TYPE).await;
+    fixture.set_responses(&existing(props()));
+    fixture.refresh(&stored).await;
+
+    let other = fixture.host.resource(TYPE, "other").unwrap();
+    assert!(!other.plan(&fixture.config(&props()), None).await.report.failed());
+    assert!(plan_text(&fixture, &props(), Some(&stored)).await.contains("another resource has it too"));
+}
+
+#[needs(deno)]
+#[tokio::test]
 async fn replacement_adopts_nothing() {
     let stored = stored().await;
     let fixture = PackageFixture::adopting(without_update(), TYPE).await;

@@ -111,7 +111,7 @@ def test_check_reports_lost_values(host):
     with pytest.raises(SetupError) as failure:
         host.run(denobridge_binary(), "check", host.package, "--yes", "--allow-requested")
     report = str(failure.value)
-    assert "a refresh loses `token`, which was (sensitive)" in report
+    assert "a refresh loses `token`\n" in report
     assert "permanent diff at `keep`" in report
     assert report.count('add "x-unreadable": true') >= 2
 

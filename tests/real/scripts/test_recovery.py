@@ -160,7 +160,7 @@ def apply_with_fault(host, api, program, fault, late):
     return output
 
 
-@pytest.mark.warns("Adopting the existing object")
+@pytest.mark.warns("Adopting the existing object", "pending operations from previous deployment")
 @pytest.mark.parametrize(("host", "fault"), INTERRUPTIONS, indirect=["host"])
 def test_interrupted_creates_recover(host, api, fault):
     install(host, api)

@@ -21,7 +21,7 @@ begin
 kill -INT "$engine"
 wait "$engine"
 echo "exit code $?"
-grep '^    error: provider' -A 4 said.txt
+grep '^    error: provider' -A 6 said.txt
 for ((deadline = SECONDS + 20; SECONDS < deadline; )); do [ -n "$(left)" ] || break; sleep 0.05; done
 same "$(left)" "" "left after Ctrl-C"
 

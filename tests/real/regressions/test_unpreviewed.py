@@ -120,7 +120,6 @@ def test_replacement_proceeds_without_a_record(pulumi, order, preview):
     assert outcome.deleted_first("orders")
 
 
-@pytest.mark.slow
 @pytest.mark.warns("failed to read Pulumi's command line", "may be lost")
 def test_unreadable_command_replaces_no_dependent(pulumi, session):
     wrapper = session.mkdir("wrapper") / "pulumi-resource-terraform-provider"

@@ -151,7 +151,6 @@ def test_check_creates_and_removes_parents(host, gitea):
     assert gitea("GET", "/orgs/check") is None
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("host", ["terraform", "pulumi"], indirect=True)
 def test_update_keeps_a_changed_password(session, host, gitea):
     name = host.workspace.prefix

@@ -656,7 +656,6 @@ def test_unread_prop_is_untested(api, check, is_secret):
     assert ("note" in report["stored"].get("untested", [])) != is_secret
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("resets", [False, True])
 def test_omitting_props_stops_if_the_server_resets_them(api, check, resets):
     if resets:
@@ -666,7 +665,6 @@ def test_omitting_props_stops_if_the_server_resets_them(api, check, resets):
     assert report["stored"].get("options") == ({"omitUnchanged": False} if resets else None)
 
 
-@pytest.mark.slow
 def test_output_that_is_returned_once_stays_hidden(api, check):
     api.quirks = {"token_only_once"}
     report = check("--probe", "--fix", edition=3)

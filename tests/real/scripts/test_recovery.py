@@ -186,7 +186,7 @@ def test_interrupted_creates_recover(host, api, fault):
 
 @pytest.mark.warns('Adopting the existing object "q2"')
 @pytest.mark.parametrize("host", HOSTS, indirect=True)
-@pytest.mark.parametrize("create_first", [True, pytest.param(False, marks=SLOW)])
+@pytest.mark.parametrize("create_first", [True, False])
 def test_adoption_deletes_only_the_replaced_object(host, api, create_first):
     install(host, api, create_first=create_first)
     host.apply({"a": queue("jobs", create_first=create_first)}).check()

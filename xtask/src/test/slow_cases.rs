@@ -102,7 +102,6 @@ pub(super) const SLOW_CASES: &[&str] = &[
     "try/private_authority",
     "try/schema",
     "try/typed",
-    "typed/changed_default",
     "typed/changes",
     "typed/checkouts",
     "typed/delete_permission",

@@ -30,6 +30,10 @@ DEFAULT_PRIORITY = 3
 LAUNCHER_DIR = "home.terraform.d"
 IMPORT = "denobridge import localhost/acme/everything 1.0.0 --ids ids.txt"
 MIGRATE = "denobridge migrate {} --names names.json --tool terraform --write"
+MIGRATE_WORKSPACE = (
+    "denobridge migrate to-pulumi --from source --to app --stack {0} --var-file source/{0}.tfvars "
+    "--tool terraform --write"
+)
 TRY = "denobridge try ../tests/scripts/record.ts --allow read,write --allow env=RECORD_TRACE --state state.json"
 
 
@@ -331,6 +335,42 @@ def origins(box: Sandbox) -> None:
     _check_and_deploy(box)
 
 
+def workspace(box: Sandbox) -> None:
+    """A shared package with adopted objects and `omitUnchanged`, the zipped launcher and an explicit provider."""
+    for script in box.work.glob("site/*.ts.txt"):
+        script.rename(script.with_suffix(""))
+    for tool_name in ("terraform", "pulumi"):
+        (box.work / f"{tool_name}.queue").touch()
+
+    box.use_only_mirror(box.home / ".terraform.d/plugins")
+    box.run("denobridge dev ./site")
+    box.run("terraform init")
+    _init(box)
+
+    box.env["DENOBRIDGE_ADOPT"] = "site_queue,site:Queue"
+    with label_api(box):
+        box.run("terraform apply -auto-approve")
+        box.up()
+
+    _export(box)
+    (box.home / ".terraform.d").rename(box.work / LAUNCHER_DIR)
+    _replace_executables(box)
+
+
+def variable_keys(box: Sandbox) -> None:
+    """A project with a key for each variable, after the first stage of the first of two workspaces was migrated."""
+    box.run("terraform -chdir=source init")
+    for name in ("prod", "dev"):
+        box.run(f"terraform -chdir=source workspace new {name}")
+        box.run(f"terraform -chdir=source apply -auto-approve -var-file={name}.tfvars")
+
+    box.run("denobridge install pulumi")
+    box.run(MIGRATE_WORKSPACE.format("dev"), "--target=everything_life.web", "--target=everything_life.worker")
+
+    _export(box, "work/app")
+    shutil.rmtree(box.work / "source/.terraform")
+
+
 SCENARIOS = {
     "terraform": terraform,
     "scripts": scripts,
@@ -350,6 +390,8 @@ SCENARIOS = {
     "dev": dev,
     "launcher": launcher,
     "origins": origins,
+    "workspace": workspace,
+    "variable_keys": variable_keys,
 }
 
 

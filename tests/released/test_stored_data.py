@@ -8,10 +8,21 @@ import shutil
 from collections import Counter
 
 import pytest
+import yaml
 from isolation import write_cli_config
 from label_api import label_api
 from sandbox import RELEASES
-from scenarios import AUTHOR_EDIT, DEFAULT_PRIORITY, GENERATE, GO_PROVIDER, IMPORT, LAUNCHER_DIR, MIGRATE, TRY
+from scenarios import (
+    AUTHOR_EDIT,
+    DEFAULT_PRIORITY,
+    GENERATE,
+    GO_PROVIDER,
+    IMPORT,
+    LAUNCHER_DIR,
+    MIGRATE,
+    MIGRATE_WORKSPACE,
+    TRY,
+)
 from stack_keys import use_key_service
 
 
@@ -28,6 +39,7 @@ since_0_2 = releases_with("options")
 since_0_3 = releases_with("sdks")
 since_0_4 = releases_with("dev")
 since_0_5 = releases_with("launcher")
+since_0_6 = releases_with("workspace")
 
 
 def json_lines(text):
@@ -569,6 +581,71 @@ def test_regeneration_keeps_generator_settings(box):
 
     assert_contains(json.loads(box.read("forge/generator.json")), {"replaceOnChange": True, "revisedSecrets": True})
     assert "replaceOnChange" in box.read("forge/label.ts")
+
+
+@since_0_6
+def test_archived_workspace_needs_no_setup(box):
+    open_stack(box, "workspace")
+
+    with label_api(box):
+        box.run("terraform plan -detailed-exitcode")
+        box.run("denobridge install pulumi")
+        box.run("pulumi up --yes --refresh --expect-no-changes")
+
+
+@since_0_6
+def test_adopted_objects_can_be_replaced(box):
+    open_stack(box, "workspace")
+    box.env["DENOBRIDGE_ADOPT"] = "site_queue,site:Queue"
+    for program in ("main.tf", "Pulumi.yaml"):
+        box.edit(program, ".queue", ".next")
+
+    with label_api(box):
+        box.run("terraform apply -auto-approve")
+        box.up()
+
+    assert box.read("journal") == "create terraform.next\ncreate pulumi.next\n"
+    assert not list(box.work.glob("*.queue"))
+
+
+@since_0_6
+def test_update_omits_an_unchanged_password(box):
+    open_stack(box, "workspace")
+    labels = list(box.work.glob("label-*.json"))
+    for label in labels:
+        box.edit(label.name, "first password", "the user's password")
+    for program in ("main.tf", "Pulumi.yaml"):
+        box.edit(program, "00aabb", "ffaabb")
+
+    with label_api(box):
+        box.run("terraform apply -auto-approve")
+        box.up()
+
+    stored = [json.loads(label.read_text()) for label in labels]
+    assert [(label["color"], label["password"]) for label in stored] == [("ffaabb", "the user's password")] * 2
+
+
+@since_0_6
+def test_migrated_project_takes_a_stage_and_a_workspace(box):
+    box.restore("variable_keys")
+    box.run("denobridge install pulumi")
+    box.run("pulumi stack init dev --secrets-provider passphrase", cwd="work/app")
+    box.run("pulumi stack import --file ../stack.json", cwd="work/app")
+    box.run("terraform -chdir=source init")
+
+    # The user adds the code of a further stage to the program.
+    box.run("terraform -chdir=source workspace select dev")
+    box.run(MIGRATE_WORKSPACE.format("dev"), fails=True)
+    program = yaml.safe_load(box.read("app/Main.yaml"))
+    for section, entries in yaml.safe_load(box.read("app/.denobridge-migrate/program/Main.yaml")).items():
+        program.setdefault(section, {}).update(entries)
+    (box.work / "app/Main.yaml").write_text(yaml.safe_dump(program))
+
+    for name in ("dev", "prod"):
+        box.run(f"terraform -chdir=source workspace select {name}")
+        assert "`pulumi preview` shows no changes" in box.run(MIGRATE_WORKSPACE.format(name))
+
+    assert box.run("pulumi config get --path sizes.web --stack prod", cwd="work/app") == "3\n"
 
 
 def test_try_state(box):

@@ -5,4 +5,4 @@
  */
 
 /** The version of this library. */
-export const DENOBRIDGE_VERSION = "0.6.0";
+export const DENOBRIDGE_VERSION = "0.7.0";

@@ -20,7 +20,7 @@ const PROJECT_DIR_ENV_VAR: &str = "DENOBRIDGE_PROJECT_DIR";
 const REPOSITORY_NAMES: [&str; 3] = [".git", ".hg", ".jj"];
 
 /// The folders into which Terragrunt clones modules. Such a clone belongs to the surrounding checkout.
-const TERRAGRUNT_DIRS: [&str; 2] = [".terragrunt-cache", ".terragrunt-stack"];
+pub const TERRAGRUNT_DIRS: [&str; 2] = [".terragrunt-cache", ".terragrunt-stack"];
 
 const LAUNCHER: &str = include_str!("launcher.sh");
 
@@ -69,7 +69,8 @@ pub fn is_checkout_root(dir: &Path) -> bool {
     !is_terragrunt_copy(dir) && REPOSITORY_NAMES.iter().any(|name| dir.join(name).exists())
 }
 
-pub(super) fn is_terragrunt_copy(dir: &Path) -> bool {
+/// Returns `true` if `dir` is in one of the [`TERRAGRUNT_DIRS`].
+pub fn is_terragrunt_copy(dir: &Path) -> bool {
     dir.iter().any(|part| TERRAGRUNT_DIRS.iter().any(|name| part == *name))
 }
 

@@ -1,7 +1,7 @@
-//! Installs the launcher as a zip archive.
+//! Installs the launcher as a zip archive, and if necessary also unpacked.
 //!
-//! `init` copies the content of an archive into `.terraform`, but only links to an unpacked provider. An initialized
-//! workspace therefore needs nothing from the home folder. Both forms have the same checksum.
+//! `init` copies the content of an archive into `.terraform`, but only links to an unpacked provider. With the archive,
+//! an initialized workspace therefore needs nothing from the home folder. Both forms have the same checksum.
 
 use std::path::{Path, PathBuf};
 use std::{fs, io};
@@ -10,13 +10,22 @@ use denobridge_process::files::write_if_changed;
 use denobridge_registry::{Checksum, PackageHash, Platform};
 use denobridge_release::{Content, Entry, write_zip};
 
-use crate::cli::hosts::check_writable;
+use crate::cli::hosts::{check_writable, file_name, sorted_entries};
 use crate::cli::plugin_files::provider_path;
 use crate::script_package::marker;
 use crate::sidecar::Sidecar;
 
 /// The folder for unpacked launchers, which the tools do not search.
 const UNPACKED_DIR: &str = ".unpacked";
+
+/// The layout of the launcher that `init` selects.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Layout {
+    #[default]
+    Archive,
+    /// Only with this layout can `init` replace a complete provider in a plugin cache.
+    Unpacked,
+}
 
 /// Returns the launcher's `h1:` checksum.
 pub(super) fn checksum(name: &str) -> String {
@@ -30,7 +39,7 @@ pub(super) fn archive_path(dir: &Path, name: &str, version: &str, platform: &Pla
 }
 
 /// Installs the launcher as `version`. `dir` ends in the provider's address.
-pub(super) fn install(dir: &Path, name: &str, version: &str) -> io::Result<()> {
+pub(super) fn install(dir: &Path, name: &str, version: &str, layout: Layout) -> io::Result<()> {
     let executable = provider_path(dir, name, version);
     let unpacked = executable.with_file_name("");
 
@@ -46,11 +55,46 @@ pub(super) fn install(dir: &Path, name: &str, version: &str) -> io::Result<()> {
         }
     }
 
-    if unpacked.exists() {
+    // `init` prefers an unpacked provider to an archive of the same version.
+    if layout == Layout::Unpacked {
+        show_unpacked(dir, version)?;
+        replace_with_launcher(&executable, name)?;
+    } else if unpacked.exists() {
         replace_with_launcher(&executable, name)?;
         hide_unpacked(dir, version)?;
     }
     Ok(())
+}
+
+/// Returns `true` if `dir` has a launcher in [`Layout::Unpacked`]. That of version 0.5.0 has no archive next to it.
+pub(super) fn is_unpacked(dir: &Path, name: &str) -> bool {
+    let platform = Platform::current();
+
+    sorted_entries(dir).iter().filter(|version| !version.is_symlink()).any(|version| {
+        marker::has_launcher(&version.join(platform.to_string()), name)
+            && archive_path(dir, name, file_name(version), &platform).exists()
+    })
+}
+
+/// Returns `true` if an installed provider is a link to an unpacked launcher that `init` no longer selects.
+pub(super) fn is_hidden(entry: &Path) -> bool {
+    let Ok(target) = entry.canonicalize() else { return false };
+    target.ancestors().nth(2).is_some_and(|dir| dir.ends_with(UNPACKED_DIR))
+}
+
+/// Replaces an installed provider with the folder that `init` would unpack.
+pub(super) fn copy_to(entry: &Path, name: &str) -> io::Result<()> {
+    // A link is removed, so that nothing is written to its target.
+    remove_entry(entry)?;
+    write_launcher(entry, name)
+}
+
+/// Removes a link or a folder, unless a concurrent command has done so.
+pub(super) fn remove_entry(entry: &Path) -> io::Result<()> {
+    match fs::remove_dir_all(entry) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        result => result,
+    }
 }
 
 /// Removes every form of the launcher, so that the tools select an executable of the same version.
@@ -62,16 +106,12 @@ pub(super) fn remove(dir: &Path, name: &str, version: &str) -> io::Result<()> {
         }
     }
 
-    let hidden = dir.join(UNPACKED_DIR).join(version);
-    if hidden.exists() && dir.join(version).is_symlink() {
-        fs::remove_file(dir.join(version))?;
-        fs::rename(hidden, dir.join(version))?;
-    }
+    show_unpacked(dir, version)?;
     remove_if_present(&provider_path(dir, name, version).with_file_name(marker::executable_name(name)))
 }
 
 /// Returns the platforms of the tools that can run on `platform`. A Mac runs programs of both architectures.
-fn platforms(platform: Platform) -> Vec<Platform> {
+pub(super) fn platforms(platform: Platform) -> Vec<Platform> {
     if platform.system != "darwin" {
         return vec![platform];
     }
@@ -90,14 +130,19 @@ fn write_archive(archive: &Path, name: &str) -> io::Result<()> {
     fs::rename(partial, archive)
 }
 
-/// Leaves only the launcher in the folder of `executable`, because the tools start the first executable in a folder.
-fn replace_with_launcher(executable: &Path, name: &str) -> io::Result<()> {
-    let launcher = executable.with_file_name(marker::executable_name(name));
+fn write_launcher(dir: &Path, name: &str) -> io::Result<()> {
+    let launcher = dir.join(marker::executable_name(name));
 
     if write_if_changed(&launcher, marker::launcher(name).as_bytes())? {
         #[cfg(unix)]
         fs::set_permissions(&launcher, std::os::unix::fs::PermissionsExt::from_mode(0o755))?;
     }
+    Ok(())
+}
+
+/// Leaves only the launcher in the folder of `executable`, because the tools start the first executable in a folder.
+fn replace_with_launcher(executable: &Path, name: &str) -> io::Result<()> {
+    write_launcher(&executable.with_file_name(""), name)?;
 
     remove_if_present(executable)?;
     remove_if_present(&executable.with_file_name(Sidecar::file_name(name)))
@@ -116,6 +161,18 @@ fn hide_unpacked(dir: &Path, version: &str) -> io::Result<()> {
 
     #[cfg(unix)]
     std::os::unix::fs::symlink(hidden, visible)?;
+    Ok(())
+}
+
+/// Reverts [`hide_unpacked`].
+fn show_unpacked(dir: &Path, version: &str) -> io::Result<()> {
+    let visible = dir.join(version);
+    let hidden = dir.join(UNPACKED_DIR).join(version);
+
+    if hidden.exists() && visible.is_symlink() {
+        fs::remove_file(&visible)?;
+        fs::rename(hidden, visible)?;
+    }
     Ok(())
 }
 

@@ -1,16 +1,17 @@
 //! Makes the lock files of a checkout's root modules accept the installed provider.
 
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use denobridge_core::hinted::Hinted;
 
+use super::installed::configured_caches;
 use super::mirror::{Content, Mirror, has_release};
 use super::{Installation, PROJECT_MIRROR};
 use crate::cli::format_warning;
+use crate::cli::hosts::HostError;
 use crate::cli::hosts::lock_file::{LOCK_FILE_NAME, LockFile, LockedProvider};
-use crate::cli::hosts::terraform::{data_dir, load_provider_search, package_dir, package_hash, provider_dir};
-use crate::cli::hosts::{HostError, SystemEnv, Tool};
+use crate::cli::hosts::terraform::{data_dir, package_dir, package_hash, provider_dir};
 use crate::identity::LOCAL_REGISTRY_HOST;
 use crate::script_package::marker;
 
@@ -140,8 +141,8 @@ impl Entry<'_> {
 fn superseded_hashes(installation: &Installation<'_>, mirror: &Mirror, locked: &LockedProvider) -> BTreeSet<String> {
     let name = installation.name();
 
-    let mut sources = reusable_sources(installation.system);
-    sources.insert(mirror.root.clone());
+    let mut sources = configured_caches(installation.system);
+    sources.extend([data_dir(installation.system).join("providers"), mirror.root.clone()]);
 
     // A launcher is never outdated, and the tools cannot use a package that is missing or unreadable.
     sources
@@ -150,18 +151,6 @@ fn superseded_hashes(installation: &Installation<'_>, mirror: &Mirror, locked: &
         .filter(|dir| !marker::has_launcher(dir, name) && !mirror.matches(dir, name))
         .filter_map(|dir| package_hash(&dir).ok())
         .collect()
-}
-
-/// Returns the providers in the project's data folder, and the plugin caches.
-fn reusable_sources(system: &SystemEnv) -> BTreeSet<PathBuf> {
-    let mut sources = BTreeSet::from([data_dir(system).join("providers")]);
-
-    for tool in [Tool::Terraform, Tool::OpenTofu] {
-        if let Ok(search) = load_provider_search(system, tool) {
-            sources.extend(search.plugin_cache().map(Path::to_owned));
-        }
-    }
-    sources
 }
 
 fn file_warning(error: &HostError) -> Hinted {

@@ -9,7 +9,8 @@ use denobridge_process::files::{relative, write_if_changed};
 use denobridge_registry::Platform;
 use denobridge_release::writing;
 
-use super::{Installation, launcher};
+use super::Installation;
+use super::launcher::{self, Layout};
 use crate::cli::hosts::lock_file::LockedProvider;
 use crate::cli::hosts::terraform::{package_dir, package_hash};
 use crate::cli::hosts::{HostError, sorted_entries};
@@ -87,6 +88,7 @@ impl Mirror {
         &self,
         installation: &Installation<'_>,
         versions: &BTreeSet<String>,
+        layout: Layout,
         copies: &mut SharedCopies<'_>,
     ) -> Result<(), BuildError> {
         let name = installation.name();
@@ -96,7 +98,11 @@ impl Mirror {
 
         for dir in &self.dirs {
             for version in versions.iter().filter(|version| release_archive(dir, name, version).is_none()) {
-                self.write_provider(dir, name, version, copies).map_err(writing(dir))?;
+                let result = match &self.content {
+                    Content::Launcher => launcher::install(dir, name, version, layout),
+                    Content::Executable(package) => write_executable(package, dir, version, copies),
+                };
+                result.map_err(writing(dir))?;
             }
 
             let gitignore = dir.join(".gitignore");
@@ -111,17 +117,6 @@ impl Mirror {
         Ok(())
     }
 
-    /// Writes one form of the provider and removes the other.
-    fn write_provider(&self, dir: &Path, name: &str, version: &str, copies: &mut SharedCopies<'_>) -> io::Result<()> {
-        let Content::Executable(package) = &self.content else { return launcher::install(dir, name, version) };
-        launcher::remove(dir, name, version)?;
-
-        let executable = provider_path(dir, name, version);
-        copies.install(&executable)?;
-        write_if_changed(&executable.with_file_name(Sidecar::file_name(name)), &package.to_sidecar_json()?)?;
-        Ok(())
-    }
-
     /// Returns the checksum of the installed provider.
     pub(super) fn checksum(&self, locked: &LockedProvider, name: &str) -> Result<String, HostError> {
         match self.content {
@@ -129,6 +124,17 @@ impl Mirror {
             Content::Executable(_) => package_hash(&package_dir(&self.root, locked)),
         }
     }
+}
+
+/// Writes a complete provider in place of the launcher. `dir` ends in the provider's address.
+fn write_executable(package: &DevPackage, dir: &Path, version: &str, copies: &mut SharedCopies<'_>) -> io::Result<()> {
+    let name = &package.name;
+    launcher::remove(dir, name, version)?;
+
+    let executable = provider_path(dir, name, version);
+    copies.install(&executable)?;
+    write_if_changed(&executable.with_file_name(Sidecar::file_name(name)), &package.to_sidecar_json()?)?;
+    Ok(())
 }
 
 /// Returns the archive of a release for this platform, if it exists. `dir` ends in the provider's address.
@@ -139,7 +145,12 @@ fn release_archive(dir: &Path, name: &str, version: &str) -> Option<PathBuf> {
 
 /// Returns `true` if `denobridge dev` wrote the unpacked provider in `dir`.
 pub(super) fn is_from_dev(dir: &Path, name: &str) -> bool {
-    marker::has_launcher(dir, name) || matches!(DevPackage::from_dir(dir, name), Ok(Some(_)))
+    marker::has_launcher(dir, name) || is_complete_provider(dir, name)
+}
+
+/// Returns `true` if `dir` holds a copy of denobridge that `denobridge dev` wrote.
+pub(super) fn is_complete_provider(dir: &Path, name: &str) -> bool {
+    matches!(DevPackage::from_dir(dir, name), Ok(Some(_)))
 }
 
 /// Returns `true` if `dir`, which ends in the provider's address, has a release with this version.

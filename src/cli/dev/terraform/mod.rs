@@ -1,5 +1,6 @@
 //! Installs a Terraform provider that runs a package's scripts from their source folder.
 
+mod installed;
 mod launcher;
 mod lock_files;
 mod markers;
@@ -17,6 +18,8 @@ use denobridge_packager::{BuildError, PackageOptions, SourceAddress, installable
 use denobridge_process::files::{relative, without_dots};
 use denobridge_release::writing;
 
+use self::installed::Installed;
+use self::launcher::Layout;
 use self::lock_files::LockFiles;
 use self::mirror::unpacked_providers;
 use self::selection::Selection;
@@ -44,11 +47,15 @@ pub(super) fn install(
     let executable = system.program.clone().map_or_else(std::env::current_exe, Ok).map_err(BuildError::CurrentExe)?;
     let mut copies = SharedCopies::of(&executable);
 
-    let selection = Selection::new(&installation, mirror);
+    let installed = Installed::find(&installation);
+    let selection = Selection::new(&installation, &installed, mirror);
     let mut notes = installation.write(&selection, &mut copies)?;
 
     if mirror.is_none() {
-        notes += &installation.update_other_projects(&mut copies)?;
+        notes += &installation.update_other_projects(&installed, &mut copies)?;
+    }
+    if selection.launcher_layout == Layout::Archive {
+        notes += &installed.prepare_for_archive(&selection.mirrors);
     }
     notes.extend(selection.warnings.iter().map(|warning| format_warning(&Hinted::new(warning))));
 
@@ -117,7 +124,7 @@ impl<'a> Installation<'a> {
             let mut versions = lock_files.versions(mirror);
             versions.insert(self.version.to_owned());
 
-            mirror.write(self, &versions, copies)?;
+            mirror.write(self, &versions, selection.launcher_layout, copies)?;
         }
         if selection.needs_marker {
             markers::write(self, copies)?;
@@ -130,7 +137,11 @@ impl<'a> Installation<'a> {
     }
 
     /// Repeats the installation in each root module whose own mirror has this package, and would hide the new one.
-    fn update_other_projects(&self, copies: &mut SharedCopies<'_>) -> Result<String, BuildError> {
+    fn update_other_projects(
+        &self,
+        installed: &Installed<'_>,
+        copies: &mut SharedCopies<'_>,
+    ) -> Result<String, BuildError> {
         let mut report = String::new();
 
         for dir in self.checkout.dirs.iter().filter(|dir| *dir != self.project()) {
@@ -138,7 +149,7 @@ impl<'a> Installation<'a> {
             let system = SystemEnv { working_dir: dir.clone(), ..self.system.clone() };
 
             let other = Installation::new(&system, &options, self.package)?;
-            let notes = other.write(&Selection::new(&other, None), copies)?;
+            let notes = other.write(&Selection::new(&other, installed, None), copies)?;
 
             report += &format!("Updated the installation in {}.\n", self.display(dir));
             report.extend(notes.lines().map(|line| format!("  {line}\n")));

@@ -9,7 +9,9 @@ use denobridge_registry::{ProviderAddress, ProviderSearch};
 use denobridge_scripts::generic::PROVIDER_NAME;
 use hcl_edit::structure::Block;
 
-use super::mirror::{Content, Mirror, has_release, is_from_dev, unpacked_providers};
+use super::installed::{Installed, always_uses_cache};
+use super::launcher::{self, Layout};
+use super::mirror::{Content, Mirror, has_release, is_complete_provider, is_from_dev, unpacked_providers};
 use super::{Installation, PROJECT_MIRROR};
 use crate::cli::dev::projects::is_configuration_file;
 use crate::cli::hosts::terraform::{hidden_mirror_hint, load_provider_search, user_mirror_dir};
@@ -23,6 +25,7 @@ use crate::script_package::marker;
 pub(super) struct Selection {
     /// The mirrors, in the order in which the tools search them.
     pub mirrors: Vec<Mirror>,
+    pub launcher_layout: Layout,
     pub needs_marker: bool,
     /// Earlier installations that would hide the new one.
     pub obsolete_copies: Vec<PathBuf>,
@@ -30,7 +33,7 @@ pub(super) struct Selection {
 }
 
 impl Selection {
-    pub(super) fn new(installation: &Installation<'_>, requested: Option<&Path>) -> Self {
+    pub(super) fn new(installation: &Installation<'_>, installed: &Installed<'_>, requested: Option<&Path>) -> Self {
         let configs = CliConfigs::load(installation);
         let user = user_mirror(installation);
 
@@ -45,9 +48,40 @@ impl Selection {
             }
         };
 
+        if selection.shares_cache_with_complete_provider(installation, installed) {
+            selection.launcher_layout = Layout::Unpacked;
+
+            // The launcher of the other root modules must change its layout too.
+            let is_selected = |user: &Mirror| selection.mirrors.iter().any(|mirror| mirror.root == user.root);
+            let user = user_mirror(installation).filter(|user| has_launcher && !is_selected(user));
+            selection.mirrors.extend(user);
+        }
+
         let adds_launcher = selection.mirrors.iter().any(|mirror| matches!(mirror.content, Content::Launcher));
         selection.needs_marker = has_launcher || adds_launcher;
         selection
+    }
+
+    /// Returns `true` if root modules with the launcher and with a complete provider can take turns in a plugin cache.
+    fn shares_cache_with_complete_provider(&self, installation: &Installation<'_>, installed: &Installed<'_>) -> bool {
+        if !always_uses_cache(installation.system) {
+            return false;
+        }
+
+        let name = installation.name();
+        let is_in_selection = self.mirrors.iter().any(|mirror| match mirror.content {
+            Content::Executable(_) => true,
+            // The complete provider may belong to another checkout, which only an earlier command has seen.
+            Content::Launcher => mirror.dirs.iter().any(|dir| launcher::is_unpacked(dir, name)),
+        });
+
+        let modules = installation.checkout.dirs.iter();
+        let own_mirrors = modules.map(|dir| dir.join(PROJECT_MIRROR).join(installation.address.qualified()));
+        let mut providers = own_mirrors.flat_map(|dir| unpacked_providers(&dir));
+        let is_in_checkout =
+            providers.any(|dir| is_complete_provider(&dir, name) && !self.obsolete_copies.contains(&dir));
+
+        is_in_selection || is_in_checkout || installed.caches_complete_provider()
     }
 
     fn automatic(installation: &Installation<'_>, user: Mirror, configs: &CliConfigs) -> Self {

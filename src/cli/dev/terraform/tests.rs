@@ -63,6 +63,24 @@ impl Home {
         self.path(&format!("{mirror}/{ADDRESS}/{version}/{}", Platform::current()))
     }
 
+    fn use_cache(&mut self, dir: &str) {
+        self.system.variables.insert("TF_PLUGIN_CACHE_DIR".to_owned(), self.path(dir).into());
+    }
+
+    /// Installs the launcher as version 0.5.0 did.
+    fn write_unpacked_launcher(&self) -> PathBuf {
+        let unpacked = self.provider(USER_MIRROR, "2.0.0");
+        write_if_changed(&unpacked.join("terraform-provider-infra"), marker::launcher("infra").as_bytes()).unwrap();
+        unpacked
+    }
+
+    /// Installs a provider below `root` as `init` does from an unpacked one.
+    fn link(&self, root: &str, target: &Path) {
+        let entry = self.provider(root, "2.0.0");
+        fs::create_dir_all(entry.parent().unwrap()).unwrap();
+        std::os::unix::fs::symlink(target, entry).unwrap();
+    }
+
     fn has_launcher(&self, version: &str) -> bool {
         let dir = self.path(USER_MIRROR).join(ADDRESS);
         marker::is_launcher_archive(&launcher::archive_path(&dir, "infra", version, &Platform::current()), "infra")
@@ -308,8 +326,7 @@ fn project_mirror_prints_a_command_for_each_root_module() {
 #[test]
 fn archive_replaces_an_unpacked_launcher() {
     let home = Home::new();
-    let unpacked = home.provider(USER_MIRROR, "2.0.0");
-    write_if_changed(&unpacked.join("terraform-provider-infra"), marker::launcher("infra").as_bytes()).unwrap();
+    let unpacked = home.write_unpacked_launcher();
     let checksum = package_hash(&unpacked).unwrap();
 
     for _ in 0..2 {
@@ -323,4 +340,97 @@ fn archive_replaces_an_unpacked_launcher() {
         assert_eq!(package_hash(&unpacked).unwrap(), checksum);
     }
     assert_eq!(launcher::checksum("infra"), checksum);
+}
+
+#[test]
+fn replaces_links_to_an_unpacked_launcher() {
+    let mut home = Home::new();
+    home.use_cache("cache");
+    home.write("repo/unit/terragrunt.hcl", "");
+    let unpacked = home.write_unpacked_launcher();
+
+    let caches = ["cache", ".cache/terragrunt/providers", "wrapper-cache"];
+    let workspaces = ["repo/plain/.terraform/providers", "repo/unit/.terragrunt-cache/a/b/.terraform/providers"];
+    for root in caches.iter().chain(&workspaces) {
+        home.link(root, &unpacked);
+    }
+    home.link("repo/wrapped/.terraform/providers", &home.provider("wrapper-cache", "2.0.0"));
+    if cfg!(target_os = "macos") {
+        home.system.variables.insert("TG_PROVIDER_CACHE_DIR".to_owned(), home.path(caches[1]).into());
+    }
+
+    let report = home.dev("repo", "infra");
+
+    assert!(!report.contains("warning"), "{report}");
+    for root in caches.iter().chain(&workspaces) {
+        let entry = home.provider(root, "2.0.0");
+        assert!(!entry.is_symlink() && marker::has_launcher(&entry, "infra"), "{root}");
+    }
+    assert!(home.provider("repo/wrapped/.terraform/providers", "2.0.0").is_symlink());
+}
+
+#[test]
+fn removes_broken_links_but_keeps_releases() {
+    let mut home = Home::new();
+    home.use_cache("cache");
+    home.write("release/terraform-provider-infra_v2.0.0", "a release");
+
+    home.link("cache", &home.path("gone"));
+    home.link("repo/old/.terraform/providers", &home.provider("cache", "2.0.0"));
+    home.link("repo/.terraform/providers", &home.path("release"));
+
+    home.dev("repo", "infra");
+
+    assert!(!home.provider("cache", "2.0.0").is_symlink());
+    assert!(!home.provider("repo/old/.terraform/providers", "2.0.0").is_symlink());
+    assert!(home.provider("repo/.terraform/providers", "2.0.0").is_symlink());
+}
+
+#[test]
+fn launcher_is_unpacked_only_if_a_cache_has_both_forms() {
+    for (has_cache, order) in [(true, ["remote", "local"]), (true, ["local", "remote"]), (false, ["remote", "local"])] {
+        let mut home = Home::new();
+        home.write("repo/remote/main.tf", "terraform {\n  cloud {}\n}\n");
+        if has_cache {
+            home.use_cache("cache");
+        }
+
+        for module in order {
+            home.dev(&format!("repo/{module}"), "../infra");
+        }
+
+        // This checkout cannot see the complete provider.
+        home.dev("other", "infra");
+
+        assert_eq!(launcher::is_unpacked(&home.path(USER_MIRROR).join(ADDRESS), "infra"), has_cache);
+    }
+}
+
+#[test]
+fn cache_alone_keeps_the_archive() {
+    let mut home = Home::new();
+    home.use_cache("cache");
+
+    home.dev("repo", "infra");
+
+    assert!(!home.provider(USER_MIRROR, "2.0.0").exists());
+}
+
+#[test]
+fn names_a_conflict_in_a_cache_of_one_tool() {
+    let home = Home::new();
+    home.write(".tofurc", &format!("plugin_cache_dir = {:?}", home.path("cache")));
+    home.write("repo/remote/main.tf", "terraform {\n  cloud {}\n}\n");
+    home.dev("repo/remote", "../infra");
+
+    let complete = home.provider("repo/remote/terraform.d/plugins", "2.0.0");
+    home.link("cache", &complete);
+    assert!(!home.dev("repo/remote", "../infra").contains("warning"));
+
+    let report = home.dev("repo/local", "../infra");
+
+    assert!(report.contains("its own TF_PLUGIN_CACHE_DIR"), "{report}");
+    assert!(!home.provider(USER_MIRROR, "2.0.0").exists());
+    assert!(!home.provider("cache", "2.0.0").is_symlink());
+    assert!(!marker::has_launcher(&complete, "infra"));
 }

@@ -278,8 +278,9 @@ pub(crate) fn diff_config(old: &PropertyMap, new: &PropertyMap) -> DiffResponse 
         };
     }
 
-    // On `DiffUnknown`, the engine reports an update whenever the settings are not identical. That is right for a new
-    // version and for a value that must now be encrypted, but not for the Go bridge's encoding of the same value.
+    // On `DiffUnknown`, the engine reports an update unless the settings equal the provider's stored outputs. That is
+    // right for a new version and for a value that must now be encrypted. It is wrong for an unchanged provider, whose
+    // outputs keep the encoding and the hidden inputs of its last update.
     let is_secret = |value: &PropertyValue| value.contains_secret() || decoded_setting(value).contains_secret();
     let must_store = ENGINE_KEYS.iter().any(|name| normalized_setting(old, name) != normalized_setting(new, name))
         || new.iter().any(|(name, value)| value.contains_secret() && !old.get(name).is_some_and(is_secret));
@@ -287,8 +288,7 @@ pub(crate) fn diff_config(old: &PropertyMap, new: &PropertyMap) -> DiffResponse 
     // Other types mean another package. A stack that has not recorded its types gains them without an update.
     let has_other_types = old.get(RESOURCE_TYPES).is_some_and(|types| new.get(RESOURCE_TYPES) != Some(types));
 
-    let changes =
-        if must_store || has_other_types || old == new { DiffChanges::DiffUnknown } else { DiffChanges::DiffNone };
+    let changes = if must_store || has_other_types { DiffChanges::DiffUnknown } else { DiffChanges::DiffNone };
     DiffResponse { changes: changes.into(), ..DiffResponse::default() }
 }
 
@@ -417,6 +417,7 @@ mod tests {
         let with_type = |token: &str| settings(&[(RESOURCE_TYPES, PropertyValue::Array(vec![token.into()]))]);
 
         assert_eq!(diff_config(&settings(&[]), &with_type("a")).changes(), DiffChanges::DiffNone);
+        assert_eq!(diff_config(&with_type("a"), &with_type("a")).changes(), DiffChanges::DiffNone);
         assert_eq!(diff_config(&with_type("a"), &with_type("b")).changes(), DiffChanges::DiffUnknown);
     }
 

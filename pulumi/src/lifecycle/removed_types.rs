@@ -5,7 +5,9 @@
 
 use denobridge_core::hinted::Hinted;
 
+use super::configure::diff_config;
 use crate::property_value::{PropertyMap, PropertyValue};
+use crate::proto::pulumirpc::diff_response::DiffChanges::DiffNone;
 use crate::request::EngineRequest;
 
 /// The provider input that lists the tokens of a script package's resources. The engine never displays it.
@@ -16,6 +18,13 @@ impl EngineRequest {
     pub(crate) fn record_resource_types(&self, old_inputs: &PropertyMap, inputs: &mut PropertyMap) {
         let served = &self.package.served;
         if !served.is_script_package() {
+            return;
+        }
+
+        // The engine would store the input without an update, and version 0.6.0 would then preview one.
+        let lacks_record = !old_inputs.is_empty() && !old_inputs.contains_key(RESOURCE_TYPES);
+        if lacks_record && !self.subject.is_default_provider() && diff_config(old_inputs, inputs).changes() == DiffNone
+        {
             return;
         }
 

@@ -133,7 +133,8 @@ async fn replay_pulumi(process: &Process, tape: Arc<Tape>, mut each: impl FnMut(
         }
 
         let response = result.map_err(|error| format!("failed to replay {}: {error}", call.procedure))?;
-        let differences = response.map(|response| compare_responses(&call.answer, &response));
+        let recorded = upgrade_response(&call.procedure, &call.request, &call.answer);
+        let differences = response.map(|response| compare_responses(&recorded, &response));
         each(CallOutcome {
             procedure: call.procedure.clone(),
             about: call.about.clone(),
@@ -151,6 +152,14 @@ fn without_field(message: &Json, field: &str) -> Json {
         fields.shift_remove(field);
     }
     message
+}
+
+/// Upgrades a recorded response. Before 0.7.0, DiffConfig left the comparison of equal settings to the engine.
+fn upgrade_response(procedure: &str, request: &Json, recorded: &Result<Json, Json>) -> Result<Json, Json> {
+    let response = recorded.clone()?;
+
+    let has_equal_settings = procedure == "DiffConfig" && request["old_inputs"] == request["news"];
+    Ok(if has_equal_settings && response["changes"].is_null() { json!({ "changes": "DIFF_NONE" }) } else { response })
 }
 
 fn compare_responses(recorded: &Result<Json, Json>, replayed: &Result<Json, Json>) -> Vec<Difference> {

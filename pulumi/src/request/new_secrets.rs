@@ -1,14 +1,15 @@
-//! Finds stored outputs that reveal an input which has become secret.
+//! Finds stored outputs that reveal a value which the program or the schema has since marked as secret.
 //!
-//! The engine keeps the outputs of an unchanged resource. It only encrypts an output if the whole input of that name is
-//! secret, so nested secrets and their copies need an update.
+//! The engine keeps the outputs of an unchanged resource. It only encrypts an output that the SDK lists, or whose whole
+//! input is secret, so nested secrets and their copies need an update.
 
 use super::prior_state::PriorState;
 use super::{EngineRequest, ResourceEdit};
 use crate::errors::RequestError;
 use crate::lifecycle::check::mark_secret_inputs;
-use crate::property_value::PropertyValue;
+use crate::property_value::{PropertyMap, PropertyValue};
 use crate::state::go_bridge::DELTA;
+use crate::translate::outputs;
 
 impl EngineRequest {
     /// Returns `true` if writing the `stored` state again would encrypt such an output.
@@ -17,6 +18,23 @@ impl EngineRequest {
         stored: &PriorState,
         edit: &ResourceEdit<'_>,
     ) -> Result<bool, RequestError> {
+        Ok(self.reveals_sensitive_output(stored, edit.outputs) || self.reveals_secret_input(stored, edit)?)
+    }
+
+    /// Returns `true` if the schema marks more values of an output as sensitive than the state encrypts.
+    fn reveals_sensitive_output(&self, stored: &PriorState, stored_outputs: &PropertyMap) -> bool {
+        self.fields().fields().any(|field| {
+            let Some(output) = stored_outputs.get(&*field.pulumi).filter(|output| !output.is_secret()) else {
+                return false;
+            };
+
+            // The Go bridge encrypts only the sensitive parts of an output, which is enough.
+            let declared = outputs::field_property(field, &stored.value);
+            declared.is_some_and(|declared| secret_scalar_count(&declared, false) > secret_scalar_count(output, false))
+        })
+    }
+
+    fn reveals_secret_input(&self, stored: &PriorState, edit: &ResourceEdit<'_>) -> Result<bool, RequestError> {
         if !edit.inputs.values().any(PropertyValue::contains_secret) {
             return Ok(false);
         }
@@ -52,4 +70,14 @@ fn secret_count(value: &PropertyValue, inside_secret: bool) -> usize {
     let nested: usize = value.plain().children().map(|child| secret_count(child, is_secret)).sum();
 
     nested + usize::from(is_secret)
+}
+
+/// Counts the strings, numbers and booleans in `value` that are secret or inside a secret.
+fn secret_scalar_count(value: &PropertyValue, inside_secret: bool) -> usize {
+    let is_secret = inside_secret || value.is_secret();
+
+    match value.plain() {
+        PropertyValue::String(_) | PropertyValue::Number(_) | PropertyValue::Bool(_) => usize::from(is_secret),
+        other => other.children().map(|child| secret_scalar_count(child, is_secret)).sum(),
+    }
 }

@@ -28,6 +28,9 @@ struct ComponentSummary {
     inputs: BTreeMap<String, String>,
     #[serde(rename = "o", default, skip_serializing_if = "BTreeMap::is_empty")]
     outputs: BTreeMap<String, String>,
+    /// The secret properties. They have their own digest, because the digests of released SDKs omit them.
+    #[serde(skip)]
+    secrets: BTreeSet<String>,
 }
 
 /// The differences between a package and its generated SDK.
@@ -59,12 +62,14 @@ impl ApiSummary {
         for (token, resource) in object_fields(&schema["resources"]) {
             let inputs = property_types(&resource["inputProperties"], &resource["requiredInputs"]);
             let outputs = property_types(&resource["properties"], &Json::Null);
-            add("resource", token, ComponentSummary { inputs, outputs });
+            let secrets = secret_names(&[&resource["inputProperties"], &resource["properties"]]);
+            add("resource", token, ComponentSummary { inputs, outputs, secrets });
         }
 
         for (token, function) in object_fields(&schema["functions"]) {
             let inputs = property_types(&function["inputs"]["properties"], &function["inputs"]["required"]);
-            add("function", token, ComponentSummary { inputs, outputs: output_types(function) });
+            let secrets = secret_names(&[&function["inputs"]["properties"], &result_type(function)["properties"]]);
+            add("function", token, ComponentSummary { inputs, outputs: output_types(function), secrets });
         }
 
         for (token, ty) in object_fields(&schema["types"]) {
@@ -73,12 +78,16 @@ impl ApiSummary {
             let mut inputs: BTreeMap<_, _> =
                 values.map(|value| (value["value"].to_string(), "value".to_owned())).collect();
             inputs.extend(property_types(&ty["properties"], &ty["required"]));
-            add("type", token, ComponentSummary { inputs, outputs: BTreeMap::new() });
+
+            let secrets = secret_names(&[&ty["properties"]]);
+            add("type", token, ComponentSummary { inputs, outputs: BTreeMap::new(), secrets });
         }
 
         let inputs = property_types(&schema["config"]["variables"], &schema["config"]["required"]);
         if !inputs.is_empty() {
-            components.insert("the provider".to_owned(), ComponentSummary { inputs, outputs: BTreeMap::new() });
+            let secrets = secret_names(&[&schema["config"]["variables"]]);
+            components
+                .insert("the provider".to_owned(), ComponentSummary { inputs, outputs: BTreeMap::new(), secrets });
         }
 
         Self(components)
@@ -92,11 +101,18 @@ impl ApiSummary {
 
     /// Returns a digest that changes with the summary. SDKs store the digest, so its definition must not change.
     pub(super) fn digest(&self) -> String {
-        let components: BTreeMap<_, _> = self.0.iter().filter(|(name, _)| *name != DENO_SETTINGS_TYPE).collect();
+        json_digest(&BTreeMap::from_iter(self.script_components()))
+    }
 
-        // Serializing strings and string maps cannot fail.
-        let json = serde_json::to_vec(&components).unwrap_or_default();
-        hex::encode(Sha256::digest(json))
+    /// Returns a digest that changes with the secret properties. SDKs store it, so its definition must not change.
+    pub(super) fn secrets_digest(&self) -> String {
+        let marked = self.script_components().filter(|(_, component)| !component.secrets.is_empty());
+        json_digest(&BTreeMap::from_iter(marked.map(|(name, component)| (name, &component.secrets))))
+    }
+
+    /// Returns the components and types that the package's scripts define.
+    fn script_components(&self) -> impl Iterator<Item = (&String, &ComponentSummary)> {
+        self.0.iter().filter(|(name, _)| *name != DENO_SETTINGS_TYPE)
     }
 
     /// Returns the names of the resources that `now` no longer offers.
@@ -108,7 +124,7 @@ impl ApiSummary {
     #[must_use]
     pub fn diff(&self, now: &Self) -> ApiChanges {
         let mut changes = ApiChanges::default();
-        for (name, old) in self.0.iter().filter(|(name, _)| *name != DENO_SETTINGS_TYPE) {
+        for (name, old) in self.script_components() {
             match now.0.get(name) {
                 Some(new) => old.compare(name, new, &mut changes),
                 None => changes.breaking.push(format!("{name} was removed")),
@@ -201,6 +217,18 @@ fn compare_input(name: &str, property: &str, old: &str, new: &str, changes: &mut
     }
 }
 
+fn json_digest(value: &impl Serialize) -> String {
+    // Serializing strings and string maps cannot fail.
+    let json = serde_json::to_vec(value).unwrap_or_default();
+    hex::encode(Sha256::digest(json))
+}
+
+/// Returns the names of the secret properties in the given maps of properties.
+fn secret_names(maps: &[&Json]) -> BTreeSet<String> {
+    let properties = maps.iter().flat_map(|map| object_fields(map));
+    properties.filter(|(_, spec)| spec["secret"] == true).map(|(name, _)| name.clone()).collect()
+}
+
 fn object_fields(object: &Json) -> impl Iterator<Item = (&String, &Json)> {
     object.as_object().into_iter().flatten()
 }
@@ -221,12 +249,16 @@ fn default_suffix(spec: &Json) -> String {
     spec.get("default").map(|default| format!(" = {default}")).unwrap_or_default()
 }
 
-/// Returns a function's outputs: the fields of an object, or a single `result`.
-fn output_types(function: &Json) -> BTreeMap<String, String> {
-    let outputs = match &function["outputs"] {
+fn result_type(function: &Json) -> &Json {
+    match &function["outputs"] {
         Json::Null => &function["returnType"],
         outputs => outputs,
-    };
+    }
+}
+
+/// Returns a function's outputs: the fields of an object, or a single `result`.
+fn output_types(function: &Json) -> BTreeMap<String, String> {
+    let outputs = result_type(function);
     if outputs.is_null() {
         return BTreeMap::new();
     }

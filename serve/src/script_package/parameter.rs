@@ -68,6 +68,9 @@ pub struct StoredMetadata {
     /// The digest of the complete API summary.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) digest: Option<String>,
+    /// The digest of the API's secret properties. SDKs from before 0.7.0 have none.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) secrets_digest: Option<String>,
     /// Replaces `asks` and `scripts` in the compact format. Only set during serialization.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     files: Option<Compressed<StoredFiles>>,
@@ -110,6 +113,7 @@ impl StoredMetadata {
         self.form = COMPACT_FORMAT_VERSION;
         self.offer = api.outline();
         self.digest = Some(api.digest());
+        self.secrets_digest = Some(api.secrets_digest());
     }
 
     /// Creates metadata with only a name and version.
@@ -123,6 +127,7 @@ impl StoredMetadata {
             allow: Vec::new(),
             offer: ApiSummary::default(),
             digest: None,
+            secrets_digest: None,
             files: None,
             pin: None,
             scripts: ScriptIndex::default(),

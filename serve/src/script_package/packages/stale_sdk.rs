@@ -62,7 +62,12 @@ fn describe_changes(metadata: &StoredMetadata, current_api: &ApiSummary, summari
         if !summaries.contains(digest) {
             summaries.store(current_api);
         }
-        return None;
+
+        let has_other_secrets =
+            metadata.secrets_digest.as_ref().is_some_and(|digest| *digest != current_api.secrets_digest());
+        return has_other_secrets.then(|| {
+            format!("the sensitive properties of the package {package} have changed since its SDK was generated")
+        });
     }
 
     if let Some(earlier_api) = summaries.load(digest) {
@@ -158,5 +163,20 @@ mod tests {
 
         let message = describe_changes(&metadata, &changed_api(), &NO_CACHE).unwrap();
         assert!(message.ends_with("`size` of resource Note changed from integer to string"), "{message}");
+    }
+
+    #[test]
+    fn changed_secret_makes_only_a_new_sdk_stale() {
+        let marked = api(&json!({ "size": { "type": "integer", "secret": true } }), &json!({}));
+        let mut metadata = new_metadata();
+
+        let message = describe_changes(&metadata, &marked, &NO_CACHE).unwrap();
+        assert_eq!(message, "the sensitive properties of the package notes have changed since its SDK was generated");
+
+        metadata.secrets_digest = None;
+        assert_eq!(describe_changes(&metadata, &marked, &NO_CACHE), None);
+
+        metadata.set_api(&marked);
+        assert_eq!(describe_changes(&metadata, &marked, &NO_CACHE), None);
     }
 }

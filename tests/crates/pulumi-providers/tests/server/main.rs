@@ -27,5 +27,6 @@ mod sdk_failures;
 mod sdk_previews;
 mod sdk_provider;
 mod sdk_replacements;
+mod sensitive_outputs;
 mod settings;
 mod support;

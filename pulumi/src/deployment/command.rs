@@ -1,5 +1,7 @@
 //! The options of the `pulumi` command that started the plugin, which the provider protocol does not carry.
 
+use std::path::Path;
+
 use denobridge_hosts::pulumi_command::{CommandLine, Subcommand};
 use denobridge_process::inspect;
 
@@ -18,6 +20,8 @@ pub(crate) struct EngineCommand {
     pub(crate) refreshes: bool,
     /// `--plan` or `--strict` is set, so the engine rejects any step that the preview lacks.
     pub(crate) follows_plan: bool,
+    /// The command may skip any resource, as `pulumi do` does.
+    has_unknown_targets: bool,
     targets: Vec<String>,
     excludes: Vec<String>,
     replacements: Vec<String>,
@@ -29,15 +33,20 @@ impl EngineCommand {
     /// Reads the parent's arguments, and the `PULUMI_OPTION_*` variables that Pulumi treats as flags.
     pub(super) fn from_parent_process() -> Self {
         let words = inspect::parent_id().map(inspect::arguments).unwrap_or_default();
-        let arguments = words.get(1..).unwrap_or_default();
+        Self::from_words(&words, |name| std::env::var(name).ok())
+    }
+
+    fn from_words(words: &[String], variable: fn(&str) -> Option<String>) -> Self {
+        let Some((program, arguments)) = words.split_first() else { return Self::unreadable() };
+        let line = CommandLine::parse(arguments, variable);
 
         // A wrapper or a debugger may be the parent instead of the engine.
-        let line = CommandLine::parse(arguments, |name| std::env::var(name).ok());
-        if line.subcommand().is_none() { Self::unreadable() } else { Self::new(&line) }
+        let is_pulumi = Path::new(program).file_stem().is_some_and(|name| name == "pulumi");
+        if is_pulumi || line.subcommand().is_some() { Self::new(&line) } else { Self::unreadable() }
     }
 
     pub(super) fn unreadable() -> Self {
-        Self { is_unreadable: true, ..Self::default() }
+        Self { is_unreadable: true, has_unknown_targets: true, ..Self::default() }
     }
 
     fn new(line: &CommandLine) -> Self {
@@ -51,6 +60,7 @@ impl EngineCommand {
             previews_first: matches!(line.subcommand(), Some(Subcommand::Up)) && !line.is_set("skip-preview"),
             refreshes: line.is_set("refresh"),
             follows_plan: line.option("plan").is_some() || line.is_set("strict"),
+            has_unknown_targets: line.subcommand().is_none(),
             targets: with_shorthand("target"),
             excludes: line.values("exclude"),
             replacements: with_shorthand("replace"),
@@ -69,7 +79,7 @@ impl EngineCommand {
         let is_excluded =
             self.excludes.iter().any(|pattern| self.exclude_dependents || matches_urn_pattern(pattern, urn));
 
-        !is_targeted || is_excluded || self.is_unreadable
+        !is_targeted || is_excluded || self.has_unknown_targets
     }
 
     /// Returns `true` if `--replace` names the resource.
@@ -158,6 +168,22 @@ mod tests {
     fn unreadable_command_may_skip_any_dependent() {
         let command = EngineCommand::unreadable();
         assert!(command.may_skip_dependent(URN) && !command.previews_first);
+    }
+
+    #[test]
+    fn only_another_program_is_unreadable() {
+        for (line, is_unreadable) in [
+            ("/bin/pulumi do infra note create", false),
+            ("pulumi import", false),
+            ("pulumi-3.200 up", false),
+            ("sh /plugins/pulumi-resource-denobridge 127.0.0.1:1", true),
+        ] {
+            let words: Vec<_> = line.split(' ').map(str::to_owned).collect();
+            let command = EngineCommand::from_words(&words, |_| None);
+
+            assert_eq!(command.is_unreadable, is_unreadable, "{line}");
+            assert_eq!(command.may_skip_dependent(URN), !command.is_update, "{line}");
+        }
     }
 
     #[test]

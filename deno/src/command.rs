@@ -29,13 +29,15 @@ impl Permissions {
         self.deny.is_empty() && (self.all || self.allow.iter().any(|entry| entry == "all"))
     }
 
-    /// Returns `true` if the script may run only the programs that `allow` lists.
+    /// Returns `true` if the script may run some programs, but not all.
     pub(crate) fn restricts_commands(&self) -> bool {
-        let grants = |name: &str| self.allow.iter().any(|entry| entry == name);
-        let is_denied = self.deny.iter().any(|entry| entry == "run" || entry == "all");
-        let lists_programs = self.allow.iter().any(|entry| entry.starts_with("run="));
+        let covers_all = |entries: &[String]| entries.iter().any(|entry| entry == "run" || entry == "all");
+        let lists_programs = |entries: &[String]| entries.iter().any(|entry| entry.starts_with("run="));
 
-        lists_programs && !is_denied && !self.all && !grants("run") && !grants("all")
+        if covers_all(&self.deny) {
+            return false;
+        }
+        if self.all || covers_all(&self.allow) { lists_programs(&self.deny) } else { lists_programs(&self.allow) }
     }
 
     /// Returns the first `allow` entry that effectively grants every permission, such as an unscoped `run`.

@@ -22,7 +22,8 @@ pub enum InheritedEnv {
 }
 
 /// The variables that Deno needs for caching, networking and temporary files, on all platforms.
-const REQUIRED_VARIABLES: [&str; 24] = [
+const REQUIRED_VARIABLES: [&str; 25] = [
+    "ALL_PROXY",
     "APPDATA",
     "COMSPEC",
     "DENO_*",
@@ -120,6 +121,7 @@ mod tests {
                 "PATH",
                 "HOME",
                 "https_proxy",
+                "ALL_PROXY",
                 "npm_config_registry",
                 "DENO_DIR",
                 "NODE_EXTRA_CA_CERTS",

@@ -96,7 +96,7 @@ impl ScriptSpec {
         }
     }
 
-    /// Returns the variables that make Deno refuse every command of a script that may only run listed programs.
+    /// Returns the variables that make Deno refuse every command of a script whose permissions list programs.
     #[doc(hidden)]
     pub fn variables_blocking_commands(&self) -> Vec<String> {
         if self.is_remote() || !self.permissions.restricts_commands() {

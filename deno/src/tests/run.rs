@@ -183,17 +183,24 @@ async fn loader_variable_has_a_hint() {
 }
 
 #[test]
-fn loader_variable_blocks_only_listed_programs() {
-    for (grant, value, is_blocked) in
-        [("run=sh", "/opt", true), ("run=sh", "", false), ("run", "/opt", false), ("read", "/opt", false)]
-    {
+fn loader_variable_blocks_only_restricted_commands() {
+    for (grant, denial, value, is_blocked) in [
+        ("run=sh", "net", "/opt", true),
+        ("run=sh", "net", "", false),
+        ("run", "net", "/opt", false),
+        ("run", "run=curl", "/opt", true),
+        ("all", "run=curl", "/opt", true),
+        ("all", "run", "/opt", false),
+        ("read", "run=curl", "/opt", false),
+    ] {
         let mut spec = ScriptSpec {
             inherited: InheritedEnv::Only(Vec::new()),
             ..ScriptSpec::new(std::path::PathBuf::from("deno"), "script.ts")
         };
         spec.environment.push(("LD_LIBRARY_PATH".into(), value.into()));
         spec.permissions.allow = vec![grant.to_owned()];
+        spec.permissions.deny = vec![denial.to_owned()];
 
-        assert_eq!(!spec.variables_blocking_commands().is_empty(), is_blocked, "{grant} {value:?}");
+        assert_eq!(!spec.variables_blocking_commands().is_empty(), is_blocked, "{grant} {denial} {value:?}");
     }
 }

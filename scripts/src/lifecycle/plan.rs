@@ -151,7 +151,7 @@ fn blocked_commands_warning(script: &Script, plan: &PlanEdit, lifecycle: Lifecyc
     }
 
     let message = format!(
-        "While {} is set, Deno refuses every command of a script that may run only listed programs, such as {}.",
+        "While {} is set, Deno refuses every command of {}, because its permissions list programs.",
         variables.join(" or "),
         redact_urls(&script.spec.script)
     );

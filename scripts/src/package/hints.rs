@@ -136,13 +136,22 @@ impl PackageHints {
 
     /// Explains how the script `file` comes to request `entry`.
     fn request_hint(&self, root: &PackageRoot, file: &str, entry: &str) -> Hinted {
+        let dir = std::env::current_dir().ok().and_then(|dir| relative(root.path(), &dir));
+        let path = shell::quote(dir.as_deref().unwrap_or("PATH")).to_string();
+
         // A Pulumi SDK keeps the requests that the manifest had when the SDK was generated.
         let current = Manifest::of_folder(root.path()).unwrap_or_default().requests(file);
         if covers_entry(&current, &root.portable_entry(entry, &current)) {
             let message = format!("Package {} requests this permission, but its Pulumi SDK is older.", self.package);
-            let dir = std::env::current_dir().ok().and_then(|dir| relative(root.path(), &dir));
-            let path = shell::quote(dir.as_deref().unwrap_or("PATH")).to_string();
             return Hinted::new(message).or_hint(format!("to accept the new request, run `denobridge dev {path}`"));
+        }
+
+        let mut proxies = PROXY_ENV_VARS.iter().filter_map(|name| std::env::var(name).ok());
+        if proxies.any(|proxy| names_socks_proxy(entry, &proxy)) {
+            let message = "Deno needs this permission to connect through your SOCKS proxy.";
+            let request = shell::quote(entry);
+            return Hinted::new(message)
+                .or_hint(format!("run `denobridge dev {path} --request {request}`, or use an HTTP proxy"));
         }
 
         let message = format!("Package {} does not request this permission, so it cannot be granted.", self.package);
@@ -185,6 +194,18 @@ impl PackageHints {
         }
         Some(format!("{request_hint}\n{}", self.complete_grant_hint(requested, entry)))
     }
+}
+
+const PROXY_ENV_VARS: [&str; 6] = ["ALL_PROXY", "all_proxy", "HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy"];
+
+/// Returns `true` if `entry` is the permission to connect to `proxy`, and that URL has a SOCKS scheme.
+fn names_socks_proxy(entry: &str, proxy: &str) -> bool {
+    let proxy = proxy.to_lowercase();
+    let Some((scheme, authority)) = proxy.trim_end_matches('/').split_once("://") else { return false };
+    let address = authority.rsplit_once('@').map_or(authority, |(_, address)| address);
+
+    let has_address = entry == format!("net={address}") || entry == format!("net={address}:1080");
+    scheme.starts_with("socks") && has_address
 }
 
 /// The methods that `pulumi destroy` and `pulumi refresh` call.
@@ -355,5 +376,18 @@ mod tests {
         assert!(not_requested.contains(r#"to add "env=HOME" to the `permissions` of zone.ts"#), "{not_requested}");
         let function = package_hints(&[]).for_functions().denial_hint("/p/zone.ts", "env=HOME").unwrap();
         assert!(function.contains("have no permissions"), "{function}");
+    }
+
+    #[test]
+    fn recognizes_a_socks_proxy() {
+        for (proxy, is_named) in [
+            ("socks5://proxy:1080", true),
+            ("SOCKS5H://user:pass@Proxy/", true),
+            ("socks5://proxy:9050", false),
+            ("http://proxy:1080", false),
+            ("proxy:1080", false),
+        ] {
+            assert_eq!(names_socks_proxy("net=proxy:1080", proxy), is_named, "{proxy}");
+        }
     }
 }

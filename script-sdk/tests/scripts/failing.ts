@@ -17,16 +17,25 @@ const values: Record<string, unknown> = {
   nothing: undefined,
 };
 
+/** Resolves once the library has recorded the next event of this type. */
+function nextEvent(type: string): Promise<Event> {
+  return new Promise((resolve) => {
+    addEventListener(type, resolve, { once: true });
+  });
+}
+
 export default new DatasourceProvider<{ name: string }, string>({
   async read({ name }, context) {
     if (name in values) throw values[name];
     if (name === "lock") await context.lock("parent");
     if (name === "stray") {
       Promise.reject(values.client);
+      await nextEvent("unhandledrejection");
+
       setTimeout(() => {
         throw new Error("in a timer");
       });
-      await new Promise((resolve) => setTimeout(resolve, 20));
+      await nextEvent("error");
     }
     return "done";
   },

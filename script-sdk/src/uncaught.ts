@@ -17,7 +17,6 @@ import { importNodeModule } from "./node_module.ts";
 import { formatTrace, getCauses, getMessage } from "./thrown.ts";
 
 const GRACE_SECONDS = 15;
-const EXCEPTION_LIFETIME_MS = 100;
 
 /** What an unfinished method may have left behind. */
 const CONSEQUENCES: Record<string, string> = {
@@ -49,8 +48,12 @@ interface RunningCall {
 export class UncaughtErrors {
   readonly #graceSeconds: number;
   readonly #calls = new Set<RunningCall>();
-  /** The latest exceptions of timers and listeners, with the call of each. */
-  readonly #exceptions = new Map<unknown, RunningCall | undefined>();
+  /**
+   * The values that timers and listeners have thrown, with their calls. An
+   * entry stays until Deno reports the value, which can take any time. A value
+   * that the script catches keeps its entry until no call is running.
+   */
+  readonly #exceptions = new Map<unknown, Set<RunningCall | undefined>>();
   /** The messages that no response has reported yet. */
   readonly #unreported = new Set<string>();
   readonly #ready: Promise<CallStorage>;
@@ -106,6 +109,9 @@ export class UncaughtErrors {
     } finally {
       this.#calls.delete(call);
       clearTimeout(timer);
+
+      // Without a running call, no exception can block one.
+      if (this.#calls.size === 0) this.#exceptions.clear();
     }
   }
 
@@ -129,16 +135,19 @@ export class UncaughtErrors {
     this.#storage = storage;
 
     await observeCallbacks((thrown) => {
-      this.#exceptions.set(thrown, storage.getStore());
-
-      // Deno reports an uncaught exception long before this timer fires.
-      setTimeout(() => this.#exceptions.delete(thrown), EXCEPTION_LIFETIME_MS);
+      // Several calls can throw the same value, such as a string.
+      const owners = this.#exceptions.get(thrown) ?? new Set();
+      owners.add(storage.getStore());
+      this.#exceptions.set(thrown, owners);
     });
     return storage;
   }
 
   /** Stops an uncaught error from ending the process, and reports it. */
   #record(event: Event, thrown: unknown): void {
+    const owners = this.#exceptions.get(thrown) ?? new Set();
+    const wasObserved = this.#exceptions.delete(thrown);
+
     // The script has handled the error itself.
     if (event.defaultPrevented) return;
 
@@ -149,21 +158,23 @@ export class UncaughtErrors {
     const isRepeated = this.#unreported.has(message);
     this.#unreported.add(message);
 
-    const isException = event.type === "error" ||
-      this.#exceptions.has(thrown) || isCallbackException(thrown);
-    if (!isException) {
+    const isException = event.type === "error" || isCallbackException(thrown);
+    if (!isException && !wasObserved) {
       if (!isRepeated) logForErrors(`Unhandled rejection: ${message}`);
       return;
     }
     if (!isRepeated) console.warn(`Uncaught exception: ${message}`);
 
-    const owner = this.#exceptions.get(thrown) ?? this.#storage?.getStore();
-    if (owner === undefined || !this.#calls.has(owner)) {
+    // Deno reports the exceptions of other callbacks in their call's context.
+    if (isException) owners.add(this.#storage?.getStore());
+
+    const blocked = [...this.#calls].filter((call) => owners.has(call));
+    if (blocked.length === 0) {
       for (const call of this.#calls) call.failIfCancelled(thrown);
-    } else if (isException === "uncertain") {
-      owner.failIfCancelled(thrown);
+    } else if (isException === "uncertain" && !wasObserved) {
+      for (const call of blocked) call.failIfCancelled(thrown);
     } else {
-      owner.failSoon(thrown);
+      for (const call of blocked) call.failSoon(thrown);
     }
   }
 }

@@ -1,4 +1,4 @@
-import { equal, match } from "node:assert/strict";
+import { doesNotMatch, equal, match } from "node:assert/strict";
 import { Child } from "./child.ts";
 
 function startScript(): Child {
@@ -16,6 +16,43 @@ Deno.test("an exception fails the call that it blocks", async () => {
   match((await child.end()).errors, /Uncaught exception: in a callback/);
 });
 
+Deno.test("a stalled process still fails the blocked call", async () => {
+  await using child = startScript();
+
+  for (const start of ["stalledTimer", "stalledCommand"]) {
+    const { error } = await child.call("create", { start, ends: "never" });
+    match(JSON.stringify(error), /one of its callbacks.*in a callback/, start);
+  }
+
+  doesNotMatch((await child.end()).errors, /Unhandled rejection/);
+});
+
+Deno.test("calls that throw the same value all fail", async () => {
+  await using child = startScript();
+  const params = { start: "together", ends: "never" };
+
+  await child.send("create", params);
+  await child.send("create", params);
+
+  match(JSON.stringify(await child.next()), /one of its callbacks.*shared/);
+  match(JSON.stringify(await child.next()), /one of its callbacks.*shared/);
+});
+
+Deno.test("a caught value does not affect later calls", async () => {
+  await using child = startScript();
+  const caught = { start: "sharedCaught", ends: "soon" };
+
+  await child.call("create", caught);
+  const rejected = { start: "sharedRejection", ends: "late" };
+  const { result: warnings } = await child.call("create", rejected);
+  equal(warnings, 1);
+
+  await child.call("create", caught);
+  const thrown = { start: "sharedMicrotask", ends: "never" };
+  const { error } = await child.call("create", thrown);
+  match(JSON.stringify(error), /one of its callbacks.*shared/);
+});
+
 Deno.test("a caught exception is not reported", async () => {
   await using child = startScript();
 
@@ -29,8 +66,10 @@ Deno.test("a caught exception is not reported", async () => {
 Deno.test("a result within the grace period is kept", async () => {
   await using child = startScript();
 
-  const { result: warnings } = await child.call("create", { start: "timer" });
-  equal(warnings, 1);
+  for (const start of ["timer", "stalledTimer", "stalledCommand"]) {
+    const { result: warnings } = await child.call("create", { start });
+    equal(warnings, 1, start);
+  }
 });
 
 Deno.test("an exception leaves concurrent calls alone", async () => {

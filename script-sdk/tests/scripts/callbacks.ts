@@ -10,10 +10,40 @@ import { UncaughtErrors } from "../../src/uncaught.ts";
 
 const GRACE_SECONDS = 0.05;
 
+const STALL_MS = 300;
+
 const never = new Promise(() => {});
 
 function fail(): never {
   throw new Error("in a callback");
+}
+
+/** Throws, then stalls the process before Deno can report the exception. */
+function failAndStall(): never {
+  const cell = new Int32Array(new SharedArrayBuffer(4));
+  queueMicrotask(() => Atomics.wait(cell, 0, 0, STALL_MS));
+
+  fail();
+}
+
+/** Calls a listener that throws the same value in every call. */
+function emitSharedValue(): void {
+  const emitter = new EventEmitter().on("data", () => {
+    throw "shared";
+  });
+
+  emitter.emit("data");
+}
+
+const bothStarted = Promise.withResolvers<void>();
+let startedCount = 0;
+
+/** Throws in two calls, before Deno can report either exception. */
+async function failTogether(): Promise<void> {
+  if (++startedCount === 2) bothStarted.resolve();
+
+  await bothStarted.promise;
+  emitSharedValue();
 }
 
 // This callback belongs to no call.
@@ -26,6 +56,15 @@ const starters: Record<string, () => unknown> = {
   command: () => execFile("true", fail),
   file: () => fs.stat(".", fail),
   stream: () => fs.createReadStream(import.meta.filename!).on("data", fail),
+  stalledTimer: () => setTimeout(failAndStall),
+  stalledCommand: () => execFile("true", failAndStall),
+  together: failTogether,
+  sharedMicrotask: () =>
+    queueMicrotask(() => {
+      throw "shared";
+    }),
+  sharedRejection: () => Promise.reject("shared"),
+  sharedCaught: () => throws(emitSharedValue),
   rejection: () => Promise.reject(new Error("rejected")),
   asyncTask: () => sleep(1).then(fail),
   commandPromise: () => promisify(execFile)("false"),

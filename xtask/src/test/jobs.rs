@@ -1,7 +1,7 @@
 //! Runs test suites concurrently, so that one uses the CPU while another waits.
 
 use std::fs::File;
-use std::io::{Read, Write};
+use std::io::{Read, Seek, SeekFrom, Write};
 use std::process::{Child, Command, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
@@ -27,6 +27,7 @@ pub(super) struct Job {
     name: String,
     command: Command,
     load: Load,
+    /// The longest time in which no test may pass.
     timeout: Duration,
     streams: bool,
 }
@@ -35,6 +36,7 @@ struct RunningJob {
     job: Job,
     child: Child,
     started: Instant,
+    last_progress: Instant,
     log: File,
     /// The start of a line that the suite has not finished.
     partial_line: Vec<u8>,
@@ -75,6 +77,7 @@ impl Job {
             job: self,
             child,
             started: Instant::now(),
+            last_progress: Instant::now(),
             log: log.reopen()?,
             partial_line: Vec::new(),
             output: String::new(),
@@ -90,13 +93,30 @@ impl RunningJob {
             return Ok(Some(outcome));
         }
 
-        if self.started.elapsed() < self.job.timeout {
+        if self.last_progress.elapsed() < self.job.timeout {
             return Ok(None);
         }
 
         self.child.kill()?;
         self.child.wait()?;
-        Ok(Some(Err(format!("timed out after {} s", self.job.timeout.as_secs()))))
+
+        let mut reason = format!("timed out after {} s", self.job.timeout.as_secs());
+        let stuck = stuck_tests(&self.whole_log()?);
+        if !stuck.is_empty() {
+            reason += &format!(" in {}", stuck.join(", "));
+        }
+        Ok(Some(Err(reason)))
+    }
+
+    fn whole_log(&mut self) -> Result<String> {
+        let position = self.log.stream_position()?;
+        let mut bytes = Vec::new();
+
+        self.log.rewind()?;
+        self.log.read_to_end(&mut bytes)?;
+        self.log.seek(SeekFrom::Start(position))?;
+
+        Ok(String::from_utf8_lossy(&bytes).into_owned())
     }
 
     /// Returns the lines that the suite printed since the last call, without those of passed tests.
@@ -109,6 +129,10 @@ impl RunningJob {
         let length = self.partial_line.iter().rposition(|byte| *byte == b'\n').map_or(0, |index| index + 1);
         let bytes: Vec<u8> = self.partial_line.drain(..length).collect();
         let text = String::from_utf8_lossy(&bytes);
+        if text.split_inclusive('\n').any(is_progress) {
+            self.last_progress = Instant::now();
+        }
+
         let lines: String = text.split_inclusive('\n').filter(|line| !is_progress(line)).collect();
 
         self.output.push_str(&lines);
@@ -126,6 +150,17 @@ impl RunningJob {
 /// Returns `true` for the lines with which Rust's test harness and Deno report started and passed tests.
 fn is_progress(line: &str) -> bool {
     line.ends_with(" ... ok\n") || line.contains(" ... ok (") || line.starts_with("running ")
+}
+
+/// Returns the tests that a log of Rust's test harness or Deno shows as started, but not as finished.
+fn stuck_tests(log: &str) -> Vec<String> {
+    let slow = log.lines().filter_map(|line| line.strip_suffix(" has been running for over 60 seconds"));
+    let unfinished = slow.filter(|test| !log.contains(&format!("{test} ... ")));
+
+    // A runner with one thread prints a test's name first, and its result later.
+    let current = log.lines().last().and_then(|line| line.trim_end().strip_suffix(" ..."));
+
+    unfinished.chain(current).map(|test| format!("`{}`", test.trim_start_matches("test "))).collect()
 }
 
 /// Starts each job as soon as there is room for it, preferring earlier ones. A failure does not stop the other jobs.
@@ -215,5 +250,14 @@ mod tests {
         let finished = run(vec![job], 1, &mut Vec::new()).unwrap();
 
         assert_eq!(finished[0].result.as_ref().unwrap_err().to_string(), "sh timed out after 0 s");
+    }
+
+    #[test]
+    fn names_only_unfinished_tests() {
+        let slow = |name: &str| format!("test {name} has been running for over 60 seconds\n");
+        let parallel = slow("a::slow") + &slow("a::stuck") + "test a::slow ... ok\n";
+
+        assert_eq!(stuck_tests(&parallel), ["`a::stuck`"]);
+        assert_eq!(stuck_tests("first ... ok (1ms)\nfails the call ..."), ["`fails the call`"]);
     }
 }

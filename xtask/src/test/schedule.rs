@@ -18,8 +18,11 @@ use crate::{differential, released};
 /// The timeout of a suite that has a timeout for each test. It only ends a run whose test runner hangs.
 const LONG_SUITE_TIMEOUT: Duration = Duration::from_secs(2 * 60 * 60);
 
-/// The timeout of the other suites. Rust's test harness has no timeout, but names the tests that run for over a minute.
-const SUITE_TIMEOUT: Duration = Duration::from_secs(20 * 60);
+/// The timeout of a suite that compiles code before its first test passes.
+const BUILD_TIMEOUT: Duration = Duration::from_secs(20 * 60);
+
+/// The time for which the other suites may pass no test. Rust's test harness has no timeout of its own.
+const SUITE_TIMEOUT: Duration = Duration::from_secs(5 * 60);
 
 /// The Deno projects that have a `test` task.
 const TYPESCRIPT_PROJECTS: [&str; 2] = ["script-sdk", "examples"];
@@ -86,6 +89,8 @@ impl Schedule<'_> {
 
         let job = if binary.target == END_TO_END {
             Job::new(name, command, Load::AllCores, LONG_SUITE_TIMEOUT).streaming()
+        } else if binary.target == COMPILE_FAIL {
+            Job::new(name, command, Load::AllCores, BUILD_TIMEOUT)
         } else {
             Job::new(name, command, Load::AllCores, SUITE_TIMEOUT)
         };
@@ -123,7 +128,12 @@ impl Schedule<'_> {
     }
 
     fn add_releases(&mut self) -> Result<()> {
-        self.add_serial("compatibility with releases", released::test_command(self.project, self.tools)?);
+        let mut command = released::test_command(self.project, self.tools)?;
+        if !self.options.runs(Tier::Slow) {
+            command.args(["-m", "not slow"]);
+        }
+
+        self.add_serial("compatibility with releases", command);
 
         Ok(())
     }
@@ -135,7 +145,7 @@ impl Schedule<'_> {
 
         let mut doctests = self.project.cargo();
         set_test_env(doctests.args(["test", "--workspace", "--doc", "--no-fail-fast"]));
-        self.jobs.push(Job::new("doctests", doctests, Load::AllCores, SUITE_TIMEOUT));
+        self.jobs.push(Job::new("doctests", doctests, Load::AllCores, BUILD_TIMEOUT));
     }
 
     fn add_serial(&mut self, name: &str, command: Command) {

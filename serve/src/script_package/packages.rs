@@ -172,8 +172,10 @@ impl ScriptPackages {
         let embed = if metadata.embedded().is_some() { " --embed-scripts" } else { "" };
         let flags = allow + embed + &metadata.lifecycle.to_cli_args();
 
+        // Without a version, Pulumi would select the latest plugin, which colleagues may not have.
+        let PluginIdentity { name, version } = &self.plugin;
         let script = shell::quote(script);
-        format!("`pulumi package add {} -- {script} --provider-name {}{flags}`", self.plugin.name, metadata.name)
+        format!("`pulumi package add {name}@{version} -- {script} --provider-name {}{flags}`", metadata.name)
     }
 
     /// Loads the scripts that an SDK refers to. `command` is the command that regenerates the SDK.

@@ -16,6 +16,8 @@ pub mod pulumi_state;
 #[doc(hidden)]
 pub mod restart;
 #[doc(hidden)]
+pub mod stored_objects;
+#[doc(hidden)]
 pub mod terraform_backend;
 #[doc(hidden)]
 pub mod terraform_command;

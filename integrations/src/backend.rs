@@ -1,14 +1,50 @@
 //! Finds the state that a Terraform or OpenTofu command uses, in a local file or in a remote backend.
 
+use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use denobridge_core::hinted::Hinted;
+use denobridge_hosts::stored_objects::{StoredObject, read_with_retries, terraform};
 use denobridge_hosts::terraform_backend::{Backend, data_dir};
 use denobridge_hosts::terraform_command::CommandLine;
 use denobridge_hosts::tool::is_terraform_parent;
+use denobridge_process::inspect;
 
-use crate::run_state::{HostProcess, is_test_command};
+use crate::protocol::HostKind;
+use crate::run_state::{HostProcess, RunLocation, is_test_command};
 use crate::saved_plan::query_command;
+
+/// Lists the objects in the state of the Terraform or OpenTofu command that started this process.
+///
+/// # Errors
+/// Fails if the parent is another program, or if the state cannot be read.
+#[doc(hidden)]
+pub async fn read_stored_objects() -> Result<Vec<StoredObject>, Hinted> {
+    let root = std::env::current_dir().map_err(|error| Hinted::new(error.to_string()))?;
+    let variable = |name: &str| std::env::var(name).ok();
+    let workspace = RunLocation::of(HostKind::Terraform, &root, variable).workspace.unwrap_or_default();
+
+    let source = StateSource::from_command(&HostProcess::of_process(), &root, &workspace, variable)
+        .ok_or_else(|| Hinted::new("the state of a test is only in memory"))?;
+    source.host_executable()?;
+
+    if let Some(file) = &source.file
+        && let Ok(objects) = read_with_retries(|| read_file(file), terraform::parse).await
+    {
+        return Ok(objects);
+    }
+
+    // The state is remote or encrypted.
+    read_with_retries(|| source.pull(), terraform::parse).await
+}
+
+/// Reads a state file. A missing file is empty.
+async fn read_file(file: &Path) -> Result<Vec<u8>, Hinted> {
+    match tokio::fs::read(file).await {
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(Vec::new()),
+        result => result.map_err(|error| Hinted::new(error.to_string())),
+    }
+}
 
 /// The location of the state that the host's command uses.
 pub(crate) struct StateSource {
@@ -61,10 +97,7 @@ impl StateSource {
             return Err(Hinted::new("the file that `-state` names is encrypted or invalid")
                 .or_hint("set the `path` of the local backend instead of passing `-state`"));
         }
-        let Some(program) = self.host_executable() else {
-            return Err(Hinted::new("the provider was not started by `terraform` or `tofu`")
-                .or_hint("start the provider through a program that has one of those names"));
-        };
+        let program = self.host_executable()?;
 
         let mut output = self.run_pull(&program, &[]).await;
         // OpenTofu may need variables for the backend or for decryption. Terraform rejects these flags.
@@ -80,14 +113,14 @@ impl StateSource {
     }
 
     /// Returns the parent's executable if it is Terraform or OpenTofu. No other program may be run with `state pull`.
-    fn host_executable(&self) -> Option<PathBuf> {
-        let name = self.host.program()?;
-        if !is_terraform_parent(&name) {
-            return None;
-        }
+    fn host_executable(&self) -> Result<PathBuf, Hinted> {
+        let is_terraform = self.host.program().is_some_and(|name| is_terraform_parent(&name));
+        let parent = inspect::parent_id().filter(|_| is_terraform);
 
-        let parent = denobridge_process::inspect::parent_id()?;
-        denobridge_process::inspect::executable(parent)
+        parent.and_then(inspect::executable).ok_or_else(|| {
+            Hinted::new("the provider was not started by `terraform` or `tofu`")
+                .or_hint("start the provider through a program that has one of those names")
+        })
     }
 
     async fn run_pull(&self, program: &Path, flags: &[String]) -> Result<Vec<u8>, String> {

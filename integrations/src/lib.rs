@@ -36,6 +36,8 @@ pub mod supervisor;
 mod unit;
 
 #[doc(hidden)]
+pub use backend::read_stored_objects;
+#[doc(hidden)]
 pub use engine::CheckEvents;
 pub use engine::{Engine, EngineOptions, Outcome, RemoteEngineOptions};
 pub use hook::{Hook, HookSubject, HookTiming};

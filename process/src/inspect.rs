@@ -3,13 +3,13 @@
 #[cfg(target_os = "linux")]
 pub(crate) use linux::Stat;
 #[cfg(target_os = "linux")]
-pub use linux::{arguments, executable, start_time};
+pub use linux::{arguments, executable, start_time, working_dir};
 #[cfg(target_os = "macos")]
 pub use macos::arguments;
 #[cfg(not(any(target_os = "linux", target_os = "macos")))]
 pub use portable::arguments;
 #[cfg(not(target_os = "linux"))]
-pub use portable::{executable, start_time};
+pub use portable::{executable, start_time, working_dir};
 
 #[cfg(any(test, target_os = "macos"))]
 mod macos;
@@ -60,6 +60,12 @@ mod linux {
     pub fn executable(id: u32) -> Option<std::path::PathBuf> {
         std::fs::read_link(format!("/proc/{id}/exe")).ok()
     }
+
+    /// Returns the current working directory of a process.
+    #[doc(hidden)]
+    pub fn working_dir(id: u32) -> Option<std::path::PathBuf> {
+        std::fs::read_link(format!("/proc/{id}/cwd")).ok()
+    }
 }
 
 #[cfg(any(test, not(target_os = "linux")))]
@@ -84,6 +90,15 @@ mod portable {
     pub fn executable(id: u32) -> Option<std::path::PathBuf> {
         query_process(id, ProcessRefreshKind::nothing().with_exe(UpdateKind::Always), |process| {
             process.exe().map(Into::into)
+        })?
+    }
+
+    /// Returns the current working directory of a process.
+    #[doc(hidden)]
+    #[cfg_attr(target_os = "linux", allow(dead_code))]
+    pub fn working_dir(id: u32) -> Option<std::path::PathBuf> {
+        query_process(id, ProcessRefreshKind::nothing().with_cwd(UpdateKind::Always), |process| {
+            process.cwd().map(Into::into)
         })?
     }
 

@@ -1,0 +1,148 @@
+//! Lists the objects in the stack of the running `pulumi` command.
+
+use std::path::PathBuf;
+use std::process::Stdio;
+
+use denobridge_core::hinted::Hinted;
+use denobridge_process::inspect;
+use serde_json::Value as Json;
+
+use super::{StoredObject, read_with_retries};
+use crate::pulumi_command::CommandLine;
+use crate::pulumi_state::{Deployment, ResourceEntry};
+use crate::tool::Tool;
+
+/// The token of the generic resource, whose `path` is its script.
+const GENERIC_TOKEN: &str = "denobridge:index:Script";
+
+/// The prefix of the variables that Pulumi treats as flags. They could decrypt the export, or write it to a file.
+const OPTION_PREFIX: &str = "PULUMI_OPTION_";
+
+/// Exports the stack, which takes no lock. `urn` belongs to any resource of the running command.
+pub async fn read(urn: &str) -> Result<Vec<StoredObject>, Hinted> {
+    let engine = Engine::of_parent().ok_or_else(|| Hinted::new("the plugin was not started by `pulumi`"))?;
+    read_with_retries(|| engine.export(), |state| parse(state, urn)).await
+}
+
+/// The `pulumi` command that started this process.
+struct Engine {
+    program: PathBuf,
+    dir: PathBuf,
+    stack: Option<String>,
+}
+
+impl Engine {
+    fn of_parent() -> Option<Self> {
+        let parent = inspect::parent_id()?;
+        let words = inspect::arguments(parent);
+        let (name, arguments) = words.split_first()?;
+
+        // No other program may be run with `stack export`.
+        if Tool::from_program(name.as_ref()) != Some(Tool::Pulumi) {
+            return None;
+        }
+
+        let line = CommandLine::parse(arguments, |name| std::env::var(name).ok());
+        Some(Self {
+            program: inspect::executable(parent)?,
+            dir: inspect::working_dir(parent)?,
+            stack: line.option("stack"),
+        })
+    }
+
+    async fn export(&self) -> Result<Vec<u8>, Hinted> {
+        let mut command = tokio::process::Command::new(&self.program);
+        command.args(["stack", "export", "--non-interactive"]);
+        command.args(self.stack.iter().map(|stack| format!("--stack={stack}")));
+        command.current_dir(&self.dir).stdin(Stdio::null()).kill_on_drop(true);
+
+        command.env("PULUMI_SKIP_UPDATE_CHECK", "true");
+        for (name, _) in std::env::vars_os().filter(|(name, _)| name.to_string_lossy().starts_with(OPTION_PREFIX)) {
+            command.env_remove(name);
+        }
+
+        let reason = match command.output().await {
+            Ok(output) if output.status.success() => return Ok(output.stdout),
+            Ok(output) => output.status.to_string(),
+            Err(error) => error.to_string(),
+        };
+        Err(Hinted::new(format!("`pulumi stack export` failed ({reason})")).or_hint("run it to see the error"))
+    }
+}
+
+fn parse(state: &[u8], urn: &str) -> Result<Vec<StoredObject>, Hinted> {
+    let deployment =
+        Deployment::parse(&String::from_utf8_lossy(state)).map_err(|error| Hinted::new(error.to_string()))?;
+
+    // Without `--stack`, another terminal can select another stack during the run.
+    if deployment.resources.iter().any(|entry| stack_and_project(&entry.urn) != stack_and_project(urn)) {
+        return Err(Hinted::new("`pulumi stack export` printed another stack").or_hint("pass `--stack`"));
+    }
+
+    // Pulumi only reads an external object, and has deleted one that awaits its replacement.
+    let is_managed = |entry: &&ResourceEntry| entry.custom && !entry.external && !entry.pending_replacement;
+    Ok(deployment.resources.iter().filter(is_managed).map(to_object).collect())
+}
+
+fn stack_and_project(urn: &str) -> Vec<&str> {
+    urn.split("::").take(2).collect()
+}
+
+fn to_object(entry: &ResourceEntry) -> StoredObject {
+    let path = entry.outputs.get("path").and_then(Json::as_str);
+
+    StoredObject {
+        address: entry.urn.clone(),
+        type_name: entry.token.clone(),
+        id: entry.id.clone(),
+        script: path.filter(|_| entry.token == GENERIC_TOKEN).map(str::to_owned),
+        provider_id: entry.provider.rsplit_once("::").map(|(_, id)| id.to_owned()),
+        is_doomed: entry.delete || entry.taint || has_failed_create(entry),
+    }
+}
+
+/// Returns `true` if denobridge has marked the object as tainted in its metadata.
+fn has_failed_create(entry: &ResourceEntry) -> bool {
+    let Some(text) = entry.outputs.get("__meta").and_then(Json::as_str) else { return false };
+    serde_json::from_str::<Json>(text).is_ok_and(|meta| meta["tainted"] == true)
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    const URN: &str = "urn:pulumi:dev::app::ci:index:Queue::jobs";
+
+    fn export(fields: &Json) -> Vec<u8> {
+        let mut entry = json!({ "urn": URN, "custom": true, "id": "x", "provider": "urn:a::b::c::main::7" });
+        entry.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
+
+        json!({ "version": 3, "deployment": { "resources": [entry] } }).to_string().into_bytes()
+    }
+
+    #[test]
+    fn lists_managed_entries() {
+        for (fields, is_doomed) in [
+            (json!({}), Some(false)),
+            (json!({ "delete": true }), Some(true)),
+            (json!({ "taint": true }), Some(true)),
+            (json!({ "outputs": { "__meta": r#"{"tainted":true}"# } }), Some(true)),
+            (json!({ "external": true }), None),
+            (json!({ "pendingReplacement": true }), None),
+        ] {
+            let objects = parse(&export(&fields), URN).unwrap();
+
+            assert_eq!(objects.first().map(|object| object.is_doomed), is_doomed, "{fields}");
+            assert!(objects.iter().all(|object| object.provider_id.as_deref() == Some("7")));
+        }
+    }
+
+    #[test]
+    fn rejects_another_stack_or_project() {
+        for urn in [URN.replace("dev", "prod"), URN.replace("app", "web")] {
+            assert!(parse(&export(&json!({})), &urn).is_err(), "{urn}");
+        }
+    }
+}

@@ -98,6 +98,8 @@ pub(crate) struct ProviderProgress {
     pub(crate) checked: bool,
     /// Identifies the provider resource, also after an upgrade.
     pub(crate) instance: Digest,
+    /// The ID of the provider resource in the state.
+    pub(crate) id: String,
     /// The package has the replacement order `go-bridge`.
     pub(crate) follows_go_bridge: bool,
     /// A hash of the settings. Instances with equal hashes are certain to manage the same server.

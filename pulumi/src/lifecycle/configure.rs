@@ -247,7 +247,7 @@ pub(super) fn is_engine_key(name: &str) -> bool {
     ENGINE_KEYS.contains(&name) || name.starts_with("__")
 }
 
-/// Compares configurations. Never replaces the provider, because that would replace all its resources.
+/// Compares configurations. No change replaces the provider, unless the package declares that.
 pub(crate) fn diff_config(old: &PropertyMap, new: &PropertyMap) -> DiffResponse {
     let mut detailed = DetailedDiff::default();
     let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
@@ -314,7 +314,7 @@ fn normalized_setting(settings: &PropertyMap, name: &str) -> Option<PropertyValu
 }
 
 /// Compares two settings, either of which may be JSON-encoded.
-fn is_same_setting(before: &PropertyValue, after: &PropertyValue) -> bool {
+pub(super) fn is_same_setting(before: &PropertyValue, after: &PropertyValue) -> bool {
     let old = decoded_setting(before).without_secrets();
     let new = decoded_setting(after).without_secrets();
     match (before, after) {

@@ -13,4 +13,5 @@ pub(crate) mod invoke;
 pub(crate) mod read;
 pub(crate) mod removed_settings;
 pub(crate) mod removed_types;
+pub(crate) mod replacing_settings;
 mod update;

@@ -36,6 +36,7 @@ use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
 use denobridge_core::{Call, Diagnostics, DynamicValue, Severity};
 use denobridge_hosts::pulumi_preview::DiffInputs;
 use denobridge_hosts::pulumi_state::{is_default_provider, parse_urn};
+use denobridge_hosts::stored_objects::ProviderId;
 use denobridge_sdk_gen::{ComponentKind, ComponentNames, ObjectNames};
 use tokio_util::sync::CancellationToken;
 
@@ -238,7 +239,9 @@ impl EngineRequest {
             Conventions::GoBridge => Call::new().with_cancellation(interrupt),
             Conventions::Own => Call::new().with_cancellation(cancellation.clone()).with_deadline(deadline),
         };
+        let provider_id = ProviderId(deployment.provider_progress().id.clone());
         let call = call
+            .with_extension(Arc::new(provider_id))
             .with_subject(subject.urn.as_str())
             .with_extension(Arc::new(method))
             .with_extension(Arc::new(PulumiStep { verb }))

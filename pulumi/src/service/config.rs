@@ -10,6 +10,7 @@ use super::subjects::HasSubject as _;
 use super::{InstanceState, NO_TIMEOUT};
 use crate::errors::RequestError;
 use crate::lifecycle::configure::{diff_config, track_changed_settings};
+use crate::lifecycle::replacing_settings::mark_replacements;
 use crate::property_value::wire;
 use crate::proto::pulumirpc::{
     CheckRequest, CheckResponse, ConfigureRequest, ConfigureResponse, DiffRequest, DiffResponse,
@@ -29,13 +30,21 @@ pub(super) async fn check(
 
 pub(super) async fn diff(
     instance: Arc<InstanceState>,
-    _: CancellationToken,
+    token: CancellationToken,
     request: DiffRequest,
 ) -> Result<DiffResponse, RequestError> {
     let subject = request.subject();
     let old = wire::decode(request.old_inputs)?;
     let new = wire::decode(request.news)?;
-    let response = diff_config(&old, &new);
+    let mut response = diff_config(&old, &new);
+
+    if !response.diffs.is_empty() {
+        let package = instance.packages.get(&instance.provider_call(token), Some(subject.package())).await?;
+
+        // A DiffConfig without a CheckConfig means that the engine is probing this instance as a dependent.
+        let is_probe = !instance.deployment.provider_progress().checked;
+        mark_replacements(&mut response, &package.served, &old, &new, is_probe);
+    }
 
     instance.deployment.join(&instance.engine, &subject.urn);
     track_changed_settings(&instance.cascades(&subject.urn), &response.diffs, &old, &new);
@@ -48,6 +57,7 @@ pub(super) async fn configure(
     request: ConfigureRequest,
 ) -> Result<ConfigureResponse, RequestError> {
     let operation = instance.engine_request(PulumiMethod::Configure, token, &request, NO_TIMEOUT).await?;
+    instance.deployment.provider_progress().id = request.id.clone().unwrap_or_default();
     operation.configure(wire::decode(request.args)?).await?;
     instance.is_configured.store(true, Ordering::Relaxed);
 

@@ -7,6 +7,7 @@ const label = { owner, repository: { $parent: "repository.name" }, name: "a" };
 
 export default new RestResource(api, {
   path: "/repos/{owner}/{repository}/labels/{id}",
+  unique: ["name"],
   props: z.object({
     owner: z.string(),
     repository: z.string(),

@@ -156,6 +156,17 @@ export class Layout {
     return this.ownIdParts.length === 0 && this.definition.overwrite === true;
   }
 
+  /** Whether the props can identify an object that exists already. */
+  get canFind(): boolean {
+    const { overwrite, unique = [] } = this.definition;
+    if (overwrite) return false;
+    if (unique.length > 0) return true;
+
+    // Most singletons always exist, so a create takes one over by default.
+    if (this.isSingleton) return overwrite === false;
+    return this.id.names.every((name) => this.propNames.includes(name));
+  }
+
   /**
    * The `createOnly` props whose changes are refused instead of replacing the
    * object.

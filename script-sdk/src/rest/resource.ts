@@ -121,8 +121,10 @@ export class RestResource<TProps extends Schema, TState = void>
     if (!definition.modifyPlan) this[facts].plansDeletes = false;
 
     // `create` has its own test for an existing object.
-    this[lifecycle].find = "adopt";
-    this[facts].find = "adopt";
+    if (shared.layout.canFind) {
+      this[lifecycle].find = "adopt";
+      this[facts].find = "adopt";
+    }
   }
 
   /**

@@ -13,6 +13,7 @@ pub mod cache;
 pub mod entry;
 mod generic_package;
 mod git;
+mod host_state;
 #[doc(hidden)]
 pub mod identity;
 #[cfg(test)]

@@ -14,7 +14,6 @@ use denobridge_core::hinted::HintLine;
 use denobridge_framework::BuildError;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
 use denobridge_integrations::run_state::CommandDir;
-use denobridge_process::inspect;
 use denobridge_pulumi::{Invocation, Options, PackageSource, StopReason};
 use denobridge_registry::Environment;
 use denobridge_scripts::generic::{self, GenericOptions, PROVIDER_NAME, Runtime};
@@ -23,6 +22,7 @@ use thiserror::Error;
 
 use crate::bridged::{Bridge, PluginIdentity};
 use crate::generic_package::generic_resource_type;
+use crate::host_state::ParentState;
 use crate::layers::{Layers, LayersError, with_reencoding};
 use crate::packages::{BasePackage, Packages, VERSION};
 use crate::script_package::{self, DevPackage, ProviderError, RecordedScripts, Release, ReleaseSource, ScriptPackages};
@@ -118,14 +118,11 @@ fn release_provider(release: &Release, runtime: Runtime) -> Result<Arc<dyn Provi
 /// Creates the runtime for a host's scripts. Only a host stores the objects that it adopts, so `try` and `check` never do.
 fn plugin_runtime(host: HostKind) -> Runtime {
     let adopted_types = std::env::var(generic::ADOPT_VARIABLE).unwrap_or_default();
-    let runtime = Runtime::default().with_stripping_host(host == HostKind::Terraform);
-    if adopted_types.is_empty() {
-        return runtime;
-    }
 
-    // The host's process is the parent of every provider process.
-    let run_id = inspect::parent_id().and_then(|id| Some(format!("{id}-{}", inspect::start_time(id)?)));
-    runtime.with_adopted_types(&adopted_types).with_run_id(run_id)
+    Runtime::default()
+        .with_stripping_host(host == HostKind::Terraform)
+        .with_host_state(Arc::new(ParentState(host)))
+        .with_adopted_types(&adopted_types)
 }
 
 /// Serves the provider to the parent Terraform process until it requests shutdown.

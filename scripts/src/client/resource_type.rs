@@ -1,5 +1,9 @@
 //! The names by which users refer to a resource type.
 
+use denobridge_hosts::tool::Tool;
+
+use crate::generic::{PROVIDER_NAME, RESOURCE};
+
 /// A resource type in both tools' spellings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ResourceType {
@@ -9,16 +13,41 @@ pub(crate) struct ResourceType {
     pub package: String,
     /// The last part of the Pulumi token, such as `Note`.
     pub pulumi: String,
+    /// The names from `renamedFrom`, which a state may still have.
+    pub former: Vec<ResourceType>,
 }
 
 impl ResourceType {
-    /// Returns `true` if a comma-separated list names this type. A Pulumi token may omit its module.
-    pub(crate) fn is_listed_in(&self, list: &str) -> bool {
-        list.split(',').map(str::trim).any(|name| name == self.terraform || self.has_token(name))
+    /// Returns the type of the generic resource.
+    pub(crate) fn generic() -> Self {
+        let package = PROVIDER_NAME.to_owned();
+        Self { terraform: RESOURCE.to_owned(), package, pulumi: "Script".to_owned(), former: Vec::new() }
     }
 
-    fn has_token(&self, token: &str) -> bool {
-        let Some((package, rest)) = token.split_once(':') else { return false };
+    pub(crate) fn is_generic(&self) -> bool {
+        self.terraform == RESOURCE
+    }
+
+    /// Returns the name by which the users of `tool` know the type.
+    pub(crate) fn name_in(&self, tool: Tool) -> String {
+        match tool {
+            Tool::Pulumi => format!("{}:{}", self.package, self.pulumi),
+            Tool::Terraform | Tool::OpenTofu => self.terraform.clone(),
+        }
+    }
+
+    /// Returns `true` if a comma-separated list names this type. A Pulumi token may omit its module.
+    pub(crate) fn is_listed_in(&self, list: &str) -> bool {
+        list.split(',').map(str::trim).any(|name| self.has_name(name))
+    }
+
+    /// Returns `true` if an entry of the state with this type name belongs to this type.
+    pub(crate) fn is_stored_as(&self, name: &str) -> bool {
+        self.has_name(name) || self.former.iter().any(|former| former.has_name(name))
+    }
+
+    fn has_name(&self, name: &str) -> bool {
+        let Some((package, rest)) = name.split_once(':') else { return name == self.terraform };
         package == self.package && rest.rsplit(':').next() == Some(&self.pulumi)
     }
 }
@@ -29,7 +58,12 @@ mod tests {
 
     #[test]
     fn accepts_both_spellings() {
-        let note = ResourceType { terraform: "my_app_note".into(), package: "my-app".into(), pulumi: "Note".into() };
+        let note = ResourceType {
+            terraform: "my_app_note".into(),
+            package: "my-app".into(),
+            pulumi: "Note".into(),
+            former: Vec::new(),
+        };
 
         for list in ["my_app_note", "a, my-app:Note", "my-app:index:Note,", "my-app:index/note:Note"] {
             assert!(note.is_listed_in(list), "{list}");

@@ -19,7 +19,7 @@ use super::settings::Settings;
 use super::{configuration, revision, traffic};
 use crate::generic::resource::imported_modules::ModuleCache;
 use crate::lifecycle::ephemeral::LeaseTable;
-use crate::lifecycle::recovery::Ledger;
+use crate::lifecycle::recovery::{HostState, Ownership};
 use crate::lifecycle::write_only::ChangeDetection;
 use denobridge_deno::call_record::CallRecord;
 use denobridge_deno::command::Location;
@@ -36,7 +36,7 @@ pub struct Runtime {
     owner: Option<Arc<dyn HintProvider>>,
     host_strips_attributes: Option<bool>,
     adopted_types: Arc<str>,
-    run_id: Option<String>,
+    host_state: Option<Arc<dyn HostState>>,
 }
 
 #[derive(Default)]
@@ -74,11 +74,11 @@ impl Runtime {
         Self { adopted_types: list.into(), ..self }
     }
 
-    /// Sets the value that the provider processes of one run have in common.
+    /// Sets the source of the host's state. Without one, the state counts as empty.
     #[doc(hidden)]
     #[must_use]
-    pub fn with_run_id(self, run_id: Option<String>) -> Self {
-        Self { run_id, ..self }
+    pub fn with_host_state(self, state: Arc<dyn HostState>) -> Self {
+        Self { host_state: Some(state), ..self }
     }
 
     /// Without a declaration, as in a program that embeds this crate, Terraform's handshake variable decides.
@@ -149,8 +149,7 @@ impl Runtime {
             detect_write_only_changes: settings.detect_write_only_changes,
             owner: self.owner.clone(),
             adopted_types: Arc::clone(&self.adopted_types),
-            run_id: self.run_id.clone(),
-            ledger: Ledger::default(),
+            ownership: Ownership::new(self.host_state.clone()),
             leases: LeaseTable::default(),
             imported_modules: ModuleCache::default(),
             without_modify_plan: Mutex::default(),
@@ -199,11 +198,9 @@ pub(crate) struct ScriptRunner {
     /// Overrides the generic provider's hints.
     pub owner: Option<Arc<dyn HintProvider>>,
     /// The resource types whose existing objects to adopt, separated by commas.
-    pub(super) adopted_types: Arc<str>,
-    /// The value that the provider processes of this run have in common.
-    pub run_id: Option<String>,
-    /// The objects of those types that this run has seen.
-    pub ledger: Ledger,
+    pub adopted_types: Arc<str>,
+    /// The owners of the objects that `find` returns.
+    pub ownership: Ownership,
     /// The ephemeral resources that are open.
     pub leases: LeaseTable,
     /// The local modules of the scripts that use `detect_script_changes`.

@@ -37,6 +37,8 @@ pub use crate::client::runtime::{HintProvider, Runtime};
 #[doc(hidden)]
 pub use crate::client::traffic;
 #[doc(hidden)]
+pub use crate::lifecycle::recovery::HostState;
+#[doc(hidden)]
 pub use resource::ScriptResource;
 
 // A package's provider has the same settings.

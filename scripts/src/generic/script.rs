@@ -8,7 +8,7 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_deno::{Permissions, ScriptError, ScriptErrorKind, ScriptSpec, Transport};
 use denobridge_framework::Context;
 
-use super::{PROVIDER_NAME, RESOURCE, remote_options};
+use super::remote_options;
 use crate::client::{ResourceType, Script, ScriptMethod, ScriptRunner, attribute};
 
 /// Returns the script of `object`, whose run settings must be known. A failure is reported as one of `method`.
@@ -24,10 +24,7 @@ pub(super) fn of_object(context: &Context, method: ScriptMethod, object: &Value)
 
 /// Like [`of_object`], for the generic resource.
 pub(super) fn of_resource(context: &Context, method: ScriptMethod, object: &Value) -> Result<Script, Diagnostic> {
-    let resource_type =
-        ResourceType { terraform: RESOURCE.to_owned(), package: PROVIDER_NAME.to_owned(), pulumi: "Script".to_owned() };
-
-    Ok(Script { resource_type: Some(Arc::new(resource_type)), ..of_object(context, method, object)? })
+    Ok(Script { resource_type: Some(Arc::new(ResourceType::generic())), ..of_object(context, method, object)? })
 }
 
 /// Returns the script runner, or an error if the provider has not been configured.

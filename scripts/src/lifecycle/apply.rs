@@ -18,7 +18,12 @@ use crate::client::protocol::{CreateRequest, DeleteRequest, Origin, UpdateReques
 use crate::client::response::{InvalidResponse, Response};
 use crate::client::{Scope, Script, ScriptCall, ScriptMethod, attribute};
 
-pub(super) async fn create(context: &Context, script: &Script, request: Create<'_>) -> Result<Outcome, Diagnostic> {
+pub(super) async fn create(
+    context: &Context,
+    script: &Script,
+    request: Create<'_>,
+    existing: &recovery::Existing,
+) -> Result<Outcome, Diagnostic> {
     let Create { config, planned, private } = request;
     let lifecycle = script.lifecycle(context, ScriptMethod::Create).await?;
 
@@ -38,7 +43,7 @@ pub(super) async fn create(context: &Context, script: &Script, request: Create<'
         Err(error) => {
             let (id, mut diagnostic) = recover_failed_create(&call, &error, reported.get());
             if id.is_none() {
-                recovery::explain_lost_create(script, lifecycle, &error, &mut diagnostic);
+                recovery::explain_lost_create(script, lifecycle, existing, &error, &mut diagnostic);
             }
             (id, Response::default(), diagnostic.into())
         }

@@ -7,6 +7,7 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::erased::{Create, Delete, Read, Update};
 use denobridge_framework::{Context, Outcome, PrivateData};
 
+use super::recovery::Existing;
 use super::{ExtraFields, apply, partial_create};
 use crate::client::{Script, ScriptMethod, attribute};
 
@@ -48,11 +49,16 @@ fn with_defaults(object: &Value, defaults: &ExtraFields) -> Value {
     object.clone().with_attribute("props", defaults.apply_to(attribute(object, "props")))
 }
 
-pub(super) async fn create(context: &Context, script: &Script, request: Create<'_>) -> Result<Outcome, Diagnostic> {
+pub(super) async fn create(
+    context: &Context,
+    script: &Script,
+    request: Create<'_>,
+    existing: &Existing,
+) -> Result<Outcome, Diagnostic> {
     let Create { config, planned, private } = request;
     let next = with_planned_defaults(&planned, private);
 
-    let outcome = apply::create(context, script, Create { config, planned: next, private }).await?;
+    let outcome = apply::create(context, script, Create { config, planned: next, private }, existing).await?;
     Ok(commit(outcome, &planned, private))
 }
 

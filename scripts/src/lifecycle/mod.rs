@@ -39,8 +39,6 @@ pub(crate) use write_only::{DETECT_WRITE_ONLY_CHANGES, copy_hashes};
 const IMPORTED_KEY: &str = "imported";
 
 pub(crate) async fn read(context: &Context, script: &Script, request: Read<'_>) -> Outcome {
-    recovery::record_read(script, &request.state);
-
     let error_context = ErrorContext::from_state(&request.state);
     let outcome = defaults::read(context, script, request).await.unwrap_or_else(Outcome::failed);
     error_context.annotate_outcome(outcome)
@@ -54,12 +52,13 @@ pub(crate) async fn update(context: &Context, script: &Script, request: Update<'
 }
 
 pub(crate) async fn delete(context: &Context, script: &Script, request: Delete<'_>) -> Diagnostics {
-    if let Some(warning) = recovery::begin_deletion(script, &request.prior) {
-        return warning.into();
-    }
+    let prior = request.prior.clone();
+    let error_context = ErrorContext::from_state(&prior);
 
-    let error_context = ErrorContext::from_state(&request.prior);
     let diagnostics = defaults::delete(context, script, request).await.unwrap_or_else(Into::into);
+    if !diagnostics.has_errors() {
+        recovery::record_deletion(script, &prior);
+    }
     error_context.annotate_diagnostics(diagnostics)
 }
 

@@ -22,6 +22,7 @@ use crate::client::{ResourceType, UnconfiguredRunner};
 #[derive(Clone)]
 pub(super) struct ComponentFactory {
     package_name: String,
+    type_prefix: String,
     edition: Edition,
     config_file: Option<String>,
     host_strips_attributes: bool,
@@ -32,6 +33,7 @@ impl ComponentFactory {
     pub(super) fn new(package: &ScriptPackage, functions: Arc<UnconfiguredRunner>, runtime: &Runtime) -> Self {
         Self {
             package_name: package.name.clone(),
+            type_prefix: super::type_prefix(package).unwrap_or_default(),
             edition: edition::of_package(package),
             config_file: package.config_file.clone(),
             host_strips_attributes: runtime.host_strips_attributes(),
@@ -94,11 +96,14 @@ impl ComponentFactory {
         layout: &AttributeLayout,
         name: &ComponentName,
     ) -> Arc<DeclaredScript> {
-        let resource_type = (name.kind == ComponentKind::Resource).then(|| ResourceType {
+        let to_type = |name: &ComponentName| ResourceType {
             terraform: name.terraform.clone(),
             package: self.package_name.clone(),
             pulumi: name.pulumi.clone(),
-        });
+            former: Vec::new(),
+        };
+        let former = super::former_names::component_names(script, &self.type_prefix).iter().map(to_type).collect();
+        let resource_type = (name.kind == ComponentKind::Resource).then(|| ResourceType { former, ..to_type(name) });
 
         let names = layout.props.iter().chain(&layout.state).flat_map(|property| property.sensitive_names());
         Arc::new(DeclaredScript {

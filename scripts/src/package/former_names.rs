@@ -60,13 +60,18 @@ fn is_removed(script: &PackageScript) -> bool {
 }
 
 fn declared_names(script: &PackageScript) -> Vec<String> {
+    component_names(script, "").into_iter().map(|name| name.pulumi).collect()
+}
+
+/// Returns the former names of a script's component. `prefix` is the package's Terraform type prefix.
+pub(super) fn component_names(script: &PackageScript, prefix: &str) -> Vec<ComponentName> {
     let description = &script.description;
     let props = description.props.as_ref().filter(|_| description.kind == Kind::Resource && !is_removed(script));
     let names = props.and_then(|props| parse_names(&props["x-component"]["renamedFrom"]));
 
-    let to_pulumi = |name| {
+    let to_component_name = |name| {
         let former = Description { name: Some(name), ..description.clone() };
-        ComponentName::new(&script.file, &former, "").ok().map(|name| name.pulumi)
+        ComponentName::new(&script.file, &former, prefix).ok()
     };
-    names.into_iter().flatten().filter_map(to_pulumi).collect()
+    names.into_iter().flatten().filter_map(to_component_name).collect()
 }

@@ -44,25 +44,8 @@ export default resource(Props).methods({
     return props ? { props } : { exists: false };
   },
   update: async ({ id, props }) => void await send("PUT", id, props),
-  async delete({ id }) {
-    await new Promise((resolve) => setTimeout(resolve, DELETE_DELAY));
-    await send("DELETE", id);
-  },
+  delete: async ({ id }) => void await send("DELETE", id),
 });
-"""
-
-MOVED_TO_ANOTHER_CONFIGURATION = """\
-provider "ci" {
-  alias       = "other"
-  permissions = { all = true }
-}
-
-resource "ci_queue" "b" {
-  provider = ci.other
-  name     = "jobs"
-  zone     = "eu"
-  size     = 5
-}
 """
 
 SLOW = pytest.mark.slow
@@ -85,12 +68,12 @@ def api():
         server.shutdown()
 
 
-def install(host, api, *, create_first=False, delete_delay=0):
+def install(host, api, *, create_first=False):
     manifest = {"name": "ci", "version": "1.0.0", "permissions": {"*": ["net"]}}
     (host.package / "denobridge.json").write_text(json.dumps(manifest))
 
     script = SCRIPT.replace("URL", api.url).replace("CREATE_FIRST", json.dumps(create_first))
-    (host.package / "queue.ts").write_text(script.replace("DELETE_DELAY", str(delete_delay)))
+    (host.package / "queue.ts").write_text(script)
     host.install()
 
 
@@ -98,8 +81,12 @@ def queue(name, zone="eu", **options):
     return Instance("Queue", {"name": name, "zone": zone, "size": 5}, **options)
 
 
+def queue_type(host):
+    return "ci:Queue" if isinstance(host, PulumiHost) else "ci_queue"
+
+
 def adopt(host, program):
-    host.workspace.env["DENOBRIDGE_ADOPT"] = "ci:Queue" if isinstance(host, PulumiHost) else "ci_queue"
+    host.workspace.env["DENOBRIDGE_ADOPT"] = queue_type(host)
     planned = host.plan(program)
     outcome = host.apply(program) if planned.ok else planned
 
@@ -177,7 +164,7 @@ def test_interrupted_creates_recover(host, api, fault):
         assert "The object may exist" in output
 
     plain = host.apply(program)
-    assert not plain.ok and "DENOBRIDGE_ADOPT=ci_queue" in plain.diagnostics
+    assert not plain.ok and f"DENOBRIDGE_ADOPT={queue_type(host)}" in plain.diagnostics
 
     adopt(host, program).check()
     assert_converged(host, api, program)
@@ -211,27 +198,9 @@ def test_managed_object_is_never_adopted(host, api):
     program = {"a": queue("jobs")}
     host.apply(program).check()
 
-    twins = adopt(host, program | {"b": queue("jobs")})
-    assert not twins.ok and "another resource has it too" in twins.diagnostics
+    for conflicting in (program | {"b": queue("jobs")}, {"b": queue("jobs")}):
+        outcome = adopt(host, conflicting)
+        assert not outcome.ok and "the state has that ID as" in outcome.diagnostics
+
     assert_converged(host, api, program)
-
-    # Pulumi does not show a provider the resources that it will delete, so only the last guard applies there.
-    renamed = {"b": queue("jobs")}
-    outcome = adopt(host, renamed)
-    assert_converged(host, api, renamed if outcome.ok else program)
     assert (list(api.queues), api.deleted) == (["q0"], [])
-
-
-@pytest.mark.warns("Adopting the existing object", "Keeping the object")
-@pytest.mark.parametrize("host", ["terraform"], indirect=True)
-def test_other_configuration_deletes_no_adopted_object(host, api):
-    install(host, api, delete_delay=2000)
-    host.apply({"a": queue("jobs")}).check()
-
-    (host.workspace.directory / "main.tf").write_text(MOVED_TO_ANOTHER_CONFIGURATION)
-    host.workspace.env["DENOBRIDGE_ADOPT"] = "ci_queue"
-
-    # Terraform deletes and creates at once, so either can come first.
-    command = [host.executable, "apply", "-auto-approve", "-json"]
-    assert any(host.workspace.run(command)[0] for _ in range(2))
-    assert stored_ids(host) == list(api.queues) and len(api.queues) == 1

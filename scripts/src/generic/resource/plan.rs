@@ -6,7 +6,7 @@ use denobridge_framework::erased::Create;
 use denobridge_framework::{Context, PlanEdit, PlanKind};
 
 use super::{compare, has_new_settings, script_digest};
-use crate::client::{SCRIPT_ATTRIBUTES, Script, ScriptMethod, attribute};
+use crate::client::{ResourceType, SCRIPT_ATTRIBUTES, Script, ScriptMethod, attribute};
 use crate::generic::script;
 use crate::lifecycle::plan::{self, ScriptEdits, is_attribute_changed, keep_states};
 use crate::lifecycle::{PlanResponse, recovery};
@@ -67,10 +67,16 @@ async fn plan_with_script(context: &Context, edit: &mut PlanEdit) -> Result<Plan
 
 /// Names the object that a create will adopt, or records the one that the state has.
 pub(super) async fn plan_adoption(context: &Context, edit: &mut PlanEdit) -> Result<Diagnostics, Diagnostics> {
-    let Some(script) = known_script(context, edit)? else { return Ok(Diagnostics::new()) };
+    let Some(script) = known_script(context, edit)? else {
+        let runner = script::runner(context, ScriptMethod::ModifyPlan);
+        let is_listed = runner.is_ok_and(|runner| ResourceType::generic().is_listed_in(&runner.adopted_types));
+        return Ok(Diagnostics::from_iter(
+            (is_listed && edit.kind() == PlanKind::Create).then(recovery::may_adopt_warning),
+        ));
+    };
 
     if edit.kind() != PlanKind::Create {
-        recovery::record_plan(context, &script, edit)?;
+        recovery::record_plan(&script, edit)?;
         return Ok(Diagnostics::new());
     }
 

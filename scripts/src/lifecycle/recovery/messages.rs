@@ -1,10 +1,13 @@
-//! The diagnostics about existing objects.
+//! The diagnostics about existing objects, with the names and commands of the current tool.
 
 use denobridge_core::Diagnostic;
-use denobridge_core::hinted::Hinted;
+use denobridge_core::hinted::{HintLine, Hinted};
 use denobridge_core::url::redact_urls;
+use denobridge_hosts::tool::Tool;
+use denobridge_process::shell;
+use serde_json::json;
 
-use super::{ADOPT_VARIABLE, EXISTS_SUMMARY};
+use super::{ADOPT_VARIABLE, Comparison, EXISTS_SUMMARY};
 use crate::client::Script;
 
 const REFUSAL_SUMMARY: &str = "Failed to adopt the existing object";
@@ -13,41 +16,96 @@ const REFUSAL_SUMMARY: &str = "Failed to adopt the existing object";
 pub(super) const DEFINE_FIND_HINT: &str = "look for the object before you retry, and import or delete it. If the script \
     defines \"find\" and \"read\", the next run finds the object instead of creating another";
 
-/// The same hint for a script with `find`.
+/// The same hint if `find` has returned another object.
+pub(super) const CHECK_SERVER_HINT: &str = "check the server before you retry, and delete the new object if it exists. \
+    \"find\" returned an older object, so the next run may not find the new one";
+
+/// The same hint for any other script with `find`.
 pub(super) fn retry_hint(script: &Script) -> String {
     format!("run again with {}. If \"find\" returns the object, that run adopts it", adopt_setting(script))
 }
 
-fn adopt_setting(script: &Script) -> String {
-    let name = script.resource_type.as_ref().map_or("TYPE", |resource_type| &resource_type.terraform);
-    format!("{ADOPT_VARIABLE}={name}")
+fn tool(script: &Script) -> Tool {
+    script.runner.ownership.tool()
 }
 
-pub(super) fn exists_error(script: &Script, id: &str) -> Diagnostic {
+fn type_name(script: &Script) -> String {
+    script.resource_type.as_ref().map_or("TYPE".to_owned(), |resource_type| resource_type.name_in(tool(script)))
+}
+
+fn adopt_setting(script: &Script) -> String {
+    format!("{ADOPT_VARIABLE}={}", type_name(script))
+}
+
+/// Returns the instruction to import an object.
+fn import_step(script: &Script, id: &str) -> String {
+    let mut import_id = id.to_owned();
+
+    if script.resource_type.as_ref().is_some_and(|resource_type| resource_type.is_generic()) {
+        let granted = &script.spec.permissions;
+        let permissions = if granted.all { json!({ "all": true }) } else { json!({ "allow": granted.allow }) };
+        import_id =
+            json!({ "id": id, "path": redact_urls(&script.spec.script), "permissions": permissions }).to_string();
+    }
+
+    match tool(script) {
+        Tool::Pulumi => format!("set the resource option `import` to {import_id:?}"),
+        tool => format!("run `{} import ADDRESS {}`", tool.executable_name(), shell::quote(&import_id)),
+    }
+}
+
+fn exists_error(message: String, hint: String) -> Diagnostic {
+    Diagnostic::error(EXISTS_SUMMARY, Hinted::new(message).or_hint(hint).spaced())
+}
+
+pub(super) fn lost_error(script: &Script, id: &str) -> Diagnostic {
     let message = format!(
         "Script {} found the object {id:?}, so nothing was created. An interrupted run may have left it.",
         redact_urls(&script.spec.script)
     );
-    let hint = format!(
-        "if this resource replaces that object, let the replacement delete first. If no state has the object, import \
-         it, or adopt it by running once with {}",
-        adopt_setting(script)
-    );
-    Diagnostic::error(EXISTS_SUMMARY, Hinted::new(message).or_hint(hint).spaced())
+    let hint =
+        format!("if no other project manages the object, adopt it by running once with {}", adopt_setting(script));
+    exists_error(message, hint)
 }
 
-pub(super) fn in_state_error(id: &str) -> Diagnostic {
-    let message = format!("The object {id:?} matches this resource, but the state has it too. Nothing was created.");
-    let hint = "if this resource replaces the object, let the replacement delete first, or untaint the object to keep it. \
-                If you have removed it from the state, import it. Otherwise, give the resource other props";
-    Diagnostic::error(EXISTS_SUMMARY, Hinted::new(message).or_hint(hint).spaced())
+pub(super) fn in_state_error(script: &Script, id: &str, address: &str) -> Diagnostic {
+    let (rename, delete_first) = match tool(script) {
+        Tool::Pulumi => ("an alias", "set `deleteBeforeReplace`"),
+        Tool::Terraform | Tool::OpenTofu => ("a `moved` block", "remove `create_before_destroy`"),
+    };
+
+    let message = format!("The object {id:?} matches this resource, but the state has that ID as {address}.");
+    let hint = format!(
+        "if you renamed that resource, add {rename}. If this resource replaces it, {delete_first}. Only if this object is \
+         on another server, {}",
+        import_step(script, id)
+    );
+    exists_error(message, hint)
 }
 
 pub(super) fn clash_error(id: &str) -> Diagnostic {
-    let message = format!("A new resource would adopt the object {id:?}, but another resource has it too.");
-    let hint = "if you renamed the resource, add a `moved` block in Terraform or an alias in Pulumi. Otherwise, give \
-                the resources different props";
-    Diagnostic::error(REFUSAL_SUMMARY, Hinted::new(message).or_hint(hint).spaced())
+    let message = format!("The object {id:?} matches this resource, but another resource has it too.");
+    exists_error(message, "give the resources different props".to_owned())
+}
+
+pub(super) fn unreadable_state_error(script: &Script, id: &str, reason: Hinted) -> Diagnostic {
+    let message = format!(
+        "The object {id:?} matches this resource, so nothing was created. It cannot be adopted, because the state could not \
+         be read: {}.",
+        reason.message
+    );
+
+    let fix = reason.hint.map(|hint| format!("{}\n", HintLine(hint))).unwrap_or_default();
+    let import = HintLine(format!("if the state does not have the object, {}", import_step(script, id)));
+    Diagnostic::error(EXISTS_SUMMARY, format!("{message}\n\n{fix}{import}"))
+}
+
+pub(super) fn same_id_error(id: &str) -> Diagnostic {
+    let message = format!(
+        "The create returned the ID {id:?} of the object that it replaces. Nothing was stored, because deleting the old \
+         entry would delete that object."
+    );
+    exists_error(message, "let the replacement delete first, or untaint the object to keep it".to_owned())
 }
 
 pub(super) fn refusal(id: &str, reason: &str) -> Diagnostic {
@@ -56,23 +114,51 @@ pub(super) fn refusal(id: &str, reason: &str) -> Diagnostic {
     Diagnostic::error(REFUSAL_SUMMARY, Hinted::new(message).or_hint(hint).spaced())
 }
 
+/// Formats names as code, which the Pulumi server translates.
+pub(super) fn quote_names<'a>(names: impl IntoIterator<Item = &'a str>) -> String {
+    Vec::from_iter(names.into_iter().map(|name| format!("`{name}`"))).join(", ")
+}
+
 /// Terraform shows only one of several warnings with the same summary, so the summary has the ID.
-pub(super) fn announcement(id: &str) -> Diagnostic {
-    let detail =
+pub(super) fn announcement(id: &str, comparison: &Comparison, write_only: &[&str]) -> Diagnostic {
+    let unreadable = |replaces: bool| {
+        comparison.unreadable.iter().filter(move |prop| prop.replaces == replaces).map(|prop| prop.name.as_str())
+    };
+    let changed = quote_names(comparison.changed.iter().map(String::as_str));
+    let overwritten = quote_names(unreadable(false).chain(write_only.iter().copied()));
+    let kept = quote_names(unreadable(true));
+
+    let mut detail =
         format!("{ADOPT_VARIABLE} lists this type, so the resource takes that object instead of creating one.");
+    if !changed.is_empty() {
+        detail += &format!(" The adoption changes {changed}.");
+    }
+    if !overwritten.is_empty() {
+        detail += &format!(" It also sets {overwritten}, which cannot be read.");
+    }
+    if !kept.is_empty() {
+        detail +=
+            &format!(" The object keeps its own {kept}, which cannot be read or updated. Replace it if that differs.");
+    }
     Diagnostic::warning(format!("Adopting the existing object {id:?}"), detail)
 }
 
-pub(super) fn cannot_find_warning(script: &Script) -> Diagnostic {
-    let detail = format!(
-        "{ADOPT_VARIABLE} lists this type, but script {} does not define both \"find\" and \"read\". The resource \
-         creates a new object.",
-        redact_urls(&script.spec.script)
+pub(crate) fn may_adopt_warning() -> Diagnostic {
+    let message = format!(
+        "{ADOPT_VARIABLE} lists this type, but its values are unknown until the apply. If an object then matches, the \
+         resource adopts and overwrites it."
     );
-    Diagnostic::warning("No object can be adopted", detail)
+    let hint = "to see the adoption in a plan, first apply the resources that it depends on";
+    Diagnostic::warning("An existing object may be adopted", Hinted::new(message).or_hint(hint).spaced())
 }
 
-pub(super) fn kept_warning(id: &str) -> Diagnostic {
-    let detail = "This run adopted the object, so only its old entry is removed from the state.";
-    Diagnostic::warning(format!("Keeping the object {id:?}"), detail)
+pub(super) fn cannot_find_warning(script: &Script) -> Diagnostic {
+    let message = format!(
+        "{ADOPT_VARIABLE} lists this type, but script {} cannot find objects. The resource calls \"create\" as usual.",
+        redact_urls(&script.spec.script)
+    );
+    let hint = "define \"find\" and \"read\", or set \"unique\" for a REST resource. Otherwise, import the object";
+
+    let summary = format!("No object can be adopted for {}", type_name(script));
+    Diagnostic::warning(summary, Hinted::new(message).or_hint(hint).spaced())
 }

@@ -1,12 +1,10 @@
 //! Recovers the objects that an interrupted create left outside the state.
 //!
-//! A create first looks for its object with `find`, and fails if there is a match. If [`ADOPT_VARIABLE`] lists the
-//! resource's type, it updates and stores the match instead. An object that the run has seen in the state is never
-//! adopted, and an adopted one is never deleted in the same run.
+//! A create first looks for its object with `find`. An object that the state has is not lost, so the [`Owner`] of a
+//! match decides the result. If [`ADOPT_VARIABLE`] lists the type, a create updates and stores a lost object.
 
-mod ledger;
-mod marks;
 mod messages;
+mod ownership;
 mod search;
 
 use denobridge_core::call::Speculative;
@@ -18,16 +16,19 @@ use denobridge_deno::{ScriptError, ScriptErrorKind};
 use denobridge_framework::erased::{Create, Update};
 use denobridge_framework::{Context, Outcome, PlanEdit, PrivateData};
 
-use self::ledger::{Status, Subject};
-use self::marks::Mark;
-use self::search::{Match, search};
+use self::ownership::{Claim, Owner};
+use self::search::{Found, Match, search};
 use super::object::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION};
 use super::{apply, defaults, write_only};
 use crate::client::diagnostics::append_note;
 use crate::client::{Script, ScriptMethod, ZOD_ISSUE_SUMMARY, attribute};
 
-pub(crate) use ledger::Ledger;
-pub(crate) use search::Comparison;
+pub(crate) use messages::may_adopt_warning;
+#[cfg(test)]
+pub(crate) use ownership::FixedState;
+pub use ownership::HostState;
+pub(crate) use ownership::Ownership;
+pub(crate) use search::{Comparison, UnreadableProp};
 
 pub(crate) const ADOPT_VARIABLE: &str = "DENOBRIDGE_ADOPT";
 pub(crate) const EXISTS_SUMMARY: &str = "The object already exists";
@@ -45,27 +46,27 @@ pub(crate) struct Created {
     pub adopted: Option<String>,
 }
 
-/// Records that a plan has an object from the state. Fails if a new resource would adopt that object.
-pub(crate) fn record_plan(context: &Context, script: &Script, plan: &mut PlanEdit) -> Result<(), Diagnostic> {
-    // Only the plan of a takeover has an ID that the state lacks.
-    let id = attribute(plan.prior(), "id").as_str().or(attribute(plan.planned(), "id").as_str());
-    let Some(id) = id.filter(|_| script.adopts() && !is_speculative(context)).map(str::to_owned) else { return Ok(()) };
+/// The way in which a create proceeds.
+enum Decision {
+    Create(Existing),
+    Adopt(Box<Match>),
+}
 
-    let subject = subject(context);
-    script.runner.ledger.update(script, &id, |status| match status {
-        Some(Status::Announced(other) | Status::Matched(other)) if !is_same(other, &subject) => {
-            Err(messages::clash_error(&id))
-        }
-        // The deletion of the old entry is planned after the adoption, and must still be skipped.
-        Some(Status::Adopted(_)) if plan.planned().is_null() => Ok(()),
-        Some(Status::Adopted(other)) if !is_same(other, &subject) => Err(messages::clash_error(&id)),
-        Some(Status::Adopted(_)) => Ok(()),
-        _ => {
-            *status = Some(Status::Managed(subject));
-            Ok(())
-        }
-    })?;
+/// The object that `find` returned before a create.
+#[derive(PartialEq, Eq)]
+pub(super) enum Existing {
+    Nothing,
+    /// An object that the create does not affect.
+    Other,
+    /// An object with this ID, whose entry in the state the host may delete after the create.
+    Stored(String),
+}
 
+/// Records the ID of the object that a plan changes.
+pub(crate) fn record_plan(script: &Script, plan: &mut PlanEdit) -> Result<(), Diagnostic> {
+    let Some(id) = attribute(plan.prior(), "id").as_str().filter(|_| script.adopts()) else { return Ok(()) };
+
+    let id = id.to_owned();
     plan.private.set(PLANNED_ID_KEY, &id).map_err(|error| ScriptMethod::ModifyPlan.error(error.to_string()))
 }
 
@@ -76,34 +77,11 @@ pub(crate) fn take_planned_id(private: &mut PrivateData) -> Option<String> {
     id
 }
 
-/// Records that a refresh has found an object in the state.
-pub(super) fn record_read(script: &Script, state: &Value) {
-    if script.adopts()
-        && let Some(id) = attribute(state, "id").as_str()
-    {
-        script.runner.ledger.update(script, id, |status| {
-            status.get_or_insert(Status::Seen);
-        });
+/// Records that this process has deleted an object, which the state may still list.
+pub(super) fn record_deletion(script: &Script, prior: &Value) {
+    if let Some(id) = attribute(prior, "id").as_str() {
+        script.runner.ownership.claim(script, id, Claim::Deleted);
     }
-}
-
-/// Records a deletion. Returns a warning if it must be skipped, because this run has adopted the object.
-pub(super) fn begin_deletion(script: &Script, prior: &Value) -> Option<Diagnostic> {
-    let id = attribute(prior, "id").as_str().filter(|_| script.adopts())?;
-
-    // An adoption in another process sets and tests these marks in reverse, so at least one side sees the other.
-    Mark::deleted(script, id).set();
-    let is_adopted_elsewhere = Mark::adopted(script, id).is_set();
-
-    script.runner.ledger.update(script, id, |status| {
-        if is_adopted_elsewhere || matches!(status, Some(Status::Adopted(_))) {
-            return Some(messages::kept_warning(id));
-        }
-
-        *status = Some(Status::Seen);
-        Mark::replaced(script, id).clear();
-        None
-    })
 }
 
 /// Names the object that a planned create will adopt.
@@ -115,45 +93,40 @@ pub(crate) async fn plan_create<F: Future<Output = Result<Comparison, Diagnostic
 ) -> Result<Diagnostics, Diagnostics> {
     let Create { config, planned, private } = request;
     let replaced = take_planned_id(private);
-    let planned = defaults::with_planned_defaults(&planned, private);
-
-    let inputs = [attribute(&planned, "props"), attribute(&config, "write_only_props")];
-    let is_known = inputs.into_iter().all(Value::is_wholly_known) && !script.runner.has_unknown_settings();
-    if !script.adopts() || !is_known || is_speculative(context) {
+    if !script.adopts() || context.call().extension::<Speculative>().is_some() {
         return Ok(Diagnostics::new());
+    }
+
+    // A script without a schema would have to run to report its methods.
+    let has_settings = !script.runner.has_unknown_settings();
+    if !has_settings && script.declared.is_none() {
+        return Ok(may_adopt_warning().into());
     }
 
     let lifecycle = script.lifecycle(context, ScriptMethod::Find).await?;
     if lifecycle.finds == Finds::Never {
-        return Ok(messages::cannot_find_warning(script).into());
+        let is_first = script.runner.ownership.is_first_warning(script);
+        return Ok(Diagnostics::from_iter(is_first.then(|| messages::cannot_find_warning(script))));
     }
 
-    let Some(found) = search(context, script, &config, &planned, compare).await? else { return Ok(Diagnostics::new()) };
+    let planned = defaults::with_planned_defaults(&planned, private);
+    let inputs = [attribute(&planned, "props"), attribute(&config, "write_only_props")];
+    if !has_settings || !inputs.into_iter().all(Value::is_wholly_known) {
+        return Ok(may_adopt_warning().into());
+    }
 
-    let mark = Mark::replaced(script, &found.id);
-    if replaced.as_ref() == Some(&found.id) {
-        mark.set();
+    let found = search(context, script, &config, &planned, compare).await?;
+    if matches!(&found, Found::Match(found) if Some(&found.id) == replaced.as_ref()) {
         return Ok(Diagnostics::new());
     }
 
-    let subject = subject(context);
-    script.runner.ledger.update(script, &found.id, |status| match status {
-        // Terraform refreshes a tainted object, and then plans only its replacement.
-        Some(Status::Seen | Status::Matched(_)) => {
-            mark.set();
-            *status = Some(Status::Matched(subject));
-            Ok(Diagnostics::new())
-        }
-        None if mark.is_set() => Ok(Diagnostics::new()),
-        Some(Status::Managed(other) | Status::Adopted(other)) if is_same(other, &subject) => Ok(Diagnostics::new()),
-        Some(Status::Announced(other)) if is_same(other, &subject) => Ok(messages::announcement(&found.id).into()),
-        Some(_) => Err(messages::clash_error(&found.id).into()),
-        None => {
-            ensure_adoptable(&found, &config, lifecycle)?;
-            *status = Some(Status::Announced(subject));
-            Ok(messages::announcement(&found.id).into())
-        }
-    })
+    let Decision::Adopt(found) = decide(context, script, found, &config, lifecycle).await? else {
+        return Ok(Diagnostics::new());
+    };
+    if !script.runner.ownership.announce(context.call(), script, &found.id) {
+        return Err(messages::clash_error(&found.id).into());
+    }
+    Ok(messages::announcement(&found.id, &found.comparison, &write_only_names(&config)).into())
 }
 
 /// Creates the object, unless `find` shows that it exists.
@@ -163,98 +136,115 @@ pub(crate) async fn create<F: Future<Output = Result<Comparison, Diagnostics>>>(
     request: Create<'_>,
     compare: impl FnOnce(Value) -> F,
 ) -> Created {
-    match claim(context, script, &request, compare).await {
-        Ok(Some((found, lifecycle))) => {
-            let id = found.id.clone();
-            let outcome = adopt(context, script, request, found, lifecycle).await.unwrap_or_else(Outcome::failed);
-            Created { outcome, adopted: Some(id) }
-        }
-        Ok(None) => Created { outcome: create_new(context, script, request).await, adopted: None },
-        Err(errors) => Created { outcome: Outcome::failed(errors), adopted: None },
-    }
+    let result = try_create(context, script, request, compare).await;
+    result.unwrap_or_else(|errors| Created { outcome: Outcome::failed(errors), adopted: None })
 }
 
-/// Returns the object to adopt, or `None` to create one. Fails if an object exists but cannot be adopted.
-async fn claim<F: Future<Output = Result<Comparison, Diagnostics>>>(
+async fn try_create<F: Future<Output = Result<Comparison, Diagnostics>>>(
     context: &Context,
     script: &Script,
-    request: &Create<'_>,
+    request: Create<'_>,
     compare: impl FnOnce(Value) -> F,
-) -> Result<Option<(Match, Lifecycle)>, Diagnostics> {
-    let adopts = script.adopts();
+) -> Result<Created, Diagnostics> {
     let lifecycle = script.lifecycle(context, ScriptMethod::Create).await?;
-    if lifecycle.finds == Finds::Never || (lifecycle.finds == Finds::ToAdopt && !adopts) {
-        return Ok(None);
+
+    let mut found = Found::Nothing;
+    if lifecycle.finds == Finds::Always || (lifecycle.finds == Finds::ToAdopt && script.adopts()) {
+        let planned = defaults::with_planned_defaults(&request.planned, request.private);
+        found = search(context, script, &request.config, &planned, compare).await?;
     }
 
-    let planned = defaults::with_planned_defaults(&request.planned, request.private);
-    let Some(found) = search(context, script, &request.config, &planned, compare).await? else { return Ok(None) };
-
-    // Without `update`, every prop replaces the object.
-    let is_match = lifecycle.updates || found.comparison.changed.is_empty();
-    if !adopts {
-        return if is_match { Err(messages::exists_error(script, &found.id).into()) } else { Ok(None) };
-    }
-
-    let ledger = &script.runner.ledger;
-    ledger.wait_for_creates().await;
-
-    let is_replaced = Mark::replaced(script, &found.id).is_set();
-    let is_claimed = ledger.update(script, &found.id, |status| match status {
-        None | Some(Status::Announced(_)) if !is_replaced => {
-            ensure_adoptable(&found, &request.config, lifecycle)?;
-            ensure_not_deleted(script, &found.id)?;
-            *status = Some(Status::Adopted(subject(context)));
-            Ok(true)
+    match decide(context, script, found, &request.config, lifecycle).await? {
+        Decision::Create(existing) => {
+            Ok(Created { outcome: create_new(context, script, request, &existing, lifecycle).await, adopted: None })
         }
-        // The create proceeds as it does without the variable.
-        _ if !is_match || lifecycle.finds == Finds::ToAdopt => Ok(false),
-        _ => Err(messages::in_state_error(&found.id)),
-    })?;
-    Ok(is_claimed.then_some((found, lifecycle)))
+        Decision::Adopt(found) => {
+            let id = found.id.clone();
+
+            // Another create may have decided on the same object meanwhile.
+            let earlier = script.runner.ownership.claim(script, &id, Claim::Taken);
+            if matches!(earlier, Some(Claim::Taken | Claim::Deleted)) {
+                return Err(messages::clash_error(&id).into());
+            }
+
+            Ok(Created { outcome: adopt(context, script, request, *found, lifecycle).await?, adopted: Some(id) })
+        }
+    }
 }
 
-/// Reserves an object for adoption, unless another provider configuration has begun to delete it.
-fn ensure_not_deleted(script: &Script, id: &str) -> Result<(), Diagnostic> {
-    let adopted = Mark::adopted(script, id);
-    adopted.set();
+/// Decides what a create does about the result of a search. Fails if it may neither create nor adopt.
+async fn decide(
+    context: &Context,
+    script: &Script,
+    found: Found,
+    config: &Value,
+    lifecycle: Lifecycle,
+) -> Result<Decision, Diagnostic> {
+    let found = match found {
+        Found::Nothing => return Ok(Decision::Create(Existing::Nothing)),
+        Found::Different => return Ok(Decision::Create(Existing::Other)),
+        Found::Match(found) => found,
+    };
+    let id = &found.id;
 
-    if Mark::deleted(script, id).is_set() {
-        adopted.clear();
-        return Err(messages::in_state_error(id));
+    // Without `update`, every prop replaces the object. An adopting run still reports a lost one that differs.
+    let is_different = !lifecycle.updates && !found.comparison.changed.is_empty();
+    if is_different && !script.adopts() {
+        return Ok(Decision::Create(Existing::Other));
     }
-    Ok(())
+
+    let owner = script.runner.ownership.owner(context.call(), script, id).await;
+    match owner.map_err(|reason| messages::unreadable_state_error(script, id, reason))? {
+        Owner::Nobody if script.adopts() => {
+            ensure_adoptable(&found, config, lifecycle).map(|()| Decision::Adopt(found))
+        }
+        Owner::Nobody => Err(messages::lost_error(script, id)),
+        Owner::Predecessor => Ok(Decision::Create(Existing::Stored(id.clone()))),
+        Owner::Entry(_) if is_different => Ok(Decision::Create(Existing::Stored(id.clone()))),
+        Owner::Entry(address) => Err(messages::in_state_error(script, id, &address)),
+        Owner::Process(claim) if is_different || claim == Claim::Deleted => Ok(Decision::Create(Existing::Other)),
+        Owner::Process(_) => Err(messages::clash_error(id)),
+    }
 }
 
 /// Without `update`, an object is only adopted if `read` confirms its props and returns its outputs.
 fn ensure_adoptable(found: &Match, config: &Value, lifecycle: Lifecycle) -> Result<(), Diagnostic> {
-    if lifecycle.updates {
+    let changed = found.comparison.changed.iter().map(String::as_str);
+    let unreadable = found.comparison.unreadable.iter().map(|prop| prop.name.as_str());
+    let names = messages::quote_names(changed.chain(unreadable).chain(write_only_names(config)));
+
+    if lifecycle.updates || names.is_empty() {
         return Ok(());
     }
-
-    let Comparison { changed, unreadable, .. } = &found.comparison;
-    let write_only = attribute(config, "write_only_props").as_entries().into_iter().flatten();
-    let write_only = write_only.filter(|(_, value)| !value.is_null()).map(|(name, _)| &**name);
-
-    let names: Vec<&str> = changed.iter().chain(unreadable).map(String::as_str).chain(write_only).collect();
-    if names.is_empty() {
-        return Ok(());
-    }
-
-    let reason = format!("the script has no \"update\", and \"read\" does not confirm `{}`", names.join("`, `"));
-    Err(messages::refusal(&found.id, &reason))
+    Err(messages::refusal(&found.id, &format!("the script has no \"update\", and \"read\" does not confirm {names}")))
 }
 
-async fn create_new(context: &Context, script: &Script, request: Create<'_>) -> Outcome {
-    let ledger = &script.runner.ledger;
-    let _running = if script.adopts() { Some(ledger.begin_create().await) } else { None };
+/// Returns the names of the write-only props that are set.
+fn write_only_names(config: &Value) -> Vec<&str> {
+    let props = attribute(config, "write_only_props").as_entries().into_iter().flatten();
+    props.filter(|(_, value)| !value.is_null()).map(|(name, _)| &**name).collect()
+}
 
-    let outcome = defaults::create(context, script, request).await.unwrap_or_else(Outcome::failed);
+async fn create_new(
+    context: &Context,
+    script: &Script,
+    request: Create<'_>,
+    existing: &Existing,
+    lifecycle: Lifecycle,
+) -> Outcome {
+    let ownership = &script.runner.ownership;
+    let _running = if script.adopts() { Some(ownership.begin_create().await) } else { None };
 
+    let mut outcome = defaults::create(context, script, request, existing).await.unwrap_or_else(Outcome::failed);
     let id = outcome.state.as_ref().and_then(|object| attribute(object, "id").as_str());
-    if let Some(id) = id.filter(|_| script.adopts()) {
-        ledger.update(script, id, |status| *status = Some(Status::Managed(subject(context))));
+    let Some(id) = id.map(str::to_owned) else { return outcome };
+
+    if lifecycle.deletes && *existing == Existing::Stored(id.clone()) {
+        outcome.diagnostics.push(messages::same_id_error(&id));
+        return Outcome::failed(outcome.diagnostics);
     }
+
+    ownership.claim(script, &id, Claim::Taken);
     outcome
 }
 
@@ -302,7 +292,8 @@ async fn adopt(
 fn confirmed_props(comparison: &Comparison) -> Value {
     let Some(props) = comparison.props.as_entries() else { return Value::null(Type::Dynamic) };
 
-    let confirmed = props.iter().filter(|(name, _)| !comparison.unreadable.iter().any(|other| other == &***name));
+    let confirmed =
+        props.iter().filter(|(name, _)| !comparison.unreadable.iter().any(|prop| prop.script_name == ***name));
     Value::object(confirmed.map(|(name, value)| (name.clone(), value.clone())))
 }
 
@@ -315,6 +306,7 @@ pub(crate) fn lost_output_error(id: &str) -> Diagnostic {
 pub(super) fn explain_lost_create(
     script: &Script,
     lifecycle: Lifecycle,
+    existing: &Existing,
     error: &ScriptError,
     diagnostic: &mut Diagnostic,
 ) {
@@ -337,21 +329,9 @@ pub(super) fn explain_lost_create(
 
     let hint = match lifecycle.finds {
         Finds::Never => messages::DEFINE_FIND_HINT.to_owned(),
+        _ if *existing != Existing::Nothing => messages::CHECK_SERVER_HINT.to_owned(),
         Finds::ToAdopt | Finds::Always => messages::retry_hint(script),
     };
     let detail = append_note(&diagnostic.detail, "The object may exist, although it is not in the state.");
     diagnostic.detail = format!("{detail}\n\n{}", HintLine(hint));
-}
-
-fn subject(context: &Context) -> Subject {
-    context.call().subject().map(str::to_owned)
-}
-
-/// Two resources without an address count as different.
-fn is_same(first: &Subject, second: &Subject) -> bool {
-    first.is_some() && first == second
-}
-
-fn is_speculative(context: &Context) -> bool {
-    context.call().extension::<Speculative>().is_some()
 }

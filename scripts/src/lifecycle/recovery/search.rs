@@ -20,8 +20,15 @@ pub(crate) struct Comparison {
     pub is_replaced: bool,
     /// The props that differ, by the names that the user writes.
     pub changed: Vec<String>,
-    /// The configured props that `read` cannot confirm, by the script's names.
-    pub unreadable: Vec<String>,
+    /// The configured props that `read` cannot confirm.
+    pub unreadable: Vec<UnreadableProp>,
+}
+
+pub(crate) struct UnreadableProp {
+    /// The name that the user writes.
+    pub name: String,
+    pub script_name: String,
+    pub replaces: bool,
 }
 
 impl Comparison {
@@ -36,7 +43,11 @@ impl Comparison {
             let actual = attribute(&props, name);
 
             if actual.is_null() {
-                unreadable.push(name.to_string());
+                unreadable.push(UnreadableProp {
+                    name: name.to_string(),
+                    script_name: name.to_string(),
+                    replaces: false,
+                });
             } else if !values::equals_json(value, &values::to_json(actual)) {
                 changed.push(name.to_string());
             }
@@ -44,6 +55,14 @@ impl Comparison {
 
         Self { props, is_replaced: false, changed, unreadable }
     }
+}
+
+/// The result of a search.
+pub(super) enum Found {
+    Nothing,
+    /// An object that would have to be replaced to get the planned props.
+    Different,
+    Match(Box<Match>),
 }
 
 /// An existing object that could become the planned one without a replacement.
@@ -63,8 +82,8 @@ pub(super) async fn search<F: Future<Output = Result<Comparison, Diagnostics>>>(
     config: &Value,
     planned: &Value,
     compare: impl FnOnce(Value) -> F,
-) -> Result<Option<Match>, Diagnostics> {
-    let Some(id) = find(context, script, config, planned).await? else { return Ok(None) };
+) -> Result<Found, Diagnostics> {
+    let Some(id) = find(context, script, config, planned).await? else { return Ok(Found::Nothing) };
 
     let mut state = unknowns_as_null(planned).with_attribute("id", Value::string(&id));
     for name in STATE_ATTRIBUTES {
@@ -75,15 +94,15 @@ pub(super) async fn search<F: Future<Output = Result<Comparison, Diagnostics>>>(
     if outcome.diagnostics.has_errors() {
         return Err(outcome.diagnostics);
     }
-    let Some(object) = outcome.state else { return Ok(None) };
+    let Some(object) = outcome.state else { return Ok(Found::Nothing) };
 
     let comparison = compare(object.clone()).await?;
     let current = object.clone().with_attribute("props", comparison.props.clone());
     if comparison.is_replaced || plans_replacement(context, script, &current, planned).await? {
-        return Ok(None);
+        return Ok(Found::Different);
     }
 
-    Ok(Some(Match { id, object, comparison, warnings: outcome.diagnostics }))
+    Ok(Found::Match(Box::new(Match { id, object, comparison, warnings: outcome.diagnostics })))
 }
 
 async fn find(

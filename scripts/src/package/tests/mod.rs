@@ -31,6 +31,7 @@ use serde_json::{Value as Json, json};
 
 use super::{PackageScript, ProviderError, ScriptPackage, provider};
 use crate::generic::{GenericOptions, Runtime};
+use crate::lifecycle::recovery::FixedState;
 use denobridge_process::children::{Watcher, WatcherProgram};
 use denobridge_test_support::deno;
 
@@ -76,13 +77,16 @@ impl PackageFixture {
 
     /// Like [`Self::new`], in a run that adopts the existing objects of `types`.
     async fn adopting(description: Json, types: &str) -> Self {
-        Self::adopting_in(tempfile::tempdir().unwrap(), description, types).await
+        Self::with_state(description, types, FixedState::new(Ok(Vec::new()))).await
     }
 
-    async fn adopting_in(dir: tempfile::TempDir, description: Json, types: &str) -> Self {
+    /// Like [`Self::adopting`], under a host that has `state`.
+    async fn with_state(description: Json, types: &str, state: Arc<FixedState>) -> Self {
+        let dir = tempfile::tempdir().unwrap();
         let package = Self::package(&dir, &Self::requested_permissions(&dir), description);
 
-        let runtime = Runtime::with_watcher(Watcher::new(WatcherProgram::None)).with_adopted_types(types);
+        let runtime =
+            Runtime::with_watcher(Watcher::new(WatcherProgram::None)).with_adopted_types(types).with_host_state(state);
         let provider = provider(&package, GenericOptions { runtime, deno: Some(deno()) }).unwrap();
         let fixture = Self::with_provider(dir, provider).await;
 

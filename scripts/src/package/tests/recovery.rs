@@ -1,11 +1,15 @@
 //! `find`, and the adoption of the object that it returns.
 
+use std::sync::atomic::Ordering;
+
+use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::Action;
 use denobridge_framework::host::ResourceState;
+use denobridge_hosts::stored_objects::StoredObject;
 use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
-use super::{PackageFixture, state_json};
+use super::{FixedState, PackageFixture, state_json};
 
 const TYPE: &str = "infra_bucket";
 
@@ -14,6 +18,7 @@ fn description(facts: Json) -> Json {
         "name": { "type": "string" },
         "zone": { "type": "string", "x-replaces": true },
         "password": { "type": "string", "x-unreadable": true },
+        "seed": { "type": "string", "x-unreadable": true, "x-replaces": true },
     });
 
     json!({
@@ -48,6 +53,12 @@ fn methods(fixture: &PackageFixture) -> Vec<String> {
 /// Returns the state of the object `x`, from an earlier run.
 async fn stored() -> ResourceState {
     PackageFixture::new(description(json!({}))).await.apply_ok(&props(), None).await
+}
+
+/// Returns an entry of the state for the object `id`.
+fn entry(id: &str, is_doomed: bool) -> StoredObject {
+    let address = "infra_bucket.old".to_owned();
+    StoredObject { address, type_name: TYPE.to_owned(), id: id.to_owned(), is_doomed, ..StoredObject::default() }
 }
 
 async fn create_error(fixture: &PackageFixture, props: &Json) -> String {
@@ -176,32 +187,84 @@ async fn read_must_confirm_the_props_without_update() {
 
 #[needs(deno)]
 #[tokio::test]
-async fn two_owners_fail_the_plan() {
-    let stored = stored().await;
+async fn two_adoptions_fail_the_plan() {
+    let fixture = PackageFixture::adopting(with_find(), TYPE).await;
+    fixture.set_responses(&existing(props()));
+    assert!(plan_text(&fixture, &props(), None).await.starts_with("warning"));
 
-    // Terraform plans resources in any order.
-    for priors in [[None, Some(&stored)], [Some(&stored), None], [None, None]] {
-        let fixture = PackageFixture::adopting(with_find(), TYPE).await;
-        fixture.set_responses(&existing(props()));
-        assert!(!plan_text(&fixture, &props(), priors[0]).await.starts_with("error"));
+    let other = fixture.host.resource(TYPE, "other").unwrap();
+    let step = other.plan(&fixture.config(&props()), None).await;
 
-        let other = fixture.host.resource(TYPE, "other").unwrap();
-        let step = other.plan(&fixture.config(&props()), priors[1]).await;
-        assert!(fixture.render_diagnostics(&step.report.diagnostics).contains("another resource has it too"));
+    assert!(fixture.render_diagnostics(&step.report.diagnostics).contains("another resource has it too"));
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn object_in_the_state_is_never_adopted() {
+    let former = StoredObject { type_name: "infra_pail".to_owned(), ..entry("x", false) };
+    let renamed = || description(json!({ "find": true, "renamedFrom": "pail" }));
+
+    for stored in [entry("x", false), former] {
+        let state = || FixedState::new(Ok(vec![stored.clone()]));
+
+        let plain = PackageFixture::with_state(renamed(), "", state()).await;
+        plain.set_responses(&existing(props()));
+        let error = create_error(&plain, &props()).await;
+        assert!(error.contains("as infra_bucket.old") && error.contains("`moved`"), "{error}");
+
+        let adopting = PackageFixture::with_state(renamed(), TYPE, state()).await;
+        adopting.set_responses(&existing(props()));
+        let plan = plan_text(&adopting, &props(), None).await;
+        assert!(plan.starts_with("error") && plan.contains("terraform import ADDRESS x"), "{plan}");
     }
 }
 
 #[needs(deno)]
 #[tokio::test]
-async fn second_owner_fails_between_a_refresh_and_its_plan() {
-    let stored = stored().await;
-    let fixture = PackageFixture::adopting(with_find(), TYPE).await;
-    fixture.set_responses(&existing(props()));
-    fixture.refresh(&stored).await;
+async fn state_is_read_once_and_only_for_a_match() {
+    let other_type = StoredObject { type_name: "infra_zone".to_owned(), ..entry("x", false) };
+    let state = FixedState::new(Ok(vec![entry("y", false), other_type]));
+    let fixture = PackageFixture::with_state(with_find(), TYPE, state.clone()).await;
 
-    let other = fixture.host.resource(TYPE, "other").unwrap();
-    assert!(!other.plan(&fixture.config(&props()), None).await.report.failed());
-    assert!(plan_text(&fixture, &props(), Some(&stored)).await.contains("another resource has it too"));
+    fixture.set_responses(&json!({ "find": { "result": {} } }));
+    assert_eq!(plan_text(&fixture, &props(), None).await, "");
+    assert_eq!(state.reads.load(Ordering::Relaxed), 0);
+
+    fixture.set_responses(&existing(props()));
+    fixture.apply_ok(&props(), None).await;
+    assert!(!methods(&fixture).contains(&"create".to_owned()));
+    assert_eq!(state.reads.load(Ordering::Relaxed), 1);
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn unreadable_state_adopts_nothing() {
+    let fixture = PackageFixture::with_state(with_find(), TYPE, FixedState::new(Err("no access".to_owned()))).await;
+    fixture.set_responses(&existing(props()));
+
+    let plan = plan_text(&fixture, &props(), None).await;
+
+    assert!(plan.starts_with("error") && plan.contains("no access") && plan.contains("import ADDRESS x"), "{plan}");
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn tainted_object_is_replaced_by_another_id() {
+    for (types, old_id) in [("", "old"), (TYPE, "old"), ("", "x"), (TYPE, "x")] {
+        let fixture =
+            PackageFixture::with_state(with_find(), types, FixedState::new(Ok(vec![entry(old_id, true)]))).await;
+        let mut responses = existing(props());
+        responses["find"]["result"]["id"] = old_id.into();
+        fixture.set_responses(&responses);
+
+        let (state, diagnostics) = fixture.apply(&fixture.config(&props()), None).await;
+
+        // `create` returns the ID `x`.
+        let text = fixture.render_diagnostics(&diagnostics);
+        assert_eq!(state.is_none(), old_id == "x", "{text}");
+        assert_eq!(text.is_empty(), old_id == "old", "{text}");
+        assert_eq!(methods(&fixture).last().unwrap(), "create");
+    }
 }
 
 #[needs(deno)]
@@ -221,47 +284,53 @@ async fn replacement_adopts_nothing() {
 
 #[needs(deno)]
 #[tokio::test]
-async fn apply_never_adopts_the_object_that_its_plan_replaces() {
+async fn deleted_object_is_created_again() {
     let stored = stored().await;
-    let planning = PackageFixture::adopting(with_find(), TYPE).await;
-    planning.set_responses(&existing(props()));
+    let fixture = PackageFixture::with_state(with_find(), TYPE, FixedState::new(Ok(vec![entry("x", false)]))).await;
 
-    // Terraform refreshes a tainted object, and plans its replacement as a create.
-    planning.refresh(&stored).await;
-    assert_eq!(plan_text(&planning, &props(), None).await, "");
-
-    let applying = PackageFixture::adopting_in(planning.dir, with_find(), TYPE).await;
-    assert!(create_error(&applying, &props()).await.contains("but the state has it too"));
-
-    assert!(!applying.resource().destroy(&stored).await.report.failed());
-    let next_run = PackageFixture::adopting_in(applying.dir, with_find(), TYPE).await;
-    next_run.apply_ok(&props(), None).await;
-}
-
-#[needs(deno)]
-#[tokio::test]
-async fn adopted_object_is_not_deleted() {
-    let stored = stored().await;
-    let fixture = PackageFixture::adopting(with_find(), TYPE).await;
+    // The server still lists the object after its deletion.
     fixture.set_responses(&existing(props()));
+    assert!(!fixture.resource().destroy(&stored).await.report.failed());
     fixture.apply_ok(&props(), None).await;
 
-    let old_entry = fixture.host.resource(TYPE, "old").unwrap();
-    let destroyed = old_entry.destroy(&stored).await;
-    assert!(!destroyed.report.failed() && destroyed.value.is_none());
-    assert!(!methods(&fixture).contains(&"delete".to_owned()));
-
-    let next_run = PackageFixture::adopting(with_find(), TYPE).await;
-    assert!(next_run.resource().destroy(&stored).await.report.diagnostics.is_empty());
-    assert_eq!(methods(&next_run), ["delete"]);
+    let writes: Vec<_> = methods(&fixture).into_iter().filter(|name| name != "find" && name != "read").collect();
+    assert_eq!(writes, ["delete", "create"]);
 }
 
 #[needs(deno)]
 #[tokio::test]
-async fn listed_type_without_find_warns() {
+async fn announcement_names_the_affected_props() {
+    let fixture = PackageFixture::adopting(with_find(), TYPE).await;
+    fixture.set_responses(&existing(json!({ "name": "half-made", "zone": "eu" })));
+
+    let plan =
+        plan_text(&fixture, &json!({ "name": "a", "zone": "eu", "password": "hunter22", "seed": "1" }), None).await;
+
+    for part in ["changes `name`.", "sets `password`,", "keeps its own `seed`,"] {
+        assert!(plan.contains(part), "{plan}");
+    }
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn unknown_props_warn_only_for_a_listed_type() {
+    for types in [TYPE, "infra_other"] {
+        let fixture = PackageFixture::adopting(with_find(), types).await;
+        let config = fixture.config(&props()).with_attribute("name", Value::unknown(Type::String));
+
+        let (_, diagnostics) = fixture.plan(&config, None).await;
+
+        assert_eq!(fixture.render_diagnostics(&diagnostics).contains("may be adopted"), types == TYPE);
+    }
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn listed_type_without_find_warns_once() {
     let fixture = PackageFixture::adopting(description(json!({})), TYPE).await;
 
     assert!(plan_text(&fixture, &props(), None).await.starts_with("warning at []: No object can be adopted"));
+    assert_eq!(plan_text(&fixture, &props(), None).await, "");
 }
 
 #[needs(deno)]

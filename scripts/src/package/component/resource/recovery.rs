@@ -10,7 +10,7 @@ use super::super::layout::OmittedProps;
 use super::change::ObjectChange;
 use super::{TypedResource, attribute};
 use crate::client::ScriptMethod;
-use crate::lifecycle::recovery::{self, Comparison};
+use crate::lifecycle::recovery::{self, Comparison, UnreadableProp};
 use crate::package::rules::{Comparator, SchemaNode, merge_remote, strip_pending_fields, with_static_defaults};
 
 impl TypedResource {
@@ -26,7 +26,7 @@ impl TypedResource {
         }
 
         if plan.kind() != PlanKind::Create {
-            recovery::record_plan(context, &script, plan)?;
+            recovery::record_plan(&script, plan)?;
             return Ok(Diagnostics::new());
         }
 
@@ -74,17 +74,19 @@ impl TypedResource {
         let defaults = with_static_defaults(&root, &configured);
         let props = strip_pending_fields(&root, attribute(&current, "props"), attribute(&next, "props"), &defaults);
 
-        let unreadable = layout
-            .props
-            .iter()
-            .map(|property| &property.script)
-            .filter(|name| root.nested_attribute(name).is_unreadable() && !attribute(&configured, name).is_null());
+        let mut unreadable = Vec::new();
+        for property in &layout.props {
+            if root.nested_attribute(&property.script).is_unreadable()
+                && !attribute(&configured, &property.script).is_null()
+            {
+                unreadable.push(UnreadableProp {
+                    name: property.terraform.to_string(),
+                    script_name: property.script.to_string(),
+                    replaces: property.metadata.replaces,
+                });
+            }
+        }
 
-        Ok(Comparison {
-            props,
-            is_replaced,
-            changed: changed.iter().map(ToString::to_string).collect(),
-            unreadable: unreadable.map(ToString::to_string).collect(),
-        })
+        Ok(Comparison { props, is_replaced, changed: changed.iter().map(ToString::to_string).collect(), unreadable })
     }
 }

@@ -1,0 +1,180 @@
+//! Looks up the owner of an existing object in the host's state, and among the objects that this process has handled.
+
+use std::collections::{HashMap, HashSet};
+use std::panic::RefUnwindSafe;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use denobridge_core::Call;
+use denobridge_core::hinted::Hinted;
+use denobridge_hosts::stored_objects::StoredObject;
+use denobridge_hosts::tool::Tool;
+use denobridge_process::files::without_dots;
+use parking_lot::Mutex;
+use tokio::sync::{OnceCell, RwLock, RwLockReadGuard};
+
+use crate::client::Script;
+
+/// The state of the host that runs the provider.
+#[doc(hidden)]
+#[async_trait]
+pub trait HostState: Send + Sync + RefUnwindSafe {
+    /// Returns the tool whose names and commands a message shows.
+    fn tool(&self) -> Tool;
+
+    /// Lists the objects that the state has now.
+    async fn read(&self, call: &Call) -> Result<Vec<StoredObject>, Hinted>;
+}
+
+/// The owner of an existing object.
+pub(super) enum Owner {
+    /// The object is lost.
+    Nobody,
+    /// An entry of the state that this create replaces.
+    Predecessor,
+    /// Another entry of the state, with its address.
+    Entry(String),
+    /// This process has handled the object.
+    Process(Claim),
+}
+
+/// A step that this process has taken with an object. The state may not show it yet.
+#[derive(Clone, PartialEq, Eq)]
+pub(super) enum Claim {
+    /// A plan has announced its adoption for the resource with this URN. Terraform sends no address.
+    Announced(Option<String>),
+    /// It was created or adopted.
+    Taken,
+    Deleted,
+}
+
+/// The owners that one provider configuration knows.
+pub(crate) struct Ownership {
+    host: Option<Arc<dyn HostState>>,
+    stored: OnceCell<Result<Vec<StoredObject>, Hinted>>,
+    /// The claims, by script and ID.
+    claims: Mutex<HashMap<(PathBuf, String), Claim>>,
+    /// The scripts that were reported as unable to find objects.
+    warned: Mutex<HashSet<String>>,
+    /// Each running create holds a read lock.
+    creates: RwLock<()>,
+}
+
+impl Ownership {
+    pub(crate) fn new(host: Option<Arc<dyn HostState>>) -> Self {
+        Self {
+            host,
+            stored: OnceCell::new(),
+            claims: Mutex::default(),
+            warned: Mutex::default(),
+            creates: RwLock::default(),
+        }
+    }
+
+    pub(super) fn tool(&self) -> Tool {
+        self.host.as_ref().map(|host| host.tool()).unwrap_or_default()
+    }
+
+    /// Returns the owner of the object `id`. The first call reads the state.
+    pub(super) async fn owner(&self, call: &Call, script: &Script, id: &str) -> Result<Owner, Hinted> {
+        let stored = self.stored_objects(call).await?;
+
+        // Until a create ends, its object looks lost.
+        drop(self.creates.write().await);
+
+        match self.claims.lock().get(&key(script, id)) {
+            None | Some(Claim::Announced(_)) => {}
+            Some(claim) => return Ok(Owner::Process(claim.clone())),
+        }
+
+        let entries = Vec::from_iter(stored.iter().filter(|entry| entry.id == id && is_entry_of(script, entry)));
+        if entries.iter().any(|entry| entry.is_replaced_by(call)) {
+            return Ok(Owner::Predecessor);
+        }
+        Ok(entries.first().map_or(Owner::Nobody, |entry| Owner::Entry(entry.address.clone())))
+    }
+
+    async fn stored_objects(&self, call: &Call) -> Result<&[StoredObject], Hinted> {
+        let Some(host) = &self.host else { return Ok(&[]) };
+
+        let read = call.cancellation().run_until_cancelled(self.stored.get_or_init(|| host.read(call)));
+        let stored = read.await.ok_or_else(|| Hinted::new("the call was cancelled"))?;
+        stored.as_deref().map_err(Hinted::clone)
+    }
+
+    /// Records a claim, and returns the previous one.
+    pub(super) fn claim(&self, script: &Script, id: &str, claim: Claim) -> Option<Claim> {
+        self.claims.lock().insert(key(script, id), claim)
+    }
+
+    /// Records that a plan announces an adoption. Returns `false` if another resource was first.
+    pub(super) fn announce(&self, call: &Call, script: &Script, id: &str) -> bool {
+        let claim = Claim::Announced(call.subject().map(str::to_owned));
+        let mut claims = self.claims.lock();
+
+        match claims.get(&key(script, id)) {
+            // Pulumi plans a resource several times. Two resources without an address count as different.
+            Some(earlier) => *earlier == claim && call.subject().is_some(),
+            None => claims.insert(key(script, id), claim).is_none(),
+        }
+    }
+
+    /// Returns `true` once for each script.
+    pub(super) fn is_first_warning(&self, script: &Script) -> bool {
+        self.warned.lock().insert(script.spec.script.clone())
+    }
+
+    /// Marks a create as running, until the guard is dropped.
+    pub(super) async fn begin_create(&self) -> RwLockReadGuard<'_, ()> {
+        self.creates.read().await
+    }
+}
+
+/// Returns `true` if `script` manages the entry's object.
+fn is_entry_of(script: &Script, entry: &StoredObject) -> bool {
+    // A typed resource can run the script of a generic one.
+    if let Some(location) = &entry.script {
+        return script_key(location) == script_key(&script.spec.script);
+    }
+    script.resource_type.as_deref().is_some_and(|resource_type| resource_type.is_stored_as(&entry.type_name))
+}
+
+fn key(script: &Script, id: &str) -> (PathBuf, String) {
+    (script_key(&script.spec.script), id.to_owned())
+}
+
+/// Returns the same key for every spelling of a script's path.
+fn script_key(location: &str) -> PathBuf {
+    let path = Path::new(location.strip_prefix("file://").unwrap_or(location));
+    let path = path.canonicalize().or_else(|_| std::path::absolute(path)).unwrap_or_else(|_| path.to_owned());
+
+    without_dots(&path)
+}
+
+/// A state with fixed content, which counts its reads.
+#[cfg(test)]
+pub(crate) struct FixedState {
+    pub objects: Result<Vec<StoredObject>, String>,
+    pub reads: std::sync::atomic::AtomicUsize,
+}
+
+#[cfg(test)]
+impl FixedState {
+    pub(crate) fn new(objects: Result<Vec<StoredObject>, String>) -> Arc<Self> {
+        Arc::new(Self { objects, reads: 0.into() })
+    }
+}
+
+#[cfg(test)]
+#[async_trait]
+impl HostState for FixedState {
+    fn tool(&self) -> Tool {
+        Tool::Terraform
+    }
+
+    async fn read(&self, _: &Call) -> Result<Vec<StoredObject>, Hinted> {
+        self.reads.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
+        self.objects.clone().map_err(Hinted::new)
+    }
+}

@@ -39,6 +39,7 @@ use self::preview::PreviewRecord;
 use self::records::DependentRecords;
 use crate::engine::EngineLog;
 use crate::lifecycle::removed_settings::SettingEntry;
+use crate::lifecycle::replacing_settings::ProviderRecord;
 use crate::options::{LifecycleOptions, PLAIN_RESULTS_ENV_VAR, REPLACEMENT_ORDER_ENV_VAR};
 use crate::package::PackageError;
 use crate::property_value::PropertyMap;
@@ -98,8 +99,8 @@ pub(crate) struct ProviderProgress {
     pub(crate) checked: bool,
     /// Identifies the provider resource, also after an upgrade.
     pub(crate) instance: Digest,
-    /// The ID of the provider resource in the state.
-    pub(crate) id: String,
+    /// The provider's ID and its replacing settings.
+    pub(crate) record: ProviderRecord,
     /// The package has the replacement order `go-bridge`.
     pub(crate) follows_go_bridge: bool,
     /// A hash of the settings. Instances with equal hashes are certain to manage the same server.

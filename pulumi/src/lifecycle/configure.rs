@@ -314,7 +314,7 @@ fn normalized_setting(settings: &PropertyMap, name: &str) -> Option<PropertyValu
 }
 
 /// Compares two settings, either of which may be JSON-encoded.
-pub(super) fn is_same_setting(before: &PropertyValue, after: &PropertyValue) -> bool {
+fn is_same_setting(before: &PropertyValue, after: &PropertyValue) -> bool {
     let old = decoded_setting(before).without_secrets();
     let new = decoded_setting(after).without_secrets();
     match (before, after) {

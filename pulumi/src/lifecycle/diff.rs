@@ -137,6 +137,13 @@ impl EngineRequest {
         edit: &ResourceEdit<'_>,
         exposure: Option<&Exposure>,
     ) -> Result<DiffOutcome, RequestError> {
+        // This provider cannot read the object, and both objects can exist at once.
+        if self.progress().checked && self.belongs_to_replaced_provider(edit.outputs) {
+            self.info_once(&format!("{:?} still belongs to its provider's previous settings", self.subject.name));
+            self.plan_creation(edit.inputs.clone()).await?;
+            return Ok(DiffOutcome::forced_replacement(None));
+        }
+
         // An object whose creation failed is replaced, even if its inputs are unchanged.
         let status = self.stored_status(edit.outputs)?;
         if status == ResourceStatus::Tainted {

@@ -1,13 +1,76 @@
 //! Replaces a script package's provider, and with it all its resources, if a setting with `x-replaces` changes.
+//!
+//! The engine only replaces the resources in the update that replaces their provider. Each resource therefore records
+//! its settings, so that a later update finishes a failed replacement.
 
-use denobridge_sdk_gen::{Field, ObjectNames, Shape};
+use std::collections::BTreeMap;
 
-use super::configure::{decoded_setting, is_same_setting};
+use denobridge_sdk_gen::{Field, Shape};
+use serde::{Deserialize, Serialize};
+
+use super::configure::decoded_setting;
 use crate::ServedPackage;
+use crate::deployment::digest::Digest;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::DiffResponse;
 use crate::proto::pulumirpc::property_diff::Kind;
+use crate::request::EngineRequest;
+use crate::state;
 use crate::translate::outputs;
+
+/// The field of `__meta` that holds a [`ProviderRecord`].
+const RECORD_FIELD: &str = "provider";
+
+/// The replacing values that are set, by their paths.
+type Values = BTreeMap<String, PropertyValue>;
+
+/// The provider under which a resource was last written.
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct ProviderRecord {
+    /// The ID of the provider resource.
+    pub(crate) id: String,
+    /// The hash of each replacing value that is neither secret nor unknown.
+    settings: BTreeMap<String, Digest>,
+}
+
+impl ProviderRecord {
+    pub(crate) fn new(id: String, served: &ServedPackage, settings: &PropertyMap) -> Self {
+        let values = replacing_settings(served).flat_map(|field| replacing_values(field, settings));
+        let plain = values.filter(|(_, value)| !value.contains_secret() && !value.contains_unknown());
+
+        Self { id, settings: plain.map(|(path, value)| (path, Digest::from_value(&value))).collect() }
+    }
+
+    /// Returns `true` if `other` is another provider, in which a replacing value differs.
+    fn is_replaced_by(&self, other: &Self) -> bool {
+        let is_changed = |(path, digest)| other.settings.get(path).is_some_and(|other| other != digest);
+        self.id != other.id && self.settings.iter().any(is_changed)
+    }
+}
+
+impl EngineRequest {
+    /// Adds this provider to a resource's outputs, if it has replacing settings.
+    pub(crate) fn record_provider(&self, outputs: &mut PropertyMap) -> Result<(), state::StateError> {
+        let record = self.deployment.provider_progress().record.clone();
+        if record.settings.is_empty() {
+            return Ok(());
+        }
+
+        state::set_meta_field(outputs, RECORD_FIELD, serde_json::json!(record))
+    }
+
+    /// Returns `true` if the stored object belongs to a provider that this one has replaced.
+    pub(super) fn belongs_to_replaced_provider(&self, outputs: &PropertyMap) -> bool {
+        let current = self.deployment.provider_progress().record.clone();
+        if current.settings.is_empty() {
+            return false;
+        }
+
+        let meta = state::parse_metadata(outputs, state::META).ok().flatten();
+        let stored = meta.and_then(|mut meta| ProviderRecord::deserialize(meta.remove(RECORD_FIELD)?).ok());
+        stored.is_some_and(|stored| stored.is_replaced_by(&current))
+    }
+}
 
 /// Marks the changed settings in `response` that require a replacement.
 ///
@@ -19,11 +82,7 @@ pub(crate) fn mark_replacements(
     new: &PropertyMap,
     is_probe: bool,
 ) {
-    if !served.is_script_package() {
-        return;
-    }
-
-    for field in served.package.names.provider.fields() {
+    for field in replacing_settings(served) {
         let name = field.pulumi.to_string();
 
         if let Some(change) = response.detailed_diff.get_mut(&name)
@@ -35,32 +94,48 @@ pub(crate) fn mark_replacements(
     }
 }
 
+/// Returns the settings that can have `x-replaces`.
+fn replacing_settings(served: &ServedPackage) -> impl Iterator<Item = &Field> {
+    served.package.names.provider.fields().filter(|_| served.is_script_package())
+}
+
 /// Returns `true` if `field` has a replacing value that is set in both objects, and differs.
 fn requires_replacement(field: &Field, old: &PropertyMap, new: &PropertyMap, is_probe: bool) -> bool {
-    // An unset value can come from the environment, so it says nothing about the server.
-    let Some((before, after)) = setting(field, old).zip(setting(field, new)) else { return false };
+    let before = replacing_values(field, old);
 
+    replacing_values(field, new).iter().any(|(path, after)| match before.get(path) {
+        // An unset value can come from the environment, so it does not identify a server.
+        None => false,
+        Some(_) if after.contains_unknown() => !is_probe,
+        Some(before) => before.without_secrets() != after.without_secrets(),
+    })
+}
+
+/// Returns the replacing values in one field of `object`, decoded and with their defaults.
+fn replacing_values(field: &Field, object: &PropertyMap) -> Values {
+    let default = || Some(outputs::only(field, field.annotations.as_ref()?.default.as_ref()?).1);
+    let configured = object.get(&*field.pulumi).filter(|value| !value.plain().is_null());
+    let Some(value) = configured.cloned().or_else(default) else { return Values::new() };
+
+    // Stack configuration encodes other types as JSON.
+    let decoded =
+        if matches!(field.shape, Shape::String) { value.plain().clone() } else { decoded_setting(value.plain()) };
+    let is_secret = value.is_secret() || field.sensitive;
     if field.replaces() {
-        return if after.contains_unknown() { !is_probe } else { !is_same_setting(&before, &after) };
+        return Values::from([(field.pulumi.to_string(), decoded.into_secret_if(is_secret))]);
     }
 
-    let Shape::Object(names) = &field.shape else { return false };
-    match (decoded_setting(&before).without_secrets(), decoded_setting(&after).without_secrets()) {
-        (PropertyValue::Object(old), PropertyValue::Object(new)) => has_replacement(names, &old, &new, is_probe),
-        (_, after) => after.contains_unknown() && !is_probe && names.fields().any(Field::replaces),
-    }
-}
+    let Shape::Object(names) = &field.shape else { return Values::new() };
+    let entries = match decoded {
+        PropertyValue::Object(entries) => entries,
+        PropertyValue::Unknown => {
+            names.fields().map(|child| (child.pulumi.to_string(), PropertyValue::Unknown)).collect()
+        }
+        _ => return Values::new(),
+    };
 
-fn has_replacement(names: &ObjectNames, old: &PropertyMap, new: &PropertyMap, is_probe: bool) -> bool {
-    names.fields().any(|field| requires_replacement(field, old, new, is_probe))
-}
-
-/// Returns the value of a setting, or its default.
-fn setting(field: &Field, settings: &PropertyMap) -> Option<PropertyValue> {
-    let value = settings.get(&*field.pulumi).map(PropertyValue::without_secrets).filter(|value| !value.is_null());
-    let default = field.annotations.as_ref().and_then(|annotations| annotations.default.as_ref());
-
-    value.or_else(|| Some(outputs::only(field, default?).1.without_secrets()))
+    let nested = names.fields().flat_map(|child| replacing_values(child, &entries));
+    nested.map(|(path, value)| (format!("{}.{path}", field.pulumi), value.into_secret_if(is_secret))).collect()
 }
 
 #[cfg(test)]
@@ -80,7 +155,7 @@ mod tests {
         let names = object_names(Block { attributes: vec![tenant], ..Block::default() });
 
         let settings = |value| PropertyMap::from([("tenant".to_owned(), value)]);
-        has_replacement(&names, &settings(old), &settings(new), is_probe)
+        requires_replacement(names.by_pulumi("tenant").unwrap(), &settings(old), &settings(new), is_probe)
     }
 
     #[test]

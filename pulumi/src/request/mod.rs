@@ -239,7 +239,7 @@ impl EngineRequest {
             Conventions::GoBridge => Call::new().with_cancellation(interrupt),
             Conventions::Own => Call::new().with_cancellation(cancellation.clone()).with_deadline(deadline),
         };
-        let provider_id = ProviderId(deployment.provider_progress().id.clone());
+        let provider_id = ProviderId(deployment.provider_progress().record.id.clone());
         let call = call
             .with_extension(Arc::new(provider_id))
             .with_subject(subject.urn.as_str())

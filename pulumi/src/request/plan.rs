@@ -208,7 +208,10 @@ impl EngineRequest {
         self.warn_about_inexact_types(&state.value);
 
         let settings = self.secrets().settings.read().long().clone();
-        let encoded = state::write_with_settings(self.conventions(), &state.value, self.fields(), &metadata, &settings);
+        let mut encoded =
+            state::write_with_settings(self.conventions(), &state.value, self.fields(), &metadata, &settings);
+        self.record_provider(&mut encoded.outputs)?;
+
         let omitted = encoded.left_out.iter().map(|name| {
             format!(
                 "output `{name}` was omitted from the state because it exceeds the maximum nesting depth of {} levels",

@@ -185,7 +185,7 @@ pub fn is_ours(properties: &PropertyMap) -> bool {
 }
 
 /// Parses a record's JSON string. Returns `None` if the record is absent.
-fn parse_metadata(properties: &PropertyMap, name: &str) -> Result<Option<Map<String, Json>>, StateError> {
+pub(crate) fn parse_metadata(properties: &PropertyMap, name: &str) -> Result<Option<Map<String, Json>>, StateError> {
     match properties.get(name).map(PropertyValue::plain) {
         None | Some(PropertyValue::Null) => Ok(None),
         Some(PropertyValue::String(text)) => match denobridge_core::cty::json::parse(text.as_bytes()) {
@@ -202,7 +202,7 @@ fn is_meta_secret(properties: &PropertyMap) -> bool {
 }
 
 /// Sets a field of the [`META`] record. An encrypted record stays encrypted.
-fn set_meta_field(outputs: &mut PropertyMap, field: &str, value: Json) -> Result<(), StateError> {
+pub(crate) fn set_meta_field(outputs: &mut PropertyMap, field: &str, value: Json) -> Result<(), StateError> {
     let mut meta = parse_metadata(outputs, META)?.unwrap_or_default();
     meta.insert(field.to_owned(), value);
 

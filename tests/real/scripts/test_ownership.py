@@ -125,6 +125,8 @@ class Pulumi:
 
     def __init__(self, host):
         self.host = host
+        # The tenant of each provider.
+        self.tenants = {tenant: tenant for tenant in TENANTS}
 
     def deploy(self, program):
         """Returns the error of each label, and the serials of the objects that the preview deletes."""
@@ -169,8 +171,8 @@ class Pulumi:
 
     def _resources(self, program):
         resources = {
-            tenant: {"type": "pulumi:providers:ci", "properties": {"tenant": tenant, "permissions": {"all": True}}}
-            for tenant in TENANTS
+            name: {"type": "pulumi:providers:ci", "properties": {"tenant": tenant, "permissions": {"all": True}}}
+            for name, tenant in self.tenants.items()
         }
 
         for label, queue in program.items():
@@ -237,6 +239,7 @@ def follow_hint(error, queue, program, api, stored_paths):
             queue.former_label = owner[2]
     elif "check the server" in error:
         # `find` returns the old object, so only the user can see the lost one.
+        assert queue.creates_first, error
         for path, item in list(api.objects.items()):
             if item["props"]["name"] == queue.name and path not in stored_paths:
                 del api.objects[path]
@@ -303,3 +306,19 @@ def test_replacing_setting_moves_the_object(host, api):
     assert tool.deploy({"jobs": Queue("jobs", "named", tenant="b", creates_first=True)}) == ({}, {1})
 
     assert list(api.objects) == tool.stored_paths() == ["/b/jobs"]
+
+
+@pytest.mark.parametrize("host", ["pulumi"], indirect=True)
+def test_next_update_finishes_a_failed_move(host, api):
+    tool = Pulumi(host)
+    program = {"jobs": Queue("jobs", "named", creates_first=True)}
+    install(host, api, {"type": "string", "x-replaces": True})
+    assert tool.deploy(program) == ({}, set())
+
+    # The provider `a` itself changes, so the failed update has already replaced it.
+    tool.tenants["a"] = "c"
+    api.faults["jobs"] = "rejected"
+    assert "try again" in tool.deploy(program)[0]["jobs"]
+
+    assert tool.deploy(program) == ({}, {1})
+    assert list(api.objects) == ["/c/jobs"]

@@ -1,6 +1,6 @@
 //! The objects in the state of the host that is running this plugin.
 //!
-//! Only types, IDs, addresses and flags are kept. No error quotes the state or a command's output.
+//! Only types, IDs, addresses and flags are stored. No error quotes the state or a command's output.
 
 pub mod pulumi;
 pub mod terraform;
@@ -25,10 +25,10 @@ pub struct StoredObject {
     pub id: String,
     /// The script of a generic resource, unless it is encrypted.
     pub script: Option<String>,
-    /// The ID of the Pulumi provider. Terraform does not tell a provider which configuration it serves.
+    /// The ID of the Pulumi provider. Terraform does not report a provider's configuration to it.
     pub provider_id: Option<String>,
     /// Whether the host replaces or deletes the object, regardless of the configuration.
-    pub is_doomed: bool,
+    pub is_superseded: bool,
 }
 
 /// An extension of a [`Call`] with the ID of the Pulumi provider that serves it.
@@ -38,7 +38,7 @@ impl StoredObject {
     /// Returns `true` if the object that `call` creates can take the place of this one.
     pub fn is_replaced_by(&self, call: &Call) -> bool {
         let provider_id = call.extension::<ProviderId>().map(|id| id.0.clone());
-        self.provider_id == provider_id && (self.is_doomed || call.subject() == Some(self.address.as_str()))
+        self.provider_id == provider_id && (self.is_superseded || call.subject() == Some(self.address.as_str()))
     }
 }
 
@@ -97,7 +97,7 @@ mod tests {
     fn pulumi_replaces_only_under_the_same_provider() {
         let call = Call::new().with_subject("urn:a").with_extension(Arc::new(ProviderId("eu".to_owned())));
 
-        for (address, provider, is_doomed, is_replaced) in [
+        for (address, provider, is_superseded, is_replaced) in [
             ("urn:a", "eu", false, true),
             ("urn:b", "eu", true, true),
             ("urn:b", "eu", false, false),
@@ -105,7 +105,7 @@ mod tests {
         ] {
             let provider_id = Some(provider.to_owned());
             let object =
-                StoredObject { address: address.to_owned(), provider_id, is_doomed, ..StoredObject::default() };
+                StoredObject { address: address.to_owned(), provider_id, is_superseded, ..StoredObject::default() };
 
             assert_eq!(object.is_replaced_by(&call), is_replaced, "{object:?}");
         }

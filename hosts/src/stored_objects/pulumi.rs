@@ -66,7 +66,8 @@ impl Engine {
             Ok(output) => output.status.to_string(),
             Err(error) => error.to_string(),
         };
-        Err(Hinted::new(format!("`pulumi stack export` failed ({reason})")).or_hint("run it to see the error"))
+        Err(Hinted::new(format!("`pulumi stack export` failed ({reason})"))
+            .or_hint("run that command to see the error. If no stack is selected, pass `--stack`"))
     }
 }
 
@@ -97,7 +98,7 @@ fn to_object(entry: &ResourceEntry) -> StoredObject {
         id: entry.id.clone(),
         script: path.filter(|_| entry.token == GENERIC_TOKEN).map(str::to_owned),
         provider_id: entry.provider.rsplit_once("::").map(|(_, id)| id.to_owned()),
-        is_doomed: entry.delete || entry.taint || has_failed_create(entry),
+        is_superseded: entry.delete || entry.taint || has_failed_create(entry),
     }
 }
 
@@ -124,7 +125,7 @@ mod tests {
 
     #[test]
     fn lists_managed_entries() {
-        for (fields, is_doomed) in [
+        for (fields, is_superseded) in [
             (json!({}), Some(false)),
             (json!({ "delete": true }), Some(true)),
             (json!({ "taint": true }), Some(true)),
@@ -134,7 +135,7 @@ mod tests {
         ] {
             let objects = parse(&export(&fields), URN).unwrap();
 
-            assert_eq!(objects.first().map(|object| object.is_doomed), is_doomed, "{fields}");
+            assert_eq!(objects.first().map(|object| object.is_superseded), is_superseded, "{fields}");
             assert!(objects.iter().all(|object| object.provider_id.as_deref() == Some("7")));
         }
     }

@@ -33,7 +33,7 @@ pub fn parse(state: &[u8]) -> Result<Vec<StoredObject>, Hinted> {
                 id: id.to_owned(),
                 script: attributes.path.as_str().filter(|_| resource.type_name == GENERIC_TYPE).map(str::to_owned),
                 provider_id: None,
-                is_doomed: instance.deposed.is_some() || instance.status.as_deref() == Some("tainted"),
+                is_superseded: instance.deposed.is_some() || instance.status.as_deref() == Some("tainted"),
             });
         }
     }
@@ -62,7 +62,7 @@ mod tests {
 
         let objects = parse(state.to_string().as_bytes()).unwrap();
 
-        let summary = objects.iter().map(|object| (&*object.address, object.is_doomed, object.script.as_deref()));
+        let summary = objects.iter().map(|object| (&*object.address, object.is_superseded, object.script.as_deref()));
         assert_eq!(
             Vec::from_iter(summary),
             [

@@ -5,7 +5,6 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::same_value;
 use denobridge_core::{Diagnostic, Diagnostics};
-use denobridge_deno::ScriptError;
 use denobridge_deno::object_id::ReportedId;
 use denobridge_framework::erased::{Create, Delete, Update};
 use denobridge_framework::{Context, Outcome, PrivateData};
@@ -41,14 +40,27 @@ pub(super) async fn create(
             (id, response, diagnostics)
         }
         Err(error) => {
-            let (id, mut diagnostic) = recover_failed_create(&call, &error, reported.get());
-            if id.is_none() {
-                recovery::explain_lost_create(script, lifecycle, existing, &error, &mut diagnostic);
+            // The object exists if the script reported its ID, or if a malformed response contains the ID.
+            let id = error.kind.object().filter(|id| !id.is_empty()).map(str::to_owned).or(reported.get());
+            let mut diagnostic = call.error_diagnostic(&error);
+
+            match &id {
+                None => recovery::explain_lost_create(script, lifecycle, existing, &error, &mut diagnostic),
+                Some(id) if existing.rejects(id, lifecycle) => {}
+                Some(id) => {
+                    let note = format!("The script reported the ID {id:?}, so the object is stored in the state.");
+                    diagnostic.detail = append_note(&diagnostic.detail, &note);
+                }
             }
             (id, Response::default(), diagnostic.into())
         }
     };
     let Some(id) = id else { return Ok(Outcome { state: None, diagnostics }) };
+
+    if existing.rejects(&id, lifecycle) {
+        diagnostics.push(recovery::same_id_error(&id));
+        return Ok(Outcome { state: None, diagnostics });
+    }
 
     if context.call().cancellation().is_cancelled() && diagnostics.has_errors() {
         // Pulumi prints diagnostics only at the end, which a cancelled job may not reach.
@@ -77,25 +89,6 @@ pub(super) async fn create(
     }
 
     Ok(Outcome { state: Some(object), diagnostics })
-}
-
-/// Recovers the object's ID from a failed `create`.
-///
-/// The object exists if the script reported its ID, or if a malformed response contains the ID.
-fn recover_failed_create(
-    call: &ScriptCall<'_>,
-    error: &ScriptError,
-    reported: Option<String>,
-) -> (Option<String>, Diagnostic) {
-    let id = error.kind.object().filter(|id| !id.is_empty()).map(str::to_owned).or(reported);
-
-    let mut diagnostic = call.error_diagnostic(error);
-    if let Some(id) = &id {
-        let note = format!("The script reported the ID {id:?}, so the object is stored in the state.");
-        diagnostic.detail = append_note(&diagnostic.detail, &note);
-    }
-
-    (id, diagnostic)
 }
 
 /// Returns the new object's ID.

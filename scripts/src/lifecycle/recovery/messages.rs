@@ -1,8 +1,8 @@
 //! The diagnostics about existing objects, with the names and commands of the current tool.
 
-use denobridge_core::Diagnostic;
 use denobridge_core::hinted::{HintLine, Hinted};
 use denobridge_core::url::redact_urls;
+use denobridge_core::{Call, Diagnostic};
 use denobridge_hosts::tool::Tool;
 use denobridge_process::shell;
 use serde_json::json;
@@ -68,18 +68,26 @@ pub(super) fn lost_error(script: &Script, id: &str) -> Diagnostic {
     exists_error(message, hint)
 }
 
-pub(super) fn in_state_error(script: &Script, id: &str, address: &str) -> Diagnostic {
-    let (rename, delete_first) = match tool(script) {
-        Tool::Pulumi => ("an alias", "set `deleteBeforeReplace`"),
-        Tool::Terraform | Tool::OpenTofu => ("a `moved` block", "remove `create_before_destroy`"),
+pub(super) fn in_state_error(call: &Call, script: &Script, id: &str, address: &str) -> Diagnostic {
+    let import = import_step(script, id);
+
+    let hint = match tool(script) {
+        // Pulumi ignores `import` for a resource that has this ID already.
+        Tool::Pulumi if call.subject() == Some(address) => format!(
+            "the resource has a new provider. Only if this object is yours and on another server, give the resource a \
+             new name without an alias, and {import}. If the server is the same, set `deleteBeforeReplace` to recreate it"
+        ),
+        Tool::Pulumi => format!(
+            "if you renamed that resource, add an alias. If this resource replaces it, set `deleteBeforeReplace`. Only if \
+             this object is on another server, {import}"
+        ),
+        Tool::Terraform | Tool::OpenTofu => format!(
+            "if you renamed that resource, add a `moved` block. If this resource replaces it, remove \
+             `create_before_destroy`. Only if this object is on another server, {import}"
+        ),
     };
 
     let message = format!("The object {id:?} matches this resource, but the state has that ID as {address}.");
-    let hint = format!(
-        "if you renamed that resource, add {rename}. If this resource replaces it, {delete_first}. Only if this object is \
-         on another server, {}",
-        import_step(script, id)
-    );
     exists_error(message, hint)
 }
 
@@ -100,7 +108,7 @@ pub(super) fn unreadable_state_error(script: &Script, id: &str, reason: Hinted) 
     Diagnostic::error(EXISTS_SUMMARY, format!("{message}\n\n{fix}{import}"))
 }
 
-pub(super) fn same_id_error(id: &str) -> Diagnostic {
+pub(crate) fn same_id_error(id: &str) -> Diagnostic {
     let message = format!(
         "The create returned the ID {id:?} of the object that it replaces. Nothing was stored, because deleting the old \
          entry would delete that object."
@@ -137,16 +145,17 @@ pub(super) fn announcement(id: &str, comparison: &Comparison, write_only: &[&str
         detail += &format!(" It also sets {overwritten}, which cannot be read.");
     }
     if !kept.is_empty() {
-        detail +=
-            &format!(" The object keeps its own {kept}, which cannot be read or updated. Replace it if that differs.");
+        detail += &format!(
+            " The object keeps its own {kept}, which cannot be read or updated. Replace the object if the value differs."
+        );
     }
     Diagnostic::warning(format!("Adopting the existing object {id:?}"), detail)
 }
 
 pub(crate) fn may_adopt_warning() -> Diagnostic {
     let message = format!(
-        "{ADOPT_VARIABLE} lists this type, but its values are unknown until the apply. If an object then matches, the \
-         resource adopts and overwrites it."
+        "{ADOPT_VARIABLE} lists this type, but the resource's props or settings are unknown until the apply. If an \
+         object then matches, the resource adopts and overwrites it."
     );
     let hint = "to see the adoption in a plan, first apply the resources that it depends on";
     Diagnostic::warning("An existing object may be adopted", Hinted::new(message).or_hint(hint).spaced())
@@ -157,7 +166,8 @@ pub(super) fn cannot_find_warning(script: &Script) -> Diagnostic {
         "{ADOPT_VARIABLE} lists this type, but script {} cannot find objects. The resource calls \"create\" as usual.",
         redact_urls(&script.spec.script)
     );
-    let hint = "define \"find\" and \"read\", or set \"unique\" for a REST resource. Otherwise, import the object";
+    let hint = "define \"find\" and \"read\", or set \"unique\" for a REST resource without \"overwrite\". Otherwise, \
+                import the object";
 
     let summary = format!("No object can be adopted for {}", type_name(script));
     Diagnostic::warning(summary, Hinted::new(message).or_hint(hint).spaced())

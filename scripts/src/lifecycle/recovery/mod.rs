@@ -23,7 +23,7 @@ use super::{apply, defaults, write_only};
 use crate::client::diagnostics::append_note;
 use crate::client::{Script, ScriptMethod, ZOD_ISSUE_SUMMARY, attribute};
 
-pub(crate) use messages::may_adopt_warning;
+pub(crate) use messages::{may_adopt_warning, same_id_error};
 #[cfg(test)]
 pub(crate) use ownership::FixedState;
 pub use ownership::HostState;
@@ -57,9 +57,16 @@ enum Decision {
 pub(super) enum Existing {
     Nothing,
     /// An object that the create does not affect.
-    Other,
+    Unrelated,
     /// An object with this ID, whose entry in the state the host may delete after the create.
     Stored(String),
+}
+
+impl Existing {
+    /// Returns `true` if a new object with this ID must not be stored, because the host would delete it.
+    pub(super) fn rejects(&self, id: &str, lifecycle: Lifecycle) -> bool {
+        lifecycle.deletes && matches!(self, Self::Stored(stored) if stored == id)
+    }
 }
 
 /// Records the ID of the object that a plan changes.
@@ -156,7 +163,7 @@ async fn try_create<F: Future<Output = Result<Comparison, Diagnostics>>>(
 
     match decide(context, script, found, &request.config, lifecycle).await? {
         Decision::Create(existing) => {
-            Ok(Created { outcome: create_new(context, script, request, &existing, lifecycle).await, adopted: None })
+            Ok(Created { outcome: create_new(context, script, request, &existing).await, adopted: None })
         }
         Decision::Adopt(found) => {
             let id = found.id.clone();
@@ -182,7 +189,7 @@ async fn decide(
 ) -> Result<Decision, Diagnostic> {
     let found = match found {
         Found::Nothing => return Ok(Decision::Create(Existing::Nothing)),
-        Found::Different => return Ok(Decision::Create(Existing::Other)),
+        Found::Different => return Ok(Decision::Create(Existing::Unrelated)),
         Found::Match(found) => found,
     };
     let id = &found.id;
@@ -190,7 +197,7 @@ async fn decide(
     // Without `update`, every prop replaces the object. An adopting run still reports a lost one that differs.
     let is_different = !lifecycle.updates && !found.comparison.changed.is_empty();
     if is_different && !script.adopts() {
-        return Ok(Decision::Create(Existing::Other));
+        return Ok(Decision::Create(Existing::Unrelated));
     }
 
     let owner = script.runner.ownership.owner(context.call(), script, id).await;
@@ -201,8 +208,8 @@ async fn decide(
         Owner::Nobody => Err(messages::lost_error(script, id)),
         Owner::Predecessor => Ok(Decision::Create(Existing::Stored(id.clone()))),
         Owner::Entry(_) if is_different => Ok(Decision::Create(Existing::Stored(id.clone()))),
-        Owner::Entry(address) => Err(messages::in_state_error(script, id, &address)),
-        Owner::Process(claim) if is_different || claim == Claim::Deleted => Ok(Decision::Create(Existing::Other)),
+        Owner::Entry(address) => Err(messages::in_state_error(context.call(), script, id, &address)),
+        Owner::Process(claim) if is_different || claim == Claim::Deleted => Ok(Decision::Create(Existing::Unrelated)),
         Owner::Process(_) => Err(messages::clash_error(id)),
     }
 }
@@ -225,26 +232,15 @@ fn write_only_names(config: &Value) -> Vec<&str> {
     props.filter(|(_, value)| !value.is_null()).map(|(name, _)| &**name).collect()
 }
 
-async fn create_new(
-    context: &Context,
-    script: &Script,
-    request: Create<'_>,
-    existing: &Existing,
-    lifecycle: Lifecycle,
-) -> Outcome {
+async fn create_new(context: &Context, script: &Script, request: Create<'_>, existing: &Existing) -> Outcome {
     let ownership = &script.runner.ownership;
     let _running = if script.adopts() { Some(ownership.begin_create().await) } else { None };
 
-    let mut outcome = defaults::create(context, script, request, existing).await.unwrap_or_else(Outcome::failed);
-    let id = outcome.state.as_ref().and_then(|object| attribute(object, "id").as_str());
-    let Some(id) = id.map(str::to_owned) else { return outcome };
+    let outcome = defaults::create(context, script, request, existing).await.unwrap_or_else(Outcome::failed);
 
-    if lifecycle.deletes && *existing == Existing::Stored(id.clone()) {
-        outcome.diagnostics.push(messages::same_id_error(&id));
-        return Outcome::failed(outcome.diagnostics);
+    if let Some(id) = outcome.state.as_ref().and_then(|object| attribute(object, "id").as_str()) {
+        ownership.claim(script, id, Claim::Taken);
     }
-
-    ownership.claim(script, &id, Claim::Taken);
     outcome
 }
 

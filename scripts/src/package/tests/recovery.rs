@@ -56,9 +56,9 @@ async fn stored() -> ResourceState {
 }
 
 /// Returns an entry of the state for the object `id`.
-fn entry(id: &str, is_doomed: bool) -> StoredObject {
+fn entry(id: &str, is_superseded: bool) -> StoredObject {
     let address = "infra_bucket.old".to_owned();
-    StoredObject { address, type_name: TYPE.to_owned(), id: id.to_owned(), is_doomed, ..StoredObject::default() }
+    StoredObject { address, type_name: TYPE.to_owned(), id: id.to_owned(), is_superseded, ..StoredObject::default() }
 }
 
 async fn create_error(fixture: &PackageFixture, props: &Json) -> String {

@@ -58,7 +58,7 @@ pub(super) async fn create(
     let Some(id) = id else { return Ok(Outcome { state: None, diagnostics }) };
 
     if existing.rejects(&id, lifecycle) {
-        diagnostics.push(recovery::same_id_error(&id));
+        diagnostics.push(recovery::same_id_error(script, &id));
         return Ok(Outcome { state: None, diagnostics });
     }
 

@@ -140,7 +140,8 @@ class Pulumi:
             return self._errors(events), set()
 
         steps = [event["resourcePreEvent"]["metadata"] for event in events if "resourcePreEvent" in event]
-        deleted = {step["old"]["outputs"].get("serial") for step in steps if step["op"].startswith("delete")}
+        deletions = [step for step in steps if step["op"].startswith("delete") and step["type"] == "ci:index:Queue"]
+        deleted = {step["old"]["outputs"]["serial"] for step in deletions}
 
         _, events = self._run("up", "--yes", "--skip-preview", "--continue-on-error")
         return self._errors(events), deleted

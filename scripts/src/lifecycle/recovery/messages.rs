@@ -82,8 +82,8 @@ pub(super) fn in_state_error(call: &Call, script: &Script, id: &str, address: &s
              this object is on another server, {import}"
         ),
         Tool::Terraform | Tool::OpenTofu => format!(
-            "if you renamed that resource, add a `moved` block. If this resource replaces it, remove \
-             `create_before_destroy`. Only if this object is on another server, {import}"
+            "if you renamed that resource, add a `moved` block. If this resource replaces it, let the \
+             replacement delete first. Only if this object is on another server, {import}"
         ),
     };
 
@@ -108,12 +108,23 @@ pub(super) fn unreadable_state_error(script: &Script, id: &str, reason: Hinted) 
     Diagnostic::error(EXISTS_SUMMARY, format!("{message}\n\n{fix}{import}"))
 }
 
-pub(crate) fn same_id_error(id: &str) -> Diagnostic {
+pub(crate) fn same_id_error(script: &Script, id: &str) -> Diagnostic {
     let message = format!(
         "The create returned the ID {id:?} of the object that it replaces. Nothing was stored, because deleting the old \
          entry would delete that object."
     );
-    exists_error(message, "let the replacement delete first, or untaint the object to keep it".to_owned())
+    let hint = match tool(script) {
+        Tool::Pulumi => {
+            "to recreate the object, set `deleteBeforeReplace`. To keep it, run `pulumi state untaint`, or \
+                         set DENOBRIDGE_UNTAINT after a failed create"
+                .to_owned()
+        }
+        tool => format!(
+            "to recreate the object, remove `create_before_destroy`. To keep it, run `{} untaint`",
+            tool.executable_name()
+        ),
+    };
+    exists_error(message, hint)
 }
 
 pub(super) fn refusal(id: &str, reason: &str) -> Diagnostic {

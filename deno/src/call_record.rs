@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 use parking_lot::Mutex;
 
 use crate::object_id::ReportedId;
+use crate::permission::DeniedCommands;
 
 /// Collects facts about one call, whether or not the call succeeds.
 #[derive(Default)]
@@ -16,6 +17,7 @@ pub struct CallRecord {
     /// The operation's deadline. A cancellation after it is a timeout, not an interruption.
     pub deadline: Option<Instant>,
     stderr: Mutex<Option<String>>,
+    pub(crate) denied_commands: DeniedCommands,
 }
 
 impl CallRecord {
@@ -36,6 +38,12 @@ impl CallRecord {
     /// Returns an excerpt of the call's stderr output, if the script responded with an error or with diagnostics.
     pub fn stderr_excerpt(&self) -> Option<String> {
         self.stderr.lock().clone()
+    }
+
+    /// Removes and returns Deno's error messages for the commands that it refused to start.
+    #[doc(hidden)]
+    pub fn take_denied_commands(&self) -> Vec<String> {
+        self.denied_commands.take()
     }
 
     pub(crate) fn set_stderr_excerpt(&self, excerpt: Option<String>) {

@@ -1,5 +1,6 @@
 //! Validates permissions, translates them into Deno's flags, and recognises Deno's permission errors.
 
+mod denied_commands;
 #[cfg(test)]
 #[cfg(unix)]
 mod enforcement_tests;
@@ -16,6 +17,7 @@ use std::path::Path;
 
 use crate::Permissions;
 
+pub(crate) use denied_commands::DeniedCommands;
 #[doc(hidden)]
 pub use flags::DEFAULT_IMPORT_HOSTS;
 #[doc(hidden)]

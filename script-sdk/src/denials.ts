@@ -19,6 +19,26 @@ const FAILED_COMMAND = /^Command failed: (\S+)/;
 /** Matches `execSync` or `execFileSync` in a stack trace. */
 const SYNC_EXEC_FUNCTION = /\bexec(File)?Sync\b/;
 
+/** The programs that were refused before an error, which may explain it. */
+const ungrantedPrograms = new WeakMap<Error, string[]>();
+
+/** Records that Deno refused to start `programs` before `thrown` was thrown. */
+export function noteUngrantedPrograms(
+  thrown: unknown,
+  programs: string[],
+): void {
+  if (thrown instanceof Error) ungrantedPrograms.set(thrown, programs);
+}
+
+/** Describes each program that was recorded for `thrown`. */
+export function describeUngrantedPrograms(thrown: unknown): string[] {
+  const programs = ungrantedPrograms.get(thrown as Error) ?? [];
+
+  return programs.map((program) =>
+    `possibly the denied command \`${program}\`, which needs the permission "run=${program}"`
+  );
+}
+
 /**
  * Returns Deno's "Requires ... access" message if `thrown` is an error that a
  * `node:` module raised in place of a permission error.

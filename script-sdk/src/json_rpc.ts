@@ -8,7 +8,7 @@ import {
   findCommandOutput,
   splitChildProcessMessage,
 } from "./command_error.ts";
-import { findHiddenDenial } from "./denials.ts";
+import { describeUngrantedPrograms, findHiddenDenial } from "./denials.ts";
 import { getScriptFrames } from "./frames.ts";
 import { lines } from "./lines.ts";
 import { formatTrace, getCauses, getMessage } from "./thrown.ts";
@@ -409,6 +409,7 @@ function toInternalError(error: unknown, signal: AbortSignal): ErrorObject {
   const causes = getCauses(error);
   const denial = findHiddenDenial(error);
   if (denial !== undefined) causes.push(denial);
+  causes.push(...describeUngrantedPrograms(error));
 
   let data: object | undefined = commandData;
   if (causes.length > 0) data = { causes, ...data };

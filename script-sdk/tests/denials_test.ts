@@ -1,14 +1,78 @@
-import { doesNotMatch, match } from "node:assert/strict";
+import { deepEqual, doesNotMatch, equal, match } from "node:assert/strict";
 import { Child } from "./child.ts";
+
+const CAUGHT = "./scripts/caught_denials.ts";
+
+/** Returns a call's error as JSON, and the refusals that precede the response. */
+async function call(child: Child, method: string, name?: string) {
+  const id = await child.send(method, { props: { name } });
+  const refusals: string[] = [];
+
+  while (true) {
+    const { method, params, error } = await child.next();
+    if (method === undefined) return { refusals, error: JSON.stringify(error) };
+
+    const { message, requestId } = params as Record<string, string>;
+    deepEqual([method, requestId], ["commandDenied", id]);
+    refusals.push(message.split(",")[0]);
+  }
+}
 
 Deno.test("recovers the denials that Node's modules hide", async () => {
   const flags = ["--no-prompt", "--allow-env", "--allow-run=false"];
   await using child = new Child("./scripts/denied.ts", ...flags);
   const errorOf = async (name: string) =>
-    JSON.stringify((await child.call("read", { props: { name } })).error);
+    (await call(child, "read", name)).error;
 
   match(await errorOf("shell"), /Requires run access to \\"\/bin\/sh\\"/);
   match(await errorOf("program"), /Requires run access to \\"true\\"/);
   match(await errorOf("host"), /Requires net access to \\"localhost/);
   doesNotMatch(await errorOf("failing"), /Requires/);
+});
+
+Deno.test("reports a caught refusal once for each call", async () => {
+  const flags = ["--allow-env", "--allow-read", "--allow-run=false"];
+  await using child = new Child(CAUGHT, "--no-prompt", ...flags);
+
+  const formsByProgram = {
+    "true": [
+      "spawn",
+      "output",
+      "outputSync",
+      "nodeSpawn",
+      "execFile",
+      "spawnSync",
+      "execFileSync",
+    ],
+    "/bin/sh": ["exec", "execSync"],
+  };
+  for (const [program, forms] of Object.entries(formsByProgram)) {
+    for (const form of forms) {
+      const { refusals } = await call(child, "read", form);
+      deepEqual(refusals, [`Requires run access to "${program}"`], form);
+    }
+  }
+
+  for (const name of ["granted", "missing", "file"]) {
+    deepEqual((await call(child, "read", name)).refusals, [], name);
+  }
+});
+
+Deno.test("reports a command that lacks the `env` permission", async () => {
+  const flags = ["--no-prompt", "--allow-read", "--allow-run=true"];
+  await using child = new Child(CAUGHT, ...flags);
+
+  const { refusals } = await call(child, "read", "execFile");
+  deepEqual(refusals, ["Requires env access"]);
+  deepEqual((await call(child, "read", "variables")).refusals, []);
+});
+
+Deno.test("a failed configure names a command that is not granted", async () => {
+  for (const flag of ["--allow-env", "--deny-run=true", "--allow-run=true"]) {
+    await using child = new Child(CAUGHT, "--no-prompt", flag);
+    const { error } = await call(child, "configure");
+
+    match(error, /No credentials/);
+    equal(error.includes("run=true"), flag === "--allow-env", flag);
+  }
 });

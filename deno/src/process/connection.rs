@@ -7,6 +7,7 @@ use crate::error::{PartialResponse, ProcessExit, RecentOutput, ScriptErrorKind};
 use crate::log::LogLevel;
 use crate::message::{self, Message, RpcError};
 use crate::object_id::{self, ReportedId};
+use crate::permission::DeniedCommands;
 use crate::script_log::ScriptLog;
 use crate::stderr;
 use denobridge_core::excerpt::{self, shorten};
@@ -43,6 +44,8 @@ pub(super) struct Connection {
     stray: OutputTail,
     /// A partially received response.
     unfinished: Mutex<Option<Box<PartialResponse>>>,
+    /// The commands that were denied outside of a call that can report them, for example during `configure`.
+    denied_commands: DeniedCommands,
 }
 
 /// The receivers of a call's notifications.
@@ -52,6 +55,7 @@ pub(super) struct PendingCall {
     pub(super) reported_id: Option<ReportedId>,
     pub(super) output: OutputTarget,
     pub(super) locks: Option<UnboundedSender<LockRequest>>,
+    pub(super) denied_commands: Option<DeniedCommands>,
 }
 
 /// The state of a process at the start of a call.
@@ -115,6 +119,7 @@ impl Connection {
             retired: AtomicBool::new(false),
             stray: OutputTail::default(),
             unfinished: Mutex::default(),
+            denied_commands: DeniedCommands::default(),
         })
     }
 
@@ -303,6 +308,7 @@ impl Connection {
             ("invokeProgress", _) => self.handle_progress(params),
             ("reportId", _) => self.handle_report_id(params),
             ("reportSecret", _) => self.handle_report_secret(params),
+            ("commandDenied", _) => self.handle_command_denied(params),
             ("commandOutput", _) => commands::log_output(self, params),
             ("stopCommand", Some(id)) if self.may_run_commands => {
                 if let Some(connection) = self.this.upgrade() {
@@ -367,6 +373,33 @@ impl Connection {
             let warning =
                 format!("ignored `reportId` for {id:?}: `requestId` does not identify a running \"create\" call");
             self.log.warn(&self.log.redact(&warning));
+        }
+    }
+
+    /// Stores a refusal for the call that started the command, or else for the next call that can report it.
+    fn handle_command_denied(&self, params: &Value) {
+        let Some(text) = params["message"].as_str() else { return };
+
+        let call_id = params.get("requestId").and_then(message::parse_id);
+        let receiver = call_id.and_then(|call_id| self.session.calls().get(call_id)?.denied_commands.clone());
+        receiver.as_ref().unwrap_or(&self.denied_commands).add(self.log.redact(text));
+    }
+
+    /// Passes the refusals that belong to no call on to a call that has ended.
+    pub(super) fn forward_denied_commands(
+        &self,
+        receiver: Option<DeniedCommands>,
+        outcome: &Result<Value, ScriptErrorKind>,
+    ) {
+        let Some(receiver) = receiver else { return };
+
+        // The caller of an optional method discards this error.
+        if matches!(outcome, Err(ScriptErrorKind::Refused { error, .. }) if error.code == message::METHOD_NOT_FOUND) {
+            return;
+        }
+
+        for text in self.denied_commands.take() {
+            receiver.add(text);
         }
     }
 

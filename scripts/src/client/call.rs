@@ -9,6 +9,7 @@ use denobridge_deno::{CallOptions, ProgressSink, ScriptError};
 use denobridge_framework::Context;
 use serde_json::{Value as Json, json};
 
+use super::denied_commands::DeniedCommand;
 use super::diagnostics::{DiagnosticConverter, ScriptMethod, append_note};
 use super::protocol::Request;
 use super::response::{InvalidResponse, Response};
@@ -84,7 +85,14 @@ impl<'c> ScriptCall<'c> {
         if let Some(error) = diagnostics.iter_mut().rfind(|diagnostic| diagnostic.severity == Severity::Error) {
             self.add_stderr_excerpt(error);
         }
+
+        diagnostics.extend(self.take_denied_commands().filter_map(|denied| denied.first_warning()));
         Ok((response, diagnostics.into_iter().collect()))
+    }
+
+    fn take_denied_commands(&self) -> impl Iterator<Item = DeniedCommand<'_>> {
+        let messages = self.record.take_denied_commands();
+        messages.into_iter().filter_map(|message| DeniedCommand::new(self.script, self.method, self.redact(&message)))
     }
 
     /// Adds the call's recent stderr output to an error, because a failed command explains itself there.
@@ -137,6 +145,11 @@ impl<'c> ScriptCall<'c> {
     pub(crate) fn error_diagnostic(&self, error: &ScriptError) -> Diagnostic {
         let mut diagnostic = self.script.error_diagnostic(self.method, error);
         self.add_stderr_excerpt(&mut diagnostic);
+
+        // A denied command may be the real cause, as in "Could not load credentials from any providers".
+        for denied in self.take_denied_commands().filter(|denied| !denied.is_reported_by(error)) {
+            diagnostic.detail = format!("{}\n\n{}", diagnostic.detail, denied.describe());
+        }
         diagnostic
     }
 

@@ -5,6 +5,7 @@
 
 mod call;
 pub(crate) mod configuration;
+mod denied_commands;
 pub(crate) mod diagnostics;
 pub(crate) mod interrupt;
 mod package_methods;

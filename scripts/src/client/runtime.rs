@@ -1,6 +1,6 @@
 //! Runs the scripts of a configured provider: the process pool, log forwarding and per-script caches.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::panic::RefUnwindSafe;
 use std::path::Path;
 use std::sync::{Arc, Weak};
@@ -153,6 +153,7 @@ impl Runtime {
             leases: LeaseTable::default(),
             imported_modules: ModuleCache::default(),
             without_modify_plan: Mutex::default(),
+            reported_denials: Mutex::default(),
         }
     }
 }
@@ -207,6 +208,8 @@ pub(crate) struct ScriptRunner {
     pub(crate) imported_modules: ModuleCache,
     /// Scripts without `modifyPlan`, and the file version that was checked.
     without_modify_plan: Mutex<HashMap<ScriptSpec, Option<FileVersion>>>,
+    /// The script and the message of each denied command that has caused a warning.
+    pub(super) reported_denials: Mutex<HashSet<(String, String)>>,
 }
 
 impl Drop for ScriptRunner {

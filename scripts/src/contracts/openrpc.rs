@@ -5,7 +5,7 @@ use serde_json::{Map, Value, json};
 
 use super::Contract;
 use super::package_types::{
-    CommandOutputParams, Evaluated, Hashed, Match, Migrated, ReportSecretParams, StopCommandParams,
+    CommandDeniedParams, CommandOutputParams, Evaluated, Hashed, Match, Migrated, ReportSecretParams, StopCommandParams,
 };
 use super::types::*;
 use crate::client::protocol::{
@@ -75,6 +75,11 @@ pub(super) fn document(contract: Contract) -> Value {
     methods.add_notification::<CommandOutputParams>(
         "commandOutput",
         "Logs the output of a command that a request has started.",
+        "script to bridge",
+    );
+    methods.add_notification::<CommandDeniedParams>(
+        "commandDenied",
+        "Reports a command that Deno refused to start, even if the script caught the error.",
         "script to bridge",
     );
     methods.add_request::<StopCommandParams>("stopCommand", "Stops all processes of a command, and waits for them.");

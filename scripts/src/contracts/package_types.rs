@@ -87,6 +87,17 @@ pub(super) struct CommandOutputParams {
     pub request_id: u64,
 }
 
+/// A command that Deno refused to start.
+#[derive(JsonSchema)]
+#[expect(dead_code, reason = "only generates a schema")]
+#[schemars(rename_all = "camelCase")]
+pub(super) struct CommandDeniedParams {
+    /// Deno's error message.
+    pub message: String,
+    /// The ID of the request that started the command, if any.
+    pub request_id: Option<u64>,
+}
+
 /// A command to stop.
 #[derive(JsonSchema)]
 #[expect(dead_code, reason = "only generates a schema")]

@@ -15,9 +15,10 @@ export interface CommandOutput {
 }
 
 /** The result of a failed command. */
-interface CommandFailure extends CommandOutput {
+interface CommandFailure extends Partial<CommandOutput> {
   exitCode: number;
-  isSecret: boolean;
+  isSecret?: boolean;
+  wasStopped?: boolean;
 }
 
 /**
@@ -37,24 +38,29 @@ export class CommandError extends Error {
     this.#failure = failure;
   }
 
-  /** The exit code. */
+  /** The exit code, which can be 0 if the command {@linkcode wasStopped}. */
   get exitCode(): number {
     return this.#failure.exitCode;
   }
 
   /** The complete standard output. */
   get stdout(): string {
-    return this.#failure.stdout;
+    return this.#failure.stdout ?? "";
   }
 
-  /** The complete standard error. */
+  /** The standard error. Above 2 MiB, only its first and last lines. */
   get stderr(): string {
-    return this.#failure.stderr;
+    return this.#failure.stderr ?? "";
   }
 
   /** Whether the command ran with the option `secret`. */
   get isSecret(): boolean {
-    return this.#failure.isSecret;
+    return this.#failure.isSecret ?? false;
+  }
+
+  /** Whether the command was told to stop, so that its work may be incomplete. */
+  get wasStopped(): boolean {
+    return this.#failure.wasStopped ?? false;
   }
 }
 

@@ -5,6 +5,8 @@
  * @module
  */
 
+import { CommandError } from "./command_error.ts";
+
 /** The codes of Node.js clients, and the names of Deno's own errors. */
 const CODES_AND_NAMES: readonly unknown[] = [
   "BrokenPipe",
@@ -21,7 +23,10 @@ const CODES_AND_NAMES: readonly unknown[] = [
 /** The errors of `fetch` have neither. */
 const FETCH_MESSAGE = /connection (closed|reset)|error reading a body/i;
 
-/** Whether `thrown`, or one of its causes, is a lost connection or a timeout. */
+/**
+ * Whether `thrown`, or one of its causes, is a lost connection, a timeout or a
+ * stopped command.
+ */
 export function isUnanswered(thrown: unknown): boolean {
   // Iterating over a set also visits the entries that the loop adds.
   const chain = new Set([thrown]);
@@ -29,6 +34,7 @@ export function isUnanswered(thrown: unknown): boolean {
   try {
     for (const error of chain) {
       if (!(error instanceof Error)) continue;
+      if (error instanceof CommandError && error.wasStopped) return true;
 
       const labels = [error.name, Reflect.get(error, "code")];
       if (labels.some((label) => CODES_AND_NAMES.includes(label))) return true;

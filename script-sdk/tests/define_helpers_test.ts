@@ -3,6 +3,7 @@ import { CommandError } from "../mod.ts";
 import "../testing.ts";
 import { createContext } from "../src/context.ts";
 import { createCall } from "../src/define/call.ts";
+import { isUnanswered } from "../src/unanswered.ts";
 
 function startCall() {
   const controller = new AbortController();
@@ -70,6 +71,47 @@ Deno.test("cancellation stops a command and a wait", async () => {
   setTimeout(() => controller.abort());
 
   await Promise.all([command, wait]);
+});
+
+Deno.test("a stopped command fails even with exit code 0", async () => {
+  const { run, waitFor, controller } = startCall();
+  const cwd = await Deno.makeTempDir();
+  const script = "trap 'exit 0' TERM; echo id-7; touch ready; " +
+    "while :; do sleep 0.05; done";
+
+  const command = run("sh", ["-c", script], { cwd }).catch((error) => error);
+  await waitFor("the trap", () => Deno.stat(`${cwd}/ready`), {
+    retryErrors: true,
+  });
+  controller.abort();
+
+  const error = await command;
+  await Deno.remove(cwd, { recursive: true });
+
+  ok(error instanceof CommandError && isUnanswered(error));
+  deepEqual([error.exitCode, error.stdout], [0, "id-7\n"]);
+});
+
+Deno.test("a command that fails by itself was not stopped", async () => {
+  const error = await startCall().run("false").catch((error) => error);
+  ok(!error.wasStopped && !isUnanswered(error));
+});
+
+Deno.test("run stores the first and last whole lines of stderr", async () => {
+  const { run } = startCall();
+  const stderrOf = async (script: string): Promise<string> => {
+    const command = run("sh", ["-c", `(${script}) >&2; exit 1`]);
+    return (await command.catch((error) => error)).stderr;
+  };
+
+  const lines = "echo first; yes middle | head -n 1000000; echo last";
+  const stderr = await stderrOf(lines);
+  const distinct = [...new Set(stderr.split("\n"))];
+  ok(stderr.length < 3_200_000);
+  deepEqual(distinct, ["first", "middle", "…", "last", ""]);
+
+  const longLine = "echo first; head -c 5000000 /dev/zero; echo; echo last";
+  equal(await stderrOf(longLine), "first\n…\nlast\n");
 });
 
 Deno.test("waitFor returns the first truthy value", async () => {

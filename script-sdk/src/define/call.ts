@@ -7,10 +7,11 @@
 import {
   type CallContext,
   commandHost,
+  fakeRun,
   interruption,
   reportSecret,
 } from "../context.ts";
-import { runCommand, type RunOptions } from "./run.ts";
+import { runCommand, runFakeCommand, type RunOptions } from "./run.ts";
 import { type Condition, waitFor, type WaitOptions } from "./wait.ts";
 import { getScope } from "./wait_scope.ts";
 
@@ -18,7 +19,8 @@ import { getScope } from "./wait_scope.ts";
 export interface Call extends Omit<CallContext, "writeOnly"> {
   /**
    * Runs a program without a shell, and returns its stdout without the final
-   * line break. Throws a `CommandError` unless the exit code is 0.
+   * line break. Throws a `CommandError` unless the exit code is 0, and if
+   * the command was told to stop.
    *
    * ```ts ignore
    * const commit = await run("git", ["rev-parse", "HEAD"], { cwd: "app" });
@@ -65,12 +67,11 @@ export function createCall<TContext extends CallContext, TFields>(
         options.signal === context.signal || options.signal === ownSignal;
       const signal = isOwn ? ownSignal : options.signal;
 
-      const command = runCommand(
-        program,
-        args,
-        { ...options, signal },
-        context[commandHost],
-      );
+      const fake = context[fakeRun];
+      const runOptions = { ...options, signal };
+      const command = fake
+        ? runFakeCommand(fake, program, args, runOptions)
+        : runCommand(program, args, runOptions, context[commandHost]);
       if (isOwn) scope?.commands.add(command);
 
       const stdout = await command.finally(() =>

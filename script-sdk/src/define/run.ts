@@ -7,6 +7,7 @@
 import { CommandError } from "../command_error.ts";
 import type { CommandHost } from "../context.ts";
 import { importNodeModule } from "../node_module.ts";
+import { BoundedOutput } from "./bounded_output.ts";
 import { CommandLog } from "./command_log.ts";
 import { rejectUnknownNames } from "./mistakes.ts";
 import { MARKER_VARIABLE, stopOnAbort } from "./stop_command.ts";
@@ -27,6 +28,22 @@ export interface RunOptions {
   trim?: boolean;
   /** Stops the command. Defaults to the call's signal. */
   signal?: AbortSignal;
+}
+
+/**
+ * Replaces `run` in a test. Returns the command's stdout, or throws a
+ * `CommandError`.
+ */
+export type FakeRun = (
+  program: string,
+  args: readonly string[],
+  options: RunOptions,
+) => string | Promise<string>;
+
+/** Collects the text of a stream. */
+interface Output {
+  readonly text: string;
+  append(part: string): void;
 }
 
 const OPTION_NAMES = [
@@ -52,49 +69,98 @@ export async function runCommand(
   options: RunOptions,
   host?: CommandHost,
 ): Promise<string> {
-  if (!Array.isArray(args)) {
-    throw new TypeError("The second argument of `run` must be an array");
-  }
-  rejectUnknownNames("option", options, OPTION_NAMES);
+  validateArguments(args, options);
 
   const marker = crypto.randomUUID();
   const PWD = await resolveDirectory(options.cwd);
   const env = { PWD, ...options.env, [MARKER_VARIABLE]: marker };
   options.signal?.throwIfAborted();
 
-  const child = spawn(program, args, { ...options, env });
+  const child = spawn(program, [...args], { ...options, env });
   if (options.input !== undefined) writeInput(child.stdin, options.input);
 
   // Stdout may hold a new secret, so it is only logged on request or on failure.
-  const { secret: isSecret = false, stream = false, trim = true } = options;
+  const { secret: isSecret = false, stream = false } = options;
   const createLog = (): CommandLog | undefined =>
     host && !isSecret ? new CommandLog(host, stream) : undefined;
 
+  const stdoutLog = stream ? createLog() : undefined;
+
   const result = Promise.all([
     child.status,
-    readOutput(child.stdout, child.status, stream ? createLog() : undefined),
-    readOutput(child.stderr, child.status, createLog()),
+    // A signal that is aborted after the exit has not stopped the command.
+    child.status.then(() => options.signal?.aborted ?? false),
+    readOutput(child.stdout, child.status, createCompleteOutput(), stdoutLog),
+    readOutput(child.stderr, child.status, new BoundedOutput(), createLog()),
   ]);
-  const [status, stdout, stderr] = await stopOnAbort(
+  const [status, wasStopped, stdout, stderr] = await stopOnAbort(
     { program, child, marker },
     result,
     options.signal,
     host,
   );
-  if (status.success) {
-    return trim ? stdout.replace(FINAL_LINE_BREAK, "") : stdout;
-  }
+
+  // Many programs exit with 0 after a clean shutdown, without having finished.
+  if (status.success && !wasStopped) return trimOutput(stdout, options);
 
   if (!stream) createLog()?.write(`${stdout}\n`);
 
   // The arguments may hold secrets that nothing has marked.
-  const outcome = status.signal === null
-    ? `exited with code ${status.code}`
-    : `was stopped by ${status.signal}`;
+  const outcome = describeExit(status, wasStopped);
   const note = isSecret ? "; its output is secret" : "";
 
-  const failure = { exitCode: status.code, stdout, stderr, isSecret };
+  const exitCode = status.code;
+  const failure = { exitCode, stdout, stderr, isSecret, wasStopped };
   throw new CommandError(`\`${program}\` ${outcome}${note}`, failure);
+}
+
+/** Like {@linkcode runCommand}, but calls `fake` instead of the program. */
+export async function runFakeCommand(
+  fake: FakeRun,
+  program: string,
+  args: readonly string[],
+  options: RunOptions,
+): Promise<string> {
+  validateArguments(args, options);
+  options.signal?.throwIfAborted();
+
+  const stdout = await fake(program, args, options);
+  if (typeof stdout !== "string") {
+    throw new TypeError(
+      `The fake \`run\` must return the stdout of \`${program}\` as a string`,
+    );
+  }
+  return trimOutput(stdout, options);
+}
+
+/** Throws for the mistakes that a type check would find. */
+function validateArguments(args: unknown, options: RunOptions): void {
+  if (!Array.isArray(args)) {
+    throw new TypeError("The second argument of `run` must be an array");
+  }
+  rejectUnknownNames("option", options, OPTION_NAMES);
+}
+
+function trimOutput(stdout: string, { trim = true }: RunOptions): string {
+  return trim ? stdout.replace(FINAL_LINE_BREAK, "") : stdout;
+}
+
+function describeExit(status: Deno.CommandStatus, wasStopped: boolean): string {
+  if (status.signal !== null) return `was stopped by ${status.signal}`;
+
+  const exit = `exited with code ${status.code}`;
+  return wasStopped ? `was told to stop, and ${exit}` : exit;
+}
+
+/** Creates an output that stores all of its text. */
+function createCompleteOutput(): Output {
+  const output = {
+    text: "",
+    append(part: string): void {
+      output.text += part;
+    },
+  };
+  return output;
 }
 
 /** Returns the absolute path of `cwd`, which programs such as Make read from `PWD`. */
@@ -165,10 +231,11 @@ function writeInput(
 async function readOutput(
   stream: ReadableStream<Uint8Array>,
   exit: Promise<unknown>,
+  output: Output,
   log: CommandLog | undefined,
 ): Promise<string> {
   const reader = stream.getReader();
-  const text = readText(reader, log);
+  const text = readText(reader, output, log);
   await exit;
 
   // One long timer could expire unread while another call blocks the process.
@@ -183,20 +250,20 @@ async function readOutput(
 /** Decodes the rest of a stream as UTF-8. */
 async function readText(
   reader: ReadableStreamDefaultReader<Uint8Array>,
+  output: Output,
   log: CommandLog | undefined,
 ): Promise<string> {
   const decoder = new TextDecoder();
 
-  let text = "";
   while (true) {
     const { done, value } = await reader.read();
     const part = decoder.decode(value, { stream: !done });
-    text += part;
+    output.append(part);
     log?.write(part);
 
     if (done) {
       log?.end();
-      return text;
+      return output.text;
     }
   }
 }

@@ -5,6 +5,7 @@
  */
 
 import type { Caller } from "../context.ts";
+import type { FakeRun } from "../define/run.ts";
 import {
   type Diagnostic,
   type Diagnostics,
@@ -29,6 +30,8 @@ export interface CallOptions {
   progress?: (message: string) => void;
   /** Receives each ID that `create` reports. */
   reportId?: (id: string) => void;
+  /** Replaces `run`, so that no command starts. */
+  run?: FakeRun;
 }
 
 /** Thrown when the provider returns error diagnostics. */
@@ -106,6 +109,7 @@ function createTestCaller(
   return {
     signal: options.signal ?? new AbortController().signal,
     reportId: options.reportId,
+    fakeRun: options.run,
 
     progress(message) {
       options.progress?.(message);

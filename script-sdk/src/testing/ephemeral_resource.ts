@@ -6,7 +6,7 @@
 
 import type { EphemeralResourceProvider } from "../ephemeral_resource.ts";
 import { joinSensitive } from "../wire.ts";
-import { call, callOptional } from "./call.ts";
+import { call, callOptional, type CallOptions } from "./call.ts";
 
 /** An open ephemeral resource. `await using` closes it automatically. */
 export interface Opened<TResult> extends AsyncDisposable {
@@ -34,21 +34,23 @@ export interface Opened<TResult> extends AsyncDisposable {
 export async function open<TProps, TResult, TPrivateData>(
   provider: EphemeralResourceProvider<TProps, TResult, TPrivateData>,
   props: TProps,
+  options?: Pick<CallOptions, "run">,
 ): Promise<Opened<TResult>> {
-  const opened = await call(provider, "open", { props });
+  const opened = await call(provider, "open", { props }, options);
   let renewAt = opened.renewAt as number | undefined;
 
   // Requests omit private data that is `null`.
   let privateData = opened.privateData ?? undefined;
 
   async function renew(): Promise<void> {
-    const renewed = await call(provider, "renew", { privateData });
+    const renewed = await call(provider, "renew", { privateData }, options);
     renewAt = renewed.renewAt as number | undefined;
     privateData = renewed.privateData ?? privateData;
   }
 
   async function close(): Promise<void> {
-    const closed = await callOptional(provider, "close", { privateData });
+    const params = { privateData };
+    const closed = await callOptional(provider, "close", params, options);
     if (closed?.done === false) throw new Error('"close" returned done: false');
   }
 

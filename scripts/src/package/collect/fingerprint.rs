@@ -1,7 +1,8 @@
 //! Detects changes to script code without running Deno.
 //!
-//! Without permissions, a script can only load literal specifiers and import map targets. The fingerprint therefore
-//! follows every quoted path recursively. Including a file that is not an import only causes an extra cache miss.
+//! Without permissions, a script can only load the local modules that Deno finds before it runs: literal specifiers,
+//! import map targets, and the matches of a computed specifier that starts with `./`, `../` or a `file:` URL. The
+//! fingerprint follows those recursively. Deno denies any other computed import, so its target cannot affect a schema.
 //! Remote modules are pinned by `deno.lock` or by Deno's cache.
 
 use std::collections::{BTreeMap, HashSet};
@@ -9,14 +10,17 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use memchr::{memchr2, memchr3_iter};
 use reqwest::Url;
+use serde_json::Value as Json;
 use sha2::{Digest as _, Sha256};
 
 use denobridge_deno::command::ConfigurationFile;
 use denobridge_deno::imports::library_copy::is_in_replaced_copy;
 use denobridge_deno::library;
 use denobridge_process::files::without_dots;
+use denobridge_process::user_file;
+
+use super::specifiers::{Specifier, specifiers};
 
 /// The maximum number of files in a module graph. A larger graph is unlikely to be a package, and is not cached.
 const MAX_FILES: usize = 5000;
@@ -24,10 +28,24 @@ const MAX_FILES: usize = 5000;
 const MAX_BYTES: u64 = 64 << 20;
 /// Extensions of source files.
 pub(super) const CODE_EXTENSIONS: [&str; 8] = ["ts", "mts", "cts", "tsx", "js", "mjs", "cjs", "jsx"];
-/// Extensions of files that may map imports.
-const CONFIG_EXTENSIONS: [&str; 2] = ["json", "jsonc"];
+/// Extensions of JSON modules and configuration files.
+const JSON_EXTENSIONS: [&str; 2] = ["json", "jsonc"];
 /// Files that Deno discovers in a script's directory or its parents.
 const CONFIG_FILES: [&str; 5] = ["deno.json", "deno.jsonc", "package.json", "import_map.json", "deno.lock"];
+/// The fields of a configuration file whose values decide which code an import loads.
+const RESOLUTION_FIELDS: [&str; 11] = [
+    "compilerOptions",
+    "exports",
+    "imports",
+    "links",
+    "lock",
+    "main",
+    "module",
+    "patch",
+    "scopes",
+    "workspace",
+    "workspaces",
+];
 
 /// The roots of the module graph.
 pub(super) struct ModuleRoots<'g> {
@@ -63,7 +81,7 @@ impl ModuleRoots<'_> {
         let mut files = FileCollector::default();
         if let ConfigurationFile::File(path) = self.configuration {
             files.add_config_files(path.parent()?);
-            files.add(path);
+            files.follow_config(path)?;
         }
 
         if let Some(dir) = self.dir {
@@ -128,6 +146,8 @@ struct FileCollector {
     pending: Vec<PathBuf>,
     /// The paths that were already checked. Most scripts in a package refer to the same files.
     seen: HashSet<PathBuf>,
+    /// The configuration files whose paths were already followed.
+    followed_configs: HashSet<PathBuf>,
 }
 
 impl FileCollector {
@@ -165,7 +185,7 @@ impl FileCollector {
                 if !is_excluded && self.hashes.len() <= MAX_FILES {
                     self.add_dir(&path);
                 }
-            } else if has_extension(&path, &CODE_EXTENSIONS) || has_extension(&path, &CONFIG_EXTENSIONS) {
+            } else if has_extension(&path, &CODE_EXTENSIONS) || has_extension(&path, &JSON_EXTENSIONS) {
                 self.add(&path);
             }
         }
@@ -187,43 +207,38 @@ impl FileCollector {
             let content = fs::read(&path).ok()?;
             self.hashes.insert(path.clone(), Some(Sha256::digest(&content).into()));
 
-            // Instead of parsing the file, treat every string literal as a possible reference to another file.
-            let dir = path.parent()?;
-            let text = String::from_utf8_lossy(&content);
             if has_extension(&path, &CODE_EXTENSIONS) {
-                for literal in string_literals(&text) {
-                    self.follow_import(dir, &literal);
+                for specifier in specifiers(&String::from_utf8_lossy(&content)) {
+                    self.follow_import(path.parent()?, &specifier);
                 }
-            } else if has_extension(&path, &CONFIG_EXTENSIONS) {
-                for literal in string_literals(&text) {
-                    self.follow_config_path(dir, &literal);
-                }
+            } else if !is_lock_file(&path) && CONFIG_FILES.iter().any(|name| path.ends_with(name)) {
+                self.follow_config(&path)?;
             }
         }
 
         Some(self.hashes.into_iter().filter_map(|(path, digest)| Some((path, digest?))).collect())
     }
 
-    fn follow_import(&mut self, dir: &Path, literal: &StringLiteral<'_>) {
-        let path = match literal.text {
-            url if url.starts_with("file://") => Url::parse(url).ok().and_then(|url| url.to_file_path().ok()),
+    fn follow_import(&mut self, dir: &Path, specifier: &Specifier<'_>) {
+        let path = match specifier.text {
+            url if url.starts_with("file://") => file_url_path(url),
             path if path.starts_with("./") || path.starts_with("../") => Some(dir.join(percent_decode(path))),
-            path if path.starts_with('/') => Some(PathBuf::from(path)),
+            path if path.starts_with('/') && !specifier.is_prefix => Some(PathBuf::from(percent_decode(path))),
             _ => None,
         };
         let Some(path) = path else { return };
 
-        // Deno considers every module that a template literal could match.
-        if literal.is_prefix {
-            let prefix_dir = if literal.text.ends_with('/') { &path } else { path.parent().unwrap_or(&path) };
-            self.add_dir(prefix_dir);
+        // Deno considers every module that a computed specifier could match, but never searches the root directory.
+        if specifier.is_prefix {
+            let prefix_dir = if specifier.text.ends_with('/') { &path } else { path.parent().unwrap_or(&path) };
+            if without_dots(prefix_dir).parent().is_some() {
+                self.add_dir(prefix_dir);
+            }
             return;
         }
 
         self.add(&path);
-
-        // Most literals that look like paths belong to an API, so avoid searching folders that do not exist.
-        if has_extension(&path, &CONFIG_EXTENSIONS) || !without_dots(&path).parent().is_some_and(Path::is_dir) {
+        if has_extension(&path, &JSON_EXTENSIONS) {
             return;
         }
 
@@ -233,48 +248,62 @@ impl FileCollector {
         }
     }
 
-    fn follow_config_path(&mut self, dir: &Path, literal: &StringLiteral<'_>) {
-        // For a glob such as the workspace member `packages/*`, follow the path before the wildcard. Skip URLs and
-        // specifiers such as `npm:zod`.
-        let text = literal.text.split('*').next().unwrap_or_default();
-        if text.is_empty() || text.contains(':') {
-            return;
+    /// Adds a configuration file and the code that it maps. Returns `None` if the file cannot be parsed.
+    fn follow_config(&mut self, path: &Path) -> Option<()> {
+        let path = without_dots(path);
+        if !path.is_file() || !self.followed_configs.insert(path.clone()) {
+            return Some(());
+        }
+        self.add(&path);
+
+        // Deno accepts an empty file.
+        let text = user_file::read_json(&path).ok()?;
+        if text.trim().is_empty() {
+            return Some(());
         }
 
-        let path = dir.join(text);
-        if path.is_dir() {
-            self.add_dir(&path);
-        } else {
-            self.add(&path);
+        let config: Json = serde_json::from_str(&text).ok()?;
+        let dir = path.parent()?;
+        for field in RESOLUTION_FIELDS {
+            self.follow_config_value(dir, &config[field]);
+        }
+
+        match config["importMap"].as_str().and_then(|target| config_path(dir, target)) {
+            Some(import_map) => self.follow_config(&import_map),
+            None => Some(()),
+        }
+    }
+
+    fn follow_config_value(&mut self, dir: &Path, value: &Json) {
+        match value {
+            Json::Array(values) => values.iter().for_each(|value| self.follow_config_value(dir, value)),
+            Json::Object(fields) => fields.values().for_each(|value| self.follow_config_value(dir, value)),
+            Json::String(text) => match config_path(dir, text) {
+                Some(path) if path.is_dir() => self.add_dir(&path),
+                Some(path) => self.add(&path),
+                None => {}
+            },
+            _ => {}
         }
     }
 }
 
-/// A string literal.
-pub(super) struct StringLiteral<'t> {
-    pub(super) text: &'t str,
-    /// Whether this is the constant prefix of a template literal.
-    is_prefix: bool,
+/// Resolves a path in a configuration file. Returns `None` for remote URLs and specifiers such as `npm:zod`.
+fn config_path(dir: &Path, text: &str) -> Option<PathBuf> {
+    if text.starts_with("file://") {
+        return file_url_path(text);
+    }
+    if text.is_empty() || text.contains(':') {
+        return None;
+    }
+
+    // For a glob such as the workspace member `packages/*`, follow the path before the wildcard.
+    let constant = text.split('*').next()?;
+    Some(dir.join(percent_decode(constant)))
 }
 
-/// Returns the text between each quote and the next matching quote on its line.
-///
-/// Every quote is treated as an opening quote.
-pub(super) fn string_literals(text: &str) -> impl Iterator<Item = StringLiteral<'_>> {
-    memchr3_iter(b'"', b'\'', b'`', text.as_bytes()).filter_map(|start| {
-        let quote = text.as_bytes()[start];
-        let rest = &text[start + 1..];
-        let end = memchr2(quote, b'\n', rest.as_bytes())?;
-
-        // A specifier's query and fragment are not part of the file path.
-        let literal = &rest[..end];
-        let path = &literal[..memchr2(b'?', b'#', literal.as_bytes()).unwrap_or(end)];
-
-        match path.split_once("${") {
-            Some((prefix, _)) => Some(StringLiteral { text: prefix, is_prefix: quote == b'`' }),
-            None => Some(StringLiteral { text: path, is_prefix: false }),
-        }
-    })
+fn file_url_path(url: &str) -> Option<PathBuf> {
+    Url::parse(url).ok()?.to_file_path().ok()
 }
 
 pub(super) fn percent_decode(path: &str) -> String {
@@ -285,13 +314,48 @@ pub(super) fn percent_decode(path: &str) -> String {
 mod tests {
     use super::*;
 
+    /// Returns whether the fingerprint of `infra/a.ts` includes `other/b.ts`. `ROOT` stands for their parent.
+    fn tracks_other_dir(files: &[(&str, &str)]) -> bool {
+        let temp = tempfile::tempdir().unwrap();
+        let root = temp.path().to_str().unwrap().replace('\\', "/");
+        for (name, text) in [("infra/a.ts", ""), ("other/b.ts", "")].iter().chain(files) {
+            let path = temp.path().join(name);
+            fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(path, text.replace("ROOT", &root)).unwrap();
+        }
+
+        let mut collector = FileCollector::default();
+        collector.add(&temp.path().join("infra/a.ts"));
+        collector.add_config_files(&temp.path().join("infra"));
+        collector.into_reachable_digests().unwrap().keys().any(|path| path.ends_with("other/b.ts"))
+    }
+
     #[test]
-    fn finds_all_quoted_paths() {
-        let seen =
-            |text| string_literals(text).map(|literal: StringLiteral<'_>| literal.text.to_owned()).collect::<Vec<_>>();
-        let text = "/* don't */ import x from \"./a.ts\"; // isn't\nimport('./b.ts')\n`./parts/${name}.ts`";
-        for path in ["./a.ts", "./b.ts", "./parts/"] {
-            assert!(seen(text).contains(&path.to_owned()), "{path}: {:?}", seen(text));
+    fn follows_only_imports() {
+        for (source, is_tracked) in [
+            ("import(`../other/${name}.ts`)", true),
+            ("import('../other/' + name + '.ts')", true),
+            ("import(`file://${path}`)", false),
+            ("get(`ROOT/other/${id}`)", false),
+            ("get(`../other/${id}`)", false),
+            ("Deno.readTextFile('../other/b.ts')", false),
+        ] {
+            assert_eq!(tracks_other_dir(&[("infra/a.ts", source)]), is_tracked, "{source}");
+        }
+    }
+
+    #[test]
+    fn follows_only_mapped_paths() {
+        let map = ("infra/map.json", r#"{"imports": {"b": "../other/b.ts"}}"#);
+
+        for (config, is_tracked) in [
+            (r#"{"importMap": "./map.json"}"#, true),
+            (r#"{"links": ["../other"], /* Mine. */ }"#, true),
+            (r#"{"imports": {"../other/": "./"}}"#, false),
+            (r#"{"exclude": ["../other"]}"#, false),
+            ("", false),
+        ] {
+            assert_eq!(tracks_other_dir(&[("infra/deno.json", config), map]), is_tracked, "{config}");
         }
     }
 

@@ -12,6 +12,7 @@ mod failure;
 mod fingerprint;
 mod process;
 mod sources;
+mod specifiers;
 #[cfg(test)]
 mod tests;
 

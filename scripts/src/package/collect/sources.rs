@@ -9,7 +9,8 @@ use denobridge_process::user_file;
 use serde::Deserialize;
 use serde_json::{Map, Value as Json};
 
-use super::fingerprint::{CODE_EXTENSIONS, has_extension, percent_decode, string_literals};
+use super::fingerprint::{CODE_EXTENSIONS, has_extension, percent_decode};
+use super::specifiers::specifiers;
 
 /// The fields of a `NAME.fixes.json` file that the script library iterates over.
 #[derive(Deserialize)]
@@ -79,15 +80,10 @@ fn local_modules(scripts: impl IntoIterator<Item = PathBuf>) -> BTreeMap<PathBuf
     modules
 }
 
-/// Returns the relative paths that follow `from` or `import`. Other paths may be data files, in any encoding.
+/// Returns the relative paths of the imported code and JSON. Other files may have any encoding.
 fn relative_imports(source: &str) -> impl Iterator<Item = &str> {
-    let starts = source.match_indices("from").chain(source.match_indices("import"));
-
-    starts
-        .map(|(start, keyword)| source[start + keyword.len()..].trim_start_matches([' ', '(', '\r', '\n']))
-        .filter(|rest| rest.starts_with(['"', '\'']))
-        .filter_map(|rest| string_literals(rest).next())
-        .map(|literal| literal.text)
+    specifiers(source)
+        .map(|specifier| specifier.text)
         .filter(|specifier| specifier.starts_with("./") || specifier.starts_with("../"))
         .filter(|specifier| {
             let path = Path::new(specifier);

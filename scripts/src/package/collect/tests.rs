@@ -233,6 +233,30 @@ async fn starts_deno_once_then_uses_cache() {
 
 #[needs(deno)]
 #[tokio::test]
+async fn computed_imports_are_never_stale() {
+    // Deno denies the imports that the fingerprint cannot follow.
+    for (specifier, expected) in [
+        ("`./parts/${part}.ts`", "New"),
+        ("'./parts/' + part + '.ts'", "New"),
+        ("['.', 'parts', part + '.ts'].join('/')", "Denied"),
+        ("`${import.meta.dirname}/parts/${part}.ts`", "Denied"),
+        ("`file://${import.meta.dirname}/parts/${part}.ts`", "Denied"),
+    ] {
+        let load = format!(
+            "const part = 'a'; const {{ name }} = await import({specifier}).catch(() => ({{ name: 'Denied' }}));"
+        );
+        let script = load + &ACTION_SCRIPT.replace("\"Act\"", "name");
+        let fixture = CollectorFixture::new(&[("a.ts", &script), ("parts/a.ts", "export const name = 'Old';")]);
+        fixture.collect(&["a.ts"]).await;
+
+        fixture.write("parts/a.ts", "export const name = 'New';");
+        let found = fixture.collect(&["a.ts"]).await;
+        assert_eq!(expect_description(&found[0]).name.as_deref(), Some(expected), "{specifier}");
+    }
+}
+
+#[needs(deno)]
+#[tokio::test]
 async fn failures_are_not_cached() {
     let fixture = CollectorFixture::new(&[("a.ts", "import './later.ts';")]);
     expect_failure(&fixture.collect(&["a.ts"]).await[0]);

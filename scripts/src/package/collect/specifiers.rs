@@ -1,0 +1,94 @@
+//! Finds the import specifiers in source code without parsing it.
+//!
+//! The scan also finds an import that is inside a comment or a string.
+
+use memchr::{memchr2, memmem};
+
+/// The words that can precede a specifier. `defer` and `source` end `import.defer` and `import.source`.
+const KEYWORDS: [&str; 5] = ["from", "import", "require", ".defer", ".source"];
+
+/// The string literal at the start of an import's specifier.
+#[derive(Debug, PartialEq, Eq)]
+pub(super) struct Specifier<'t> {
+    /// The text without a query or fragment.
+    pub(super) text: &'t str,
+    /// Whether a template or a concatenation computes the rest of the specifier.
+    pub(super) is_prefix: bool,
+}
+
+/// Returns the specifiers that start with a string literal.
+pub(super) fn specifiers(source: &str) -> impl Iterator<Item = Specifier<'_>> {
+    KEYWORDS.into_iter().flat_map(move |keyword| {
+        memmem::find_iter(source.as_bytes(), keyword)
+            .filter_map(move |start| specifier_after(keyword, &source[start + keyword.len()..]))
+    })
+}
+
+fn specifier_after<'t>(keyword: &str, source: &'t str) -> Option<Specifier<'t>> {
+    let mut source = skip_trivia(source);
+
+    // `from(…)` is an ordinary call, such as `Buffer.from(…)`.
+    let is_call = keyword != "from" && source.starts_with('(');
+    while is_call && let Some(rest) = source.strip_prefix('(') {
+        source = skip_trivia(rest);
+    }
+
+    let quote = source.bytes().next().filter(|byte| b"\"'`".contains(byte))?;
+    let end = 1 + memchr2(quote, b'\n', &source.as_bytes()[1..])?;
+    let literal = &source[1..end];
+    let is_concatenated = is_call && !skip_trivia(&source[end + 1..]).starts_with([')', ',']);
+
+    let (constant, is_computed) = match literal.split_once("${") {
+        Some((prefix, _)) if quote == b'`' => (prefix, true),
+        _ => (literal, is_concatenated),
+    };
+
+    // A computed query or fragment leaves the path constant.
+    Some(match constant.split_once(['?', '#']) {
+        Some((path, _)) => Specifier { text: path, is_prefix: false },
+        None => Specifier { text: constant, is_prefix: is_computed },
+    })
+}
+
+/// Skips leading whitespace and comments.
+fn skip_trivia(mut source: &str) -> &str {
+    loop {
+        source = source.trim_start();
+
+        let terminator = match source.get(..2) {
+            Some("//") => "\n",
+            Some("/*") => "*/",
+            _ => return source,
+        };
+        source = source[2..].split_once(terminator).map_or("", |(_, rest)| rest);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn finds_each_form_of_import() {
+        for (source, text, is_prefix) in [
+            ("/* don't */ import x from \"./a.ts\"; // isn't", "./a.ts", false),
+            ("export*from'./a.ts'", "./a.ts", false),
+            ("import // why\n './a.ts'", "./a.ts", false),
+            ("import(/* why */ './a.json', options)", "./a.json", false),
+            ("import.defer('./a.ts')", "./a.ts", false),
+            ("require('./a.cjs')", "./a.cjs", false),
+            ("import(`./a.ts?v=${version}`)", "./a.ts", false),
+            ("import(\n  `./parts/${name}.ts`\n)", "./parts/", true),
+            ("import('./parts/' + name + '.ts')", "./parts/", true),
+        ] {
+            assert_eq!(specifiers(source).collect::<Vec<_>>(), [Specifier { text, is_prefix }], "{source}");
+        }
+    }
+
+    #[test]
+    fn ignores_other_strings() {
+        for source in ["get(`/${id}`)", "const path = './a.ts'", "Buffer.from(`../${id}`)", "import(name)", "from '"] {
+            assert_eq!(specifiers(source).next(), None, "{source}");
+        }
+    }
+}

@@ -196,8 +196,10 @@ impl ProviderConfig {
             return Err(diagnostics);
         }
 
-        for warning in super::schema_warnings(&self.package) {
-            diagnostics.push(Diagnostic::warning("Ignored keyword or option", warning));
+        // Terraform shows only the first of several warnings with the same summary.
+        let warnings = super::schema_warnings(&self.package);
+        if !warnings.is_empty() {
+            diagnostics.push(Diagnostic::warning("Ignored keyword or option", warnings.join("\n\n")));
         }
 
         // Running a script with incomplete permissions would cause spurious failures.

@@ -29,6 +29,9 @@ const AUTONAMED: &str = "x-autonamed";
 const KEEP_WHEN_REMOVED: &str = "x-keep-when-removed";
 const VARIANT_FIELD: &str = "x-variant-field";
 
+/// JSON Schema's own keyword and its likely variants, none of which hides a value.
+const WRITE_ONLY_KEYWORDS: [&str; 3] = ["writeOnly", "x-write-only", "x-writeOnly"];
+
 const BOOLEAN_KEYWORDS: [&str; 11] = [
     AUTONAMED,
     COMPUTED,
@@ -128,13 +131,34 @@ fn check_keywords(schema: &Json, location: &SchemaLocation<'_>, warnings: &mut V
             "allOf" | "anyOf" | "oneOf" => check_keywords(value, location, warnings),
             _ => {
                 let SchemaLocation { file, path } = location;
-                if let Some(hint) = keyword_hint(keyword, value).or_else(|| misplaced_keyword_hint(keyword, path)) {
+                let hint = write_only_hint(keyword, value, path)
+                    .or_else(|| keyword_hint(keyword, value))
+                    .or_else(|| misplaced_keyword_hint(keyword, path));
+
+                if let Some(hint) = hint {
                     let message = format!("{file}: `{keyword}` on `{path}` has no effect.");
                     warnings.push(Hinted::new(message).or_hint(hint).to_string());
                 }
             }
         }
     }
+}
+
+/// Returns a hint if `keyword` declares a value as write-only, which only the `writeOnly` object can do.
+fn write_only_hint(keyword: &str, value: &Json, path: &str) -> Option<String> {
+    if !WRITE_ONLY_KEYWORDS.contains(&keyword) || value != true {
+        return None;
+    }
+
+    let hint = match path.split(['.', '[']).next()? {
+        "writeOnlyProps" | "sensitiveState" => return None,
+        "props" => {
+            "it hides nothing; use `x-sensitive` to hide the value in plans, or move a resource's prop into the \
+             `writeOnly` object to keep it out of the state"
+        }
+        _ => "it hides nothing; use `x-sensitive` instead",
+    };
+    Some(hint.to_owned())
 }
 
 /// Returns a hint that says where to move `keyword`, if it has no effect at `path`.

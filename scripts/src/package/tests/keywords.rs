@@ -217,3 +217,21 @@ fn suggests_fixes_only_for_misspelt_keywords() {
     hint: "set" is not an equality rule; use "case-insensitive", "empty-is-absent", "json", "timestamp", "unordered" or a function
     "#);
 }
+
+#[test]
+fn warns_that_write_only_keywords_hide_nothing() {
+    let warnings = |group: &str, field: Json| {
+        let mut description = json!({ "kind": "resource" });
+        description[group] = object(json!({ "password": field }));
+        schema_warnings(&package(vec![script("user.ts", "user.ts", &[], description)]))
+    };
+
+    for keyword in ["writeOnly", "x-write-only"] {
+        assert!(warnings("props", json!({ keyword: true }))[0].contains("into the `writeOnly` object"));
+        assert!(warnings("state", json!({ keyword: true }))[0].contains("use `x-sensitive` instead"));
+
+        assert!(warnings("props", json!({ keyword: false })).is_empty());
+        assert!(warnings("writeOnlyProps", json!({ keyword: true })).is_empty());
+    }
+    assert!(warnings("props", object(json!({ "writeOnly": true }))).is_empty());
+}

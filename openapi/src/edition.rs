@@ -62,13 +62,14 @@ impl Spec<'_> {
     }
 }
 
-/// Gives a newly generated manifest the `edition` and `process` lines of the previously generated one.
+/// Gives a newly generated manifest the `$schema`, `edition` and `process` lines of the previously generated one.
 ///
 /// A merge then sees no change to those lines, so it neither opts in for the author nor conflicts with their choice.
 pub(crate) fn keep_opt_ins(generated: &str, base: &str) -> String {
     let sets = |line: &str, field: &str| line.starts_with(&format!("  \"{field}\":"));
     let base_line = |field| base.split_inclusive('\n').find(|line| sets(line, field)).unwrap_or_default();
 
-    let keep = |line| ["edition", "process"].into_iter().find(|field| sets(line, field)).map_or(line, base_line);
+    let fields = ["$schema", "edition", "process"];
+    let keep = |line| fields.into_iter().find(|field| sets(line, field)).map_or(line, base_line);
     generated.split_inclusive('\n').map(keep).collect()
 }

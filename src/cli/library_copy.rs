@@ -10,6 +10,11 @@ use denobridge_deno::library::{self, CONFIG_MODULE, VENDOR_DIR};
 use denobridge_process::files::{relative, write_if_changed};
 use denobridge_process::shell;
 
+use crate::script_package::folder::manifest_schema;
+
+/// The JSON Schema to which the `$schema` of a new package's manifest refers.
+const MANIFEST_SCHEMA: &str = "denobridge.schema.json";
+
 /// A copy of the library, which may not exist yet.
 pub(super) struct LibraryCopy {
     pub dir: PathBuf,
@@ -23,6 +28,7 @@ impl LibraryCopy {
         let mut files: BTreeMap<_, _> =
             library::files().into_iter().map(|(path, source)| (path, source.to_vec())).collect();
         files.extend(config_module.map(|module| (CONFIG_MODULE.into(), module.into_bytes())));
+        files.insert(MANIFEST_SCHEMA.into(), format!("{:#}\n", manifest_schema()).into_bytes());
 
         Self { dir: parent.join(VENDOR_DIR), files }
     }
@@ -56,8 +62,9 @@ impl LibraryCopy {
 
     /// Returns a warning if scripts run with the copy, and it differs from the embedded library.
     pub(super) fn warning(&self) -> Option<Hinted> {
-        // The type of the settings has no effect at run time.
-        if self.is_replaceable() || self.differing_files().all(|path| path.ends_with(CONFIG_MODULE)) {
+        // The generated files have no effect at run time.
+        let is_generated = |path: &PathBuf| path.ends_with(CONFIG_MODULE) || path.ends_with(MANIFEST_SCHEMA);
+        if self.is_replaceable() || self.differing_files().all(is_generated) {
             return None;
         }
 

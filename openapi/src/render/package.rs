@@ -275,6 +275,7 @@ fn manifest(name: &str, spec: Spec<'_>, settings: &[Setting]) -> Json {
 
     let required: Vec<_> = settings.iter().filter(|setting| setting.is_required).map(|setting| &setting.name).collect();
     let mut manifest = json!({
+        "$schema": "./denobridge-sdk/denobridge.schema.json",
         "name": name,
         "version": "0.1.0",
         "edition": spec.edition as u8,
@@ -289,6 +290,7 @@ fn manifest(name: &str, spec: Spec<'_>, settings: &[Setting]) -> Json {
     if !spec.is_v3()
         && let Some(fields) = manifest.as_object_mut()
     {
+        fields.shift_remove("$schema");
         fields.shift_remove("process");
     }
     manifest

@@ -103,6 +103,21 @@ async fn new_package_gets_edition_3() {
 }
 
 #[tokio::test]
+async fn only_a_new_manifest_names_its_schema() {
+    let schema = "  \"$schema\": \"./denobridge-sdk/denobridge.schema.json\",\n";
+    let project = Project::new();
+    project.generate(SHOP).await.unwrap();
+    project.assert_contains("denobridge.json", &[schema]);
+
+    for name in ["denobridge.json", ".generated/denobridge.json.base"] {
+        project.write(name, project.read(name).replace(schema, ""));
+    }
+    project.generate(SHOP).await.unwrap();
+
+    project.assert_lacks("denobridge.json", &["$schema"]);
+}
+
+#[tokio::test]
 async fn only_a_new_package_shares_a_process() {
     let shared = "  \"process\": \"shared\",\n";
     let project = Project::new();

@@ -4,6 +4,7 @@
 //! into releases and recordings, where earlier versions of denobridge ignore it.
 
 use denobridge_sdk_gen::Edition;
+use schemars::{Schema, SchemaGenerator};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value as Json;
@@ -34,6 +35,12 @@ pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<
 
     let edition = value.as_u64().and_then(from_number);
     edition.ok_or_else(|| D::Error::custom(format!("unknown edition {value}, expected 1, 2 or 3{quotes}")))
+}
+
+/// Returns the JSON Schema of the manifest's `edition`.
+pub(super) fn json_schema(_: &mut SchemaGenerator) -> Schema {
+    let numbers = EDITIONS.map(|(number, _)| number);
+    schemars::json_schema!({ "enum": numbers })
 }
 
 /// Stores the edition in every schema of the package.

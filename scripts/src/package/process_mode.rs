@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use denobridge_deno::Permissions;
+use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value as Json;
 
@@ -20,7 +21,7 @@ const IS_REQUESTED: &str = "sharedPackage";
 const IS_SUPPORTED: &str = "canShareProcess";
 
 /// The manifest's `process`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum ProcessMode {
     /// Each script has its own process.

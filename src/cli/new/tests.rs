@@ -47,6 +47,24 @@ fn starters_pass_fmt_and_lint() {
 }
 
 #[test]
+fn new_packages_share_a_process_and_have_a_schema() {
+    let read = |path: PathBuf| serde_json::from_slice::<serde_json::Value>(&fs::read(path).unwrap()).unwrap();
+
+    for words in [&["package", "a"][..], &["package", "a", "--rest"]] {
+        let dir = temp_project(&[]);
+        new(dir.path(), words).unwrap();
+
+        let manifest = read(dir.path().join("a/denobridge.json"));
+        assert_eq!(manifest["process"], "shared");
+
+        let schema = read(dir.path().join("a").join(manifest["$schema"].as_str().unwrap()));
+        for field in manifest.as_object().unwrap().keys() {
+            assert!(schema["properties"][field].is_object(), "{field}");
+        }
+    }
+}
+
+#[test]
 fn reports_script_outside_the_manifest() {
     let dir = temp_project(&[("denobridge.json", r#"{ "name": "infra", "scripts": ["*.ts"] }"#)]);
 

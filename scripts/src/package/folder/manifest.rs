@@ -6,6 +6,7 @@ use std::path::Path;
 use denobridge_core::hinted::Hinted;
 use denobridge_process::user_file;
 use denobridge_sdk_gen::Edition;
+use schemars::JsonSchema;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
@@ -78,25 +79,45 @@ pub(crate) struct ManifestFile {
 /// The serialized fields of a [`ManifestFile`].
 ///
 /// This avoids `#[serde(flatten)]`, whose errors omit the field and position.
-#[derive(Default, Deserialize)]
+#[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
-struct Fields {
+#[schemars(title = "denobridge.json", description = "The manifest of a denobridge package.")]
+pub(super) struct Fields {
+    /// The manifest's JSON Schema, for editors.
     #[serde(rename = "$schema")]
     schema: Option<String>,
+    /// The rules for types and plans. Use 3 in a new package. The default is 1.
     #[serde(deserialize_with = "edition::deserialize")]
+    #[schemars(schema_with = "edition::json_schema")]
     edition: Edition,
+    /// Whether the scripts share a process. The default is `isolated`.
     process: ProcessMode,
+    /// The package name: lowercase letters, digits and single dashes.
+    #[schemars(pattern("^[a-z][a-z0-9]*(-[a-z0-9]+)*$"))]
     name: Option<String>,
+    /// A semantic version without a `v` prefix.
     version: Option<String>,
+    /// A description in Markdown.
     description: Option<String>,
+    /// The home page URL.
     homepage: Option<String>,
+    /// The licence, as an SPDX expression.
     license: Option<String>,
+    /// The source repository URL.
     repository: Option<String>,
+    /// The publisher's name.
     publisher: Option<String>,
+    /// The paths or glob patterns of the scripts.
+    #[schemars(length(min = 1))]
     scripts: Option<Vec<String>>,
+    /// The files, folders or glob patterns that scripts read at run time. A leading `!` excludes files.
+    #[schemars(with = "Vec<String>")]
     data: Vec<DataEntry>,
+    /// The JSON Schema of the provider settings.
     config: Option<Json>,
+    /// The requested permissions by file, or `*` for all files. Entries are Deno flags without `--allow-`.
     permissions: BTreeMap<String, Vec<String>>,
+    /// The names of the Pulumi SDKs, by language.
     sdk: DeclaredSdkNames,
 }
 

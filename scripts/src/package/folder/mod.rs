@@ -12,6 +12,7 @@ mod left_out;
 mod lenient;
 mod listing;
 mod manifest;
+mod manifest_schema;
 mod near_misses;
 mod package_dir;
 
@@ -38,6 +39,8 @@ pub use left_out::left_out_notice;
 pub use lenient::{SkippedFiles, open_lenient, open_unvalidated};
 pub(crate) use manifest::ManifestFile;
 pub use manifest::{MANIFEST, Manifest, check_name, name_of};
+#[doc(hidden)]
+pub use manifest_schema::manifest_schema;
 #[doc(hidden)]
 pub use package_dir::PackageRoot;
 

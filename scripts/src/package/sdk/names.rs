@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use denobridge_sdk_gen::SdkNames;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
@@ -13,7 +14,7 @@ use crate::package::{PackageScript, ScriptPackage};
 
 const KEYWORD: &str = "x-sdk-names";
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 enum Language {
     Nodejs,
@@ -22,7 +23,7 @@ enum Language {
 }
 
 /// The field `sdk` of `denobridge.json`.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(try_from = "BTreeMap<Language, String>")]
 pub(crate) struct DeclaredSdkNames(BTreeMap<Language, String>);
 

@@ -14,6 +14,19 @@ quiet terraform -chdir=examples/terraform plan -detailed-exitcode
 quiet deno fmt --check ./*.ts ./*.json README.md denobridge-sdk
 quiet deno lint
 
+step "only invalid values of keywords fail the type check"
+cat > _keywords.ts <<'END'
+import { z } from "zod";
+
+z.string().meta({ "x-equality": ["json", (a, b) => a === b], "x-reset": "", "x-other": 1 });
+// @ts-expect-error: not a boolean
+z.string().meta({ "x-replaces": "yes" });
+// @ts-expect-error: not a rule
+z.string().meta({ "x-equality": "jsno" });
+END
+quiet deno check _keywords.ts
+rm _keywords.ts
+
 step "a CLI configuration that hides the mirror is reported"
 printf 'provider_installation {\n  filesystem_mirror { path = "company" }\n}\n' > "$SANDBOX/company.tfrc"
 (cd examples/terraform && TF_CLI_CONFIG_FILE=$SANDBOX/company.tfrc denobridge dev ../..) | sed -n '/^warning/,/}/p'

@@ -29,6 +29,7 @@ export type {
   CreateContext,
   PlanContext,
   ReadContext,
+  UpdateContext,
 } from "./src/context.ts";
 export * from "./src/datasource.ts";
 export * from "./src/define/action.ts";

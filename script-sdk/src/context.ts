@@ -90,6 +90,15 @@ export interface ReadContext<TState> extends CallContext {
   readonly revision?: string;
 }
 
+/** The last argument of a resource's `update`. */
+export interface UpdateContext extends CallContext {
+  /**
+   * Whether to apply the write-only props: the plan changes their version, or
+   * the update finishes a create or an adoption. The library always sets it.
+   */
+  readonly writeOnlyChanged?: boolean;
+}
+
 /** The last argument of a resource's `modifyPlan`. */
 export interface PlanContext extends CallContext {
   /**

@@ -6,7 +6,7 @@
  */
 
 import type { AnyResource } from "./checked_resource.ts";
-import type { CallContext } from "./context.ts";
+import type { UpdateContext } from "./context.ts";
 import type { Diagnostic } from "./diagnostics.ts";
 import { takeValue } from "./wire.ts";
 
@@ -51,7 +51,7 @@ interface Update {
 export async function callUpdate(
   methods: AnyResource,
   { id, nextProps, currentProps, currentState }: Update,
-  context: CallContext,
+  context: UpdateContext,
 ): Promise<{ value: unknown; diagnostics: Diagnostic[] }> {
   const returned = await methods.update!(
     id,

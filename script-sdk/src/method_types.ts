@@ -11,6 +11,7 @@ import type {
   CreateContext,
   PlanContext,
   ReadContext,
+  UpdateContext,
 } from "./context.ts";
 import type { Diagnostics } from "./diagnostics.ts";
 import type { EphemeralResourceProviderMethods } from "./ephemeral_resource.ts";
@@ -91,7 +92,7 @@ export interface ZodResourceMethods<TProps, TState, TID, TLiterals>
     nextProps: TProps,
     currentProps: TProps,
     currentState: TState,
-    context: CallContext,
+    context: UpdateContext,
   ): Awaitable<Diagnostics | TState | { state: TState } | TLiterals>;
   /** Reviews a planned change, without side effects. */
   modifyPlan?(

@@ -11,6 +11,7 @@ import type {
   CreateContext,
   PlanContext,
   ReadContext,
+  UpdateContext,
 } from "./context.ts";
 import { createSchemaMethods, type DescriptionOptions } from "./describe.ts";
 import { type Diagnostics, hasError, isRecord } from "./diagnostics.ts";
@@ -158,7 +159,7 @@ export interface ResourceProviderMethods<TProps, TState = void, TID = string> {
     nextProps: TProps,
     currentProps: TProps,
     currentState: TState,
-    context: CallContext,
+    context: UpdateContext,
   ): Awaitable<Diagnostics | TState>;
   /** Deletes the object. */
   delete(
@@ -456,8 +457,16 @@ async function handleUpdate(
     params.currentSensitiveState,
   );
 
+  // An earlier host omits the field, and expects every update to apply the values.
+  const writeOnlyChanged = typeof params.writeOnlyChanged === "boolean"
+    ? params.writeOnlyChanged
+    : context.writeOnly !== undefined;
+
   const update = { id, nextProps, currentProps, currentState };
-  const { value, diagnostics } = await callUpdate(script, update, context);
+  const { value, diagnostics } = await callUpdate(script, update, {
+    ...context,
+    writeOnlyChanged,
+  });
   const state = await unwrapState(stateSchema, value);
   return withDiagnostics(toStateFields(state), diagnostics);
 }

@@ -94,6 +94,26 @@ Deno.test("omitUnchanged leaves out an unchanged password", async () => {
   }
 });
 
+Deno.test("omitUnchanged sends only changed write-only props", async () => {
+  const writeOnly = z.object({ token: z.string() });
+  const plain = { props: z.object({ name: z.string(), writeOnly }) };
+  const definition = { ...plain, omitUnchanged: true };
+  const update = (writeOnlyChanged?: boolean): Json =>
+    rename({}, {}, { nextWriteOnlyProps: { token: "new" }, writeOnlyChanged });
+
+  deepEqual(await getBody(definition, update(false)), { name: "b" });
+
+  const cases: [definition: Json, params: Json][] = [
+    [definition, update(true)],
+    [definition, update()],
+    [plain, update(false)],
+    [{ ...definition, update: "PUT" }, update(false)],
+  ];
+  for (const [definition, params] of cases) {
+    equal((await getBody(definition, params)).token, "new");
+  }
+});
+
 Deno.test("omitUnchanged sends a first value that equals the default", async () => {
   const definition = { props: withDefault, omitUnchanged: true };
   const planned = { mode: "fast" };

@@ -4,8 +4,8 @@ use denobridge_sdk_gen::{ObjectNames, PropertyPath, PropertyStep, Shape};
 
 use super::matching::{array_items, is_zero, object_entry, object_names};
 use crate::property_value::{PropertyValue, json};
-use crate::request::ResourceEdit;
 use crate::request::plan::ResourcePlan;
+use crate::request::{ResourceEdit, WRITE_ONLY_VERSION};
 use crate::translate::outputs::{self, element_shape};
 
 /// The values at one path.
@@ -38,7 +38,8 @@ impl<'v> Versions<'v> {
 pub(crate) fn planned_defaults(fields: &ObjectNames, plan: &ResourcePlan, edit: &ResourceEdit<'_>) -> Vec<String> {
     let mut lines = Vec::new();
 
-    for field in fields.fields().filter(|field| field.is_input()) {
+    // The engine displays the write-only value whose change increments the version.
+    for field in fields.fields().filter(|field| field.is_input() && &*field.terraform != WRITE_ONLY_VERSION) {
         let before = outputs::property_in(fields, field, &plan.prior.value);
         let after = outputs::property_in(fields, field, &plan.planned);
 

@@ -7,8 +7,8 @@ use denobridge_sdk_gen::{Field, ObjectNames, SdkLanguage, Shape};
 use super::EngineRequest;
 use crate::translate::inputs;
 
-/// The counter that denobridge adds to a script's resource. An import leaves it null, and programs have no use for it.
-const WRITE_ONLY_VERSION: &str = "write_only_props_version";
+/// The counter that denobridge adds to a script's resource. An import leaves it null, and programs rarely read it.
+pub(crate) const WRITE_ONLY_VERSION: &str = "write_only_props_version";
 
 /// Why an SDK cannot hold a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -41,6 +41,7 @@ use denobridge_sdk_gen::{ComponentKind, ComponentNames, ObjectNames};
 use tokio_util::sync::CancellationToken;
 
 pub(crate) use self::edit::ResourceEdit;
+pub(crate) use self::inexact_types::WRITE_ONLY_VERSION;
 use self::timeouts::CustomTimeout;
 use crate::conventions::Conventions;
 use crate::deployment::{Deployment, ResourceProgress};

@@ -83,8 +83,9 @@ function adaptAll(
     },
 
     async update(id, props, previousProps, state, context) {
-      const call = createCall(context, { id, props, previousProps, state });
-      const returned = await definition.update(call);
+      const { writeOnlyChanged = false } = context;
+      const fields = { id, props, previousProps, state, writeOnlyChanged };
+      const returned = await definition.update(createCall(context, fields));
       throwReturnedErrors(returned);
 
       // Without outputs, no other result can hold a value to store.

@@ -38,6 +38,11 @@ export interface ObjectCall<TProps, TState> extends PropsCall<TProps> {
 export interface UpdateCall<TProps, TState> extends ObjectCall<TProps, TState> {
   /** The props before this update. */
   readonly previousProps: Stored<TProps>;
+  /**
+   * Whether to apply `props.writeOnly`: the plan changes its version, or the
+   * update finishes a create or an adoption.
+   */
+  readonly writeOnlyChanged: boolean;
 }
 
 /** The argument of `modifyPlan`. */

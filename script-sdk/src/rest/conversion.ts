@@ -129,7 +129,7 @@ export function createRequestBody(
 
   const body: PlainObject = {};
   addDeclaredProps(body, remote, step, { ...options, props, clearableProps });
-  addWriteOnlyProps(body, remote);
+  addWriteOnlyProps(body, remote, options);
   addUndeclaredProps(body, remote, clearableProps);
   return body;
 }
@@ -229,11 +229,14 @@ function addDeclaredProps(
 function addWriteOnlyProps(
   body: PlainObject,
   { layout, fields, props }: Remote,
+  { omittedNames }: BodyOptions,
 ): void {
   const group = layout.props.child("writeOnly");
   const writeOnlyProps = props?.writeOnly ?? {};
 
   for (const [name, value] of Object.entries(writeOnlyProps)) {
+    if (omittedNames?.includes(name)) continue;
+
     fields.write(body, name, group.child(name), { value });
   }
 }

@@ -75,8 +75,9 @@ export interface RestDefinition<TProps extends Schema, TState>
    */
   replaceOnChange?: boolean | "all" | string[];
   /**
-   * Whether a PATCH leaves out the unchanged `x-unreadable` props, so that it
-   * does not undo a change on the server. The API must keep omitted fields.
+   * Whether a PATCH leaves out the unchanged write-only and `x-unreadable`
+   * props, so that it does not undo a change on the server. The API must keep
+   * omitted fields.
    */
   omitUnchanged?: boolean;
   /** Defaults to DELETE. With `false`, a destroy leaves the object in place. */

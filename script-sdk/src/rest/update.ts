@@ -4,7 +4,7 @@
  * @module
  */
 
-import { rawRequest } from "../context.ts";
+import { rawRequest, type UpdateContext } from "../context.ts";
 import { isRecord } from "../diagnostics.ts";
 import type { PlainObject } from "../provider.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
@@ -68,7 +68,10 @@ export async function updateObject(
 
   warnAboutPatchedNulls(remote, currentProps);
   await remote.lock();
-  const unchangedNames = findUnchangedProps(remote, currentProps, isTrial);
+  const unchangedNames = [
+    ...findUnchangedProps(remote, currentProps, isTrial),
+    ...findUnchangedWriteOnlyProps(remote, currentProps),
+  ];
   const updated = await sendPlannedUpdate(remote, currentProps, unchangedNames);
   const job = await awaitJob(remote, updated.response);
   const jobStatus: JobStatus = {
@@ -202,6 +205,18 @@ function findUnchangedProps(
     (isUnreadable(name) || isProbed(name)) && isUnedited(name) &&
     !layout.id.names.includes(name) && canOmit(remote, currentProps, name)
   );
+}
+
+/** Returns the write-only props that the option `omitUnchanged` leaves out. */
+function findUnchangedWriteOnlyProps(
+  remote: Remote,
+  currentProps: PlainObject,
+): string[] {
+  const { writeOnlyChanged }: UpdateContext = remote.context;
+  if (!remote.layout.definition.omitUnchanged || writeOnlyChanged) return [];
+
+  const names = Object.keys(remote.props?.writeOnly ?? {});
+  return names.filter((name) => canOmit(remote, currentProps, name));
 }
 
 /**

@@ -385,6 +385,12 @@ export class ResourceUnderTest<
     this.#origin = "create";
   }
 
+  /** Whether the write-only props differ from those of the last apply. */
+  #changesWriteOnly(props: unknown): boolean {
+    const applied = getWriteOnly(this.#appliedProps) ?? null;
+    return !isSameOnWire(getWriteOnly(props) ?? null, applied);
+  }
+
   /** Updates the object. Throws if an output marked `x-stable` changes. */
   async #update(input: unknown): Promise<void> {
     const before = this.#requireStored();
@@ -393,6 +399,7 @@ export class ResourceUnderTest<
       id: before.id,
       nextProps: props,
       nextWriteOnlyProps: getWriteOnly(input),
+      writeOnlyChanged: this.#changesWriteOnly(input),
       ...this.#getCurrentFields(),
       origin: this.#origin,
     });

@@ -115,6 +115,9 @@ pub(crate) struct UpdateRequest {
     /// Additional props that are never stored. Omitted if none are configured.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_write_only_props: Option<Json>,
+    /// Whether the script must apply the write-only props. Omitted if it is `false` and none are configured.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub write_only_changed: Option<bool>,
     /// How the object entered the state. Only recorded if the schema has `needsOrigin: true` in `x-component`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,

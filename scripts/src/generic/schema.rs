@@ -5,7 +5,8 @@ use std::sync::Arc;
 use denobridge_core::cty::Type;
 use denobridge_core::schema::{Annotations, Attribute, Block, Description, DescriptionKind, Nesting, Schema};
 
-use crate::lifecycle::write_only::DETECT_WRITE_ONLY_CHANGES;
+use crate::lifecycle::object::WRITE_ONLY_VERSION;
+use crate::lifecycle::write_only::{self, DETECT_WRITE_ONLY_CHANGES};
 use denobridge_deno::limits::setting;
 
 fn with_description(mut attribute: Attribute, text: &str) -> Attribute {
@@ -204,10 +205,10 @@ pub(crate) fn resource() -> Schema {
             Attribute::new(DETECT_WRITE_ONLY_CHANGES, Type::Bool),
             "Whether a changed write-only value causes an update. Defaults to the provider's setting.",
         ),
-        computed(
-            Attribute::new("write_only_props_version", Type::Number),
-            "A counter that increments when `write_only_props` changes.",
-        ),
+        Attribute {
+            computed: true,
+            ..optional(Attribute::new(WRITE_ONLY_VERSION, Type::Number), write_only::VERSION_DESCRIPTION)
+        },
         computed(dynamic_attribute("state"), "The outputs returned by the script."),
         Attribute {
             sensitive: true,

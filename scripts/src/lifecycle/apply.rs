@@ -7,7 +7,7 @@ use denobridge_core::planning::same_value;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_deno::object_id::ReportedId;
 use denobridge_framework::erased::{Create, Delete, Update};
-use denobridge_framework::{Context, Outcome, PrivateData};
+use denobridge_framework::{Context, Outcome, PrivateData, PrivateDataError};
 
 use super::object::{self, STATE_ATTRIBUTES, WRITE_ONLY_VERSION, props_json, write_only_json};
 use super::write_only::{self, ChangeStatus};
@@ -71,7 +71,7 @@ pub(super) async fn create(
     let planned = planned.with_attribute("id", Value::string(id));
     let mut object = merge_states(&call, &response, planned, None, &mut diagnostics);
     if !attribute(&object, WRITE_ONLY_VERSION).is_known() {
-        object = object.with_attribute(WRITE_ONLY_VERSION, Value::number(1));
+        object = object.with_attribute(WRITE_ONLY_VERSION, write_only::initial_version(&config));
     }
 
     // Write-only props are never stored, so later plans detect changes by their hash.
@@ -116,6 +116,22 @@ fn resolve_created_id(
 }
 
 pub(super) async fn update(context: &Context, script: &Script, request: Update<'_>) -> Result<Outcome, Diagnostic> {
+    let is_unfinished = partial_create::is_marked(request.private);
+    call_update(context, script, request, is_unfinished).await
+}
+
+/// Finishes an adoption with `update`.
+pub(super) async fn adopt(context: &Context, script: &Script, request: Update<'_>) -> Result<Outcome, Diagnostic> {
+    call_update(context, script, request, true).await
+}
+
+/// Calls `update`. A new object may lack the write-only props, so they count as changed if `is_new` is set.
+async fn call_update(
+    context: &Context,
+    script: &Script,
+    request: Update<'_>,
+    is_new: bool,
+) -> Result<Outcome, Diagnostic> {
     let Update { config, prior, planned, private } = request;
 
     // Without `update`, only a change that does not affect the object is planned as an update.
@@ -123,13 +139,21 @@ pub(super) async fn update(context: &Context, script: &Script, request: Update<'
         return store_without_update(script, planned, &prior);
     }
 
+    let planned = resolve_write_only_version(planned, &prior, &config, private)?;
+    let version_change = write_only::compare_version(attribute(&planned, WRITE_ONLY_VERSION), &prior);
+    let is_write_only_changed = is_new || version_change != ChangeStatus::Unchanged;
+
+    let next_write_only_props = write_only_json(&config);
+    let reports_change = is_write_only_changed || next_write_only_props.is_some();
+
     let request = UpdateRequest {
         id: object::to_json(&prior, "id"),
         next_props: props_json(&planned),
         current_props: props_json(&prior),
         current_state: object::to_json(&prior, "state"),
         current_sensitive_state: object::to_json(&prior, "sensitive_state"),
-        next_write_only_props: write_only_json(&config),
+        next_write_only_props,
+        write_only_changed: reports_change.then_some(is_write_only_changed),
         origin: Origin::load(private),
         unfinished: partial_create::is_marked(private).then_some(true),
     };
@@ -145,7 +169,10 @@ pub(super) async fn update(context: &Context, script: &Script, request: Update<'
 
     let planned = planned.with_attribute("id", attribute(&prior, "id").clone());
     let object = merge_states(&call, &response, planned, Some(&prior), &mut diagnostics);
-    let object = update_write_only_version(object, &prior, &config, private)?;
+
+    if is_write_only_changed {
+        write_only::store_hash(private, attribute(&config, "write_only_props")).map_err(private_data_error)?;
+    }
     Ok(Outcome { state: Some(object), diagnostics })
 }
 
@@ -183,36 +210,24 @@ fn reject_changed_id(call: &ScriptCall<'_>, response: &Response, prior: &Value, 
     }
 }
 
-/// Stores the hash of the updated write-only props, and sets their version if the plan left it unknown.
-fn update_write_only_version(
-    object: Value,
+/// Sets the version of the write-only props if the plan left it unknown.
+fn resolve_write_only_version(
+    planned: Value,
     prior: &Value,
     config: &Value,
-    private: &mut PrivateData,
+    private: &PrivateData,
 ) -> Result<Value, Diagnostic> {
+    if attribute(&planned, WRITE_ONLY_VERSION).is_known() {
+        return Ok(planned);
+    }
+
     let props = attribute(config, "write_only_props");
-    let to_error = |error: denobridge_framework::PrivateDataError| ScriptMethod::Update.error(error.to_string());
-
-    let change = write_only::detect_change(private, props).map_err(to_error)?;
-    if change != ChangeStatus::Unchanged {
-        write_only::store_hash(private, props).map_err(to_error)?;
-    }
-
-    if attribute(&object, WRITE_ONLY_VERSION).is_known() {
-        return Ok(object);
-    }
-
-    let version = match change {
-        ChangeStatus::Unchanged => attribute(prior, WRITE_ONLY_VERSION).clone(),
-        ChangeStatus::Changed | ChangeStatus::Unknown => next_version(prior),
-    };
-    Ok(object.with_attribute(WRITE_ONLY_VERSION, version))
+    let change = write_only::detect_change(private, props).map_err(private_data_error)?;
+    Ok(planned.with_attribute(WRITE_ONLY_VERSION, write_only::next_version(config, prior, change)))
 }
 
-/// Returns the next version number for the write-only props of `prior`.
-pub(crate) fn next_version(prior: &Value) -> Value {
-    let version = attribute(prior, WRITE_ONLY_VERSION).as_number().and_then(denobridge_core::cty::Number::to_i64);
-    Value::number(version.unwrap_or(0).saturating_add(1))
+fn private_data_error(error: PrivateDataError) -> Diagnostic {
+    ScriptMethod::Update.error(error.to_string())
 }
 
 /// Adds the response's states to the object. An invalid state becomes null and causes an error.

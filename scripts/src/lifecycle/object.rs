@@ -13,7 +13,7 @@ use serde_json::{Value as Json, json};
 use super::DETECT_WRITE_ONLY_CHANGES;
 use crate::client::{attribute, values};
 
-/// The attribute that increments when the write-only props change.
+/// The attribute whose change is a change of the write-only props. It increments unless the user sets it.
 pub(crate) const WRITE_ONLY_VERSION: &str = "write_only_props_version";
 
 /// The attributes that hold the script's outputs.
@@ -27,7 +27,7 @@ static BLOCK: LazyLock<Block> = LazyLock::new(|| {
         optional("props", Type::Dynamic),
         Attribute { write_only: true, ..optional("write_only_props", Type::Dynamic) },
         optional(DETECT_WRITE_ONLY_CHANGES, Type::Bool),
-        computed(WRITE_ONLY_VERSION, Type::Number),
+        Attribute { optional: true, ..computed(WRITE_ONLY_VERSION, Type::Number) },
         computed("state", Type::Dynamic),
         Attribute { sensitive: true, ..computed("sensitive_state", Type::Dynamic) },
         computed("id", Type::String),

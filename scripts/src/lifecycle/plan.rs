@@ -10,7 +10,6 @@ use denobridge_deno::{ScriptError, ScriptErrorKind};
 use denobridge_framework::{Context, PlanEdit, PlanKind};
 use serde_json::{Value as Json, json};
 
-use super::apply::next_version;
 use super::object::{self, STATE_ATTRIBUTES, WRITE_ONLY_VERSION, props_json};
 use super::write_only::{self, ChangeStatus};
 use super::{ExtraFields, defaults, outside_changes, partial_create, unknown_settings};
@@ -195,7 +194,7 @@ fn plan_write_only(runner: &ScriptRunner, plan: &mut PlanEdit) -> Result<ChangeS
     match plan.kind() {
         PlanKind::Delete => return Ok(ChangeStatus::Unchanged),
         PlanKind::Create => {
-            plan.set(WRITE_ONLY_VERSION, Value::number(1));
+            plan.set(WRITE_ONLY_VERSION, write_only::initial_version(plan.config()));
             return Ok(ChangeStatus::Changed);
         }
         PlanKind::Update => {}
@@ -208,12 +207,7 @@ fn plan_write_only(runner: &ScriptRunner, plan: &mut PlanEdit) -> Result<ChangeS
         plan.expect_changes();
     }
 
-    match change {
-        ChangeStatus::Unchanged => plan.set(WRITE_ONLY_VERSION, attribute(plan.prior(), WRITE_ONLY_VERSION).clone()),
-        ChangeStatus::Changed => plan.set(WRITE_ONLY_VERSION, next_version(plan.prior())),
-        // The version stays unknown.
-        ChangeStatus::Unknown => {}
-    }
+    plan.set(WRITE_ONLY_VERSION, write_only::next_version(plan.config(), plan.prior(), change));
     Ok(change)
 }
 

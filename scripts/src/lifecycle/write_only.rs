@@ -1,13 +1,16 @@
 //! Detects changes to write-only props without storing them. Private data holds a hash that is salted per object and
 //! deliberately slow, to resist brute-forcing short secrets.
 //!
-//! The Go provider stores a plain SHA-256 under [`LEGACY_HASH_KEY`]. That hash is used until the next update replaces it.
+//! A change is planned as a new version. If the user configures the version, only its change counts.
+//!
+//! The Go provider stores a plain SHA-256 under [`LEGACY_HASH_KEY`]. That hash is used until the props change.
 
 use std::num::NonZeroU32;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use denobridge_core::cty::Value;
+use denobridge_core::cty::{Number, Type, Value};
+use denobridge_core::planning::same_value;
 use denobridge_framework::{PlanEdit, PrivateData, PrivateDataError};
 use rand::RngCore as _;
 use ring::pbkdf2;
@@ -15,12 +18,17 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use sha2::{Digest as _, Sha256};
 
+use super::object::WRITE_ONLY_VERSION;
 use crate::client::attribute;
 use crate::client::runtime::ScriptRunner;
 use crate::client::values;
 
 /// The attribute, of the provider and of a resource, that switches change detection on or off.
 pub(crate) const DETECT_WRITE_ONLY_CHANGES: &str = "detect_write_only_changes";
+
+/// The description of the version attribute in schemas.
+pub(crate) const VERSION_DESCRIPTION: &str = "The version of the write-only values. If set, only its change counts as \
+    a change of those values. By default, it increments when they change.";
 
 const SALTED_HASH_KEY: &str = "write_only_props_digest";
 const LEGACY_HASH_KEY: &str = "write_only_props_hash";
@@ -41,7 +49,7 @@ struct LegacyHash {
     hash: String,
 }
 
-/// Whether the write-only props changed since the script last received them.
+/// Whether the write-only props changed since their last applied change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ChangeStatus {
     Unchanged,
@@ -68,11 +76,42 @@ impl ChangeDetection {
     }
 }
 
+/// Returns the version that the user has set, which may be unknown.
+fn configured_version(config: &Value) -> Option<&Value> {
+    Some(attribute(config, WRITE_ONLY_VERSION)).filter(|version| !version.is_null())
+}
+
+/// Returns the version of an object that is created, adopted or taken over.
+pub(crate) fn initial_version(config: &Value) -> Value {
+    configured_version(config).cloned().unwrap_or_else(|| Value::number(1))
+}
+
+/// Returns the version of `prior` after `change`.
+pub(super) fn next_version(config: &Value, prior: &Value, change: ChangeStatus) -> Value {
+    if let Some(version) = configured_version(config) {
+        return version.clone();
+    }
+
+    let current = attribute(prior, WRITE_ONLY_VERSION);
+    match change {
+        ChangeStatus::Unchanged => current.clone(),
+        ChangeStatus::Changed => {
+            let count = current.as_number().and_then(Number::to_i64).unwrap_or(0);
+            Value::number(count.saturating_add(1))
+        }
+        ChangeStatus::Unknown => Value::unknown(Type::Number),
+    }
+}
+
 /// Returns the change to plan for an existing object.
 ///
-/// The hash is stored even while detection is off. Turning detection on therefore causes an update only if the props
-/// differ from those that the script last received.
+/// The hash is that of the last change. Turning detection on, or removing a configured version, therefore causes an
+/// update only if the props differ from those of that change.
 pub(crate) fn planned_change(runner: &ScriptRunner, plan: &PlanEdit) -> Result<ChangeStatus, PrivateDataError> {
+    if let Some(version) = configured_version(plan.config()) {
+        return Ok(compare_version(version, plan.prior()));
+    }
+
     let detection = ChangeDetection::from_config(plan.config()).unwrap_or(runner.detect_write_only_changes);
     let props = attribute(plan.config(), "write_only_props");
 
@@ -83,6 +122,19 @@ pub(crate) fn planned_change(runner: &ScriptRunner, plan: &PlanEdit) -> Result<C
             Ok(ChangeStatus::Unknown)
         }
         ChangeDetection::Off | ChangeDetection::Unknown => Ok(ChangeStatus::Unchanged),
+    }
+}
+
+/// Compares `version` with that of `prior`.
+pub(super) fn compare_version(version: &Value, prior: &Value) -> ChangeStatus {
+    let current = attribute(prior, WRITE_ONLY_VERSION);
+
+    if !version.is_known() {
+        ChangeStatus::Unknown
+    } else if (version.is_null() && current.is_null()) || same_value(version, current) {
+        ChangeStatus::Unchanged
+    } else {
+        ChangeStatus::Changed
     }
 }
 
@@ -207,7 +259,6 @@ fn format_go_number(number: f64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use denobridge_core::cty::Type;
     use serde_json::json;
 
     fn secret_props(text: &str) -> Value {

@@ -13,6 +13,10 @@ use super::parameter::compressed::Compressed;
 /// It is excluded from diffs and digests, because it changes with denobridge rather than the scripts.
 const DENO_SETTINGS_TYPE: &str = "type ProviderDeno";
 
+/// The inputs that denobridge adds to a resource with write-only props.
+const WRITE_ONLY_VERSION: &str = "writeOnlyPropsVersion";
+const DETECT_WRITE_ONLY_CHANGES: &str = "detectWriteOnlyChanges";
+
 /// The suffix that marks a required input.
 const REQUIRED_SUFFIX: &str = "!";
 
@@ -60,7 +64,7 @@ impl ApiSummary {
         };
 
         for (token, resource) in object_fields(&schema["resources"]) {
-            let inputs = property_types(&resource["inputProperties"], &resource["requiredInputs"]);
+            let inputs = resource_inputs(resource);
             let outputs = property_types(&resource["properties"], &Json::Null);
             let secrets = secret_names(&[&resource["inputProperties"], &resource["properties"]]);
             add("resource", token, ComponentSummary { inputs, outputs, secrets });
@@ -233,6 +237,17 @@ fn object_fields(object: &Json) -> impl Iterator<Item = (&String, &Json)> {
     object.as_object().into_iter().flatten()
 }
 
+/// Returns a resource's inputs, without the built-in write-only version. Released SDKs have it only as an output.
+fn resource_inputs(resource: &Json) -> BTreeMap<String, String> {
+    let mut inputs = property_types(&resource["inputProperties"], &resource["requiredInputs"]);
+
+    // A resource without write-only props can have its own prop of that name.
+    if inputs.contains_key(DETECT_WRITE_ONLY_CHANGES) {
+        inputs.remove(WRITE_ONLY_VERSION);
+    }
+    inputs
+}
+
 fn property_types(properties: &Json, required: &Json) -> BTreeMap<String, String> {
     let required: BTreeSet<&str> = required.as_array().into_iter().flatten().filter_map(Json::as_str).collect();
 
@@ -389,6 +404,20 @@ mod tests {
 
         assert!(before.diff(&after).is_empty());
         assert_eq!(before.digest(), after.digest());
+    }
+
+    #[test]
+    fn ignores_only_builtin_version_input() {
+        let digest = |inputs: &[&str]| {
+            let mut schema = schema();
+            for name in inputs {
+                schema["resources"]["infra:index:Bucket"]["inputProperties"][*name] = json!({"type": "integer"});
+            }
+            ApiSummary::from_schema(&schema).digest()
+        };
+
+        assert_eq!(digest(&[DETECT_WRITE_ONLY_CHANGES]), digest(&[DETECT_WRITE_ONLY_CHANGES, WRITE_ONLY_VERSION]));
+        assert_ne!(digest(&[]), digest(&[WRITE_ONLY_VERSION]));
     }
 
     #[test]

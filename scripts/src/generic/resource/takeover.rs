@@ -14,6 +14,7 @@ use crate::lifecycle::object::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION};
 use crate::lifecycle::takeover::{
     begin, changed_triggers_warning, difference_warning, finish, require_arguments, verify,
 };
+use crate::lifecycle::write_only;
 
 /// Moves an object to the generic resource.
 pub(super) fn move_state(mut request: Move<'_>) -> Result<Outcome, Diagnostic> {
@@ -26,7 +27,7 @@ pub(super) async fn plan(context: &Context, plan: &mut PlanEdit, id: Value) -> R
     require_arguments(&schema::resource().block, plan.config())?;
 
     plan.set("id", id);
-    plan.set(WRITE_ONLY_VERSION, Value::number(1));
+    plan.set(WRITE_ONLY_VERSION, write_only::initial_version(plan.config()));
 
     let planned = plan.planned();
     let is_known = SCRIPT_ATTRIBUTES.iter().chain(&["props"]).all(|name| attribute(planned, name).is_wholly_known());

@@ -1,5 +1,6 @@
 //! `find` and adoption, for a script without a schema.
 
+use denobridge_core::cty::Value;
 use denobridge_framework::host::{Host, HostOptions};
 use denobridge_hosts::stored_objects::StoredObject;
 use denobridge_process::children::{Watcher, WatcherProgram};
@@ -43,6 +44,18 @@ async fn adopts_only_a_listed_type() {
         assert_eq!(state.as_ref().and_then(|state| attribute(state, "id").as_str()), id, "{types}");
         assert!(!fixture.take_methods().contains(&"create".to_owned()));
     }
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn adoption_keeps_configured_version() {
+    let fixture = with_existing_object(RESOURCE, json!({})).await;
+    let config = fixture.config_with_props(&json!({ "size": 2 }));
+
+    let adopted = fixture.apply_ok(&config.with_attribute("write_only_props_version", Value::number(7)), None).await;
+
+    assert_eq!(attribute(&adopted, "write_only_props_version"), &Value::number(7));
+    assert!(fixture.take_calls().last().unwrap().contains(r#""writeOnlyChanged":true"#));
 }
 
 #[needs(deno)]

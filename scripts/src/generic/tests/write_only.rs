@@ -142,3 +142,46 @@ async fn toggling_change_detection_skips_script() {
         assert_eq!(fixture.take_methods(), [""; 0]);
     }
 }
+
+fn config_with_version(fixture: &ProviderFixture, text: &str, version: Value) -> Value {
+    write_only_config(fixture, text).with_attribute("write_only_props_version", version)
+}
+
+fn reports_change(fixture: &ProviderFixture) -> bool {
+    fixture.take_calls().last().unwrap().contains(r#""writeOnlyChanged":true"#)
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn configured_version_replaces_detection() {
+    let fixture = ProviderFixture::new().await;
+    let state = fixture.apply_ok(&config_with_version(&fixture, "one", Value::number(7)), None).await;
+    assert_eq!(version(&state), &Value::number(7));
+
+    let new_value = config_with_version(&fixture, "two", Value::number(7));
+    assert_eq!(fixture.plan_ok(&new_value, Some(&state)).await.action, Action::NoOp);
+
+    let unknown = config_with_version(&fixture, "one", Value::unknown(Type::Number));
+    assert_eq!(fixture.plan_ok(&unknown, Some(&state)).await.action, Action::Update);
+
+    let state = fixture.apply_ok(&config_with_version(&fixture, "one", Value::number(3)), Some(&state)).await;
+    assert_eq!(version(&state), &Value::number(3));
+    assert!(reports_change(&fixture));
+
+    assert_eq!(fixture.plan_ok(&write_only_config(&fixture, "one"), Some(&state)).await.action, Action::NoOp);
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn unplanned_change_stays_pending() {
+    let fixture = ProviderFixture::new().await;
+    let state = fixture.apply_ok(&write_only_config(&fixture, "one"), None).await;
+    let edit = |config: Value| config.with_attribute("props", value(&json!({ "n": 2 })));
+
+    let state = fixture.apply_ok(&edit(config_with_detection(&fixture, "two", Some(false))), Some(&state)).await;
+    assert!(fixture.take_calls().last().unwrap().contains(r#""writeOnlyChanged":false"#));
+
+    let state = fixture.apply_ok(&edit(write_only_config(&fixture, "two")), Some(&state)).await;
+    assert_eq!(version(&state), &Value::number(2));
+    assert!(reports_change(&fixture));
+}

@@ -254,11 +254,12 @@ async fn adopt(
 ) -> Result<Outcome, Diagnostics> {
     let Create { config, planned, private } = request;
     let Match { id, object, comparison, warnings } = found;
-    let next = defaults::with_planned_defaults(&planned, private).with_attribute(WRITE_ONLY_VERSION, Value::number(1));
+    let version = write_only::initial_version(&config);
+    let next = defaults::with_planned_defaults(&planned, private).with_attribute(WRITE_ONLY_VERSION, version);
 
     let Outcome { state, mut diagnostics } = if lifecycle.updates {
         let prior = object.clone().with_attribute("props", confirmed_props(&comparison));
-        apply::update(context, script, Update { config: config.clone(), prior, planned: next, private }).await?
+        apply::adopt(context, script, Update { config: config.clone(), prior, planned: next, private }).await?
     } else {
         let mut stored = next.with_attribute("id", Value::string(&id));
         for name in STATE_ATTRIBUTES {

@@ -12,7 +12,7 @@ use serde_json::Value as Json;
 
 use super::ComponentName;
 use crate::client::values;
-use crate::lifecycle::DETECT_WRITE_ONLY_CHANGES;
+use crate::lifecycle::{DETECT_WRITE_ONLY_CHANGES, write_only};
 use crate::package::ProviderError;
 use crate::package::error::SchemaErrorKind;
 use crate::package::rules::{LifecycleRules, SchemaNode, with_nested_defaults, with_valid_nulls};
@@ -284,10 +284,9 @@ impl AttributeLayout {
         if self.tracks_write_only_props() {
             let annotations = Annotations { whole_number: true, ..Annotations::default() };
             attributes.push(Attribute {
+                optional: true,
                 computed: true,
-                description: markdown_description(Some(
-                    "A counter that increments when a write-only attribute changes.",
-                )),
+                description: markdown_description(Some(write_only::VERSION_DESCRIPTION)),
                 annotations: Some(Arc::new(annotations)),
                 ..Attribute::new(WRITE_ONLY_VERSION, Type::Number)
             });
@@ -317,6 +316,14 @@ impl AttributeLayout {
         match config.attribute(DETECT_WRITE_ONLY_CHANGES) {
             Some(flag) if self.has_change_detection_flag() => flag.clone(),
             _ => Value::null(Type::Bool),
+        }
+    }
+
+    /// Returns the configured `write_only_props_version`, or null if the resource lacks the built-in attribute.
+    pub(crate) fn configured_version(&self, config: &Value) -> Value {
+        match config.attribute(WRITE_ONLY_VERSION) {
+            Some(version) if self.tracks_write_only_props() => version.clone(),
+            _ => Value::null(Type::Number),
         }
     }
 

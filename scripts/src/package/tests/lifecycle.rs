@@ -115,6 +115,23 @@ async fn write_only_change_triggers_update() {
 
 #[needs(deno)]
 #[tokio::test]
+async fn only_configured_version_triggers_update() {
+    let fixture = PackageFixture::new(bucket_description()).await;
+    fixture.set_responses(
+        &json!({ "create": create_response(), "update": { "result": { "state": { "etag": "e2", "region": "eu" } } } }),
+    );
+    let config = |password: &str, version: u32| json!({ "bucket_name": "a", "master_password": password, "write_only_props_version": version });
+
+    let state = fixture.apply_ok(&config("one-1", 7), None).await;
+    assert_eq!(fixture.plan_ok(&fixture.config(&config("two-2", 7)), Some(&state)).await.action, Action::NoOp);
+
+    let state = fixture.apply_ok(&config("two-2", 9), Some(&state)).await;
+    assert_eq!(state_json(&state)["write_only_props_version"], json!(9));
+    assert!(fixture.take_calls().pop().unwrap().contains(r#""writeOnlyChanged":true"#));
+}
+
+#[needs(deno)]
+#[tokio::test]
 async fn server_chosen_prop_is_not_sent_back() {
     let fixture = PackageFixture::new(bucket_description()).await;
     fixture.set_responses(

@@ -85,6 +85,7 @@ impl TypedResource {
             ("props", layout.script_props(&marked, &omitted)),
             ("write_only_props", layout.write_only_props(&marked)),
             (lifecycle::DETECT_WRITE_ONLY_CHANGES, layout.change_detection_flag(config)),
+            (object::WRITE_ONLY_VERSION, layout.configured_version(config)),
         ];
         let config = object::new(attributes);
 

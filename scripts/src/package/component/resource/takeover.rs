@@ -13,7 +13,7 @@ use super::super::script::has_unknown_settings;
 use super::read::into_warning;
 use super::{TypedResource, attribute, private_data};
 use crate::client::ScriptMethod;
-use crate::lifecycle::{DETECT_WRITE_ONLY_CHANGES, takeover};
+use crate::lifecycle::{DETECT_WRITE_ONLY_CHANGES, takeover, write_only};
 use crate::package::rules::{Comparator, Planner, SchemaNode, visible_part, with_fallback};
 
 /// The result of adopting the configured props.
@@ -81,7 +81,7 @@ impl TypedResource {
         }
 
         if layout.tracks_write_only_props() {
-            planned = planned.with_attribute(WRITE_ONLY_VERSION, Value::number(1));
+            planned = planned.with_attribute(WRITE_ONLY_VERSION, write_only::initial_version(&config));
         }
         if layout.has_change_detection_flag() {
             planned = planned.with_attribute(DETECT_WRITE_ONLY_CHANGES, layout.change_detection_flag(&config));

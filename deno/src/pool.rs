@@ -179,8 +179,14 @@ impl Pool {
 
     fn with_budget(options: PoolOptions, budget: Arc<ProcessBudget>) -> Self {
         let closed = CancellationToken::new();
-        let shared =
-            entry::PoolContext { options, budget, dev_tools: DevTools::default(), closed, tasks: TaskTracker::new() };
+        let shared = entry::PoolContext {
+            options,
+            budget,
+            dev_tools: DevTools::default(),
+            closed,
+            shared_pins: Arc::default(),
+            tasks: TaskTracker::new(),
+        };
         Self { shared, entries: Mutex::default(), sharing: OnceLock::new(), healthy: Mutex::default() }
     }
 
@@ -290,12 +296,12 @@ impl Pool {
         }
     }
 
-    /// Protects this script's processes from eviction at the process limit. They still stop after [`Limits::idle`].
+    /// Protects this script's processes from eviction at the process limit, and from [`Limits::idle`].
     ///
     /// Returns `None` if the script's path cannot be resolved. A later call to the script reports that error.
     #[doc(hidden)]
     pub fn pin(&self, spec: &ScriptSpec) -> Option<PinGuard> {
-        self.entry(spec).ok().map(|entry| entry.pin())
+        self.entry(spec).ok().map(|entry| entry.pin(self.may_share(spec)))
     }
 
     /// Returns `true` if the call is cancelled or the pool is closed.

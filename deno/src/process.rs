@@ -315,7 +315,8 @@ impl ScriptProcess {
                     log: options.log.clone(),
                     progress: progress.clone().filter(|_| method == "invoke"),
                 };
-                let pending = PendingCall { progress, reported_id, output, locks: Some(lock_sender) };
+                let denied_commands = record.denied_commands.for_method(method);
+                let pending = PendingCall { progress, reported_id, output, locks: Some(lock_sender), denied_commands };
                 let mut call = self.shared.send(&route.to_string(), params, pending)?;
                 self.wait_for_response(Some(call.id), call.response(), lock_requests, running).await
             }
@@ -325,6 +326,7 @@ impl ScriptProcess {
                 self.wait_for_response(None, response, lock_requests, running).await
             }
         };
+        self.shared.forward_denied_commands(record.denied_commands.for_method(method), &outcome);
 
         match outcome {
             Ok(value) => {
@@ -517,6 +519,12 @@ impl ScriptProcess {
             exit => self.shared.log.log_lifecycle(LogLevel::Debug, &format!("terminated with {exit}")),
         }
     }
+}
+
+/// Returns `true` if a script's `configure` responded with an error, as opposed to timing out or crashing.
+pub(crate) fn threw_in_configure(error: &ScriptErrorKind) -> bool {
+    let ScriptErrorKind::NotConfigured { reason } = error else { return false };
+    matches!(**reason, ScriptErrorKind::Refused { .. } | ScriptErrorKind::PermissionDenied { .. })
 }
 
 impl Drop for ScriptProcess {

@@ -16,7 +16,7 @@ use crate::http::Transport;
 use crate::lifecycle::Lifecycle;
 use crate::lock::CallLock;
 use crate::log::{LogLevel, LogSink};
-use crate::process::{ProcessPhase, ScriptCapabilities, ScriptProcess};
+use crate::process::{ProcessPhase, ScriptCapabilities, ScriptProcess, threw_in_configure};
 use crate::release::PreparedRelease;
 use crate::stamp::ScriptStamp;
 use parking_lot::Mutex;
@@ -49,6 +49,8 @@ pub(super) struct PoolContext {
     pub(super) dev_tools: crate::dev_tools::DevTools,
     /// Cancelled when the pool shuts down or is dropped.
     pub(super) closed: CancellationToken,
+    /// Has a weak reference for each live [`PinGuard`] of a script that may share a process.
+    pub(super) shared_pins: Arc<()>,
     /// Tasks that start or stop processes.
     pub(super) tasks: TaskTracker,
 }
@@ -69,6 +71,8 @@ pub(super) struct ScriptEntry {
     served: Mutex<Option<ScriptStamp>>,
     /// The lifecycle that a version of the script declared.
     lifecycle: Mutex<Option<(ScriptStamp, Lifecycle)>>,
+    /// The error that `configure` threw in a version of the script.
+    configure_error: Mutex<Option<(ScriptStamp, ScriptErrorKind)>>,
     /// The cached stamp and the time it was read.
     seen: Mutex<Option<(Instant, ScriptStamp)>>,
     /// Whether the latest process requested one call at a time.
@@ -185,6 +189,7 @@ impl ScriptEntry {
             fresh: Semaphore::new(pool.options.limits.processes.max(1)),
             served: Mutex::default(),
             lifecycle: Mutex::default(),
+            configure_error: Mutex::default(),
             seen: Mutex::default(),
             exclusive: AtomicBool::new(false),
             pins: Arc::default(),
@@ -284,6 +289,28 @@ impl ScriptEntry {
         self.lifecycle.lock().as_ref().map(|(_, lifecycle)| *lifecycle)
     }
 
+    /// Awaits `start`, unless `configure` has thrown in this version of the script. Repeating a failed login can lock an
+    /// account.
+    pub(super) async fn unless_configure_threw<T>(
+        &self,
+        start: impl Future<Output = Result<T, ScriptErrorKind>>,
+    ) -> Result<T, ScriptErrorKind> {
+        let current = self.current_stamp()?;
+        if let Some((stamp, error)) = &*self.configure_error.lock()
+            && *stamp == current
+        {
+            return Err(error.clone());
+        }
+
+        let result = start.await;
+        if let Err(error) = &result
+            && threw_in_configure(error)
+        {
+            *self.configure_error.lock() = Some((current, error.clone()));
+        }
+        result
+    }
+
     /// Waits for a free process, starting another if that is faster.
     pub(super) async fn acquire(
         self: &Arc<Self>,
@@ -354,7 +381,8 @@ impl ScriptEntry {
         let activity = self.pool.budget.reserve(self).await.ok_or(ScriptErrorKind::ShutDown)?;
 
         // Starting a process is a large and deeply nested future, which every call would otherwise contain.
-        let launch: Pin<Box<dyn Future<Output = _> + Send>> = Box::pin(self.launch(caller, &activity));
+        let launch: Pin<Box<dyn Future<Output = _> + Send>> =
+            Box::pin(self.unless_configure_threw(self.launch(caller, &activity)));
         let process = launch.await?;
         activity.set_phase(ProcessPhase::Busy, Instant::now());
 
@@ -473,7 +501,7 @@ impl ScriptEntry {
 
             // Read the stamp first, so a change during startup marks the process as outdated.
             let stamp = self.current_stamp()?;
-            let process = self.launch(starter.as_ref(), &activity).await?;
+            let process = self.unless_configure_threw(self.launch(starter.as_ref(), &activity)).await?;
             Ok(Some((stamp, process)))
         };
         let result = tokio::select! {
@@ -557,6 +585,10 @@ impl ScriptEntry {
     /// Stops expired idle processes. Returns the delay until the next check, or `None` if no processes remain.
     fn stop_idle(&self) -> Option<Duration> {
         let idle_timeout = self.pool.options.limits.idle;
+        if self.has_open_resource() {
+            return Some(idle_timeout);
+        }
+
         let now = Instant::now();
 
         let mut state = self.state.lock();

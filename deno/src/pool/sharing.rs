@@ -50,6 +50,10 @@ impl Pool {
         self.members().is_some_and(|members| members.contains_key(spec))
     }
 
+    pub(super) fn may_share(&self, spec: &ScriptSpec) -> bool {
+        self.sharing.get().is_some_and(|sharing| sharing.scripts.contains(spec))
+    }
+
     /// Returns the place of the script that has the entry `own`, or `None` if it has its own process.
     pub(super) async fn find_member(
         &self,
@@ -91,16 +95,18 @@ impl Member {
         own: &ScriptEntry,
         caller: Option<&Arc<dyn LogSink>>,
     ) -> Result<(ProcessLease, ScriptCapabilities), ScriptErrorKind> {
-        let stamp = own.current_stamp()?;
         let options = &pool.shared.options;
         let log = pool.member_log(own, caller);
 
         // The script has received no request if the process stops accepting calls before it is loaded.
         loop {
             let lease = self.entry.acquire(Some(&log)).await?.with_caller_log(Some(&log));
+
+            // With an outdated stamp, this call would retire every process that loads the saved script.
+            let stamp = own.current_stamp()?;
             let loading = lease.process().load_member(self.index, &stamp, &options.configuration, options.limits.start);
 
-            if let Some(capabilities) = loading.await? {
+            if let Some(capabilities) = own.unless_configure_threw(loading).await? {
                 return Ok((lease, capabilities));
             }
         }

@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use rustc_hash::FxHashMap;
 use tokio::sync::OnceCell;
 
-use super::{ScriptCapabilities, ScriptProcess};
+use super::{ScriptCapabilities, ScriptProcess, threw_in_configure};
 use crate::error::ScriptErrorKind;
 use crate::provider_config::Configuration;
 use crate::stamp::ScriptStamp;
@@ -23,8 +23,9 @@ pub(super) struct Members {
 struct LoadedScript {
     /// The version of the script that the process imports.
     stamp: ScriptStamp,
-    /// Set once the script is loaded and configured. `None` if the process was retired first.
-    capabilities: OnceCell<Option<ScriptCapabilities>>,
+    /// Set once the script is loaded and configured. `None` if the process was retired first, and an error if
+    /// `configure` threw.
+    capabilities: OnceCell<Result<Option<ScriptCapabilities>, ScriptErrorKind>>,
 }
 
 impl ScriptProcess {
@@ -47,8 +48,14 @@ impl ScriptProcess {
             return Ok(None);
         }
 
-        let start = || Box::pin(self.start_member(index, configuration, limit));
-        let capabilities = *script.capabilities.get_or_try_init(start).await?;
+        // After any other error, the next waiting call tries again.
+        let start = || async {
+            match Box::pin(self.start_member(index, configuration, limit)).await {
+                Err(error) if !threw_in_configure(&error) => Err(error),
+                result => Ok(result),
+            }
+        };
+        let capabilities = script.capabilities.get_or_try_init(start).await?.clone()?;
         Ok(capabilities.filter(|_| self.is_usable()))
     }
 

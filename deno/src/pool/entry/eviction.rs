@@ -3,24 +3,35 @@
 use super::ScriptEntry;
 use crate::log::LogLevel;
 use crate::process::ProcessActivity;
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Instant;
 use tokio::task::JoinHandle;
 
-/// Exempts a script's processes from the process limit until it is dropped.
+/// Exempts a script's processes from the process limit and the idle timeout until it is dropped.
 #[must_use]
 pub struct PinGuard {
     _count: Arc<()>,
+    _shared_count: Option<Weak<()>>,
 }
 
 impl ScriptEntry {
-    pub(in crate::pool) fn pin(&self) -> PinGuard {
-        PinGuard { _count: Arc::clone(&self.pins) }
+    pub(in crate::pool) fn pin(&self, may_share: bool) -> PinGuard {
+        let shared_count = may_share.then(|| Arc::downgrade(&self.pool.shared_pins));
+        PinGuard { _count: Arc::clone(&self.pins), _shared_count: shared_count }
+    }
+
+    /// Returns `true` if a [`PinGuard`] exists for a script that this entry's processes may run.
+    pub(super) fn has_open_resource(&self) -> bool {
+        if self.group.is_some() {
+            Arc::weak_count(&self.pool.shared_pins) > 0
+        } else {
+            Arc::strong_count(&self.pins) > 1
+        }
     }
 
     /// A shared process is always pinned, because its scripts may keep state in it for each other.
     pub(in crate::pool) fn is_pinned(&self) -> bool {
-        self.group.is_some() || Arc::strong_count(&self.pins) > 1
+        self.group.is_some() || self.has_open_resource()
     }
 
     /// Returns `true` if there are at least as many queued calls as pending process starts. A start becomes unnecessary

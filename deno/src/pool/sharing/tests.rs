@@ -221,3 +221,84 @@ async fn oldest_deno_uses_separate_processes() {
     assert_eq!(state(&fixture, &scripts[1], "read").await["name"], "second");
     assert_eq!(fixture.pool.process_count(), 2);
 }
+
+/// Writes a class whose `configure` counts its calls in the file `logins`, and then runs `body`.
+fn write_login(fixture: &PoolFixture, body: &str) -> ScriptSpec {
+    let logins = fixture.dir.path().join("logins");
+    let options =
+        format!("async configure() {{ Deno.writeTextFileSync({logins:?}, 'x', {{ append: true }}); {body} }}");
+
+    let mut spec = write_class(fixture, "login", LIBRARY, &options);
+    spec.permissions.allow.push("write".into());
+    spec
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn configure_that_threw_is_not_repeated() {
+    for (is_shared, body, repeats) in
+        [(true, "throw new Error('no')", false), (false, "throw new Error('no')", false), (false, "Deno.exit(1)", true)]
+    {
+        let fixture = PoolFixture::new(Limits::default());
+        let spec = write_login(&fixture, body);
+        if is_shared {
+            let other = ScriptSpec { script: write_script(&fixture, "other", "", "").script, ..spec.clone() };
+            fixture.pool.allow_sharing([spec.clone(), other]);
+        }
+
+        for _ in 0..2 {
+            let errors = futures::future::join_all((0..3).map(|_| read_error(&fixture, &spec))).await;
+            assert!(errors.iter().all(|error| error.contains("Failed to configure")), "{errors:?}");
+        }
+
+        let logins = std::fs::read(fixture.dir.path().join("logins")).unwrap().len();
+        assert_eq!(logins > 1, repeats, "{is_shared} {body}");
+        assert_eq!(fixture.pool.is_shared(&spec), is_shared);
+    }
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn pinned_process_is_never_idle() {
+    for is_shared in [true, false] {
+        let idle = Duration::from_millis(50);
+        let fixture = PoolFixture::new(Limits { idle, ..Limits::default() });
+        let spec = write_script(&fixture, "tunnel", "", "");
+        if is_shared {
+            fixture.pool.allow_sharing([spec.clone(), write_script(&fixture, "other", "", "")]);
+        }
+
+        let pin = fixture.pool.pin(&spec);
+        let first = state(&fixture, &spec, "read").await["pid"].take();
+        tokio::time::sleep(4 * idle).await;
+        assert_eq!(state(&fixture, &spec, "read").await["pid"], first);
+
+        drop(pin);
+        while state(&fixture, &spec, "read").await["pid"] == first {
+            tokio::time::sleep(4 * idle).await;
+        }
+    }
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn script_saved_while_loading_restarts_once() {
+    let top = "Deno.writeTextFileSync(new URL('loads', import.meta.url), 'x', { append: true });
+               await new Promise((resolve) => setTimeout(resolve, 500));";
+    let fixture = PoolFixture::new(Limits::default());
+    let mut specs = [write_script(&fixture, "saved", top, ""), write_script(&fixture, "other", "", "")];
+    specs.iter_mut().for_each(|spec| spec.permissions.allow.push("write".into()));
+    fixture.pool.allow_sharing(specs.clone());
+
+    let loads = fixture.dir.path().join("loads");
+    let save_and_call = async {
+        while !loads.exists() {
+            tokio::time::sleep(Duration::from_millis(10)).await;
+        }
+        write_script(&fixture, "saved", top, "// Edited\n");
+        state(&fixture, &specs[0], "read").await
+    };
+    tokio::join!(state(&fixture, &specs[0], "read"), save_and_call);
+
+    assert_eq!(std::fs::read(loads).unwrap().len(), 2);
+}

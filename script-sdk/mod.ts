@@ -24,6 +24,12 @@ import "./src/console.ts";
 export * from "./src/action.ts";
 export { CommandError } from "./src/command_error.ts";
 export type { ProviderConfig } from "./src/config.ts";
+export {
+  type Connection,
+  connection,
+  type ConnectionCall,
+  type ConnectionDefinition,
+} from "./src/connection.ts";
 export type {
   CallContext,
   CreateContext,

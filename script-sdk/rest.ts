@@ -22,6 +22,7 @@ import "./src/console.ts";
 export type {
   Auth,
   BasicAuth,
+  ConnectionAuth,
   OAuth2Auth,
   TokenAuth,
 } from "./src/rest/auth.ts";

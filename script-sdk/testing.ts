@@ -20,12 +20,18 @@
  * @module
  */
 
+import { closeConnections } from "./src/connection.ts";
 import { restoreConsole } from "./src/console.ts";
 import { disableServer } from "./src/server.ts";
 
 disableServer();
 restoreConsole();
 
+// Deno has test hooks since version 2.5.
+Reflect.get(Deno.test, "afterEach")?.(closeConnections);
+
+export { closeConnections };
+export type { FakeRun } from "./src/define/run.ts";
 export { invoke, type Invoked } from "./src/testing/action.ts";
 export { call, type CallOptions, OperationFailed } from "./src/testing/call.ts";
 export { configure } from "./src/testing/configure.ts";

@@ -5,6 +5,7 @@
  */
 
 import type { ProviderConfig } from "./config.ts";
+import type { FakeRun } from "./define/run.ts";
 import type { Diagnostic } from "./diagnostics.ts";
 import { normalizeId, type ObjectId } from "./object_id.ts";
 
@@ -22,6 +23,9 @@ export const interruption: unique symbol = Symbol("interruption");
 
 /** The key of the host's internal services for commands. */
 export const commandHost: unique symbol = Symbol("commandHost");
+
+/** The key of the internal replacement for `run` in a test. */
+export const fakeRun: unique symbol = Symbol("fakeRun");
 
 /** What the host does for the commands of one call. */
 export interface CommandHost {
@@ -67,6 +71,8 @@ export interface CallContext {
   readonly [interruption]?: AbortSignal;
   /** Absent if no host has made the call, as in a test. */
   readonly [commandHost]?: CommandHost;
+  /** Replaces every command of the call, if a test has set it. */
+  readonly [fakeRun]?: FakeRun;
 }
 
 /** The last argument of a resource's `create`. */
@@ -120,6 +126,7 @@ export interface Caller {
   params?: unknown;
   interruption?: AbortSignal;
   commands?: CommandHost;
+  fakeRun?: FakeRun;
 }
 
 /**
@@ -142,6 +149,7 @@ export function createContext(
     [rawRequest]: caller.params,
     [interruption]: caller.interruption,
     [commandHost]: caller.commands,
+    [fakeRun]: caller.fakeRun,
     async reportId(id) {
       const normalizedId = normalizeId(id);
       if (normalizedId === undefined) {

@@ -5,9 +5,17 @@
  */
 
 import { connectToHost } from "./channel.ts";
+import { closeConnections } from "./connection.ts";
 import { enableLevelPrefixes } from "./console.ts";
 import type { Caller, CommandHost } from "./context.ts";
 import { withCreateGrace } from "./create_grace.ts";
+import { noteUngrantedPrograms } from "./denials.ts";
+import {
+  attributeDeniedCommands,
+  getUngrantedPrograms,
+  observeDeniedCommands,
+  reportDeniedCommands,
+} from "./denied_commands.ts";
 import {
   code,
   Connection,
@@ -73,6 +81,9 @@ export type Router = (
 let concurrentByDefault = true;
 let isServing = false;
 let takeProvider: ((served: Served) => void) | undefined;
+
+// A script can start a command while it loads.
+observeDeniedCommands();
 
 /** Stops providers from reading stdin, because tests call them directly. */
 export function disableServer(): void {
@@ -160,7 +171,12 @@ export async function serve(
     // The host limits its own waits, and that for a lock can take any time.
     responseTimeoutSec: Infinity,
   });
+  reportDeniedCommands((message, requestId) =>
+    void connection.notify("commandDenied", { message, requestId })
+  );
+
   await connection.run(readable);
+  await closeConnections();
 }
 
 /**
@@ -212,7 +228,18 @@ function createHandler(
       enableLevelPrefixes();
     }
 
-    const invoke: Invoke = (...request) => callProvider(...request, incoming);
+    const invoke: Invoke = (served, name, fields) =>
+      attributeDeniedCommands(incoming.id, async () => {
+        try {
+          return await callProvider(served, name, fields, incoming);
+        } catch (error) {
+          // No later call could report the refusals of a failed `configure`.
+          if (name === "configure") {
+            noteUngrantedPrograms(error, getUngrantedPrograms());
+          }
+          throw error;
+        }
+      });
     return route(method, params, invoke, incoming);
   };
 }
@@ -238,11 +265,13 @@ function describeConcurrency(
   return { concurrent: concurrent ?? concurrentByDefault };
 }
 
-/** Exits after responding to all pending requests. */
+/** Exits after responding to all pending requests, and closing connections. */
 export async function shutDown(connection: Connection): Promise<void> {
   // Yield so that the response to `shutdown` itself is queued first.
   await new Promise((resolve) => setTimeout(resolve));
   await connection.settled();
+
+  await closeConnections();
   Deno.exit(0);
 }
 

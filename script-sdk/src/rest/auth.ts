@@ -4,6 +4,14 @@
  * @module
  */
 
+import {
+  type Connection,
+  getSession,
+  isConnection,
+  reopen,
+} from "../connection.ts";
+import { type CallContext, reportSecret } from "../context.ts";
+import { NetworkError, RestError } from "./error.ts";
 import type { Json, RequestOptions } from "./options.ts";
 
 /** A bearer token or an API key. */
@@ -20,6 +28,12 @@ export interface TokenAuth {
   query?: string;
   /** A cookie to use instead of a header. */
   cookie?: string;
+}
+
+/** A token from a login. It is renewed when the server responds with 401. */
+export interface ConnectionAuth extends Omit<TokenAuth, "token"> {
+  /** A connection whose `open` returns the token. */
+  token: Connection<string>;
 }
 
 /** HTTP basic authentication. */
@@ -48,7 +62,7 @@ export interface OAuth2Auth {
 }
 
 /** The credentials for an API. */
-export type Auth = TokenAuth | BasicAuth | OAuth2Auth;
+export type Auth = TokenAuth | ConnectionAuth | BasicAuth | OAuth2Auth;
 
 /** Sends a request to the token endpoint, and returns the body. */
 export type TokenRequest = (
@@ -69,6 +83,8 @@ interface AccessToken {
 export class Credentials {
   /** The values to redact from errors. */
   readonly secrets: string[] = [];
+  /** The latest call that uses the API, which can open a connection. */
+  caller: Pick<CallContext, "config" | "signal"> | undefined;
   readonly #auths: Auth[];
   readonly #request: TokenRequest;
   #token: Promise<AccessToken> | undefined;
@@ -83,7 +99,9 @@ export class Credentials {
 
     for (const credential of this.#auths) {
       ensureComplete(credential);
-      this.addSecrets(getSecretValues(credential));
+      if (!usesConnection(credential)) {
+        this.addSecrets(getSecretValues(credential));
+      }
     }
     ensureDistinctTargets(this.#auths);
   }
@@ -94,23 +112,55 @@ export class Credentials {
   }
 
   /**
-   * Authenticates a request. For an access token, returns a function that
-   * discards it, so that the next request gets a new one.
+   * Authenticates a request. For tokens that can be renewed, returns a function
+   * that discards them, so that the next request gets new ones.
    */
   async apply(url: URL, headers: Headers): Promise<(() => void) | undefined> {
-    let discardToken: (() => void) | undefined;
+    const discards: (() => void)[] = [];
 
     for (const auth of this.#auths) {
       if ("tokenUrl" in auth) {
-        discardToken = await this.#applyOAuth2(auth, headers);
+        discards.push(await this.#applyOAuth2(auth, headers));
       } else if ("username" in auth) {
         this.#applyBasic(auth, headers);
+      } else if (usesConnection(auth)) {
+        discards.push(await this.#applyConnection(auth, url, headers));
       } else {
         applyToken(auth, url, headers);
       }
     }
 
-    return discardToken;
+    if (discards.length === 0) return undefined;
+    return () => discards.forEach((discard) => discard());
+  }
+
+  /** Adds a connection's token, and returns a function that reopens it. */
+  async #applyConnection(
+    auth: ConnectionAuth,
+    url: URL,
+    headers: Headers,
+  ): Promise<() => void> {
+    const caller = this.caller as CallContext | undefined;
+    if (caller === undefined) {
+      throw new Error(
+        "A connection can only be the token of an API from `defineApi`\nhint: await the connection, and pass the token",
+      );
+    }
+
+    const session = getSession(auth.token, caller);
+    const token = await session.client.catch(rethrowLoginError);
+    if (typeof token !== "string" || token.trim() === "") {
+      throw new Error("The API's connection did not return a token");
+    }
+
+    const secret = token.trim();
+    if (!this.secrets.includes(secret)) {
+      this.secrets.push(secret);
+      await caller[reportSecret]?.(secret);
+    }
+
+    applyToken({ ...auth, token }, url, headers);
+    return () => reopen(auth.token, session);
   }
 
   /**
@@ -179,6 +229,29 @@ export class Credentials {
   }
 }
 
+/** Returns `true` if a connection supplies the token. */
+function usesConnection(auth: Auth): auth is ConnectionAuth {
+  return "token" in auth && isConnection(auth.token);
+}
+
+/**
+ * Throws a plain error for a failed login. Otherwise, status 404 would make the
+ * requested object look deleted, and a network error would repeat the request.
+ */
+function rethrowLoginError(error: unknown): never {
+  if (error instanceof RestError || error instanceof NetworkError) {
+    throw new Error(`Failed to log in: ${error.message}`);
+  }
+
+  // The session reports a `TypeError` as an invalid header.
+  if (error instanceof TypeError) {
+    throw new Error(`Failed to log in: ${error.message}`, {
+      cause: error.cause,
+    });
+  }
+  throw error;
+}
+
 /** Throws if a credential that the scheme requires is missing or blank. */
 function ensureComplete(auth: Auth): void {
   if ("tokenUrl" in auth) {
@@ -186,13 +259,18 @@ function ensureComplete(auth: Auth): void {
     ensureSet("clientSecret", auth.clientSecret);
   } else if ("username" in auth) {
     ensureSet("username", auth.username);
-  } else {
+  } else if (!usesConnection(auth)) {
     ensureSet("token", auth.token);
   }
 }
 
 /** Throws if the credential `name` is missing or blank. */
 function ensureSet(name: string, value: string | undefined): void {
+  if (typeof value === "function") {
+    throw new TypeError(
+      `The API's ${name} is a function, but not a connection\nhint: only a token can be a connection. Import \`connection\` and \`defineApi\` from one copy of the library`,
+    );
+  }
   if (value?.trim()) return;
 
   throw new Error(

@@ -68,6 +68,8 @@ export function defineApi(
     }
 
     const client = new RestClient(cached.options, signal);
+    getSession(client).setCaller(context);
+
     const sensitiveConfig = getChild(config, "sensitive");
     addSecrets(client, collectStrings([sensitiveConfig, writeOnly]));
     return client;

@@ -46,7 +46,9 @@ export async function createObject(
   const existingId = await findExisting(planned);
   if (existingId !== undefined) {
     const { message } = createExistsError(existingId);
-    throw new Error(`${message}, or list its type in DENOBRIDGE_ADOPT`);
+    throw new Error(
+      `${message}, or list its type in DENOBRIDGE_ADOPT\nhint: if you renamed the resource, add a \`moved\` block or an alias instead`,
+    );
   }
 
   const created = await sendCreate(planned);

@@ -4,6 +4,7 @@
  * @module
  */
 
+import type { CallContext } from "../context.ts";
 import { reviveExactInteger } from "../json_rpc.ts";
 import { ensureArray } from "../values.ts";
 import { type BasicAuth, Credentials } from "./auth.ts";
@@ -28,6 +29,7 @@ import {
   mayFollowChange,
   type UncertainWrite,
 } from "./outcome.ts";
+import { RateLimit } from "./rate_limit.ts";
 import { isWebPage } from "./reason.ts";
 import { collectSecrets, redact } from "./secrets.ts";
 import {
@@ -83,7 +85,7 @@ const TOKEN_TIMEOUT = 120_000;
 /** A request with its credentials. */
 interface AuthenticatedMessage {
   message: Message;
-  /** Discards the OAuth2 access token, if the request uses one. */
+  /** Discards the request's tokens, if they can be renewed. */
   discardToken?: () => void;
 }
 
@@ -93,6 +95,7 @@ export class Session {
   readonly #base: URL;
   readonly #transport: Transport;
   readonly #credentials: Credentials;
+  readonly #rateLimit = new RateLimit();
 
   /** Throws if the base URL, the certificate or a credential is invalid. */
   constructor(options: RestOptions) {
@@ -116,6 +119,11 @@ export class Session {
   /** The credentials, for redaction. */
   get secrets(): readonly string[] {
     return this.#credentials.secrets;
+  }
+
+  /** Sets the call with which a token's connection opens. */
+  setCaller(caller: Pick<CallContext, "config" | "signal">): void {
+    this.#credentials.caller = caller;
   }
 
   /**
@@ -238,29 +246,52 @@ export class Session {
     signal?: AbortSignal,
   ): Promise<RestResponse> {
     const retry = this.#options.retry ?? {};
-    const { attempts = DEFAULT_ATTEMPTS } = retry;
+    const {
+      attempts = DEFAULT_ATTEMPTS,
+      maxRetryAfter = DEFAULT_MAX_RETRY_AFTER,
+    } = retry;
     const isIdempotent = options.idempotent ?? isIdempotentByDefault(message);
 
     // Cancellation always prevents the next attempt. With `message.signal`, it
     // also interrupts the one in progress.
     if (options.abortable !== false) message.signal = signal;
 
+    // Another origin has its own limit.
+    const isOwn = this.isOwnOrigin(message.url.origin);
+    const limit = isOwn ? this.#rateLimit : new RateLimit();
+    const turn = limit.join(maxRetryAfter);
+
     let uncertainWrite: UncertainWrite | undefined;
     try {
-      for (let attempt = 1;; attempt++) {
+      for (let attempt = 1;;) {
         signal?.throwIfAborted();
+        await turn.wait(signal);
 
         try {
-          return await this.#sendWithRedirects(message, signal);
+          const response = await this.#sendWithRedirects(message, signal);
+          limit.recordSuccess();
+          return response;
         } catch (error) {
           uncertainWrite ??= getUncertainWrite(error);
-          if (attempt >= attempts) throw error;
+
+          // A missing object also shows that the server accepts requests.
+          const status = error instanceof RestError ? error.status : undefined;
+          if (status === 404) limit.recordSuccess();
           if (!this.#mayRetry(error, { isIdempotent })) throw error;
 
           const delay = getRetryDelay(error, attempt, retry);
-          if (delay === undefined) throw error;
+          if (delay === undefined || attempts <= 1) throw error;
+
+          if (status === 429) limit.pause(delay);
+          const isLimited = status === 429 && hasRetryAfter(error);
+          const wasOvertaken = isLimited && turn.wasOvertaken();
+          if (attempt >= attempts && !wasOvertaken) throw error;
 
           await sleep(delay, signal);
+
+          // The success of a concurrent request can arrive after the refusal.
+          const isOvertaken = isLimited && turn.wasOvertaken();
+          if (!wasOvertaken && !isOvertaken) attempt++;
         }
       }
     } catch (error) {
@@ -335,7 +366,7 @@ export class Session {
   }
 
   /**
-   * Sends a request. If the server rejects its OAuth2 access token, sends it
+   * Sends a request. If the server rejects a token that can be renewed, sends it
    * once more with a new token.
    */
   async #sendRenewingToken(
@@ -489,6 +520,12 @@ function getRetryDelay(
 
   // The server's `Retry-After` takes precedence over the backoff.
   return serverDelay ?? getBackoffDelay(delay, attempt, MAX_DELAY);
+}
+
+/** Returns `true` if the server has named the time for the next attempt. */
+function hasRetryAfter(error: unknown): boolean {
+  return error instanceof RestError &&
+    parseRetryAfter(error.headers) !== undefined;
 }
 
 /**

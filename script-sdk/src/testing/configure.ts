@@ -4,6 +4,7 @@
  * @module
  */
 
+import { closeConnections } from "../connection.ts";
 import type { Provider } from "../provider.ts";
 import { splitSensitive } from "../wire.ts";
 import { call } from "./call.ts";
@@ -16,6 +17,9 @@ export async function configure(
   provider: Provider,
   config: unknown,
 ): Promise<void> {
+  // An open connection has the earlier configuration.
+  await closeConnections();
+
   const [plain, sensitive] = splitSensitive(config);
   const params = { config: plain ?? null, sensitiveConfig: sensitive ?? null };
   await call(provider, "configure", params);

@@ -59,8 +59,9 @@ interface StoredObject {
  */
 export function resource<TProps, TState, TID, TInput = never>(
   provider: ResourceProvider<TProps, TState, TID> & { "~input"?: TInput },
+  options?: Pick<CallOptions, "run">,
 ): ResourceUnderTest<TProps, TState, TID, TInput> {
-  return new ResourceUnderTest(provider);
+  return new ResourceUnderTest(provider, options);
 }
 
 /**
@@ -80,6 +81,7 @@ export class ResourceUnderTest<
   readonly warnings: Diagnostic[] = [];
 
   readonly #provider: ResourceProvider<TProps, TState, TID>;
+  readonly #options: Pick<CallOptions, "run">;
   #stored: StoredObject | undefined;
   #tainted = false;
   #origin: "create" | "import" | undefined;
@@ -87,8 +89,12 @@ export class ResourceUnderTest<
   #appliedProps: unknown;
 
   /** Creates a harness with an empty state. */
-  constructor(provider: ResourceProvider<TProps, TState, TID>) {
+  constructor(
+    provider: ResourceProvider<TProps, TState, TID>,
+    options: Pick<CallOptions, "run"> = {},
+  ) {
     this.#provider = provider;
+    this.#options = options;
   }
 
   /** Whether the state contains an object. */
@@ -182,7 +188,7 @@ export class ResourceUnderTest<
       ...this.#getCurrentFields(),
       origin: this.#origin,
       unknownPaths: requestPaths,
-    });
+    }, this.#options);
     return response ?? {};
   }
 
@@ -478,6 +484,7 @@ export class ResourceUnderTest<
     options: CallOptions = {},
   ): Promise<PlainObject> {
     const response = await call(this.#provider, method, params, {
+      ...this.#options,
       ...options,
       progress: (message) => this.progress.push(message),
     });

@@ -13,7 +13,7 @@ import {
 } from "./context.ts";
 import { type Call, createCall } from "./define/call.ts";
 import { rejectUnknownNames } from "./define/mistakes.ts";
-import { runInScope, type WaitScope } from "./define/wait_scope.ts";
+import { getScope, runInScope, type WaitScope } from "./define/wait_scope.ts";
 import { unlessAborted } from "./rest/waiting.ts";
 import { getMessage } from "./thrown.ts";
 
@@ -40,13 +40,16 @@ export type Connection<TClient> = (
 ) => Promise<TClient>;
 
 /** How long a shutdown waits for an aborted `open`, which may still succeed. */
-const PENDING_OPEN_MS = 500;
+const PENDING_OPEN_MS = 1000;
 
 /** The current session of each connection. */
 const sessions = new Map<unknown, Session<unknown>>();
 
 /** The sessions that must be closed, in the order in which they opened. */
 const opened: Session<unknown>[] = [];
+
+/** The sessions whose `close` has started, by the scope in which it runs. */
+const closingSessions = new WeakMap<WaitScope, Session<unknown>>();
 
 let closing: Promise<void> | undefined;
 
@@ -100,8 +103,13 @@ export function getSession<TClient>(
     );
   }
 
+  // `close` may log out through an API whose token is the closing session.
+  const definition = definitions.get(connect)!;
+  const own = closingSessions.get(getScope()!);
+  if (own?.definition === definition) return own as Session<TClient>;
+
   const session = sessions.get(connect) ??
-    new Session(definitions.get(connect)!, call as CallContext);
+    new Session(definition, call as CallContext);
 
   sessions.set(connect, session);
   return session as Session<TClient>;
@@ -112,7 +120,8 @@ export function reopen<TClient>(
   connect: Connection<TClient>,
   stale: Session<TClient>,
 ): void {
-  if (sessions.get(connect) === stale) sessions.set(connect, stale.renew());
+  const isCurrent = sessions.get(connect) === stale && opened.includes(stale);
+  if (isCurrent) sessions.set(connect, stale.renew());
 }
 
 /**
@@ -150,12 +159,13 @@ async function waitBriefly(pending: Session<unknown>[]): Promise<void> {
 
 /** One opening of a connection. */
 export class Session<TClient> {
+  /** The functions that open and close the client. */
+  readonly definition: ConnectionDefinition<TClient>;
   /** The result of `open`. */
   readonly client: Promise<TClient>;
   /** Whether `open` is still running. */
   isPending = true;
 
-  readonly #definition: ConnectionDefinition<TClient>;
   readonly #context: CallContext;
   readonly #controller = new AbortController();
   readonly #scope: WaitScope = {
@@ -169,7 +179,7 @@ export class Session<TClient> {
     context: CallContext,
     after?: Promise<void>,
   ) {
-    this.#definition = definition;
+    this.definition = definition;
     this.#context = {
       ...context,
       // The session outlives its first caller, whose signals must not stop it.
@@ -188,27 +198,34 @@ export class Session<TClient> {
     this.#controller.abort();
   }
 
-  /** Closes this session, and returns its successor. */
+  /** Closes this session, which the server rejects, and returns another. */
   renew(): Session<TClient> {
-    return new Session(this.#definition, this.#context, this.close());
+    const closed = this.close({ isRejected: true });
+    return new Session(this.definition, this.#context, closed);
   }
 
   /** Calls `close`, and stops the commands of `open`. */
-  async close(): Promise<void> {
+  async close({ isRejected = false } = {}): Promise<void> {
     const index = opened.indexOf(this);
     if (index === -1) return;
     opened.splice(index, 1);
+    closingSessions.set(this.#scope, this);
 
     // A host that is stopping the process no longer responds to requests.
-    const context = { ...this.#context, [reportSecret]: undefined };
+    const context = isRejected
+      ? this.#context
+      : { ...this.#context, [reportSecret]: undefined };
+
     try {
       const client = await this.client;
       await runInScope(
         this.#scope,
-        () => this.#definition.close?.(client, createCall(context, {})),
+        () => this.definition.close?.(client, createCall(context, {})),
       );
     } catch (error) {
-      console.warn(`Failed to close a connection: ${getMessage(error)}`);
+      // A logout with a rejected token is expected to fail.
+      const log = isRejected ? console.debug : console.warn;
+      log(`Failed to close a connection: ${getMessage(error)}`);
     }
 
     this.abort();
@@ -223,7 +240,7 @@ export class Session<TClient> {
       const call = createCall(this.#context, {});
       const client = await runInScope(
         this.#scope,
-        () => this.#definition.open(call),
+        () => this.definition.open(call),
       );
 
       opened.push(this);

@@ -141,6 +141,12 @@ export class Connection {
     await Promise.allSettled([...this.#activeTasks]);
   }
 
+  /** Returns `true` if a request is running that the peer has not cancelled. */
+  isAwaited(): boolean {
+    const controllers = [...this.#abortControllers.values()];
+    return controllers.some(({ signal }) => !signal.aborted);
+  }
+
   /** Processes one line, and resolves once any response is sent. */
   async receive(line: string): Promise<void> {
     await this.#options.onLine?.(line);

@@ -57,6 +57,9 @@ const METHODS_WITHOUT_DIAGNOSTICS = [
 /** Client libraries often fill the default of ten frames with their own. */
 const STACK_TRACE_LIMIT = 50;
 
+/** How long a shutdown waits for cancelled calls before it closes connections. */
+const CLEANUP_MS = 500;
+
 /** A provider with the options that it was constructed with. */
 export interface Served {
   provider: Provider;
@@ -269,9 +272,16 @@ function describeConcurrency(
 export async function shutDown(connection: Connection): Promise<void> {
   // Yield so that the response to `shutdown` itself is queued first.
   await new Promise((resolve) => setTimeout(resolve));
-  await connection.settled();
+
+  // A cancelled call that ignores its signal must not keep connections open.
+  const settled = connection.settled();
+  do {
+    const expired = new Promise((resolve) => setTimeout(resolve, CLEANUP_MS));
+    await Promise.race([settled, expired]);
+  } while (connection.isAwaited());
 
   await closeConnections();
+  await settled;
   Deno.exit(0);
 }
 

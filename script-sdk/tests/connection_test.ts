@@ -97,6 +97,40 @@ Deno.test("a rejected token is renewed once for all calls", async () => {
   equal(server.take().length, 2);
 });
 
+Deno.test("close can log out through the API, with a rejected token", async () => {
+  await using server = fakeApi(({ headers }) =>
+    headers.get("authorization") === "Bearer token-2" ? {} : 401
+  );
+
+  let logins = 0;
+  const token = connection({
+    open: () => `token-${++logins}`,
+    close: (_, call): Promise<unknown> => api(call).post("/logout"),
+  });
+  const api = defineApi(() => ({ baseUrl: server.url, auth: { token } }));
+
+  await api(call(AbortSignal.timeout(10_000))).get("/");
+  server.take();
+  await closeConnections();
+
+  equal(logins, 2);
+  equal(server.take().length, 1);
+});
+
+Deno.test("a cancelled call that hangs does not prevent close", async () => {
+  await using child = new Child("./scripts/connected.ts", "--allow-all");
+  const id = await child.send("read", { props: { hangs: true } });
+  await child.next();
+
+  const cancel = { jsonrpc: "2.0", method: "$/cancelRequest", params: { id } };
+  await child.write(`${JSON.stringify(cancel)}\n`);
+  await child.send("shutdown");
+
+  const { errors } = await child.end();
+
+  match(errors, /closed the client\nfinished the call\n/);
+});
+
 Deno.test("a connection's token is redacted", async () => {
   const message = "canary-token has no access";
   await using server = fakeApi(() =>

@@ -210,6 +210,12 @@ impl ScriptErrorKind {
         }
     }
 
+    /// See [`ScriptError::is_unanswered`].
+    pub(crate) fn is_unanswered(&self) -> bool {
+        let Self::Refused { error, .. } = self else { return false };
+        error.code == REQUEST_CANCELLED || error.data.as_ref().is_some_and(|data| data["unanswered"] == true)
+    }
+
     /// Returns `true` if the error shows that the script is written for `deno serve`. Under `deno run`, such a script
     /// exits successfully at once, and Deno suggests `deno serve` on stderr.
     pub(super) fn is_http_script(&self) -> bool {
@@ -315,8 +321,7 @@ impl ScriptError {
     /// Returns `true` if the script gave up on a request of its own, after a cancellation or a lost connection.
     #[doc(hidden)]
     pub fn is_unanswered(&self) -> bool {
-        let ScriptErrorKind::Refused { error, .. } = &self.kind else { return false };
-        error.code == REQUEST_CANCELLED || error.data.as_ref().is_some_and(|data| data["unanswered"] == true)
+        self.kind.is_unanswered()
     }
 
     /// Returns the diagnostic summary, without a trailing period.

@@ -524,7 +524,9 @@ impl ScriptProcess {
 /// Returns `true` if a script's `configure` responded with an error, as opposed to timing out or crashing.
 pub(crate) fn threw_in_configure(error: &ScriptErrorKind) -> bool {
     let ScriptErrorKind::NotConfigured { reason } = error else { return false };
-    matches!(**reason, ScriptErrorKind::Refused { .. } | ScriptErrorKind::PermissionDenied { .. })
+    let is_response = matches!(**reason, ScriptErrorKind::Refused { .. } | ScriptErrorKind::PermissionDenied { .. });
+
+    is_response && !reason.is_unanswered()
 }
 
 impl Drop for ScriptProcess {

@@ -236,9 +236,14 @@ fn write_login(fixture: &PoolFixture, body: &str) -> ScriptSpec {
 #[needs(deno)]
 #[tokio::test]
 async fn configure_that_threw_is_not_repeated() {
-    for (is_shared, body, repeats) in
-        [(true, "throw new Error('no')", false), (false, "throw new Error('no')", false), (false, "Deno.exit(1)", true)]
-    {
+    let cases = [
+        (true, "throw new Error('no')", false),
+        (false, "throw new Error('no')", false),
+        (false, "throw new DOMException('slow', 'TimeoutError')", true),
+        (false, "Deno.exit(1)", true),
+    ];
+
+    for (is_shared, body, repeats) in cases {
         let fixture = PoolFixture::new(Limits::default());
         let spec = write_login(&fixture, body);
         if is_shared {

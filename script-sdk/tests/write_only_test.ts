@@ -45,3 +45,16 @@ Deno.test("a class receives writeOnlyChanged", async () => {
 
   deepEqual(flags, [false, true]);
 });
+
+Deno.test("a test plans an update if only a write-only prop changes", async () => {
+  const user = resource(Props).methods({ create() {}, update() {} });
+  await using object = testing.resource(user);
+
+  const actions: string[] = [];
+  for (const password of ["first", "first", "second"]) {
+    const plan = await object.apply({ name: "a", writeOnly: { password } });
+    actions.push(plan.action);
+  }
+
+  deepEqual(actions, ["create", "none", "update"]);
+});

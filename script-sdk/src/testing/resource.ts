@@ -214,7 +214,9 @@ export class ResourceUnderTest<
     const { modifiedProps, requiresReplacement } = changes;
     const keepsProps = modifiedProps && isSameOnWire(modifiedProps, storedJson);
     const isEdited = !keepsProps && rules.hasChanged(plannedJson, storedJson);
-    if (!isEdited && !this.#requestsChange(changes)) return "none";
+    const isRequested = this.#changesWriteOnly(plannedProps) ||
+      this.#requestsChange(changes);
+    if (!isEdited && !isRequested) return "none";
 
     if (requiresReplacement === true) return "replace";
     if (!this.#implements("update")) return "replace";

@@ -93,8 +93,14 @@ def service():
 def install(host, recipes, settings, imports="", body=None):
     """Installs the guide's manifest and the named files, and a resource `User` that runs `body`."""
     files = dict(re.findall(r"```\w+\n// (\S+)\n(.*?)```", GUIDE.read_text(), re.DOTALL))
-    for name in ["denobridge.json", *recipes]:
+    for name in recipes:
         (host.package / name).write_text(files[name].replace("npm:zod@4", "zod"))
+
+    # A test sets only the settings of its recipe.
+    manifest = json.loads(files["denobridge.json"])
+    del manifest["config"]["required"]
+    (host.package / "denobridge.json").write_text(json.dumps(manifest))
+
     if body:
         (host.package / "user.ts").write_text(USER.replace("IMPORTS", imports).replace("BODY", body))
 

@@ -128,3 +128,20 @@ async fn net_permission_uses_configured_host() {
     package.config = None;
     assert!(super::build_provider(&package).err().unwrap().to_string().contains("requires a string setting"));
 }
+
+#[needs(deno)]
+#[tokio::test]
+async fn one_warning_lists_all_ignored_keywords() {
+    let properties = json!({ "first": { "x-sensitve": true }, "second": { "writeOnly": true } });
+    let description = json!({ "kind": "resource", "props": { "type": "object", "properties": properties } });
+
+    let dir = tempfile::tempdir().unwrap();
+    let package = PackageFixture::package(&dir, &[], description);
+    let fixture = PackageFixture::unconfigured(dir, &package).await;
+
+    let warnings = fixture.configure(&json!({})).await;
+
+    let text = fixture.render_diagnostics(&warnings);
+    assert_eq!(warnings.len(), 1, "{text}");
+    assert!(text.contains("props.first") && text.contains("props.second"), "{text}");
+}

@@ -645,7 +645,9 @@ def test_migrated_project_takes_a_stage_and_a_workspace(box):
         box.run(f"terraform -chdir=source workspace select {name}")
         assert "`pulumi preview` shows no changes" in box.run(MIGRATE_WORKSPACE.format(name))
 
-    assert box.run("pulumi config get --path sizes.web --stack prod", cwd="work/app") == "3\n"
+    # The variable file is not committed, so the whole value is one secret.
+    sizes = box.run("pulumi config get sizes --stack prod", cwd="work/app")
+    assert json.loads(sizes) == {"web": 3, "worker": 4}
 
 
 def test_try_state(box):

@@ -13,6 +13,8 @@ export class Child implements AsyncDisposable {
   constructor(script: string, ...flags: string[]) {
     this.#process = new Deno.Command(Deno.execPath(), {
       args: ["run", "-q", ...flags, new URL(script, import.meta.url).href],
+      // Cargo sets these variables, with which Deno refuses listed programs.
+      env: { LD_LIBRARY_PATH: "", DYLD_FALLBACK_LIBRARY_PATH: "" },
       stdin: "piped",
       stdout: "piped",
       stderr: "piped",

@@ -97,6 +97,25 @@ Deno.test("a rejected token is renewed once for all calls", async () => {
   equal(server.take().length, 2);
 });
 
+Deno.test("`renewOn` lists the statuses that renew a token", async () => {
+  await using server = fakeApi(({ headers }) =>
+    headers.get("authorization") === "Bearer token-2" ? {} : 403
+  );
+
+  let logins = 0;
+  const token = connection({ open: () => `token-${++logins}` });
+  const baseUrl = server.url;
+
+  const plain = defineApi(() => ({ baseUrl, auth: { token } }));
+  await rejects(plain(call()).get("/"), /403/);
+  equal(logins, 1);
+
+  const auth = { token, renewOn: [403] };
+  const renewing = defineApi(() => ({ baseUrl, auth }));
+  await renewing(call()).get("/");
+  equal(logins, 2);
+});
+
 Deno.test("close can log out through the API, with a rejected token", async () => {
   await using server = fakeApi(({ headers }) =>
     headers.get("authorization") === "Bearer token-2" ? {} : 401

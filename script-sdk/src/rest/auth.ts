@@ -30,10 +30,12 @@ export interface TokenAuth {
   cookie?: string;
 }
 
-/** A token from a login. It is renewed when the server responds with 401. */
+/** A token from a login. It is renewed when the server rejects it. */
 export interface ConnectionAuth extends Omit<TokenAuth, "token"> {
   /** A connection whose `open` returns the token. */
   token: Connection<string>;
+  /** The statuses that renew the token. Defaults to `[401]`. */
+  renewOn?: readonly number[];
 }
 
 /** HTTP basic authentication. */
@@ -70,6 +72,16 @@ export type TokenRequest = (
   auth: BasicAuth | undefined,
   options: RequestOptions,
 ) => Promise<Json>;
+
+/** A token that was sent with a request, and that can be renewed. */
+export interface RenewableToken {
+  /** The statuses with which the server rejects the token. */
+  renewOn: readonly number[];
+  /** Makes the next request get a new token. */
+  discard(): void;
+}
+
+const DEFAULT_RENEW_ON = [401];
 
 /** The fraction of its lifetime after which an access token is renewed. */
 const RENEWAL_POINT = 0.9;
@@ -111,27 +123,25 @@ export class Credentials {
     this.secrets.push(...secrets);
   }
 
-  /**
-   * Authenticates a request. For tokens that can be renewed, returns a function
-   * that discards them, so that the next request gets new ones.
-   */
-  async apply(url: URL, headers: Headers): Promise<(() => void) | undefined> {
-    const discards: (() => void)[] = [];
+  /** Authenticates a request, and returns the tokens that can be renewed. */
+  async apply(url: URL, headers: Headers): Promise<RenewableToken[]> {
+    const tokens: RenewableToken[] = [];
 
     for (const auth of this.#auths) {
       if ("tokenUrl" in auth) {
-        discards.push(await this.#applyOAuth2(auth, headers));
+        const discard = await this.#applyOAuth2(auth, headers);
+        tokens.push({ renewOn: DEFAULT_RENEW_ON, discard });
       } else if ("username" in auth) {
         this.#applyBasic(auth, headers);
       } else if (usesConnection(auth)) {
-        discards.push(await this.#applyConnection(auth, url, headers));
+        const discard = await this.#applyConnection(auth, url, headers);
+        tokens.push({ renewOn: auth.renewOn ?? DEFAULT_RENEW_ON, discard });
       } else {
         applyToken(auth, url, headers);
       }
     }
 
-    if (discards.length === 0) return undefined;
-    return () => discards.forEach((discard) => discard());
+    return tokens;
   }
 
   /** Adds a connection's token, and returns a function that reopens it. */

@@ -7,7 +7,7 @@
 import type { CallContext } from "../context.ts";
 import { reviveExactInteger } from "../json_rpc.ts";
 import { ensureArray } from "../values.ts";
-import { type BasicAuth, Credentials } from "./auth.ts";
+import { type BasicAuth, Credentials, type RenewableToken } from "./auth.ts";
 import { encodeBody, encodeUrl } from "./encoding.ts";
 import {
   CharsetError,
@@ -85,8 +85,7 @@ const TOKEN_TIMEOUT = 120_000;
 /** A request with its credentials. */
 interface AuthenticatedMessage {
   message: Message;
-  /** Discards the request's tokens, if they can be renewed. */
-  discardToken?: () => void;
+  tokens: RenewableToken[];
 }
 
 /** The state that all calls to one API share. */
@@ -373,13 +372,14 @@ export class Session {
     message: Message,
     signal?: AbortSignal,
   ): Promise<Reply> {
-    const { reply, discardToken } = await this.#sendAuthenticated(
-      message,
-      signal,
-    );
-    if (reply.status !== 401 || !discardToken) return reply;
+    const { reply, tokens } = await this.#sendAuthenticated(message, signal);
 
-    discardToken();
+    const rejected = tokens.filter((token) =>
+      token.renewOn.includes(reply.status)
+    );
+    if (rejected.length === 0) return reply;
+
+    for (const token of rejected) token.discard();
     const retried = await this.#sendAuthenticated(message, signal);
     return retried.reply;
   }
@@ -388,7 +388,7 @@ export class Session {
   async #sendAuthenticated(
     message: Message,
     signal?: AbortSignal,
-  ): Promise<{ reply: Reply; discardToken?: () => void }> {
+  ): Promise<{ reply: Reply; tokens: RenewableToken[] }> {
     let authenticated: AuthenticatedMessage;
     try {
       authenticated = await this.#authenticate(message, signal);
@@ -401,7 +401,7 @@ export class Session {
     }
 
     const reply = await this.#send(authenticated.message);
-    return { reply, discardToken: authenticated.discardToken };
+    return { reply, tokens: authenticated.tokens };
   }
 
   /**
@@ -419,16 +419,16 @@ export class Session {
     const configuredHeaders = new Headers(this.#getConfiguredHeaders(url));
     setHeaders(headers, configuredHeaders);
 
-    let discardToken: (() => void) | undefined;
+    let tokens: RenewableToken[] = [];
     if (this.isOwnOrigin(url.origin)) {
-      discardToken = await unlessAborted(
+      tokens = await unlessAborted(
         this.#credentials.apply(url, headers),
         signal,
       );
     }
     setHeaders(headers, message.headers);
 
-    return { message: { ...message, url, headers }, discardToken };
+    return { message: { ...message, url, headers }, tokens };
   }
 
   /** Sends a request once. Records a failure that may follow a change. */

@@ -41,6 +41,7 @@ const AUTH_OPTIONS = [
   "parameters",
   "password",
   "query",
+  "renewOn",
   "scheme",
   "token",
   "tokenUrl",

@@ -1,7 +1,5 @@
 //! Gives scripts the state of the host that started this plugin.
 
-use std::time::Duration;
-
 use async_trait::async_trait;
 use denobridge_core::Call;
 use denobridge_core::hinted::Hinted;
@@ -11,8 +9,6 @@ use denobridge_integrations::protocol::HostKind;
 use denobridge_integrations::read_stored_objects;
 use denobridge_integrations::run_state::HostProcess;
 use denobridge_scripts::generic::HostState;
-
-const READ_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The state of the parent process.
 pub(crate) struct ParentState(pub HostKind);
@@ -30,14 +26,9 @@ impl HostState for ParentState {
     }
 
     async fn read(&self, call: &Call) -> Result<Vec<StoredObject>, Hinted> {
-        let read = async {
-            match self.0 {
-                HostKind::Pulumi => pulumi::read(call.subject().unwrap_or_default()).await,
-                HostKind::Terraform => read_stored_objects().await,
-            }
-        };
-
-        let result = tokio::time::timeout(READ_TIMEOUT, read).await;
-        result.unwrap_or_else(|_| Err(Hinted::new(format!("the backend did not respond within {READ_TIMEOUT:?}"))))
+        match self.0 {
+            HostKind::Pulumi => pulumi::read(call.subject().unwrap_or_default()).await,
+            HostKind::Terraform => read_stored_objects().await,
+        }
     }
 }

@@ -2,6 +2,7 @@
 //!
 //! Only types, IDs, addresses and flags are stored. No error quotes the state or a command's output.
 
+pub mod protection;
 pub mod pulumi;
 pub mod terraform;
 
@@ -14,6 +15,8 @@ use denobridge_core::hinted::Hinted;
 const READ_ATTEMPTS: usize = 4;
 
 const READ_RETRY_DELAY: Duration = Duration::from_millis(150);
+
+const READ_TIMEOUT: Duration = Duration::from_secs(120);
 
 /// An entry of the state whose object the host manages.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -43,18 +46,20 @@ impl StoredObject {
 }
 
 /// Reads and parses a state. It counts as empty only if every attempt returns nothing.
-pub async fn read_with_retries<F: Future<Output = Result<Vec<u8>, Hinted>>>(
+pub async fn read_with_retries<T: Default, F: Future<Output = Result<Vec<u8>, Hinted>>>(
     read: impl Fn() -> F,
-    parse: impl Fn(&[u8]) -> Result<Vec<StoredObject>, Hinted>,
-) -> Result<Vec<StoredObject>, Hinted> {
-    let mut result = Ok(Vec::new());
+    parse: impl Fn(&[u8]) -> Result<T, Hinted>,
+) -> Result<T, Hinted> {
+    let mut result = Ok(T::default());
 
     for attempt in 0..READ_ATTEMPTS {
         if attempt > 0 {
             tokio::time::sleep(READ_RETRY_DELAY).await;
         }
 
-        let state = read().await?;
+        let state = tokio::time::timeout(READ_TIMEOUT, read())
+            .await
+            .map_err(|_| Hinted::new(format!("the backend did not respond within {READ_TIMEOUT:?}")))??;
         if state.trim_ascii().is_empty() {
             continue;
         }

@@ -18,8 +18,13 @@ const GENERIC_TOKEN: &str = "denobridge:index:Script";
 /// The prefix of the variables that Pulumi treats as flags. They could decrypt the export, or write it to a file.
 const OPTION_PREFIX: &str = "PULUMI_OPTION_";
 
-/// Exports the stack, which takes no lock. `urn` belongs to any resource of the running command.
+/// Lists the stack's objects. `urn` belongs to any resource of the running command.
 pub async fn read(urn: &str) -> Result<Vec<StoredObject>, Hinted> {
+    read_entries(urn).await.map(|entries| to_objects(&entries))
+}
+
+/// Exports the stack, which takes no lock.
+pub(super) async fn read_entries(urn: &str) -> Result<Vec<ResourceEntry>, Hinted> {
     let engine = Engine::of_parent().ok_or_else(|| Hinted::new("the plugin was not started by `pulumi`"))?;
     read_with_retries(|| engine.export(), |state| parse(state, urn)).await
 }
@@ -71,7 +76,7 @@ impl Engine {
     }
 }
 
-fn parse(state: &[u8], urn: &str) -> Result<Vec<StoredObject>, Hinted> {
+fn parse(state: &[u8], urn: &str) -> Result<Vec<ResourceEntry>, Hinted> {
     let deployment =
         Deployment::parse(&String::from_utf8_lossy(state)).map_err(|error| Hinted::new(error.to_string()))?;
 
@@ -80,9 +85,17 @@ fn parse(state: &[u8], urn: &str) -> Result<Vec<StoredObject>, Hinted> {
         return Err(Hinted::new("`pulumi stack export` printed another stack").or_hint("pass `--stack`"));
     }
 
-    // Pulumi only reads an external object, and has deleted one that awaits its replacement.
-    let is_managed = |entry: &&ResourceEntry| entry.custom && !entry.external && !entry.pending_replacement;
-    Ok(deployment.resources.iter().filter(is_managed).map(to_object).collect())
+    Ok(deployment.resources)
+}
+
+/// Returns `true` if Pulumi manages an existing object. It only reads an external one, and has deleted one that awaits
+/// its replacement.
+pub(super) fn is_managed(entry: &ResourceEntry) -> bool {
+    entry.custom && !entry.external && !entry.pending_replacement
+}
+
+fn to_objects(entries: &[ResourceEntry]) -> Vec<StoredObject> {
+    entries.iter().filter(|entry| is_managed(entry)).map(to_object).collect()
 }
 
 fn stack_and_project(urn: &str) -> Vec<&str> {
@@ -133,7 +146,7 @@ mod tests {
             (json!({ "external": true }), None),
             (json!({ "pendingReplacement": true }), None),
         ] {
-            let objects = parse(&export(&fields), URN).unwrap();
+            let objects = to_objects(&parse(&export(&fields), URN).unwrap());
 
             assert_eq!(objects.first().map(|object| object.is_superseded), is_superseded, "{fields}");
             assert!(objects.iter().all(|object| object.provider_id.as_deref() == Some("7")));

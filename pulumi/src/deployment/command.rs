@@ -1,6 +1,6 @@
 //! The options of the `pulumi` command that started the plugin, which the provider protocol does not carry.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use denobridge_hosts::pulumi_command::{CommandLine, Subcommand};
 use denobridge_process::inspect;
@@ -20,6 +20,10 @@ pub(crate) struct EngineCommand {
     pub(crate) refreshes: bool,
     /// `--plan` or `--strict` is set, so the engine rejects any step that the preview lacks.
     pub(crate) follows_plan: bool,
+    /// The file of `--plan`.
+    pub(super) plan: Option<PathBuf>,
+    /// `--ignore-protect` is set.
+    pub(crate) ignores_protect: bool,
     /// The command may skip any resource, as `pulumi do` does.
     has_unknown_targets: bool,
     targets: Vec<String>,
@@ -32,8 +36,13 @@ pub(crate) struct EngineCommand {
 impl EngineCommand {
     /// Reads the parent's arguments, and the `PULUMI_OPTION_*` variables that Pulumi treats as flags.
     pub(super) fn from_parent_process() -> Self {
-        let words = inspect::parent_id().map(inspect::arguments).unwrap_or_default();
-        Self::from_words(&words, |name| std::env::var(name).ok())
+        let parent = inspect::parent_id();
+        let words = parent.map(inspect::arguments).unwrap_or_default();
+        let command = Self::from_words(&words, |name| std::env::var(name).ok());
+
+        // The engine may have another working directory than its plugins.
+        let plan = command.plan.as_ref().and_then(|file| Some(inspect::working_dir(parent?)?.join(file)));
+        Self { plan, ..command }
     }
 
     fn from_words(words: &[String], variable: fn(&str) -> Option<String>) -> Self {
@@ -60,6 +69,8 @@ impl EngineCommand {
             previews_first: matches!(line.subcommand(), Some(Subcommand::Up)) && !line.is_set("skip-preview"),
             refreshes: line.is_set("refresh"),
             follows_plan: line.option("plan").is_some() || line.is_set("strict"),
+            plan: line.option("plan").map(PathBuf::from),
+            ignores_protect: line.is_set("ignore-protect"),
             has_unknown_targets: line.subcommand().is_none(),
             targets: with_shorthand("target"),
             excludes: line.values("exclude"),

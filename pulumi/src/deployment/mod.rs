@@ -19,16 +19,20 @@ pub(crate) mod live_objects;
 mod peers;
 mod preview;
 pub(crate) mod records;
+mod saved_plan;
 pub(crate) mod shared_state;
 pub(crate) mod snapshot;
 
 use std::collections::{BTreeSet, HashMap};
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
+use denobridge_core::hinted::Hinted;
 use denobridge_hosts::plugins::pulumi;
+use denobridge_hosts::stored_objects::protection::Protection;
 use denobridge_sdk_gen::PropertyPath;
 use parking_lot::{Mutex, MutexGuard};
+use tokio::sync::OnceCell;
 
 use self::command::EngineCommand;
 use self::digest::Digest;
@@ -37,6 +41,7 @@ use self::live_objects::ObjectRegistry;
 use self::peers::PeerGroup;
 use self::preview::PreviewRecord;
 use self::records::DependentRecords;
+use self::saved_plan::SavedPlan;
 use crate::engine::EngineLog;
 use crate::lifecycle::removed_settings::SettingEntry;
 use crate::lifecycle::replacing_settings::ProviderRecord;
@@ -89,6 +94,8 @@ pub(crate) struct Deployment {
     pub(crate) objects: Arc<ObjectRegistry>,
     pub(crate) peers: PeerGroup,
     pub(crate) preview: PreviewRecord,
+    saved_plan: OnceLock<Option<SavedPlan>>,
+    protection: OnceCell<Result<Protection, Hinted>>,
     home: Option<PathBuf>,
 }
 
@@ -110,6 +117,8 @@ pub(crate) struct ProviderProgress {
     /// DiffConfig found a changed setting.
     pub(crate) has_changed_settings: bool,
     pub(crate) removed_entries: BTreeSet<SettingEntry>,
+    /// The name of a resource whose ID differs from the one that the engine passes to its dependents.
+    pub(crate) changed_id: Option<String>,
     /// The error of a failed Configure, if it is postponed until a request needs the provider.
     pub(crate) error: Option<String>,
 }
@@ -180,6 +189,8 @@ pub(crate) enum DeleteFirstReason {
     Conflict(String),
     /// The old object no longer exists. `is_previewed` is false if a deletion in this deployment may have removed it.
     Gone { is_previewed: bool },
+    /// The update will delete the object before its parent. The hash is that of the URN in the state.
+    WithParent(Digest),
 }
 
 impl Deployment {
@@ -205,6 +216,21 @@ impl Deployment {
     /// Returns `true` if the command is known to apply its steps in this deployment.
     pub(crate) fn is_applying(&self) -> bool {
         self.command.applies && !self.preview.is_preview()
+    }
+
+    /// Returns `true` if the command is known to apply steps that neither a preview nor a plan has shown.
+    pub(crate) fn lacks_preview(&self) -> bool {
+        self.is_applying() && !self.preview.is_update() && self.saved_plan().is_none()
+    }
+
+    /// Returns the plan of `--plan`, if it can be read.
+    pub(crate) fn saved_plan(&self) -> Option<&SavedPlan> {
+        self.saved_plan.get_or_init(|| SavedPlan::read(self.command.plan.as_ref()?)).as_ref()
+    }
+
+    /// Reads the stack of `urn`, once.
+    pub(crate) async fn protection(&self, urn: &str) -> Result<&Protection, &Hinted> {
+        self.protection.get_or_init(|| Protection::read(urn)).await.as_ref()
     }
 
     /// Returns the on-disk records of the stack of `urn`.

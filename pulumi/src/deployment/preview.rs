@@ -28,16 +28,20 @@ pub(crate) struct PreviewRecord {
 
 enum Phase {
     Preview(File),
-    /// Has the hashes of the subjects that the preview showed.
-    Update(HashSet<Digest>),
+    /// Has the entries of the preview.
+    Update(HashSet<Entry>),
 }
 
-#[derive(Deserialize, Serialize)]
+#[derive(Deserialize, Eq, Hash, PartialEq, Serialize)]
 enum Entry {
     /// The hash of a deployment's address.
     Deployment(Digest),
     /// The hash of a subject.
     Shown(Digest),
+    /// The hash of the URN of a resource for which Diff reported any change.
+    Changed(Digest),
+    /// The hash of the stored URN of a dependent that is replaced with its parent. An alias changes the current URN.
+    ReplacedWithParent(Digest),
 }
 
 impl PreviewRecord {
@@ -59,22 +63,53 @@ impl PreviewRecord {
         matches!(self.phase.get(), Some(Some(Phase::Preview(_))))
     }
 
+    /// Returns `true` in an update that follows a preview.
+    pub(super) fn is_update(&self) -> bool {
+        matches!(self.phase.get(), Some(Some(Phase::Update(_))))
+    }
+
     /// Returns `true` in an update whose preview showed neither a replacement nor a possible loss of the resource.
     pub(crate) fn omits(&self, urn: &str) -> bool {
-        matches!(self.phase.get(), Some(Some(Phase::Update(shown))) if !shown.contains(&Digest::from_parts([urn])))
+        self.is_update() && !self.has_shown(urn)
     }
 
     /// Returns `true` in an update whose preview has marked `subject`.
     pub(crate) fn has_shown(&self, subject: &str) -> bool {
-        matches!(self.phase.get(), Some(Some(Phase::Update(_)))) && !self.omits(subject)
+        self.contains(&Entry::Shown(Digest::from_parts([subject])))
     }
 
     /// Records that the preview shows `subject`: the URN of a replacement or of a dependent that may be lost, or the
     /// hash of a dependent's drift.
     pub(crate) fn mark_shown(&self, subject: &str) {
+        self.add(&Entry::Shown(Digest::from_parts([subject])));
+    }
+
+    /// Returns `true` in an update whose preview showed a step for the resource.
+    pub(crate) fn has_step(&self, urn: &str) -> bool {
+        self.contains(&Entry::Changed(Digest::from_parts([urn])))
+    }
+
+    pub(crate) fn mark_step(&self, urn: &str) {
+        self.add(&Entry::Changed(Digest::from_parts([urn])));
+    }
+
+    /// Returns `true` in an update whose preview replaced the dependent because of its parent.
+    pub(crate) fn replaces_with_parent(&self, stored_urn: Digest) -> bool {
+        self.contains(&Entry::ReplacedWithParent(stored_urn))
+    }
+
+    pub(crate) fn mark_replaced_with_parent(&self, stored_urn: Digest) {
+        self.add(&Entry::ReplacedWithParent(stored_urn));
+    }
+
+    fn contains(&self, entry: &Entry) -> bool {
+        matches!(self.phase.get(), Some(Some(Phase::Update(entries))) if entries.contains(entry))
+    }
+
+    fn add(&self, entry: &Entry) {
         if let Some(Some(Phase::Preview(file))) = self.phase.get() {
-            // Without the entry, the update is only more careful.
-            let _ = append(file, &Entry::Shown(Digest::from_parts([subject])));
+            // Without the entry, the update only deletes less.
+            let _ = append(file, entry);
         }
     }
 }
@@ -92,15 +127,15 @@ impl Phase {
         // Plugins of other versions write other lines, and the last line may be unfinished.
         let text = fs::read_to_string(path)?;
         let mut first_deployment = None;
-        let mut shown = HashSet::new();
+        let mut entries = HashSet::new();
         for entry in text.lines().filter_map(|line| serde_json::from_str(line).ok()) {
             match entry {
                 Entry::Deployment(digest) => _ = first_deployment.get_or_insert(digest),
-                Entry::Shown(digest) => _ = shown.insert(digest),
+                entry => _ = entries.insert(entry),
             }
         }
 
-        Ok(if first_deployment == Some(deployment) { Self::Preview(file) } else { Self::Update(shown) })
+        Ok(if first_deployment == Some(deployment) { Self::Preview(file) } else { Self::Update(entries) })
     }
 }
 

@@ -28,6 +28,9 @@ pub(crate) enum Event {
         urn: String,
         old: ResourceKey,
         is_remote: bool,
+        /// Plugins of other versions omit the field.
+        #[serde(default)]
+        is_gone: bool,
         forecast: Option<ReplacementForecast>,
     },
     DependentKept(KeptDependent),
@@ -145,8 +148,7 @@ impl SharedState {
                 self.open_cascade(Cascade { parent, forecast, ..Cascade::default() });
                 self.add_replacement(urn, old, is_gone);
             }
-            Event::DependentReplaced { urn, old, is_remote, forecast } => {
-                let is_gone = false;
+            Event::DependentReplaced { urn, old, is_remote, is_gone, forecast } => {
                 self.add_replacement(urn, Some(old), is_gone);
 
                 let (_, cascade) = self.probed_cascade();

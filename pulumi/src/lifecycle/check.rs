@@ -158,9 +158,11 @@ impl EngineRequest {
             self.warn_if_command_unreadable();
         }
 
-        // A dependent can only block the deletion of an object that exists on a server.
         let is_gone = matches!(parent.risk, DependentRisk::Past | DependentRisk::Unpreviewed);
-        if (is_gone || self.is_state_only()) && !parent.order_is_explicit {
+        if let Some(DeleteFirstReason::WithParent(stored_urn)) = progress.deletes_first {
+            self.deployment.preview.mark_replaced_with_parent(stored_urn);
+        } else if (is_gone || self.is_state_only()) && !parent.order_is_explicit {
+            // A dependent can only block the deletion of an object that exists on a server.
             outputs = ReplacedOutputs::default();
         }
         self.cascades().begin(parent, Some(self.keys().stored(old_outputs)), progress.is_gone, outputs);
@@ -190,6 +192,8 @@ impl EngineRequest {
         let risk = match deletes_first {
             Some(DeleteFirstReason::Gone { is_previewed: true }) => DependentRisk::Past,
             Some(DeleteFirstReason::Gone { is_previewed: false }) => DependentRisk::Unpreviewed,
+            // The update probes this resource's dependents for its parent, so they have that parent's risk.
+            Some(DeleteFirstReason::WithParent(_)) => DependentRisk::Pending,
             _ if !self.deletes_remote_object() => DependentRisk::None,
             _ => DependentRisk::Pending,
         };

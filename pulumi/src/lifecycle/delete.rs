@@ -77,6 +77,8 @@ impl EngineRequest {
                 self.destroy_guarded(prior, old_inputs, deletion).await
             };
 
+            let result = result.map_err(|failure| self.with_changed_id_hint(failure));
+
             // In a delete-first replacement, a dependent that was kept may be blocking the deletion.
             let deletes_first = replacement.is_some_and(|replacement| !replacement.is_created);
             result.map_err(|failure| if deletes_first { failure.with_hint(DELETE_BLOCKED_HINT) } else { failure })?;

@@ -11,17 +11,17 @@ use denobridge_hosts::pulumi_preview::DiffInputs;
 use denobridge_hosts::pulumi_state::urn_name;
 use denobridge_sdk_gen::ObjectNames;
 
+use super::probe::probed_properties;
 use crate::changes;
-use crate::deployment::shared_state::{DependentRisk, Event, KeptDependent};
 use crate::deployment::{DeleteFirstReason, RefreshStatus};
 use crate::errors::RequestError;
 use crate::inputs::{ignore_changes, unknowns};
 use crate::naming::autoname;
-use crate::property_value::{PropertyMap, PropertyValue};
+use crate::property_value::PropertyMap;
 use crate::proto::pulumirpc::diff_response::DiffChanges;
 use crate::proto::pulumirpc::{DiffResponse, LogSeverity};
 use crate::replacement::conflict::ConflictDetector;
-use crate::replacement::exposure::{self, Exposure};
+use crate::replacement::exposure::Exposure;
 use crate::replacement::guard::{self, ObjectOrigin};
 use crate::replacement::order::OrderRules;
 use crate::request::plan::ResourcePlan;
@@ -71,6 +71,7 @@ impl EngineRequest {
         let mut diff = request.diff_edit(edit, exposure.as_ref()).await?;
         if diff.has_changes()
             && edit.has_changed_inputs()
+            && !self.deployment.preview.has_step(&self.subject.urn)
             && let Some(parent) = exposure.as_ref().and_then(|exposure| exposure.unpreviewed_parent.as_ref())
         {
             return Err(self.unpreviewed_change_error(urn_name(parent)));
@@ -90,6 +91,11 @@ impl EngineRequest {
             // After a rename, the probe has listed the dependent under its old URN.
             if exposure.as_ref().is_some_and(|exposure| exposure.has_new_risk && !exposure.is_through_provider) {
                 self.deployment.preview.mark_shown(&self.subject.urn);
+            }
+
+            if diff.has_changes() {
+                self.deployment.preview.mark_step(&self.subject.urn);
+                diff.deletes_first = self.deletion_with_parent(edit, &diff.response).or(diff.deletes_first);
             }
 
             // Only a replacement that the preview showed deletes an existing object first by default.
@@ -132,7 +138,7 @@ impl EngineRequest {
     }
 
     /// Compares the inputs with the object's state, reading the object first if the stored state may be outdated.
-    async fn diff_edit(
+    pub(super) async fn diff_edit(
         &self,
         edit: &ResourceEdit<'_>,
         exposure: Option<&Exposure>,
@@ -151,6 +157,10 @@ impl EngineRequest {
         }
 
         let stored = self.state_before(edit).await?;
+        if let Some(id) = self.id_attribute(&stored.value) {
+            self.record_if_id_changed(&id);
+        }
+
         let force_refresh = false;
         let mut current = self.current_state(&stored, edit, force_refresh).await?;
         if let Some(exposure) = exposure {
@@ -320,7 +330,9 @@ impl EngineRequest {
         }
 
         // Only recreate the object if the preview showed a step for the resource, or warned that it may be lost.
-        let has_step = edit.has_changed_inputs() || self.stored_status(edit.outputs)? != ResourceStatus::Ready;
+        let has_step = edit.has_changed_inputs()
+            || self.stored_status(edit.outputs)? != ResourceStatus::Ready
+            || self.deployment.preview.has_step(&self.subject.urn);
         let is_loss_unpreviewed = match exposure {
             Some(exposure) => {
                 let is_unlisted = !exposure.is_earlier && !exposure.is_through_provider && self.is_unpreviewed();
@@ -342,68 +354,6 @@ impl EngineRequest {
         );
         let hint = "run `pulumi up` again to preview and apply the remaining changes";
         self.hinted_error(Hinted::new(message).or_hint(hint))
-    }
-
-    /// Responds to a probe, in which `properties` depend on a resource that the engine deletes first.
-    async fn diff_probe(&self, edit: &ResourceEdit<'_>, properties: Vec<String>) -> Result<DiffResponse, RequestError> {
-        let probing = self.deployment.journal.state().probing;
-        if let Some(cascade) = probing {
-            self.ensure_deletion_previewed(cascade)?;
-        }
-
-        let risk = self.cascades().risk();
-        let is_previewed = risk != DependentRisk::Unpreviewed;
-        if is_previewed && self.follows_go_bridge() {
-            return self.probe_with(edit).await;
-        }
-
-        // Never replace a resource that the command skips, because the engine would recreate it with its old inputs.
-        let is_skipped = self.deployment.command.may_skip_dependent(&self.subject.urn);
-        let predicted = self.cascades().predict(edit.old_inputs, &properties);
-        let may_change = predicted != *edit.old_inputs || self.stored_status(edit.outputs)? == ResourceStatus::Tainted;
-        self.warn_if_command_unreadable();
-
-        // A dependent that the preview did not list waits for its own Diff, which can still create first.
-        let is_unlisted = self.is_unpreviewed() && self.may_create_first();
-        if is_previewed && !is_skipped && !is_unlisted && may_change {
-            match self.probe_with(&ResourceEdit { inputs: &predicted, ..*edit }).await {
-                Ok(response) if !response.replaces.is_empty() && self.is_unpreviewed() => {
-                    return Err(self.unpreviewed_deletion_error(&self.subject.name));
-                }
-                Ok(response) if !response.replaces.is_empty() => return Ok(response),
-                // Ignore provider errors: a probe uses the stored inputs and settings, which the program may have
-                // corrected since.
-                Ok(_) | Err(RequestError::Provider(_)) => {}
-                Err(failure) => return Err(failure),
-            }
-        }
-
-        // The dependent is kept. Record it, so that a later request can check whether it was lost with its parent.
-        if risk != DependentRisk::None {
-            self.deployment.preview.mark_shown(&self.subject.urn);
-
-            let keys = self.keys();
-            self.deployment.journal.append(Event::DependentKept(KeptDependent {
-                name: self.subject.name.clone(),
-                key: keys.stored(edit.outputs),
-                record: (!self.is_state_only()).then(|| keys.record(edit.outputs, edit.old_inputs)),
-                was_recorded: exposure::is_recorded(&self.deployment, keys, edit),
-                is_skipped,
-                properties,
-            }));
-        }
-        Ok(empty_diff())
-    }
-
-    /// Plans the inputs of a probe. If the result is a replacement, the engine deletes the resource before its parent.
-    async fn probe_with(&self, edit: &ResourceEdit<'_>) -> Result<DiffResponse, RequestError> {
-        let diff = self.diff_edit(edit, None).await?;
-        if diff.is_replacement() {
-            // If the new object cannot be planned, record the replacement without a forecast of its outputs.
-            let outputs = self.speculative().replaced_outputs(edit.outputs, edit.inputs.clone()).await.ok();
-            self.cascades().replace_dependent(self.keys().stored(edit.outputs), self.deletes_remote_object(), outputs);
-        }
-        Ok(diff.response)
     }
 
     /// Returns the reason to delete `old` before creating its replacement, if there is one. `plan` is for the new
@@ -446,7 +396,7 @@ impl EngineRequest {
         }
     }
 
-    async fn diff_against_state(
+    pub(super) async fn diff_against_state(
         &self,
         prior: PriorState,
         edit: &ResourceEdit<'_>,
@@ -506,19 +456,6 @@ impl EngineRequest {
     }
 }
 
-/// Returns the unknown inputs if this Diff is a probe. A probe differs from the old inputs only in top-level unknown
-/// values that Check did not receive.
-fn probed_properties(edit: &ResourceEdit<'_>, unknown_in_check: &[String]) -> Option<Vec<String>> {
-    let is_unknown = |value: &PropertyValue| matches!(value, PropertyValue::Unknown);
-    let properties: Vec<_> =
-        edit.inputs.iter().filter(|(_, value)| is_unknown(value)).map(|(name, _)| name.clone()).collect();
-
-    let is_probe = properties.iter().any(|name| !unknown_in_check.contains(name))
-        && edit.inputs.keys().eq(edit.old_inputs.keys())
-        && edit.inputs.values().zip(edit.old_inputs.values()).all(|(new, old)| is_unknown(new) || new == old);
-    is_probe.then_some(properties)
-}
-
 /// Returns the quoted paths that force a replacement. Empty if the program changed any of them.
 fn unedited_causes(plan: &ResourcePlan, edit: &ResourceEdit<'_>, fields: &ObjectNames) -> Vec<String> {
     if plan.requires_replace.is_empty() {
@@ -548,15 +485,15 @@ fn unedited_causes(plan: &ResourcePlan, edit: &ResourceEdit<'_>, fields: &Object
 
 /// A Diff response, and the details that Check, Create and Delete need if the resource is replaced.
 #[derive(Default)]
-struct DiffOutcome {
-    response: DiffResponse,
+pub(super) struct DiffOutcome {
+    pub(super) response: DiffResponse,
     deletes_first: Option<DeleteFirstReason>,
     /// See [`unedited_causes`].
     unedited_causes: Vec<String>,
     /// See [`changes::planned_defaults`].
     planned_defaults: Vec<String>,
     /// A read did not find the object.
-    is_gone: bool,
+    pub(super) is_gone: bool,
     /// The update only encrypts stored outputs.
     only_encrypts: bool,
 }
@@ -570,7 +507,7 @@ impl DiffOutcome {
         self.response.changes() == DiffChanges::DiffSome
     }
 
-    fn is_replacement(&self) -> bool {
+    pub(super) fn is_replacement(&self) -> bool {
         !self.response.replaces.is_empty()
     }
 

@@ -10,6 +10,8 @@ mod dependents;
 mod diff;
 mod ignored;
 pub(crate) mod invoke;
+mod probe;
+mod protection;
 pub(crate) mod read;
 pub(crate) mod removed_settings;
 pub(crate) mod removed_types;

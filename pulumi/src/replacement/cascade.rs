@@ -5,6 +5,8 @@
 //! treats the attributes that change as unknown. The replaced resource therefore publishes a forecast, and a probe
 //! restores every value that is not certain to change. The server may still remove a kept dependent, so one message
 //! names them all.
+//!
+//! A kept dependent's own Diff has the real inputs. If a preview replaces it there, the update does so in the probe.
 
 use denobridge_core::hinted::Hinted;
 use denobridge_hosts::pulumi_state::urn_name;
@@ -12,7 +14,7 @@ use denobridge_hosts::pulumi_state::urn_name;
 use crate::deployment::Deployment;
 use crate::deployment::digest::{Digest, ResourceKey};
 use crate::deployment::forecast::{ReplacedOutputs, ReplacementForecast};
-use crate::deployment::shared_state::{Cascade, CascadeId, DependentRisk, Event, Parent, Replacement};
+use crate::deployment::shared_state::{Cascade, CascadeId, DependentRisk, Event, KeptDependent, Parent, Replacement};
 use crate::engine::EngineLog;
 use crate::property_value::PropertyMap;
 use crate::proto::pulumirpc::LogSeverity;
@@ -53,6 +55,27 @@ impl CascadeTracker<'_> {
         state.probing_cascade().map(|cascade| cascade.parent.risk).unwrap_or_default()
     }
 
+    /// Returns the resource whose existing object the engine deletes after the current probes, if there is one.
+    pub(crate) fn parent_to_delete(&self) -> Option<Parent> {
+        let state = self.deployment.journal.state();
+        let parent = state.probing_cascade().map(|cascade| cascade.parent.clone()).unwrap_or_default();
+
+        let replacement = parent.urn.as_ref().and_then(|urn| state.replacement(urn));
+        let is_gone = replacement.is_some_and(|replacement| replacement.is_gone);
+        (parent.risk == DependentRisk::Pending && !is_gone).then_some(parent)
+    }
+
+    /// Returns the probes that kept a resource although its parent's object is deleted.
+    pub(crate) fn probes_before_deletion(&self, key: &ResourceKey) -> Vec<KeptDependent> {
+        let state = self.deployment.journal.state();
+        let probes = state.probes_of(key).into_iter();
+
+        probes
+            .filter(|(cascade, dependent)| cascade.parent.risk == DependentRisk::Pending && !dependent.is_skipped)
+            .map(|(_, dependent)| dependent.clone())
+            .collect()
+    }
+
     /// Returns `old_inputs` with unknowns in place of the parts of the probed `properties` that are certain to change.
     pub(crate) fn predict(&self, old_inputs: &PropertyMap, properties: &[String]) -> PropertyMap {
         let mut inputs = old_inputs.clone();
@@ -65,7 +88,13 @@ impl CascadeTracker<'_> {
     }
 
     /// Adds a dependent that the engine will delete first. `outputs` is `None` if its new object could not be planned.
-    pub(crate) fn replace_dependent(&self, old: ResourceKey, is_remote: bool, outputs: Option<ReplacedOutputs>) {
+    pub(crate) fn replace_dependent(
+        &self,
+        old: ResourceKey,
+        is_remote: bool,
+        is_gone: bool,
+        outputs: Option<ReplacedOutputs>,
+    ) {
         let forecast = outputs.map(|outputs| {
             let state = self.deployment.journal.state();
             ReplacementForecast::new(outputs, state.probing_cascade().map(|cascade| &cascade.forecast))
@@ -73,7 +102,10 @@ impl CascadeTracker<'_> {
 
         self.deployment.objects.remove(self.urn);
         self.deployment.preview.mark_shown(self.urn);
-        self.deployment.journal.append(Event::DependentReplaced { urn: self.urn.to_owned(), old, is_remote, forecast });
+        self.deployment.preview.mark_replaced_with_parent(old.urn);
+
+        let urn = self.urn.to_owned();
+        self.deployment.journal.append(Event::DependentReplaced { urn, old, is_remote, is_gone, forecast });
     }
 
     /// Adds a provider instance whose settings use the replaced resource.

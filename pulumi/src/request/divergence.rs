@@ -18,15 +18,32 @@ impl EngineRequest {
     pub(crate) async fn warn_if_id_changed(&self, stored: &PriorState, new_id: &str) {
         let Some(old_id) = self.id_attribute(&stored.value) else { return };
 
-        // The engine already has the new ID if the update reverts an earlier change, and never had the old one if it
-        // stores a placeholder.
-        if new_id == old_id || new_id == self.stored_id || self.stored_id == GO_BRIDGE_MISSING_ID {
-            return;
+        if new_id != old_id && self.record_if_id_changed(new_id) {
+            let name = &self.subject.name;
+            self.warn_once(&format!("the ID of {name:?} has changed; run `pulumi up --refresh` to store the new one"));
+            self.flush_log().await;
+        }
+    }
+
+    /// Returns `true` if the engine has another ID than `id`, and records that for [`Self::with_changed_id_hint`].
+    pub(crate) fn record_if_id_changed(&self, id: &str) -> bool {
+        // The engine never had the old ID if it stores a placeholder.
+        let has_changed = id != self.stored_id && self.stored_id != GO_BRIDGE_MISSING_ID;
+        if has_changed {
+            self.deployment.provider_progress().changed_id = Some(self.subject.name.clone());
         }
 
-        let name = &self.subject.name;
-        self.warn_once(&format!("the ID of {name:?} has changed; run `pulumi up --refresh` to store the new one"));
-        self.flush_log().await;
+        has_changed
+    }
+
+    /// Adds a hint to a failed deletion, whose object a refresh may look for under an outdated ID.
+    pub(crate) fn with_changed_id_hint(&self, failure: RequestError) -> RequestError {
+        let Some(name) = self.deployment.provider_progress().changed_id.clone() else { return failure };
+
+        failure.with_hint(&format!(
+            "the ID of {name:?} has changed. If this resource uses the old ID, a refresh can remove it from the state \
+             and leave its object on the server. Check the server afterwards"
+        ))
     }
 
     /// Returns `true` if this update follows a preview that showed no replacement of the resource.
@@ -42,8 +59,8 @@ impl EngineRequest {
     /// Warns that a replacement that deletes first cannot take the engine's options into account.
     pub(crate) fn warn_if_command_unreadable(&self) {
         if self.deployment.command.is_unreadable && !self.follows_go_bridge() {
-            let message = "failed to read Pulumi's command line, so a replacement is not checked against the preview, \
-                and replaces no dependent before its deletion.";
+            let message = "failed to read Pulumi's command line, so a replacement is not checked against the preview \
+                or `protect`, and replaces no dependent before its deletion.";
             let hint = "let Pulumi start the plugin directly. A wrapper script must use `exec`";
             self.engine_log().warn_once("", Hinted::new(message).or_hint(hint).to_string());
         }

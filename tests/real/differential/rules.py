@@ -158,17 +158,13 @@ def missing_dependent_recreated(difference: Difference, result: StepResult) -> b
     return was_missing and difference == Difference(Kind.DESTROYED, name, "reported by the tool")
 
 
-def recreation_refused(difference: Difference, result: StepResult) -> bool:
-    """The engine refuses to recreate a lost dependent that is protected."""
-    outcome = result.pulumi.outcome
-    if difference.kind is not Kind.STATUS or not result.step.protected or outcome.failed:
+def protected_dependent_stops_update(difference: Difference, result: StepResult) -> bool:
+    """Terraform deletes the parent of a protected resource that it plans to keep. denobridge refuses to."""
+    attempt = result.attempts[0]
+    outcome = attempt.pulumi.outcome
+    if not attempt.step.protected or outcome.deleted or "has `protect`, and the server" not in outcome.diagnostics:
         return False
-    return any(
-        parent in outcome.deleted
-        and result.warned_of_loss(name)
-        and f"error: {name}: unable to replace resource" in outcome.diagnostics
-        for name, parent in result.contained.items()
-    )
+    return difference.kind in (Kind.STATUS, Kind.KEPT) and attempt.terraform.outcome.ok
 
 
 def create_first_conflict(difference: Difference, result: StepResult) -> bool:
@@ -259,7 +255,7 @@ RULES = (
     dependent_kept_without_proof,
     lost_dependent_recreated,
     missing_dependent_recreated,
-    recreation_refused,
+    protected_dependent_stops_update,
     create_first_conflict,
     forced_replacement_collides,
     unknown_provider_setting,

@@ -85,6 +85,9 @@ class Pulumi:
         """Write a program in Pulumi's own terms."""
         self._write_json("Pulumi.yaml", _PROJECT | sections)
 
+    def write_resources(self, config: Config, **sections: Any) -> None:
+        self.write(resources={name: self._resource(name, item) for name, item in config.items()}, **sections)
+
     def up(
         self,
         config: Config,
@@ -94,7 +97,7 @@ class Pulumi:
         flags: Flags = NO_FLAGS,
         **sections: Any,
     ) -> Outcome:
-        self.write(resources={name: self._resource(name, item) for name, item in config.items()}, **sections)
+        self.write_resources(config, **sections)
         if flags.saved_plan:
             return self._deploy_saved_plan(fault)
         arguments = ["--continue-on-error"] if flags.continue_on_error else []

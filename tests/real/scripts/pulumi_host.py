@@ -34,6 +34,10 @@ class PulumiHost(Host):
             self._pulumi.refresh().check()
         return self._pulumi.deploy(preview=False)
 
+    def apply_with_preview(self, program: Program) -> Outcome:
+        self._configure(program)
+        return self._pulumi.deploy()
+
     def destroy(self) -> Outcome:
         self._pulumi.refresh().check()
         return self._pulumi.destroy()

@@ -1,0 +1,218 @@
+"""An update replaces the dependents that its preview replaced, and `protect` stops it before any deletion."""
+
+import re
+from dataclasses import replace
+
+import pytest
+
+from differential.chains import SERVERS, Chain, configure
+from harness.config import NO_FLAGS, Flags, Resource, resource
+from harness.pulumi import GoBridge
+from harness.sandbox import tool
+from harness.workspace import Workspace
+from regressions.test_lifecycle_options import add_package
+
+pytestmark = pytest.mark.warns("may be lost")
+
+BY_ID = Chain(0, "database", child_uses_id=True, grandchild_uses_id=True, protected=None, preview=True)
+BY_NAME = replace(BY_ID, child_uses_id=False, grandchild_uses_id=False)
+DELETIONS = ["grandchild", "child", "parent"]
+DATABASE = SERVERS["database"]
+
+
+@pytest.fixture
+def deploy(project):
+    """Deploys a chain with unmanaged data. Returns the project, and the resources that replace the parent."""
+
+    def deploy(chain):
+        config = configure(chain, is_changed=False)
+        pulumi = project(*(item.type for item in config.values()))
+        if chain.server == "database":
+            pulumi.workspace.sql('create role "@-reader"')
+
+        pulumi.up(config, preview=False).check()
+        SERVERS[chain.server].add_data(pulumi.workspace)
+        return pulumi, configure(chain, is_changed=True)
+
+    return deploy
+
+
+@pytest.mark.parametrize("variant", ["alias", "strict", "plan", "previewed plan"])
+def test_previewed_chain_is_replaced(deploy, variant):
+    pulumi, changed = deploy(BY_ID)
+    pulumi.workspace.env["PULUMI_EXPERIMENTAL"] = "1"
+
+    if variant == "alias":
+        changed["child"] = replace(changed["child"], renames=1)
+    if variant == "strict":
+        pulumi.workspace.env["PULUMI_OPTION_STRICT"] = "true"
+    if variant == "previewed plan":
+        pulumi.write_resources(changed)
+        pulumi.preview("--save-plan=plan.json").check()
+        outcome = pulumi.deploy(None, "--plan=plan.json").check()
+    else:
+        outcome = pulumi.up(changed, flags=Flags(saved_plan=variant == "plan")).check()
+
+    assert outcome.deleted == DELETIONS
+    assert outcome.planned == outcome.applied
+    assert DATABASE.read(pulumi.workspace) == ("t", "LATIN1")
+
+
+@pytest.mark.warns("differs from its state")
+def test_dependent_that_the_preview_kept_is_kept(deploy):
+    pulumi, changed = deploy(replace(BY_ID, grandchild_uses_id=False))
+
+    outcome = pulumi.up(changed).check()
+
+    assert outcome.planned == {"parent": "replace", "child": "replace"}
+    assert outcome.deleted[:2] == ["child", "parent"]
+
+
+@pytest.mark.warns("differs from its state")
+@pytest.mark.parametrize(("flags", "preview"), [(NO_FLAGS, False), (Flags(exclude=("child",)), True)])
+def test_dependent_without_a_previewed_replacement_is_kept(deploy, flags, preview):
+    pulumi, changed = deploy(BY_ID)
+
+    assert pulumi.up(changed, flags=flags, preview=preview).check().deleted[0] == "parent"
+
+
+def test_replace_on_changes_counts_as_a_previewed_replacement(project):
+    pulumi = project("vault_mount", "vault_policy")
+    policy = Resource("vault_policy", {"name": "@", "policy": "# ${mount.id}"}, {"replaceOnChanges": ["policy"]})
+    note = resource("vault_policy", name="@-note", policy="# ${mount.id}")
+
+    for local in (False, True):
+        mount = resource("vault_mount", path="@", type="kv", local=local)
+        outcome = pulumi.up({"mount": mount, "policy": policy, "note": note}, preview=local).check()
+
+    assert outcome.deleted == ["policy", "mount"]
+
+
+def test_missing_dependent_does_not_block_its_replacement(deploy):
+    pulumi, changed = deploy(BY_ID)
+    pulumi.workspace.sql("drop schema sales cascade", "@")
+
+    pulumi.up(changed).check()
+
+    assert DATABASE.read(pulumi.workspace) == ("t", "LATIN1")
+
+
+@pytest.mark.parametrize("plugin", ["order", pytest.param("bridge", marks=pytest.mark.slow)])
+def test_third_level_in_another_plugin_follows_the_preview(project, session, plugin):
+    types = ("postgresql_database", "postgresql_schema", "random_pet")
+
+    with Workspace(session, types) as workspace:
+        pulumi = GoBridge(workspace) if plugin == "bridge" else project(*types)
+        add_package(pulumi, "postgresql", plugin="denobridge")
+        if plugin == "order":
+            pulumi.workspace.env["DENOBRIDGE_REPLACEMENT_ORDER"] = "go-bridge"
+
+        def config(is_changed):
+            pet = resource("random_pet", keepers={"schema": "${child.name}"})
+            return configure(BY_ID, is_changed=is_changed) | {"grandchild": pet}
+
+        pulumi.up(config(False), preview=False).check()
+        pulumi.workspace.env |= {"PULUMI_EXPERIMENTAL": "1", "PULUMI_OPTION_STRICT": "true"}
+
+        assert pulumi.up(config(True)).check().deleted == DELETIONS
+
+
+def test_previewed_update_of_a_lost_dependents_user_is_applied(project):
+    pulumi = project("vault_auth_backend", "vault_approle_auth_backend_role", "vault_policy")
+
+    def config(local):
+        return {
+            "auth": resource("vault_auth_backend", path="@", type="approle", local=local),
+            # The preview only updates this role, which the server removes.
+            "role": resource(
+                "vault_approle_auth_backend_role",
+                backend="${auth.path}",
+                role_name="web",
+                token_policies=["${auth.id}"],
+            ),
+            "policy": resource("vault_policy", name="@", policy="# ${role.role_id} ${auth.id}"),
+        }
+
+    pulumi.up(config(False), preview=False).check()
+    outcome = pulumi.up(config(True)).check()
+
+    assert outcome.planned["policy"] == outcome.applied["policy"] == "update"
+
+
+@pytest.mark.parametrize(
+    "chain",
+    [
+        replace(BY_ID, protected="child", preview=False),
+        replace(BY_NAME, protected="child"),
+        replace(BY_ID, protected="grandchild"),
+        replace(BY_ID, protected="grandchild", preview=False),
+    ],
+    ids=["id", "name", "indirect", "indirect without a preview"],
+)
+@pytest.mark.warns("has `protect` and uses")
+def test_protect_stops_before_any_deletion(deploy, chain):
+    pulumi, changed = deploy(chain)
+
+    outcome = pulumi.up(changed, preview=chain.preview)
+
+    assert not outcome.ok
+    assert re.search(f'{chain.protected}".*protect', outcome.diagnostics)
+    assert outcome.deleted == []
+    assert DATABASE.has_data(pulumi.workspace)
+
+
+def test_protected_dependent_with_an_updatable_property_is_kept(project):
+    pulumi = project("vault_mount", "vault_policy")
+    policy = Resource("vault_policy", {"name": "@", "policy": "# ${mount.id}"}, {"protect": True})
+
+    for local in (False, True):
+        mount = resource("vault_mount", path="@", type="kv", local=local)
+        outcome = pulumi.up({"mount": mount, "policy": policy}, preview=False).check()
+
+    assert outcome.deleted == ["mount"]
+
+
+def test_ignore_protect_allows_the_replacement(deploy):
+    pulumi, changed = deploy(replace(BY_ID, protected="child"))
+    pulumi.write_resources(changed)
+
+    assert pulumi.deploy(None, "--ignore-protect").check().deleted == DELETIONS
+
+
+@pytest.mark.warns('"grandchild" has `protect` and uses "child"')
+def test_protected_resource_that_is_only_updated_allows_the_replacement(deploy):
+    pulumi, changed = deploy(replace(BY_ID, server="login", protected="grandchild"))
+
+    outcome = pulumi.up(changed).check()
+
+    assert outcome.applied == {"parent": "replace", "child": "replace", "grandchild": "update"}
+
+
+@pytest.mark.warns("continuing without checking `protect`")
+def test_unreadable_state_only_warns(deploy, session):
+    pulumi, changed = deploy(BY_ID)
+
+    # Only a parent that is called `pulumi` exports the state.
+    renamed = session.mkdir("renamed") / "engine"
+    renamed.symlink_to(tool("bin/pulumi"))
+    pulumi.write_resources(changed)
+    ok, events, stderr = pulumi.workspace.run([renamed, "up", "--yes", "--json", "--stack=dev"])
+
+    assert ok, stderr
+    assert "without checking `protect`" in repr(events)
+
+
+@pytest.mark.warns('the ID of "role" has changed')
+def test_failed_deletion_after_a_new_id_warns_of_a_refresh(project):
+    pulumi = project("postgresql_role", "postgresql_grant")
+    grant = resource(
+        "postgresql_grant", database="postgres", role="${role.id}", object_type="database", privileges=["CREATE"]
+    )
+    pulumi.up({"role": resource("postgresql_role", name="@-old"), "grant": grant}, preview=False).check()
+
+    # The second update has no step for the role.
+    for _ in range(2):
+        outcome = pulumi.up({"role": resource("postgresql_role", name="@-new")}, preview=False)
+
+        assert not outcome.ok
+        assert "a refresh can remove it from the state and leave its object on the server" in outcome.diagnostics

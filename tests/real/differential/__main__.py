@@ -6,9 +6,10 @@ import signal
 import sys
 import traceback
 from concurrent.futures import ThreadPoolExecutor, as_completed
+from functools import partial
 from textwrap import indent
 
-from differential import same_steps
+from differential import chains, same_steps
 from differential.generate import generate
 from differential.rules import RULES
 from differential.scenarios import SCENARIOS
@@ -26,6 +27,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(prog="cargo xtask differential", description=__doc__)
     parser.add_argument("seeds", nargs="*", type=seed_range, default=[range(1, 201)], help="N or N-M (default: 1-200)")
     parser.add_argument("--suite", type=Suite, choices=list(Suite), default=Suite.EDITS, help="default: edits")
+    parser.add_argument("--chains", action="store_true", help="replace the first of three objects instead of a suite")
     parser.add_argument("--scenario", choices=[s.name for s in SCENARIOS], help="skip the seeds of other scenarios")
     parser.add_argument("--jobs", type=int, default=min(2 * (os.cpu_count() or 1), 8), help="concurrent sequences")
     parser.add_argument("--list", action="store_true", help="print the sequences without running them")
@@ -33,6 +35,10 @@ def main() -> int:
     parser.add_argument("--fill-cache", action="store_true", help="run only the oracles, and cache their results")
     parser.add_argument("--verbose", action="store_true", help="also print the steps of passing sequences")
     options = parser.parse_args()
+    signal.signal(signal.SIGTERM, signal.default_int_handler)
+    if options.chains:
+        return _compare_chains([seed for seeds in options.seeds for seed in seeds], options.jobs)
+
     generated = (generate(seed, options.suite) for seeds in options.seeds for seed in seeds)
     sequences = [sequence for sequence in generated if options.scenario in (None, sequence.scenario)]
     if not sequences:
@@ -40,11 +46,26 @@ def main() -> int:
     if options.list:
         print("\n".join(sequence.describe() for sequence in sequences))
         return 0
-    signal.signal(signal.SIGTERM, signal.default_int_handler)
     verdicts = _run(sequences, options)
     if not options.fill_cache:
         _summarise(verdicts, options.suite)
     return int(any(verdict.unexplained for verdict in verdicts))
+
+
+def _compare_chains(seeds: list[int], jobs: int) -> int:
+    comparisons = []
+    with Session() as session, ThreadPoolExecutor(jobs) as pool:
+        for comparison in pool.map(partial(chains.compare, session), seeds):
+            comparisons.append(comparison)
+            errors = [indent(error, "  ") for error in comparison.errors()]
+            print(f"{'FAILED' if errors else 'ok'} {comparison.chain}", *errors, sep="\n", flush=True)
+
+    kept = sum(item.peers_keep_data for item in comparisons)
+    agreed = sum(item.chain.preview and item.peers_agree for item in comparisons)
+    failed = sum(any(item.errors()) for item in comparisons)
+    print(f"\n{len(seeds)} chains, {failed} with errors")
+    print(f"both peers keep the data in {kept}, and agree on the result of {agreed} previewed updates")
+    return int(failed > 0)
 
 
 def _run(sequences: list[Sequence], options: argparse.Namespace) -> list[Verdict]:

@@ -12,6 +12,8 @@ use crate::pulumi_state::ResourceEntry;
 pub struct Protection {
     /// For each URN, the nearest protected resource: itself, or one that uses it through a chain of inputs.
     nearest: HashMap<String, String>,
+    /// The inputs of those resources, each with the URN of a dependency.
+    inputs: HashMap<String, Vec<(String, String)>>,
     /// The URNs for which Pulumi sends no deletion.
     undeleted: HashSet<String>,
 }
@@ -24,6 +26,7 @@ impl Protection {
 
     fn new(entries: &[ResourceEntry]) -> Self {
         let mut nearest = HashMap::new();
+        let mut inputs = HashMap::<_, Vec<_>>::new();
 
         // The state lists each resource after its dependencies.
         for entry in entries.iter().rev().filter(|entry| is_managed(entry) && !entry.delete) {
@@ -32,18 +35,27 @@ impl Protection {
             }
 
             let Some(protected) = nearest.get(&entry.urn).cloned() else { continue };
-            for dependency in entry.property_dependencies.values().flatten().flatten() {
-                nearest.insert(dependency.clone(), protected.clone());
+            for (input, dependencies) in &entry.property_dependencies {
+                for dependency in dependencies.iter().flatten() {
+                    nearest.insert(dependency.clone(), protected.clone());
+                    inputs.entry(entry.urn.clone()).or_default().push((input.clone(), dependency.clone()));
+                }
             }
         }
 
         let undeleted = entries.iter().filter(|entry| entry.retain_on_delete || entry.pending_replacement);
-        Self { nearest, undeleted: undeleted.map(|entry| entry.urn.clone()).collect() }
+        Self { nearest, inputs, undeleted: undeleted.map(|entry| entry.urn.clone()).collect() }
     }
 
     /// Returns `urn` if it is protected, or else a protected resource that uses it, directly or not.
     pub fn nearest_protected(&self, urn: &str) -> Option<&str> {
         self.nearest.get(urn).map(String::as_str)
+    }
+
+    /// Returns the inputs of `urn` that use one of the `dependencies`. Empty unless `urn` leads to a protected resource.
+    pub fn inputs_using(&self, urn: &str, dependencies: &HashSet<String>) -> Vec<&str> {
+        let inputs = self.inputs.get(urn).into_iter().flatten();
+        inputs.filter(|(_, dependency)| dependencies.contains(dependency)).map(|(input, _)| input.as_str()).collect()
     }
 
     /// Returns `true` if the resource has `retainOnDelete`, or if an earlier update has deleted its object already.
@@ -77,6 +89,7 @@ mod tests {
 
         let nearest = ["table", "schema", "database", "role"].map(|urn| protection.nearest_protected(urn));
         assert_eq!(nearest, [Some("table"), Some("table"), Some("table"), None]);
+        assert_eq!(protection.inputs_using("table", &["role", "schema"].map(str::to_owned).into()), ["schema"]);
         assert_eq!(["server", "role", "database"].map(|urn| protection.skips_deletion(urn)), [true, true, false]);
     }
 }

@@ -62,6 +62,7 @@ impl EngineRequest {
         }
 
         self.report_deferred_failures(edit.ignored)?;
+        self.ensure_chain_unprotected(edit).await?;
 
         // The object may have been lost with a replaced dependency. If recreating that dependency changed the inputs,
         // fail rather than apply a change that the preview may not have shown.

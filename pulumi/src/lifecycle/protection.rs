@@ -5,6 +5,7 @@ use denobridge_core::planning::Action;
 use denobridge_hosts::pulumi_state::urn_name;
 
 use crate::errors::RequestError;
+use crate::property_value::PropertyValue;
 use crate::request::{EngineRequest, ResourceEdit};
 
 impl EngineRequest {
@@ -36,27 +37,59 @@ impl EngineRequest {
             return Ok(());
         }
 
-        let name = &self.subject.name;
         let parent = parent.urn.map_or_else(|| "its dependency".to_owned(), |urn| format!("{:?}", urn_name(&urn)));
         let cause = format!("{parent} would be deleted before its replacement is created");
-
         if protected == urn {
-            let message = format!("{name:?} has `protect`, and the server may remove it because {cause}.");
-            let hint = "to accept the loss, pass `--ignore-protect`, or remove `protect` in a separate update";
-            return Err(self.hinted_error(Hinted::new(message).or_hint(hint)));
+            return Err(self.protected_error(&cause));
         }
 
-        // The engine probes the dependents of this resource only if a preview replaces it.
-        let protected = urn_name(protected);
-        let message =
-            format!("{protected:?} has `protect` and uses {name:?}, which the server may remove because {cause}.");
+        // The engine probes no further. A preview checks the next resources in their own Diff, before any deletion.
         if self.deployment.lacks_preview() {
-            let hint = "to review and accept that risk, run `pulumi up` with its preview";
+            let message = format!(
+                "{:?} has `protect` and uses {:?}, which the server may remove because {cause}.",
+                urn_name(protected),
+                self.subject.name
+            );
+            let hint = "run `pulumi up` with its preview, which checks whether the protected resource is affected";
             return Err(self.hinted_error(Hinted::new(message).or_hint(hint)));
         }
 
-        self.warn_once(&message);
+        self.deployment.provider_progress().endangered.insert(urn.clone());
         Ok(())
+    }
+
+    /// In a preview, continues the check of [`Self::ensure_unprotected`] for a resource that uses a kept dependent.
+    pub(super) async fn ensure_chain_unprotected(&self, edit: &ResourceEdit<'_>) -> Result<(), RequestError> {
+        let endangered = self.deployment.provider_progress().endangered.clone();
+        if endangered.is_empty() || self.deployment.is_applying() {
+            return Ok(());
+        }
+
+        let urn = &self.subject.urn;
+        let Ok(protection) = self.deployment.protection(urn).await else { return Ok(()) };
+
+        // Repeat the probe that the engine would send.
+        let mut inputs = edit.old_inputs.clone();
+        for name in protection.inputs_using(urn, &endangered) {
+            inputs.entry(name.to_owned()).and_modify(|input| *input = PropertyValue::Unknown);
+        }
+        if inputs == *edit.old_inputs || !self.may_force_replacement(&ResourceEdit { inputs: &inputs, ..*edit }).await?
+        {
+            return Ok(());
+        }
+
+        if protection.nearest_protected(urn) == Some(urn) {
+            return Err(self.protected_error("it uses a dependent of a resource that would be deleted first"));
+        }
+        self.deployment.provider_progress().endangered.insert(urn.clone());
+        Ok(())
+    }
+
+    fn protected_error(&self, cause: &str) -> RequestError {
+        let message = format!("{:?} has `protect`, and the server may remove it because {cause}.", self.subject.name);
+        let hint = "to accept the loss, pass `--ignore-protect`, or remove `protect` in a separate update";
+
+        self.hinted_error(Hinted::new(message).or_hint(hint))
     }
 
     /// Returns `false` if the provider can change the probed properties in place.

@@ -145,11 +145,11 @@ def test_previewed_update_of_a_lost_dependents_user_is_applied(project):
         replace(BY_ID, protected="child", preview=False),
         replace(BY_NAME, protected="child"),
         replace(BY_ID, protected="grandchild"),
+        replace(BY_NAME, protected="grandchild"),
         replace(BY_ID, protected="grandchild", preview=False),
     ],
-    ids=["id", "name", "indirect", "indirect without a preview"],
+    ids=["id", "name", "indirect", "indirect name", "indirect without a preview"],
 )
-@pytest.mark.warns("has `protect` and uses")
 def test_protect_stops_before_any_deletion(deploy, chain):
     pulumi, changed = deploy(chain)
 
@@ -179,13 +179,11 @@ def test_ignore_protect_allows_the_replacement(deploy):
     assert pulumi.deploy(None, "--ignore-protect").check().deleted == DELETIONS
 
 
-@pytest.mark.warns('"grandchild" has `protect` and uses "child"')
-def test_protected_resource_that_is_only_updated_allows_the_replacement(deploy):
-    pulumi, changed = deploy(replace(BY_ID, server="login", protected="grandchild"))
+@pytest.mark.parametrize("chain", [BY_ID, BY_NAME], ids=["id", "name"])
+def test_protected_resource_with_an_updatable_property_allows_the_replacement(deploy, chain):
+    pulumi, changed = deploy(replace(chain, server="login", protected="grandchild"))
 
-    outcome = pulumi.up(changed).check()
-
-    assert outcome.applied == {"parent": "replace", "child": "replace", "grandchild": "update"}
+    assert sorted(pulumi.up(changed).check().deleted) == ["child", "parent"]
 
 
 @pytest.mark.warns("continuing without checking `protect`")

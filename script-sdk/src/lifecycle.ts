@@ -150,8 +150,11 @@ function getUnknownMethodWarnings(
       (name === "find" && options?.find);
     if (typeof value !== "function" || isKnown) continue;
 
+    const advice = name === "find"
+      ? " without the option `find: true`; set the option"
+      : `, and the resource has no ${missing}; rename the method`;
     warnings.push(
-      `denobridge never calls the method \`${name}\`, and the resource has no ${missing}; rename the method, or move a helper out of the methods`,
+      `denobridge never calls the method \`${name}\`${advice}, or move a helper out of the methods`,
     );
   }
   return warnings;

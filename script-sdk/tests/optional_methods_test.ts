@@ -42,6 +42,13 @@ Deno.test("warns about a misnamed method", async () => {
   assert.match(String(facts?.warnings), /never calls the method `destroy`/);
 });
 
+Deno.test("warns about `find` without its option", async () => {
+  const methods = { create: () => ({ id: "a" }), find: () => undefined };
+  const facts = await factsOf(new ZodResourceProvider(Props, methods));
+
+  assert.match(String(facts?.warnings), /without the option `find: true`/);
+});
+
 Deno.test("alwaysPlan updates when an output would change", async () => {
   let files = ["a"];
   const provider = new ZodResourceProvider(Props, State, {

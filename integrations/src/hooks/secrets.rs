@@ -14,7 +14,7 @@ use super::Hooks;
 use super::subject::{ComponentSchema, RequestSubject};
 use crate::engine::Label;
 use crate::protocol::HostKind;
-use crate::redaction::{KnownSecrets, StateMarks, UnmarkedInputs};
+use crate::redaction::{ConfiguredNames, KnownSecrets, StateMarks, UnmarkedInputs};
 
 /// The number of attempts to read the state file. It can be invalid while Terraform rewrites it during an apply.
 const READ_ATTEMPTS: usize = 3;
@@ -83,8 +83,8 @@ impl Hooks {
 
         // Only Pulumi passes its marks to providers.
         if self.kind == HostKind::Pulumi {
-            let configured = values.iter().skip(1).next_back().and_then(UnmarkedInputs::configured_names);
-            let inputs = UnmarkedInputs::new(&scope.component.schema.block, &values.each_ref(), configured.as_deref());
+            let configured = values.iter().skip(1).next_back().and_then(ConfiguredNames::from_config);
+            let inputs = UnmarkedInputs::new(&scope.component.schema.block, &values.each_ref(), configured.as_ref());
             scope.known.reveal(inputs);
         }
         Ok((scope, values))

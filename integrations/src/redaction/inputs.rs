@@ -9,42 +9,46 @@ use std::sync::Arc;
 use denobridge_core::cty::Value;
 use denobridge_core::schema::{Attribute, AttributeType, Block, Nesting};
 
+use super::arguments::{ConfiguredNames, NamePath, UnmarkedArguments};
 use super::known_secrets::leaf_text;
 use super::secrets::{attribute_secrecy, is_pulumi_secret};
 
-/// The length in bytes from which a secret also hides the unmarked inputs of other resources.
+/// The length in bytes from which a secret also hides unmarked inputs.
 const DISTINCTIVE_LEN: usize = 16;
 
 pub(super) fn is_distinctive(secret: &str) -> bool {
     secret.trim().len() >= DISTINCTIVE_LEN
 }
 
-/// The strings, numbers and map keys in a resource's unmarked inputs.
+/// A resource's unmarked inputs.
 #[derive(Default)]
-pub(crate) struct UnmarkedInputs(HashSet<Arc<str>>);
+pub(crate) struct UnmarkedInputs {
+    /// Their strings, numbers and map keys, which no short secret of another resource hides at any path.
+    texts: HashSet<Arc<str>>,
+    arguments: UnmarkedArguments,
+}
 
 impl UnmarkedInputs {
-    /// Collects the inputs in `states`, which must have the host's marks. `configured` names the arguments that the
-    /// configuration sets. Without a configuration, every optional argument counts.
-    pub(crate) fn new(block: &Block, states: &[&Value], configured: Option<&[Arc<str>]>) -> Self {
+    /// Collects the inputs in `states`, which must have the host's marks.
+    pub(crate) fn new(block: &Block, states: &[&Value], configured: Option<&ConfiguredNames>) -> Self {
         let mut inputs = Self::default();
         for state in states {
             inputs.add_block(block, state, configured);
+            inputs.arguments.add_block(block, state, configured);
         }
         inputs
     }
 
-    /// Returns the names of the arguments that `config` sets, or `None` for a deletion.
-    pub(crate) fn configured_names(config: &Value) -> Option<Vec<Arc<str>>> {
-        let arguments = config.as_entries()?.iter().filter(|(_, value)| !value.is_null());
-        Some(arguments.map(|(name, _)| Arc::clone(name)).collect())
-    }
-
     pub(super) fn contains(&self, text: &str) -> bool {
-        self.0.contains(text)
+        self.texts.contains(text)
     }
 
-    fn add_block(&mut self, block: &Block, object: &Value, configured: Option<&[Arc<str>]>) {
+    /// Returns `true` if the configuration sets `text` at `path`.
+    pub(super) fn is_argument(&self, path: &NamePath, text: &str) -> bool {
+        self.arguments.contains(path, text)
+    }
+
+    fn add_block(&mut self, block: &Block, object: &Value, configured: Option<&ConfiguredNames>) {
         self.add_attributes(&block.attributes, object, configured);
 
         for nested in &block.blocks {
@@ -54,9 +58,9 @@ impl UnmarkedInputs {
         }
     }
 
-    fn add_attributes(&mut self, attributes: &[Attribute], object: &Value, configured: Option<&[Arc<str>]>) {
+    fn add_attributes(&mut self, attributes: &[Attribute], object: &Value, configured: Option<&ConfiguredNames>) {
         for attribute in attributes {
-            let is_set = configured.map_or(attribute.optional, |names| names.contains(&attribute.name));
+            let is_set = configured.map_or(attribute.optional, |names| names.get(&attribute.name).is_some());
             if (attribute.computed && !is_set) || attribute_secrecy(attribute).is_some() {
                 continue;
             }
@@ -78,19 +82,19 @@ impl UnmarkedInputs {
             return;
         }
 
-        self.0.insert(leaf_text(value));
-        self.0.extend(value.as_entries().into_iter().flatten().map(|(key, _)| Arc::clone(key)));
+        self.texts.insert(leaf_text(value));
+        self.texts.extend(value.as_entries().into_iter().flatten().map(|(key, _)| Arc::clone(key)));
         for child in value.children() {
             self.add_value(child);
         }
     }
 }
 
-fn unmarked_attribute<'v>(object: &'v Value, name: &str) -> Option<&'v Value> {
+pub(super) fn unmarked_attribute<'v>(object: &'v Value, name: &str) -> Option<&'v Value> {
     object.attribute(name).filter(|value| object.marks().is_empty() && value.marks().is_empty())
 }
 
-fn nested_objects(nesting: Nesting, value: Option<&Value>) -> Vec<&Value> {
+pub(super) fn nested_objects(nesting: Nesting, value: Option<&Value>) -> Vec<&Value> {
     match nesting {
         Nesting::Single | Nesting::Group => Vec::from_iter(value),
         Nesting::List | Nesting::Set | Nesting::Map => value.into_iter().flat_map(Value::children).collect(),

@@ -47,7 +47,7 @@ impl KnownSecrets {
         Self { scope: Some(Arc::default()), own: Some(Arc::default()), inputs: None, ..self.clone() }
     }
 
-    /// Keeps the short secrets of other resources from hiding `inputs` in this scoped set.
+    /// Keeps short secrets from hiding `inputs` in this scoped set.
     pub(crate) fn reveal(&mut self, inputs: UnmarkedInputs) {
         self.inputs = Some(Arc::new(inputs));
     }
@@ -196,6 +196,7 @@ impl KnownSecrets {
             scope: self.scope.as_deref().map(read_lock),
             own: self.own.as_deref().map(read_lock),
             inputs: self.inputs.as_deref(),
+            distinctive: Default::default(),
         }
     }
 

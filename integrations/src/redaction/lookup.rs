@@ -1,11 +1,13 @@
 //! Queries over the shared secrets and those of one request. The matching is done by [`denobridge_core::mask`].
 
 use std::borrow::Cow;
+use std::cell::OnceCell;
 
-use denobridge_core::mask::MASK;
+use denobridge_core::mask::{MASK, Secrets};
 use parking_lot::RwLockReadGuard;
 use serde_json::{Map, Value as Json};
 
+use super::arguments::NamePath;
 use super::inputs::{UnmarkedInputs, is_distinctive};
 use super::public_keys::without_public_keys;
 use super::secrets::SecrecyLevel;
@@ -18,6 +20,8 @@ pub(super) struct SecretLookup<'k> {
     /// The shared secrets that came from the request's own resource.
     pub(super) own: Option<RwLockReadGuard<'k, SecretStore>>,
     pub(super) inputs: Option<&'k UnmarkedInputs>,
+    /// The distinctive secrets of the request's own resource, by [`SecrecyLevel`]. They are indexed on first use.
+    pub(super) distinctive: [OnceCell<Secrets>; 2],
 }
 
 impl SecretLookup<'_> {
@@ -71,6 +75,28 @@ impl SecretLookup<'_> {
             || scope.is_secret(text, level)
             || (self.shared.is_global_secret(text, level) && (is_distinctive(text) || !self.is_input(text)))
             || own.is_secret(text, level)
+    }
+
+    /// Returns `true` if `text` is an unmarked argument at `path`, and contains no distinctive secret.
+    pub(super) fn reveals_argument(&self, path: &NamePath, text: &str, level: SecrecyLevel) -> bool {
+        if self.is_full() || !self.inputs.is_some_and(|inputs| inputs.is_argument(path, text)) {
+            return false;
+        }
+
+        let own = self.distinctive[level as usize].get_or_init(|| {
+            let entries = self.scope.iter().chain(&self.own).flat_map(|store| &store.journal);
+
+            let mut secrets = Secrets::default();
+            for entry in entries.filter(|entry| entry.reach >= level && is_distinctive(&entry.text)) {
+                secrets.add_text(&entry.text);
+            }
+            secrets.long()
+        });
+
+        let ignores_short = true;
+        !own.contains(text)
+            && !self.shared.contains_global_secret(text, level, ignores_short)
+            && !self.shared.contains_key_line(text, level)
     }
 
     fn is_input(&self, text: &str) -> bool {

@@ -17,6 +17,7 @@
 //! string.
 
 mod allowlist;
+mod arguments;
 mod diagnostics;
 mod drift;
 mod inputs;
@@ -38,6 +39,7 @@ mod whole_secrets;
 use self::secrets::SecrecyLevel;
 use crate::configuration::{DynamicMode, Integration, ValueMode};
 
+pub(crate) use arguments::ConfiguredNames;
 pub use diagnostics::diagnostics;
 pub use drift::drift;
 pub(crate) use inputs::UnmarkedInputs;

@@ -10,6 +10,8 @@ use serde_json::{Map, Value as Json};
 
 use super::View;
 use super::allowlist::Allowlist;
+use super::arguments::NamePath;
+use super::known_secrets::leaf_text;
 use super::lookup::{SecretLookup, unique_name};
 use super::paths::{PathBuilder, PathSegment};
 use super::secrets::{SecrecyLevel, is_pulumi_secret, marks_secrecy};
@@ -43,13 +45,21 @@ pub(super) struct Projection<'p> {
     view: View<'p>,
     known: &'p SecretLookup<'p>,
     path: PathBuilder,
+    names: NamePath,
     pub(super) redacted: Vec<String>,
     pub(super) unknown: Vec<String>,
 }
 
 impl<'p> Projection<'p> {
     pub(super) fn new(view: View<'p>, known: &'p SecretLookup<'p>) -> Self {
-        Self { view, known, path: PathBuilder::default(), redacted: Vec::new(), unknown: Vec::new() }
+        Self {
+            view,
+            known,
+            path: PathBuilder::default(),
+            names: NamePath::default(),
+            redacted: Vec::new(),
+            unknown: Vec::new(),
+        }
     }
 
     /// Returns `true` if secrets at this level are hidden from the integration.
@@ -256,13 +266,16 @@ impl<'p> Projection<'p> {
             return self.redact();
         }
 
+        let level = self.view.min_hidden_level();
+        let is_revealed = || self.known.reveals_argument(&self.names, &leaf_text(value), level);
+
         match value.kind() {
             ValueKind::Bool(value) => ProjectedValue::Visible(Json::Bool(*value)),
-            ValueKind::Number(number) if self.known.hides_number(&number.to_string(), self.view.min_hidden_level()) => {
+            ValueKind::Number(number) if self.known.hides_number(&number.to_string(), level) && !is_revealed() => {
                 self.redact()
             }
             ValueKind::Number(number) => ProjectedValue::Visible(number_to_json(number)),
-            ValueKind::String(text) if self.known.hides_string(text, self.view.min_hidden_level()) => {
+            ValueKind::String(text) if self.known.hides_string(text, level) && !is_revealed() => {
                 self.redacted.push(self.path.text());
                 ProjectedValue::Visible(MASK.into())
             }
@@ -282,7 +295,15 @@ impl<'p> Projection<'p> {
 
     fn with_segment<T>(&mut self, segment: PathSegment<'_>, visit: impl FnOnce(&mut Self) -> T) -> T {
         let parent_length = self.path.push(segment);
-        let result = visit(self);
+        let result = if let PathSegment::Attribute(name) | PathSegment::Key(name) = segment {
+            self.names.push(name);
+            let result = visit(self);
+            self.names.pop();
+            result
+        } else {
+            visit(self)
+        };
+
         self.path.pop(parent_length);
         result
     }

@@ -8,6 +8,7 @@ use serde_json::json;
 use super::*;
 use crate::protocol::State;
 
+mod arguments;
 mod parts;
 mod properties;
 

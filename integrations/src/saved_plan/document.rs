@@ -10,10 +10,12 @@ use denobridge_hosts::terraform_plan::{ActionInvocation, Change, Plan, PlanActio
 use serde_json::Value as Json;
 
 use super::schemas::{ProviderSchemas, dynamic_block, inferred_block};
+use super::secret_variables;
 use super::values::{self, EncodedValue};
 use super::{DeletionOrder, InstanceChange, PreviousAddress, ProviderSettings, SavedPlan};
 use crate::enforcement::is_at_least;
 use crate::protocol::{Action, AddressSource, Resource};
+use crate::redaction::ConfiguredNames;
 
 /// The address suffixes of Terraform's built-in provider and of the generic provider, whose inputs have no schema.
 const DYNAMIC_PROVIDERS: [&str; 2] = ["/builtin/terraform", "/denobridge"];
@@ -37,6 +39,7 @@ impl SavedPlan {
         Ok(Self {
             version: plan.terraform_version.clone(),
             providers: providers.chain(changes.iter().map(|change| Arc::clone(&change.resource.provider))).collect(),
+            secret_variables: secret_variables::find(plan, schemas),
             changes,
             invocations: invocations.collect::<Result<_, _>>()?,
             other_values: other_values(plan),
@@ -224,9 +227,7 @@ fn decode_resource(
         block,
         prior,
         planned,
-        configured: expressions
-            .and_then(Json::as_object)
-            .map(|set| set.keys().map(|name| Arc::from(&**name)).collect()),
+        configured: expressions.and_then(ConfiguredNames::from_expressions),
         unset: None,
     })
 }

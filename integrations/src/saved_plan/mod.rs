@@ -12,6 +12,7 @@ mod preview;
 mod provider_settings;
 mod schema_cache;
 mod schemas;
+mod secret_variables;
 #[cfg(test)]
 mod tests;
 mod unset;
@@ -28,7 +29,7 @@ use serde_json::Value as Json;
 use crate::configuration::Integration;
 use crate::engine::unset_arguments::UnsetArguments;
 use crate::protocol::{Action, Resource};
-use crate::redaction::{KnownSecrets, UnmarkedInputs};
+use crate::redaction::{ConfiguredNames, KnownSecrets, UnmarkedInputs};
 use crate::unit::Unit;
 
 pub(crate) use arguments::PlanUsage;
@@ -58,6 +59,8 @@ pub(crate) struct SavedPlan {
     pub(crate) invocations: Vec<InstanceChange>,
     /// Input variables, outputs and the prior state, with their sensitivity marks.
     pub(crate) other_values: Vec<Value>,
+    /// The input variables that feed a sensitive provider setting or a write-only argument.
+    pub(crate) secret_variables: BTreeSet<String>,
     /// The names of all types that the plan's providers declare, if known.
     pub(crate) types: Vec<Arc<str>>,
     /// Whether the apply needs the variable flags again.
@@ -110,8 +113,8 @@ pub(crate) struct InstanceChange {
     pub(crate) prior: Value,
     pub(crate) proposed: Value,
     pub(crate) planned: Value,
-    /// The top-level arguments that the configuration sets, if the resource is in the configuration.
-    configured: Option<Vec<Arc<str>>>,
+    /// The arguments that the configuration sets, if the resource is in the configuration.
+    configured: Option<ConfiguredNames>,
     /// The unset arguments, if the schema and the configuration were examined.
     pub(crate) unset: Option<UnsetArguments>,
     pub(crate) requires_replace: Vec<Path>,
@@ -135,7 +138,7 @@ impl InstanceChange {
         let mut scoped = known.scoped();
         self.register_secrets(&scoped);
 
-        scoped.reveal(UnmarkedInputs::new(&self.block, &[&self.prior, &self.planned], self.configured.as_deref()));
+        scoped.reveal(UnmarkedInputs::new(&self.block, &[&self.prior, &self.planned], self.configured.as_ref()));
         scoped
     }
 

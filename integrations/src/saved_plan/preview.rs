@@ -12,7 +12,7 @@ use super::values::EncodedValue;
 use super::{DeletionOrder, InstanceChange, PreviousAddress, ProviderSettings, SavedPlan};
 use crate::engine::unset_arguments::UnsetArguments;
 use crate::protocol::{Action, AddressSource, Resource};
-use crate::redaction::UnmarkedInputs;
+use crate::redaction::ConfiguredNames;
 
 /// The Pulumi engine's planned step for one resource.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -147,7 +147,7 @@ impl From<PreviewStep> for InstanceChange {
             deletion_order: DeletionOrder::default(),
             block: Arc::new(block),
             prior: step.prior.decode(&ty),
-            configured: UnmarkedInputs::configured_names(&proposed),
+            configured: ConfiguredNames::from_config(&proposed),
             proposed,
             planned: step.planned.decode(&ty),
             unset: Some(step.unset),

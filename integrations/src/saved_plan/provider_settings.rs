@@ -26,8 +26,7 @@ impl ProviderSettings {
     pub(super) fn new(value: Value) -> Self {
         let mut block = Block::default();
         for (name, setting) in value.as_entries().into_iter().flatten() {
-            let has_secret_name = names_a_secret(name) || name.to_lowercase().ends_with("key");
-            let sensitive = has_secret_name && setting.as_bool().is_none();
+            let sensitive = has_secret_name(name) && setting.as_bool().is_none();
             block.attributes.push(Attribute { sensitive, ..Attribute::new(&**name, Type::Dynamic) });
         }
 
@@ -38,6 +37,11 @@ impl ProviderSettings {
     pub(super) fn from_expressions(expressions: &Json, schema: Option<&Block>) -> Self {
         Self::new(evaluate_block(expressions, schema))
     }
+}
+
+/// Returns `true` if the name of a setting suggests a secret.
+pub(super) fn has_secret_name(name: &str) -> bool {
+    names_a_secret(name) || name.to_lowercase().ends_with("key")
 }
 
 fn evaluate_block(expressions: &Json, schema: Option<&Block>) -> Value {

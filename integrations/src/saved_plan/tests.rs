@@ -205,7 +205,7 @@ fn short_secret_spares_unmarked_inputs() {
     for (secret, marks, expected) in [
         (short, json!({}), vec!["id"]),
         (long, json!({}), vec!["id", r#"tags["engine"]"#]),
-        (COMMON_PASSWORD, own_mark, vec!["id", r#"tags["engine"]"#, r#"tags["login"]"#]),
+        (COMMON_PASSWORD, own_mark, vec!["id", r#"tags["login"]"#]),
     ] {
         let plan = database_plan(&format!("aurora-{secret}"), &marks);
         let change = &plan.changes[0];

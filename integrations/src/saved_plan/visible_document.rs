@@ -3,7 +3,7 @@
 //! The result keeps the host's structure. Only known fields are copied, because a future field could hold a secret.
 
 use std::cell::RefCell;
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 
 use denobridge_core::cty::{Path, Type};
 use denobridge_core::schema::Block;
@@ -56,7 +56,9 @@ impl SavedPlan {
         let view = View::from(integration);
         let changes = self.changes.iter().map(|change| (change.key(), &**change)).collect();
         let redacted = RefCell::default();
-        let filter = DocumentFilter { integration, includes_settings, view, known, changes, redacted };
+        let secret_variables = &self.secret_variables;
+        let filter =
+            DocumentFilter { integration, includes_settings, view, known, changes, secret_variables, redacted };
 
         // Only a Pulumi preview has `steps`.
         let value = if self.document.get("steps").is_some() {
@@ -85,6 +87,7 @@ struct DocumentFilter<'a> {
     known: &'a KnownSecrets,
     /// The plan's changes, keyed by address or URN.
     changes: HashMap<&'a str, &'a InstanceChange>,
+    secret_variables: &'a BTreeSet<String>,
     /// The paths of the redacted values in the filtered document.
     redacted: RefCell<Vec<String>>,
 }
@@ -115,7 +118,8 @@ impl DocumentFilter<'_> {
                 Some(copy_fields(change, &["actions"]))
             })),
             "variables" => Some(filter_fields(field, |name, variable| {
-                Some(self.named_value("variables", name, variable, &declarations[name]["sensitive"]))
+                let is_secret = declarations[name]["sensitive"] == true || self.secret_variables.contains(name);
+                Some(self.named_value("variables", name, variable, is_secret))
             })),
             _ if PLAN_FIELDS.contains(&name) => Some(field.clone()),
             _ => self.withhold(name.to_owned()),
@@ -204,7 +208,7 @@ impl DocumentFilter<'_> {
         filter_fields(values, |name, field| match name {
             "root_module" => Some(self.module(field, &format!("{path}.root_module"), kind)),
             "outputs" => Some(filter_fields(field, |name, output| {
-                Some(self.named_value(&format!("{path}.outputs"), name, output, &output["sensitive"]))
+                Some(self.named_value(&format!("{path}.outputs"), name, output, output["sensitive"] == true))
             })),
             _ => None,
         })
@@ -270,10 +274,10 @@ impl DocumentFilter<'_> {
         redaction::project(block, &value, &self.view, known)
     }
 
-    /// Filters a variable or an output. The value is omitted if it is sensitive or its name suggests a secret.
-    fn named_value(&self, parent: &str, name: &str, entry: &Json, sensitive: &Json) -> Json {
+    /// Filters a variable or an output. The value is omitted if it is secret or its name suggests a secret.
+    fn named_value(&self, parent: &str, name: &str, entry: &Json, is_secret: bool) -> Json {
         let path = field_path(parent, name);
-        if sensitive == true && self.view.values != ValueMode::Full {
+        if is_secret && self.view.values != ValueMode::Full {
             self.record(&path, &["value"]);
             return copy_fields(entry, &["sensitive"]);
         }

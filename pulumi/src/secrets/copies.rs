@@ -63,7 +63,7 @@ impl SecretInputs {
         }
     }
 
-    fn has_copy_in(&self, name: &str, value: &Value) -> bool {
+    pub(super) fn has_copy_in(&self, name: &str, value: &Value) -> bool {
         // A marked value is encrypted already.
         if self.by_field_name.is_empty() || !value.marks().is_empty() {
             return false;
@@ -90,8 +90,12 @@ impl SecretInputs {
     }
 
     /// Marks the copies of secrets inside `value`, and leaves the rest of the value unmarked.
-    pub(crate) fn mark_copies(&self, name: &str, value: &Value) -> Value {
-        if !self.has_copy_in(name, value) {
+    ///
+    /// A part that repeats one of the plaintext `inputs` at its own path is no copy, because Pulumi stores that input.
+    pub(crate) fn mark_copies(&self, name: &str, value: &Value, inputs: &[&Value]) -> Value {
+        let inputs: Vec<_> = inputs.iter().copied().filter(|input| input.marks().is_empty()).collect();
+        let is_repeated = inputs.iter().any(|input| input.marks_deep().is_empty() && same_value(input, value));
+        if is_repeated || !self.has_copy_in(name, value) {
             return value.clone();
         }
 
@@ -107,17 +111,32 @@ impl SecretInputs {
             return value.clone().with_marks(marks);
         }
 
-        let children = named_children(name, value).map(|(name, child)| self.mark_copies(name, child)).collect();
+        let mut children = Vec::new();
+        for (index, (child_name, child)) in named_children(name, value).enumerate() {
+            let below: Vec<_> = inputs.iter().flat_map(|input| inputs_below(input, child_name, index)).collect();
+            children.push(self.mark_copies(child_name, child, &below));
+        }
         let marked = with_elements(value, children);
 
         // Map keys cannot have marks, so withhold the whole map if a key contains a secret.
+        let is_input_key =
+            |key: &Arc<str>| inputs.iter().filter_map(|input| input.as_entries()).any(|map| map.contains_key(key));
         if let ValueKind::Map(_, entries) = value.kind()
-            && entries.keys().any(|key| self.long.contains(key))
+            && entries.keys().any(|key| self.long.contains(key) && !is_input_key(key))
         {
             return marked.with_marks(Marks::WITHHELD);
         }
 
         marked
+    }
+}
+
+/// Returns the parts of `input` at the path of an output's child. The elements of a set have no position.
+fn inputs_below<'v>(input: &'v Value, name: &str, index: usize) -> Vec<&'v Value> {
+    match input.kind() {
+        ValueKind::Set(..) => input.children().collect(),
+        ValueKind::Map(_, entries) | ValueKind::Object(entries) => Vec::from_iter(entries.get(name)),
+        _ => Vec::from_iter(input.as_elements().and_then(|elements| elements.get(index))),
     }
 }
 
@@ -178,7 +197,8 @@ impl ResourceSecrets<'_> {
                 continue;
             }
 
-            let marked = settings.mark_copies(name, &secret_inputs.mark_copies(name, attribute));
+            let inputs = Vec::from_iter(config.attribute(name));
+            let marked = settings.mark_copies(name, &secret_inputs.mark_copies(name, attribute, &inputs), &inputs);
             object = object.with_attribute(Arc::clone(name), marked);
         }
 
@@ -196,6 +216,8 @@ impl ResourceSecrets<'_> {
 
 #[cfg(test)]
 mod tests {
+    use denobridge_core::cty::Type;
+
     use super::*;
 
     #[test]
@@ -204,8 +226,20 @@ mod tests {
         let config = Value::object([("tags", tags), ("key", Value::string("canary").with_marks(Marks::SECRET))]);
         let output = Value::tuple(["0.0.0.0/0", "a canary", "other"].map(Value::string));
 
-        let marked = SecretInputs::from_resource_config(&config).mark_copies("all", &output);
+        let marked = SecretInputs::from_resource_config(&config).mark_copies("all", &output, &[]);
         assert_eq!(marked.children().map(Value::marks).collect::<Vec<_>>(), [SECRET_PART, Marks::SECRET, Marks::NONE]);
+    }
+
+    #[test]
+    fn repeated_plaintext_input_is_no_copy() {
+        let metadata = |uid| Value::object([("namespace", Value::string("orders")), ("uid", uid)]);
+        let input = metadata(Value::null(Type::String));
+        let secrets = SecretInputs::from_resource_config(&Value::string("orders").with_marks(Marks::SECRET));
+
+        for (uid, marks) in [("1234", Marks::NONE), ("orders", Marks::SECRET)] {
+            let marked = secrets.mark_copies("metadata", &metadata(Value::string(uid)), &[&input]);
+            assert_eq!(marked.children().map(Value::marks).collect::<Vec<_>>(), [Marks::NONE, marks]);
+        }
     }
 
     #[test]

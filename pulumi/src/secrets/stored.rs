@@ -166,12 +166,14 @@ impl ResourceSecrets<'_> {
             if let Some(input) = config.attribute(name) {
                 output = carry_marks(input, output);
             }
-            let output = settings.mark_copies(name, &secret_inputs.mark_copies(name, &output));
+            let has_copy = secret_inputs.has_copy_in(name, &output) || settings.has_copy_in(name, &output);
+            let inputs = Vec::from_iter(config.attribute(name));
+            let output = settings.mark_copies(name, &secret_inputs.mark_copies(name, &output, &inputs), &inputs);
 
             // If no known secret explains the mark, the program may have set it with `additionalSecretOutputs`. Values
             // that are not plaintext inputs then stay secret.
             let has_marks = |value: &Value| !value.marks_deep().is_empty();
-            let has_known_secret = has_marks(&output) || declared.attribute(name).is_some_and(has_marks);
+            let has_known_secret = has_copy || has_marks(&output) || declared.attribute(name).is_some_and(has_marks);
             let marked = plaintext_inputs.mark_output(name, &output, has_known_secret);
             state = state.with_attribute(Arc::clone(name), marked);
         }
@@ -188,7 +190,7 @@ mod tests {
         let tags = [("key", Value::string("canary").with_marks(Marks::SECRET)), ("subnet", Value::string("public"))];
         let config = Value::object([("tags", Value::object(tags))]);
         let output = Value::object(output.iter().map(|(key, text)| (*key, Value::string(*text))));
-        let output = SecretInputs::from_resource_config(&config).mark_copies("all", &output);
+        let output = SecretInputs::from_resource_config(&config).mark_copies("all", &output, &[]);
         let marked = PlaintextInputs::from_config(&config).mark_output("all", &output, !output.marks_deep().is_empty());
         (marked.marks(), marked.children().map(Value::marks).collect())
     }

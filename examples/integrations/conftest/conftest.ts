@@ -1,6 +1,7 @@
 // Checks each plan document with Conftest, so that Rego rules run unchanged.
 //
-//   settings  { args?: string[] }   further arguments for `conftest test`
+//   settings.args    further arguments for `conftest test`
+//   settings.format  the document that the rules expect: "terraform" (default) or "pulumi"
 import {
   fail,
   integration,
@@ -10,11 +11,14 @@ import {
 
 /** Conftest's result for one namespace. */
 interface Result {
+  successes?: number;
+  exceptions?: { msg: string }[];
   failures?: { msg: string }[];
   warnings?: { msg: string }[];
 }
 
 let args: string[] = [];
+let format = "terraform";
 
 async function runConftest(plan: unknown): Promise<Deno.CommandOutput> {
   // The plan has secrets in plaintext, so it is not written to a file.
@@ -39,12 +43,23 @@ export default integration({
   version: "1.0.0",
   initialize({ settings }) {
     args = (settings.args as string[] | undefined) ?? [];
+    format = (settings.format as string | undefined) ?? format;
   },
   hooks: {
     async planStageComplete({ plan }) {
       if (plan === undefined) {
         throw new Error(
           'no plan document: set `include = ["plan"]`, and check a finished plan',
+        );
+      }
+
+      // A rule for another format matches nothing, and therefore passes.
+      const actual = Object.hasOwn(Object(plan), "steps")
+        ? "pulumi"
+        : "terraform";
+      if (actual !== format) {
+        return fail(
+          `the document has the format "${actual}", but the rules are for "${format}"; see \`settings.format\``,
         );
       }
 
@@ -55,10 +70,16 @@ export default integration({
       }
 
       const results: Result[] = JSON.parse(decoder.decode(stdout));
-      const messages = (kind: keyof Result) =>
+      const messages = (kind: "exceptions" | "failures" | "warnings") =>
         results.flatMap((result) => result[kind] ?? []).map(({ msg }) => msg);
       const failures = messages("failures");
       const warnings = messages("warnings");
+
+      const hasRun = results.some((result) => result.successes) ||
+        [...failures, ...warnings, ...messages("exceptions")].length > 0;
+      if (!hasRun) {
+        return fail("no rule ran; check `--policy` and `--namespace`");
+      }
 
       if (!success) {
         return fail([

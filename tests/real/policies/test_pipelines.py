@@ -2,6 +2,7 @@
 
 import json
 import re
+import shutil
 
 import pytest
 
@@ -143,6 +144,28 @@ def test_conftest_example(guided):
     guided.host("apply", "tfplan")
     guided.plan("")
     assert guided.execute("denobridge", "integrations", "review", "plan.json").stdout.count(DENIAL) == 25
+
+
+@pytest.mark.warns("receives sensitive values in plaintext")
+@pytest.mark.parametrize(
+    ("old", "new", "error"),
+    [
+        ("", "", None),
+        ('"--all-namespaces"', '"--namespace=other"', "no rule ran"),
+        ("args =", 'format = "pulumi", args =', 'the rules are for "pulumi"'),
+    ],
+)
+def test_conftest_example_needs_matching_rules(terraform, old, new, error):
+    example = shutil.copytree(ROOT / "examples/integrations/conftest", terraform.workspace.directory / "conftest")
+    settings = example / "integrations.toml"
+    settings.write_text(settings.read_text().replace(old, new))
+    terraform.workspace.env["PATH"] = f"{tool('pipelines/bin/conftest').parent}:{terraform.workspace.env['PATH']}"
+    terraform.plan('resource "terraform_data" "database" {}')
+
+    result = terraform.execute(denobridge_binary(), "integrations", "review", "--integrations", settings, "plan.json")
+
+    assert result.returncode == (1 if error else 0), result
+    assert not error or error in result.stdout + result.stderr
 
 
 @pytest.mark.parametrize("folder", ["$TERRAFORM_CLI_PATH", None], ids=["known", "unknown"])

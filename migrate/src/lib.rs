@@ -89,6 +89,8 @@ pub struct Overrides {
     pub accept_changes: bool,
     /// The files to pass to Terraform with `-var-file`. The paths are absolute.
     pub variable_files: Vec<PathBuf>,
+    /// The files and folders whose values stay readable although Git does not publish them. The paths are absolute.
+    pub readable: Vec<PathBuf>,
 }
 
 /// The services of the denobridge executable that a migration needs.

@@ -59,7 +59,7 @@ export default integration({
         : "terraform";
       if (actual !== format) {
         return fail(
-          `the document has the format "${actual}", but the rules are for "${format}"; see \`settings.format\``,
+          `the document has the format "${actual}", but the rules are for "${format}". If the rules support it, set \`settings.format\``,
         );
       }
 

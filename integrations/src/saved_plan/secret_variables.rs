@@ -4,6 +4,7 @@
 
 use std::collections::{BTreeSet, HashSet};
 
+use denobridge_core::cty::Type;
 use denobridge_core::schema::{Attribute, AttributeType, Block};
 use denobridge_hosts::terraform_plan::Plan;
 use serde_json::Value as Json;
@@ -20,7 +21,14 @@ struct Rule {
     is_secret_name: fn(&str) -> bool,
 }
 
-const SETTINGS: Rule = Rule { is_secret: |attribute| attribute.sensitive, is_secret_name: has_secret_name };
+/// Many providers do not declare their credentials sensitive, so names count too, as in `provider_config`.
+const SETTINGS: Rule = Rule {
+    is_secret: |attribute| {
+        let is_string = matches!(attribute.ty, AttributeType::Plain(Type::String));
+        attribute.sensitive || (is_string && has_secret_name(&attribute.name))
+    },
+    is_secret_name: has_secret_name,
+};
 
 const WRITE_ONLY: Rule = Rule {
     is_secret: |attribute| attribute.write_only,
@@ -190,7 +198,7 @@ mod tests {
 
     #[test]
     fn follows_references_through_modules() {
-        let auth = json!({ "block": { "attributes": { "token": { "sensitive": true } } } });
+        let auth = json!({ "block": { "attributes": { "token": { "type": "string" } } } });
         let provider =
             json!({ "attributes": { "host": {}, "login": { "sensitive": true } }, "block_types": { "auth": auth } });
         let role = json!({ "attributes": { "name": {}, "password_wo": { "write_only": true } } });

@@ -49,6 +49,8 @@ struct ModuleConfig {
 pub(crate) struct Block {
     pub body: Json,
     arguments: HashMap<String, Argument>,
+    /// The first file that has the block. `None` for generated code.
+    file: Option<Arc<SourceFile>>,
 }
 
 struct Argument {
@@ -77,6 +79,16 @@ impl Block {
         self.arguments.get(name)?.definition.as_ref()
     }
 
+    /// Returns the path from the root module of the file that sets an argument.
+    pub(crate) fn file_name(&self, name: &str) -> Option<&str> {
+        Some(self.definition(name)?.file.name())
+    }
+
+    /// Like [`Self::file_name`], for the file that declares the block.
+    pub(crate) fn declaring_file(&self) -> Option<&str> {
+        Some(self.file.as_ref()?.name())
+    }
+
     /// Returns the description of a variable or an output.
     pub(crate) fn description(&self) -> Option<String> {
         literal_string(self.body["description"].as_str()?)
@@ -95,6 +107,7 @@ impl Block {
     /// Adds the arguments of a block that `file` has under `labels`.
     fn merge(&mut self, body: &Json, file: Option<&Arc<SourceFile>>, labels: &[&str]) {
         merge(&mut self.body, body);
+        self.file = self.file.take().or_else(|| file.cloned());
 
         for name in iter_blocks(body).flat_map(argument_names) {
             let path = labels.iter().copied().chain([name.as_str()]).map(str::to_owned).collect();
@@ -359,7 +372,7 @@ impl ModuleConfig {
                     Some(alias) => format!("{name}.{alias}"),
                     None => name.clone(),
                 };
-                self.providers.entry(key).or_default().merge(body, None, &[]);
+                self.providers.entry(key).or_default().merge(body, source, &["provider", name]);
             }
         }
 

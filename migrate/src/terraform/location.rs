@@ -27,6 +27,10 @@ impl SourceFile {
         Self { name, text, spans: OnceLock::new() }
     }
 
+    pub(crate) fn name(&self) -> &str {
+        &self.name
+    }
+
     /// Returns the position of an argument. For JSON syntax, only its start is known.
     fn span(&self, path: &[String]) -> Option<Range<usize>> {
         if !self.name.ends_with(".json") {
@@ -55,6 +59,16 @@ pub(crate) struct Definition {
     pub file: Arc<SourceFile>,
     /// The block's type and labels, followed by the argument's name.
     pub path: Vec<String>,
+}
+
+impl Definition {
+    /// Returns the name of the value that the argument sets. For a default, that is the variable's name.
+    pub(crate) fn label(&self) -> &str {
+        match self.path.as_slice() {
+            [kind, name, _] if kind == "variable" => name,
+            path => path.last().map_or("", String::as_str),
+        }
+    }
 }
 
 /// An expression that a generated program may replace with its value.

@@ -83,8 +83,8 @@ impl ProgramBuilder<'_> {
                 .collect(),
             ..DeclarationContext::default()
         };
-        let properties =
-            self.expressions.convert_properties(resource.converter.names(), &resource.arguments, inputs, None);
+        let arguments = source.evaluation.resources.get(address).unwrap_or(&resource.arguments);
+        let properties = self.expressions.convert_properties(resource.converter.names(), arguments, inputs, None);
         let context = std::mem::take(&mut self.expressions.owner);
         self.expressions.add_secret_outputs(index, inputs);
 
@@ -263,7 +263,10 @@ impl ProgramBuilder<'_> {
             let mut variable =
                 ConfigVariable::new(key, value, field_shape(field), "a setting of the default provider".to_owned());
             variable.is_provider_setting = true;
-            variable.is_secret |= variable.value.is_some() && provider.settings.external.contains(name);
+            if let Some(sources) = provider.settings.external.get(name).filter(|_| variable.value.is_some()) {
+                variable.is_secret = true;
+                variable.sources.clone_from(sources);
+            }
             variable.encrypt_if_copy(&self.expressions.secrets);
             self.built.settings.push(variable);
         }

@@ -137,6 +137,7 @@ pub(crate) async fn write_imported(
         tracer,
         addresses: &addresses,
         evaluation: &Evaluation::default(),
+        released_evaluation: None,
         root: &options.pulumi_folder,
         replaces_draft: false,
         project: &options.pulumi_folder,

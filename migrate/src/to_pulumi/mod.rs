@@ -22,6 +22,7 @@ mod null_arguments;
 mod outputs;
 mod packages;
 mod plan;
+mod private_files;
 mod program;
 mod references;
 mod rehearsal;
@@ -105,7 +106,7 @@ async fn migrate(
     // The runtime of an existing project takes precedence over the requested language.
     let language = &Language::from_name(project.as_ref().map_or(language, Project::runtime));
 
-    let source = SourceWorkspace::read(host, options, workspace, &state, project.as_ref(), exclusions).await?;
+    let source = SourceWorkspace::read(host, options, overrides, &state, project.as_ref(), exclusions).await?;
     let mut report = MigrationReport::default();
     let mut plan = MigrationPlan::new(&source, existing.as_ref(), &mut report, console).await?;
     if options.write && options.verify {
@@ -120,6 +121,7 @@ async fn migrate(
         tracer: source.tracer(),
         addresses: &source.addresses,
         evaluation: &source.evaluation,
+        released_evaluation: source.released_evaluation.as_ref(),
         root: &options.terraform_folder,
         project: &options.pulumi_folder,
     };

@@ -42,7 +42,7 @@ pub(super) fn read_outputs(
         let is_sensitive = stored["sensitive"] == true || block.is_some_and(|block| block.is_sensitive());
         outputs.push(RootOutput {
             name: name.clone(),
-            description: block.and_then(|block| block.description()),
+            description: source.evaluation.output_descriptions.get(name).cloned(),
             term: source.evaluation.outputs.get(name).cloned().unwrap_or_else(Term::unknown),
             value: if is_sensitive { value.into_secret() } else { value },
             is_confirmed: false,

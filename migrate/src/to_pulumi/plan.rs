@@ -413,6 +413,8 @@ impl MigrationPlan {
         for (provider, mut settings) in self.providers.iter_mut().zip(evaluated) {
             let names = &self.packages.all[provider.package].names().provider;
             settings.external = external_settings(&provider.block, names, &source.evaluation);
+            // A literal from a private file needs a key too.
+            settings.computed.extend(settings.external.keys().cloned());
             provider.settings = settings;
         }
     }

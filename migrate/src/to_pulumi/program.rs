@@ -9,7 +9,7 @@ use super::config_inputs::{DeclaredKeys, KeyDeclarer};
 use super::declarations::{BuiltDeclarations, ProgramBuilder};
 use super::depends_on::DependencyReducer;
 use super::existing_program::ExistingProgram;
-use super::expressions::{ConfigKeys, DeclarationContext, ExpressionBuilder, VariableModes};
+use super::expressions::{ConfigKeys, DeclarationContext, ExpressionBuilder, VariableModes, instance_keys};
 use super::frozen_uses::{FrozenUses, FrozenVariables};
 use super::identifiers;
 use super::plan::{MigrationPlan, encrypt_outputs_of_secret_inputs};
@@ -29,6 +29,8 @@ pub(super) struct ProgramSource<'a> {
     /// The address of every instance, including those that stay in Terraform.
     pub addresses: &'a [Address],
     pub evaluation: &'a Evaluation,
+    /// The evaluation from which an earlier version would have chosen the keys of the existing program.
+    pub released_evaluation: Option<&'a Evaluation>,
     /// The folder of the root module.
     pub root: &'a std::path::Path,
     /// The folder of the Pulumi project.
@@ -66,6 +68,10 @@ impl Pass {
             if !language.can_stop() && self.frozen.contains_key(name) {
                 modes.frozen.insert(name.clone());
             }
+            // A variable's key would repeat the parts that have keys of their own.
+            if !key.is_read_whole && self.keys.has_part_of(name) {
+                modes.frozen.insert(name.clone());
+            }
             if key.variable.is_credential {
                 modes.secret.insert(name.clone());
             }
@@ -86,34 +92,17 @@ pub(super) fn generate(
     let replaces_draft = source.replaces_draft;
     let existing = if replaces_draft { ExistingProgram::default() } else { ExistingProgram::read(source.project) };
 
-    // Any use can show that a variable is secret or must be frozen, so repeat the pass until all uses agree.
-    let mut modes = VariableModes::default();
-    let pass = loop {
-        let pass = run_pass(plan, source, language, &existing, &modes, KeyLayout::Current);
-        let learned = pass.learn_modes(modes.clone(), language);
-        if learned == modes {
-            break pass;
-        }
-        modes = learned;
-    };
+    let (pass, modes) = run_passes(plan, source, language, &existing, KeyLayout::Sources);
     if !modes.frozen.is_empty() {
         let names = Vec::from_iter(modes.frozen).join(", ");
-        report.notes.push(format!(
-            "These variables have no key, because it would change only some of their uses: {names}.\n\
-             With Python or TypeScript, each gets a key."
-        ));
-    }
-
-    let mut released = Vec::new();
-    if existing.keys().next().is_some() {
-        let pass = run_pass(plan, source, language, &existing, &VariableModes::default(), KeyLayout::Released);
-        released = released_keys::find(pass.keys, &source.evaluation.variables, &plan.secrets, &existing);
+        let advice = if language.can_stop() { "" } else { "\nWith Python or TypeScript, a variable can have one." };
+        report.notes.push(format!("These variables have no key that changes all of their uses: {names}.{advice}"));
     }
 
     let Pass { imports, mut built, keys, frozen, resources, outputs, called } = pass;
     let declarer = KeyDeclarer { language, variables: &source.evaluation.variables, secrets: &plan.secrets };
     let DeclaredKeys { inputs, guards, mut variables } = declarer.declare(keys, &frozen, &mut built.report);
-    released_keys::merge(&mut variables, released);
+    add_released_keys(&mut variables, plan, source, language, &existing);
     report.add_findings(built.report);
 
     // Drop the data sources that the program never calls, so that their providers are not added to the stack.
@@ -137,6 +126,48 @@ pub(super) fn generate(
     let program = Program { imports, inputs, guards, declarations, outputs: built.outputs };
     let variables = [built.settings, variables].concat();
     GeneratedProgram { program, variables, frozen_outputs: built.frozen_outputs, replaces_draft }
+}
+
+/// Adds the keys that the existing program reads, if an earlier version has generated it.
+fn add_released_keys(
+    current: &mut Vec<ConfigVariable>,
+    plan: &MigrationPlan,
+    source: ProgramSource<'_>,
+    language: &Language,
+    existing: &ExistingProgram,
+) {
+    let Some(evaluation) = source.released_evaluation.filter(|_| existing.keys().next().is_some()) else { return };
+    let variables = &source.evaluation.variables;
+    let source = ProgramSource { evaluation, ..source };
+
+    let (pass, _) = run_passes(plan, source, language, existing, KeyLayout::Arguments);
+    let declarer = KeyDeclarer { language, variables, secrets: &plan.secrets };
+    let mut by_argument = declarer.declare(pass.keys, &pass.frozen, &mut MigrationReport::default()).variables;
+    by_argument.retain(|variable| existing.reads_key(&variable.key));
+    released_keys::merge(current, by_argument);
+
+    let pass = run_pass(plan, source, language, existing, &VariableModes::default(), KeyLayout::Parts);
+    released_keys::merge(current, released_keys::find(pass.keys, variables, &plan.secrets, existing));
+}
+
+/// Repeats the pass until all uses agree, since any use can show that a variable is secret or must be frozen.
+fn run_passes(
+    plan: &MigrationPlan,
+    source: ProgramSource<'_>,
+    language: &Language,
+    existing: &ExistingProgram,
+    layout: KeyLayout,
+) -> (Pass, VariableModes) {
+    let mut modes = VariableModes::default();
+
+    loop {
+        let pass = run_pass(plan, source, language, existing, &modes, layout);
+        let learned = pass.learn_modes(modes.clone(), language);
+        if learned == modes {
+            return (pass, modes);
+        }
+        modes = learned;
+    }
 }
 
 fn run_pass(
@@ -168,7 +199,7 @@ fn run_pass(
         }
         is_taken || existing.reads_key(&format!("{word}-value"))
     });
-    if layout == KeyLayout::Released {
+    if layout == KeyLayout::Parts {
         configuration.names = released_keys::reserved_names(variables);
     }
 
@@ -183,6 +214,7 @@ fn run_pass(
         resources: &plan.resources,
         data_sources: &plan.data_sources,
         names: &names,
+        instance_keys: source.addresses.iter().flat_map(instance_keys).collect(),
         references: ReferenceResolver::new(&plan.resources),
         identifiers,
         configuration,

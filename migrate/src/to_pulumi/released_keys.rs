@@ -1,10 +1,8 @@
-//! Supplies the keys of a program that version 0.5.0 or earlier generated, for its further workspaces.
-//!
-//! Such a program has a key for each part of a variable that it reads, or in YAML for each use. It also reads every
-//! frozen value that comes from a variable file from a key.
+//! Supplies the keys of a program that an earlier version generated, for its further workspaces.
 
 use std::collections::{BTreeMap, VecDeque};
 
+use denobridge_core::mask::is_long;
 use denobridge_pulumi::property_value::json;
 use denobridge_sdk_gen::Shape;
 use serde_json::Value as Json;
@@ -22,8 +20,13 @@ type Variables = BTreeMap<String, RootVariable>;
 /// The rules that divide frozen values into keys.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum KeyLayout {
-    Current,
-    Released,
+    /// Each value of the source has one key.
+    Sources,
+    /// Version 0.6.0 has a key for each variable, and for each argument with frozen values.
+    Arguments,
+    /// Version 0.5.0 has a key for each part of a variable that the program reads, or in YAML for each use. Every frozen
+    /// value from a variable file has a key too.
+    Parts,
 }
 
 /// A variable, or a value inside one.
@@ -35,7 +38,7 @@ struct Part<'v> {
     value: &'v Json,
 }
 
-/// Returns the keys that the program reads. `frozen` has the keys of a pass with [`KeyLayout::Released`].
+/// Returns the keys that the program reads. `frozen` has the keys of a pass with [`KeyLayout::Parts`].
 pub(super) fn find(
     frozen: ConfigKeys,
     variables: &Variables,
@@ -74,10 +77,22 @@ pub(super) fn find(
 }
 
 /// Adds the `released` keys, if one of them shows that the program has that layout.
-pub(super) fn merge(current: &mut Vec<ConfigVariable>, released: Vec<ConfigVariable>) {
+pub(super) fn merge(current: &mut Vec<ConfigVariable>, mut released: Vec<ConfigVariable>) {
     let has_key = |keys: &[ConfigVariable], wanted: &ConfigVariable| keys.iter().any(|other| other.key == wanted.key);
     if released.iter().all(|key| has_key(current, key)) {
         return;
+    }
+
+    released.retain(|key| !current.iter().any(|other| other.key == key.key && other.value == key.value));
+
+    // Earlier versions joined the literals of an ignored `.tf` file with plaintext values.
+    for private in current.iter().filter(|key| key.is_secret && !key.sources.is_empty()) {
+        let Some(text) = private.value.as_deref().filter(|text| is_long(text)) else { continue };
+        let encoded = Json::from(text).to_string();
+
+        for key in &mut released {
+            key.is_secret |= key.value.as_ref().is_some_and(|value| value.contains(text) || value.contains(&encoded));
+        }
     }
 
     current.retain(|key| !has_key(&released, key));

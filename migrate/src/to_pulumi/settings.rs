@@ -1,7 +1,7 @@
 //! Derives provider settings from `provider` blocks. The state does not have them, so Terraform evaluates the
 //! expressions.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
 use denobridge_core::cty::{Marks, Type, Value, json};
@@ -35,8 +35,9 @@ pub(crate) struct ProviderSettings {
     pub values: PropertyMap,
     /// The settings that have expressions, and so may differ between workspaces.
     pub computed: BTreeSet<String>,
-    /// The computed settings whose values come from the environment, a file or a block.
-    pub external: BTreeSet<String>,
+    /// The computed settings whose values come from the environment, a private file or a block, with the names of
+    /// their inputs.
+    pub external: BTreeMap<String, BTreeSet<Arc<str>>>,
     /// Whether a value comes from an input variable, which the user's own commands may set differently.
     pub uses_variables: bool,
 }
@@ -208,11 +209,17 @@ pub(super) fn external_settings(
     block: &ProviderAddress,
     names: &ObjectNames,
     evaluation: &Evaluation,
-) -> BTreeSet<String> {
-    let Some(arguments) = evaluation.providers.get(block) else { return BTreeSet::new() };
+) -> BTreeMap<String, BTreeSet<Arc<str>>> {
+    let Some(arguments) = evaluation.providers.get(block) else { return BTreeMap::new() };
 
-    let fields = names.fields().filter(|field| needs_encryption(&arguments.attribute(&field.terraform), evaluation));
-    fields.map(|field| field.pulumi.to_string()).collect()
+    let mut settings = BTreeMap::new();
+    for field in names.fields() {
+        let term = arguments.attribute(&field.terraform);
+        if needs_encryption(&term, evaluation) {
+            settings.insert(field.pulumi.to_string(), term.inputs().names);
+        }
+    }
+    settings
 }
 
 /// Returns `true` if a setting has private text. The credentials in committed variable files are detected separately.

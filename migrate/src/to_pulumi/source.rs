@@ -15,7 +15,7 @@ use crate::terraform::lifecycle::Lifecycle;
 use crate::terraform::origins::Tracer;
 use crate::terraform::state::{Instance, Resource, State, instance_provider, managed_instances, parse_address};
 use crate::terraform::variables::VariableSources;
-use crate::{Error, Host, Options, Result};
+use crate::{Error, Host, Options, Overrides, Result};
 
 type StoredInstance<'a> = (Address, &'a Resource, &'a Instance);
 
@@ -37,6 +37,8 @@ pub(super) struct SourceWorkspace<'a> {
     pub created_first: HashSet<String>,
     pub data_instances: HashMap<Address, (&'a Resource, &'a Instance)>,
     pub evaluation: Evaluation,
+    /// The evaluation under the rules of version 0.6.0, if a project exists already.
+    pub released_evaluation: Option<Evaluation>,
     pub exclusions: &'a Exclusions,
 }
 
@@ -44,11 +46,12 @@ impl<'a> SourceWorkspace<'a> {
     pub(super) async fn read(
         host: &'a dyn Host,
         options: &'a Options,
-        workspace: Workspace<'a>,
+        overrides: &'a Overrides,
         state: &'a State,
         project: Option<&'a Project>,
         exclusions: &'a Exclusions,
     ) -> Result<Self> {
+        let workspace = Workspace::new(options, overrides)?;
         let mut instances = managed_instances(state)?;
         let configuration = Configuration::read(workspace.dir, options.flavor)?;
 
@@ -83,9 +86,12 @@ impl<'a> SourceWorkspace<'a> {
 
         let data = data_instances(state)?;
         let objects: Vec<_> = instances.iter().chain(&data).filter_map(stored_object).collect();
-        let repository = Repository::containing(&options.pulumi_folder);
-        let evaluation =
-            Evaluation::for_repository(repository, &configuration, workspace.dir, Some(&name), assignments, &objects);
+        let evaluate = |repository| {
+            let assignments = assignments.clone();
+            Evaluation::for_repository(repository, &configuration, workspace.dir, Some(&name), assignments, &objects)
+        };
+        let evaluation = evaluate(Repository::new(&options.pulumi_folder, workspace.dir, &overrides.readable)?);
+        let released_evaluation = project.map(|_| evaluate(Repository::with_released_rules(&options.pulumi_folder)));
 
         Ok(Self {
             variables,
@@ -105,6 +111,7 @@ impl<'a> SourceWorkspace<'a> {
                 .map(|(address, resource, instance)| (address, (resource, instance)))
                 .collect(),
             evaluation,
+            released_evaluation,
             exclusions,
         })
     }

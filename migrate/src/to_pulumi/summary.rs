@@ -6,6 +6,7 @@ use denobridge_core::mask::Secrets;
 use denobridge_process::files::write_atomically;
 
 use super::dropped::report_dropped_checks;
+use super::private_files;
 use super::program::GeneratedProgram;
 use super::source::SourceWorkspace;
 use crate::console::{Console, format_list};
@@ -44,6 +45,7 @@ pub(super) fn complete_report(
     if source.evaluation.lacks_repository {
         report.notes.push(NO_REPOSITORY_NOTE.to_owned());
     }
+    report.notes.extend(private_files::describe(&source.evaluation, &generated.variables));
     if generated.variables.iter().any(|variable| variable.is_secret) {
         report.notes.push(format!(
             "A key is encrypted if its value is secret or is not committed.\n\

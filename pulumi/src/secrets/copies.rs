@@ -91,7 +91,7 @@ impl SecretInputs {
 
     /// Marks the copies of secrets inside `value`, and leaves the rest of the value unmarked.
     ///
-    /// A part that repeats one of the plaintext `inputs` at its own path is no copy, because Pulumi stores that input.
+    /// A part that repeats one of the plaintext `inputs` at its own path is not a copy, because Pulumi stores that input.
     pub(crate) fn mark_copies(&self, name: &str, value: &Value, inputs: &[&Value]) -> Value {
         let inputs: Vec<_> = inputs.iter().copied().filter(|input| input.marks().is_empty()).collect();
         let is_repeated = inputs.iter().any(|input| input.marks_deep().is_empty() && same_value(input, value));

@@ -36,6 +36,9 @@ enum Direction {
         /// The language of a new project: yaml, python or typescript. The other languages of `pulumi convert` are untested.
         #[arg(long, default_value = "yaml")]
         language: String,
+        /// Keep the values of this uncommitted file or folder readable, apart from secrets. May be repeated.
+        #[arg(long, value_name = "PATH")]
+        readable: Vec<PathBuf>,
     },
     /// Move a Pulumi stack into a Terraform or OpenTofu workspace.
     ///
@@ -148,9 +151,13 @@ async fn migrate(direction: Direction, plugins: &MigrationHost) -> Result<(), Er
     let system = SystemEnv::current();
 
     match direction {
-        Direction::ToPulumi { common, language } => {
+        Direction::ToPulumi { common, language, readable } => {
             let (from, to) = common.resolve_dirs(&system);
-            let overrides = common.overrides(&system);
+            let mut overrides = common.overrides(&system);
+            for path in readable {
+                overrides.readable.push(resolve_readable(&system, &path, &from)?);
+            }
+
             let options = common.into_options(&system, from, to);
             denobridge_migrate::to_pulumi_with(plugins, &options, &language, &overrides).await
         }
@@ -161,6 +168,17 @@ async fn migrate(direction: Direction, plugins: &MigrationHost) -> Result<(), Er
             denobridge_migrate::to_terraform_with(plugins, &options, &overrides).await
         }
     }
+}
+
+/// Finds a path of `--readable` in the working directory, or else in the root module, from which the summary names it.
+fn resolve_readable(system: &SystemEnv, path: &Path, root: &Path) -> Result<PathBuf, Error> {
+    let candidates = [absolute_path(system, path), root.join(path)];
+
+    let found = candidates.into_iter().find(|candidate| candidate.exists());
+    found.ok_or_else(|| {
+        let message = format!("the path {} of --readable does not exist", path.display());
+        Error::new(Hinted::new(message).or_hint("specify it relative to the working directory or the root module"))
+    })
 }
 
 impl CommonArgs {

@@ -188,7 +188,7 @@ def test_keys_and_outputs(tools_for, language):
     config = json.loads(tools.pulumi("pu", "config", "--json"))
     if language == "yaml":
         assert not {"pu:db-password", "pu:pet-prefix"} & config.keys()
-        assert config["pu:server-secret"]["secret"]
+        assert config["pu:db-password-copy"]["secret"]
         return
 
     copies = {key: setting["secret"] for key, setting in config.items() if key.endswith("-frozen")}

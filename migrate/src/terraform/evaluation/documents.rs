@@ -28,7 +28,7 @@ impl Evaluator<'_> {
         let mut inputs = source.inputs();
         if let Form::File(_, file, _) = &source.form
             && (value.is_object() || value.is_array())
-            && self.repository.has_committed(&self.root.join(file))
+            && self.is_published(&self.root.join(file))
         {
             inputs.exposure = Exposure::Committed;
         }

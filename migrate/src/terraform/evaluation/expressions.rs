@@ -54,10 +54,10 @@ impl Evaluator<'_> {
             Expression::Null(_) => Term::constant(Json::Null),
             Expression::Bool(flag) => Term::constant(*flag.value()),
             Expression::Number(number) => match number.value().to_string().parse::<Json>() {
-                Ok(number) => Term::constant(number),
+                Ok(number) => self.literal(number),
                 Err(_) => Term::unknown(),
             },
-            Expression::String(text) => Term::constant(text.as_str()),
+            Expression::String(text) => self.literal(text.as_str()),
             Expression::Parenthesis(inner) => self.evaluate(scope, inner.inner()),
             Expression::Array(items) => Term::list(items.iter().map(|item| self.evaluate(scope, item)).collect()),
             Expression::Object(entries) => self.object(scope, entries),
@@ -91,12 +91,14 @@ impl Evaluator<'_> {
         let mut pairs = Vec::new();
         for (key, value) in entries {
             let key = match key {
-                ObjectKey::Ident(name) => Term::constant(name.as_str()),
+                ObjectKey::Ident(name) => self.literal(name.as_str()),
                 ObjectKey::Expression(key) => self.evaluate(scope, key),
             };
-            pairs.push((key, self.evaluate(scope, value.expr())));
+            let value = self.evaluate(scope, value.expr());
+            let value = self.protect_credentials(value, &key.text().unwrap_or_default());
+            pairs.push((key, value));
         }
-        collect_map(&pairs)
+        self.protect_credentials(collect_map(&pairs), "")
     }
 
     fn conditional(&mut self, scope: &Scope, conditional: &Conditional) -> Term {
@@ -246,7 +248,7 @@ impl Evaluator<'_> {
 
         for element in elements {
             parts.push(match element {
-                Element::Literal(text) => Term::constant(text.as_str()),
+                Element::Literal(text) => self.literal(text.as_str()),
                 Element::Interpolation(inner) => {
                     strips |= inner.strip != Strip::None;
                     self.evaluate(scope, &inner.expr)

@@ -9,6 +9,7 @@ use hcl_edit::parser::parse_template;
 use md5::Md5;
 use sha2::{Digest as _, Sha256};
 
+use super::code::CodeFile;
 use super::exposure::Exposure;
 use super::inputs::Inputs;
 use super::names::Scope;
@@ -72,16 +73,19 @@ impl Evaluator<'_> {
 
         let mut attributes = stored.entries()?;
         let mut has_content = false;
-        for path in arguments.entries()?.values() {
+        for (argument, path) in &arguments.entries()? {
             let Some(file) = path.text().map(|name| self.root.join(name)).filter(|file| file.is_file()) else {
                 continue;
             };
-            if !self.repository.has_committed(&file) {
+            let code = self.code_file(block, argument);
+            if !self.in_file(code.clone(), |this| this.is_published(&file)) {
                 continue;
             }
 
             for function in [FileFunction::Text, FileFunction::Base64] {
-                let Some(content) = self.file(function.name(), path) else { continue };
+                let Some(content) = self.in_file(code.clone(), |this| this.file(function.name(), path)) else {
+                    continue;
+                };
                 let Some(text) = content.text().filter(|text| !text.is_empty()) else { continue };
 
                 let is_copy =
@@ -113,7 +117,8 @@ impl Evaluator<'_> {
 
         // Comments must not quote the file, so its expressions get no origin.
         let definition = self.definition.take();
-        let text = self.template(&scope, template.iter());
+        let code = self.code.clone().map(CodeFile::for_template);
+        let text = self.in_file(code, |this| this.template(&scope, template.iter()));
         self.definition = definition;
 
         Some(text.depending_on(&inputs))
@@ -156,7 +161,7 @@ impl Evaluator<'_> {
 
         // A resource or data source may write the file, unless it only supplies a part of a committed file's name.
         let uses_block = inputs.uses.iter().any(|used| !matches!(used.source, SourceKind::Variable(_)));
-        !uses_block || (!matches!(path.form, Form::Read(_)) && self.repository.has_committed(&self.root.join(file)))
+        !uses_block || (!matches!(path.form, Form::Read(_)) && self.is_published(&self.root.join(file)))
     }
 
     /// Returns the file that `path` names, and the inputs to record if a value from that file is frozen.
@@ -169,7 +174,13 @@ impl Evaluator<'_> {
         inputs.names.insert(name.into());
 
         // The path only selects the file, so the text is as public as the file.
-        inputs.exposure = self.repository.exposure(&file);
+        let is_published = self.is_published(&file);
+        let is_readable = is_published && !self.repository.has_credential(&file);
+        inputs.exposure = if is_readable { Exposure::Committed } else { Exposure::Private };
+
+        if !is_published && file.is_file() {
+            self.private_files.insert(name.into(), name.into());
+        }
         Some((name.into(), inputs))
     }
 }

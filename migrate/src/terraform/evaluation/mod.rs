@@ -3,31 +3,38 @@
 //! Modules, local values, loops and conditions are resolved. Variables, references, files and templates stay symbolic,
 //! so that a program can keep reading them. Every other expression only records the inputs that it depends on.
 
+mod code;
 mod documents;
 mod exposure;
 mod expressions;
 mod files;
 mod functions;
+mod git;
 mod inputs;
 mod names;
 mod repository;
+#[cfg(test)]
+mod repository_tests;
 mod root_variables;
+mod source_path;
 mod term;
 #[cfg(test)]
 mod tests;
 mod types;
 
-use std::collections::{BTreeMap, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::Path;
 use std::sync::Arc;
 
 use serde_json::Value as Json;
 
+use self::code::CodeFile;
 pub(crate) use self::exposure::{Exposure, KeyAccess, MapKeys};
 pub(crate) use self::inputs::{Inputs, Use};
 use self::names::{Scope, keyed_by_element};
 pub(crate) use self::repository::Repository;
 pub(crate) use self::root_variables::{Assignment, Assignments, RootVariable, read_assignments};
+pub(crate) use self::source_path::SourcePath;
 pub(crate) use self::term::{Form, Read, SourceKind, Term};
 use super::configuration::{Block, Configuration};
 use super::location::{Definition, Origin};
@@ -72,6 +79,14 @@ pub(crate) struct Evaluation {
     pub providers: HashMap<ProviderAddress, Term>,
     /// The outputs of the root module.
     pub outputs: BTreeMap<String, Term>,
+    /// The readable descriptions of those outputs.
+    pub output_descriptions: BTreeMap<String, String>,
+    /// The local values that a [`SourcePath`] can start from.
+    locals: HashMap<String, Json>,
+    /// The path of each private file from the root module, by the name of each input that comes from it.
+    pub private_files: BTreeMap<Arc<str>, Arc<str>>,
+    /// The inputs that decide the names of resources.
+    pub naming_inputs: BTreeSet<Arc<str>>,
     /// Each `count` and `for_each` that has inputs, by `BLOCK.count` or `BLOCK.for_each`.
     pub repetitions: BTreeMap<String, Repetition>,
     /// Whether the configuration uses a data file, but there is no repository to compare it with.
@@ -97,6 +112,10 @@ struct Evaluator<'a> {
     depth: usize,
     /// The argument that is being evaluated.
     definition: Option<Arc<Definition>>,
+    code: Option<CodeFile>,
+    locals: HashMap<String, Json>,
+    private_files: BTreeMap<Arc<str>, Arc<str>>,
+    naming_inputs: BTreeSet<Arc<str>>,
 }
 
 impl Evaluation {
@@ -130,6 +149,10 @@ impl Evaluation {
             cache: HashMap::new(),
             depth: 0,
             definition: None,
+            code: None,
+            locals: HashMap::new(),
+            private_files: BTreeMap::new(),
+            naming_inputs: BTreeSet::new(),
         };
 
         // References to a resource or data source resolve to the stored instances of its block.
@@ -161,11 +184,21 @@ impl Evaluation {
             } else if let Some(name) = block_name.strip_prefix("output.") {
                 let output = evaluator.output(&root_module, name);
                 evaluation.outputs.insert(name.to_owned(), evaluator.expand_modules(&output));
+                evaluation.output_descriptions.extend(evaluator.description(block).map(|text| (name.to_owned(), text)));
             }
         }
 
-        evaluation.lacks_repository = evaluator.repository.was_missed();
-        evaluation
+        let Evaluator { repository, locals, private_files, naming_inputs, .. } = evaluator;
+        Self { lacks_repository: repository.was_missed(), locals, private_files, naming_inputs, ..evaluation }
+    }
+
+    /// Returns the whole variable or local value that `path` starts from, or null if it is unknown.
+    pub(crate) fn root_value(&self, path: &SourcePath) -> &Json {
+        let value = match path.variable_name() {
+            Some(name) => self.variables.get(name).map(|variable| &variable.value),
+            None => self.locals.get(&*path.root),
+        };
+        value.unwrap_or(&Json::Null)
     }
 }
 
@@ -174,6 +207,10 @@ impl Evaluator<'_> {
         let Address { module, resource, .. } = &object.address;
         let name = object.block_name();
         let block = self.configuration.block(module, &name)?;
+        if !object.is_data {
+            self.naming_inputs.extend(block.declaring_file().map(Arc::from));
+        }
+
         let scope = self.instance_scope(module, &name, resource.key.as_ref());
         Some(self.block_arguments(&scope, block))
     }
@@ -203,8 +240,15 @@ impl Evaluator<'_> {
     fn argument(&mut self, scope: &Scope, block: &Block, name: &str) -> Term {
         let Some(expression) = block.argument(name) else { return Term::opaque() };
 
-        let outer = std::mem::replace(&mut self.definition, block.definition(name).cloned());
-        let term = self.evaluate(scope, expression);
+        let file = self.code_file(block, name);
+        let is_quotable = file.as_ref().is_none_or(|file| file.exposure == Exposure::Code);
+        let definition = block.definition(name);
+
+        let outer = std::mem::replace(&mut self.definition, definition.filter(|_| is_quotable).cloned());
+        let term = self.in_file(file, |this| {
+            let term = this.evaluate(scope, expression);
+            this.protect_credentials(term, definition.map_or(name, |definition| definition.label()))
+        });
         self.definition = outer;
 
         if matches!(term.form, Form::Error) { Term::opaque().inside(&term) } else { term }
@@ -222,7 +266,10 @@ impl Evaluator<'_> {
                     let key = format!("{}{name}.{argument}", module.without_keys());
                     let repetition = repetitions.entry(key).or_default();
                     repetition.inputs.add(&inputs);
-                    repetition.origin = argument_origin(block, argument);
+                    repetition.origin = argument_origin(block, argument).filter(|_| self.is_quotable(block, argument));
+                }
+                if argument == "for_each" && inputs.exposure == Exposure::Private {
+                    self.naming_inputs.extend(inputs.names);
                 }
             }
 

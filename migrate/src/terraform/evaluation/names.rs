@@ -8,6 +8,7 @@ use serde_json::Value as Json;
 
 use super::exposure::{Exposure, MapKeys, PartExposures};
 use super::inputs::Inputs;
+use super::source_path::SourcePath;
 use super::term::{Form, Read, Source, Term};
 use super::{Evaluator, StoredObject, repetition_argument};
 use crate::address::{AddressStep, InstanceKey, ModulePath};
@@ -51,7 +52,7 @@ impl Evaluator<'_> {
                 return (Term::unknown().depending_on(&inputs), 2);
             }
             ("var", [name, ..]) => self.variable(module, name),
-            ("local", [name, ..]) => self.cached_argument(module, "local", name),
+            ("local", [name, ..]) => self.local(module, name),
             ("module", [name, ..]) => self.module_call(module, name),
             ("path", ["root", ..]) => Term::constant("."),
             ("path", ["module", ..]) => self.module_dir(module).map_or_else(Term::unknown, Term::constant),
@@ -71,7 +72,7 @@ impl Evaluator<'_> {
 
         // Insert a placeholder first, so that a cyclic reference evaluates to unknown.
         self.cache.insert(key.clone(), Term::opaque());
-        let term = evaluate(self);
+        let term = self.in_file(None, evaluate);
         self.cache.insert(key, term.clone());
         term
     }
@@ -79,6 +80,23 @@ impl Evaluator<'_> {
     fn cached_argument(&mut self, module: &ModulePath, block_name: &str, name: &str) -> Term {
         let Some(block) = self.configuration.block(module, block_name) else { return Term::opaque() };
         self.cached(module, &format!("{block_name}.{name}"), |this| this.argument(&Scope::new(module), block, name))
+    }
+
+    /// Returns a local value. One that may need a configuration key becomes the source of its uses.
+    fn local(&mut self, module: &ModulePath, name: &str) -> Term {
+        let Some(block) = self.configuration.block(module, "local") else { return Term::opaque() };
+
+        self.cached(module, &format!("local.{name}"), |this| {
+            let mut term = this.argument(&Scope::new(module), block, name);
+
+            let is_named = matches!(term.form, Form::Read(_)) || term.copy_of.is_some();
+            if !is_named && term.inputs().exposure > Exposure::Committed {
+                let reference = format!("{module}local.{name}");
+                term.copy_of = Some(Arc::new(SourcePath::new(&reference, &[])));
+                this.locals.insert(reference, term.value().unwrap_or_default());
+            }
+            term
+        })
     }
 
     fn module_dir(&self, module: &ModulePath) -> Option<String> {

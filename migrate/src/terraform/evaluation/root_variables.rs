@@ -4,6 +4,7 @@ use std::collections::{HashMap, HashSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use denobridge_process::files::relative;
 use hcl_edit::parser::parse_expr;
 use serde_json::Value as Json;
 
@@ -34,7 +35,7 @@ pub(crate) enum Assignment {
 }
 
 /// The values that the root module's variables receive, by name.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Assignments {
     pub values: HashMap<String, Assignment>,
     /// The file that each value comes from.
@@ -50,7 +51,7 @@ pub(crate) struct RootVariable {
     pub default: Option<Json>,
     pub description: Option<String>,
     pub is_sensitive: bool,
-    /// Whether the value is set outside the Terraform code.
+    /// Whether the value is set outside the Terraform code that the repository publishes.
     pub is_external: bool,
     pub is_from_file: bool,
     pub is_per_workspace: bool,
@@ -126,10 +127,16 @@ impl Evaluator<'_> {
     pub(super) fn root_variable(&mut self, name: &str, block: &Block) -> Term {
         let assignment = self.assignments.values.get(name).cloned();
         let is_uncertain = matches!(assignment, None | Some(Assignment::Inferred(_) | Assignment::Undecided));
-        let exposure = self.variable_exposure(name, block);
-        let is_external = assignment.is_some();
         let passed = assignment.map(|assignment| self.assigned_value(assignment, block));
         let term = self.apply_declaration(block, passed);
+
+        // The value includes any defaults from a private file.
+        let declared = term.inputs();
+        if let Some(file) = declared.names.iter().find(|name| self.private_files.contains_key(*name)) {
+            self.private_files.insert(format!("var.{name}").into(), Arc::clone(file));
+        }
+        let exposure = self.variable_exposure(name, block).max(declared.exposure);
+        let is_external = self.is_external(name, block);
 
         // Terraform never stores an ephemeral value, so discard it and let the user decide whether to add it to the
         // stack.
@@ -139,7 +146,7 @@ impl Evaluator<'_> {
         let inputs = Inputs {
             is_secret: block.is_sensitive() || is_ephemeral,
             exposure,
-            is_uncertain: is_uncertain || term.inputs().is_uncertain,
+            is_uncertain: is_uncertain || declared.is_uncertain,
             ..Inputs::named(&format!("var.{name}"))
         };
         let credentials = assigned_credentials(name, value.as_ref().filter(|_| is_external));
@@ -160,30 +167,41 @@ impl Evaluator<'_> {
         let term = self.variable(&ModulePath::default(), name);
         let inputs = term.inputs();
         let value = term.value().unwrap_or_default();
-        let is_external = self.assignments.values.contains_key(name);
+        let is_external = self.is_external(name, block);
         let credentials = assigned_credentials(name, is_external.then_some(&value));
+
+        let default = self.apply_declaration(block, None);
+        let exposure = if let Form::Read(read) = &term.form { read.source.inputs.exposure } else { Exposure::Private };
 
         RootVariable {
             value,
-            default: self.apply_declaration(block, None).value(),
-            description: block.description(),
+            default: default.value().filter(|_| default.inputs().exposure != Exposure::Private),
+            description: self.description(block),
             is_sensitive: inputs.is_secret,
             is_external,
             is_from_file: self.assignments.files.contains_key(name),
             is_per_workspace: self.assignments.per_workspace.contains(name),
-            exposure: self.variable_exposure(name, block),
+            exposure,
             credentials,
         }
+    }
+
+    fn is_external(&mut self, name: &str, block: &Block) -> bool {
+        self.assignments.values.contains_key(name) || !self.is_quotable(block, "default")
     }
 
     fn variable_exposure(&mut self, name: &str, block: &Block) -> Exposure {
         let Assignments { values, files, per_workspace } = &self.assignments;
         let exposure = match (values.get(name), files.get(name)) {
             (None, _) if block.has_argument("default") => Exposure::Code,
-            (Some(Assignment::Json(_) | Assignment::Expression(_)), Some(file))
-                if self.repository.has_committed(file) =>
-            {
-                Exposure::Committed
+            (Some(Assignment::Json(_) | Assignment::Expression(_)), Some(file)) => {
+                if self.repository.publishes(file, self.root) {
+                    Exposure::Committed
+                } else {
+                    let path = relative(file, self.root).unwrap_or_else(|| file.display().to_string());
+                    self.private_files.insert(format!("var.{name}").into(), path.trim_start_matches("./").into());
+                    Exposure::Private
+                }
             }
             _ => Exposure::Private,
         };

@@ -10,6 +10,7 @@ use serde_json::Value as Json;
 
 use super::exposure::{Exposure, KeyAccess, MapKeys, PartExposures};
 use super::inputs::{Inputs, Use};
+use super::source_path::SourcePath;
 use crate::address::Address;
 use crate::portability::encode_json;
 use crate::program::FileFunction;
@@ -26,6 +27,8 @@ pub(crate) struct Term {
     pub structure: Inputs,
     /// The expression in which an input was frozen or the value was computed.
     pub origin: Option<Arc<Origin>>,
+    /// The value of the source that this term repeats. See [`Self::source_path`].
+    pub copy_of: Option<Arc<SourcePath>>,
 }
 
 #[derive(Clone, Debug)]
@@ -104,7 +107,7 @@ impl Read {
 
 impl From<Form> for Term {
     fn from(form: Form) -> Self {
-        Self { form, frozen: Inputs::default(), structure: Inputs::default(), origin: None }
+        Self { form, frozen: Inputs::default(), structure: Inputs::default(), origin: None, copy_of: None }
     }
 }
 
@@ -340,11 +343,35 @@ impl Term {
         }
     }
 
+    /// Returns the variable or local value that this term repeats, wholly or in part.
+    pub(crate) fn source_path(&self) -> Option<SourcePath> {
+        match &self.form {
+            Form::Read(Read { source, path, .. }) => match &source.kind {
+                SourceKind::Variable(name) => Some(SourcePath::new(&format!("var.{name}"), path)),
+                _ => None,
+            },
+            _ => self.copy_of.as_deref().cloned(),
+        }
+    }
+
     /// Returns an attribute or an element, which is an error if it does not exist.
     pub(crate) fn select(&self, selector: &Selector) -> Self {
+        let is_private = false;
+        self.named_part(self.select_unnamed(selector), selector, is_private)
+    }
+
+    /// Gives a `part` of this term its source path, unless it has one. `is_private` applies to the selector.
+    fn named_part(&self, mut part: Self, selector: &Selector, is_private: bool) -> Self {
+        if part.copy_of.is_none() && !matches!(part.form, Form::Read(_)) {
+            part.copy_of = self.source_path().map(|path| Arc::new(path.child(selector, is_private)));
+        }
+        part
+    }
+
+    fn select_unnamed(&self, selector: &Selector) -> Self {
         let json = self.json().and_then(|json| select_json(json, selector));
         let part = match (&self.form, selector) {
-            (Form::Error | Form::Computed(None), _) => return self.clone(),
+            (Form::Error | Form::Computed(None), _) => return Self { copy_of: None, ..self.clone() },
             (Form::Module(_), _) => return Self::computed(None, [self]),
             (Form::Read(_), _) if self.is_unknown() => return Self::computed(None, [self]),
             (Form::Read(read), _) if json.is_some() => {
@@ -406,24 +433,31 @@ impl Term {
 
     /// Returns an entry of a map. It is frozen if a reference to it would reveal a private key.
     pub(super) fn entry(&self, key: &str, access: KeyAccess) -> Self {
-        let entry = self.select(&Selector::Name(key.to_owned()));
-        match &self.form {
-            Form::Read(read) if !read.source.keys.are_readable(access) => entry.freeze(),
-            _ => entry,
-        }
+        let selector = Selector::Name(key.to_owned());
+        let entry = self.select_unnamed(&selector);
+
+        let (entry, is_private) = match (&self.form, access) {
+            (Form::Read(read), _) if read.source.keys.are_readable(access) => (entry, false),
+            (Form::Read(_), _) => (Self { copy_of: None, ..entry.freeze() }, true),
+            _ if self.copy_of.is_none() => (entry, false),
+            (_, KeyAccess::Given(exposure)) => (entry, exposure == Exposure::Private),
+            (_, KeyAccess::Listed) => (entry, self.frozen.exposure.max(self.structure.exposure) == Exposure::Private),
+        };
+        self.named_part(entry, &selector, is_private)
     }
 
     /// Replaces a reference with its current value. Each field of a variable keeps its own inputs.
     fn freeze(self) -> Self {
         let Form::Read(read) = &self.form else { return self };
+        let copy_of = self.source_path().map(Arc::new);
 
         if matches!(read.source.keys, MapKeys::Declared)
             && let Some(entries) = self.entries()
         {
             let fields = entries.into_iter().map(|(key, entry)| (key, entry.freeze())).collect();
-            return Self { structure: self.shape_inputs(), ..Self::map(fields) }.inside(&self);
+            return Self { structure: self.shape_inputs(), copy_of, ..Self::map(fields) }.inside(&self);
         }
-        Self::computed(self.value(), [&self]).inside(&self)
+        Self { copy_of, ..Self::computed(self.value(), [&self]) }.inside(&self)
     }
 
     /// Returns the keys and values that a loop receives.
@@ -455,7 +489,7 @@ pub(super) fn select_path<'j>(json: &'j Json, path: &[Selector]) -> Option<&'j J
     path.iter().try_fold(json, select_json)
 }
 
-fn select_json<'j>(json: &'j Json, selector: &Selector) -> Option<&'j Json> {
+pub(super) fn select_json<'j>(json: &'j Json, selector: &Selector) -> Option<&'j Json> {
     match selector {
         Selector::Name(name) => json.get(name),
         Selector::Index(index) => json.get(usize::try_from(*index).ok()?),

@@ -1,6 +1,7 @@
 //! Applies defaults and type constraints.
 
 use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
 
 use hcl_edit::expr::{Expression, Object, ObjectKey};
 use hcl_edit::parser::parse_expr;
@@ -24,7 +25,11 @@ impl Evaluator<'_> {
         };
 
         match variable.argument("type") {
-            Some(constraint) => self.convert(value, constraint),
+            Some(constraint) => {
+                // A type can have defaults too.
+                let file = self.code_file(variable, "type");
+                self.in_file(file, |this| this.convert(value, constraint))
+            }
             None => value,
         }
     }
@@ -65,7 +70,8 @@ impl Evaluator<'_> {
         let converted = if is_unchanged {
             value.clone()
         } else {
-            Term { structure: value.shape_inputs(), ..converted }.inside(value)
+            let copy_of = value.source_path().map(Arc::new);
+            Term { structure: value.shape_inputs(), copy_of, ..converted }.inside(value)
         };
 
         match kind {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use denobridge_pulumi::property_value::{Output, PropertyValue};
 use denobridge_sdk_gen::Shape;
 
+use super::shared_keys::PartSource;
 use super::{ExpressionBuilder, InputPath};
 use crate::names::{IdentifierAllocator, kebab_case, path_suffix};
 use crate::program::Expression;
@@ -27,6 +28,10 @@ pub(in crate::to_pulumi) struct ConfigKey {
     pub source: Option<String>,
     /// The parts of the variable that the program reads on their own.
     pub fields: Vec<Vec<Selector>>,
+    /// Whether the program also reads the variable as a whole.
+    pub is_read_whole: bool,
+    /// The source and the value of a frozen part that other arguments can read too.
+    pub(super) shared: Option<(PartSource, PropertyValue)>,
 }
 
 /// What an earlier pass has learned from all uses of the root variables.
@@ -55,6 +60,12 @@ impl ConfigKeys {
         }
         keys
     }
+
+    /// Returns `true` if a frozen value has a key of its own, and is `variable` or a part of it.
+    pub(in crate::to_pulumi) fn has_part_of(&self, variable: &str) -> bool {
+        let mut paths = self.entries.iter().filter_map(|key| key.shared.as_ref()?.0.path());
+        paths.any(|path| path.variable_name() == Some(variable))
+    }
 }
 
 impl ConfigKey {
@@ -80,6 +91,7 @@ impl ExpressionBuilder<'_> {
 
         let key = &mut self.configuration.entries[position];
         key.source = Some(name.to_owned());
+        key.variable.sources.insert(format!("var.{name}").into());
         key.variable.is_credential |= value.contains_secret() || self.modes.secret.contains(name);
 
         let variable = self.source.evaluation.variables.get(name);
@@ -89,14 +101,14 @@ impl ExpressionBuilder<'_> {
         &mut self.configuration.entries[position]
     }
 
-    /// Moves `value` to a new configuration key, and returns the expression that reads the key.
+    /// Adds a key for `value`, which is named after its place in the program.
     pub(super) fn extract_to_config(
         &mut self,
-        value: &mut PropertyValue,
+        value: &PropertyValue,
         shape: &Shape,
         at: &InputPath,
         is_encrypted: bool,
-    ) -> Expression {
+    ) -> &mut ConfigKey {
         let words = format!("{} {}", self.owner.identifier, path_suffix(&at.text));
         let key = self.configuration.names.allocate(&kebab_case(&words));
         let origin = format!("`{}` of {}", at.text, self.owner.title);
@@ -106,21 +118,30 @@ impl ExpressionBuilder<'_> {
         if is_encrypted || self.configuration.entries[position].variable.is_credential {
             self.encrypt_key(position);
         }
-        self.configuration.entries[position].supply(value)
+        &mut self.configuration.entries[position]
     }
 
-    fn add_key(&mut self, key: String, words: &str, value: &PropertyValue, shape: &Shape, origin: String) -> usize {
+    pub(super) fn add_key(
+        &mut self,
+        key: String,
+        words: &str,
+        value: &PropertyValue,
+        shape: &Shape,
+        origin: String,
+    ) -> usize {
         let identifier = self.identifiers.allocate(&self.language.to_identifier(words));
 
         let mut variable = ConfigVariable::new(key, value, shape, origin);
         variable.is_provider_setting = self.owner.resource.is_none();
         variable.encrypt_if_copy(&self.secrets);
 
-        self.configuration.entries.push(ConfigKey { identifier, variable, source: None, fields: Vec::new() });
+        let key =
+            ConfigKey { identifier, variable, source: None, fields: Vec::new(), is_read_whole: false, shared: None };
+        self.configuration.entries.push(key);
         self.configuration.entries.len() - 1
     }
 
-    fn encrypt_key(&mut self, position: usize) {
+    pub(super) fn encrypt_key(&mut self, position: usize) {
         let key = &mut self.configuration.entries[position];
         key.variable.is_secret = true;
         self.secret_results.insert(key.identifier.clone());

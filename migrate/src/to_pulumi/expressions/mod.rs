@@ -9,6 +9,7 @@ mod frozen;
 mod parts;
 mod reads;
 mod secrecy;
+mod shared_keys;
 mod strings;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
@@ -50,6 +51,8 @@ pub(super) struct ExpressionBuilder<'p> {
     pub data_sources: &'p HashMap<Address, DataSource>,
     /// The identifier of each resource.
     pub names: &'p [String],
+    /// The `for_each` keys of all instances, which their names make public.
+    pub instance_keys: HashSet<String>,
     pub references: ReferenceResolver<'p>,
     pub identifiers: IdentifierAllocator,
     pub configuration: ConfigKeys,
@@ -176,9 +179,12 @@ impl ExpressionBuilder<'_> {
             let is_variable = settings.is_some_and(|settings| settings.computed.contains(&name));
             let expression = match inputs.get_mut(&name) {
                 Some(value) if is_variable && !value.is_null() => {
-                    let is_external =
-                        !value.contains_unknown() && settings.is_some_and(|settings| settings.external.contains(&name));
-                    Some(self.extract_to_config(value, field_shape(field), &at, is_external))
+                    let sources = settings.and_then(|settings| settings.external.get(&name));
+                    let is_external = sources.is_some() && !value.contains_unknown();
+                    let key = self.extract_to_config(value, field_shape(field), &at, is_external);
+
+                    key.variable.sources.extend(sources.into_iter().flatten().cloned());
+                    Some(key.supply(value))
                 }
                 value => self.convert_entry(&field_term(arguments, field), value, field_shape(field), &at),
             };
@@ -206,7 +212,8 @@ impl ExpressionBuilder<'_> {
         *value = value.without_secrets();
 
         let at = InputPath::new("value", "value");
-        let mut expression = self.convert_value(&output.term, value, &Shape::Dynamic, &at);
+        let term = self.source.evaluation.outputs.get(&output.name).unwrap_or(&output.term);
+        let mut expression = self.convert_value(term, value, &Shape::Dynamic, &at);
         self.store_parts(&mut expression, &at);
         if !value.contains_secret() && !output.value.is_secret() {
             return expression;
@@ -266,12 +273,12 @@ impl ExpressionBuilder<'_> {
             PropertyValue::Array(values) => {
                 let at = self.freeze_structure(term, &whole).with_secrecy(at.is_secret);
                 let list = self.convert_list(term, values, shape, &at);
-                self.join_parts(list, value, &at)
+                self.join_parts(term, list, value, &at)
             }
             PropertyValue::Object(entries) if has_literal_keys => {
                 let at = self.freeze_structure(term, &whole).with_secrecy(at.is_secret);
                 let object = self.convert_object(term, entries, shape, &at);
-                self.join_parts(object, value, &at)
+                self.join_parts(term, object, value, &at)
             }
             _ => {
                 let expression = self.convert_literal(term, value, shape, &whole);
@@ -322,7 +329,7 @@ impl ExpressionBuilder<'_> {
         }
         self.add_copied_blocks(&inputs);
 
-        if self.layout == KeyLayout::Released && !at.is_credential {
+        if self.layout == KeyLayout::Parts && !at.is_credential {
             exposure = released_keys::exposure(exposure, &inputs, &self.source.evaluation.variables);
         }
 
@@ -332,7 +339,7 @@ impl ExpressionBuilder<'_> {
         let is_readable = !is_encrypted && exposure != Exposure::PerWorkspace;
         match value {
             PropertyValue::Null => Expression::Null,
-            PropertyValue::Unknown => self.extract_to_config(value, shape, at, false),
+            PropertyValue::Unknown => self.extract_to_config(value, shape, at, false).supply(value),
             PropertyValue::Bool(flag) if is_readable => Expression::Bool(*flag),
             PropertyValue::Number(number) if is_readable => Expression::Number(*number),
             PropertyValue::String(text) if is_readable => strings::literal(text),
@@ -340,7 +347,7 @@ impl ExpressionBuilder<'_> {
             PropertyValue::String(text) if text.is_empty() && exposure == Exposure::Code => {
                 Expression::Secret(Box::new(Expression::String(String::new())))
             }
-            _ => self.add_part(value, inputs.names, at, is_encrypted),
+            _ => self.add_part(term, value, inputs.names, at, is_encrypted),
         }
     }
 

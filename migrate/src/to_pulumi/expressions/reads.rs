@@ -29,8 +29,7 @@ impl ExpressionBuilder<'_> {
 
         // Terraform converts types implicitly. The only conversion that the program repeats is from an integer to a
         // string.
-        let is_digits = current.as_i64().is_some_and(|number| number.unsigned_abs() < MAX_DIGITS_VALUE)
-            && matches!(value, PropertyValue::String(_));
+        let is_digits = is_digits_of(current, value);
         if !is_digits && !is_same_value(current, value, shape) {
             return None;
         }
@@ -73,6 +72,7 @@ impl ExpressionBuilder<'_> {
         let key = self.variable_key(name, &value, &Shape::Dynamic);
         let is_secret = key.variable.is_secret;
         if path.is_empty() {
+            key.is_read_whole = true;
             return Some((Expression::Identifier(key.identifier.clone()), is_secret));
         }
 
@@ -124,7 +124,8 @@ impl ExpressionBuilder<'_> {
 
         // Convert the call's arguments in the call's own context, then restore the context of the reading declaration.
         let reader = std::mem::replace(&mut self.owner, context);
-        let properties = self.convert_properties(&data.names.fields, &data.arguments, &mut data.inputs.clone(), None);
+        let arguments = self.source.evaluation.data.get(address).unwrap_or(&data.arguments);
+        let properties = self.convert_properties(&data.names.fields, arguments, &mut data.inputs.clone(), None);
         let context = std::mem::replace(&mut self.owner, reader);
 
         // The whole result of a call is secret if any of its arguments or results is.
@@ -150,6 +151,7 @@ impl ExpressionBuilder<'_> {
         }
 
         let key = self.variable_key(name, &PropertyValue::Unknown.into_secret(), shape);
+        key.is_read_whole = true;
         Some(key.supply(value))
     }
 
@@ -185,6 +187,13 @@ impl ExpressionBuilder<'_> {
         let (expression, is_secret) = self.read_output(link, at);
         Some(secret_if(expression, at.is_secret && !is_secret))
     }
+}
+
+/// Returns `true` if `value` is a string that every language prints for the integer `number`.
+pub(super) fn is_digits_of(number: &Json, value: &PropertyValue) -> bool {
+    let is_small = number.as_i64().is_some_and(|number| number.unsigned_abs() < MAX_DIGITS_VALUE);
+    is_small
+        && matches!(value, PropertyValue::String(text) if text.parse::<Json>().is_ok_and(|parsed| parsed == *number))
 }
 
 fn accessor(step: &Selector) -> Option<Accessor> {

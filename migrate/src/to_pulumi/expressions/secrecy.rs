@@ -75,9 +75,9 @@ impl ExpressionBuilder<'_> {
         }
     }
 
-    fn differs_by_workspace<'i>(&self, uses: impl Iterator<Item = (&'i String, &'i [Selector])>) -> bool {
+    pub(super) fn differs_by_workspace<'i>(&self, uses: impl Iterator<Item = (&'i String, &'i [Selector])>) -> bool {
         let mut variables = uses.filter_map(|(name, _)| self.source.evaluation.variables.get(name));
-        self.layout == KeyLayout::Current && variables.any(|variable| variable.is_per_workspace)
+        self.layout != KeyLayout::Parts && variables.any(|variable| variable.is_per_workspace)
     }
 
     /// Returns the exposure of a value if the current values of its variables decide it.

@@ -91,7 +91,7 @@ impl ExpressionBuilder<'_> {
         if expressions.len() < 2 {
             return expressions.pop();
         }
-        Some(self.join_parts(Expression::Template(expressions), &mut text.into(), at))
+        Some(self.join_parts(template, Expression::Template(expressions), &mut text.into(), at))
     }
 
     fn convert_json(&mut self, document: &Term, text: &str, at: &InputPath) -> Option<Expression> {

@@ -55,7 +55,7 @@ def test_workspaces_share_their_keys(tools_for):
     assert CLEAN_PREVIEW in migrate(tools, "prod")
 
     dev, prod = read_config(tools, "dev"), read_config(tools, "prod")
-    assert sorted(dev) == sorted(prod) == ["a-keepers", "b-keepers", "b-prefix", "site"]
+    assert sorted(dev) == sorted(prod) == ["a-keepers", "b-keepers", "site", "stage-copy"]
     assert dev["site"]["objectValue"] == VALUES["dev"]["site"]
     assert [key for key in dev if dev[key]["secret"] or not prod[key]["secret"]] == []
     assert [place for place in tools.leaks(["HIDDEN-", "hidden-team"], "tf/pu") if "/backend/" not in place] == []

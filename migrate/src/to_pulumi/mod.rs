@@ -179,14 +179,20 @@ async fn write_stack(
     let mut rollback = Rollback::default();
     let (project, is_new) = setup.ensure_project(&mut rollback, console).await?;
 
-    let deployment = match existing {
+    // No migration has finished for a draft, so any other resources in its stack belong to another project.
+    let is_draft = setup.language.program_file().is_some_and(|file| WorkDir::is_draft(&options.pulumi_folder, file));
+    let is_foreign = |deployment: &Deployment| {
+        let has_objects = deployment.resources.iter().any(|entry| entry.custom && entry.provided_package().is_none());
+        is_draft && has_objects && !plan.resources.iter().any(|resource| resource.is_moved)
+    };
+
+    let deployment = match existing.filter(|deployment| !is_foreign(deployment)) {
         Some(deployment) => deployment,
         None => setup.create_empty_stack(console).await?,
     };
     let mut deployment = stack.ensure_secrets_provider(deployment).await?;
     let settings = &setup.apply_configuration(&project, &deployment, &mut rollback, console).await?;
 
-    let is_draft = setup.language.program_file().is_some_and(|file| WorkDir::is_draft(&options.pulumi_folder, file));
     let mut builder = EntryBuilder {
         plan,
         plugins,

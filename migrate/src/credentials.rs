@@ -20,6 +20,9 @@ const SECRET_LAST_WORDS: [&str; 5] = ["authorization", "pass", "pat", "psk", "pw
 const DESCRIPTIVE_WORDS: &str = "algorithm arn arns count days duration enabled endpoint expiration file files format \
     length method mode name names path policies policy prefix region seconds size timeout ttl type units version";
 
+/// Words for the owner of a setting.
+const OWNER_WORDS: &str = "admin app client group role server service user";
+
 /// The kinds of keys that are not credentials, as in `partition_key`.
 const PUBLIC_KEY_KINDS: &str = "attribute bucket cache condition context foreign group hash idempotency index kms label \
     lookup map metadata object parameter partition project pub public publishable range route row s3 shard sort \
@@ -36,6 +39,8 @@ pub(crate) fn is_credential_name(name: &str) -> bool {
     match words.as_slice() {
         [] => false,
         [.., last] if is_listed(DESCRIPTIVE_WORDS, last) => false,
+        // The last word may only name the owner of a path or a type, as in `secret_path_admin`.
+        [.., kind, last] if is_listed("path type", kind) && is_listed(OWNER_WORDS, last) => false,
         _ if names_a_secret(name) || has_secret_suffix(name) => true,
         [.., kind, last] if last == "key" => !is_listed(PUBLIC_KEY_KINDS, kind),
         [.., last] => SECRET_LAST_WORDS.contains(&last.as_str()),
@@ -330,10 +335,21 @@ mod tests {
 
     #[test]
     fn classifies_names() {
-        for name in ["DB_PASS", "STRIPE_KEY", "stripeKey", "PGPASSWORD", "SECRET_KEY_BASE", "Authorization"] {
+        for name in [
+            "DB_PASS",
+            "STRIPE_KEY",
+            "stripeKey",
+            "PGPASSWORD",
+            "SECRET_KEY_BASE",
+            "Authorization",
+            "password_user",
+            "secret_path_token",
+        ] {
             assert!(is_credential_name(name), "{name}");
         }
-        for name in ["partition_key", "kms_key_id", "token_ttl", "public_key", "S3Key", "key", "bypass", ""] {
+        for name in
+            ["partition_key", "kms_key_id", "token_ttl", "public_key", "S3Key", "key", "bypass", "secret_path_user", ""]
+        {
             assert!(!is_credential_name(name), "{name}");
         }
     }

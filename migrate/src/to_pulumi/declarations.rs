@@ -273,7 +273,7 @@ impl ProgramBuilder<'_> {
     }
 
     fn add_explicit_provider(&mut self, index: usize, name: String) -> String {
-        let Provider { package, settings, .. } = &self.providers[index];
+        let Provider { package, settings, block, .. } = &self.providers[index];
         let fields = &self.packages[*package].names().provider;
         let token = format!("{PROVIDER_TOKEN_PREFIX}{}", self.packages[*package].name());
 
@@ -286,8 +286,13 @@ impl ProgramBuilder<'_> {
         };
 
         let title = format!("the provider {name}");
-        expressions.owner =
-            DeclarationContext { identifier: identifier.clone(), title, ..DeclarationContext::default() };
+        expressions.owner = DeclarationContext {
+            identifier: identifier.clone(),
+            title,
+            settings: expressions.source.evaluation.providers.get(block).cloned(),
+            ..DeclarationContext::default()
+        };
+
         // Settings with expressions may differ between workspaces, so read them from the stack's configuration.
         let mut inputs = settings.values.clone();
         let properties = expressions.convert_properties(fields, &Term::unknown(), &mut inputs, Some(settings));

@@ -39,7 +39,7 @@ pub(super) fn describe(evaluation: &Evaluation, variables: &[ConfigVariable]) ->
     }
 
     lines.push(
-        "If a file may be public, pass `--readable PATH`. Its sensitive values and credentials stay encrypted."
+        "If a file may be public, pass `--readable PATH` before its resources move. Its secrets stay encrypted."
             .to_owned(),
     );
     Some(lines.join("\n"))

@@ -70,7 +70,7 @@ def test_program_from_0_6_0_takes_another_workspace(tools_for):
 
 CHOSEN = """
 resource "random_pet" "chosen" {
-  keepers = { by_stage = var.stage == "dev" ? var.site.zone : var.labels.team }
+  keepers = { by_stage = var.labels[var.stage == "dev" ? "team" : "tier"] }
 }
 """
 
@@ -80,6 +80,42 @@ def test_value_that_a_workspace_chooses_keeps_its_key(tools_for):
 
     for name in ("dev", "prod"):
         assert CLEAN_PREVIEW in test_workspaces.migrate(tools, name)
+
+
+PROVIDER = """
+variable "namespace" {}
+provider "vault" {
+  alias            = "team"
+  skip_child_token = true
+  token_name       = var.namespace
+}
+resource "vault_policy" "team" {
+  provider = vault.team
+  name     = "@"
+  policy   = "# ${var.namespace}"
+}
+"""
+
+
+def test_provider_setting_shares_its_key(tools_for):
+    tools = tools_for("vault_policy")
+    tools.write("tf/main.tf", PROVIDER)
+    tools.write("tf/terraform.tfvars", 'namespace = "hidden-name"')
+    tools.create("tf")
+
+    assert CLEAN_PREVIEW in migrate(tools, "--write")
+    assert set(read_config(tools, "dev")) == {"namespace-copy"}
+
+
+def test_retry_does_not_join_another_projects_stack(tools_for):
+    tools = tools_for("random_pet")
+    for name in ("first", "second"):
+        tools.write(f"{name}/main.tf", f'resource "random_pet" "{name}" {{}}')
+        tools.create(name)
+    tools.migrate("to-pulumi", "first", "first/pu", "--write")
+
+    for _ in range(2):
+        assert "already has a stack" in tools.migrate("to-pulumi", "second", "second/pu", "--write", succeeds=False)
 
 
 PUBLIC_CODE = """

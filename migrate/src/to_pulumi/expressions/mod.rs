@@ -84,6 +84,8 @@ pub(super) struct DeclarationContext {
     pub is_confirmed: bool,
     pub ignored: Vec<String>,
     pub is_call: bool,
+    /// The arguments of the provider's block.
+    pub settings: Option<Term>,
     pub is_sensitive_output: bool,
     /// The resources that each property refers to.
     pub referenced: BTreeMap<String, BTreeSet<usize>>,
@@ -181,7 +183,7 @@ impl ExpressionBuilder<'_> {
                 Some(value) if is_variable && !value.is_null() => {
                     let sources = settings.and_then(|settings| settings.external.get(&name));
                     let is_external = sources.is_some() && !value.contains_unknown();
-                    let key = self.extract_to_config(value, field_shape(field), &at, is_external);
+                    let key = self.setting_key(field, value, &at, is_external);
 
                     key.variable.sources.extend(sources.into_iter().flatten().cloned());
                     Some(key.supply(value))

@@ -1,18 +1,20 @@
 //! Stores each frozen value of the source in one configuration key, however many arguments use it.
 
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 use std::sync::Arc;
 
 use denobridge_pulumi::property_value::{PropertyValue, json};
-use denobridge_sdk_gen::Shape;
+use denobridge_sdk_gen::{Field, Shape};
 
 use super::parts::FrozenPart;
 use super::reads::is_digits_of;
-use super::{ExpressionBuilder, variable_words};
+use super::{ConfigKey, ExpressionBuilder, InputPath, variable_words};
 use crate::names::kebab_case;
 use crate::program::Expression;
 use crate::report::redact_input;
 use crate::terraform::evaluation::{Inputs, SourcePath, Term, Use};
+use crate::to_pulumi::released_keys::KeyLayout;
+use crate::to_pulumi::variables::field_shape;
 
 /// The reason why two frozen parts with equal values are the same value.
 #[derive(Clone, PartialEq)]
@@ -21,6 +23,7 @@ pub(super) enum PartSource {
     /// One expression computes both parts from the same inputs.
     Computed {
         expression: String,
+        names: BTreeSet<Arc<str>>,
         uses: HashSet<Arc<Use>>,
     },
 }
@@ -39,7 +42,8 @@ impl ExpressionBuilder<'_> {
         }
 
         let expression = term.origin.as_ref()?.source.clone();
-        (!inputs.names.is_empty()).then_some(PartSource::Computed { expression, uses: inputs.uses })
+        let Inputs { names, uses, .. } = inputs;
+        (!names.is_empty()).then_some(PartSource::Computed { expression, names, uses })
     }
 
     /// Returns `true` if another workspace can choose another value than `path`, as in `var.passwords[var.stage]`.
@@ -80,6 +84,41 @@ impl ExpressionBuilder<'_> {
             self.encrypt_key(position);
         }
         if number.is_some() { Expression::Digits(Box::new(read)) } else { read }
+    }
+
+    /// Returns the key of an explicit provider's setting. A scalar from the source shares the key of its other uses.
+    pub(super) fn setting_key(
+        &mut self,
+        field: &Field,
+        value: &PropertyValue,
+        at: &InputPath,
+        is_encrypted: bool,
+    ) -> &mut ConfigKey {
+        let plain = value.without_secrets();
+        let is_scalar = matches!(plain, PropertyValue::String(_) | PropertyValue::Number(_));
+
+        let term = self.owner.settings.as_ref().map(|settings| settings.attribute(&field.terraform));
+        let term = term.filter(|term| {
+            is_scalar && term.value().and_then(|json| json::decode_value(json).ok()).as_ref() == Some(&plain)
+        });
+        let source = term.and_then(|term| self.part_source(&term)).filter(|_| self.layout == KeyLayout::Sources);
+        let Some(PartSource::Copied(path)) = source else {
+            return self.extract_to_config(value, field_shape(field), at, is_encrypted);
+        };
+
+        let shared = Some((PartSource::Copied(path.clone()), plain.clone()));
+        let known = self.configuration.entries.iter().position(|key| key.shared == shared);
+        let position = known.unwrap_or_else(|| self.add_source_key(&path, &plain));
+
+        let key = &mut self.configuration.entries[position];
+        key.shared = shared;
+        key.variable.is_provider_setting = true;
+        key.variable.is_credential |= value.contains_secret();
+
+        if is_encrypted || key.variable.is_credential {
+            self.encrypt_key(position);
+        }
+        &mut self.configuration.entries[position]
     }
 
     fn add_source_key(&mut self, path: &SourcePath, value: &PropertyValue) -> usize {

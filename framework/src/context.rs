@@ -7,12 +7,13 @@ use std::time::{Duration, Instant};
 use denobridge_core::Call;
 use denobridge_core::cty::Value;
 use denobridge_core::provider::ClientCapabilities;
+use tokio::sync::watch;
 
 use crate::model::{Model, ModelError};
 use crate::provider::ProviderData;
 use crate::typed::Failure;
 
-/// Read-only context for one operation: provider data, cancellation, logging and client capabilities.
+/// The context of one operation: provider data, cancellation, logging and client capabilities.
 #[derive(Clone, Debug)]
 pub struct Context {
     call: Call,
@@ -22,6 +23,19 @@ pub struct Context {
     identity: Option<Value>,
     capability: Option<Arc<str>>,
     client_capabilities: ClientCapabilities,
+    /// Only a create has a recorder.
+    recorder: Option<Recorder>,
+}
+
+/// Receives the states that a create records.
+#[derive(Clone)]
+struct Recorder(watch::Sender<Option<Value>>);
+
+impl std::fmt::Debug for Recorder {
+    /// Omits the state, whose secrets are not marked yet.
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_tuple("Recorder").finish_non_exhaustive()
+    }
 }
 
 impl Context {
@@ -34,6 +48,7 @@ impl Context {
             identity: None,
             capability: None,
             client_capabilities: ClientCapabilities::default(),
+            recorder: None,
         }
     }
 
@@ -76,6 +91,27 @@ impl Context {
     pub(crate) fn with_capability(mut self, capability: Option<Arc<str>>) -> Self {
         self.capability = capability;
         self
+    }
+
+    pub(crate) fn with_recorder(mut self, recorder: watch::Sender<Option<Value>>) -> Self {
+        self.recorder = Some(Recorder(recorder));
+        self
+    }
+
+    /// Records the state of the object that `create` has just created. Pass the resource's model, with the values that
+    /// `read` and `delete` need. Unknown values are stored as null.
+    ///
+    /// If `create` then fails, panics, times out or is interrupted, the last record is stored as a failed create. A
+    /// state that `create` returns takes precedence. In any other operation, this method has no effect.
+    pub fn record_created(&self, state: &impl Model) {
+        self.record_created_value(state.to_value());
+    }
+
+    /// Like [`Context::record_created`], for an [`ErasedResource`](crate::ErasedResource).
+    pub fn record_created_value(&self, state: Value) {
+        if let Some(Recorder(sender)) = &self.recorder {
+            sender.send_replace(Some(state));
+        }
     }
 
     /// Returns the current call, which holds the cancellation token, deadline, log sink and subject. The client or

@@ -112,6 +112,11 @@ impl PrivateData {
         self.set_flag(denobridge_core::provider::NO_UPDATE_KEY);
     }
 
+    /// Marks a partly created object. The key records whether an update can complete the creation.
+    pub(crate) fn mark_failed_create(&mut self, has_update: bool) {
+        if has_update { self.set_flag(PARTIAL_CREATE_KEY) } else { self.mark_unrepairable() }
+    }
+
     /// Sets a reserved key to true.
     pub(crate) fn set_flag(&mut self, key: &str) {
         self.original = None;

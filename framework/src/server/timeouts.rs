@@ -13,7 +13,7 @@ use crate::model::{FieldRules, parse_duration};
 use crate::panic_guard::HandlerLabel;
 
 /// How long a cancelled handler has to return, for example with the state of a partly created object.
-const GRACE_PERIOD: Duration = Duration::from_secs(5);
+pub(super) const GRACE_PERIOD: Duration = Duration::from_secs(5);
 
 /// Returns the timeout that `object` configures for `operation`, falling back to the component's default.
 pub(super) fn operation_timeout(rules: &FieldRules, object: &Value, operation: &str) -> Option<Duration> {
@@ -56,8 +56,8 @@ impl Server {
         }
 
         let consequence = match operation.verb {
-            "create" => " The object may exist without being in the state. Import or delete it before you retry.",
-            "read" => "",
+            // The consequence for a create depends on whether it recorded its object.
+            "create" | "read" => "",
             _ => " The server may still complete it.",
         };
         let detail = format!("The operation timed out after {}.{consequence}", humantime::format_duration(limit));

@@ -14,6 +14,19 @@ impl<T: Serialize + DeserializeOwned + Default + Send + Sync + 'static> Private 
 /// The key that stores the typed value.
 const STORAGE_KEY: &str = "typed";
 
+/// Stores a typed value when dropped, so that it survives a handler that panics or is abandoned.
+pub(super) struct StoreOnDrop<'d, P: Private> {
+    pub value: P,
+    pub data: &'d mut PrivateData,
+}
+
+impl<P: Private> Drop for StoreOnDrop<'_, P> {
+    fn drop(&mut self) {
+        // A handler that returned has reported any error from its own call of `store`.
+        let _ = store(&self.value, self.data, "");
+    }
+}
+
 pub(super) fn load<P: Private>(data: &PrivateData, type_name: &str) -> Result<P, Diagnostic> {
     match data.get(STORAGE_KEY) {
         Ok(stored) => Ok(stored.unwrap_or_default()),

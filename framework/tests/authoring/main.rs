@@ -9,6 +9,7 @@ mod imports;
 mod json_configs;
 mod plan_hooks;
 mod plans;
+mod recorded_creates;
 mod settings;
 mod stored_state;
 mod timeouts;

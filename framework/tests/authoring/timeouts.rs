@@ -64,7 +64,9 @@ async fn timeout_cancels_operation() {
     let slow = resource.converge(&config(&json!({"name": "slow"})), None).await;
     assert!(slow.expect_error("timed out while waiting for the server").unwrap().state.tainted);
     let stuck = config(&json!({"name": "stuck", "timeouts": {"create": "2ms"}}));
-    assert!(resource.converge(&stuck, None).await.expect_error("timed out after 2ms. The object may exist").is_none());
+    assert!(
+        resource.converge(&stuck, None).await.expect_error("timed out after 2ms.\n\nThe object may exist").is_none()
+    );
 }
 
 #[test]

@@ -73,11 +73,14 @@ impl Resource for RepositoryResource {
         let body = json!({"name": plan.name, "private": plan.private});
         let created = client.send(Method::POST, &["orgs", &plan.owner, "repos"], body).await?;
 
+        let Repository { private, has_wiki, .. } = plan;
+        let repository = plan.with_response(created);
+        context.record_created(&repository);
+
         // Only an update sets `has_wiki`.
-        match plan.save(&client).await {
-            Ok(updated) => Ok(plan.with_response(updated)),
-            Err(failure) => Err(failure.with_partial_state(plan.with_response(created))),
-        }
+        let repository = Repository { private, has_wiki, ..repository };
+        let updated = repository.save(&client).await?;
+        Ok(repository.with_response(updated))
     }
 
     async fn read(&self, context: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Repository>, Failure> {

@@ -1,7 +1,7 @@
 //! A minimal provider for Terraform and Pulumi. It manages notes, which it stores as files in a directory.
 use denobridge_framework::prelude::*;
 use denobridge_plugin::{Plugin, serve};
-use std::{fs, io, path::PathBuf, process::ExitCode};
+use std::{fs, io, io::Write, path::PathBuf, process::ExitCode};
 
 /// A note stored as a file.
 #[derive(Model)]
@@ -23,11 +23,17 @@ struct Notes(PathBuf);
 #[resource]
 impl Resource for Notes {
     type Model = Note;
-    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Note> {
+
+    async fn create(&self, context: &Context, request: CreateRequest<'_, Self>) -> Outcome<Note> {
         let title = request.plan.title.require()?.clone();
         fs::create_dir_all(&self.0)?;
-        fs::write(self.0.join(&title), &request.plan.text)?;
-        Ok(Note { id: title.into(), ..request.plan })
+        let mut file = fs::File::create(self.0.join(&title))?;
+
+        let note = Note { id: title.into(), ..request.plan };
+        context.record_created(&note);
+
+        file.write_all(note.text.as_bytes())?;
+        Ok(note)
     }
 
     async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Note>, Failure> {

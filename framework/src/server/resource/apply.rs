@@ -6,7 +6,7 @@ use denobridge_core::{Call, Diagnostics, DynamicValue};
 
 use super::{ResourceEntry, Server, decode, decode_private, finalize_state, hook_update, identity};
 use crate::context::Context;
-use crate::erased::{Create, Delete, Outcome, Update};
+use crate::erased::{Delete, Outcome, Update};
 use crate::instances::{Instance, Phase};
 use crate::mask::Secrets;
 use crate::panic_guard::HandlerLabel;
@@ -36,16 +36,16 @@ pub(in crate::server) async fn apply(
 }
 
 /// The inputs of an apply.
-struct ApplyOperation<'r> {
-    server: &'r Server,
-    call: &'r Call,
-    entry: &'r ResourceEntry,
-    operation: HandlerLabel<'r>,
+pub(super) struct ApplyOperation<'r> {
+    pub server: &'r Server,
+    pub call: &'r Call,
+    pub entry: &'r ResourceEntry,
+    pub operation: HandlerLabel<'r>,
     prior: Value,
-    private: PrivateData,
+    pub private: PrivateData,
     /// The planned identity, or the current identity of an existing object.
     identity: Option<Value>,
-    secrets: Secrets,
+    pub secrets: Secrets,
 }
 
 async fn try_apply(
@@ -164,24 +164,24 @@ impl ApplyOperation<'_> {
     ) -> ApplyResourceChangeResponse {
         let entry = self.entry;
         let operation = self.operation;
-        let private = &mut self.private;
 
         let timeout = timeouts::operation_timeout(&entry.rules.fields, &planned, operation.verb);
-        let outcome = if phase == Phase::Creating {
-            let request = Create { config: config.clone(), planned: planned.clone(), private };
-            let handler = |call| async { entry.resource.create(&context(call), request).await };
-            self.server.run_with_timeout(timeout, self.call, operation, &self.secrets, handler).await
-        } else if entry.rules.changes_only_timeouts(&self.prior, &planned) && !private.contains(PARTIAL_CREATE_KEY) {
+        let changes_only_timeouts =
+            entry.rules.changes_only_timeouts(&self.prior, &planned) && !self.private.contains(PARTIAL_CREATE_KEY);
+
+        let Outcome { state, mut diagnostics } = if phase == Phase::Creating {
+            self.create(config.clone(), planned.clone(), timeout, context).await
+        } else if changes_only_timeouts {
             // Timeouts exist only in state, so there is nothing to update remotely.
-            Ok(Outcome::of(planned.clone()))
+            Outcome::of(planned.clone())
         } else {
+            let private = &mut self.private;
             let request =
                 Update { config: config.clone(), prior: self.prior.clone(), planned: planned.clone(), private };
             let handler = |call| async { entry.resource.update(&context(call), request).await };
-            self.server.run_with_timeout(timeout, self.call, operation, &self.secrets, handler).await
+            let result = self.server.run_with_timeout(timeout, self.call, operation, &self.secrets, handler).await;
+            result.unwrap_or_else(Outcome::failed)
         };
-
-        let Outcome { state, mut diagnostics } = outcome.unwrap_or_else(Outcome::failed);
 
         // A successful apply completes a partly created object, so later plans need not force an update.
         if !diagnostics.has_errors() {

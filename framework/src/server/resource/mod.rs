@@ -1,6 +1,7 @@
 //! Managed resource RPCs.
 
 mod apply;
+mod create;
 mod generate_config;
 mod hook_update;
 mod identity;

@@ -4,7 +4,7 @@ use async_trait::async_trait;
 use denobridge_core::Diagnostics;
 use denobridge_core::cty::{Path, Value};
 use denobridge_core::planning::same_value;
-use denobridge_core::provider::{Deferred, NO_UPDATE_KEY};
+use denobridge_core::provider::Deferred;
 use denobridge_core::schema::{IdentitySchema, Schema};
 
 use super::defaults::{self, decode_stored_model};
@@ -18,12 +18,12 @@ use crate::erased::{
 };
 use crate::model::{FieldRules, Model, ModelValue, ToValue};
 use crate::plan::{PlanEdit, PlanKind, PlanModifier};
-use crate::private::{PARTIAL_CREATE_KEY, PrivateData};
+use crate::private::PrivateData;
 use crate::schema::SchemaProblem;
 use crate::typed::failure::{Failure, Incomplete};
 use crate::typed::identity::Identity;
 use crate::typed::precision::ExactValue;
-use crate::typed::private::{load, store};
+use crate::typed::private::{StoreOnDrop, load, store};
 use crate::typed::values::{decode_exact, decode_model, ok_or_report, to_diagnostics, validate_model};
 use crate::typed::{changes, schema_check};
 
@@ -219,20 +219,20 @@ impl<R: Resource> ErasedResource for Adapter<R> {
 
 impl<R: Resource> Adapter<R> {
     async fn try_create(&self, context: &Context, request: Create<'_>) -> ErasedResult {
-        let mut private = load(request.private, context.type_name())?;
+        let private = load(request.private, context.type_name())?;
         let (state, exact) = decode_exact("planned state", &request.planned)?;
         let config = decode_model("configuration", &request.config)?;
 
+        let mut private = StoreOnDrop { value: private, data: request.private };
         let mut warnings = Diagnostics::new();
-        let plan = Planned { state, config, private: &mut private, warnings: &mut warnings };
+        let plan = Planned { state, config, private: &mut private.value, warnings: &mut warnings };
         let result = self.0.create(context, plan).await;
 
-        // Flag a partly created object. The key records whether an update can complete the creation.
         if result.as_ref().is_err_and(|incomplete| incomplete.state.is_some()) {
-            request.private.set_flag(if R::UPDATES { PARTIAL_CREATE_KEY } else { NO_UPDATE_KEY });
+            private.data.mark_failed_create(R::UPDATES);
         }
 
-        let outcome = finish_operation::<R>(context, result, warnings, &private, request.private);
+        let outcome = finish_operation::<R>(context, result, warnings, &private.value, private.data);
         Ok(restore_precision(&exact, outcome))
     }
 

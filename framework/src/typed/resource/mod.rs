@@ -144,8 +144,8 @@ pub trait Resource: Sized + Send + Sync + 'static {
     /// result must preserve every known planned value and resolve every unknown one.
     ///
     /// # Errors
-    /// By default, an error stores no state. If the object already exists, attach its state with
-    /// [`Failure::with_partial_state`] so that Terraform tracks it as tainted.
+    /// By default, an error stores no state. Call [`Context::record_created`] as soon as the object exists, so that it
+    /// is stored as a failed create after any later error.
     fn create(
         &self,
         context: &Context,

@@ -1,0 +1,90 @@
+//! Runs a `create` handler, and keeps the object that it recorded if it returns none.
+
+use std::time::Duration;
+
+use denobridge_core::cty::Value;
+use denobridge_core::{Call, Diagnostic, Diagnostics, Severity};
+use tokio::sync::watch;
+
+use super::apply::ApplyOperation;
+use crate::context::Context;
+use crate::erased::{Create, Outcome};
+use crate::model::FieldKind;
+use crate::server::timeouts::GRACE_PERIOD;
+
+impl ApplyOperation<'_> {
+    pub(super) async fn create(
+        &mut self,
+        config: Value,
+        planned: Value,
+        timeout: Option<Duration>,
+        context: &impl Fn(Call) -> Context,
+    ) -> Outcome {
+        let entry = self.entry;
+        let (recorder, mut record) = watch::channel(None);
+
+        let request = Create { config, planned, private: &mut self.private };
+        let handler = |call| async {
+            let context = context(call).with_recorder(recorder.clone());
+            let outcome = entry.resource.create(&context, request).await;
+            (outcome, context.call().cancellation().is_cancelled())
+        };
+
+        // A handler that ignores Ctrl-C would be killed along with its record. Without a record, its response is the
+        // only way to learn about the object, so keep waiting.
+        let stop = self.server.stop_token();
+        let interrupted = async {
+            stop.run_until_cancelled(self.call.cancellation().cancelled()).await;
+            let _ = record.changed().await;
+            tokio::time::sleep(GRACE_PERIOD).await;
+        };
+
+        let result = tokio::select! {
+            biased;
+            result = self.server.run_with_timeout(timeout, self.call, self.operation, &self.secrets, handler) => result,
+            () = interrupted => Err(Diagnostic::error(self.operation.failure_summary(), "The operation was cancelled.")),
+        };
+
+        let (outcome, was_cut_short) = match result {
+            // Scripts, which have no model, explain their own cancellation.
+            Ok((outcome, was_cancelled)) => (outcome, was_cancelled && entry.rules.fields.kind == FieldKind::Model),
+            Err(error) => (Outcome::failed(error), true),
+        };
+        if outcome.state.as_ref().is_some_and(|state| !state.is_null()) {
+            return outcome;
+        }
+
+        match recorder.send_replace(None) {
+            Some(state) => self.use_record(state, outcome.diagnostics),
+            None if was_cut_short => Outcome::failed(with_existence_notice(outcome.diagnostics)),
+            None => outcome,
+        }
+    }
+
+    fn use_record(&mut self, state: Value, mut diagnostics: Diagnostics) -> Outcome {
+        if !state.ty().conforms_to(&self.entry.ty) {
+            let mut diagnostics = with_existence_notice(diagnostics);
+            diagnostics.push(self.operation.internal_error("`record_created` did not receive the resource's model."));
+            return Outcome::failed(diagnostics);
+        }
+
+        if !diagnostics.has_errors() {
+            diagnostics.push(self.operation.internal_error("The provider returned neither an object nor an error."));
+        }
+
+        self.private.mark_failed_create(!self.entry.rules.fields.is_immutable);
+        Outcome { state: Some(state), diagnostics }
+    }
+}
+
+fn with_existence_notice(diagnostics: Diagnostics) -> Diagnostics {
+    let add_notice = |mut diagnostic: Diagnostic| {
+        if diagnostic.severity == Severity::Error {
+            diagnostic.detail +=
+                "\n\nThe object may exist without being in the state. Import or delete it before you retry.";
+        }
+        diagnostic
+    };
+
+    diagnostics.into_iter().map(add_notice).collect()
+}

@@ -22,8 +22,8 @@ use denobridge_core::schema::Block;
 pub(crate) use defaults::with_defaults;
 pub(crate) use equality::normalize_to_request;
 pub use generate_config::config_of;
-pub(crate) use unknowns::ComputedInSets;
 use unknowns::UnknownMarker;
+pub(crate) use unknowns::{ComputedInSets, assume_unchanged};
 
 use crate::model::FieldRules;
 use crate::private::{PARTIAL_CREATE_KEY, PrivateData};

@@ -15,6 +15,12 @@ use thiserror::Error;
 /// Marks a partly created object until an update finishes it.
 pub(crate) const PARTIAL_CREATE_KEY: &str = ".unfinished";
 
+/// Marks an imported object until its first read, which may complete the identity.
+pub(crate) const IMPORTED_KEY: &str = ".imported";
+
+/// Marks an object whose identity changed without a plan, until an update has had the chance to revert the change.
+pub(crate) const IDENTITY_DRIFT_KEY: &str = ".identity_drift";
+
 /// The private state of one object.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct PrivateData {

@@ -88,6 +88,11 @@ pub trait ErasedResource: Send + Sync {
         None
     }
 
+    /// Returns whether an update may change the identity of an object.
+    fn has_mutable_identity(&self) -> bool {
+        false
+    }
+
     /// Imports an object by identity. Called only for resources with an identity schema. The default returns an error.
     async fn import_by_identity(&self, context: &Context, request: ImportIdentity<'_>) -> Outcome {
         let _ = request;
@@ -100,7 +105,8 @@ pub trait ErasedResource: Send + Sync {
     /// Upgrades a stored identity. Called only if its version is older than the current one.
     ///
     /// # Errors
-    /// Return an error if the identity cannot be upgraded. The default always does.
+    /// Return an error if the identity cannot be upgraded. The default always does. The error becomes a warning, and the
+    /// next read derives the identity again.
     async fn upgrade_identity(&self, context: &Context, request: UpgradeIdentity) -> Result<Value, Diagnostics> {
         let detail = format!(
             "The provider has no upgrade path from identity schema version {} of {}.",

@@ -143,13 +143,6 @@ impl ResourceHost<'_> {
         let actual = component.decode_object(&response.new_state, &mut violations);
         let identity = self.decode_identity(response.new_identity.as_ref(), false, &mut violations);
 
-        // An update must not change the identity.
-        let prior_identity = match change.before {
-            Some(before) if change.action == Action::Update => before.identity.as_ref(),
-            _ => None,
-        };
-        violations.extend(rules::identity_kept(prior_identity, identity.as_ref()));
-
         // Any failed operation may return null, in which case there is no state to check.
         if !actual.is_null() || !has_errors {
             violations.extend(rules::write_only_null(block, &actual));

@@ -37,7 +37,6 @@ impl ResourceHost<'_> {
         // Check the state's content only if the read succeeded and the response is otherwise valid.
         if !response.diagnostics.has_errors() {
             violations.extend(rules::deferral(CLIENT_CAPABILITIES.deferral_allowed, response.deferred));
-            violations.extend(rules::identity_kept(state.identity.as_ref(), identity.as_ref()));
             if violations.is_empty() {
                 violations.extend(rules::read_result(component.block(), &value));
             }

@@ -146,6 +146,17 @@ fn expand_unknown_object(object: &Value) -> Value {
     Value::object(attributes).with_marks(object.marks())
 }
 
+/// Returns the result of a plan if none of its unknown values change. A collection with an unknown value that has no
+/// prior counterpart is unchanged as a whole.
+pub(crate) fn assume_unchanged(planned: &Value, prior: &Value) -> Value {
+    let resolved = map_children(planned, |step, child| match prior.step(step) {
+        Some(prior) if !child.is_wholly_known() => assume_unchanged(child, prior),
+        _ => child.clone(),
+    });
+
+    if resolved.is_wholly_known() { resolved } else { prior.clone() }
+}
+
 /// Removes the constraints from each unknown value, as providers in Go do.
 pub(super) fn without_refinements(value: &Value) -> Value {
     match value.kind() {

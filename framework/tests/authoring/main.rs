@@ -4,6 +4,7 @@
 mod editions;
 mod failures;
 mod flatten;
+mod identities;
 mod ignored_values;
 mod imports;
 mod json_configs;

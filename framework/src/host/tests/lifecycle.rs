@@ -84,7 +84,7 @@ async fn rejects_missing_or_mismatched_import_identity() {
 }
 
 #[tokio::test]
-async fn rejects_identity_changes() {
+async fn stores_a_changed_identity() {
     let read_resource: Change<ReadResourceResponse> =
         |response| ReadResourceResponse { new_identity: Some(identity("8").into()), ..response };
     let host = start_host(MutatingProvider { read_resource, ..MutatingProvider::default() }).await;
@@ -95,8 +95,8 @@ async fn rejects_identity_changes() {
         identity: Some(identity("7")),
         tainted: false,
     };
-    let left = object.refresh(&state).await.expect_violation(Rule::Identity);
-    assert_eq!(left, Some(state));
+    let refreshed = object.refresh(&state).await.expect_some();
+    assert_eq!(refreshed.identity, Some(identity("8")));
 }
 
 fn move_source() -> MoveOrigin {

@@ -4,6 +4,7 @@ use denobridge_core::cty::{PathStep, Value};
 use denobridge_core::provider::{ApplyResourceChangeRequest, ApplyResourceChangeResponse};
 use denobridge_core::{Call, Diagnostics, DynamicValue};
 
+use super::identity_change::FixedIdentity;
 use super::{ResourceEntry, Server, decode, decode_private, finalize_state, hook_update, identity};
 use crate::context::Context;
 use crate::erased::{Delete, Outcome, Update};
@@ -12,7 +13,7 @@ use crate::mask::Secrets;
 use crate::panic_guard::HandlerLabel;
 use crate::plan::normalize_to_request;
 use crate::plan::traversal::map_children;
-use crate::private::{PARTIAL_CREATE_KEY, PrivateData};
+use crate::private::{IDENTITY_DRIFT_KEY, PARTIAL_CREATE_KEY, PrivateData};
 use crate::server::timeouts;
 
 pub(in crate::server) async fn apply(
@@ -183,15 +184,9 @@ impl ApplyOperation<'_> {
             result.unwrap_or_else(Outcome::failed)
         };
 
-        // A successful apply completes a partly created object, so later plans need not force an update.
-        if !diagnostics.has_errors() {
-            self.private.remove(PARTIAL_CREATE_KEY);
-        }
-
-        // An update must keep the object's identity, which is also the fallback if no new one can be derived.
-        let prior_identity =
+        // An update keeps the object's identity if no new one can be derived.
+        let mut new_identity =
             if phase == Phase::Updating { self.identity.clone().filter(Value::is_wholly_known) } else { None };
-        let mut new_identity = prior_identity.clone().map(DynamicValue::from);
 
         let new_state = match state.filter(|state| !state.is_null()) {
             Some(state) => {
@@ -204,16 +199,14 @@ impl ApplyOperation<'_> {
                     state = replace_unknowns(&state, Some(&self.prior));
                 }
 
-                let constraints = identity::IdentityConstraints { before: prior_identity.as_ref(), planned: false };
-                let context = context(self.call.clone());
-                let identity =
-                    identity::derive_identity(entry, operation, &context, &state, constraints, &mut diagnostics).await;
+                let has_succeeded = !diagnostics.has_errors();
+                let identity = self.applied_identity(&context(self.call.clone()), &planned, &state, &mut diagnostics);
+                new_identity = identity.or(new_identity);
 
-                // A stored identity can never change, so after a failure, only store it if every attribute is set.
-                if let Some(identity) = identity
-                    && (!diagnostics.has_errors() || !identity.children().any(Value::is_null))
-                {
-                    new_identity = Some(identity.into());
+                // A successful apply completes a partly created object, and settles its identity.
+                if has_succeeded {
+                    self.private.remove(PARTIAL_CREATE_KEY);
+                    self.private.remove(IDENTITY_DRIFT_KEY);
                 }
 
                 let new_state = finalize_state(entry, operation, &state, &mut diagnostics);
@@ -236,8 +229,43 @@ impl ApplyOperation<'_> {
             new_state,
             private: self.private.encode(),
             diagnostics: self.server.finalize_diagnostics(operation, &self.secrets, diagnostics),
-            new_identity,
+            new_identity: new_identity.map(Into::into),
             ..Default::default()
         }
+    }
+
+    /// Returns the identity to store with the result of a create or update.
+    fn applied_identity(
+        &mut self,
+        context: &Context,
+        planned: &Value,
+        state: &Value,
+        diagnostics: &mut Diagnostics,
+    ) -> Option<Value> {
+        let identity = match identity::derive_identity(self.entry, self.operation, context, state) {
+            Ok(identity) => identity?,
+            Err(errors) => {
+                diagnostics.extend(errors);
+                return None;
+            }
+        };
+
+        // A partial state may lack the values that identify the object.
+        let has_failed = diagnostics.has_errors();
+        if has_failed && identity.children().any(Value::is_null) {
+            return None;
+        }
+
+        if !self.prior.is_null()
+            && let Some(fixed) = FixedIdentity::of(self.entry, self.operation, context, &self.private)
+        {
+            if has_failed {
+                diagnostics.extend(fixed.record_drift(&identity, &mut self.private));
+            } else {
+                diagnostics.extend(fixed.check_update(&self.prior, planned, &identity));
+            }
+        }
+
+        Some(identity)
     }
 }

@@ -9,7 +9,8 @@ use super::{ResourceEntry, Server};
 use crate::context::Context;
 use crate::erased::UpgradeIdentity;
 use crate::mask::Secrets;
-use crate::panic_guard::{HandlerLabel, catch_handler_panic};
+use crate::panic_guard::HandlerLabel;
+use crate::panics;
 use crate::server::catalog::IdentityEntry;
 
 /// Decodes the request's identity, if it is declared and set.
@@ -25,61 +26,40 @@ pub(super) fn decode_identity(
     Ok(if identity.is_null() { None } else { Some(identity) })
 }
 
-/// Constraints on an identity.
-#[derive(Clone, Copy)]
-pub(super) struct IdentityConstraints<'r> {
-    /// The existing identity, which must not change.
-    pub before: Option<&'r Value>,
-    /// Whether the identity belongs to a planned state, in which case it may be unknown or differ from `before`.
-    pub planned: bool,
-}
-
-/// Derives and validates the identity of a state. An invalid identity is reported and omitted.
-pub(super) async fn derive_identity(
+/// Derives and validates the identity of a state. Like the Go framework, omits a partly unknown identity, because
+/// OpenTofu cannot store it.
+pub(super) fn derive_identity(
     entry: &ResourceEntry,
     operation: HandlerLabel<'_>,
     context: &Context,
     state: &Value,
-    constraints: IdentityConstraints<'_>,
-    diagnostics: &mut Diagnostics,
-) -> Option<Value> {
-    let schema = entry.identity.as_ref()?;
+) -> Result<Option<Value>, Diagnostics> {
+    let Some(schema) = &entry.identity else { return Ok(None) };
     if state.is_null() {
-        return None;
+        return Ok(None);
     }
 
-    let result = catch_handler_panic(operation, async { entry.resource.identity(context, state) }).await;
-    let identity = match result {
-        Ok(Some(identity)) => identity,
-        // By default, the identity copies the state attributes with the same names.
-        Ok(None) => from_state(schema, state),
-        Err(panic) => {
-            diagnostics.push(panic);
-            return None;
-        }
-    };
+    let derived = panics::catch(|| entry.resource.identity(context, state));
+    let derived = derived.map_err(|panic| operation.internal_error(panic))?;
+    let identity = derived.unwrap_or_else(|| from_state(schema, state));
 
-    // An object that is being taken over has no identity yet. A stored one could never change.
-    if constraints.before.is_none() && identity.is_null() {
-        return None;
+    // An object that is being taken over has no identity yet.
+    if identity.is_null() {
+        return Ok(None);
     }
 
-    let violations = rules::identity_result(&schema.schema, &identity, constraints.planned);
+    let violations = rules::identity_result(&schema.schema, &identity, !state.is_wholly_known());
     if !violations.is_empty() {
-        diagnostics.extend(violations.into_iter().map(|violation| operation.violation_error(violation)));
-        return None;
+        return Err(violations.into_iter().map(|violation| operation.violation_error(violation)).collect());
     }
 
-    // The identity may change in a plan, because the host may decide to replace the object.
-    if !constraints.planned && constraints.before.is_some_and(|before| *before != identity) {
-        diagnostics.push(operation.internal_error(
-            "The provider changed the identity of an existing object. Resource identities are immutable. If the \
-             identity has a new attribute, the provider must raise `IDENTITY_VERSION` and set it in `upgrade_identity`.",
-        ));
-        return None;
-    }
+    Ok(Some(identity).filter(Value::is_wholly_known))
+}
 
-    Some(identity)
+/// Turns the errors about an identity into warnings, so that they block neither a refresh nor a destroy.
+pub(super) fn as_warnings(diagnostics: Diagnostics, type_name: &str) -> Diagnostics {
+    let summary = format!("Failed to determine the identity of {type_name}");
+    diagnostics.into_iter().map(|error| Diagnostic::warning(&summary, error.to_string())).collect()
 }
 
 /// Copies the state attributes that have the same names as the identity attributes.
@@ -99,12 +79,21 @@ pub(in crate::server) async fn upgrade(
     let type_name = &request.type_name;
     let operation = HandlerLabel { verb: "upgrade the identity of", component: type_name };
 
-    match try_upgrade(server, call, operation, &request).await {
-        Ok(identity) => UpgradeResourceIdentityResponse { upgraded_identity: identity.into(), ..Default::default() },
-        Err(diagnostics) => UpgradeResourceIdentityResponse {
-            diagnostics: server.finalize_diagnostics(operation, &Secrets::default(), diagnostics),
-            ..Default::default()
+    let errors = match try_upgrade(server, call, operation, &request).await {
+        Ok(identity) => {
+            return UpgradeResourceIdentityResponse { upgraded_identity: identity.into(), ..Default::default() };
+        }
+        Err(errors) => server.finalize_diagnostics(operation, &Secrets::default(), errors),
+    };
+
+    let current = server.resource(type_name).ok().and_then(|entry| entry.identity.as_ref());
+    match current {
+        // The next read derives the identity from the state.
+        Some(current) if request.version < current.schema.version => UpgradeResourceIdentityResponse {
+            upgraded_identity: Value::null(current.ty.clone()).into(),
+            diagnostics: as_warnings(errors, type_name),
         },
+        _ => UpgradeResourceIdentityResponse { diagnostics: errors, ..Default::default() },
     }
 }
 

@@ -8,7 +8,7 @@ use super::{Server, finalize_state, identity};
 use crate::erased::{Import, ImportIdentity, ImportTarget};
 use crate::mask::Secrets;
 use crate::panic_guard::HandlerLabel;
-use crate::private::PrivateData;
+use crate::private::{IMPORTED_KEY, PrivateData};
 
 pub(in crate::server) async fn import(
     server: &Server,
@@ -92,15 +92,16 @@ async fn try_import(
             secrets.add(&entry.schema.block, &state);
 
             // Ignore errors in the identity: after an import by ID, it may be incomplete until the following read.
-            let mut ignored = Diagnostics::new();
             let context = context(call.clone());
-            let constraints = identity::IdentityConstraints { before: None, planned: false };
-            let mut identity =
-                identity::derive_identity(entry, operation, &context, &state, constraints, &mut ignored).await;
+            let mut identity = identity::derive_identity(entry, operation, &context, &state).unwrap_or_default();
 
             // If the imported state yields no complete identity, use the one that the user requested.
             if by_identity && identity.as_ref().is_none_or(|identity| identity.children().any(Value::is_null)) {
                 identity = requested_identity;
+            }
+
+            if identity.is_some() {
+                private.set_flag(IMPORTED_KEY);
             }
 
             vec![ImportedResource {

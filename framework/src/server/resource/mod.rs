@@ -5,6 +5,7 @@ mod create;
 mod generate_config;
 mod hook_update;
 mod identity;
+mod identity_change;
 mod import;
 mod move_state;
 mod plan;

@@ -82,9 +82,10 @@ async fn try_move(
 
             // The source's identity follows the source's schema, so the new identity need not match it.
             let context = context(call.clone());
-            let constraints = identity::IdentityConstraints { before: None, planned: false };
-            target_identity =
-                identity::derive_identity(entry, operation, &context, &state, constraints, &mut diagnostics).await;
+            match identity::derive_identity(entry, operation, &context, &state) {
+                Ok(identity) => target_identity = identity,
+                Err(errors) => diagnostics.extend(errors),
+            }
         }
         None => diagnostics.push(operation.internal_error("The provider returned neither an object nor an error.")),
     }

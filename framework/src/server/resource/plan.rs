@@ -1,9 +1,10 @@
 //! Handles the `PlanResourceChange` RPC.
 
-use denobridge_core::cty::Value;
+use denobridge_core::planning::{Action, decide_action};
 use denobridge_core::provider::{PlanResourceChangeRequest, PlanResourceChangeResponse};
 use denobridge_core::{Call, Diagnostics, DynamicValue};
 
+use super::identity_change::FixedIdentity;
 use super::{Server, decode, decode_private, identity, protect_secrets, validate_config};
 use crate::instances::{Instance, Phase};
 use crate::mask::Secrets;
@@ -108,25 +109,29 @@ async fn try_plan(
     let has_changes = edit.has_changes();
     let (planned, requires_replace, private) = edit.finish();
 
+    let context = context(call.clone());
+    let is_update = has_changes && decide_action(block, &prior, &planned, &requires_replace).action == Action::Update;
+    if is_update && deferred.is_none() {
+        if let Some(fixed) = FixedIdentity::of(entry, operation, &context, &private) {
+            diagnostics.extend(fixed.check_plan(&prior, &planned));
+        }
+        if diagnostics.has_errors() {
+            return Err(diagnostics);
+        }
+    }
+
     // An existing object keeps its identity even if it will be replaced, because the host plans the new object in a
     // separate request.
-    let constraints = identity::IdentityConstraints { before: prior_identity.as_ref(), planned: true };
-    let context = context(call.clone());
+    let derive = |state| identity::derive_identity(entry, operation, &context, state);
     let planned_identity = match (kind, &prior_identity) {
         (PlanKind::Create, _) => {
-            // Omit a partially unknown identity, as the Go framework does, because OpenTofu cannot store it.
-            identity::derive_identity(entry, operation, &context, &planned, constraints, &mut diagnostics)
-                .await
-                .filter(Value::is_wholly_known)
-                .map(Into::into)
+            let derived = derive(&planned).map_err(|errors| server.finalize_diagnostics(operation, &secrets, errors));
+            derived?.map(Into::into)
         }
         (_, Some(_)) => request.prior_identity.clone(),
         (PlanKind::Delete, None) => None,
-        (PlanKind::Update, None) => {
-            identity::derive_identity(entry, operation, &context, &prior, constraints, &mut diagnostics)
-                .await
-                .map(Into::into)
-        }
+        // A read reports any error in this identity.
+        (PlanKind::Update, None) => derive(&prior).unwrap_or_default().map(Into::into),
     };
 
     if has_changes && deferred.is_none() {

@@ -4,12 +4,14 @@ use denobridge_core::cty::Value;
 use denobridge_core::provider::{ReadResourceRequest, ReadResourceResponse};
 use denobridge_core::{Call, Diagnostics, DynamicValue};
 
+use super::identity_change::FixedIdentity;
 use super::{Server, decode, decode_private, finalize_state, identity};
 use crate::erased::Read;
 use crate::instances::{Instance, Phase};
 use crate::mask::Secrets;
 use crate::panic_guard::HandlerLabel;
 use crate::plan::normalize_to_request;
+use crate::private::IMPORTED_KEY;
 use crate::server::timeouts;
 
 pub(in crate::server) async fn read(
@@ -89,6 +91,9 @@ async fn try_read(
         }
     }
 
+    let is_first_read = private.contains(IMPORTED_KEY);
+    private.remove(IMPORTED_KEY);
+
     let read = Read { state: current.clone(), private: &mut private };
     let handler = |call| async { entry.resource.read(&context(call), read).await };
     let timeout = timeouts::operation_timeout(&entry.rules.fields, &current, "read");
@@ -111,12 +116,17 @@ async fn try_read(
             // Keep the stored form of semantically equal values, which Terraform would otherwise report as drift.
             let state = normalize_to_request(&entry.rules.fields, &state, &current);
 
-            // A read must not change an existing identity.
-            let constraints = identity::IdentityConstraints { before: current_identity.as_ref(), planned: false };
             let context = context(call.clone());
-            let derived =
-                identity::derive_identity(entry, operation, &context, &state, constraints, &mut diagnostics).await;
-            new_identity = derived.map(DynamicValue::from).or(new_identity);
+            match identity::derive_identity(entry, operation, &context, &state) {
+                Ok(Some(identity)) => {
+                    if !is_first_read && let Some(fixed) = FixedIdentity::of(entry, operation, &context, &private) {
+                        diagnostics.extend(fixed.record_drift(&identity, &mut private));
+                    }
+                    new_identity = Some(identity.into());
+                }
+                Ok(None) => {}
+                Err(errors) => diagnostics.extend(identity::as_warnings(errors, type_name)),
+            }
 
             finalize_state(entry, operation, &state, &mut diagnostics)
         }

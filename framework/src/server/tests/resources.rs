@@ -52,11 +52,12 @@ async fn read(does: &str, current_identity: Option<DynamicValue>) -> ReadResourc
 }
 
 #[tokio::test]
-async fn rejects_identity_changes() {
+async fn read_warns_about_identity_changes() {
     assert_eq!(read("x", None).await.new_identity, known_identity("1"));
     let response = read("rename", known_identity("1")).await;
-    assert!(format_diagnostics(&response.diagnostics).contains("changed the identity"), "{:?}", response.diagnostics);
-    assert_eq!(response.new_identity, known_identity("1"));
+    assert_eq!(summaries(&response.diagnostics), ["The identity of an existing object has changed"]);
+    assert!(!response.diagnostics.has_errors());
+    assert_ne!(response.new_identity, known_identity("1"));
     assert_eq!(
         read("fail", known_identity("1")).await.new_identity,
         known_identity("1"),

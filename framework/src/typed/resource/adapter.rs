@@ -141,6 +141,10 @@ impl<R: Resource> ErasedResource for Adapter<R> {
         self.0.identity(context, &state).map(|identity| identity.to_identity())
     }
 
+    fn has_mutable_identity(&self) -> bool {
+        R::MUTABLE_IDENTITY
+    }
+
     async fn import_by_identity(&self, context: &Context, request: ImportIdentity<'_>) -> Outcome {
         let identity = match R::Identity::from_identity(&request.identity) {
             Ok(identity) => identity,

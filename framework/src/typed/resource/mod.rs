@@ -84,6 +84,9 @@ pub trait Resource: Sized + Send + Sync + 'static {
     /// The identity schema version. See [`Resource::upgrade_identity`].
     const IDENTITY_VERSION: i64 = 0;
 
+    /// Whether an update may change the identity, for example by renaming the object. If not, such a plan fails.
+    const MUTABLE_IDENTITY: bool = false;
+
     /// Whether [`Resource::generate_config`] is implemented. `#[resource]` sets this.
     const GENERATES_CONFIG: bool = false;
 
@@ -235,8 +238,8 @@ pub trait Resource: Sized + Send + Sync + 'static {
         async { imported }
     }
 
-    /// Derives the identity from a planned, applied, refreshed, imported or moved state. An existing object's identity
-    /// must never change. The default, `None`, copies the state attributes with matching names.
+    /// Derives the identity from a planned, applied, refreshed, imported or moved state. The default, `None`, copies
+    /// the state attributes with matching names. See also [`Resource::MUTABLE_IDENTITY`].
     fn identity(&self, context: &Context, state: &Self::Model) -> Option<Self::Identity> {
         let _ = (context, state);
         None
@@ -246,7 +249,8 @@ pub trait Resource: Sized + Send + Sync + 'static {
     /// attributes and sets new ones to null.
     ///
     /// # Errors
-    /// Return an error if the identity cannot be upgraded.
+    /// Return an error if the identity cannot be upgraded. The error becomes a warning, and the next read derives the
+    /// identity again.
     fn upgrade_identity(
         &self,
         context: &Context,

@@ -9,6 +9,7 @@
 mod defaults;
 mod equality;
 mod generate_config;
+mod hook_edits;
 mod replacement;
 pub(crate) mod traversal;
 mod unknowns;

@@ -19,7 +19,7 @@ pub(super) fn find_replace_paths(rules: &FieldRules, prior: &Value, planned: &Va
 
 /// Appends the paths at or below `path` that force replacement. `prior` or `planned` is `None` if its parent object or
 /// element does not exist.
-fn collect_replace_paths(
+pub(super) fn collect_replace_paths(
     rules: &FieldRules,
     prior: Option<&Value>,
     planned: Option<&Value>,

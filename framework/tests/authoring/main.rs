@@ -4,6 +4,7 @@
 mod editions;
 mod failures;
 mod flatten;
+mod hook_replacements;
 mod identities;
 mod ignored_values;
 mod imports;

@@ -1,8 +1,9 @@
 //! Handles the `PlanResourceChange` RPC.
 
+use denobridge_core::cty::Path;
 use denobridge_core::planning::{Action, decide_action};
 use denobridge_core::provider::{PlanResourceChangeRequest, PlanResourceChangeResponse};
-use denobridge_core::{Call, Diagnostics, DynamicValue};
+use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue};
 
 use super::identity_change::FixedIdentity;
 use super::{Server, decode, decode_private, identity, protect_secrets, validate_config};
@@ -68,7 +69,7 @@ async fn try_plan(
     let operation = HandlerLabel { verb: "plan", component: type_name };
     let mut secrets = Secrets::of(block, &input.config);
     secrets.add(block, &input.prior);
-    let finalize = |panic: denobridge_core::Diagnostic| server.finalize_diagnostics(operation, &secrets, panic.into());
+    let finalize = |error: Diagnostic| server.finalize_diagnostics(operation, &secrets, error.into());
 
     // The whole provider may be deferred. Otherwise, the resource can defer this change.
     let mut deferred = server.deferral_reason(client);
@@ -87,6 +88,8 @@ async fn try_plan(
     let prior = input.prior.clone();
     let handler = |call| async {
         let mut edit = PlanEdit::start(&rules, input);
+        let unedited = edit.planned().clone();
+
         // A deferred change only needs the framework's plan.
         let diagnostics = match deferred {
             Some(_) => Diagnostics::new(),
@@ -96,9 +99,10 @@ async fn try_plan(
         if server.0.is_edition_3 {
             edit.update_new_defaults_in_place();
         }
-        (edit, diagnostics)
+        (unedited, edit, diagnostics)
     };
-    let (edit, plan_diagnostics) = server.run_handler(call, operation, &secrets, handler).await.map_err(finalize)?;
+    let (unedited, edit, plan_diagnostics) =
+        server.run_handler(call, operation, &secrets, handler).await.map_err(finalize)?;
 
     diagnostics.extend(server.finalize_diagnostics(operation, &secrets, plan_diagnostics));
     if diagnostics.has_errors() {
@@ -112,6 +116,9 @@ async fn try_plan(
     let context = context(call.clone());
     let is_update = has_changes && decide_action(block, &prior, &planned, &requires_replace).action == Action::Update;
     if is_update && deferred.is_none() {
+        for path in rules.find_skipped_replacements(&prior, &unedited, &planned) {
+            diagnostics.extend(finalize(skipped_replacement_error(operation, path)));
+        }
         if let Some(fixed) = FixedIdentity::of(entry, operation, &context, &private) {
             diagnostics.extend(fixed.check_plan(&prior, &planned));
         }
@@ -149,4 +156,14 @@ async fn try_plan(
         planned_identity,
         ..PlanResourceChangeResponse::default()
     })
+}
+
+fn skipped_replacement_error(operation: HandlerLabel<'_>, path: Path) -> Diagnostic {
+    let attribute = path.first_attribute().map(ToString::to_string).unwrap_or_default();
+    let message = format!(
+        "`modify_plan` changed \"{path}\", which cannot be updated in place. It must keep the prior value, or call \
+         `request.require_replace(Path::root().attribute(\"{attribute}\"))`."
+    );
+
+    operation.internal_error(message).at(path)
 }

@@ -1,0 +1,57 @@
+//! Finds the `requires_replace` values that `modify_plan` changed in an update.
+
+use denobridge_core::cty::{Path, Value};
+use denobridge_core::planning::{same_value, unknowns_as_null};
+
+use super::replacement::collect_replace_paths;
+use super::traversal::map_children;
+use super::{PlanModifier, PlanRules};
+use crate::model::FieldKind;
+
+impl PlanRules {
+    /// Returns the paths that force replacement in `planned`, given that none did before the hook, in `unedited`.
+    pub(crate) fn find_skipped_replacements(&self, prior: &Value, unedited: &Value, planned: &Value) -> Vec<Path> {
+        // Scripts, which have no model, decide on replacement themselves.
+        if self.fields.kind != FieldKind::Model {
+            return Vec::new();
+        }
+
+        let edited = apply_known_edits(prior, unedited, planned);
+        let mut paths = Vec::new();
+
+        for (name, rules) in &self.fields.fields {
+            // A null from the hook clears the value, unlike a computed attribute that a configuration omits.
+            let mut rules = rules.clone();
+            rules.schema.is_computed = false;
+
+            let mut path = Path::root().attribute(name.clone());
+            collect_replace_paths(&rules, prior.attribute(name), edited.attribute(name), &mut path, &mut paths);
+        }
+
+        for modifier in &*self.modifiers {
+            if let PlanModifier::RequiresReplace(path) = modifier
+                && let Some(before) = path.find(prior)
+                && path.find(&edited).is_none_or(|after| !same_value(before, after))
+            {
+                paths.push(path.clone());
+            }
+        }
+
+        // A new field, or one that a failed create left null, has no value that could change.
+        paths.retain(|path| !path.find(prior).is_some_and(Value::is_null));
+        paths
+    }
+}
+
+/// Returns `prior` with the known values that the hook set.
+fn apply_known_edits(prior: &Value, unedited: &Value, planned: &Value) -> Value {
+    if !planned.is_known() || planned == unedited {
+        return prior.clone();
+    }
+
+    map_children(planned, |step, child| match prior.step(step) {
+        Some(prior) => apply_known_edits(prior, unedited.step(step).unwrap_or(prior), child),
+        // In a set element, null matches any computed value.
+        None => unknowns_as_null(child),
+    })
+}

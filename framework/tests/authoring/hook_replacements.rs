@@ -1,0 +1,136 @@
+use denobridge_core::planning::Action::{Create, Replace, Update};
+use denobridge_framework::PlanModifier;
+use denobridge_framework::host::{Plan, Step};
+use denobridge_framework::model::CaseInsensitive;
+use denobridge_framework::prelude::*;
+use serde_json::json;
+
+use crate::{apply_steps, provider, start_host};
+
+#[derive(Model)]
+struct Disk {
+    #[tf(computed, requires_replace)]
+    region: Tf<CaseInsensitive>,
+    #[tf(computed, requires_replace_if = |prior, planned| planned < prior)]
+    size: Tf<i32>,
+    #[tf(computed, use_state_for_unknown)]
+    tier: Tf<String>,
+    #[tf(computed, requires_replace)]
+    new_field: Tf<String>,
+    #[tf(computed, nested = "set")]
+    replicas: Tf<Vec<Replica>>,
+    label: Option<String>,
+}
+
+#[derive(Model)]
+struct Replica {
+    #[tf(computed, requires_replace)]
+    zone: Tf<String>,
+    #[tf(computed)]
+    status: Tf<String>,
+}
+
+fn replicas(zone: &str, status: Tf<String>) -> Value {
+    Value::set(Replica::ty(), [Replica { zone: zone.into(), status }.to_value()])
+}
+
+type Hook = fn(&mut ModifyPlanRequest<'_, Disk>) -> Result<(), Failure>;
+
+struct Disks(Hook);
+
+#[resource]
+impl Resource for Disks {
+    type Model = Disk;
+
+    fn plan_modifiers(&self) -> Vec<PlanModifier> {
+        vec![PlanModifier::RequiresReplace(Path::root().attribute("tier"))]
+    }
+
+    async fn modify_plan(&self, _: &Context, request: &mut ModifyPlanRequest<'_, Disk>) -> Result<(), Failure> {
+        self.0(request)
+    }
+
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Disk> {
+        Ok(Disk { new_field: Tf::Null, ..request.plan })
+    }
+
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Disk>, Failure> {
+        Ok(Some(request.state))
+    }
+
+    async fn update(&self, _: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Disk> {
+        Ok(request.plan)
+    }
+
+    async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
+        Ok(())
+    }
+}
+
+fn set_initial_values(plan: &mut ModifyPlanRequest<'_, Disk>) -> Result<(), Failure> {
+    plan.set("region", "north")?;
+    plan.set("size", 5)?;
+    plan.set("tier", "hot")?;
+    plan.set("replicas", replicas("a", "ready".into()))
+}
+
+/// Plans an existing disk with `hook`.
+async fn plan_with(hook: Hook, label: Option<&str>) -> Step<Option<Plan>> {
+    let host = start_host(provider(Disks(set_initial_values))).await;
+    let state = apply_steps(&host, &[(json!({}), Create)]).await;
+
+    let host = start_host(provider(Disks(hook))).await;
+    let disk = host.resource("test_thing", "one").unwrap();
+    let written = disk.config_json(&json!({"label": label})).unwrap();
+    disk.plan(&written, Some(&state)).await
+}
+
+#[tokio::test]
+async fn changed_value_needs_require_replace() {
+    let hooks: [(&str, Hook); 6] = [
+        ("region", |plan| plan.set("region", "south")),
+        ("region", |plan| plan.set("region", None::<String>)),
+        ("size", |plan| plan.set("size", 4)),
+        ("tier", |plan| plan.set("tier", "cold")),
+        ("replicas", |plan| plan.set("replicas", replicas("b", Tf::unknown()))),
+        ("region", |plan| {
+            // The host ignores a path whose value is unchanged.
+            plan.require_replace(Path::root().attribute("tier"));
+            plan.set("region", "south")
+        }),
+    ];
+
+    for (name, hook) in hooks {
+        for label in [None, Some("edited")] {
+            let call = format!("require_replace(Path::root().attribute(\"{name}\"))");
+            plan_with(hook, label).await.expect_error(&call);
+        }
+    }
+}
+
+#[tokio::test]
+async fn require_replace_replaces() {
+    let hook: Hook = |plan| {
+        plan.require_replace(Path::root().attribute("region"));
+        plan.set("size", 4)?;
+        plan.set("region", "south")
+    };
+
+    assert_eq!(plan_with(hook, None).await.expect_some().action, Replace);
+}
+
+#[tokio::test]
+async fn other_edits_update_in_place() {
+    let hooks: [Hook; 6] = [
+        set_initial_values,
+        |plan| plan.set("region", "NORTH"),
+        |plan| plan.unknown("tier"),
+        |plan| plan.set("size", 6),
+        |plan| plan.set("new_field", "first"),
+        |plan| plan.set("replicas", replicas("a", Tf::unknown())),
+    ];
+
+    for hook in hooks {
+        assert_eq!(plan_with(hook, Some("edited")).await.expect_some().action, Update);
+    }
+}

@@ -190,6 +190,8 @@ mod tests {
         size: i64,
         #[tf(computed)]
         host: Tf<String>,
+        #[tf(computed, always_present)]
+        url: Tf<String>,
         #[tf(blocks = "set")]
         mount: Vec<Mount>,
     }
@@ -235,8 +237,8 @@ mod tests {
         let plugin = Plugin::new("acme/demo", "1.0.0");
 
         for (plugin, size_type, required) in [
-            (plugin.clone(), "integer", r#"["host","replicas","size"]"#),
-            (plugin.edition(Edition::V2), "number", r#"["replicas","size"]"#),
+            (plugin.clone(), "integer", r#"["host","replicas","size","url"]"#),
+            (plugin.edition(Edition::V2), "number", r#"["replicas","size","url"]"#),
         ] {
             let provider = ProviderBuilder::new("demo").add_resource("demo_volume", Volumes).build().unwrap();
             let served = plugin.pulumi.source(Arc::new(provider)).package(&Call::new()).await.unwrap();

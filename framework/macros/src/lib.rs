@@ -24,7 +24,7 @@ use component::ComponentSpec;
 ///
 /// | Purpose | Field options |
 /// |---|---|
-/// | Who sets the value | `required`, `optional`, `computed`, `default`, `env` |
+/// | Who sets the value | `required`, `optional`, `computed`, `always_present`, `default`, `env` |
 /// | Secrets | `sensitive`, `write_only` |
 /// | Plans | `use_state_for_unknown`, `requires_replace`, `requires_replace_if`, `equal` |
 /// | Values | `validate`, `validate_each`, `validate_keys`, `one_of` |

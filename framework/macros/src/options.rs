@@ -67,6 +67,7 @@ pub(crate) struct FieldOptions {
     pub required: bool,
     pub optional: bool,
     pub computed: bool,
+    pub always_present: bool,
     pub keep: bool,
     pub replace: bool,
     pub sensitive: bool,
@@ -123,6 +124,7 @@ impl FieldOptions {
             "required" => self.required = true,
             "optional" => self.optional = true,
             "computed" => self.computed = true,
+            "always_present" => self.always_present = true,
             "use_state_for_unknown" | "keep" => self.keep = true,
             "requires_replace" | "replace" => self.replace = true,
             "requires_replace_if" => self.replace_if = Some(parse_function(meta)?),
@@ -170,6 +172,7 @@ impl FieldOptions {
             }
 
             let attribute_options = [
+                ("always_present", self.always_present),
                 ("use_state_for_unknown", self.keep),
                 ("sensitive", self.sensitive),
                 ("write_only", self.write_only),
@@ -208,6 +211,9 @@ impl FieldOptions {
             }
         }
 
+        if self.always_present && !self.computed {
+            return error("`always_present` requires `computed`");
+        }
         if self.keep && !self.computed {
             return error("`use_state_for_unknown` requires `computed`");
         }
@@ -223,6 +229,7 @@ const STRUCT_OPTIONS: &[&str] = &["computed", "deprecated", "description", "time
 
 const FIELD_OPTIONS: &[&str] = &[
     "also_requires",
+    "always_present",
     "at_least_one_of",
     "blocks",
     "computed",

@@ -85,5 +85,7 @@ pub(crate) fn expand_rules(field: &Field<'_>, attribute: Option<TokenStream>) ->
     let condition = options.replace_if.iter().map(|condition| {
         quote!(.with_replacement_if(|prior, planned| support::compare::<#ty>(prior, planned, #condition).unwrap_or(true)))
     });
-    quote!(#base #(#equal)* #(#condition)*)
+    let presence = options.always_present.then(|| quote!(.always_present()));
+
+    quote!(#base #(#equal)* #(#condition)* #presence)
 }

@@ -59,6 +59,8 @@ pub struct FieldRules {
     pub(crate) is_sensitive: bool,
     /// The field's Rust type cannot hold null.
     pub(crate) is_never_null: bool,
+    /// The provider declares that it always sets this computed value.
+    pub(crate) is_always_present: bool,
     /// The Rust type is an integer whose values all fit in an `i32`.
     pub(crate) fits_in_32_bits: bool,
     /// The name of an option, such as `default`, that only works on a schema attribute and not inside a plain object.
@@ -93,6 +95,7 @@ pub(crate) struct RuleSummary {
     pub replacement: bool,
     pub equality: bool,
     pub environment: bool,
+    pub always_present: bool,
     /// Whether a default or `use_state_for_unknown` occurs.
     pub fallback: bool,
 }
@@ -180,6 +183,12 @@ impl FieldRules {
         self
     }
 
+    /// Declares that the provider always sets this computed value.
+    #[must_use]
+    pub fn always_present(self) -> Self {
+        Self { is_always_present: true, ..self }
+    }
+
     /// Sets the semantic equality of known, non-null values.
     #[must_use]
     pub fn with_equality(self, equality: fn(&Value, &Value) -> bool) -> Self {
@@ -238,15 +247,16 @@ impl FieldRules {
         self.element.as_deref().map_or(self.kind, Self::innermost_kind)
     }
 
-    /// Returns the invariants that follow from the model's Rust types, such as a field never being null.
+    /// Returns the invariants that follow from the model's types and options, such as a field never being null.
     pub(crate) fn guarantees(&self) -> Guarantees {
+        let is_never_null = self.is_never_null || self.is_always_present;
         if let Some(element) = &self.element {
-            return Guarantees { is_never_null: self.is_never_null, ..element.guarantees() };
+            return Guarantees { is_never_null, ..element.guarantees() };
         }
 
         let fields = self.fields.iter().map(|(name, field)| (Arc::clone(name), field.guarantees()));
         Guarantees {
-            is_never_null: self.is_never_null,
+            is_never_null,
             fits_in_32_bits: self.fits_in_32_bits,
             // The schema of a model already marks a collection of integers.
             has_integer_elements: false,
@@ -322,6 +332,7 @@ impl FieldRules {
             replacement: self.replacement.is_some(),
             equality: self.equality.is_some() || self.kind == FieldKind::Timeouts,
             environment: self.environment.is_some(),
+            always_present: self.is_always_present,
             fallback: self.default.is_some() || self.schema.uses_state,
         };
 
@@ -330,6 +341,7 @@ impl FieldRules {
             contains.replacement |= child.contains.replacement;
             contains.equality |= child.contains.equality;
             contains.environment |= child.contains.environment;
+            contains.always_present |= child.contains.always_present;
             contains.fallback |= child.contains.fallback;
         }
 

@@ -3,9 +3,9 @@
 use denobridge_core::cty::Value;
 use denobridge_core::planning::{mark_sensitive, rules};
 use denobridge_core::provider::*;
-use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue};
+use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue, Severity};
 
-use super::{Server, check_deferral_allowed, decode, timeouts};
+use super::{Server, check_deferral_allowed, decode, presence, timeouts};
 use crate::mask::Secrets;
 use crate::panic_guard::HandlerLabel;
 use crate::plan::normalize_to_request;
@@ -88,6 +88,7 @@ async fn try_read(
             if outcome.deferred.is_none() && !diagnostics.has_errors() {
                 let violations = rules::data_result(block, &state);
                 diagnostics.extend(violations.into_iter().map(|violation| operation.violation_error(violation)));
+                diagnostics.extend(presence::check(&entry.rules, &state, operation, Severity::Warning));
             }
             mark_sensitive(block, &state)
         }

@@ -4,10 +4,10 @@ use bytes::Bytes;
 use denobridge_core::cty::Value;
 use denobridge_core::planning::{mark_sensitive, rules};
 use denobridge_core::provider::*;
-use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue};
+use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue, Severity};
 
 use super::resource::decode_private;
-use super::{Server, check_deferral_allowed, decode};
+use super::{Server, check_deferral_allowed, decode, presence};
 use crate::mask::Secrets;
 use crate::panic_guard::HandlerLabel;
 use crate::plan::normalize_to_request;
@@ -91,6 +91,7 @@ async fn try_open(
                 let config = decode(&request.config, &entry.ty, "configuration", type_name)?;
                 let violations = rules::ephemeral_result(block, &config, &result);
                 diagnostics.extend(violations.into_iter().map(|violation| operation.violation_error(violation)));
+                diagnostics.extend(presence::check(&entry.rules, &result, operation, Severity::Warning));
             }
             mark_sensitive(block, &result)
         }

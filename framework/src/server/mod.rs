@@ -8,6 +8,7 @@ mod ephemeral_resource;
 mod function;
 mod list_resource;
 mod on_demand;
+mod presence;
 mod provider;
 pub(crate) mod resource;
 mod signature;

@@ -11,6 +11,7 @@ mod imports;
 mod json_configs;
 mod plan_hooks;
 mod plans;
+mod present_outputs;
 mod recorded_creates;
 mod settings;
 mod stored_state;

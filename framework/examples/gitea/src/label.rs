@@ -12,7 +12,7 @@ use crate::client::Client;
 #[derive(Model)]
 pub(crate) struct Label {
     /// The label's ID on the server.
-    #[tf(computed, use_state_for_unknown)]
+    #[tf(computed, always_present, use_state_for_unknown)]
     number: Tf<u32>,
     /// The repository's organization.
     #[tf(required, requires_replace)]

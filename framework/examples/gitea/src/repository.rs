@@ -26,7 +26,7 @@ pub(crate) struct Repository {
     #[tf(default = true)]
     has_wiki: bool,
     /// The URL for `git clone`.
-    #[tf(computed, use_state_for_unknown)]
+    #[tf(computed, always_present, use_state_for_unknown)]
     clone_url: Tf<String>,
     #[tf(blocks = "single")]
     timeouts: Option<Timeouts>,

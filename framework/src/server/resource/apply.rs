@@ -2,7 +2,7 @@
 
 use denobridge_core::cty::{PathStep, Value};
 use denobridge_core::provider::{ApplyResourceChangeRequest, ApplyResourceChangeResponse};
-use denobridge_core::{Call, Diagnostics, DynamicValue};
+use denobridge_core::{Call, Diagnostics, DynamicValue, Severity};
 
 use super::identity_change::FixedIdentity;
 use super::{ResourceEntry, Server, decode, decode_private, finalize_state, hook_update, identity};
@@ -14,7 +14,7 @@ use crate::panic_guard::HandlerLabel;
 use crate::plan::normalize_to_request;
 use crate::plan::traversal::map_children;
 use crate::private::{IDENTITY_DRIFT_KEY, PARTIAL_CREATE_KEY, PrivateData};
-use crate::server::timeouts;
+use crate::server::{presence, timeouts};
 
 pub(in crate::server) async fn apply(
     server: &Server,
@@ -194,6 +194,9 @@ impl ApplyOperation<'_> {
 
                 // Terraform rejects a result that differs from the plan, so restore semantically equal planned values.
                 let mut state = normalize_to_request(&entry.rules.fields, &state, &planned);
+                if !diagnostics.has_errors() && !changes_only_timeouts {
+                    diagnostics.extend(self.check_outputs(&state));
+                }
                 if diagnostics.has_errors() {
                     // The partial state of a failed apply is still stored, and state cannot contain unknown values.
                     state = replace_unknowns(&state, Some(&self.prior));
@@ -232,6 +235,18 @@ impl ApplyOperation<'_> {
             new_identity: new_identity.map(Into::into),
             ..Default::default()
         }
+    }
+
+    /// Returns an error for each missing `always_present` output. A new object without one counts as partly created.
+    fn check_outputs(&mut self, state: &Value) -> Diagnostics {
+        let rules = &self.entry.rules.fields;
+
+        let errors = presence::check(rules, state, self.operation, Severity::Error);
+        if errors.has_errors() && self.prior.is_null() {
+            self.private.mark_failed_create(!rules.is_immutable);
+        }
+
+        errors
     }
 
     /// Returns the identity to store with the result of a create or update.

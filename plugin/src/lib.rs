@@ -101,11 +101,12 @@ enum Command {
     Package(package::PackageArgs),
 }
 
-/// Runs the provider, and returns the exit code for `main`. Starts a Tokio runtime, so `main` must not be async.
+/// Runs the provider, and returns the exit code for `main`. Blocks the calling thread and starts its own Tokio runtime,
+/// so `main` needs no `#[tokio::main]`.
 ///
 /// `provider` runs once for each provider instance. If the result is invalid, the host shows every error.
 pub fn serve(plugin: Plugin, provider: impl Fn() -> ProviderBuilder + Send + Sync + 'static) -> ExitCode {
-    match run_blocking(plugin, provider) {
+    match run_blocking(|| run(plugin, provider)) {
         Ok(code) => code,
         Err(error) => {
             eprintln!("error: {error:#}");
@@ -114,13 +115,22 @@ pub fn serve(plugin: Plugin, provider: impl Fn() -> ProviderBuilder + Send + Syn
     }
 }
 
-fn run_blocking(plugin: Plugin, provider: impl Fn() -> ProviderBuilder + Send + Sync + 'static) -> Result<ExitCode> {
-    let runtime = tokio::runtime::Runtime::new().context("failed to start the async runtime")?;
-    let result = runtime.block_on(run(plugin, provider));
+fn run_blocking<F: Future<Output = Result<ExitCode>>>(start: impl FnOnce() -> F + Send) -> Result<ExitCode> {
+    let work = || {
+        let runtime = tokio::runtime::Runtime::new().context("failed to start the async runtime")?;
+        let result = runtime.block_on(start());
 
-    // Don't wait for blocking tasks: they can outlive their timeout, and the host has already disconnected.
-    runtime.shutdown_background();
-    result
+        // Don't wait for blocking tasks: they can outlive their timeout, and the host has already disconnected.
+        runtime.shutdown_background();
+        result
+    };
+
+    if tokio::runtime::Handle::try_current().is_err() {
+        return work();
+    }
+
+    // Under `#[tokio::main]`, Tokio would panic if this thread drove a second runtime.
+    std::thread::scope(|scope| scope.spawn(work).join()).unwrap_or_else(|panic| std::panic::resume_unwind(panic))
 }
 
 async fn run(plugin: Plugin, provider: impl Fn() -> ProviderBuilder + Send + Sync + 'static) -> Result<ExitCode> {
@@ -178,7 +188,7 @@ mod tests {
     use denobridge_framework::host::{Host, HostOptions};
     use denobridge_framework::prelude::*;
 
-    use super::{Edition, Plugin};
+    use super::{Edition, ExitCode, Plugin, run_blocking};
 
     #[derive(Model)]
     struct Volume {
@@ -219,6 +229,12 @@ mod tests {
         async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
             Ok(())
         }
+    }
+
+    #[tokio::test]
+    async fn runs_inside_another_runtime() {
+        let start = || async { Ok(tokio::spawn(async { ExitCode::from(7) }).await?) };
+        assert_eq!(run_blocking(start).unwrap(), ExitCode::from(7));
     }
 
     #[tokio::test]

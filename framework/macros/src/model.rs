@@ -45,6 +45,7 @@ pub(crate) fn expand(input: &DeriveInput) -> Result<TokenStream> {
             use support::denobridge_core::cty::{Type, Value};
             use support::denobridge_core::schema::Nesting;
 
+            const _: bool = <#ident as ModelValue>::A_MODEL_CANNOT_BE_RECURSIVE;
             #(#assertions)*
             #conversions
             #definition
@@ -184,6 +185,7 @@ fn expand_conversions(ident: &Ident, fields: &[Field<'_>], is_timeouts: bool) ->
     };
 
     let has_blocks = fields.iter().any(|field| field.options.blocks.is_some());
+    let field_types = fields.iter().map(|field| field.ty);
 
     // The type and rules are built once per model. `let _` avoids unused warnings for a model without fields.
     quote! {
@@ -198,6 +200,8 @@ fn expand_conversions(ident: &Ident, fields: &[Field<'_>], is_timeouts: bool) ->
 
             const HAS_BLOCKS: bool = #has_blocks #(|| <#flattened_types as ModelValue>::HAS_BLOCKS)*;
             const MODELS: ::core::option::Option<u8> = ::core::option::Option::Some(0);
+            const A_MODEL_CANNOT_BE_RECURSIVE: bool =
+                true #(&& <#field_types as ModelValue>::A_MODEL_CANNOT_BE_RECURSIVE)*;
 
             fn shape() -> Shape {
                 Shape::Models(Nesting::Single, ::std::boxed::Box::new(<Self as Model>::definition()))

@@ -54,12 +54,8 @@ pub(crate) fn expand_checks(field: &Field<'_>) -> TokenStream {
 
 /// Wraps a validator in a closure, so that its parameter may be `&str` for a `String`.
 fn wrap_validator(validator: &Expr, argument: &TokenStream) -> TokenStream {
-    let call = quote_spanned!(validator.span()=> (#validator)(known));
-    quote! {
-        &|known: &#argument| -> ::core::result::Result<(), ::std::string::String> {
-            #call.map_err(|reason| ::std::string::ToString::to_string(&reason))
-        }
-    }
+    let call = quote_spanned!(validator.span()=> support::ValidatorResult::into_reason((#validator)(known)));
+    quote!(&|known: &#argument| #call)
 }
 
 /// Generates the `FieldRules` of a field. `attribute` is the expression for its definition, or `None` for a block.

@@ -54,6 +54,7 @@ macro_rules! collections {
             type Known = Self;
 
             const HAS_BLOCKS: bool = T::HAS_BLOCKS;
+            const A_MODEL_CANNOT_BE_RECURSIVE: bool = T::A_MODEL_CANNOT_BE_RECURSIVE;
             const MODELS: Option<u8> = increment_depth(T::MODELS);
             const SENSITIVE: bool = T::SENSITIVE;
 
@@ -110,6 +111,7 @@ macro_rules! tuples {
                 type Known = Self;
 
                 const HAS_BLOCKS: bool = $($part::HAS_BLOCKS)||+;
+                const A_MODEL_CANNOT_BE_RECURSIVE: bool = $($part::A_MODEL_CANNOT_BE_RECURSIVE)&&+;
                 const SENSITIVE: bool = $($part::SENSITIVE)||+;
 
                 fn shape() -> Shape {

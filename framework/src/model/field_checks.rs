@@ -12,6 +12,26 @@ use crate::validate;
 /// A field validator.
 pub(super) type FieldValidator<F> = dyn Fn(&<F as ModelValue>::Known) -> Result<(), String>;
 
+/// The return type of a validator.
+#[diagnostic::on_unimplemented(
+    message = "a validator must return `Result<(), E>`, but this one returns `{Self}`",
+    label = "invalid validator",
+    note = "return `Ok(())`, or a reason such as `Err(\"must not be empty\")`"
+)]
+pub trait ValidatorResult {
+    /// Converts the error to a string.
+    ///
+    /// # Errors
+    /// Returns the reason why the value is invalid.
+    fn into_reason(self) -> Result<(), String>;
+}
+
+impl<E: ToString> ValidatorResult for Result<(), E> {
+    fn into_reason(self) -> Result<(), String> {
+        self.map_err(|reason| reason.to_string())
+    }
+}
+
 /// A field type with elements.
 #[diagnostic::on_unimplemented(message = "`validate_each` requires a list, set or map, but found `{Self}`")]
 pub trait Collection {

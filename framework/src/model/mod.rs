@@ -108,6 +108,10 @@ pub trait ModelValue: ToValue + Sized {
     const MODELS: Option<u8> = None;
     /// Whether values are sensitive.
     const SENSITIVE: bool = false;
+    /// Depends on the same constant of each contained type. Terraform has no recursive types, and the compiler reports
+    /// one as a cycle with this name.
+    #[doc(hidden)]
+    const A_MODEL_CANNOT_BE_RECURSIVE: bool = true;
 
     /// Returns the type's schema representation.
     fn shape() -> Shape;

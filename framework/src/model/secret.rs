@@ -63,6 +63,7 @@ impl<T: ModelValue> ModelValue for Secret<T> {
     const HOLDS_NULL: bool = T::HOLDS_NULL;
     const HOLDS_UNKNOWN: bool = T::HOLDS_UNKNOWN;
     const HAS_BLOCKS: bool = T::HAS_BLOCKS;
+    const A_MODEL_CANNOT_BE_RECURSIVE: bool = T::A_MODEL_CANNOT_BE_RECURSIVE;
     const MODELS: Option<u8> = T::MODELS;
     const SENSITIVE: bool = true;
 

@@ -6,7 +6,9 @@ use denobridge_core::schema::Nesting;
 use super::{FieldKind, ModelError, ModelProblem, ModelValue, Shape, ToValue};
 use crate::schema::{AttributeDefinition, BlockDefinition, NestedBlockDefinition};
 
-pub use super::field_checks::{Collection, Relation, check_elements, check_field, check_keys, check_one_of};
+pub use super::field_checks::{
+    Collection, Relation, ValidatorResult, check_elements, check_field, check_keys, check_one_of,
+};
 pub use super::flatten::{FieldNames, Flatten, write_flattened};
 pub use denobridge_core;
 

@@ -136,6 +136,7 @@ impl<T: ModelValue> ModelValue for Tf<T> {
     const HOLDS_NULL: bool = true;
     const HOLDS_UNKNOWN: bool = true;
     const HAS_BLOCKS: bool = T::HAS_BLOCKS;
+    const A_MODEL_CANNOT_BE_RECURSIVE: bool = T::A_MODEL_CANNOT_BE_RECURSIVE;
     const MODELS: Option<u8> = T::MODELS;
     const SENSITIVE: bool = T::SENSITIVE;
 
@@ -191,6 +192,7 @@ impl<T: ModelValue> ModelValue for Option<T> {
     const HOLDS_NULL: bool = true;
     const HOLDS_UNKNOWN: bool = T::HOLDS_UNKNOWN;
     const HAS_BLOCKS: bool = T::HAS_BLOCKS;
+    const A_MODEL_CANNOT_BE_RECURSIVE: bool = T::A_MODEL_CANNOT_BE_RECURSIVE;
     const MODELS: Option<u8> = T::MODELS;
     const SENSITIVE: bool = T::SENSITIVE;
 

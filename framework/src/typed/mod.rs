@@ -83,5 +83,10 @@ pub use self::{
     resource::compat::{Change, Planned, Sought},
 };
 
+// Only an `impl` without `#[resource]` makes the compiler print this type. It picks the first name in the alphabet, so
+// the error reads "expected `MissingResourceAttribute`, found `CreateRequest`".
+#[doc(hidden)]
+pub use resource::compat::Planned as MissingResourceAttribute;
+
 #[cfg(test)]
 mod tests;

@@ -18,7 +18,7 @@ pub(crate) const PARTIAL_CREATE_KEY: &str = ".unfinished";
 /// Marks an imported object until its first read, which may complete the identity.
 pub(crate) const IMPORTED_KEY: &str = ".imported";
 
-/// Marks an object whose identity changed without a plan, until an update has had the chance to revert the change.
+/// Lists the identity attributes that changed without a plan, until an update has had the chance to revert them.
 pub(crate) const IDENTITY_DRIFT_KEY: &str = ".identity_drift";
 
 /// The private state of one object.
@@ -125,8 +125,12 @@ impl PrivateData {
 
     /// Sets a reserved key to true.
     pub(crate) fn set_flag(&mut self, key: &str) {
+        self.set_reserved(key, &true.into());
+    }
+
+    pub(crate) fn set_reserved(&mut self, key: &str, value: &serde_json::Value) {
         self.original = None;
-        self.entries.insert(key.to_owned(), b"true".into());
+        self.entries.insert(key.to_owned(), value.to_string().into_bytes());
     }
 
     /// Removes the value of `key`, if there is one.

@@ -6,7 +6,7 @@ use denobridge_core::planning::{same_value, unknowns_as_null};
 use super::replacement::collect_replace_paths;
 use super::traversal::map_children;
 use super::{PlanModifier, PlanRules};
-use crate::model::FieldKind;
+use crate::model::{FieldKind, FieldRules};
 
 impl PlanRules {
     /// Returns the paths that force replacement in `planned`, given that none did before the hook, in `unedited`.
@@ -20,12 +20,17 @@ impl PlanRules {
         let mut paths = Vec::new();
 
         for (name, rules) in &self.fields.fields {
+            if edited.attribute(name) == prior.attribute(name) {
+                continue;
+            }
+
             // A null from the hook clears the value, unlike a computed attribute that a configuration omits.
             let mut rules = rules.clone();
             rules.schema.is_computed = false;
 
+            let value = edited.attribute(name).map(|value| without_outputs(&rules, value));
             let mut path = Path::root().attribute(name.clone());
-            collect_replace_paths(&rules, prior.attribute(name), edited.attribute(name), &mut path, &mut paths);
+            collect_replace_paths(&rules, prior.attribute(name), value.as_ref(), &mut path, &mut paths);
         }
 
         for modifier in &*self.modifiers {
@@ -41,6 +46,19 @@ impl PlanRules {
         paths.retain(|path| !path.find(prior).is_some_and(Value::is_null));
         paths
     }
+}
+
+/// Clears the read-only attributes inside an argument, because its `requires_replace` does not cover them.
+fn without_outputs(rules: &FieldRules, value: &Value) -> Value {
+    if rules.schema.is_read_only {
+        return value.clone();
+    }
+
+    map_children(value, |step, child| {
+        let rules = rules.child(step);
+        let is_output = rules.schema.is_read_only && !rules.contains.replacement;
+        if is_output { Value::null(child.ty()) } else { without_outputs(rules, child) }
+    })
 }
 
 /// Returns `prior` with the known values that the hook set.

@@ -18,7 +18,7 @@ pub(super) fn check(
     collect_missing(rules, result, &Path::root(), &mut paths);
 
     let report = |path: Path| {
-        let message = format!("The provider returned null for {path}, which it declares as `always_present`.");
+        let message = format!("The provider returned no value for {path}, which it declares as `always_present`.");
         let summary = format!("An output of {} is missing", operation.component);
         Diagnostic { severity, summary, ..operation.internal_error(message) }
     };

@@ -19,6 +19,8 @@ struct Disk {
     new_field: Tf<String>,
     #[tf(computed, nested = "set")]
     replicas: Tf<Vec<Replica>>,
+    #[tf(optional, computed, requires_replace, nested = "set")]
+    mirrors: Tf<Vec<Replica>>,
     label: Option<String>,
 }
 
@@ -71,6 +73,7 @@ fn set_initial_values(plan: &mut ModifyPlanRequest<'_, Disk>) -> Result<(), Fail
     plan.set("region", "north")?;
     plan.set("size", 5)?;
     plan.set("tier", "hot")?;
+    plan.set("mirrors", replicas("a", "ready".into()))?;
     plan.set("replicas", replicas("a", "ready".into()))
 }
 
@@ -121,8 +124,9 @@ async fn require_replace_replaces() {
 
 #[tokio::test]
 async fn other_edits_update_in_place() {
-    let hooks: [Hook; 6] = [
+    let hooks: [Hook; 7] = [
         set_initial_values,
+        |plan| plan.set("mirrors", replicas("a", "syncing".into())),
         |plan| plan.set("region", "NORTH"),
         |plan| plan.unknown("tier"),
         |plan| plan.set("size", 6),

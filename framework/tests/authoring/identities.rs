@@ -24,6 +24,7 @@ struct Team {
 struct Slug {
     #[tf(required)]
     slug: String,
+    zone: Option<String>,
 }
 
 /// The name of the server's only team.
@@ -43,11 +44,15 @@ impl<const IS_MUTABLE: bool> Resource for Teams<IS_MUTABLE> {
         assert_ne!(team.name, "panic");
 
         let owner = team.owner.require().cloned().unwrap_or_default();
-        Some(Slug { slug: format!("{owner}/{}", team.name) })
+        Some(Slug { slug: format!("{owner}/{}", team.name), zone: team.zone.clone() })
     }
 
     async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Team> {
         self.0.lock().clone_from(&request.plan.name);
+
+        if request.plan.note.as_deref() == Some("fail") {
+            return Err(Failure::from("rejected").with_partial_state(Team { owner: "acme".into(), ..request.plan }));
+        }
 
         let owner = if request.plan.note.as_deref() == Some("transfer") { "other" } else { "acme" };
         Ok(Team { owner: owner.into(), ..request.plan })
@@ -164,6 +169,32 @@ async fn update_reverts_a_remote_rename() {
     assert_eq!(reverted.state, state);
 }
 
+#[tokio::test]
+async fn completed_identity_stays_fixed() {
+    let (host, state, _) = create_red_team::<false>().await;
+    let team = host.resource("test_thing", "one").unwrap();
+
+    let incomplete = ResourceState { value: state.value.with_attribute("zone", Value::string("a")), ..state };
+    let step = team.refresh(&incomplete).await;
+    assert!(step.report.diagnostics.is_empty());
+
+    let completed = step.expect_some();
+    team.converge_json(&json!({"name": "blue", "zone": "a"}), Some(&completed)).await.expect_error("cannot change");
+}
+
+#[tokio::test]
+async fn failed_create_has_a_fixed_identity() {
+    let (host, ..) = create_red_team::<false>().await;
+    let team = host.resource("test_thing", "one").unwrap();
+
+    let step = team.converge_json(&json!({"name": "red", "note": "fail"}), None).await;
+    let unfinished = ResourceState { tainted: false, ..step.expect_error("rejected").unwrap().state };
+    assert_eq!(slug(&unfinished), "acme/red");
+
+    team.converge_json(&json!({"name": "blue"}), Some(&unfinished)).await.expect_error("cannot change");
+    team.converge_json(&json!({"name": "red"}), Some(&unfinished)).await.expect_some();
+}
+
 /// After a rename, 0.6.0 stored the new name with the old identity.
 #[tokio::test]
 async fn recovers_from_an_outdated_identity() {
@@ -173,6 +204,10 @@ async fn recovers_from_an_outdated_identity() {
     *remote.lock() = "blue".to_owned();
     let stuck = ResourceState { value: state.value.with_attribute("name", Value::string("blue")), ..state };
     let refreshed = team.refresh(&stuck).await.expect_some();
+
+    let edited = team.config_json(&json!({"name": "blue", "note": "a"})).unwrap();
+    assert_eq!(team.plan(&edited, Some(&stuck)).await.report.diagnostics.len(), 1);
+    assert!(team.plan(&edited, Some(&refreshed)).await.report.diagnostics.is_empty());
 
     for prior in [&stuck, &refreshed] {
         for (name, note, action) in [("blue", None, NoOp), ("blue", Some("a"), Update), ("red", None, Update)] {

@@ -25,7 +25,7 @@ fn respond(queue: Queue) -> Queue {
     let is_omitted = |name| queue.omit.as_deref() == Some(name);
     let output = |name| if is_omitted(name) { Tf::Null } else { "value".into() };
 
-    let url = output("url");
+    let url = if is_omitted("unknown url") { queue.url } else { output("url") };
     let shards = if is_omitted("shards") { Tf::Null } else { Tf::Known(vec![Shard { host: output("host") }]) };
     Queue { url, shards, ..queue }
 }
@@ -39,7 +39,7 @@ async fn null_fails_the_apply_but_is_stored() {
     for (omit, path) in [("url", "url"), ("host", "shards[0].host")] {
         for prior in [None, Some(&existing)] {
             let step = queue.converge_json(&json!({"omit": omit}), prior).await;
-            let stored = step.expect_error(&format!("null for {path}")).unwrap().state;
+            let stored = step.expect_error(&format!("no value for {path}")).unwrap().state;
             assert_eq!(stored.value.attribute("omit"), Some(&Value::string(omit)));
 
             assert!(queue.refresh(&stored).await.report.diagnostics.is_empty());
@@ -53,11 +53,13 @@ async fn update_can_supply_the_missing_output() {
     let host = start_host(provider(EchoResource(respond))).await;
     let queue = host.resource("test_thing", "one").unwrap();
 
-    let written = queue.config_json(&json!({"omit": "url"})).unwrap();
-    let stored = queue.converge(&written, None).await.expect_error("always_present").unwrap().state;
+    for omit in ["url", "unknown url"] {
+        let written = queue.config_json(&json!({"omit": omit})).unwrap();
+        let stored = queue.converge(&written, None).await.expect_error("always_present").unwrap().state;
 
-    let untainted = ResourceState { tainted: false, ..stored };
-    assert_eq!(queue.plan(&written, Some(&untainted)).await.expect_some().action, Update);
+        let untainted = ResourceState { tainted: false, ..stored };
+        assert_eq!(queue.plan(&written, Some(&untainted)).await.expect_some().action, Update);
+    }
 }
 
 struct QueueLookup;

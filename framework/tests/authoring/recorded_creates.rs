@@ -56,9 +56,13 @@ impl Resource for Projects {
             "hang" | "late hang" => std::future::pending().await,
             "wait" => context.wait_for("the project", async || Ok(None)).await?,
             "partial" => Err(Failure::from("rejected").with_partial_state(Project { id: "2".into(), ..project })),
-            "other model" => {
+            "other model" | "other model, then success" => {
                 context.record_created(&OtherModel {});
-                Err("rejected")?
+                if project.ending == "other model" {
+                    Err("rejected")?
+                } else {
+                    Ok(Project { status: Tf::Null, ..project })
+                }
             }
             _ => Ok(Project { status: "ready".into(), ..project }),
         }
@@ -154,6 +158,15 @@ async fn returned_state_overrides_the_record() {
     let finished = create(&host, "success", true).await;
     assert!(finished.report.diagnostics.is_empty());
     assert!(!finished.expect_some().state.tainted);
+}
+
+#[tokio::test]
+async fn wrong_model_warns_before_any_failure() {
+    let host = start_host(provider(Projects)).await;
+
+    let step = create(&host, "other model, then success", false).await;
+    assert!(mentions(&step, "record_created"));
+    step.expect_some();
 }
 
 #[tokio::test]

@@ -1,6 +1,7 @@
 //! ApplyResourceChange: creation, update and deletion.
 
 use denobridge_core::cty::{PathStep, Value};
+use denobridge_core::planning::unknowns_as_null;
 use denobridge_core::provider::{ApplyResourceChangeRequest, ApplyResourceChangeResponse};
 use denobridge_core::{Call, Diagnostics, DynamicValue, Severity};
 
@@ -241,7 +242,7 @@ impl ApplyOperation<'_> {
     fn check_outputs(&mut self, state: &Value) -> Diagnostics {
         let rules = &self.entry.rules.fields;
 
-        let errors = presence::check(rules, state, self.operation, Severity::Error);
+        let errors = presence::check(rules, &unknowns_as_null(state), self.operation, Severity::Error);
         if errors.has_errors() && self.prior.is_null() {
             self.private.mark_failed_create(!rules.is_immutable);
         }
@@ -267,7 +268,7 @@ impl ApplyOperation<'_> {
 
         // A partial state may lack the values that identify the object.
         let has_failed = diagnostics.has_errors();
-        if has_failed && identity.children().any(Value::is_null) {
+        if has_failed && !identity::is_complete(self.entry, &identity) {
             return None;
         }
 

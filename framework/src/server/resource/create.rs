@@ -45,29 +45,32 @@ impl ApplyOperation<'_> {
             () = interrupted => Err(Diagnostic::error(self.operation.failure_summary(), "The operation was cancelled.")),
         };
 
-        let (outcome, was_cut_short) = match result {
+        let (mut outcome, mut may_exist) = match result {
             // Scripts, which have no model, explain their own cancellation.
             Ok((outcome, was_cancelled)) => (outcome, was_cancelled && entry.rules.fields.kind == FieldKind::Model),
             Err(error) => (Outcome::failed(error), true),
         };
+
+        // Check the record after a success too, so that the author sees this mistake before it loses an object.
+        let mut recorded = recorder.send_replace(None);
+        if recorded.take_if(|state| !state.ty().conforms_to(&entry.ty)).is_some() {
+            let error = self.operation.internal_error("`record_created` did not receive the resource's model.");
+            outcome.diagnostics.push(Diagnostic::warning("The provider recorded an invalid object", error.detail));
+            may_exist = true;
+        }
+
         if outcome.state.as_ref().is_some_and(|state| !state.is_null()) {
             return outcome;
         }
 
-        match recorder.send_replace(None) {
+        match recorded {
             Some(state) => self.use_record(state, outcome.diagnostics),
-            None if was_cut_short => Outcome::failed(with_existence_notice(outcome.diagnostics)),
+            None if may_exist => Outcome::failed(with_existence_notice(outcome.diagnostics)),
             None => outcome,
         }
     }
 
     fn use_record(&mut self, state: Value, mut diagnostics: Diagnostics) -> Outcome {
-        if !state.ty().conforms_to(&self.entry.ty) {
-            let mut diagnostics = with_existence_notice(diagnostics);
-            diagnostics.push(self.operation.internal_error("`record_created` did not receive the resource's model."));
-            return Outcome::failed(diagnostics);
-        }
-
         if !diagnostics.has_errors() {
             diagnostics.push(self.operation.internal_error("The provider returned neither an object nor an error."));
         }

@@ -56,6 +56,16 @@ pub(super) fn derive_identity(
     Ok(Some(identity).filter(Value::is_wholly_known))
 }
 
+/// Whether an identity has a value, and every attribute that an import requires.
+pub(super) fn is_complete(entry: &ResourceEntry, identity: &Value) -> bool {
+    let Some(declared) = &entry.identity else { return false };
+
+    let mut required = declared.schema.attributes.iter().filter(|attribute| attribute.required_for_import);
+    let lacks_required = required.any(|attribute| identity.attribute(&attribute.name).is_none_or(Value::is_null));
+
+    !lacks_required && !identity.children().all(Value::is_null)
+}
+
 /// Turns the errors about an identity into warnings, so that they block neither a refresh nor a destroy.
 pub(super) fn as_warnings(diagnostics: Diagnostics, type_name: &str) -> Diagnostics {
     let summary = format!("Failed to determine the identity of {type_name}");

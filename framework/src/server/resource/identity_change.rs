@@ -3,15 +3,19 @@
 //! The stored identity always follows the state. A plan may only change it to revert drift, because Terraform also
 //! plans that update before a destroy.
 
+use std::collections::BTreeSet;
+
 use denobridge_core::Diagnostic;
 use denobridge_core::cty::Value;
 
 use super::ResourceEntry;
 use super::identity::derive_identity;
+use super::plan::FAILED_PLAN_HINT;
 use crate::context::Context;
 use crate::panic_guard::HandlerLabel;
 use crate::plan::assume_unchanged;
 use crate::private::{IDENTITY_DRIFT_KEY, PARTIAL_CREATE_KEY, PrivateData};
+use crate::typed::changes;
 
 const PROVIDER_FIX: &str =
     "set `MUTABLE_IDENTITY`, or add `requires_replace` to the attributes that identify the object";
@@ -22,6 +26,9 @@ pub(super) struct FixedIdentity<'r> {
     operation: HandlerLabel<'r>,
     context: &'r Context,
     stored: &'r Value,
+    /// The attributes that an update may revert.
+    drifted: BTreeSet<String>,
+    is_partly_created: bool,
 }
 
 impl<'r> FixedIdentity<'r> {
@@ -32,13 +39,15 @@ impl<'r> FixedIdentity<'r> {
         context: &'r Context,
         private: &PrivateData,
     ) -> Option<Self> {
-        let is_unsettled = private.contains(IDENTITY_DRIFT_KEY) || private.contains(PARTIAL_CREATE_KEY);
-        if is_unsettled || entry.resource.has_mutable_identity() {
+        if entry.resource.has_mutable_identity() {
             return None;
         }
 
         let stored = context.identity().filter(|identity| identity.is_wholly_known())?;
-        Some(Self { entry, operation, context, stored })
+        let drifted = private.get(IDENTITY_DRIFT_KEY).ok().flatten().unwrap_or_default();
+        let is_partly_created = private.contains(PARTIAL_CREATE_KEY);
+
+        Some(Self { entry, operation, context, stored, drifted, is_partly_created })
     }
 
     /// Returns an error if an update in place would change the identity. The host plans again during apply, so an
@@ -46,15 +55,17 @@ impl<'r> FixedIdentity<'r> {
     pub(super) fn check_plan(&self, prior: &Value, planned: &Value) -> Option<Diagnostic> {
         let expected = self.derive(&assume_unchanged(planned, prior))?;
 
-        // Without a refresh, the stored identity can differ from that of the prior state. Either is valid.
-        if expected == *self.stored || expected == self.derive(prior)? {
-            return None;
+        // The edit does not affect the identity, but the stored one can be outdated without a refresh.
+        if expected == self.derive(prior)? {
+            return self.drift_warning(&expected);
         }
 
+        let changed = if self.is_partly_created { self.overwritten(&expected) } else { self.changed(&expected) };
+        let names = quote_all(&(&changed - &self.drifted))?;
+
         let detail = format!(
-            "The update would change {} in the identity of this {}. Revert the change, or replace the object with \
-             `terraform taint` or `pulumi state taint`.\n\nTo support this change, the provider must {PROVIDER_FIX}.",
-            self.changed_names(&expected),
+            "The update would change {names} in the identity of this {}. Revert the change. {FAILED_PLAN_HINT}\n\nTo \
+             support this change, the provider must {PROVIDER_FIX}.",
             self.operation.component,
         );
         Some(Diagnostic::error("The identity of an existing object cannot change", detail))
@@ -62,29 +73,32 @@ impl<'r> FixedIdentity<'r> {
 
     /// Returns an error if an update changed the identity through a value that was unknown in its plan.
     pub(super) fn check_update(&self, prior: &Value, planned: &Value, identity: &Value) -> Option<Diagnostic> {
-        if self.is_completed_by(identity) || *identity == self.derive(&assume_unchanged(planned, prior))? {
+        let names = quote_all(&(&self.overwritten(identity) - &self.drifted))?;
+        if self.is_partly_created || *identity == self.derive(&assume_unchanged(planned, prior))? {
             return None;
         }
 
         Some(self.operation.internal_error(format_args!(
-            "The update succeeded, but changed {} in the identity of the object. The provider must {PROVIDER_FIX}.",
-            self.changed_names(identity),
+            "The update succeeded, but changed {names} in the identity of the object. The provider must {PROVIDER_FIX}."
         )))
     }
 
     /// Lets the next update revert a change that no plan has shown. Returns a warning about that change.
     pub(super) fn record_drift(&self, identity: &Value, private: &mut PrivateData) -> Option<Diagnostic> {
-        if identity != self.stored {
-            private.set_flag(IDENTITY_DRIFT_KEY);
-        }
-        if self.is_completed_by(identity) {
-            return None;
+        let drifted = &self.drifted | &self.changed(identity);
+        if drifted != self.drifted {
+            private.set_reserved(IDENTITY_DRIFT_KEY, &drifted.into_iter().collect());
         }
 
+        self.drift_warning(identity)
+    }
+
+    fn drift_warning(&self, identity: &Value) -> Option<Diagnostic> {
+        let names = quote_all(&self.overwritten(identity))?;
+
         let detail = format!(
-            "The identity of this {} differs from the stored one in {}. Check that it is still the same object.",
+            "The identity of this {} differs from the stored one in {names}. Check that it is still the same object.",
             self.operation.component,
-            self.changed_names(identity),
         );
         Some(Diagnostic::warning("The identity of an existing object has changed", detail))
     }
@@ -93,14 +107,21 @@ impl<'r> FixedIdentity<'r> {
         derive_identity(self.entry, self.operation, self.context, state).ok().flatten()
     }
 
-    /// Whether `identity` keeps every stored value that is not null.
-    fn is_completed_by(&self, identity: &Value) -> bool {
-        self.stored.children().zip(identity.children()).all(|(stored, value)| stored.is_null() || stored == value)
+    /// Returns the attributes in which `identity` differs from the stored one.
+    fn changed(&self, identity: &Value) -> BTreeSet<String> {
+        changes(self.stored, identity).iter().map(|change| change.name.to_string()).collect()
     }
 
-    fn changed_names(&self, identity: &Value) -> String {
-        let changes = crate::typed::changes(self.stored, identity);
-        let names: Vec<String> = changes.iter().map(|change| format!("\"{}\"", change.name)).collect();
-        names.join(", ")
+    /// Like [`Self::changed`], without the attributes that were null.
+    fn overwritten(&self, identity: &Value) -> BTreeSet<String> {
+        let mut names = self.changed(identity);
+        names.retain(|name| !self.stored.attribute(name).is_some_and(Value::is_null));
+        names
     }
+}
+
+/// Lists the names for a message, if there are any.
+fn quote_all(names: &BTreeSet<String>) -> Option<String> {
+    let quoted: Vec<String> = names.iter().map(|name| format!("\"{name}\"")).collect();
+    if quoted.is_empty() { None } else { Some(quoted.join(", ")) }
 }

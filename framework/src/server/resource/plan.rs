@@ -13,6 +13,10 @@ use crate::panic_guard::HandlerLabel;
 use crate::plan::{ComputedInSets, PlanEdit, PlanInput, PlanKind};
 use crate::server::deprecation_warnings;
 
+/// Hosts plan an update even before a forced replacement or a destroy, and do not tell the provider.
+pub(super) const FAILED_PLAN_HINT: &str =
+    "To replace the object instead, taint it. To destroy it under Terraform, pass `-refresh=false`.";
+
 pub(in crate::server) async fn plan(
     server: &Server,
     call: &Call,
@@ -162,7 +166,7 @@ fn skipped_replacement_error(operation: HandlerLabel<'_>, path: Path) -> Diagnos
     let attribute = path.first_attribute().map(ToString::to_string).unwrap_or_default();
     let message = format!(
         "`modify_plan` changed \"{path}\", which cannot be updated in place. It must keep the prior value, or call \
-         `request.require_replace(Path::root().attribute(\"{attribute}\"))`."
+         `request.require_replace(Path::root().attribute(\"{attribute}\"))`.\n\n{FAILED_PLAN_HINT}"
     );
 
     operation.internal_error(message).at(path)

@@ -117,7 +117,10 @@ async fn provider_survives_panic_in_every_rpc() {
     let provider = provider();
     for (procedure, diagnostics) in call_all_rpcs(&provider, "panic", true).await {
         let text = format_diagnostics(&diagnostics);
-        assert!(diagnostics.has_errors() && text.contains("The provider panicked: deliberate"), "{procedure}: {text}");
+        assert!(text.contains("The provider panicked: deliberate"), "{procedure}: {text}");
+
+        // An identity must not block a refresh.
+        assert_eq!(diagnostics.has_errors(), procedure != "upgrade_resource_identity", "{procedure}");
     }
     let request = CallFunctionRequest {
         name: "repeat".into(),

@@ -184,8 +184,11 @@ async fn default_identity_upgrade_matches_by_name() {
     let identity = Value::object([("id", Value::string("d-1")), ("region", Value::null(Type::String))]);
     assert_eq!(disks.load(&stored).await.expect_some().identity, Some(identity));
     stored.identity = Some(json!({ "id": ["d-1"] }));
-    let refused = disks.load(&stored).await;
-    assert_eq!(refused.report.diagnostics.errors().next().unwrap().summary, "Unable to upgrade resource identity");
+    let step = disks.load(&stored).await;
+    assert!(
+        step.report.diagnostics.iter().any(|warning| warning.detail.contains("Unable to upgrade resource identity"))
+    );
+    assert_eq!(step.expect_some().identity, None);
 }
 
 /// Writes configurations and upgrades identities by code of its own.
@@ -287,7 +290,9 @@ async fn uses_custom_identity_upgrade() {
     let identity = Value::object([("id", Value::string("l-7 of version 2"))]);
     assert_eq!(labels.load(&stored).await.expect_some().identity, Some(identity));
     stored.identity = Some(json!({ "id": "l-7" }));
-    labels.load(&stored).await.expect_error("It has no number.");
+    let step = labels.load(&stored).await;
+    assert!(step.report.diagnostics.iter().any(|warning| warning.detail.contains("It has no number.")));
+    assert_eq!(step.expect_some().identity, None);
 }
 
 #[tokio::test]

@@ -64,8 +64,8 @@ impl<'r> FixedIdentity<'r> {
         let names = quote_all(&(&changed - &self.drifted))?;
 
         let detail = format!(
-            "The update would change {names} in the identity of this {}. Revert the change. {FAILED_PLAN_HINT}\n\nTo \
-             support this change, the provider must {PROVIDER_FIX}.",
+            "The update would change {names} in the identity of this {}. Revert the change, or refresh the state if the \
+             server already has it. {FAILED_PLAN_HINT}\n\nTo support this change, the provider must {PROVIDER_FIX}.",
             self.operation.component,
         );
         Some(Diagnostic::error("The identity of an existing object cannot change", detail))

@@ -21,7 +21,7 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::{env, io, thread};
 
-use anyhow::{Result, ensure};
+use anyhow::{Context, Result, ensure};
 use denobridge_test_support::{Need, Needs, OVERRIDE_ENV_VARS, TOOLS_DIR_ENV_VAR};
 
 use self::area::Area;
@@ -184,7 +184,10 @@ fn real_provider_command(project: &Project) -> Result<Command> {
     let tools = tools::install(project, &required)?;
 
     let mut pytest = differential::test_command(project, &tools, "not languages")?;
-    pytest.env("DENOBRIDGE_TEST_INSTALLER", env::current_exe()?);
+
+    // The workspace's build replaces this executable, after which `current_exe` names a deleted file.
+    let xtask = env::args_os().next().context("failed to find the xtask executable")?;
+    pytest.env("DENOBRIDGE_TEST_INSTALLER", std::path::absolute(xtask)?);
 
     Ok(pytest)
 }

@@ -11,6 +11,7 @@ use denobridge_openapi::{
 use denobridge_process::shell;
 
 use super::{NewError, library, package};
+use crate::script_package::folder::MANIFEST;
 
 #[derive(Debug, Args)]
 pub(super) struct OpenApiArgs {
@@ -44,8 +45,13 @@ pub(super) async fn create(
     let deno = Deno::from(DenoSearch::from_environment()).locate().await.map_err(Box::new)?;
     format_scripts(&mut generated, &deno)?;
 
+    let is_new = !dir.join(MANIFEST).exists();
     let changes = update_package(&dir, &generated)?;
     print_changes(&dir, &changes);
+
+    if is_new {
+        print!("{}", package::write_agent_rules(&dir)?);
+    }
     print!("{}", library::update(&dir)?);
     for warning in &generated.warnings {
         eprintln!("warning: {warning}");

@@ -34,6 +34,7 @@ const REST_TEMPLATES: [(&str, &str); 10] = [
     ("examples/pulumi/Pulumi.yaml", include_str!("starters/rest/Pulumi.yaml.txt")),
 ];
 const REST_NEXT_STEPS: &str = include_str!("starters/rest/steps.txt");
+const AGENT_RULES: &str = include_str!("starters/package/AGENTS.md.txt");
 const RESERVED_NAMES: [&str; 3] = ["denobridge", "pulumi", "terraform"];
 
 /// Creates the package in `parent/name`. Returns the report and the next steps.
@@ -51,11 +52,22 @@ pub(super) fn create(name: &str, parent: &Path, is_rest: bool) -> Result<String,
     for (file, template) in templates {
         report += &write_new_file(&dir.join(file), &fill(template))?;
     }
+    report += &write_agent_rules(&dir)?;
     report += &library::write_if_missing(&dir)?;
     library::add_import_mapping(&dir)?;
 
     let steps = if is_rest { REST_NEXT_STEPS } else { NEXT_STEPS };
     Ok(format!("{report}\nGo to the package:\n\n    cd {}\n\n{}", shell::quote_path(&dir), fill(steps)))
+}
+
+/// Writes the rules for coding assistants, unless the folder has its own. Returns the report.
+pub(super) fn write_agent_rules(dir: &Path) -> Result<String, NewError> {
+    let path = dir.join("AGENTS.md");
+    if path.symlink_metadata().is_ok() {
+        return Ok(format!("kept {}\n", path.display()));
+    }
+
+    write_new_file(&path, AGENT_RULES)
 }
 
 /// Validates the name and returns the prefix of the package's Terraform types.

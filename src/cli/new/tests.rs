@@ -86,6 +86,32 @@ fn writes_nothing_if_file_exists() {
 }
 
 #[test]
+fn agent_rules_name_existing_files() {
+    for command in [&["package", "a"][..], &["package", "a", "--rest"]] {
+        let dir = temp_project(&[]);
+        new(dir.path(), command).unwrap();
+
+        let rules = fs::read_to_string(dir.path().join("a/AGENTS.md")).unwrap();
+        let cells = rules.lines().filter(|line| line.starts_with("| `")).filter_map(|row| row.split('|').nth(1));
+        let files: Vec<&str> = cells.flat_map(|cell| cell.split('`').skip(1).step_by(2)).collect();
+
+        assert!(files.contains(&"mod.ts"));
+        for file in files {
+            assert!(dir.path().join("a/denobridge-sdk").join(file).exists(), "{file}");
+        }
+    }
+}
+
+#[test]
+fn keeps_existing_agent_rules() {
+    let dir = temp_project(&[("a/AGENTS.md", "mine")]);
+    new(dir.path(), &["package", "a"]).unwrap();
+
+    assert!(dir.path().join("a/note.ts").exists());
+    assert_eq!(fs::read_to_string(dir.path().join("a/AGENTS.md")).unwrap(), "mine");
+}
+
+#[test]
 fn invalid_names_are_rejected() {
     let dir = temp_project(&[]);
     for name in ["", "1st", "a/b", "../a", "a.b", "a b", "é"] {

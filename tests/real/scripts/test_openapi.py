@@ -44,6 +44,9 @@ def test_guide(session):
 
         generate, *steps = blocks("sh")
         run(generate)
+        assert "reportId" in (root / "forge/AGENTS.md").read_text()
+        (root / "forge/AGENTS.md").write_text("mine")
+
         assert "unverified: org.ts, org_label.ts" in run("denobridge dev forge")
         run("cd forge; $DENOBRIDGE_DENO check *.ts; $DENOBRIDGE_DENO fmt --check *.ts")
 
@@ -62,6 +65,7 @@ def test_guide(session):
         assert re.search(r"org += forge_org\.web\.id\n", imported), imported
 
         assert "updated" not in run(generate)
+        assert (root / "forge/AGENTS.md").read_text() == "mine"
         fixes = json.loads((root / "forge/org.fixes.json").read_text())
         assert fixes["verified"]
         assert fixes["keywords"]["visibility"]["x-reset"] == "public"

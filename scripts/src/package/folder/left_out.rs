@@ -21,7 +21,7 @@ const TOOL_FILES: [&str; 8] = [
 ];
 
 /// The names of documents about the package, up to the first dot or dash.
-const DOCUMENTS: [&str; 6] = ["CHANGELOG", "COPYING", "LICENCE", "LICENSE", "NOTICE", "README"];
+const DOCUMENTS: [&str; 7] = ["AGENTS", "CHANGELOG", "COPYING", "LICENCE", "LICENSE", "NOTICE", "README"];
 
 /// The maximum number of lines in the list.
 const MAX_LINES: usize = 20;
@@ -77,7 +77,7 @@ mod tests {
     #[test]
     fn names_missing_files_and_whole_folders() {
         let shipped = ["a.ts", "sql/1.sql"];
-        let ignored = ["README.md", "deno.json", "a_test.ts", ".env", "node_modules/a/index.js"];
+        let ignored = ["AGENTS.md", "README.md", "deno.json", "a_test.ts", ".env", "node_modules/a/index.js"];
         let missing = ["sql/2.psql", "site/a.html", "site/img/b.png"];
         let staged = temp_dir_with(&shipped);
 

@@ -11,8 +11,9 @@ cd "new folder/my-notes" || exit
 step "the notes"
 grep -ho 'Hello from [A-Za-z]*' examples/*/data/*.json
 quiet terraform -chdir=examples/terraform plan -detailed-exitcode
-quiet deno fmt --check ./*.ts ./*.json README.md denobridge-sdk
+quiet deno fmt --check ./*.ts ./*.json ./*.md denobridge-sdk
 quiet deno lint
+quiet bash -euxc "$(grep '^deno' AGENTS.md)"
 
 step "only invalid values of keywords fail the type check"
 cat > _keywords.ts <<'END'

@@ -5,7 +5,6 @@ use std::process::Command;
 use std::time::Duration;
 
 use anyhow::Result;
-use denobridge_bench_procfs::Process;
 use serde_json::{Value as Json, json};
 use xtask::terraform::isolate;
 use xtask::tools::{Tool, ToolPaths};
@@ -80,7 +79,7 @@ impl PackageProject {
         let mut host_cpu = TerraformCpu::default();
         let usage = usage::measure(command, Duration::from_millis(20), |processes| {
             host_cpu.sample(&processes);
-            peak = peak.max(processes.into_iter().flat_map(Process::peak_rss_mib).sum());
+            peak = peak.max(usage::total_pss_mib(&processes));
         })?;
 
         let mut measurements = usage.to_json();

@@ -1,4 +1,4 @@
-//! The README's script, which manages a file with the library and Zod.
+//! The tutorial's script, which manages a file with the library and Zod.
 
 use std::fs;
 use std::path::Path;
@@ -6,7 +6,7 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use serde_json::Value as Json;
 
-const README: &str = include_str!("../../README.md");
+const README: &str = include_str!("../../docs/README.md");
 
 /// Writes a package with `count` copies of the script, from `file0.ts` on.
 pub(crate) fn write_package(dir: &Path, manifest: &Json, count: usize) -> Result<()> {
@@ -20,8 +20,8 @@ pub(crate) fn write_package(dir: &Path, manifest: &Json, count: usize) -> Result
 }
 
 fn source() -> Result<&'static str> {
-    let (_, rest) = README.split_once("```ts\n").context("the README has no script")?;
-    let (source, _) = rest.split_once("```").context("the README's script does not end")?;
+    let (_, rest) = README.split_once("```ts\n").context("the tutorial has no script")?;
+    let (source, _) = rest.split_once("```").context("the tutorial's script does not end")?;
     Ok(source)
 }
 

@@ -78,6 +78,11 @@ pub(crate) fn measure_with_status(
     Ok((usage, outcome))
 }
 
+/// Returns the total PSS of the processes that are still running. A sum of RSS would count shared pages repeatedly.
+pub(crate) fn total_pss_mib(processes: &[Process]) -> f64 {
+    processes.iter().copied().flat_map(Process::pss_mib).sum()
+}
+
 /// Kills and reaps the children of this process, except `unrelated`. The Go bridge often leaves its provider running.
 pub(crate) fn kill_orphans(unrelated: &[Process]) -> Result<()> {
     while let Some(orphan) = children_except(unrelated).next() {

@@ -64,7 +64,7 @@ pub(crate) enum Workload {
     Openapi,
     /// 50 scripts under Pulumi, with and without the limit on Deno processes.
     Pool,
-    /// Life cycles of the README's script under Terraform, compared with `local_file`.
+    /// Life cycles of the tutorial's script under Terraform, compared with `local_file`.
     Readme,
     /// Planning a folder of 7,500 files with `x-contents`, compared with `fileset`.
     Contents,

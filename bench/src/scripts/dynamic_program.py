@@ -1,4 +1,4 @@
-"""Declares files with a dynamic provider that is equivalent to the README's script."""
+"""Declares files with a dynamic provider that is equivalent to the tutorial's script."""
 
 import os
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""Declares files with the generated SDK of the README's script."""
+"""Declares files with the generated SDK of the tutorial's script."""
 
 import os
 

@@ -30,13 +30,13 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
     let [crud, baseline_crud] = bench
         .measure_cases(&plugins, |plugin| engine.measure(plugin, &[&"crud", &provider, &"time-offset", &count]))?;
 
-    let columns = [("time to handshake, ms", "elapsed_ms"), ("idle memory, MiB", "resident_mib")];
+    let columns = [("time to handshake, ms", "elapsed_ms"), ("idle PSS, MiB", "pss_mib")];
     let mut table = Table::new("The Pulumi plugin, compared with another build", &columns);
     table.add_row("denobridge", &start)?;
     table.add_row("baseline", &baseline_start)?;
 
     table.add_target("time / baseline", start.ratio(&baseline_start, "elapsed_ms")?, NOISE_TOLERANCE);
-    table.add_target("memory / baseline", start.ratio(&baseline_start, "resident_mib")?, NOISE_TOLERANCE);
+    table.add_target("memory / baseline", start.ratio(&baseline_start, "pss_mib")?, NOISE_TOLERANCE);
     table.add_target("lifecycle CPU / baseline", crud.ratio(&baseline_crud, "cycle")?, NOISE_TOLERANCE);
     Ok(table)
 }

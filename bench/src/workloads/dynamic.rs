@@ -6,7 +6,6 @@ use std::process::Command;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
-use denobridge_bench_procfs::Process;
 use serde_json::{Value, json};
 use xtask::process;
 use xtask::project::install_binary;
@@ -42,7 +41,7 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
     let tools = bench.install_tools(&TOOLS)?;
     let mut table = new_table();
 
-    let projects = [with_scripts(bench, &tools, 1, "isolated")?, with_dynamic_providers(bench, &tools, 1)?];
+    let projects = [with_scripts(bench, &tools, 1, "shared")?, with_dynamic_providers(bench, &tools, 1)?];
     for count in [1, bench.scaled(100)] {
         let [script, dynamic] = bench.measure_cases(&projects, |project| project.measure(count))?;
 
@@ -75,7 +74,7 @@ pub(super) fn run_types(bench: &BenchContext) -> Result<Table> {
 
 fn new_table() -> Table {
     let steps = STEPS.map(|(name, ..)| (name, name));
-    let columns = [&steps[..], &[("total", "total"), ("peak RSS, MiB", "peak_mib")]].concat();
+    let columns = [&steps[..], &[("total", "total"), ("peak PSS, MiB", "peak_mib")]].concat();
     Table::new("CPU seconds of all processes for a Python program", &columns)
 }
 
@@ -125,6 +124,7 @@ impl<'t> Project<'t> {
     fn add_package(&self, process_mode: &str) -> Result<()> {
         let manifest = json!({
             "version": "1.0.0",
+            "edition": 3,
             "process": process_mode,
             "permissions": { "*": ["read=files", "write=files"] },
         });
@@ -159,7 +159,7 @@ impl<'t> Project<'t> {
             command.env("TYPE_COUNT", self.types.to_string());
 
             let usage = usage::measure(&mut command, SAMPLING_INTERVAL, |processes| {
-                peak = peak.max(processes.into_iter().flat_map(Process::peak_rss_mib).sum());
+                peak = peak.max(usage::total_pss_mib(&processes));
             })?;
             let seconds = usage.cpu.as_secs_f64();
 

@@ -22,6 +22,8 @@ use crate::usage;
 
 const RESOURCE_COUNT: u32 = 46;
 const SAMPLING_INTERVAL: Duration = Duration::from_millis(20);
+/// Reading the PSS walks the page tables of several gigabytes, which would slow the commands down.
+const SAMPLES_PER_MEMORY_READ: u32 = 5;
 const LANGUAGES: [&str; 3] = ["python", "typescript", "yaml"];
 
 /// The table's columns. The total CPU time is exact. Per-process values are sampled, and miss the end of each process.
@@ -31,7 +33,7 @@ const COLUMNS: [(&str, &str); 7] = [
     ("language", "language"),
     ("plugin", "plugin"),
     ("provider", "provider"),
-    ("peak, MiB", "peak_mib"),
+    ("peak PSS, MiB", "peak_mib"),
     ("elapsed, s", "elapsed_s"),
 ];
 
@@ -232,9 +234,12 @@ impl Case<'_> {
 fn measure_step(command: &mut Command, expected: &str, may_fail: bool) -> Result<Value> {
     let mut cpu_by_process = HashMap::new();
     let mut peak: f64 = 0.0;
+    let mut sample_count = 0;
     let (usage, outcome) = usage::measure_with_status(command, SAMPLING_INTERVAL, |running| {
-        let memory = running.iter().filter_map(|process| process.rss_mib().ok()).sum();
-        peak = peak.max(memory);
+        if sample_count % SAMPLES_PER_MEMORY_READ == 0 {
+            peak = peak.max(usage::total_pss_mib(&running));
+        }
+        sample_count += 1;
 
         for process in running {
             if let Some(role) = process_role(process)

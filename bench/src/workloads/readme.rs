@@ -1,4 +1,4 @@
-//! Whole life cycles of the README's script under Terraform, compared with `local_file`.
+//! Whole life cycles of the tutorial's script under Terraform, compared with `local_file`.
 
 use std::fs;
 
@@ -25,13 +25,13 @@ const STEPS: [(&[&str], bool); 3] = [
 ];
 
 const COLUMNS: [(&str, &str); 5] =
-    [("apply", "apply"), ("plan", "plan"), ("destroy", "destroy"), ("total", "total"), ("peak RSS, MiB", "peak_mib")];
+    [("apply", "apply"), ("plan", "plan"), ("destroy", "destroy"), ("total", "total"), ("peak PSS, MiB", "peak_mib")];
 
 pub(super) fn run(bench: &BenchContext) -> Result<Table> {
     let mut table = Table::new("CPU seconds of all processes under Terraform", &COLUMNS);
 
     for count in [1, bench.scaled(200)] {
-        let projects = [with_scripts(bench, count, 1, "isolated")?, with_local_file(bench, count)?];
+        let projects = [with_scripts(bench, count, 1, "shared")?, with_local_file(bench, count)?];
         let [script, native] = bench.measure_cases(&projects, |project| measure(project, count))?;
 
         table.add_row(&format!("{count} of one script"), &script)?;

@@ -19,11 +19,11 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
     let starts = bench.rounds() * bench.scaled(STARTS_PER_ROUND);
     let [ours, go] = Samples::collect(starts, &plugins, |plugin| engine.measure(plugin, &[&"start"]))?;
 
-    let columns = [("time to handshake, ms", "elapsed_ms"), ("idle memory, MiB", "resident_mib")];
+    let columns = [("time to handshake, ms", "elapsed_ms"), ("idle PSS, MiB", "pss_mib")];
     let mut table = Table::new("Starting the Pulumi plugin", &columns);
     table.add_row("denobridge", &ours)?;
     table.add_row("Go bridge", &go)?;
     table.add_target("time / Go bridge", ours.ratio(&go, "elapsed_ms")?, 0.1);
-    table.add_target("memory / Go bridge", ours.ratio(&go, "resident_mib")?, 0.2);
+    table.add_target("memory / Go bridge", ours.ratio(&go, "pss_mib")?, 0.2);
     Ok(table)
 }

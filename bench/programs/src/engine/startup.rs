@@ -18,9 +18,9 @@ pub(crate) async fn measure_idle(plugin: &Plugin) -> Result<Value> {
     tokio::time::sleep(SETTLE_DELAY).await;
 
     let processes = plugin.process.self_and_descendants();
-    let memory = processes.into_iter().map(Process::rss_mib).sum::<Result<f64>>()?;
+    let memory = processes.into_iter().map(Process::pss_mib).sum::<Result<f64>>()?;
 
-    Ok(json!({ "elapsed_ms": plugin.startup.as_secs_f64() * 1e3, "resident_mib": memory }))
+    Ok(json!({ "elapsed_ms": plugin.startup.as_secs_f64() * 1e3, "pss_mib": memory }))
 }
 
 pub(crate) async fn measure_parameterize(plugin: &mut Plugin, provider: &str) -> Result<Value> {

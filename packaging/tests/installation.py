@@ -1,4 +1,4 @@
-"""Runs the README's example after each package manager installs, upgrades and removes denobridge.
+"""Runs the tutorial's example after each package manager installs, upgrades and removes denobridge.
 
 `cargo xtask installation` builds the packages and starts this script.
 """
@@ -89,7 +89,7 @@ def download_zod(user: User) -> None:
 def readme_script() -> str:
     extract = ROOT / "tests/cases/install/readme/extract.py"
 
-    return subprocess.check_output([sys.executable, extract, ROOT / "README.md"], text=True)
+    return subprocess.check_output([sys.executable, extract, ROOT / "docs/README.md"], text=True)
 
 
 def check_notes(project: Path) -> None:

@@ -38,7 +38,7 @@ search.use-boolean-and = true
 
 #[derive(Args)]
 pub(crate) struct Options {
-    /// Also record the README's picture again.
+    /// Also record the tutorial's picture again.
     #[arg(long)]
     record: bool,
 }

@@ -1,4 +1,4 @@
-"""Runs every example in the README, including those that need a language host or a registry."""
+"""Runs every example on the manual's first page, including those that need a language host or a registry."""
 
 import sys
 
@@ -38,7 +38,7 @@ def test_examples_generate_sdks(session):
             "TF_CLI_CONFIG_FILE": str(home / "terraform.rc"),
         }
 
-        extract = [sys.executable, "tests/cases/install/readme/extract.py", "README.md", "--all"]
+        extract = [sys.executable, "tests/cases/install/readme/extract.py", "docs/README.md", "--all"]
         script = session.run(extract, cwd=ROOT, env=env)
         output = session.run(["bash", "-ec", f"exec 2>&1\n{script}"], cwd=project, env=env)
 

@@ -1,4 +1,4 @@
-//! Records the README's picture from a real run.
+//! Records the tutorial's picture from a real run.
 
 use std::process::Command;
 

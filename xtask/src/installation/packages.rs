@@ -15,7 +15,7 @@ const VERSIONS: [(&str, &str); 2] = [("current", env!("CARGO_PKG_VERSION")), ("n
 
 const HOST_TOOLS: [Tool; 3] = [Tool::Terraform, Tool::Pulumi, Tool::PulumiYaml];
 
-/// Runs the README's example after each package manager installs, upgrades and removes denobridge.
+/// Runs the tutorial's example after each package manager installs, upgrades and removes denobridge.
 pub(super) fn check(project: &Project, binary: &Path) -> Result<()> {
     let target = Target::for_current_platform(binary.to_owned());
     target.verify_platform()?;

@@ -16,8 +16,7 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
     let columns = ["check", "create", "diff", "read", "update", "delete", "cycle"].map(|call| (call, call));
     let mut table = Table::new(&format!("{count} resources in one deployment: plugin CPU per call, µs"), &columns);
 
-    let resources =
-        [(Tool::TimeProvider, "time-offset", None), (Tool::EverythingProvider, "everything-life", Some(0.33))];
+    let resources = [(Tool::TimeProvider, "time-offset", 0.2), (Tool::EverythingProvider, "everything-life", 0.33)];
     for (provider, kind, recorded) in resources {
         let provider = tools.get(provider)?;
         let [ours, go] =
@@ -28,10 +27,7 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
 
         let label = format!("{kind} cycle: CPU / Go bridge");
         let ratio = ours.ratio(&go, "cycle")?;
-        match recorded {
-            Some(recorded) => table.add_guard(&label, ratio, recorded),
-            None => table.add_target(&label, ratio, 0.2),
-        }
+        table.add_guard(&label, ratio, recorded);
     }
     Ok(table)
 }

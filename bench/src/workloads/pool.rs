@@ -44,7 +44,7 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
     // This is the worst order for eviction: a script is needed again only after all the others.
     let interleaved = resources.map(|index| index % scripts).collect();
 
-    for (name, order, slowdown) in [("grouped by script", grouped, None), ("interleaved", interleaved, Some(1.6))] {
+    for (name, order, slowdown) in [("grouped by script", grouped, 1.0), ("interleaved", interleaved, 1.6)] {
         let [limited, unlimited] =
             bench.measure_cases(&[None, Some("0")], |&limit| measure(bench, &tools, &order, limit))?;
 
@@ -54,10 +54,7 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
 
         let label = format!("{name}: elapsed time / no limit");
         let ratio = limited.ratio(&unlimited, "elapsed_s")?;
-        match slowdown {
-            Some(recorded) => table.add_guard(&label, ratio, recorded),
-            None => table.add_target(&label, ratio, 1.0),
-        }
+        table.add_guard(&label, ratio, slowdown);
     }
     Ok(table)
 }

@@ -40,7 +40,7 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
         let label = format!("CPU, {count} of one script / local_file");
         let ratio = script.ratio(&native, "total")?;
         if count == 1 {
-            table.add_guard(&label, ratio, 1.73);
+            table.add_guard(&label, ratio, 1.25);
         } else {
             table.add_target(&label, ratio, 0.45);
         }

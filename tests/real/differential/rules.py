@@ -3,6 +3,8 @@
 Each rule is listed in docs/contributing/differential-testing.md.
 """
 
+from collections.abc import Iterator
+
 from differential.compare import Difference, Kind, StepResult, rejected_same_object
 from differential.execute import Record
 from differential.program import ancestors
@@ -72,17 +74,28 @@ def overwritten_file_keeps_mode(difference: Difference, result: StepResult) -> b
     return creates_first and difference.location[1] == "mode" and _value_unchanged(difference, result)
 
 
-def partly_unknown_output(difference: Difference, result: StepResult) -> bool:
-    """The engine hides a whole output from YAML programs if a part is unknown, although the provider knew the rest."""
+def _parents_with_hidden_outputs(name: str, result: StepResult) -> Iterator[str]:
+    """Yield each parent of which the resource uses a known part of a partly unknown output."""
     outcome = result.pulumi.outcome
-    if difference.kind is not Kind.PREVIEW or not _unknown_inflated_preview(difference.resource, outcome):
-        return False
-    for parent, path in REFERENCE.findall(repr((result.step.config or {})[difference.resource])):
+    for parent, path in REFERENCE.findall(repr((result.step.config or {})[name])):
         output, _, field = property_path(path).partition(".")
         value = outcome.previewed_outputs.get(parent, {}).get(output)
         if isinstance(value, dict) and UNKNOWN in repr(value) and value.get(field, UNKNOWN) != UNKNOWN:
-            return True
-    return False
+            yield parent
+
+
+def partly_unknown_output(difference: Difference, result: StepResult) -> bool:
+    """The engine hides a whole output from YAML programs if a part is unknown, although the provider knew the rest."""
+    name = difference.resource
+    outcome = result.pulumi.outcome
+
+    # If the parent deletes first, the update runs the replacement that the preview showed.
+    if difference.kind is Kind.DESTROYED and outcome.planned.get(name) == "replace":
+        return any(map(outcome.deleted_first, _parents_with_hidden_outputs(name, result)))
+
+    if difference.kind is not Kind.PREVIEW or not _unknown_inflated_preview(name, outcome):
+        return False
+    return any(_parents_with_hidden_outputs(name, result))
 
 
 def dependent_edited_too(difference: Difference, result: StepResult) -> bool:

@@ -44,7 +44,7 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
     // This is the worst order for eviction: a script is needed again only after all the others.
     let interleaved = resources.map(|index| index % scripts).collect();
 
-    for (name, order, slowdown) in [("grouped by script", grouped, 1.0), ("interleaved", interleaved, 1.6)] {
+    for (name, order, slowdown) in [("grouped by script", grouped, 1.0), ("interleaved", interleaved, 1.3)] {
         let [limited, unlimited] =
             bench.measure_cases(&[None, Some("0")], |&limit| measure(bench, &tools, &order, limit))?;
 

@@ -108,7 +108,12 @@ def test_explicit_provider_stays_unchanged(box):
 
     box.run("pulumi up --yes --expect-no-changes")
 
-    assert "since its SDK was generated" not in box.run("pulumi preview --expect-no-changes")
+    preview = box.run("pulumi preview --expect-no-changes")
+    if box.release.name == "59e89c7":
+        # Only the first release's SDK lacks an input.
+        assert re.search(r"additions:\s+resource Database now accepts `detectWriteOnlyChanges`\s+hint:", preview)
+    else:
+        assert "since its SDK was generated" not in preview
 
     # A colleague's earlier release compares these.
     resources = box.json("pulumi stack export")["deployment"]["resources"]

@@ -209,7 +209,9 @@ async fn decide(
         Owner::Predecessor => Ok(Decision::Create(Existing::Stored(id.clone()))),
         Owner::Entry(_) if is_different => Ok(Decision::Create(Existing::Stored(id.clone()))),
         Owner::Entry(address) => Err(messages::in_state_error(context.call(), script, id, &address)),
-        Owner::Process(claim) if is_different || claim == Claim::Deleted => Ok(Decision::Create(Existing::Unrelated)),
+        // A parallel delete can end before or after `find`, and both orders must have the same result.
+        Owner::Process(Claim::Deleted) => Ok(Decision::Create(Existing::Nothing)),
+        Owner::Process(_) if is_different => Ok(Decision::Create(Existing::Unrelated)),
         Owner::Process(_) => Err(messages::clash_error(id)),
     }
 }

@@ -299,6 +299,27 @@ async fn deleted_object_is_created_again() {
 
 #[needs(deno)]
 #[tokio::test]
+async fn lost_create_ignores_a_deleted_match() {
+    let stored = stored().await;
+    let mut responses = existing(props());
+    responses["create"] = json!({ "exit": 1 });
+
+    for is_deleted in [true, false] {
+        let fixture = PackageFixture::with_state(with_find(), "", FixedState::new(Ok(vec![entry("x", true)]))).await;
+        fixture.set_responses(&responses);
+        if is_deleted {
+            assert!(!fixture.resource().destroy(&stored).await.report.failed());
+        }
+
+        let error = create_error(&fixture, &props()).await;
+
+        assert_eq!(error.contains("DENOBRIDGE_ADOPT=infra_bucket"), is_deleted, "{error}");
+        assert_eq!(error.contains("check the server"), !is_deleted, "{error}");
+    }
+}
+
+#[needs(deno)]
+#[tokio::test]
 async fn announcement_names_the_affected_props() {
     let fixture = PackageFixture::adopting(with_find(), TYPE).await;
     fixture.set_responses(&existing(json!({ "name": "half-made", "zone": "eu" })));

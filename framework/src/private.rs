@@ -18,7 +18,7 @@ pub(crate) const PARTIAL_CREATE_KEY: &str = ".unfinished";
 /// Marks an imported object until its first read, which may complete the identity.
 pub(crate) const IMPORTED_KEY: &str = ".imported";
 
-/// Lists the identity attributes that changed without a plan, until an update has had the chance to revert them.
+/// Lists the identity values that changed without a plan, until an update has had the chance to restore them.
 pub(crate) const IDENTITY_DRIFT_KEY: &str = ".identity_drift";
 
 /// The private state of one object.

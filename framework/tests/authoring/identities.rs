@@ -170,6 +170,38 @@ async fn update_reverts_a_remote_rename() {
 }
 
 #[tokio::test]
+async fn drift_allows_only_former_names() {
+    let (host, mut state, remote) = create_red_team::<false>().await;
+    let team = host.resource("test_thing", "one").unwrap();
+
+    for name in ["blue", "green"] {
+        *remote.lock() = name.to_owned();
+        state = team.refresh(&state).await.expect_some();
+    }
+
+    for former in ["red", "blue"] {
+        let reverted = team.config_json(&json!({"name": former})).unwrap();
+        assert_eq!(team.plan(&reverted, Some(&state)).await.expect_some().action, Update);
+    }
+
+    team.converge_json(&json!({"name": "pink"}), Some(&state)).await.expect_error("cannot change");
+    assert_eq!(*remote.lock(), "green");
+}
+
+#[tokio::test]
+async fn reverts_drift_without_a_stored_identity() {
+    let (host, state, remote) = create_red_team::<false>().await;
+    let team = host.resource("test_thing", "one").unwrap();
+
+    *remote.lock() = "blue".to_owned();
+    let step = team.refresh(&ResourceState { identity: None, ..state }).await;
+    assert!(step.report.diagnostics.is_empty());
+
+    let reverted = team.converge_json(&json!({"name": "red"}), Some(&step.expect_some())).await.expect_some();
+    assert_eq!(slug(&reverted.state), "acme/red");
+}
+
+#[tokio::test]
 async fn completed_identity_stays_fixed() {
     let (host, state, _) = create_red_team::<false>().await;
     let team = host.resource("test_thing", "one").unwrap();

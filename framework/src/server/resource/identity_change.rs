@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use denobridge_core::Diagnostic;
-use denobridge_core::cty::Value;
+use denobridge_core::cty::{Value, json};
 
 use super::ResourceEntry;
 use super::identity::derive_identity;
@@ -26,8 +26,7 @@ pub(super) struct FixedIdentity<'r> {
     operation: HandlerLabel<'r>,
     context: &'r Context,
     stored: &'r Value,
-    /// The attributes that an update may revert.
-    drifted: BTreeSet<String>,
+    former: FormerValues,
     is_partly_created: bool,
 }
 
@@ -44,10 +43,10 @@ impl<'r> FixedIdentity<'r> {
         }
 
         let stored = context.identity().filter(|identity| identity.is_wholly_known())?;
-        let drifted = private.get(IDENTITY_DRIFT_KEY).ok().flatten().unwrap_or_default();
+        let former = FormerValues::load(private);
         let is_partly_created = private.contains(PARTIAL_CREATE_KEY);
 
-        Some(Self { entry, operation, context, stored, drifted, is_partly_created })
+        Some(Self { entry, operation, context, stored, former, is_partly_created })
     }
 
     /// Returns an error if an update in place would change the identity. The host plans again during apply, so an
@@ -61,7 +60,7 @@ impl<'r> FixedIdentity<'r> {
         }
 
         let changed = if self.is_partly_created { self.overwritten(&expected) } else { self.changed(&expected) };
-        let names = quote_all(&(&changed - &self.drifted))?;
+        let names = quote_all(&self.former.without_restored(changed, &expected))?;
 
         let detail = format!(
             "The update would change {names} in the identity of this {}. Revert the change, or refresh the state if the \
@@ -73,7 +72,7 @@ impl<'r> FixedIdentity<'r> {
 
     /// Returns an error if an update changed the identity through a value that was unknown in its plan.
     pub(super) fn check_update(&self, prior: &Value, planned: &Value, identity: &Value) -> Option<Diagnostic> {
-        let names = quote_all(&(&self.overwritten(identity) - &self.drifted))?;
+        let names = quote_all(&self.former.without_restored(self.overwritten(identity), identity))?;
         if self.is_partly_created || *identity == self.derive(&assume_unchanged(planned, prior))? {
             return None;
         }
@@ -85,11 +84,7 @@ impl<'r> FixedIdentity<'r> {
 
     /// Lets the next update revert a change that no plan has shown. Returns a warning about that change.
     pub(super) fn record_drift(&self, identity: &Value, private: &mut PrivateData) -> Option<Diagnostic> {
-        let drifted = &self.drifted | &self.changed(identity);
-        if drifted != self.drifted {
-            private.set_reserved(IDENTITY_DRIFT_KEY, &drifted.into_iter().collect());
-        }
-
+        FormerValues::record(self.stored, identity, private);
         self.drift_warning(identity)
     }
 
@@ -117,6 +112,42 @@ impl<'r> FixedIdentity<'r> {
         let mut names = self.changed(identity);
         names.retain(|name| !self.stored.attribute(name).is_some_and(Value::is_null));
         names
+    }
+}
+
+/// The values that drift has replaced in an identity, each with the name of its attribute.
+struct FormerValues(Vec<(String, serde_json::Value)>);
+
+impl FormerValues {
+    fn load(private: &PrivateData) -> Self {
+        Self(private.get(IDENTITY_DRIFT_KEY).ok().flatten().unwrap_or_default())
+    }
+
+    /// Stores the values of `before` that `after` no longer has.
+    fn record(before: &Value, after: &Value, private: &mut PrivateData) {
+        let Self(mut entries) = Self::load(private);
+
+        for change in changes(before, after) {
+            if let Some(entry) = Self::entry(before, &change.name)
+                && !entries.contains(&entry)
+            {
+                entries.push(entry);
+                private.set_reserved(IDENTITY_DRIFT_KEY, &serde_json::json!(entries));
+            }
+        }
+    }
+
+    /// Removes the attributes to which `identity` gives a former value.
+    fn without_restored(&self, mut names: BTreeSet<String>, identity: &Value) -> BTreeSet<String> {
+        names.retain(|name| Self::entry(identity, name).is_none_or(|entry| !self.0.contains(&entry)));
+        names
+    }
+
+    fn entry(identity: &Value, name: &str) -> Option<(String, serde_json::Value)> {
+        let value = identity.attribute(name)?.clone().without_marks_deep();
+        let encoded = json::to_json(&value, &value.ty()).ok()?;
+
+        Some((name.to_owned(), encoded))
     }
 }
 

@@ -117,11 +117,18 @@ async fn try_read(
             let state = normalize_to_request(&entry.rules.fields, &state, &current);
 
             let context = context(call.clone());
-            match identity::derive_identity(entry, operation, &context, &state) {
+            let derive = |state| identity::derive_identity(entry, operation, &context, state);
+            match derive(&state) {
                 Ok(Some(identity)) => {
+                    // A state from an older host or release has no identity, but its object can drift too.
+                    let before = current_identity.clone().or_else(|| derive(&current).unwrap_or_default());
+                    let context = context.clone().with_identity(before);
+
                     if !is_first_read && let Some(fixed) = FixedIdentity::of(entry, operation, &context, &private) {
-                        diagnostics.extend(fixed.record_drift(&identity, &mut private));
+                        let warning = fixed.record_drift(&identity, &mut private);
+                        diagnostics.extend(warning.filter(|_| current_identity.is_some()));
                     }
+
                     new_identity = Some(identity.into());
                 }
                 Ok(None) => {}

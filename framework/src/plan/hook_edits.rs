@@ -3,13 +3,15 @@
 use denobridge_core::cty::{Path, Value};
 use denobridge_core::planning::{same_value, unknowns_as_null};
 
-use super::replacement::collect_replace_paths;
+use super::replacement::{Scope, collect_replace_paths};
 use super::traversal::map_children;
 use super::{PlanModifier, PlanRules};
 use crate::model::{FieldKind, FieldRules};
 
 impl PlanRules {
     /// Returns the paths that force replacement in `planned`, given that none did before the hook, in `unedited`.
+    ///
+    /// A new field or block, or a field that a failed create left null, has no value that could change.
     pub(crate) fn find_skipped_replacements(&self, prior: &Value, unedited: &Value, planned: &Value) -> Vec<Path> {
         // Scripts, which have no model, decide on replacement themselves.
         if self.fields.kind != FieldKind::Model {
@@ -30,20 +32,25 @@ impl PlanRules {
 
             let value = edited.attribute(name).map(|value| without_outputs(&rules, value));
             let mut path = Path::root().attribute(name.clone());
-            collect_replace_paths(&rules, prior.attribute(name), value.as_ref(), &mut path, &mut paths);
+            collect_replace_paths(
+                &rules,
+                Scope::StoredValues,
+                prior.attribute(name),
+                value.as_ref(),
+                &mut path,
+                &mut paths,
+            );
         }
 
         for modifier in &*self.modifiers {
             if let PlanModifier::RequiresReplace(path) = modifier
-                && let Some(before) = path.find(prior)
+                && let Some(before) = path.find(prior).filter(|before| !before.is_null())
                 && path.find(&edited).is_none_or(|after| !same_value(before, after))
             {
                 paths.push(path.clone());
             }
         }
 
-        // A new field, or one that a failed create left null, has no value that could change.
-        paths.retain(|path| !path.find(prior).is_some_and(Value::is_null));
         paths
     }
 }

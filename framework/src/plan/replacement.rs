@@ -9,11 +9,19 @@ use super::equality::{is_unchanged, pair_elements};
 use super::traversal::is_empty_collection;
 use crate::model::{FieldRules, ReplacePolicy};
 
+/// The changes that can force replacement.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Scope {
+    AllValues,
+    /// Ignores a value that the object did not have, such as one in a new block.
+    StoredValues,
+}
+
 /// Returns the paths that force replacement. Computed attributes of `planned` must not be marked unknown yet, because
 /// an unrelated update would then replace the object.
 pub(super) fn find_replace_paths(rules: &FieldRules, prior: &Value, planned: &Value) -> Vec<Path> {
     let mut paths = Vec::new();
-    collect_replace_paths(rules, Some(prior), Some(planned), &mut Path::root(), &mut paths);
+    collect_replace_paths(rules, Scope::AllValues, Some(prior), Some(planned), &mut Path::root(), &mut paths);
     paths
 }
 
@@ -21,6 +29,7 @@ pub(super) fn find_replace_paths(rules: &FieldRules, prior: &Value, planned: &Va
 /// element does not exist.
 pub(super) fn collect_replace_paths(
     rules: &FieldRules,
+    scope: Scope,
     prior: Option<&Value>,
     planned: Option<&Value>,
     path: &mut Path,
@@ -41,7 +50,7 @@ pub(super) fn collect_replace_paths(
         (None, _) => is_absent(after),
         _ => is_unchanged(rules, before, after),
     };
-    if is_same {
+    if is_same || (scope == Scope::StoredValues && before.is_null()) {
         return;
     }
 
@@ -61,7 +70,7 @@ pub(super) fn collect_replace_paths(
     // A replacement path cannot point into a set, so report the set as a whole.
     let is_set = |value: &Value| matches!(value.kind(), ValueKind::Set(..));
     if is_set(before) || is_set(after) {
-        if set_requires_replace(rules.element_rules(), before, after) {
+        if set_requires_replace(rules.element_rules(), scope, before, after) {
             paths.push(path.clone());
         }
         return;
@@ -79,7 +88,7 @@ pub(super) fn collect_replace_paths(
         let planned = after.step(&step);
 
         path.push(step);
-        collect_replace_paths(rules, prior, planned, path, paths);
+        collect_replace_paths(rules, scope, prior, planned, path, paths);
         path.pop();
     }
 }
@@ -89,7 +98,7 @@ pub(super) fn collect_replace_paths(
 /// Set elements have no identity, so each changed element is treated as an edit of the most similar prior element. If
 /// several are equally similar and any of those edits would force replacement, the resource is replaced, because
 /// `update` cannot move an immutable value between elements.
-fn set_requires_replace(rules: &FieldRules, prior: &Value, planned: &Value) -> bool {
+fn set_requires_replace(rules: &FieldRules, scope: Scope, prior: &Value, planned: &Value) -> bool {
     let prior = prior.as_elements().unwrap_or_default();
     let planned = planned.as_elements().unwrap_or_default();
 
@@ -108,7 +117,7 @@ fn set_requires_replace(rules: &FieldRules, prior: &Value, planned: &Value) -> b
     let as_edit = |element, candidate| if set_grows { (element, candidate) } else { (candidate, element) };
     let forces_replacement = |(prior, planned)| {
         let mut paths = Vec::new();
-        collect_replace_paths(rules, prior, planned, &mut Path::root(), &mut paths);
+        collect_replace_paths(rules, scope, prior, planned, &mut Path::root(), &mut paths);
         !paths.is_empty()
     };
 

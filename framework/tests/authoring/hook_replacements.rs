@@ -105,8 +105,11 @@ async fn changed_value_needs_require_replace() {
 
     for (name, hook) in hooks {
         for label in [None, Some("edited")] {
-            let call = format!("require_replace(Path::root().attribute(\"{name}\"))");
-            plan_with(hook, label).await.expect_error(&call);
+            let step = plan_with(hook, label).await;
+            let error = step.report.diagnostics.iter().next().unwrap();
+            assert!(error.detail.contains(&format!("changed \"{name}\"")), "{error}");
+
+            step.expect_error("`request.require_replace`");
         }
     }
 }
@@ -136,5 +139,71 @@ async fn other_edits_update_in_place() {
 
     for hook in hooks {
         assert_eq!(plan_with(hook, Some("edited")).await.expect_some().action, Update);
+    }
+}
+
+#[derive(Model)]
+struct Machine {
+    #[tf(blocks = "list")]
+    disk: Vec<Volume>,
+    #[tf(blocks = "set")]
+    mount: Vec<Volume>,
+}
+
+#[derive(Model)]
+struct Volume {
+    #[tf(required)]
+    size: i32,
+    #[tf(optional, computed, requires_replace)]
+    zone: Tf<String>,
+}
+
+/// Puts every volume into this zone.
+struct Machines(&'static str);
+
+#[resource]
+impl Resource for Machines {
+    type Model = Machine;
+
+    async fn modify_plan(&self, _: &Context, request: &mut ModifyPlanRequest<'_, Machine>) -> Result<(), Failure> {
+        let Some(mut machine) = request.plan()? else { return Ok(()) };
+        for volume in machine.disk.iter_mut().chain(&mut machine.mount) {
+            volume.zone = self.0.into();
+        }
+
+        let mounts = Value::set(Volume::ty(), machine.mount.iter().map(ToValue::to_value));
+        request.set("mount", mounts)?;
+        request.set("disk", machine.disk)
+    }
+
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Machine> {
+        Ok(request.plan)
+    }
+
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Machine>, Failure> {
+        Ok(Some(request.state))
+    }
+
+    async fn update(&self, _: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Machine> {
+        Ok(request.plan)
+    }
+
+    async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
+        Ok(())
+    }
+}
+
+#[tokio::test]
+async fn hook_can_fill_only_new_blocks() {
+    for block in ["disk", "mount"] {
+        let one = json!({block: [{"size": 1}]});
+        let two = json!({block: [{"size": 1}, {"size": 2}]});
+
+        let host = start_host(provider(Machines("north"))).await;
+        let state = apply_steps(&host, &[(one, Create), (two.clone(), Update)]).await;
+
+        let host = start_host(provider(Machines("south"))).await;
+        let machine = host.resource("test_thing", "one").unwrap();
+        machine.converge_json(&two, Some(&state)).await.expect_error("require_replace");
     }
 }

@@ -163,10 +163,9 @@ async fn try_plan(
 }
 
 fn skipped_replacement_error(operation: HandlerLabel<'_>, path: Path) -> Diagnostic {
-    let attribute = path.first_attribute().map(ToString::to_string).unwrap_or_default();
     let message = format!(
-        "`modify_plan` changed \"{path}\", which cannot be updated in place. It must keep the prior value, or call \
-         `request.require_replace(Path::root().attribute(\"{attribute}\"))`.\n\n{FAILED_PLAN_HINT}"
+        "`modify_plan` changed \"{path}\", which cannot be updated in place. It must keep the prior value, or pass \
+         that path to `request.require_replace`.\n\n{FAILED_PLAN_HINT}"
     );
 
     operation.internal_error(message).at(path)

@@ -9,11 +9,34 @@ from differential.sequence import Suite
 from differential.verdict import judge
 from harness.config import UNKNOWN_SOURCE, provider_of
 
-# The slowest, AWS, comes first. docs/contributing/differential-testing.md lists the bugs that these seeds detect.
+# The slowest, AWS, comes first. A seed without a comment only adds coverage of `FEATURES`.
 SEEDS = {
-    Suite.EDITS: [88, 3, 24, 25, 29, 32, 35, 41, 46, 76, 110, 139, 917],
-    Suite.MAINTENANCE: [11, 14, 17, 157],
-    Suite.GO_BRIDGE: [1, 3, 24, 26, 215],
+    Suite.EDITS: [
+        88,  # A provider does not start with expired credentials.
+        3,  # A dependent that the server removed is recreated, even if the update also renames it with an alias.
+        24,  # A constant name that equals a parent's output causes no deletion.
+        *(25, 29),  # A lost dependent is still repaired after `--plan`, `--target` or `--exclude`.
+        32,  # A protected dependent prevents its parent's deletion.
+        35,  # A shifted list keeps its memberships.
+        41,
+        46,  # Deleting the old grant of a renamed resource leaves the new grant in place.
+        76,
+        110,  # A `random` parent does not override `deleteBeforeReplace: false`.
+        139,  # An excluded resource is not deleted.
+        917,
+    ],
+    Suite.MAINTENANCE: [
+        11,  # `--replace` does not report success while it keeps the old object.
+        14,  # Replacing a parent leaves the drift of a kept dependent alone.
+        17,  # An upgrade with an unchanged program keeps a Vault mount.
+        157,  # An update writes to no role that its preview omits.
+    ],
+    Suite.GO_BRIDGE: [
+        1,  # A protected dependent prevents its parent's deletion.
+        3,  # A replacement creates first without `deleteBeforeReplace`.
+        *(24, 26),  # A dependent that the Go bridge deletes first is deleted first.
+        215,
+    ],
     Suite.UPDATES: [1],
 }
 # This sequence needs no Go bridge. The tests in `regressions` cover the bugs that the other seeds detect.

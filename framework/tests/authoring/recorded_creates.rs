@@ -18,12 +18,20 @@ struct Project {
     records: bool,
     #[tf(computed)]
     id: Tf<String>,
+    #[tf(computed)]
+    slug: Tf<String>,
     #[tf(computed, sensitive)]
     token: Tf<String>,
     #[tf(computed)]
     status: Tf<String>,
     #[tf(blocks = "single")]
     timeouts: Option<Timeouts>,
+}
+
+#[derive(Model)]
+struct Slug {
+    #[tf(required)]
+    slug: String,
 }
 
 #[derive(Model)]
@@ -34,6 +42,7 @@ struct Projects;
 #[resource]
 impl Resource for Projects {
     type Model = Project;
+    type Identity = Slug;
     type Private = String;
 
     async fn create(&self, context: &Context, request: CreateRequest<'_, Self>) -> Outcome<Project> {
@@ -45,13 +54,17 @@ impl Resource for Projects {
 
         *request.private = "lease".to_owned();
 
-        let project = Project { id: "1".into(), token: "generated-token".into(), ..request.plan };
+        if request.plan.ending.starts_with("early record") {
+            context.record_created(&request.plan);
+        }
+
+        let project = Project { id: "1".into(), slug: "one".into(), token: "generated-token".into(), ..request.plan };
         if project.records {
             context.record_created(&project);
         }
 
         match project.ending.as_str() {
-            "error" => Err("rejected generated-token")?,
+            "error" | "early record, then error" => Err("rejected generated-token")?,
             "panic" => panic!("broken"),
             "hang" | "late hang" => std::future::pending().await,
             "wait" => context.wait_for("the project", async || Ok(None)).await?,
@@ -167,6 +180,22 @@ async fn wrong_model_warns_before_any_failure() {
     let step = create(&host, "other model, then success", false).await;
     assert!(mentions(&step, "record_created"));
     step.expect_some();
+}
+
+#[tokio::test]
+async fn record_without_an_id_warns() {
+    let host = start_host(provider(Projects)).await;
+
+    let finished = create(&host, "early record", false).await;
+    assert!(mentions(&finished, r#"no value for "id", "slug""#));
+    finished.expect_some();
+
+    let failed = create(&host, "early record, then error", false).await;
+    assert!(mentions(&failed, "remove it from the state"));
+    assert!(failed.expect_error("rejected").unwrap().state.tainted);
+
+    let completed = create(&host, "early record", true).await;
+    assert!(completed.report.diagnostics.is_empty());
 }
 
 #[tokio::test]

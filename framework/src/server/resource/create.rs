@@ -1,5 +1,6 @@
 //! Runs a `create` handler, and keeps the object that it recorded if it returns none.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use denobridge_core::cty::Value;
@@ -7,6 +8,7 @@ use denobridge_core::{Call, Diagnostic, Diagnostics, Severity};
 use tokio::sync::watch;
 
 use super::apply::ApplyOperation;
+use super::identity_change::quote_all;
 use crate::context::Context;
 use crate::erased::{Create, Outcome};
 use crate::model::FieldKind;
@@ -51,13 +53,14 @@ impl ApplyOperation<'_> {
             Err(error) => (Outcome::failed(error), true),
         };
 
-        // Check the record after a success too, so that the author sees this mistake before it loses an object.
+        // Check the record after a success too, so that the author sees a mistake before it loses an object.
         let mut recorded = recorder.send_replace(None);
         if recorded.take_if(|state| !state.ty().conforms_to(&entry.ty)).is_some() {
             let error = self.operation.internal_error("`record_created` did not receive the resource's model.");
             outcome.diagnostics.push(Diagnostic::warning("The provider recorded an invalid object", error.detail));
             may_exist = true;
         }
+        outcome.diagnostics.extend(recorded.as_ref().and_then(|state| self.missing_id_warning(state)));
 
         if outcome.state.as_ref().is_some_and(|state| !state.is_null()) {
             return outcome;
@@ -68,6 +71,22 @@ impl ApplyOperation<'_> {
             None if may_exist => Outcome::failed(with_existence_notice(outcome.diagnostics)),
             None => outcome,
         }
+    }
+
+    /// Returns a warning if the ID or a required part of the identity is still unknown in a record.
+    fn missing_id_warning(&self, record: &Value) -> Option<Diagnostic> {
+        let attributes = self.entry.identity.iter().flat_map(|identity| &identity.schema.attributes);
+        let required = attributes.filter(|attribute| attribute.required_for_import).map(|attribute| &*attribute.name);
+
+        let mut missing: BTreeSet<String> = required.chain(["id"]).map(str::to_owned).collect();
+        missing.retain(|name| record.attribute(name).is_some_and(|value| !value.is_known()));
+
+        let detail = format!(
+            "The model that `record_created` received has no value for {}. If a failed create leaves an object that \
+             cannot be read or deleted, remove it from the state and import it. Report this to the provider developers.",
+            quote_all(&missing)?,
+        );
+        Some(Diagnostic::warning("The provider recorded an object without its ID", detail))
     }
 
     fn use_record(&mut self, state: Value, mut diagnostics: Diagnostics) -> Outcome {

@@ -152,7 +152,7 @@ impl FormerValues {
 }
 
 /// Lists the names for a message, if there are any.
-fn quote_all(names: &BTreeSet<String>) -> Option<String> {
+pub(super) fn quote_all(names: &BTreeSet<String>) -> Option<String> {
     let quoted: Vec<String> = names.iter().map(|name| format!("\"{name}\"")).collect();
     if quoted.is_empty() { None } else { Some(quoted.join(", ")) }
 }

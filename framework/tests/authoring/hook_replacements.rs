@@ -25,6 +25,12 @@ struct Disk {
 }
 
 #[derive(Model)]
+struct Location {
+    #[tf(required)]
+    tier: String,
+}
+
+#[derive(Model)]
 struct Replica {
     #[tf(computed, requires_replace)]
     zone: Tf<String>,
@@ -43,6 +49,7 @@ struct Disks(Hook);
 #[resource]
 impl Resource for Disks {
     type Model = Disk;
+    type Identity = Location;
 
     fn plan_modifiers(&self) -> Vec<PlanModifier> {
         vec![PlanModifier::RequiresReplace(Path::root().attribute("tier"))]
@@ -106,6 +113,8 @@ async fn changed_value_needs_require_replace() {
     for (name, hook) in hooks {
         for label in [None, Some("edited")] {
             let step = plan_with(hook, label).await;
+            assert_eq!(step.report.diagnostics.len(), 1);
+
             let error = step.report.diagnostics.iter().next().unwrap();
             assert!(error.detail.contains(&format!("changed \"{name}\"")), "{error}");
 

@@ -14,8 +14,7 @@ use crate::plan::{ComputedInSets, PlanEdit, PlanInput, PlanKind};
 use crate::server::deprecation_warnings;
 
 /// Hosts plan an update even before a forced replacement or a destroy, and do not tell the provider.
-pub(super) const FAILED_PLAN_HINT: &str =
-    "To replace the object instead, taint it. To destroy it under Terraform, pass `-refresh=false`.";
+pub(super) const FAILED_PLAN_HINT: &str = "To replace the object instead, taint it. To destroy it, skip the refresh, as in `terraform destroy -refresh=false`.";
 
 pub(in crate::server) async fn plan(
     server: &Server,
@@ -123,7 +122,11 @@ async fn try_plan(
         for path in rules.find_skipped_replacements(&prior, &unedited, &planned) {
             diagnostics.extend(finalize(skipped_replacement_error(operation, path)));
         }
-        if let Some(fixed) = FixedIdentity::of(entry, operation, &context, &private) {
+
+        // If a replacement is missing, an error about the identity would name the wrong fix.
+        if !diagnostics.has_errors()
+            && let Some(fixed) = FixedIdentity::of(entry, operation, &context, &private)
+        {
             diagnostics.extend(fixed.check_plan(&prior, &planned));
         }
         if diagnostics.has_errors() {

@@ -16,13 +16,14 @@ mod type_checks;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use clap::Args;
 
 use crate::project::{Profile, Project, install_binary};
 use crate::tools::{self, Tool, ToolPaths};
 use crate::{differential, process};
 use environment::Environment;
+use packages::Package;
 
 /// The name that selects the tests in `tests/real/sdks`.
 const REAL_TESTS: &str = "sdks";
@@ -112,19 +113,30 @@ impl Workspace<'_> {
 pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     let workspace = prepare_workspace(project)?;
     let packages = packages::generate(&workspace, options)?;
-    let results = checks::check(&workspace, &packages)?;
 
-    if options.names.is_empty() && !options.large {
-        table::check_or_update(project, &results, options.update)?;
+    // The compilers reject an empty selection.
+    if packages.is_empty() {
+        ensure!(options.includes(REAL_TESTS), "no package is named {}", options.names.join(" or "));
     } else {
-        table::print(&results)?;
+        check_packages(&workspace, &packages, options)?;
     }
-    programs::run(&workspace, &packages, options)?;
 
     if options.includes(REAL_TESTS) {
         process::run(&mut differential::test_command(project, &workspace.tools, "languages")?)?;
     }
     Ok(())
+}
+
+fn check_packages(workspace: &Workspace<'_>, packages: &[Package], options: &Options) -> Result<()> {
+    let results = checks::check(workspace, packages)?;
+
+    if options.names.is_empty() && !options.large {
+        table::check_or_update(workspace.project, &results, options.update)?;
+    } else {
+        table::print(&results)?;
+    }
+
+    programs::run(workspace, packages, options)
 }
 
 fn prepare_workspace(project: &Project) -> Result<Workspace<'_>> {

@@ -8,7 +8,7 @@ use denobridge_core::{Call, Diagnostic, Diagnostics, Severity};
 use tokio::sync::watch;
 
 use super::apply::ApplyOperation;
-use super::identity_change::quote_all;
+use super::quote_all;
 use crate::context::Context;
 use crate::erased::{Create, Outcome};
 use crate::model::FieldKind;

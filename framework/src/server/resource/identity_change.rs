@@ -8,9 +8,9 @@ use std::collections::BTreeSet;
 use denobridge_core::Diagnostic;
 use denobridge_core::cty::{Value, json};
 
-use super::ResourceEntry;
 use super::identity::derive_identity;
 use super::plan::FAILED_PLAN_HINT;
+use super::{ResourceEntry, quote_all};
 use crate::context::Context;
 use crate::panic_guard::HandlerLabel;
 use crate::plan::assume_unchanged;
@@ -83,8 +83,10 @@ impl<'r> FixedIdentity<'r> {
     }
 
     /// Lets the next update revert a change that no plan has shown. Returns a warning about that change.
-    pub(super) fn record_drift(&self, identity: &Value, private: &mut PrivateData) -> Option<Diagnostic> {
-        FormerValues::record(self.stored, identity, private);
+    pub(super) fn record_drift(mut self, identity: &Value, private: &mut PrivateData) -> Option<Diagnostic> {
+        self.former.add_replaced(self.stored, identity);
+        self.former.store(private);
+
         self.drift_warning(identity)
     }
 
@@ -123,16 +125,19 @@ impl FormerValues {
         Self(private.get(IDENTITY_DRIFT_KEY).ok().flatten().unwrap_or_default())
     }
 
-    /// Stores the values of `before` that `after` no longer has.
-    fn record(before: &Value, after: &Value, private: &mut PrivateData) {
-        let Self(mut entries) = Self::load(private);
+    fn store(&self, private: &mut PrivateData) {
+        if !self.0.is_empty() {
+            private.set_reserved(IDENTITY_DRIFT_KEY, &serde_json::json!(self.0));
+        }
+    }
 
+    /// Adds the values of `before` that `after` no longer has.
+    fn add_replaced(&mut self, before: &Value, after: &Value) {
         for change in changes(before, after) {
             if let Some(entry) = Self::entry(before, &change.name)
-                && !entries.contains(&entry)
+                && !self.0.contains(&entry)
             {
-                entries.push(entry);
-                private.set_reserved(IDENTITY_DRIFT_KEY, &serde_json::json!(entries));
+                self.0.push(entry);
             }
         }
     }
@@ -149,10 +154,4 @@ impl FormerValues {
 
         Some((name.to_owned(), encoded))
     }
-}
-
-/// Lists the names for a message, if there are any.
-pub(super) fn quote_all(names: &BTreeSet<String>) -> Option<String> {
-    let quoted: Vec<String> = names.iter().map(|name| format!("\"{name}\"")).collect();
-    if quoted.is_empty() { None } else { Some(quoted.join(", ")) }
 }

@@ -12,6 +12,8 @@ mod plan;
 mod read;
 mod upgrade;
 
+use std::collections::BTreeSet;
+
 use bytes::Bytes;
 use denobridge_core::cty::Value;
 use denobridge_core::planning::{mark_sensitive, unknown_paths, unknowns_as_null, write_only_nulled};
@@ -100,4 +102,10 @@ fn finalize_state(
 fn protect_secrets(entry: &ResourceEntry, state: &Value) -> DynamicValue {
     let block = &entry.schema.block;
     mark_sensitive(block, &write_only_nulled(block, state)).into()
+}
+
+/// Lists the names for a message, if there are any.
+fn quote_all(names: &BTreeSet<String>) -> Option<String> {
+    let quoted: Vec<String> = names.iter().map(|name| format!("\"{name}\"")).collect();
+    if quoted.is_empty() { None } else { Some(quoted.join(", ")) }
 }

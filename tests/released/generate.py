@@ -11,7 +11,7 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 
 from interfaces import INTERFACES
-from sandbox import HERE, RELEASES, REPOSITORY, ROOT, Sandbox
+from sandbox import HERE, LIBRARY, RELEASES, REPOSITORY, ROOT, Sandbox
 from scenarios import SCENARIOS
 
 SOURCES = ["examples", "script-sdk", "tests/scripts/record.ts", "tests/scripts/rpc.ts", "tests/support/parrot.py"]
@@ -26,12 +26,20 @@ def portable(content: bytes, box: Sandbox) -> bytes:
     return content
 
 
+def library_placeholders(box: Sandbox) -> dict[bytes, bytes]:
+    """Maps the content of each module of the release's script library to its placeholder."""
+    return {file.read_bytes(): LIBRARY + bytes(file.relative_to(box.library)) for file in box.library.rglob("*.ts")}
+
+
 def archive_work(box: Sandbox, destination: Path) -> None:
+    placeholders = library_placeholders(box)
+
     buffer = io.BytesIO()
     with tarfile.open(fileobj=buffer, mode="w:gz") as archive:
         for file in sorted(box.work.rglob("*")):
             if file.is_file() and not file.is_symlink():
-                content = portable(file.read_bytes(), box)
+                content = file.read_bytes()
+                content = placeholders.get(content) or portable(content, box)
                 entry = tarfile.TarInfo(str(file.relative_to(box.work)))
                 entry.size = len(content)
                 entry.mode = 0o755 if os.access(file, os.X_OK) else 0o644

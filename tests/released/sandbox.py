@@ -18,12 +18,14 @@ REPOSITORY = isolation.REPOSITORY
 RELEASES = HERE / "releases"
 
 # The releases, from the oldest to the latest.
-ORDER = ["59e89c7", "7206604", "ad9b42e", "52c0a16", "94eb9e9", "d556064", "1dc2cd5", "8620df1"]
+ORDER = ["59e89c7", "7206604", "ad9b42e", "52c0a16", "94eb9e9", "d556064", "1dc2cd5", "8620df1", "feb2e41"]
 
 # Fixtures contain this placeholder instead of the sandbox path.
 ROOT = b"@ROOT@"
 # A file with this content stands for a copy of the denobridge executable.
 BINARY = b"@BINARY@"
+# This prefix and a path stand for a copy of that file of the script library, which the release's sources hold.
+LIBRARY = b"@LIBRARY@"
 
 # Deno needs these settings to download the dependencies of the examples.
 REGISTRY_VARIABLES = ("DENO_CERT", "DENO_TLS_", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "NPM_CONFIG_", "SSL_CERT_")
@@ -64,6 +66,7 @@ class Sandbox(isolation.Sandbox):
         for prefix in ("", "terraform-provider-", "pulumi-resource-"):
             (self.root / f"bin/{prefix}denobridge").symlink_to(self.binary)
         self._extract("sources", self.root)
+        self.library = self.root / "script-sdk"
 
         overrides = {f"acme/{name}": self.work / "plugins" for name in ("infra", "classic", "demo")}
         overrides["brad-jones/denobridge"] = self.root / "bin"
@@ -125,6 +128,8 @@ class Sandbox(isolation.Sandbox):
             if content == BINARY:
                 file.unlink()
                 file.symlink_to(self.binary)
+            elif content.startswith(LIBRARY):
+                shutil.copyfile(self.library / content.removeprefix(LIBRARY).decode(), file)
             else:
                 file.write_bytes(content.replace(ROOT, bytes(self.root)))
         self.link_plugins()

@@ -404,6 +404,43 @@ def rust_provider(box: Sandbox) -> None:
     _export(box)
 
 
+def accounts(box: Sandbox) -> None:
+    """Objects with a recorded provider setting: one created, one imported with a write-only value, one taken over from
+    another provider, and one whose create failed in a script without `update`."""
+    (box.work / "site/key.ts.txt").rename(box.work / "site/key.ts")
+    mirror = box.home / ".terraform.d/plugins"
+    shutil.copytree(box.root / "mirror", mirror)
+    box.use_only_mirror(mirror)
+    box.run("denobridge dev ./site")
+
+    configuration = box.read("main.tf")
+    (box.work / "main.tf").write_text(configuration.partition("# The second deployment")[0])
+    box.append("main.tf", 'resource "everything_life" "old" { name = "moved" }')
+    box.run("terraform init")
+    box.run("terraform apply -auto-approve")
+
+    resources = json.loads(box.read("terraform.tfstate"))["resources"]
+    (old,) = [resource["instances"][0]["attributes"] for resource in resources if resource["name"] == "old"]
+    for name in (old["id"], "imported", "pulumi-imported"):
+        (box.work / "north" / name).parent.mkdir(exist_ok=True)
+        (box.work / "north" / name).write_text("existing secret")
+
+    (box.work / "main.tf").write_text(configuration)
+    box.run("terraform apply -auto-approve")
+
+    _init(box)
+    blocker = box.work / "pulumi-failed.blocked"
+    blocker.touch()
+    box.up(fails=True)
+    blocker.unlink()
+
+    _export(box)
+    (box.work / "journal").unlink()
+    shutil.rmtree(box.work / ".terraform")
+    (box.home / ".terraform.d").rename(box.work / LAUNCHER_DIR)
+    _replace_executables(box)
+
+
 SCENARIOS = {
     "terraform": terraform,
     "scripts": scripts,
@@ -428,6 +465,7 @@ SCENARIOS = {
     "readable": readable,
     "session": session,
     "rust_provider": rust_provider,
+    "accounts": accounts,
 }
 
 

@@ -41,6 +41,7 @@ since_0_4 = releases_with("dev")
 since_0_5 = releases_with("launcher")
 since_0_6 = releases_with("workspace")
 since_0_7 = releases_with("session")
+since_0_8 = releases_with("accounts")
 
 
 def json_lines(text):
@@ -718,6 +719,46 @@ def test_changed_setting_stops_terraform(box):
     box.run("terraform apply -auto-approve -refresh-only")
     del box.env["DENOBRIDGE_ACCEPT_SETTINGS"]
     box.run("terraform plan -detailed-exitcode")
+
+
+def open_accounts_project(box):
+    open_stack(box, "accounts")
+    (box.work / LAUNCHER_DIR).rename(box.home / ".terraform.d")
+    box.use_only_mirror(box.home / ".terraform.d/plugins")
+    box.run("terraform init")
+
+
+@since_0_8
+def test_recorded_setting_protects_each_object(box):
+    open_accounts_project(box)
+    box.run("terraform plan -detailed-exitcode")
+
+    box.edit("main.tf", "north", "south")
+
+    errors = box.run("terraform plan -refresh=false -no-color", fails=True)
+    assert errors.count("DENOBRIDGE_ACCEPT_SETTINGS=tenant") == 3
+
+
+@since_0_8
+def test_recorded_write_only_value_detects_a_change(box):
+    open_accounts_project(box)
+    box.edit("main.tf", "first secret", "second secret")
+
+    box.run("terraform apply -auto-approve")
+
+    assert box.read("journal") == "delete imported\ncreate imported\n"
+    assert box.read("north/imported") == "second secret"
+
+
+@since_0_8
+def test_failed_create_without_update_is_replaced(box):
+    open_stack(box, "accounts")
+    box.run("denobridge install pulumi")
+
+    box.up()
+
+    assert box.read("journal") == "delete pulumi-failed\ncreate pulumi-failed\n"
+    assert box.read("north/pulumi-imported") == "existing secret"
 
 
 @since_0_7

@@ -39,12 +39,12 @@ use denobridge_process::files::write_if_changed;
 
 /// The version suffixes of the library's `jsr:` specifier that are always added to the import map. They let a module
 /// import the library even if its imports cannot be scanned.
-const SDK_VERSION_REQS: [&str; 52] = [
+const SDK_VERSION_REQS: [&str; 58] = [
     "", "@*", "@0", "@^0", "@0.1", "@^0.1", "@~0.1", "@0.1.0", "@^0.1.0", "@~0.1.0", "@0.2", "@^0.2", "@~0.2",
     "@0.2.0", "@^0.2.0", "@~0.2.0", "@0.3", "@^0.3", "@~0.3", "@0.3.0", "@^0.3.0", "@~0.3.0", "@0.4", "@^0.4", "@~0.4",
     "@0.4.0", "@^0.4.0", "@~0.4.0", "@0.5", "@^0.5", "@~0.5", "@0.5.0", "@^0.5.0", "@~0.5.0", "@0.6", "@^0.6", "@~0.6",
     "@0.6.0", "@^0.6.0", "@~0.6.0", "@0.7", "@^0.7", "@~0.7", "@0.7.0", "@^0.7.0", "@~0.7.0", "@0.8", "@^0.8", "@~0.8",
-    "@0.8.0", "@^0.8.0", "@~0.8.0",
+    "@0.8.0", "@^0.8.0", "@~0.8.0", "@0.9", "@^0.9", "@~0.9", "@0.9.0", "@^0.9.0", "@~0.9.0",
 ];
 
 /// Like [`command::arguments`], but for a script that runs in `dir`, and with the flags that its imports need.

@@ -9,16 +9,26 @@ SENSITIVE_USES = """
 variable "region" {}
 variable "salt" {}
 variable "site" {}
+variable "login" {}
+variable "license" {}
 variable "word" {
   default   = "marked-word"
   sensitive = true
 }
 resource "random_pet" "plain" {
-  keepers = { region = var.region, zone = var.site.zone }
+  keepers = {
+    region   = "eu-${var.region}"
+    zone     = var.site.zone
+    checksum = sha256(var.license)
+  }
 }
 resource "random_pet" "marked" {
-  keepers = { joined = "${var.word}:${var.region}:${var.salt}:${var.site.pepper}" }
+  keepers = {
+    joined  = "${var.word}:${var.region}:${var.salt}:${var.site.pepper}"
+    encoded = jsonencode([var.word, var.login, var.license])
+  }
 }
+output "has_login" { value = var.login != "" }
 """
 
 SHARED_NAMES = """
@@ -41,6 +51,7 @@ resource "random_pet" "undecided" { count = length(random_pet.pending.id) }
 def test_readable_conceals_sensitive_uses(tools_for):
     tools = tools_for("random_pet")
     values = {"region": "north", "salt": "hidden-salt", "site": {"zone": "a", "pepper": "hidden-pepper"}}
+    values |= {"login": "hidden-login", "license": "hidden-license"}
     tools.write("tf/main.tf", SENSITIVE_USES)
     tools.write("tf/terraform.tfvars.json", json.dumps(values))
     tools.write("tf/.gitignore", "*.tfstate*\n*.tfvars.json\n")
@@ -50,8 +61,8 @@ def test_readable_conceals_sensitive_uses(tools_for):
     for flags in ([], ["--target", "random_pet.plain"]):
         output = tools.migrate("to-pulumi", "tf", "tf/pu", "--readable", "terraform.tfvars.json", *flags)
 
-        encrypted = set(re.findall(r"(\S+): .*\(secret;", output))
-        assert encrypted == ({"site"} if flags else {"salt", "site", "word"})
+        encrypted = set(re.findall(r"var\.(\w+) \(secret;", output))
+        assert encrypted == ({"site", "license"} if flags else {"salt", "site", "word", "login", "license"})
         assert "region: var.region (copied" in output
 
     # An unmarked use in another stage does not prove that Terraform prints the value.

@@ -1,9 +1,12 @@
 """Dependents of a replaced resource are never deleted on a guess, and only written if the preview names them."""
 
+import re
+
 import pytest
 
 from harness.config import Flags, Resource, resource
 from harness.faults import Reject
+from harness.sandbox import ROOT, tool
 from harness.servers.kubernetes import CORE
 from harness.servers.vault import Vault
 
@@ -179,6 +182,24 @@ def test_saved_plan_recreates_a_dependent_that_its_preview_found_missing(project
 
     pulumi.up(auth_stack(True), flags=Flags(saved_plan=True)).check()
 
+    assert role_exists(pulumi)
+
+
+@pytest.mark.warns("may be lost", "no longer exists")
+def test_pipeline_of_the_guide_restores_a_lost_dependent(project, session):
+    pulumi = project(*AUTH_TYPES)
+    pulumi.up(auth_stack(False), preview=False).check()
+    pulumi.write_resources(auth_stack(True))
+
+    guide = (ROOT / "docs/guides/ci-and-teams.md").read_text()
+    jobs = re.findall(r"^pulumi (.*plan=plan\.json.*)$", guide, re.MULTILINE)
+
+    # Each job runs on a new machine.
+    for job in jobs * 2:
+        env = pulumi.workspace.env | {"PULUMI_HOME": str(session.mkdir("home"))}
+        session.run([tool("bin/pulumi"), *job.split()], cwd=pulumi.workspace.directory, env=env)
+
+    assert len(jobs) == 2
     assert role_exists(pulumi)
 
 

@@ -12,6 +12,12 @@ use crate::pulumi_state::{Properties, Resource, parse_urn, urn_token};
 
 const YAML_ERROR_PREFIX: &str = "\x1b[31mError\x1b[0m: ";
 
+/// The variable that names the file in which plugins record the preview of `denobridge run`.
+pub const RUN_PREVIEW_ENV_VAR: &str = "DENOBRIDGE_RUN_PREVIEW";
+
+/// The variable with the prefix of the URNs that `denobridge run` has previewed. Only the update receives it.
+pub const RUN_STACK_ENV_VAR: &str = "DENOBRIDGE_RUN_STACK";
+
 /// A step in the format of `pulumi preview --json`. The aliases are the names in the event log.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "camelCase", bound(deserialize = "P: Default + Deserialize<'de>"))]

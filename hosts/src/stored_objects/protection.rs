@@ -10,8 +10,9 @@ use crate::pulumi_state::EntrySummary;
 /// The protected resources of a stack.
 #[derive(Debug, Default)]
 pub struct Protection {
-    /// For each URN, the nearest protected resource: itself, or one that uses it through a chain of inputs.
-    nearest: HashMap<String, String>,
+    protected: HashSet<String>,
+    /// For each URN, the nearest protected resource that uses it through a chain of inputs.
+    users: HashMap<String, String>,
     /// The inputs of each resource, each with the URN of a dependency.
     inputs: HashMap<String, Vec<(String, String)>>,
     /// The URNs for which Pulumi sends no deletion.
@@ -27,37 +28,40 @@ impl Protection {
     }
 
     fn new(entries: &[EntrySummary]) -> Self {
-        let mut nearest = HashMap::new();
-        let mut inputs = HashMap::new();
+        let undeleted = entries.iter().filter(|entry| entry.retain_on_delete || entry.pending_replacement);
+        let undeleted = undeleted.map(|entry| entry.urn.clone()).collect();
+        let mut protection = Self { undeleted, plugins: plugin_names(entries), ..Self::default() };
 
         // The state lists each resource after its dependencies.
         for entry in entries.iter().rev().filter(|entry| is_managed(entry) && !entry.delete) {
             if entry.protect {
-                nearest.insert(entry.urn.clone(), entry.urn.clone());
+                protection.protected.insert(entry.urn.clone());
             }
 
-            inputs.insert(entry.urn.clone(), entry.property_dependencies.to_vec());
+            protection.inputs.insert(entry.urn.clone(), entry.property_dependencies.to_vec());
 
-            let Some(protected) = nearest.get(&entry.urn).cloned() else { continue };
+            let Some(protected) = protection.nearest_protected(&entry.urn).map(str::to_owned) else { continue };
             for (_, dependency) in &entry.property_dependencies {
-                nearest.insert(dependency.clone(), protected.clone());
+                protection.users.insert(dependency.clone(), protected.clone());
             }
         }
 
-        let undeleted = entries.iter().filter(|entry| entry.retain_on_delete || entry.pending_replacement);
-        let undeleted = undeleted.map(|entry| entry.urn.clone()).collect();
-        Self { nearest, inputs, undeleted, plugins: plugin_names(entries) }
+        protection
     }
 
-    /// Returns `urn` if it is protected, or else a protected resource that uses it, directly or not.
+    /// Returns `urn` if it is protected, or else its [protected user](Self::protected_user).
     pub fn nearest_protected(&self, urn: &str) -> Option<&str> {
-        self.nearest.get(urn).map(String::as_str)
+        self.protected.get(urn).map(String::as_str).or_else(|| self.protected_user(urn))
     }
 
-    /// Returns the inputs of `urn` that use one of the `dependencies`.
-    pub fn inputs_using(&self, urn: &str, dependencies: &HashSet<String>) -> Vec<&str> {
-        let inputs = self.inputs.get(urn).into_iter().flatten();
-        inputs.filter(|(_, dependency)| dependencies.contains(dependency)).map(|(input, _)| input.as_str()).collect()
+    /// Returns a protected resource that uses `urn`, directly or not.
+    pub fn protected_user(&self, urn: &str) -> Option<&str> {
+        self.users.get(urn).map(String::as_str)
+    }
+
+    /// Returns the inputs of `urn` that use another resource, each with the URN of that dependency.
+    pub fn dependent_inputs(&self, urn: &str) -> &[(String, String)] {
+        self.inputs.get(urn).map(Vec::as_slice).unwrap_or_default()
     }
 
     /// Returns the protected resources whose chain to `urn` continues in a plugin other than its own or denobridge.
@@ -67,7 +71,7 @@ impl Protection {
         self.plugins
             .iter()
             .filter(|(_, plugin)| Some(*plugin) != own && *plugin != "denobridge")
-            .filter(|(user, _)| self.inputs.get(*user).into_iter().flatten().any(|(_, dependency)| dependency == urn))
+            .filter(|(user, _)| self.dependent_inputs(user).iter().any(|(_, dependency)| dependency == urn))
             .filter_map(|(user, _)| self.nearest_protected(user))
             .collect()
     }
@@ -120,7 +124,8 @@ mod tests {
 
         let nearest = ["table", "schema", "database", "role"].map(|urn| protection.nearest_protected(urn));
         assert_eq!(nearest, [Some("table"), Some("table"), Some("table"), None]);
-        assert_eq!(protection.inputs_using("table", &["role", "schema"].map(str::to_owned).into()), ["schema"]);
+        assert_eq!(protection.protected_user("table"), None);
+        assert_eq!(protection.dependent_inputs("table"), [("schema".to_owned(), "schema".to_owned())]);
         assert_eq!(["server", "role", "database"].map(|urn| protection.skips_deletion(urn)), [true, true, false]);
     }
 

@@ -106,13 +106,15 @@ pub(crate) fn find_word(string: &str, word: &str) -> Option<usize> {
         return None;
     }
 
-    let splits_run = |index: usize| {
-        string[..index].ends_with(char::is_alphanumeric) && string[index..].starts_with(char::is_alphanumeric)
-    };
     string
         .match_indices(word)
         .map(|(start, _)| start)
-        .find(|&start| !splits_run(start) && !splits_run(start + word.len()))
+        .find(|&start| !splits_word(string, start) && !splits_word(string, start + word.len()))
+}
+
+/// Returns `true` if `index` lies inside a run of letters and digits.
+pub(super) fn splits_word(string: &str, index: usize) -> bool {
+    string[..index].ends_with(char::is_alphanumeric) && string[index..].starts_with(char::is_alphanumeric)
 }
 
 #[cfg(test)]

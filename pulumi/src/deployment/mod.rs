@@ -18,6 +18,7 @@ pub(crate) mod journal;
 pub(crate) mod live_objects;
 mod peers;
 mod preview;
+pub(crate) mod reach;
 pub(crate) mod records;
 mod saved_plan;
 pub(crate) mod shared_state;
@@ -39,7 +40,7 @@ use self::digest::Digest;
 use self::journal::Journal;
 use self::live_objects::ObjectRegistry;
 use self::peers::PeerGroup;
-use self::preview::PreviewRecord;
+use self::preview::{PreviewRecord, RunPreview};
 use self::records::DependentRecords;
 use self::saved_plan::SavedPlan;
 use crate::engine::EngineLog;
@@ -57,6 +58,7 @@ pub(crate) struct EngineEnvironment {
     command: EngineCommand,
     sdk: SdkContext,
     home: Option<PathBuf>,
+    run_preview: Option<RunPreview>,
     /// The value of [`REPLACEMENT_ORDER_ENV_VAR`].
     replacement_order: Option<String>,
     /// The value of [`PLAIN_RESULTS_ENV_VAR`].
@@ -70,6 +72,7 @@ impl EngineEnvironment {
             command: if attached { EngineCommand::unreadable() } else { EngineCommand::from_parent_process() },
             sdk: if attached { SdkContext::default() } else { SdkContext::from_process() },
             home: pulumi::home_dir(|name| std::env::var_os(name).map(PathBuf::from), std::env::home_dir()),
+            run_preview: RunPreview::from_env(),
             replacement_order: std::env::var_os(REPLACEMENT_ORDER_ENV_VAR).map(|order| order.display().to_string()),
             plain_results: std::env::var_os(PLAIN_RESULTS_ENV_VAR).map(|value| value.display().to_string()),
         }
@@ -197,6 +200,7 @@ impl Deployment {
     pub(crate) fn new(host: EngineEnvironment) -> Self {
         let preview = match &host.home {
             Some(home) if host.command.previews_first => PreviewRecord::of_parent_process(home),
+            _ if host.command.is_update => PreviewRecord::of_run(host.run_preview, host.command.applies),
             _ => PreviewRecord::default(),
         };
 
@@ -209,7 +213,7 @@ impl Deployment {
             && let Some(address) = engine.address()
         {
             self.journal.join(|| format!("{address} {}", stack_digest(urn)));
-            self.preview.join(&address);
+            self.preview.join(&address, urn);
         }
     }
 

@@ -5,6 +5,8 @@
 //!
 //! Check and Diff do not state whether they belong to a preview. But the engine serves each deployment at its own
 //! address, so every process records that address. The first one in the file is the preview's.
+//!
+//! For `pulumi up --skip-preview`, `denobridge run` previews in another engine process, and names the file.
 
 use std::collections::HashSet;
 use std::fs::{self, File};
@@ -12,6 +14,7 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::sync::OnceLock;
 
+use denobridge_hosts::pulumi_preview::{RUN_PREVIEW_ENV_VAR, RUN_STACK_ENV_VAR};
 use denobridge_process::inspect;
 use serde::{Deserialize, Serialize};
 
@@ -22,8 +25,37 @@ use super::records::{DAY, age};
 #[derive(Default)]
 pub(crate) struct PreviewRecord {
     path: Option<PathBuf>,
+    run: Option<RunPreview>,
     /// `None` if the file cannot be opened. The update then runs as it does without a preview.
     phase: OnceLock<Option<Phase>>,
+}
+
+/// The preview that `denobridge run` starts before an update.
+#[derive(Clone)]
+pub(super) struct RunPreview {
+    path: PathBuf,
+    /// The prefix of the previewed URNs. `None` until the preview has finished.
+    urn_prefix: Option<String>,
+}
+
+impl RunPreview {
+    pub(super) fn from_env() -> Option<Self> {
+        let path = std::env::var_os(RUN_PREVIEW_ENV_VAR)?.into();
+        Some(Self { path, urn_prefix: std::env::var(RUN_STACK_ENV_VAR).ok() })
+    }
+
+    /// Returns `None` for the updates of other stacks. A program that starts them passes the variables on.
+    fn open(&self, urn: &str) -> Option<Phase> {
+        let Some(prefix) = &self.urn_prefix else {
+            return File::options().create(true).append(true).open(&self.path).ok().map(Phase::Preview);
+        };
+        if !urn.starts_with(prefix) {
+            return None;
+        }
+
+        let text = fs::read_to_string(&self.path).ok()?;
+        Some(Phase::Update(parse_entries(&text).collect()))
+    }
 }
 
 enum Phase {
@@ -53,12 +85,20 @@ impl PreviewRecord {
         Self { path, ..Self::default() }
     }
 
-    /// Determines, once, whether the deployment at `address` is the preview or the update.
-    pub(super) fn join(&self, address: &str) {
-        self.phase.get_or_init(|| Phase::open(self.path.as_ref()?, Digest::from_parts([address])).ok());
+    /// Returns the record of `run`. Only a preview writes it, and only an update reads it.
+    pub(super) fn of_run(run: Option<RunPreview>, applies: bool) -> Self {
+        Self { run: run.filter(|run| run.urn_prefix.is_some() == applies), ..Self::default() }
     }
 
-    /// Returns `true` in the preview of a `pulumi up`.
+    /// Determines, once, whether the deployment at `address` is the preview or the update.
+    pub(super) fn join(&self, address: &str, urn: &str) {
+        self.phase.get_or_init(|| match &self.run {
+            Some(run) => run.open(urn),
+            None => Phase::open(self.path.as_ref()?, Digest::from_parts([address])).ok(),
+        });
+    }
+
+    /// Returns `true` in a preview that an update follows.
     pub(super) fn is_preview(&self) -> bool {
         matches!(self.phase.get(), Some(Some(Phase::Preview(_))))
     }
@@ -69,8 +109,10 @@ impl PreviewRecord {
     }
 
     /// Returns `true` in an update whose preview showed neither a replacement nor a possible loss of the resource.
+    ///
+    /// `denobridge run` blocks unpreviewed steps itself, and allows those of a resource that `apply()` creates.
     pub(crate) fn omits(&self, urn: &str) -> bool {
-        self.is_update() && !self.has_shown(urn)
+        self.run.is_none() && self.is_update() && !self.has_shown(urn)
     }
 
     /// Returns `true` in an update whose preview has marked `subject`.
@@ -124,11 +166,10 @@ impl Phase {
         let file = File::options().create(true).append(true).open(path)?;
         append(&file, &Entry::Deployment(deployment))?;
 
-        // Plugins of other versions write other lines, and the last line may be unfinished.
         let text = fs::read_to_string(path)?;
         let mut first_deployment = None;
         let mut entries = HashSet::new();
-        for entry in text.lines().filter_map(|line| serde_json::from_str(line).ok()) {
+        for entry in parse_entries(&text) {
             match entry {
                 Entry::Deployment(digest) => _ = first_deployment.get_or_insert(digest),
                 entry => _ = entries.insert(entry),
@@ -137,6 +178,11 @@ impl Phase {
 
         Ok(if first_deployment == Some(deployment) { Self::Preview(file) } else { Self::Update(entries) })
     }
+}
+
+/// Skips invalid lines. Plugins of other versions write other entries, and the last line may be unfinished.
+fn parse_entries(text: &str) -> impl Iterator<Item = Entry> {
+    text.lines().filter_map(|line| serde_json::from_str(line).ok())
 }
 
 fn append(mut file: &File, entry: &Entry) -> io::Result<()> {
@@ -172,7 +218,7 @@ mod tests {
 
     fn join(home: &Path, address: &str) -> PreviewRecord {
         let record = PreviewRecord::of_parent_process(home);
-        record.join(address);
+        record.join(address, "dev::key");
         record
     }
 
@@ -196,6 +242,26 @@ mod tests {
         join(home.path(), "preview");
 
         assert!(join(home.path(), "update").omits("database"));
+    }
+
+    #[test]
+    fn run_shares_its_preview_with_one_stack() {
+        let dir = tempfile::tempdir().unwrap();
+        let join = |urn_prefix: Option<&str>, applies, urn| {
+            let run = RunPreview { path: dir.path().join("record"), urn_prefix: urn_prefix.map(str::to_owned) };
+            let record = PreviewRecord::of_run(Some(run), applies);
+            record.join("address", urn);
+            record
+        };
+
+        join(None, false, "dev::key").mark_step("dev::key");
+        assert!(join(Some("dev::"), true, "dev::key").has_step("dev::key"));
+
+        // The program can start commands for another stack in either phase.
+        for (urn_prefix, applies) in [(None, true), (Some("dev::"), true), (Some("dev::"), false)] {
+            let nested = join(urn_prefix, applies, "other::key");
+            assert!(!nested.is_preview() && !nested.is_update());
+        }
     }
 
     #[test]

@@ -3,13 +3,14 @@
 //! The engine generates the steps of one replacement at a time, including all probes of its dependents. A probe
 //! therefore belongs to the latest replacement, until the next Check or the first step of that replacement.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashMap;
 
 use serde::{Deserialize, Serialize};
 
 use super::digest::{Digest, ResourceKey};
 use super::forecast::ReplacementForecast;
 use super::peers::Endpoint;
+use super::reach::Reach;
 
 /// An entry in the [`Journal`](super::journal::Journal).
 #[derive(Debug, Deserialize, Serialize)]
@@ -95,6 +96,8 @@ pub(crate) enum DependentRisk {
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]
 pub(crate) struct KeptDependent {
     pub(crate) name: String,
+    /// The type token. Plugins of other versions omit the field.
+    pub(crate) token: Option<String>,
     pub(crate) key: ResourceKey,
     /// The key for the on-disk record. `None` if the resource has no remote object that could be lost.
     pub(crate) record: Option<ResourceKey>,
@@ -106,6 +109,9 @@ pub(crate) struct KeptDependent {
     pub(crate) properties: Vec<String>,
     /// A URN to add to [`SharedState::endangered`]. Plugins of other versions omit and ignore the field.
     pub(crate) endangered: Option<String>,
+    /// The reach of `endangered`. Plugins of other versions omit and ignore the field.
+    #[serde(default)]
+    pub(crate) reach: Reach,
 }
 
 /// A replacement with the dependents that the engine has probed for it.
@@ -131,7 +137,7 @@ pub(crate) struct SharedState {
     /// A remote object has been deleted before its replacement was created.
     pub(crate) has_deleted_first: bool,
     /// The URNs of the kept resources that use a deleted one, directly or not, in inputs that force replacement.
-    pub(crate) endangered: HashSet<String>,
+    pub(crate) endangered: HashMap<String, Vec<Reach>>,
     cascades: Vec<Cascade>,
     replacements: Vec<Replacement>,
     replacements_by_urn: HashMap<String, ReplacementId>,
@@ -167,7 +173,9 @@ impl SharedState {
                 }
             }
             Event::DependentKept(dependent) => {
-                self.endangered.extend(dependent.endangered.clone());
+                if let Some(urn) = &dependent.endangered {
+                    self.endangered.entry(urn.clone()).or_default().push(dependent.reach.clone());
+                }
 
                 // Index the dependent by its state hash, so that later requests can find its cascade.
                 let state = dependent.key.state;

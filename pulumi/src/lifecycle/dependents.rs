@@ -4,6 +4,7 @@ use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::Action;
 
 use crate::deployment::Damage;
+use crate::deployment::reach::Reach;
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
 use crate::replacement::exposure::Exposure;
@@ -103,7 +104,7 @@ impl EngineRequest {
             return;
         }
 
-        self.cascades().mark_endangered();
+        self.cascades().mark_endangered(Reach::All);
 
         let message = format!(
             "{:?} depends on a replaced resource and is kept, although a preview might replace it.",

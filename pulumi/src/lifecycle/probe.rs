@@ -46,7 +46,7 @@ impl EngineRequest {
             }
         }
 
-        self.ensure_unprotected(edit).await?;
+        self.ensure_unprotected(edit, &properties).await?;
 
         // The dependent is kept. Record it, so that a later request can check whether it was lost with its parent.
         if risk != DependentRisk::None {
@@ -55,12 +55,13 @@ impl EngineRequest {
             let keys = self.keys();
             self.deployment.journal.append(Event::DependentKept(KeptDependent {
                 name: self.subject.name.clone(),
+                token: Some(self.subject.token.clone()),
                 key: keys.stored(edit.outputs),
                 record: (!self.is_state_only()).then(|| keys.record(edit.outputs, edit.old_inputs)),
                 was_recorded: exposure::is_recorded(&self.deployment, keys, edit),
                 is_skipped,
                 properties,
-                endangered: None,
+                ..KeptDependent::default()
             }));
         }
         Ok(empty_diff())

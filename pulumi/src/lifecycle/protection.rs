@@ -5,13 +5,18 @@ use denobridge_core::planning::Action;
 use denobridge_hosts::pulumi_state::urn_name;
 use denobridge_hosts::stored_objects::protection::Protection;
 
+use crate::deployment::reach::Reach;
 use crate::errors::RequestError;
 use crate::property_value::PropertyValue;
 use crate::request::{EngineRequest, ResourceEdit};
 
 impl EngineRequest {
     /// Fails if deleting the parent can also delete a protected resource. `edit` has the probe's inputs.
-    pub(super) async fn ensure_unprotected(&self, edit: &ResourceEdit<'_>) -> Result<(), RequestError> {
+    pub(super) async fn ensure_unprotected(
+        &self,
+        edit: &ResourceEdit<'_>,
+        properties: &[String],
+    ) -> Result<(), RequestError> {
         let command = &self.deployment.command;
         if !command.is_update || command.ignores_protect {
             return Ok(());
@@ -23,17 +28,8 @@ impl EngineRequest {
         }
 
         let urn = &self.subject.urn;
-        let protection = match self.deployment.protection(urn).await {
-            Ok(protection) => protection,
-            Err(reason) => {
-                let message =
-                    format!("continuing without checking `protect` on the dependents of a replacement: {reason}");
-                self.engine_log().warn_once("", message);
-                return Ok(());
-            }
-        };
-
-        let Some(protected) = protection.nearest_protected(urn) else { return Ok(()) };
+        let Some(protection) = self.protection_or_warn().await else { return Ok(()) };
+        let Some(protected) = self.protected_at_risk(protection) else { return Ok(()) };
         if parent.urn.as_ref().is_some_and(|parent| protection.skips_deletion(parent)) {
             return Ok(());
         }
@@ -57,7 +53,7 @@ impl EngineRequest {
         }
 
         if !self.deployment.is_applying() {
-            self.continue_chain(protection).await;
+            self.continue_chain(protection, self.reach(edit, properties)).await;
         }
         Ok(())
     }
@@ -69,23 +65,65 @@ impl EngineRequest {
             return Ok(());
         }
 
-        let urn = &self.subject.urn;
-        let Ok(protection) = self.deployment.protection(urn).await else { return Ok(()) };
-        let Some(protected) = protection.nearest_protected(urn) else { return Ok(()) };
-        if !self.is_replaced_if_unknown(edit, &self.endangered_inputs().await).await? {
+        let Some(protection) = self.protection_or_warn().await else { return Ok(()) };
+        let Some(protected) = self.protected_at_risk(protection) else { return Ok(()) };
+        let endangered = self.endangered_inputs().await;
+        if !self.is_replaced_if_unknown(edit, &endangered).await? {
             return Ok(());
         }
 
-        if protected == urn {
+        let reached = self.reached_inputs(protection, edit);
+        let is_reached = reached == endangered || self.is_replaced_if_unknown(edit, &reached).await?;
+
+        if protected != self.subject.urn {
+            let reach = if is_reached { self.reach(edit, &reached) } else { Reach::Containing(Vec::new()) };
+            self.continue_chain(protection, reach).await;
+            return Ok(());
+        }
+
+        if is_reached {
             return Err(self.protected_error("it uses a dependent of a resource that would be deleted first"));
         }
-        self.continue_chain(protection).await;
+
+        let message = format!(
+            "{:?} has `protect`, and depends on a replaced resource through one that exists only in the state.",
+            self.subject.name
+        );
+        let hint = "before you run the update, check that the replaced object does not contain the protected one";
+        self.warn_once(&Hinted::new(message).or_hint(hint));
+        self.flush_log().await;
         Ok(())
     }
 
+    /// Reads the stack, and warns if that fails.
+    async fn protection_or_warn(&self) -> Option<&Protection> {
+        let protection = self.deployment.protection(&self.subject.urn).await;
+        if let Err(reason) = protection {
+            let message = format!("continuing without checking `protect` on the dependents of a replacement: {reason}");
+            self.engine_log().warn_once("", message);
+        }
+
+        protection.ok()
+    }
+
+    /// Returns the nearest protected resource, apart from this one if no server can remove it.
+    fn protected_at_risk<'a>(&self, protection: &'a Protection) -> Option<&'a str> {
+        let urn = &self.subject.urn;
+        if self.is_state_only() { protection.protected_user(urn) } else { protection.nearest_protected(urn) }
+    }
+
+    /// Returns the reach of this resource, if its `properties` use an object that may be removed.
+    fn reach(&self, edit: &ResourceEdit<'_>, properties: &[String]) -> Reach {
+        if !self.is_state_only() {
+            return Reach::All;
+        }
+
+        Reach::containing(&self.subject.urn, properties.iter().filter_map(|name| edit.old_inputs.get(name)))
+    }
+
     /// In a preview, leaves the check to the resources that use this one. Warns if another plugin manages them.
-    async fn continue_chain(&self, protection: &Protection) {
-        self.cascades().mark_endangered();
+    async fn continue_chain(&self, protection: &Protection, reach: Reach) {
+        self.cascades().mark_endangered(reach);
 
         for protected in protection.protected_through_other_plugins(&self.subject.urn) {
             let message = format!(
@@ -110,7 +148,28 @@ impl EngineRequest {
 
         let Ok(protection) = self.deployment.protection(urn).await else { return Vec::new() };
         let state = self.deployment.journal.state();
-        protection.inputs_using(urn, &state.endangered).into_iter().map(str::to_owned).collect()
+        let inputs = protection.dependent_inputs(urn).iter();
+        inputs
+            .filter(|(_, dependency)| state.endangered.contains_key(dependency))
+            .map(|(name, _)| name.clone())
+            .collect()
+    }
+
+    /// Returns the inputs that are within the [`Reach`] of an endangered resource.
+    fn reached_inputs(&self, protection: &Protection, edit: &ResourceEdit<'_>) -> Vec<String> {
+        let state = self.deployment.journal.state();
+
+        let mut reached = Vec::new();
+        for (name, dependency) in protection.dependent_inputs(&self.subject.urn) {
+            let Some(input) = edit.old_inputs.get(name) else { continue };
+
+            let mut reaches = state.endangered.get(dependency).into_iter().flatten();
+            if reaches.any(|reach| reach.includes(dependency, input)) {
+                reached.push(name.clone());
+            }
+        }
+
+        reached
     }
 
     /// Repeats the probe that the engine would send for `properties`.

@@ -9,11 +9,12 @@
 //! A kept dependent's own Diff has the real inputs. If a preview replaces it there, the update does so in the probe.
 
 use denobridge_core::hinted::Hinted;
-use denobridge_hosts::pulumi_state::urn_name;
+use denobridge_hosts::pulumi_state::{urn_name, urn_token};
 
 use crate::deployment::Deployment;
 use crate::deployment::digest::{Digest, ResourceKey};
 use crate::deployment::forecast::{ReplacedOutputs, ReplacementForecast};
+use crate::deployment::reach::Reach;
 use crate::deployment::shared_state::{Cascade, CascadeId, DependentRisk, Event, KeptDependent, Parent, Replacement};
 use crate::engine::EngineLog;
 use crate::property_value::PropertyMap;
@@ -109,9 +110,9 @@ impl CascadeTracker<'_> {
     }
 
     /// Makes every plugin process check the resources that use this one.
-    pub(crate) fn mark_endangered(&self) {
+    pub(crate) fn mark_endangered(&self, reach: Reach) {
         // Released plugins reject a new event. This one matches no resource and has no record, so it is not announced.
-        let dependent = KeptDependent { endangered: Some(self.urn.to_owned()), ..KeptDependent::default() };
+        let dependent = KeptDependent { endangered: Some(self.urn.to_owned()), reach, ..KeptDependent::default() };
         self.deployment.journal.append(Event::DependentKept(dependent));
     }
 
@@ -193,7 +194,16 @@ impl CascadeTracker<'_> {
 /// Returns the message that names the dependents that may be lost.
 fn announcement(cascade: &Cascade) -> Option<(LogSeverity, String)> {
     let remote: Vec<_> = cascade.kept.iter().filter(|dependent| dependent.record.is_some()).collect();
-    let mut names: Vec<_> = remote.iter().map(|dependent| format!("{:?}", dependent.name)).collect();
+
+    // Resources of different types can have the same name.
+    let parent_name = cascade.parent.urn.as_deref().map(urn_name);
+    let is_shared = |name: &str| parent_name == Some(name) && remote.iter().any(|dependent| dependent.name == name);
+    let label = |name: &str, token: Option<&str>| match token {
+        Some(token) if is_shared(name) => format!("{token} {name:?}"),
+        _ => format!("{name:?}"),
+    };
+
+    let mut names: Vec<_> = remote.iter().map(|dependent| label(&dependent.name, dependent.token.as_deref())).collect();
     names.extend(cascade.providers.iter().map(|name| format!("the resources of provider {name:?}")));
 
     let subject = match names.split_last()? {
@@ -204,7 +214,7 @@ fn announcement(cascade: &Cascade) -> Option<(LogSeverity, String)> {
     let (their, them) = if is_singular { ("its", "it") } else { ("their", "them") };
 
     let parent = match &cascade.parent.urn {
-        Some(urn) => format!("{:?}", urn_name(urn)),
+        Some(urn) => label(urn_name(urn), Some(urn_token(urn))),
         None => format!("{their} dependency"),
     };
     let cause = match cascade.parent.risk {

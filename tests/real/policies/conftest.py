@@ -170,6 +170,6 @@ def vault_project(session):
 
 @pytest.fixture
 def database_project(session):
-    types = ["postgresql_database", "postgresql_schema", "postgresql_grant"]
+    types = ["postgresql_database", "postgresql_schema", "postgresql_role"]
     with Workspace(session, types) as workspace:
         yield PulumiProject(workspace, "pulumi", True)

@@ -6,6 +6,7 @@ import json
 import pytest
 
 from differential.chains import Chain, configure
+from harness.config import Resource, resource
 from harness.programs import Python
 
 both_plugins = pytest.mark.parametrize("is_bridged", [True, False], ids=["denobridge", "other"])
@@ -26,6 +27,22 @@ pulumi.export("time", time.time())
 
 # The dependency on `first` is unknown in a preview, and an update plan always constrains dependencies.
 LATE_DEPENDENCY = 'local.File("late", filename="late.object", content=stamp.id.apply(lambda _: first.id))\n'
+
+# A preview shows neither the dependency of `copy` on `first` nor the replacement of `late`.
+CHAIN_WITH_APPLY = """
+import pulumi
+import pulumi_local as local
+
+def file(name, content):
+    options = pulumi.ResourceOptions(delete_before_replace=True)
+    return local.File(name, filename=f"{name}.object", content=content, opts=options)
+
+first = file("first", "kept")
+parent = file("parent", "CONTENT")
+child = file("child", parent.id)
+file("copy", child.id.apply(lambda _: first.id))
+parent.id.apply(lambda parent_id: file("late", parent_id))
+"""
 
 
 def update_with_late_edit(project, previewed, deployed, *, hooks=("post-plan",), flags=(), **settings):
@@ -127,21 +144,47 @@ def test_keeps_the_users_policy_packs(open_project):
     assert (project.directory / "starts").read_text() == "\n" * 4
 
 
-@pytest.mark.parametrize("flags", [(), ("--no-update-plan",)], ids=["plan", "no plan"])
-@pytest.mark.warns("may be lost", "differs from its state", "--plan")
-def test_skipped_preview_replaces_previewed_dependents(database_project, flags):
+@pytest.mark.warns("may be lost")
+def test_skipped_preview_follows_the_checked_preview(database_project):
     project = database_project
-    chain = Chain(0, "database", child_uses_id=True, grandchild_uses_id=True, protected=None, preview=False)
     project.record()
-    project.workspace.sql('create role "@-reader"')
-    project.pulumi.up(configure(chain, is_changed=False), preview=False).check()
 
-    project.pulumi.write_resources(configure(chain, is_changed=True))
-    result = project.run("pulumi", *project.apply, "--skip-preview", "--json", flags=flags)
+    def config(is_changed):
+        chain = Chain(0, "database", child_uses_id=True, grandchild_uses_id=False, protected=None, preview=False)
+        resources = configure(chain, is_changed=is_changed)
+
+        # A role survives its schema, which only a preview can tell.
+        role = Resource("postgresql_role", {"name": "@-app", "search_path": ["${child.name}"]}, {"protect": True})
+        return {
+            "parent": resources["parent"],
+            "child": resources["child"],
+            "kept": resource("postgresql_schema", name="kept", database="${parent.name}"),
+            "role": role,
+        }
+
+    project.pulumi.up(config(False), preview=False).check()
+    project.pulumi.write_resources(config(True))
+
+    result = project.run("pulumi", *project.apply, "--skip-preview", "--json")
     assert result.returncode == 0, result
 
     events = [json.loads(line) for line in result.stdout.splitlines() if line.startswith("{")]
     steps = [event["resourcePreEvent"]["metadata"] for event in events if "resourcePreEvent" in event]
     deleted = [step["urn"].rpartition("::")[2] for step in steps if step["op"] == "delete-replaced"]
-    expected = ["parent"] if flags else ["grandchild", "child", "parent"]
-    assert deleted[: len(expected)] == expected
+    assert deleted == ["child", "parent", "kept"]
+    assert "a preview might replace it" not in result.stdout
+
+
+@pytest.mark.warns("may be lost")
+def test_skipped_preview_allows_resources_in_apply(open_project):
+    project = open_project("pulumi")
+    project.record(hooks=["post-plan"])
+    program = Python(project.workspace)
+
+    for content in ("old", "new"):
+        program.write(CHAIN_WITH_APPLY.replace("CONTENT", content))
+
+        result = project.run("pulumi", *project.apply, "--skip-preview")
+        assert result.returncode == 0, result.stdout + result.stderr
+
+    assert (project.directory / "late.object").read_text() == hashlib.sha1(b"new").hexdigest()

@@ -8,7 +8,7 @@ import pytest
 from differential.chains import SERVERS, Chain, configure
 from harness.config import NO_FLAGS, Flags, Resource, resource
 from harness.pulumi import GoBridge
-from harness.sandbox import tool
+from harness.sandbox import denobridge_binary, tool
 from harness.workspace import Workspace
 from regressions.test_lifecycle_options import add_package
 
@@ -182,13 +182,14 @@ def test_protect_stops_before_any_deletion(deploy, chain):
     assert DATABASE.has_data(pulumi.workspace)
 
 
-def test_protect_holds_across_packages(project):
+@pytest.mark.parametrize("options", [{}, {"protect": True}], ids=["plain", "protected"])
+def test_protect_holds_across_packages(project, options):
     pulumi = project("postgresql_database", "postgresql_schema", "random_pet")
 
     def config(is_changed):
         attributes = {"name": "last", "database": "${grandchild.prefix}"}
         return configure(BY_NAME, is_changed=is_changed) | {
-            "grandchild": resource("random_pet", prefix="${child.database}"),
+            "grandchild": Resource("random_pet", {"prefix": "${child.database}"}, options),
             "last": Resource("postgresql_schema", attributes, {"protect": True}),
         }
 
@@ -197,6 +198,28 @@ def test_protect_holds_across_packages(project):
 
     assert '"last" has `protect`' in outcome.diagnostics
     assert outcome.deleted == []
+
+
+@pytest.mark.warns("exists only in the state")
+def test_protect_only_warns_beyond_a_state_only_resource(project):
+    pulumi = project("postgresql_database", "random_pet", "local_file")
+    protect = {"protect": True}
+
+    def config(is_changed):
+        return {
+            "parent": configure(BY_NAME, is_changed=is_changed)["parent"],
+            "suffix": Resource("random_pet", {"keepers": {"database": "${parent.name}"}}, protect),
+            "label": Resource("random_pet", {"prefix": "${suffix.keepers.database}"}, protect),
+            "archive": Resource("local_file", {"filename": "archive-${suffix.id}", "content": "kept"}, protect),
+            "index": resource("local_file", filename="index-${suffix.id}", content="kept"),
+            "copy": Resource("local_file", {"filename": "${index.filename}.copy", "content": "kept"}, protect),
+        }
+
+    pulumi.up(config(False), preview=False).check()
+    outcome = pulumi.up(config(True)).check()
+
+    assert outcome.applied == {"parent": "replace"}
+    assert set(re.findall(r'"(\w+)" has `protect`', outcome.diagnostics)) == {"archive", "copy"}
 
 
 def test_protected_dependent_with_an_updatable_property_is_kept(project):
@@ -236,6 +259,23 @@ def test_unreadable_state_only_warns(deploy, session):
 
     assert ok, stderr
     assert "without checking `protect`" in repr(events)
+
+
+@pytest.mark.warns("continuing without checking `protect`", "through another plugin")
+def test_unreadable_state_warns_further_along_the_chain(project, session):
+    pulumi = project("postgresql_database", "postgresql_schema", "local_file")
+    add_package(pulumi, "postgresql", plugin="denobridge")
+    file = Resource("local_file", {"filename": "${child.name}", "content": "kept"}, {"protect": True})
+    pulumi.up(configure(BY_NAME, is_changed=False) | {"grandchild": file}, preview=False).check()
+
+    # Only the plugin of the file fails to export the stack.
+    wrapper = session.mkdir("wrapper") / "pulumi-resource-terraform-provider"
+    wrapper.write_text(f'#!/bin/bash\nPULUMI_BACKEND_URL=file://missing exec -a "$0" {denobridge_binary()} "$@"\n')
+    wrapper.chmod(0o755)
+    pulumi.workspace.env["PATH"] = f"{wrapper.parent}:{pulumi.workspace.env['PATH']}"
+
+    pulumi.write_resources(configure(BY_NAME, is_changed=True) | {"grandchild": file})
+    assert "without checking `protect`" in pulumi.preview().check().diagnostics
 
 
 @pytest.mark.warns('the ID of "role" has changed')

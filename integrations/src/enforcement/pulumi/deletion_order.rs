@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, HashMap};
 
 use denobridge_hosts::pulumi_preview::Step;
-use serde_json::Value as Json;
 
 use crate::saved_plan::DeletionOrder;
 
@@ -35,28 +34,6 @@ pub(super) fn from_steps(steps: &[Step]) -> BTreeMap<String, DeletionOrder> {
     orders
 }
 
-/// Returns `true` if a replacement deletes a dependent, then its parent, and only then creates the new parent.
-///
-/// The dependencies come from the update `plan`, because the steps of unrelated replacements can interleave too.
-pub(super) fn deletes_dependent_first(steps: &[Step], plan: &Json) -> bool {
-    let creations = positions(steps, "create-replacement");
-    let deletions = positions(steps, "delete-replaced");
-
-    creations.keys().any(|&dependent| {
-        let goal = &plan["resourcePlans"][dependent]["goal"];
-        let dependencies = goal["dependencies"].as_array().into_iter().flatten().filter_map(Json::as_str);
-        let provider = goal["provider"].as_str().and_then(|reference| reference.rsplit_once("::"));
-
-        dependencies.chain(provider.map(|(urn, _)| urn)).any(|parent| {
-            let Some(creation) = creations.get(parent) else { return false };
-
-            // A renamed resource may be deleted under its former URN. Assume that it is deleted first.
-            let deletion = deletions.get(parent).unwrap_or(creation);
-            deletion <= creation && deletions.get(dependent).is_none_or(|position| position < deletion)
-        })
-    })
-}
-
 /// Returns the index of each step with the operation `op`, by URN.
 fn positions<'a>(steps: &'a [Step], op: &str) -> HashMap<&'a str, usize> {
     let matching = steps.iter().enumerate().filter(|(_, step)| step.op == op);
@@ -68,31 +45,6 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-
-    #[test]
-    fn finds_dependents_that_are_deleted_first() {
-        let plan = json!({"resourcePlans": {
-            "child": {"goal": {"dependencies": ["parent"]}},
-            "managed": {"goal": {"provider": "parent::id"}},
-        }});
-
-        for (order, expected) in [
-            ("-child -parent +parent +child", true),
-            ("-managed -parent +parent +managed", true),
-            ("-former -parent +parent +child", true),
-            ("-unrelated -parent +parent +unrelated", false),
-            ("-parent +parent -child +child", false),
-            ("+parent +child -child -parent", false),
-        ] {
-            let to_step = |word: &str| {
-                let op = if word.starts_with('-') { "delete-replaced" } else { "create-replacement" };
-                serde_json::from_value(json!({"op": op, "urn": &word[1..]})).unwrap()
-            };
-            let steps: Vec<Step> = order.split(' ').map(to_step).collect();
-
-            assert_eq!(deletes_dependent_first(&steps, &plan), expected, "{order}");
-        }
-    }
 
     #[test]
     fn classifies_early_deletions() {

@@ -9,6 +9,7 @@ use std::ffi::OsString;
 use std::process::Command;
 
 use denobridge_hosts::pulumi_command::CommandLine;
+use denobridge_hosts::pulumi_preview::{RUN_PREVIEW_ENV_VAR, RUN_STACK_ENV_VAR};
 
 use super::analyzer::{Analyzer, current_change};
 use super::support::AnalyzedResource;
@@ -59,6 +60,13 @@ async fn preview_and_update(
         command.arg(path_flag("save-plan", &plan));
     }
 
+    // An update without a preview of its own follows the plugins' record of this one.
+    let record = session.dir.path().join("plugin-preview");
+    let shares_preview = !line.is_destroy() && line.is_set("skip-preview");
+    if shares_preview {
+        command.env(RUN_PREVIEW_ENV_VAR, &record).env_remove(RUN_STACK_ENV_VAR);
+    }
+
     // During the preview, the analyzer only records each resource's values. The whole preview is checked below.
     if let Some(analyzer) = &mut analyzer {
         analyzer.attach(&mut command, line);
@@ -73,11 +81,8 @@ async fn preview_and_update(
         Err(reason) => return runner.reject_unchecked(&reason).await.map(UpdateResult::from),
     };
 
-    // Use the saved update plan only if a resource is otherwise unprotected, or a previewed step could be skipped.
-    let mut plan_reason = if may_use_plan { update_plan::reason(&subject.steps, analyzer.is_some()) } else { None };
-    if may_use_plan && line.is_set("skip-preview") {
-        plan_reason = plan_reason.or_else(|| update_plan::replacement_reason(&plan, &preview));
-    }
+    // Use the saved update plan only if a resource is otherwise unprotected.
+    let plan_reason = if may_use_plan { update_plan::reason(&subject.steps, analyzer.is_some()) } else { None };
     if plan_reason.is_some() {
         update_plan::relax(&plan, &preview, &subject.steps, analyzer.is_some()).map_err(RunError::Folder)?;
     }
@@ -98,6 +103,10 @@ async fn preview_and_update(
 
     let mut command = runner.command(Some(&session));
     command.args(arguments);
+    if shares_preview {
+        command.env(RUN_PREVIEW_ENV_VAR, &record).env(RUN_STACK_ENV_VAR, &preview.urn_prefix);
+    }
+
     let Some(plan_reason) = plan_reason else {
         let termination = update.run(runner, &mut session, command).await?;
         return Ok(termination.into());

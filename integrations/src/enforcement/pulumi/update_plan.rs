@@ -11,7 +11,7 @@ use denobridge_hosts::pulumi_command::CommandLine;
 use denobridge_hosts::pulumi_preview::EngineEvent;
 use serde_json::{Map, Value as Json, json};
 
-use super::{deletion_order, path_flag, preview};
+use super::{path_flag, preview};
 use crate::enforcement::child::Termination;
 use crate::enforcement::print_line;
 use crate::protocol::Action;
@@ -42,14 +42,6 @@ pub(super) fn reason(steps: &[PreviewStep], has_analyzer: bool) -> Option<String
     let unguarded_step =
         steps.iter().find(|step| !step.is_guarded && !matches!(step.action, Action::Create | Action::Delete))?;
     Some(format!("nothing else keeps the provider {} from deleting a resource unchecked", unguarded_step.provider))
-}
-
-/// Returns a reason to use the plan in `file` if the update would otherwise keep a dependent that `preview` replaces.
-pub(super) fn replacement_reason(file: &Path, preview: &Preview) -> Option<String> {
-    let plan: Json = serde_json::from_slice(&std::fs::read(file).ok()?).ok()?;
-
-    deletion_order::deletes_dependent_first(&preview.steps, &plan)
-        .then(|| "an update with `--skip-preview` could otherwise skip the replacement of a dependent".to_owned())
 }
 
 /// Relaxes the update plan in `file` so that it allows any outputs and, if the analyzer checks them, any inputs.

@@ -63,7 +63,10 @@ impl NameTranslator {
             // Every second part lies between two quotes.
             let is_quoted = position % 2 == 1;
             if is_quoted && !part.is_empty() && part.bytes().all(is_path_byte) {
-                parts.push(Cow::Owned(self.translate_path(part)));
+                // A message that has both spellings is about their difference.
+                let translated = self.translate_path(part);
+                let has_both = text.contains(&format!("{quote}{translated}{quote}"));
+                parts.push(if has_both { Cow::Borrowed(part) } else { Cow::Owned(translated) });
             } else {
                 parts.push(Cow::Borrowed(part));
             }
@@ -103,6 +106,8 @@ mod tests {
             "raise `limits[0].callTimeout`, call_timeout or `two_things` (`call_timeout = 3`)"
         );
         assert_eq!(translator.translate("a lone ` and `call_timeout"), "a lone ` and `call_timeout");
+        let both = "`call_timeout` is not an output; return it as `callTimeout`";
+        assert_eq!(translator.translate(both), both);
         let in_go = "\"call_timeout\": conflicts with \"limits.call_timeout\", not with \"call timeout\"";
         assert_eq!(translator.translate(in_go), in_go);
         translator.in_quotes = true;

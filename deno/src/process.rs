@@ -13,6 +13,7 @@ mod tree;
 
 use super::call_record::CallRecord;
 use super::certificates::share_trust;
+use super::dependencies::DependencyGrants;
 use super::environment::InheritedEnv;
 use super::error::{ProcessExit, ScriptErrorKind, format_error_data};
 use super::http::Endpoint;
@@ -107,6 +108,7 @@ pub(crate) struct LaunchSpec {
     pub(crate) arguments: Vec<OsString>,
     pub(crate) working_dir: PathBuf,
     pub(crate) permissions: super::Permissions,
+    pub(crate) dependency_grants: DependencyGrants,
     /// The environment variables to inherit.
     pub(crate) inherited: InheritedEnv,
     /// Additional variables, which override inherited ones.
@@ -164,6 +166,7 @@ pub(crate) struct ScriptProcess {
     pub(crate) start_time: Duration,
     pub(crate) capabilities: ScriptCapabilities,
     members: members::Members,
+    dependency_grants: DependencyGrants,
     /// The number of calls, excluding `health` and `shutdown`.
     calls: AtomicU32,
 }
@@ -187,6 +190,7 @@ impl ScriptProcess {
             start_time,
             capabilities,
             members: members::Members::default(),
+            dependency_grants: launch.dependency_grants.clone(),
             calls: AtomicU32::new(0),
         }
     }
@@ -430,7 +434,7 @@ impl ScriptProcess {
                 };
 
                 let message = uncaught.unwrap_or(error.message);
-                ScriptErrorKind::PermissionDenied { denied: Box::new(denied), message, object: error.object }
+                self.denial_error(denied, message, error.object)
             }
             ScriptErrorKind::Ended { ref output, .. } => {
                 // Check whether an uncaught permission error terminated the process.
@@ -442,10 +446,17 @@ impl ScriptProcess {
                 let Some((denied, message)) = denial else { return kind };
 
                 let object = kind.object().map(Into::into);
-                ScriptErrorKind::PermissionDenied { denied: Box::new(denied), message, object }
+                self.denial_error(denied, message, object)
             }
             other => other,
         }
+    }
+
+    fn denial_error(&self, denied: PermissionDenial, mut message: String, object: Option<Box<str>>) -> ScriptErrorKind {
+        if let Some(explanation) = self.dependency_grants.explain(&denied) {
+            message = format!("{message}.\n\n{explanation}");
+        }
+        ScriptErrorKind::PermissionDenied { denied: Box::new(denied), message, object }
     }
 
     /// Counts a call and returns whether the process can serve it.

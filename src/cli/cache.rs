@@ -17,7 +17,7 @@ pub(super) struct CacheArgs {
 enum CacheCommand {
     /// Print the cache directory.
     Dir,
-    /// Remove cached provider schemas, script schemas, provider documentation and checksums.
+    /// Remove cached provider schemas, script schemas, provider documentation, checksums and npm read grants.
     ///
     /// Safe while Terraform or Pulumi is running. Downloaded providers and Deno versions are not removed.
     Clean,

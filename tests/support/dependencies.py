@@ -65,6 +65,7 @@ def windows_deno() -> None:
 
 npm("tiny", 'export default "tiny VERSION";', ("1.0.0", "1.1.0"))
 npm("unused", "")
+npm("reader", 'export default Deno.readTextFileSync(new URL("LICENSE", import.meta.url));')
 npm("native-linux", "", os=["linux"])
 npm("native-windows", "", os=["win32"])
 npm(

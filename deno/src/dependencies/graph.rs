@@ -1,14 +1,14 @@
 //! Selects the readable package folders from the output of `deno info --json`.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fs;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
 use reqwest::Url;
 use serde::Deserialize;
 use serde_json::Value as Json;
 
-use super::{Resolution, real_path};
+use super::{Package, Resolution, real_path};
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
@@ -52,6 +52,7 @@ impl Resolution {
                 && let Ok(file) = file.to_file_path()
             {
                 folders.extend(file.ancestors().find(|dir| is_installed(dir)).map(Path::to_owned));
+                self.watch_project(file.parent().unwrap_or(&file));
                 self.watch(file);
             } else {
                 is_complete &= module["error"].is_null();
@@ -85,26 +86,32 @@ impl Resolution {
                 pending.extend(candidates.find(|dir| is_installed(dir) && dir.is_dir()));
             }
 
-            if self.links_stay_inside(&folder, &folder) == Some(true) {
-                self.folders.extend(folder.to_str().map(str::to_owned));
+            match (self.find_outside_links(&folder, &folder), folder.to_str()) {
+                (Ok(outside_links), Some(path)) => self.packages.push(Package { folder: path.into(), outside_links }),
+                (Ok(_), None) => {}
+                (Err(error), _) => {
+                    self.withheld.insert(folder, format!("the search for links in its folder failed: {error}"));
+                }
             }
         }
     }
 
-    /// Checks the links under `dir`, because a `read` grant follows them. Returns `None` if the check fails.
-    fn links_stay_inside(&mut self, dir: &Path, package: &Path) -> Option<bool> {
+    /// Lists the links under `dir` that do not resolve to a path in `package`, because a `read` grant follows them.
+    fn find_outside_links(&mut self, dir: &Path, package: &Path) -> io::Result<Vec<PathBuf>> {
         // A new link changes its folder's modification time.
         self.watch(dir.to_owned());
 
-        for entry in fs::read_dir(dir).ok()? {
-            let entry = entry.ok()?;
-            let kind = entry.file_type().ok()?;
-            let leaves = kind.is_symlink() && !real_path(&entry.path())?.starts_with(package);
-            if leaves || (kind.is_dir() && !self.links_stay_inside(&entry.path(), package)?) {
-                return Some(false);
+        let mut links = Vec::new();
+        for entry in fs::read_dir(dir)? {
+            let entry = entry?;
+            let kind = entry.file_type()?;
+            if kind.is_dir() {
+                links.extend(self.find_outside_links(&entry.path(), package)?);
+            } else if kind.is_symlink() && !real_path(&entry.path()).is_some_and(|path| path.starts_with(package)) {
+                links.push(entry.path());
             }
         }
-        Some(true)
+        Ok(links)
     }
 }
 
@@ -125,7 +132,7 @@ fn managed_folders(package: &Json, npm_cache: &Path, dir: Option<&Path>) -> Vec<
 }
 
 /// Returns `true` for `node_modules/NAME` and `node_modules/@SCOPE/NAME`.
-fn is_installed(dir: &Path) -> bool {
+pub(super) fn is_installed(dir: &Path) -> bool {
     let names: Vec<_> = dir.iter().rev().take(3).map(|name| name.to_string_lossy()).collect();
     match names.as_slice() {
         [_, scope, parent] if scope.starts_with('@') => parent == "node_modules",

@@ -2,28 +2,36 @@
 //!
 //! This needs `deno info` and a search for links, so the result is cached until a file or folder behind it changes.
 
+mod grants;
 mod graph;
+#[cfg(test)]
+#[cfg(unix)]
+mod tests;
 
 use std::collections::BTreeMap;
 use std::ffi::OsString;
-use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, SystemTime};
+use std::{fs, io};
 
+use denobridge_core::url::redact_urls;
 use denobridge_process::files::write_if_changed;
+use futures::TryFutureExt as _;
 use reqwest::Url;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
+use tokio::time::timeout;
 
+pub use self::grants::DependencyGrants;
 use crate::certificates::share_trust;
 use crate::command::{ConfigurationFile, Location};
 use crate::imports::ScriptImports;
 use crate::install::cache_folder;
 use crate::release::deno_dir;
 
-/// Longer grants would keep Deno from starting, because they share one command-line argument.
-const MAX_GRANTS_BYTES: usize = if cfg!(windows) { 20_000 } else { 100_000 };
+/// The timeout for a `deno info` that needs no network.
+const OFFLINE_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The settings of a Deno process that decide which packages it loads.
 #[derive(Debug)]
@@ -40,48 +48,57 @@ pub struct DependencyQuery<'q> {
     pub environment: &'q [(OsString, OsString)],
 }
 
-/// The readable folders, and the modification time of each path that they depend on.
+/// The imported packages, and the modification time of each path that they depend on.
 #[derive(Default, Serialize, Deserialize)]
 struct Resolution {
-    folders: Vec<String>,
+    packages: Vec<Package>,
+    /// The folder of each package that could not be checked, and the reason.
+    withheld: BTreeMap<PathBuf, String>,
+    /// Why packages may be missing.
+    failure: Option<String>,
+    /// The limit that `deno info` exceeded. A longer one may suffice for a slow download.
+    exceeded_limit: Option<Duration>,
     inputs: BTreeMap<PathBuf, Option<SystemTime>>,
 }
 
+#[derive(Serialize, Deserialize)]
+struct Package {
+    folder: String,
+    outside_links: Vec<PathBuf>,
+}
+
 impl DependencyQuery<'_> {
-    /// Returns a `read` entry for each package. If Deno fails or exceeds `limit`, nothing is granted.
-    pub async fn grants(&self, limit: Duration) -> Vec<String> {
-        let folders = tokio::time::timeout(limit, self.folders()).await.ok().flatten().unwrap_or_default();
-
-        // A comma would split the entry into other paths.
-        let entries = folders.iter().filter(|folder| !folder.contains(',')).map(|folder| format!("read={folder}"));
-
-        let mut length = 0;
-        let fits = |entry: &String| {
-            length += entry.len();
-            length <= MAX_GRANTS_BYTES
-        };
-        entries.take_while(fits).collect()
+    /// Returns the grants for the imported packages. `is_denied` tests a file against the `deny` list.
+    ///
+    /// If Deno fails, nothing is granted. If it exceeds `limit`, only the packages in the lock file are.
+    pub async fn grants(&self, limit: Duration, is_denied: impl Fn(&Path) -> bool) -> DependencyGrants {
+        DependencyGrants::new(self.resolve(limit).await.unwrap_or_default(), is_denied)
     }
 
-    async fn folders(&self) -> Option<Vec<String>> {
+    async fn resolve(&self, limit: Duration) -> Option<Resolution> {
         let variable = self.environment.iter().rfind(|(name, _)| name == "DENO_DIR");
         let npm_cache = variable.map(|(_, dir)| PathBuf::from(dir)).or_else(deno_dir)?.join("npm");
 
         // The cache of a standalone release holds only plain copies of the release's own dependencies.
         if self.flag("--cached-only").is_some() {
-            return Some(vec![real_path(&npm_cache)?.to_str()?.to_owned()]);
+            let folder = real_path(&npm_cache)?.to_str()?.to_owned();
+            let packages = vec![Package { folder, outside_links: Vec::new() }];
+            return Some(Resolution { packages, ..Resolution::default() });
         }
 
         // The cache has a folder for each registry.
         let registry = std::env::var_os("NPM_CONFIG_REGISTRY");
-        let identity = (env!("CARGO_PKG_VERSION"), self, &npm_cache, registry);
+        let flags = (self.import_flags(), self.flag("--lock="), self.flag("--no-lock"));
+        let settings = (self.deno, self.scripts, self.configuration, self.environment, flags);
+        let identity = (env!("CARGO_PKG_VERSION"), settings, &npm_cache, registry);
         let key = hex::encode(Sha256::digest(format!("{identity:?}")));
-        let entry = cache_folder().map(|dir| dir.join("dependencies").join(key));
+        let entry = cache_folder().map(|dir| dir.join("dependencies").join(format!("{key}.json")));
         let cached = entry.as_ref().and_then(|entry| serde_json::from_slice::<Resolution>(&fs::read(entry).ok()?).ok());
         if let Some(cached) = cached
+            && cached.exceeded_limit.is_none_or(|exceeded| limit <= exceeded)
             && cached.inputs.iter().all(|(path, time)| modified(path) == *time)
         {
-            return Some(cached.folders);
+            return Some(cached);
         }
 
         let dir = self.scripts.first()?.file().and_then(Path::parent);
@@ -90,13 +107,10 @@ impl DependencyQuery<'_> {
             return None;
         }
 
-        // Watch the files that decide how imports resolve, including those that do not exist yet.
         let project = imports.project();
         let mut resolution = Resolution::default();
-        for ancestor in project.folder.iter().map(PathBuf::as_path).chain(dir).flat_map(Path::ancestors) {
-            for name in ["deno.json", "deno.jsonc", "package.json", ".npmrc", "node_modules"] {
-                resolution.watch(ancestor.join(name));
-            }
+        for dir in project.folder.as_deref().into_iter().chain(dir) {
+            resolution.watch_project(dir);
         }
 
         // A release's lock file is a copy that is often rewritten, and its path already identifies the content.
@@ -104,14 +118,39 @@ impl DependencyQuery<'_> {
             resolution.watch(file);
         }
         let lock = self.flag("--lock=").map(PathBuf::from).or_else(|| project.active_lock_file());
+        let lock = lock.filter(|_| self.flag("--no-lock").is_none());
 
-        let graph = self.module_graph(dir, lock.filter(|_| self.flag("--no-lock").is_none())).await?;
-        let is_complete = resolution.add_graph(&graph, &npm_cache, dir);
-        if is_complete && let Some(entry) = entry {
+        // Unlike `deno run`, `deno info` resolves the imports of types, which a frozen lock file may lack. Older
+        // versions of Deno reject the flag.
+        let info = |flags| self.module_graph(dir, lock.as_deref(), flags);
+        let online = info(&["--frozen=false"]).or_else(|_| info(&[]));
+
+        let is_cacheable = match timeout(limit, online).await {
+            Ok(Ok(graph)) => resolution.add_graph(&graph, &npm_cache, dir),
+            Ok(Err(error)) => {
+                resolution.failure = Some(redact_urls(&format!("`deno info` failed: {error}")));
+                false
+            }
+            // Cache this result too, so that the next start does not wait for the registry again.
+            Err(_) => {
+                if let Ok(Ok(graph)) = timeout(OFFLINE_TIMEOUT, info(&["--no-npm", "--no-remote"])).await {
+                    resolution.add_graph(&graph, &npm_cache, dir);
+                }
+
+                resolution.exceeded_limit = Some(limit);
+                resolution.failure = Some(format!(
+                    "`deno info` timed out after {limit:?}. Check that the registry is reachable, then run \
+                     `denobridge cache clean`"
+                ));
+                true
+            }
+        };
+
+        if is_cacheable && let Some(entry) = entry {
             // Without a writable cache, the next start resolves the packages again.
             let _ = write_if_changed(&entry, &serde_json::to_vec(&resolution).unwrap_or_default());
         }
-        Some(resolution.folders)
+        Some(resolution)
     }
 
     /// Returns the rest of the flag that starts with `prefix`.
@@ -119,8 +158,19 @@ impl DependencyQuery<'_> {
         self.flags.iter().find_map(|flag| flag.to_str()?.strip_prefix(prefix))
     }
 
-    async fn module_graph(&self, dir: Option<&Path>, lock: Option<PathBuf>) -> Option<graph::Graph> {
-        let scratch = tempfile::tempdir().ok()?;
+    /// Returns the flags for `deno info` that resolve imports as the process does.
+    fn import_flags(&self) -> Vec<OsString> {
+        let mut flags = Vec::new();
+        for prefix in ["--node-modules-dir", "--vendor", "--allow-import", "--deny-import"] {
+            flags.extend(self.flag(prefix).map(|rest| format!("{prefix}{rest}").into()));
+        }
+        flags.extend(self.flag("--allow-all").map(|_| "--allow-import".into()));
+        flags.extend(self.flags.iter().skip_while(|flag| *flag != "--import-map").take(2).cloned());
+        flags
+    }
+
+    async fn module_graph(&self, dir: Option<&Path>, lock: Option<&Path>, flags: &[&str]) -> io::Result<graph::Graph> {
+        let scratch = tempfile::tempdir()?;
         let configuration = match (self.configuration, dir) {
             (ConfigurationFile::Discovered, None) => &ConfigurationFile::Off,
             (configuration, _) => configuration,
@@ -128,18 +178,14 @@ impl DependencyQuery<'_> {
 
         let mut command = Command::new(self.deno);
         command.args(["info", "--quiet", "--json"]).args(configuration.arguments());
-        for prefix in ["--node-modules-dir", "--vendor", "--allow-import", "--deny-import"] {
-            command.args(self.flag(prefix).map(|rest| format!("{prefix}{rest}")));
-        }
-        command.args(self.flag("--allow-all").map(|_| "--allow-import"));
-        command.args(self.flags.iter().skip_while(|flag| *flag != "--import-map").take(2));
+        command.args(self.import_flags()).args(flags);
 
         // `deno info` also locks the imports of types, so it gets a copy of the lock file.
         let lock_copy = scratch.path().join("deno.lock");
         if let Some(lock) = lock {
-            fs::write(&lock_copy, fs::read(lock).ok()?).ok()?;
+            fs::write(&lock_copy, fs::read(lock)?)?;
         }
-        command.arg(format!("--lock={}", lock_copy.to_str()?));
+        command.arg(format!("--lock={}", lock_copy.display()));
 
         // `deno info` takes a single module, so several scripts need one that imports them all.
         let urls = self.scripts.iter().filter_map(|script| match script {
@@ -156,15 +202,28 @@ impl DependencyQuery<'_> {
         }
 
         command.current_dir(dir.unwrap_or(scratch.path())).stdin(Stdio::null());
-        command.envs(self.environment.iter().cloned()).env("DENO_NO_UPDATE_CHECK", "1");
+        command.envs(self.environment.iter().cloned()).envs([("DENO_NO_UPDATE_CHECK", "1"), ("NO_COLOR", "1")]);
         share_trust(&mut command);
 
-        let output = tokio::process::Command::from(command).kill_on_drop(true).output().await.ok()?;
-        serde_json::from_slice(&output.stdout).ok()
+        let output = tokio::process::Command::from(command).kill_on_drop(true).output().await?;
+        serde_json::from_slice(&output.stdout).map_err(|_| {
+            let stderr = String::from_utf8_lossy(&output.stderr);
+            let message = stderr.lines().find_map(|line| line.strip_prefix("error: "));
+            io::Error::other(message.unwrap_or("it printed no module graph").trim_end_matches('.'))
+        })
     }
 }
 
 impl Resolution {
+    /// Watches the files that decide how imports resolve in `dir`, including those that do not exist yet.
+    fn watch_project(&mut self, dir: &Path) {
+        for ancestor in dir.ancestors() {
+            for name in ["deno.json", "deno.jsonc", "package.json", ".npmrc", "node_modules"] {
+                self.watch(ancestor.join(name));
+            }
+        }
+    }
+
     fn watch(&mut self, path: PathBuf) {
         self.inputs.entry(path).or_insert_with_key(|path| modified(path));
     }

@@ -72,7 +72,7 @@ impl Permissions {
     }
 
     /// Returns `true` if a `deny` entry covers `access` for a script that runs in `dir`.
-    pub(super) fn denies(&self, access: &PermissionRule, dir: &Path) -> bool {
+    pub(crate) fn denies(&self, access: &PermissionRule, dir: &Path) -> bool {
         expand_shorthands(&self.deny).iter().any(|denial| denial.covers(access, dir))
     }
 }

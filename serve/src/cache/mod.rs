@@ -31,6 +31,8 @@ const SCHEMAS_DIR: &str = "schemas";
 pub(crate) const CHECKSUMS_DIR: &str = "checksums";
 /// The subfolder in which `denobridge_scripts` stores script schemas.
 const DESCRIPTIONS_DIR: &str = "descriptions";
+/// The subfolder in which `denobridge_deno` stores the read grants of npm packages.
+const DEPENDENCIES_DIR: &str = "dependencies";
 
 /// Returns the user's cache folder, which may not exist yet.
 pub fn root(environment: &Environment) -> Option<PathBuf> {
@@ -40,12 +42,12 @@ pub fn root(environment: &Environment) -> Option<PathBuf> {
 /// The subfolder for the downloaded documentation of providers.
 pub(crate) const DOCS_DIR: &str = "docs";
 
-/// Removes cached schemas, documentation and checksums, and returns the size of each removed file.
+/// Removes cached schemas, documentation, checksums and read grants, and returns the size of each removed file.
 ///
 /// Deno and the script library stay: running scripts use them, and restoring Deno needs the network.
 pub fn clean(root: &Path) -> io::Result<Vec<u64>> {
     let mut sizes = Vec::new();
-    for name in [SCHEMAS_DIR, CHECKSUMS_DIR, DESCRIPTIONS_DIR, DOCS_DIR] {
+    for name in [SCHEMAS_DIR, CHECKSUMS_DIR, DESCRIPTIONS_DIR, DEPENDENCIES_DIR, DOCS_DIR] {
         for file in CacheDir(root.join(name)).files()? {
             file.remove()?;
             sizes.push(file.size);

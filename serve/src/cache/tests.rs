@@ -251,11 +251,12 @@ fn clean_keeps_open_and_unrelated_files() {
     let entry = fixture.saved_entry();
     let open = entry.open().unwrap();
     fixture.write(&format!("cache/descriptions/{}.json", Checksum::of(b"")), "[]");
+    fixture.write(&format!("cache/dependencies/{}.json", Checksum::of(b"")), "{ }");
     let spared = ["cache/notes.txt", "cache/schemas/mine.json", "cache/deno/v2.1.4/deno"];
     for file in spared {
         fixture.write(file, "");
     }
-    assert_eq!(clean(&fixture.path("cache")).unwrap(), [6, 2]);
+    assert_eq!(clean(&fixture.path("cache")).unwrap(), [6, 2, 3]);
     assert_eq!(read_entry(&entry), None);
     assert_eq!(io::read_to_string(open).unwrap(), "schema");
     assert!(spared.iter().all(|file| fixture.path(file).exists()));

@@ -2,13 +2,14 @@
 
 use super::ScriptEntry;
 use crate::command::{Permissions, RunMode, arguments_with_flags};
-use crate::dependencies::DependencyQuery;
+use crate::dependencies::{DependencyGrants, DependencyQuery};
 use crate::dev_tools::DevTools;
 use crate::error::ScriptErrorKind;
 use crate::http::Transport;
 use crate::imports::ScriptImports;
 use crate::install::cache_folder;
 use crate::log::{LogLevel, LogSink};
+use crate::permission::PermissionRule;
 use crate::pool::PoolOptions;
 use crate::process::{LaunchSpec, ProcessActivity, ScriptProcess};
 use crate::release::ReleaseDir;
@@ -38,7 +39,7 @@ struct CommandLine {
     arguments: Vec<OsString>,
     environment: Vec<(OsString, OsString)>,
     /// The grants for the files of npm packages, which `arguments` includes.
-    dependency_grants: Vec<String>,
+    dependency_grants: DependencyGrants,
 }
 
 impl ScriptEntry {
@@ -115,7 +116,7 @@ impl ScriptEntry {
             arguments.push(flag.map_err(|error| ScriptErrorKind::UnusablePath { reason: error.to_string() })?);
         }
 
-        self.apply_dev_tools(&mut arguments, &mut environment, &dependency_grants, log).await?;
+        self.apply_dev_tools(&mut arguments, &mut environment, &dependency_grants.entries, log).await?;
         arguments.extend(script);
 
         Ok(LaunchSpec {
@@ -123,6 +124,7 @@ impl ScriptEntry {
             arguments,
             working_dir: self.working_dir.clone(),
             permissions: self.spec.permissions.clone(),
+            dependency_grants,
             inherited: self.spec.inherited.clone(),
             environment,
             configuration: Arc::clone(&self.pool.options.configuration),
@@ -184,7 +186,7 @@ impl ScriptEntry {
         };
         environment.extend_from_slice(&self.spec.environment);
 
-        let mut dependency_grants = Vec::new();
+        let mut dependency_grants = DependencyGrants::default();
         let mut flags = [permissions.flags(working_dir), import_flags.clone()].concat();
         let reads_everything = flags.iter().any(|flag| flag == "--allow-all" || flag == "--allow-read");
         if !reads_everything || self.pool.dev_tools.recorder.is_some() {
@@ -195,10 +197,11 @@ impl ScriptEntry {
                 flags: &flags,
                 environment: &environment,
             };
-            dependency_grants = query.grants(self.pool.options.limits.start).await;
+            let is_denied = |file: &Path| permissions.denies(&PermissionRule::new("read", file.to_str()), working_dir);
+            dependency_grants = query.grants(self.pool.options.limits.start, is_denied).await;
 
             let mut permissions = permissions.clone();
-            permissions.allow.extend_from_slice(&dependency_grants);
+            permissions.allow.extend_from_slice(&dependency_grants.entries);
             flags = [permissions.flags(working_dir), import_flags].concat();
         }
 

@@ -1,6 +1,7 @@
 //! Explains why a script failed to load.
 
 use denobridge_core::hinted::Hinted;
+use denobridge_deno::dependencies::DependencyGrants;
 use denobridge_deno::permission::PermissionDenial;
 use serde::Deserialize;
 
@@ -18,7 +19,7 @@ pub(super) struct ScriptFailure {
 
 impl ScriptFailure {
     /// Returns the message that follows the script's name.
-    pub(super) fn to_message(&self) -> String {
+    pub(super) fn to_message(&self, grants: &DependencyGrants) -> String {
         let location = self.at.as_ref().map(|at| format!("\n  at {at}")).unwrap_or_default();
         let denial = PermissionDenial::find(&self.message);
 
@@ -28,7 +29,9 @@ impl ScriptFailure {
                 return format!("the script imports code from {host}, which Deno does not allow by default{location}");
             }
             Some(denied) => {
-                format!("the script requires the `{}` permission at load time{location}", denied.allow_entry())
+                let entry = denied.allow_entry();
+                let explanation = grants.explain(denied).map(|text| format!("\n{text}.")).unwrap_or_default();
+                format!("the script requires the `{entry}` permission at load time{location}{explanation}")
             }
             // Deno's load errors already include the location.
             None if self.at.as_ref().is_some_and(|at| self.message.contains(at.as_str())) => self.message.clone(),
@@ -95,7 +98,11 @@ mod tests {
             let message = format!("Cannot find module {details}");
             let failure = ScriptFailure { message, at: None, library: None, variables: Vec::new() };
 
-            assert_eq!(failure.to_message().contains("install scripts"), expected, "{details}");
+            assert_eq!(
+                failure.to_message(&DependencyGrants::default()).contains("install scripts"),
+                expected,
+                "{details}"
+            );
         }
     }
 }

@@ -22,7 +22,7 @@ use super::fingerprint::ModuleRoots;
 use super::{CollectError, Collector, LIMIT_VARIABLE, Outcome};
 use denobridge_deno::certificates::share_trust;
 use denobridge_deno::command::{ConfigurationFile, Location, Permissions, RunMode};
-use denobridge_deno::dependencies::DependencyQuery;
+use denobridge_deno::dependencies::{DependencyGrants, DependencyQuery};
 use denobridge_deno::error::{ProcessExit, RecentOutput};
 use denobridge_deno::imports::{Project, ScriptImports};
 use denobridge_deno::permission::{DEFAULT_IMPORT_HOSTS, HOME_VARIABLE};
@@ -123,6 +123,7 @@ struct CollectorProcess {
     reports: MessageReader<ChildStdout>,
     tail: Arc<OutputTail>,
     reader: JoinHandle<()>,
+    grants: DependencyGrants,
     /// Keeps the release's temporary files alive while the process runs.
     _release: Option<PreparedRelease>,
 }
@@ -183,12 +184,13 @@ impl CollectorProcess {
             flags: &flags,
             environment: release.as_ref().map_or(&[], |release| &release.environment),
         };
-        let mut allow = tokio::select! {
-            grants = query.grants(options.limit) => grants,
+        let grants = tokio::select! {
+            grants = query.grants(options.limit, |_| false) => grants,
             () = call.cancellation().cancelled() => return Err(CollectError::Cancelled),
         };
 
         // The collector replaces the home directory and revokes this grant before it loads a script.
+        let mut allow = grants.entries.clone();
         allow.push(format!("env={HOME_VARIABLE}"));
         let permissions = Permissions { allow, ..Permissions::default() };
         let sandbox = Sandbox::new(program, RunMode::Run, &permissions, |_| None).await;
@@ -223,7 +225,7 @@ impl CollectorProcess {
         let tail = Arc::new(OutputTail::default());
         let reader = tokio::spawn(drain_stderr(spawned.child.stderr.take(), Arc::clone(&tail)));
         let reports = MessageReader { output: spawned.child.stdout.take(), mark, line: Vec::new(), rest: Vec::new() };
-        Ok(Self { spawned, reports, tail, reader, _release: release })
+        Ok(Self { spawned, reports, tail, reader, grants, _release: release })
     }
 
     /// Reads `count` outcomes, or fewer if the next script needs a new process.
@@ -243,7 +245,7 @@ impl CollectorProcess {
                 Ok(CollectorMessage::Told(_, ScriptReport::Disturbed)) if !outcomes.is_empty() => break,
                 Ok(CollectorMessage::Told(index, report)) if index == outcomes.len() => {
                     in_script = false;
-                    outcomes.push(report_to_outcome(report, limit));
+                    outcomes.push(report_to_outcome(report, limit, &self.grants));
                 }
                 // Treat an early end or an out-of-order report like an exit.
                 Ok(CollectorMessage::Done | CollectorMessage::Told(..)) => {
@@ -401,7 +403,7 @@ impl<R: AsyncRead + Unpin> MessageReader<R> {
     }
 }
 
-fn report_to_outcome(reported: ScriptReport, limit: Duration) -> Outcome {
+fn report_to_outcome(reported: ScriptReport, limit: Duration, grants: &DependencyGrants) -> Outcome {
     match reported {
         ScriptReport::Described(response) => match serde_json::from_value(response) {
             Ok(description) => Outcome::Described(Box::new(description)),
@@ -413,7 +415,7 @@ fn report_to_outcome(reported: ScriptReport, limit: Duration) -> Outcome {
             let hint = "check that the script finishes loading and responds to `health` and `schema`";
             Outcome::Failed(Hinted::new(timeout_message(limit)).or_hint(hint).to_string())
         }
-        ScriptReport::Failed(failure) => Outcome::Failed(failure.to_message()),
+        ScriptReport::Failed(failure) => Outcome::Failed(failure.to_message(grants)),
     }
 }
 

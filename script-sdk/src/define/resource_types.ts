@@ -87,7 +87,10 @@ export type WriteResult<TState> = [TState] extends [never]
 
 /** The result of `read`. An omitted field keeps its stored value. */
 export interface RefreshResult<TProps, TState> {
-  /** The ID to store after an import. In a refresh, a different ID only warns. */
+  /**
+   * The ID to store after an import, if a second `read` finds the object under
+   * it. In a refresh, a different ID only warns.
+   */
   id?: ObjectId;
   /** Set to `false` if the object is gone. */
   exists?: boolean;

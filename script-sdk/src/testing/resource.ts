@@ -466,8 +466,7 @@ export class ResourceUnderTest<
     const refreshed = { ...stored };
 
     const id = normalizeId(response.id) ?? stored.id;
-    if (isImport) refreshed.id = id;
-    if (id !== refreshed.id) {
+    if (id !== stored.id && !isImport) {
       this.warnings.push({
         severity: "warning",
         summary: "The returned ID was not stored",
@@ -479,8 +478,19 @@ export class ResourceUnderTest<
       const rules = Rules.of(schema, part);
       refreshed[part] = rules.mergeRead(stored[part], response[part]);
     }
+    if (id === stored.id || !isImport) return refreshed;
 
-    return refreshed;
+    const candidate = { ...refreshed, id };
+    return await this.#isConfirmed(candidate) ? candidate : refreshed;
+  }
+
+  /** Whether a refresh would find an imported object, and keep its ID. */
+  async #isConfirmed(object: StoredObject): Promise<boolean> {
+    const params = { ...object, props: object.props ?? {} };
+    const response = await call(this.#provider, "read", params, this.#options);
+
+    const id = normalizeId(response.id) ?? object.id;
+    return response.exists !== false && id === object.id;
   }
 
   /**

@@ -240,7 +240,7 @@ pub struct ReadParams {
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct Found {
-    /// The ID to store after an import. In any other read, a different ID only causes a warning.
+    /// The ID to store after an import, if a second read confirms it. In a refresh, a different ID only warns.
     #[schemars(extend("type" = ["string", "number", "null"]))]
     pub id: Option<String>,
     /// `false` if the object no longer exists. Its props and state are then ignored.

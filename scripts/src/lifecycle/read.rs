@@ -1,8 +1,8 @@
 //! Refreshes an object with the script's `read`.
 
-use denobridge_core::Diagnostic;
 use denobridge_core::cty::{Path, Value};
 use denobridge_core::hinted::Hinted;
+use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::erased::Read;
 use denobridge_framework::{Context, Outcome};
 use serde_json::Value as Json;
@@ -36,13 +36,10 @@ pub(super) async fn read(context: &Context, script: &Script, request: Read<'_>) 
         return Ok(Outcome::of(state));
     }
 
-    let request = ReadRequest {
-        id: object::to_json(&state, "id"),
-        props: if imported_without_props { Json::Null } else { props_json(&state) },
-        state: object::to_json(&state, "state"),
-        sensitive_state: object::to_json(&state, "sensitive_state"),
-        revision: script.shares_reads.then(revision::current),
-    };
+    let mut request = read_request(script, &state);
+    if imported_without_props {
+        request.props = Json::Null;
+    }
     let call = script.call(context, &request, Scope::of(&state));
 
     let (response, mut diagnostics) = call.request().await?;
@@ -69,13 +66,52 @@ pub(super) async fn read(context: &Context, script: &Script, request: Read<'_>) 
     if !private.contains(IMPORTED_KEY) {
         diagnostics.extend(changed_id_warning(&call, &response, &state));
     } else if let Some(id) = response.id().map_err(|error| call.invalid_response(&error))? {
-        refreshed = refreshed.with_attribute("id", Value::string(id));
+        match with_confirmed_id(context, script, refreshed, &id).await {
+            Ok(object) => refreshed = object,
+            Err(errors) => return Ok(Outcome::failed(errors)),
+        }
     }
 
     // A successful read completes an import, and shows that a partially created object is readable.
     private.remove(IMPORTED_KEY);
     partial_create::clear(private);
     Ok(Outcome { state: Some(refreshed), diagnostics })
+}
+
+fn read_request(script: &Script, object: &Value) -> ReadRequest {
+    ReadRequest {
+        id: object::to_json(object, "id"),
+        props: props_json(object),
+        state: object::to_json(object, "state"),
+        sensitive_state: object::to_json(object, "sensitive_state"),
+        revision: script.shares_reads.then(revision::current),
+    }
+}
+
+/// Gives an imported object the ID that `read` returned, if a refresh would find the object under that ID.
+///
+/// A script that spreads an API's object can return an ID that it does not use itself.
+async fn with_confirmed_id(context: &Context, script: &Script, object: Value, id: &str) -> Result<Value, Diagnostics> {
+    let given = attribute(&object, "id").as_str().unwrap_or_default();
+    if given == id {
+        return Ok(object);
+    }
+
+    let candidate = object.clone().with_attribute("id", Value::string(id));
+    let request = read_request(script, &candidate);
+    let call = script.call(context, &request, Scope::of(&candidate));
+
+    let (response, diagnostics) = call.request().await.unwrap_or_else(|error| (Response::default(), error.into()));
+    if diagnostics.has_errors() {
+        let message = format!("returned the ID {id:?} for the import of {given:?}, but failed to read that ID.");
+        let hint = "if the object's ID is the imported one, omit `id` from the result of \"read\"";
+        let error = call.contract_violation(Hinted::new(message).or_hint(hint).spaced());
+        return Err([error].into_iter().chain(diagnostics).collect());
+    }
+
+    let exists = !response.is_empty() && response.get_bool("exists").is_ok_and(|exists| exists != Some(false));
+    let keeps_id = response.id().is_ok_and(|returned| returned.is_none_or(|returned| returned == id));
+    Ok(if exists && keeps_id { candidate } else { object })
 }
 
 /// Returns a warning if the response has another ID than `state`.
@@ -87,8 +123,7 @@ fn changed_id_warning(call: &ScriptCall<'_>, response: &Response, state: &Value)
     };
 
     let message = format!("returned {returned} from \"read\", but the object keeps the ID {stored:?}.");
-    let hint = "return another `id` only for an import. To store a new ID, remove the resource from the state and \
-                import it";
+    let hint = "omit `id` from the result of \"read\", or return the ID that it receives";
     let problem = call.contract_violation(Hinted::new(message).or_hint(hint).spaced());
     Some(Diagnostic::warning("The returned ID was not stored", problem.detail))
 }

@@ -20,7 +20,7 @@ import {
 import { exportWithFixes, type Fixes } from "./fixes.ts";
 import { toJsonSchema } from "./json_schema.ts";
 import { callUpdate, OPTIONAL_METHODS, registerWrapper } from "./lifecycle.ts";
-import { watchMissingOutputs } from "./missing_outputs.ts";
+import { hasOwnOutputs, watchMissingOutputs } from "./missing_outputs.ts";
 import { normalizeId } from "./object_id.ts";
 import { SchemaCursor } from "./schema_cursor.ts";
 import { parseLeniently, parseOutput, toInput } from "./lenient.ts";
@@ -264,7 +264,8 @@ class CheckedResource {
   ): Promise<ResultOf<"delete">> {
     const parsedProps = await this.#parseStoredProps(props);
     const parsedState = await this.#parseStoredState(state);
-    watchMissingOutputs(this.#stateSchema, parsedState, context);
+    const hasOutputs = hasOwnOutputs(state, props);
+    watchMissingOutputs(this.#stateSchema, parsedState, hasOutputs, context);
 
     return await this.#methods.delete!(id, parsedProps, parsedState, context);
   }

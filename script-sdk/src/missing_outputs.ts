@@ -1,5 +1,6 @@
 /**
- * Detects a `delete` that relies on an output that the state lacks.
+ * Detects a `delete` that relies on an output that a failed create never
+ * returned.
  *
  * @module
  */
@@ -8,28 +9,42 @@ import type { CallContext } from "./context.ts";
 import { isRecord } from "./diagnostics.ts";
 import { type DescribingSchema, toJsonSchema } from "./json_schema.ts";
 import { SchemaCursor } from "./schema_cursor.ts";
+import { getChild, toRecord } from "./values.ts";
 
 /**
  * Warns when the script reads a required output that is absent from `state`.
  * The types promise a value, so the script probably deletes the wrong target.
+ *
+ * An object that has other outputs is probably only older than this one, unless
+ * `read` cannot return it.
  */
 export function watchMissingOutputs(
   stateSchema: DescribingSchema | undefined,
   state: unknown,
+  hasOutputs: boolean,
   context: CallContext,
 ): void {
   try {
     const exported = stateSchema && toJsonSchema(stateSchema, "output");
-    watchFields(SchemaCursor.of(exported), state, context, "state");
+    watchFields(SchemaCursor.of(exported), state, hasOutputs, context, "state");
   } catch {
     // A schema that cannot be exported must not block a destroy.
   }
+}
+
+/** Whether a stored state has a value that does not come from a prop. */
+export function hasOwnOutputs(state: unknown, props: unknown): boolean {
+  return Object.entries(toRecord(state)).some(([name, value]) => {
+    if (name === "sensitive") return hasOwnOutputs(value, props);
+    return value != null && getChild(props, name) == null;
+  });
 }
 
 /** Watches the object at `path`, and the objects inside it. */
 function watchFields(
   schema: SchemaCursor,
   state: unknown,
+  hasOutputs: boolean,
   context: CallContext,
   path: string,
 ): void {
@@ -39,8 +54,11 @@ function watchFields(
   const missing = new Set<string | symbol>();
   for (const field of schema.fields) {
     const child = schema.child(field);
-    watchFields(child, state[field], context, `${path}.${field}`);
-    if (!(field in state) && schema.requires(field)) missing.add(field);
+    watchFields(child, state[field], hasOutputs, context, `${path}.${field}`);
+
+    const isMissing = !(field in state) && schema.requires(field);
+    const mayBeNew = hasOutputs && !child.is("x-unreadable");
+    if (isMissing && !mayBeNew) missing.add(field);
   }
 
   // A host may omit the group if every secret is optional and unset.

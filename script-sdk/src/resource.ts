@@ -25,7 +25,7 @@ import {
   getLifecycleWarnings,
   unwrapMethods,
 } from "./lifecycle.ts";
-import { watchMissingOutputs } from "./missing_outputs.ts";
+import { hasOwnOutputs, watchMissingOutputs } from "./missing_outputs.ts";
 import { normalizeId } from "./object_id.ts";
 import {
   facts,
@@ -69,7 +69,7 @@ export type FindResult<TID = string> =
   | undefined
   | void;
 
-/** The return value of `read`. Only an import stores its `id`. */
+/** The return value of `read`. Only an import can store its `id`. */
 export type ReadResult<TProps, TState> =
   | Diagnostics
   | (
@@ -499,7 +499,8 @@ async function handleDelete(
   if (!script.delete) throw RpcError.methodNotFound("delete");
 
   const state = joinSensitive(params.state, params.sensitiveState);
-  watchMissingOutputs(stateSchema, state, context);
+  const hasOutputs = hasOwnOutputs(state, params.props);
+  watchMissingOutputs(stateSchema, state, hasOutputs, context);
 
   const returned = await script.delete(params.id, params.props, state, context);
   checkClassResults("delete", [returned], context);

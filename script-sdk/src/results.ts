@@ -13,7 +13,7 @@ import { takeDiagnostics } from "./wire.ts";
 /** The test for each type of field. A schema or the host checks `any`. */
 const TYPES = {
   any: () => true,
-  boolean: (value) => typeof value === "boolean",
+  boolean: (value) => value === undefined || typeof value === "boolean",
   // A condition such as `props.zone && hasMoved` can yield any falsy value.
   "boolean or null": (value) => !value || value === true,
   "string or number": (value) =>

@@ -87,6 +87,8 @@ export interface Violation {
   message: string;
   /** Whether the rule also runs on a value of the wrong type. */
   isUnconditional: boolean;
+  /** Advice that depends on the plan, so two equal issues may differ in it. */
+  hint?: string;
 }
 
 /** The fields that Zod, Valibot and ArkType add to an issue. */
@@ -310,6 +312,11 @@ function getMessageWithoutValue(issue: DetailedIssue): string {
   );
 }
 
+/** Returns the message of an issue, followed by its hint. */
+export function formatViolation({ message, hint }: Violation): string {
+  return hint ? `${message}\n\nhint: ${hint}` : message;
+}
+
 /** Converts an issue to an error. Only an issue below `root` gets a path. */
 export function toDiagnostic(
   issue: Violation,
@@ -321,7 +328,7 @@ export function toDiagnostic(
   return {
     severity: "error",
     summary: SUMMARY,
-    detail: issue.message,
+    detail: formatViolation(issue),
     propPath: hasPath ? [root, ...path] : undefined,
   };
 }

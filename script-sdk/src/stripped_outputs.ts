@@ -17,7 +17,7 @@ const inputCursors = new WeakMap<Schema, SchemaCursor>();
 
 /**
  * Warns about a stripped field that differs from a missing output only in case
- * or underscores. If the object `lacksId`, also warns about a stripped `id`.
+ * or underscores. If the object `lacksId`, also warns about a returned `id`.
  */
 export function checkStrippedOutputs(
   schema: Schema,
@@ -31,7 +31,9 @@ export function checkStrippedOutputs(
   inputCursors.set(schema, cursor);
 
   const problems = findMisspellings(cursor, returned, parsed);
-  if (lacksId && isStripped(cursor, returned, parsed, "id")) {
+  const declaresId = cursor.fields.includes("id");
+  const hasIdOutput = declaresId && getChild(returned, "id") != null;
+  if (lacksId && (hasIdOutput || isStripped(cursor, returned, parsed, "id"))) {
     problems.push(
       "`create` returned `id` inside `state`, so the object has a random ID.\n\n" +
         "hint: return `{ id, state }`",
@@ -71,7 +73,7 @@ function findMisspellings(
     }
 
     const field = cursor.fields.find((name) => fold(name) === fold(key));
-    if (field === undefined || getChild(returned, field) != null) return [];
+    if (field === undefined || field in returned) return [];
 
     // The schema may have renamed the field itself.
     const output = getChild(parsed, field);

@@ -10,6 +10,7 @@ import type { PlainObject } from "./provider.ts";
 import {
   createPropsCheck,
   findViolations,
+  formatViolation,
   type Schema,
   type Violation,
 } from "./schema.ts";
@@ -79,7 +80,10 @@ export function toValidateResponse(verdict: Verdict): PlainObject {
   }
 
   return {
-    issues: verdict.issues.map(({ path, message }) => ({ path, message })),
+    issues: verdict.issues.map((issue) => ({
+      path: issue.path,
+      message: formatViolation(issue),
+    })),
     unchecked: verdict.unchecked.map(({ path, isShallow = false }) => ({
       path,
       shallow: isShallow,
@@ -114,8 +118,9 @@ export async function validateKnown(
     );
     if (verdict.issues.length > 0) return verdict;
 
+    const hint = explainEarlyRule(unknownPaths, path);
     for (const issue of await runObjectRules(schema, value, unknownPaths)) {
-      verdict.issues.push({ ...issue, path: [...path, ...issue.path] });
+      verdict.issues.push({ ...issue, path: [...path, ...issue.path], hint });
     }
     return verdict;
   }
@@ -149,7 +154,7 @@ export async function selectNewIssues(
   const stored = joinProps(currentProps, getChild(nextProps, "writeOnly"));
   const current = await validateKnown(schema, stored, []);
 
-  return issues.filter((issue) => {
+  return issues.filter(({ hint: _, ...issue }) => {
     const currentValue = getAtPath(currentProps, issue.path);
     const nextValue = getAtPath(nextProps, issue.path);
     if (currentValue === undefined) return true;
@@ -157,6 +162,20 @@ export async function selectNewIssues(
 
     return !current.issues.some((other) => isSameJson(other, issue));
   });
+}
+
+/** Explains why the rule of the object at `path` ran before the apply. */
+function explainEarlyRule(
+  unknownPaths: readonly Path[],
+  path: string[],
+): string | undefined {
+  // A plan lacks the write-only props, although they are known.
+  const unknown = unknownPaths
+    .map((steps) => [...path, ...steps].join("."))
+    .find((name) => name !== "writeOnly");
+
+  return unknown &&
+    `\`${unknown}\` is unknown until the apply. A rule of the schema waits for the apply when it reads that prop`;
 }
 
 /** Returns the Zod object or array that parses `value` first, if there is one. */

@@ -36,11 +36,24 @@ Deno.test("only an import stores the ID from read", async () => {
   }
 });
 
+Deno.test("an import keeps its ID if read cannot find the returned one", async () => {
+  const provider = resource(Props).methods({
+    create,
+    read: ({ id }) => id === "ops" ? { id: 7 } : { exists: false },
+  });
+
+  const imported = underTest(provider);
+  await imported.import("ops");
+
+  equal(imported.id, "ops");
+});
+
 Deno.test("delete warns about a missing output that it uses", async () => {
   const cases: [object, (state: State) => unknown, RegExp?][] = [
     [{}, (state) => state.location + state.location, /`state\.location`/],
     [{}, (state) => state.sensitive.token, /`state\.sensitive\.token`/],
     [{ location: "a" }, (state) => state.location],
+    [{ note: "a" }, (state) => state.location ?? "added later"],
     [{}, (state) => state.note],
     [{}, (state) => [structuredClone(state), JSON.stringify({ ...state })]],
     [{}, (state) => "location" in state && state.location],

@@ -95,7 +95,7 @@ const ROWS: Record<ResultName, [Reporter, object, string?]> = {
 
 const INVALID_VALUES: Record<string, unknown[]> = {
   any: [],
-  boolean: [undefined, null, 0, "false"],
+  boolean: [null, 0, "false"],
   "boolean or null": [1, "true"],
   "string or number": [{}, ""],
   "Date or Unix time in seconds": ["soon", new Date(NaN)],
@@ -163,16 +163,16 @@ Deno.test("one warning names all unknown fields", async () => {
   match(reported, /the fields `a`, `b`/);
 });
 
-Deno.test("a stripped ID warns if create gave none", async () => {
+Deno.test("an ID in the state warns if create gave none", async () => {
   const create = ofResource("create");
   const state = { id: "a" };
 
   match(await create({ state }), /^warning: .*`id` inside `state`/);
   equal(await create({ id: "a", state }), "");
-  equal(
-    await ofResource("create", z.object({ id: z.string() }))({ state }),
-    "",
-  );
+
+  const declaring = ofResource("create", z.object({ id: z.string() }));
+  match(await declaring({ state }), /^warning: .*`id` inside `state`/);
+  equal(await declaring({ id: "a", state }), "");
 
   const reporting = resource(Props, State).methods({
     async create({ reportId }) {

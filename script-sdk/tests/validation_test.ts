@@ -303,7 +303,10 @@ Deno.test("a nested rule reports its path and message", async () => {
     },
   );
 
-  deepEqual(response.issues, [{ path: ["pages", "0"], message: "Too small" }]);
+  const message =
+    "Too small\n\nhint: `pages.0.id` is unknown until the apply. " +
+    "A rule of the schema waits for the apply when it reads that prop";
+  deepEqual(response.issues, [{ path: ["pages", "0"], message }]);
 });
 
 Deno.test("a rule waits for write-only props that the plan lacks", async () => {

@@ -18,7 +18,7 @@ use crate::client::response::Response;
 use crate::client::runtime::file_version;
 use crate::client::{Scope, Script, ScriptCall, ScriptMethod, ScriptRunner, attribute, values};
 
-/// The edits of a generic resource's script since the last apply. A typed resource has none.
+/// The edits of a script since the last apply. A typed resource only reports new write-only props.
 #[derive(Default)]
 pub(crate) struct ScriptEdits {
     /// The run settings whose attributes changed.
@@ -26,6 +26,15 @@ pub(crate) struct ScriptEdits {
     /// Whether the script runs differently. An edited attribute may only be spelled differently.
     pub has_new_settings: bool,
     pub has_new_code: bool,
+    /// Whether the configuration sets write-only props that the script lacked when it created the object.
+    pub has_new_write_only_props: bool,
+}
+
+impl ScriptEdits {
+    /// Returns `true` if the server may have any write-only values for `prior`, as after an import.
+    fn lacks_record(&self, prior: &Value) -> bool {
+        write_only::lacks_record(prior) && !self.has_new_write_only_props
+    }
 }
 
 /// The state of a plan after [`plan_writes`].
@@ -83,7 +92,7 @@ pub(crate) async fn plan_with_script(
     let mut lifecycle = script.declared.unwrap_or_default();
 
     // A missing record never replaces an object. Without `update`, the write-only props are only recorded.
-    let lacks_record = plan.kind() == PlanKind::Update && write_only::lacks_record(plan.prior());
+    let lacks_record = plan.kind() == PlanKind::Update && edits.lacks_record(plan.prior());
     let only_records = lacks_record
         && writes.is_required
         && can_run
@@ -352,7 +361,7 @@ fn require_replacement(plan: &mut PlanEdit, lifecycle: Lifecycle, edits: &Script
     changed.extend(["props", WRITE_ONLY_VERSION].into_iter().filter(|name| is_attribute_changed(plan, name)));
 
     let replaces_unedited = lifecycle.always_plans || !lifecycle.updates;
-    if changed == [WRITE_ONLY_VERSION] && write_only::lacks_record(plan.prior()) && !replaces_unedited {
+    if changed == [WRITE_ONLY_VERSION] && edits.lacks_record(plan.prior()) && !replaces_unedited {
         return;
     }
 

@@ -46,15 +46,16 @@ pub(crate) fn plan_warning(plan: &PlanEdit, props: &Value, updates: bool) -> Opt
         return None;
     }
 
-    let (summary, effect) = if updates {
-        (FIRST_SEND_SUMMARY, "The configured values may overwrite those on the server.")
-    } else {
-        let effect = "The script has no \"update\", so the server may have different values. To apply the configured \
-                      ones, replace the object.";
-        (FIRST_RECORD_SUMMARY, effect)
-    };
-    let detail = format!("The state has no record of the object's write-only values, as after an import. {effect}");
-    Some(Diagnostic::warning(summary, detail))
+    let cause = "The state has no record of the object's write-only values, as after an import.";
+    if updates {
+        let detail = format!("{cause} The configured values may overwrite those on the server.");
+        return Some(Diagnostic::warning(FIRST_SEND_SUMMARY, detail));
+    }
+
+    let message = format!("{cause} The script has no \"update\", so the server may have different values.");
+    let hint = "to apply the configured values, replace the object with `terraform apply -replace=ADDRESS`, or set \
+                `deleteBeforeReplace` and run `pulumi up --replace URN`";
+    Some(Diagnostic::warning(FIRST_RECORD_SUMMARY, Hinted::new(message).or_hint(hint).spaced()))
 }
 
 /// Stores the names of the values in `props` until the update is applied.

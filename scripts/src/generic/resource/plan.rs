@@ -66,6 +66,7 @@ async fn plan_with_script(context: &Context, edit: &mut PlanEdit) -> Result<Plan
         attributes: SCRIPT_ATTRIBUTES.into_iter().filter(|name| is_attribute_changed(edit, name)).collect(),
         has_new_settings: has_new_settings(&script, edit.prior()),
         has_new_code: script_digest::has_changed(edit.prior(), plan::subject(edit)),
+        has_new_write_only_props: false,
     };
     plan::plan_with_script(context, &script, edit, writes, &edits).await
 }

@@ -124,7 +124,12 @@ pub(super) fn same_id_error(script: &Script, id: &str) -> Diagnostic {
             tool.executable_name()
         ),
     };
-    exists_error(message, hint)
+    exists_error(message, with_import_hint(script, id, &hint))
+}
+
+/// Adds the fix for a state entry that has the same ID on another server.
+fn with_import_hint(script: &Script, id: &str, hint: &str) -> String {
+    format!("{hint}. Only if the new object is on another server, {}", import_step(script, id))
 }
 
 pub(super) fn stored_id_error(script: &Script, id: &str) -> Diagnostic {
@@ -134,7 +139,7 @@ pub(super) fn stored_id_error(script: &Script, id: &str) -> Diagnostic {
     );
     let fix = if tool(script) == Tool::Pulumi { "set `deleteBeforeReplace`" } else { "remove `create_before_destroy`" };
     let hint = format!("to replace the object, {fix}");
-    exists_error(message, hint)
+    exists_error(message, with_import_hint(script, id, &hint))
 }
 
 pub(super) fn unchecked_id_warning(id: &str, mut reason: Hinted) -> Diagnostic {

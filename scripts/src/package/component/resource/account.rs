@@ -88,9 +88,9 @@ fn collect_settings(properties: &[Property], object: &Value, parent_replaces: bo
 
 /// Fails if a setting differs from the object's record. An accepted value is recorded instead.
 pub(super) fn check(context: &Context, state: &Value, private: &mut PrivateData) -> Result<(), Diagnostic> {
-    // The create of a replacement can receive the private data of the old object.
+    // Terraform gives the private data of a replacement's plan to both its create and its delete, so the record stays.
     if state.is_null() {
-        private.remove(RECORD_KEY);
+        return Ok(());
     }
 
     let Some(data) = context.provider_data::<PackageData>() else { return Ok(()) };
@@ -111,6 +111,11 @@ pub(super) fn check(context: &Context, state: &Value, private: &mut PrivateData)
         return store(context, private);
     }
     Err(changed_settings_error(&changed, data.scripts.ownership.tool()))
+}
+
+/// Removes the record of the object that a create replaces.
+pub(super) fn clear(private: &mut PrivateData) {
+    private.remove(RECORD_KEY);
 }
 
 /// Records the current settings. An unset or unknown setting keeps its entry, and a secret or unmarked one loses it.

@@ -104,6 +104,9 @@ impl TypedResource {
             let origin = if adopted.is_some() { Origin::Import } else { Origin::Create };
             diagnostics.extend(origin.store(private).err());
         }
+        if prior.is_null() {
+            diagnostics.extend(self.start_created_props(adopted.is_some(), private).err());
+        }
 
         // A new object must be stored in the state even if a later step fails.
         let method = method.name();

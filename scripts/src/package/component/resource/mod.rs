@@ -4,6 +4,7 @@ mod account;
 mod apply;
 mod change;
 mod contents;
+mod created_props;
 mod lost_props;
 mod move_state;
 mod plan;
@@ -108,6 +109,8 @@ impl ErasedResource for TypedResource {
 
     async fn create(&self, context: &Context, request: Create<'_>) -> Outcome {
         let Create { config, planned, private } = request;
+        account::clear(private);
+
         self.update(context, Update { config, prior: Value::null(Type::Dynamic), planned, private }).await
     }
 
@@ -144,6 +147,9 @@ impl ErasedResource for TypedResource {
         // A failed create can leave an object, but a failed update does not show that the account has one.
         if outcome.state.is_some() && (operation == "create" || !outcome.diagnostics.has_errors()) {
             outcome.diagnostics.extend(account::store(context, private).err());
+        }
+        if let Some(object) = &outcome.state {
+            outcome.diagnostics.extend(self.extend_created_props(object, private).err());
         }
         self.record_props(outcome, private)
     }

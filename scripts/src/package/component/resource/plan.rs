@@ -155,7 +155,7 @@ impl TypedResource {
         }
 
         let mut diagnostics = response.diagnostics;
-        if layout.tracks_write_only_props() {
+        if layout.tracks_write_only_props() && !self.adds_write_only_props(plan) {
             let write_only_props = layout.write_only_props(&config);
             diagnostics.extend(write_only_plan::plan_warning(plan, &write_only_props, self.lifecycle().updates));
         }
@@ -224,7 +224,9 @@ impl TypedResource {
         let mut script_plan = object::start_plan(config, prior, proposed, plan.private.clone());
 
         let writes = plan_writes(&script.runner, &mut script_plan)?;
-        let mut response = plan_with_script(context, &script, &mut script_plan, writes, &ScriptEdits::default())
+        let edits =
+            ScriptEdits { has_new_write_only_props: self.adds_write_only_props(plan), ..ScriptEdits::default() };
+        let mut response = plan_with_script(context, &script, &mut script_plan, writes, &edits)
             .await
             .map_err(|error| self.component.layout.remap_diagnostics(error.into()))?;
 

@@ -47,7 +47,7 @@ fn has_former_names(shape: &Shape) -> bool {
 }
 
 /// Finds a property of the outermost objects in `shape`, by its current name or else by a former one.
-fn find_property<'s>(shape: &'s Shape, name: &str) -> Option<&'s Property> {
+pub(super) fn find_property<'s>(shape: &'s Shape, name: &str) -> Option<&'s Property> {
     let mut properties = shape.declared_objects().into_iter().flatten();
     let had_name =
         |property: &&Property| property.metadata.former_names.iter().any(|former| normalize(former) == normalize(name));

@@ -144,7 +144,7 @@ impl TypedResource {
         Some(Diagnostic::warning("The object may still exist", Hinted::new(message).or_hint(hint).spaced()))
     }
 
-    fn list_props(&self, state: &Value) -> LostProps {
+    pub(super) fn list_props(&self, state: &Value) -> LostProps {
         let attributes = values::to_json(state);
         self.compare_props(&attributes, &attributes)
     }

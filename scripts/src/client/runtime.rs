@@ -27,6 +27,7 @@ use denobridge_deno::dev_tools::DevTools;
 use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_deno::pool::PinGuard;
 use denobridge_deno::{self as deno, CallOptions, Permissions, Pool, PoolOptions, ScriptError, ScriptSpec};
+use denobridge_hosts::tool::Tool;
 use denobridge_process::children::Watcher;
 
 /// Tracks the process pools of its providers, so that the server can shut their scripts down gracefully.
@@ -82,6 +83,11 @@ impl Runtime {
     }
 
     /// Without a declaration, as in a program that embeds this crate, Terraform's handshake variable decides.
+    /// Returns the tool whose names and commands a message shows.
+    pub(crate) fn tool(&self) -> Tool {
+        self.host_state.as_ref().map(|host| host.tool()).unwrap_or_default()
+    }
+
     pub(crate) fn host_strips_attributes(&self) -> bool {
         self.host_strips_attributes.unwrap_or_else(|| std::env::var_os("TF_PLUGIN_MAGIC_COOKIE").is_some())
     }

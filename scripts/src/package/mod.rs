@@ -60,7 +60,7 @@ pub use error::{ProviderError, SchemaErrorKind};
 pub use location::{ScriptsRequest, is_url};
 pub use provider::{component_names, provider, type_prefix};
 #[doc(hidden)]
-pub use rules::{is_equal_by_rule, keyword_warnings, schema_warnings};
+pub use rules::{is_equal_by_rule, keyword_warnings, schema_warnings, schema_warnings_under};
 
 // Names from earlier releases, kept for compatibility.
 #[doc(hidden)]

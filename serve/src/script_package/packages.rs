@@ -32,7 +32,7 @@ use denobridge_scripts::generic::{GenericOptions, Runtime};
 use denobridge_scripts::package::location::{ScriptsRequest, is_local, local};
 use denobridge_scripts::package::remote::{PackagePin, RemoteLoader};
 use denobridge_scripts::package::sdk::{self, SdkTarget, package_options};
-use denobridge_scripts::package::{former_names, schema_warnings};
+use denobridge_scripts::package::{former_names, schema_warnings_under};
 use denobridge_sdk_gen::{BasePlugin, SdkLanguage};
 
 use self::source::NewPackage;
@@ -103,7 +103,7 @@ impl ScriptPackages {
                 .map_err(|error| PackageError::Unavailable(error.to_string()))?;
 
         self.plugin.ensure_distinct_name(&loaded.package.name)?;
-        for warning in schema_warnings(&loaded.package) {
+        for warning in schema_warnings_under(&loaded.package, Tool::Pulumi) {
             call.log(LogLevel::Warn, LOG_MODULE, &warning);
         }
         if let Some(permissions) = told_permissions(&loaded.package) {

@@ -5,12 +5,14 @@ use std::collections::BTreeSet;
 
 use denobridge_core::hinted::Hinted;
 use denobridge_core::suggest::similar;
+use denobridge_hosts::tool::Tool;
 use serde_json::Value as Json;
 
 use super::cursor::SchemaCursor;
 use super::keywords::{
     EQUALITY, KEYWORDS, Keyword, Position, RENAMED_FROM, REPLACES, Section, ValueType, as_list, describe_places,
 };
+use super::secret_groups::secret_group_warnings;
 use super::tree::ChildKey;
 use crate::package::component::sensitive_function_warnings;
 use crate::package::facts::Facts;
@@ -46,12 +48,22 @@ const MISSPELLINGS: [(&str, &[&str]); 16] = [
 
 /// Returns warnings about keywords that look like denobridge's but have no effect. Other tools' extensions are ignored.
 pub fn schema_warnings(package: &ScriptPackage) -> Vec<String> {
+    schema_warnings_under(package, Tool::Terraform)
+}
+
+/// Like [`schema_warnings`], without the warnings that do not concern `tool`.
+#[doc(hidden)]
+pub fn schema_warnings_under(package: &ScriptPackage, tool: Tool) -> Vec<String> {
     let location = SchemaLocation::new("denobridge.json", "config");
     let mut warnings = check_schema(package.config.as_ref(), &location, Section::Settings, None);
 
     for script in &package.scripts {
         warnings.extend(keyword_warnings(&script.file, &script.description));
-        warnings.extend(sensitive_function_warnings(script));
+        warnings.extend(secret_group_warnings(&script.file, &script.description));
+
+        if tool != Tool::Pulumi {
+            warnings.extend(sensitive_function_warnings(script));
+        }
     }
 
     // Add the warnings that the scripts declare. Report each once, since scripts that share a module repeat its

@@ -13,7 +13,7 @@ import { takeDiagnostics } from "./wire.ts";
 /** The test for each type of field. A schema or the host checks `any`. */
 const TYPES = {
   any: () => true,
-  boolean: (value) => value === undefined || typeof value === "boolean",
+  boolean: (value) => typeof value === "boolean",
   // A condition such as `props.zone && hasMoved` can yield any falsy value.
   "boolean or null": (value) => !value || value === true,
   "string or number": (value) =>
@@ -148,8 +148,13 @@ function findProblems(
   const problems = findFormatProblems(name, result, extraFields);
   if (!isRecord(result)) return problems;
 
+  // Without an object beside it, `exists: undefined` may mean "not found".
+  const hasObject = (result.props ?? result.state) != null;
+
   for (const [field, type] of Object.entries(fields)) {
-    if (!(field in result) || TYPES[type](result[field])) continue;
+    const isUnset = hasObject && result[field] === undefined;
+    if (!(field in result) || isUnset || TYPES[type](result[field])) continue;
+
     problems.push(
       `\`${field}\` in the result of \`${method}\` must be a ${type}`,
     );

@@ -33,7 +33,7 @@ def test_correct_results_are_quiet(host):
     scripts = {
         "converted": results("{ state: { expires_at: 0, expiresAt: null } }"),
         "omitted": results("{ state: { expires_at: 0, expiresAt: undefined } }"),
-        "undecided": results("{ state: {} }", "{ exists: undefined }"),
+        "undecided": results("{ state: {} }", "{ exists: undefined, state: {} }"),
         "identified": results('{ id: "7", state: { id: "7" } }'),
     }
 
@@ -44,7 +44,7 @@ def test_correct_results_are_quiet(host):
 def test_mistaken_results_warn(host):
     scripts = {
         "misspelled": results("{ state: { expires_at: 0 } }"),
-        "mistyped": results("{ state: {} }", '{ exists: "no" }'),
+        "mistyped": results("{ state: {} }", "{ exists: undefined }"),
         "unidentified": results('{ state: { id: "7" } }'),
     }
 

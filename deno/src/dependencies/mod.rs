@@ -70,7 +70,7 @@ struct Package {
 impl DependencyQuery<'_> {
     /// Returns the grants for the imported packages. `is_denied` tests a file against the `deny` list.
     ///
-    /// If Deno fails, nothing is granted. If it exceeds `limit`, only the packages in the lock file are.
+    /// If Deno fails or exceeds `limit`, only the packages in the lock file are granted.
     pub async fn grants(&self, limit: Duration, is_denied: impl Fn(&Path) -> bool) -> DependencyGrants {
         DependencyGrants::new(self.resolve(limit).await.unwrap_or_default(), is_denied)
     }
@@ -131,12 +131,9 @@ impl DependencyQuery<'_> {
                 resolution.failure = Some(redact_urls(&format!("`deno info` failed: {error}")));
                 false
             }
-            // Cache this result too, so that the next start does not wait for the registry again.
+            // Cache this result until the next download, so that the next start does not wait for the registry again.
             Err(_) => {
-                if let Ok(Ok(graph)) = timeout(OFFLINE_TIMEOUT, info(&["--no-npm", "--no-remote"])).await {
-                    resolution.add_graph(&graph, &npm_cache, dir);
-                }
-
+                resolution.watch_downloads(&npm_cache, true);
                 resolution.exceeded_limit = Some(limit);
                 resolution.failure = Some(format!(
                     "`deno info` timed out after {limit:?}. Check that the registry is reachable, then run \
@@ -145,6 +142,12 @@ impl DependencyQuery<'_> {
                 true
             }
         };
+
+        if resolution.failure.is_some()
+            && let Ok(Ok(graph)) = timeout(OFFLINE_TIMEOUT, info(&["--no-npm", "--no-remote"])).await
+        {
+            resolution.add_graph(&graph, &npm_cache, dir);
+        }
 
         if is_cacheable && let Some(entry) = entry {
             // Without a writable cache, the next start resolves the packages again.
@@ -220,6 +223,19 @@ impl Resolution {
         for ancestor in dir.ancestors() {
             for name in ["deno.json", "deno.jsonc", "package.json", ".npmrc", "node_modules"] {
                 self.watch(ancestor.join(name));
+            }
+        }
+    }
+
+    /// Watches the folders of registries, scopes and packages in Deno's npm cache.
+    fn watch_downloads(&mut self, dir: &Path, holds_registries: bool) {
+        self.watch(dir.to_owned());
+
+        for entry in fs::read_dir(dir).into_iter().flatten().flatten() {
+            if holds_registries || entry.file_name().to_string_lossy().starts_with('@') {
+                self.watch_downloads(&entry.path(), false);
+            } else {
+                self.watch(entry.path());
             }
         }
     }

@@ -174,6 +174,21 @@ async fn waits_only_once_for_silent_registry() {
 
 #[needs(deno)]
 #[tokio::test]
+async fn retries_after_a_download() {
+    let fixture = Fixture::new("import 'npm:@acme/client@1';");
+    let port = fixture.registry.local_addr().unwrap().port();
+    let package = format!("cache/npm/localhost_{port}/@acme/client");
+    fixture.write(format!("{package}/registry.json"), "{}");
+    fixture.query(Duration::from_millis(2), "--no-prompt", |_| false).await;
+
+    fixture.write_package(&format!("{package}/1.0.0"), &[]);
+    let grants = fixture.query(Duration::from_millis(1), "--no-prompt", |_| false).await;
+
+    assert!(explain(&grants, "read", "/node_modules/other/a").contains("timed out after 1ms"), "{grants:?}");
+}
+
+#[needs(deno)]
+#[tokio::test]
 async fn retries_with_longer_limit() {
     let fixture = Fixture::with_packages();
     fixture.query(Duration::ZERO, "--no-prompt", |_| false).await;

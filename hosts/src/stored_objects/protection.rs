@@ -7,6 +7,9 @@ use denobridge_core::hinted::Hinted;
 use super::pulumi::{is_managed, read_entries};
 use crate::pulumi_state::EntrySummary;
 
+/// The text that identifies a plugin's warning about a protected resource. Pulumi's events have no field for a kind.
+pub const PROTECT_MARK: &str = "has `protect`, and depends on";
+
 /// The protected resources of a stack.
 #[derive(Debug, Default)]
 pub struct Protection {

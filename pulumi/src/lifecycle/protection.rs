@@ -3,7 +3,7 @@
 use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::Action;
 use denobridge_hosts::pulumi_state::urn_name;
-use denobridge_hosts::stored_objects::protection::Protection;
+use denobridge_hosts::stored_objects::protection::{PROTECT_MARK, Protection};
 
 use crate::deployment::reach::Reach;
 use crate::errors::RequestError;
@@ -86,7 +86,7 @@ impl EngineRequest {
         }
 
         let message = format!(
-            "{:?} has `protect`, and depends on a replaced resource through one that exists only in the state.",
+            "{:?} {PROTECT_MARK} a replaced resource through one that exists only in the state.",
             self.subject.name
         );
         let hint = "before you run the update, check that the replaced object does not contain the protected one";
@@ -127,7 +127,7 @@ impl EngineRequest {
 
         for protected in protection.protected_through_other_plugins(&self.subject.urn) {
             let message = format!(
-                "{:?} has `protect`, and depends on {:?} through another plugin. The server may remove both during \
+                "{:?} {PROTECT_MARK} {:?} through another plugin. The server may remove both during \
                  a replacement.",
                 urn_name(protected),
                 self.subject.name

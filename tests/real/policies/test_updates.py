@@ -8,6 +8,8 @@ import pytest
 from differential.chains import Chain, configure
 from harness.config import Resource, resource
 from harness.programs import Python
+from harness.workspace import Workspace
+from policies.conftest import PulumiProject
 
 both_plugins = pytest.mark.parametrize("is_bridged", [True, False], ids=["denobridge", "other"])
 
@@ -173,6 +175,28 @@ def test_skipped_preview_follows_the_checked_preview(database_project):
     deleted = [step["urn"].rpartition("::")[2] for step in steps if step["op"] == "delete-replaced"]
     assert deleted == ["child", "parent", "kept"]
     assert "a preview might replace it" not in result.stdout
+
+
+@pytest.mark.warns("exists only in the state")
+def test_skipped_preview_shows_warnings_about_protect(session):
+    with Workspace(session, ["postgresql_database", "local_file", "random_pet"]) as workspace:
+        project = PulumiProject(workspace, "pulumi", True)
+        project.record()
+
+        def config(is_changed):
+            chain = Chain(0, "database", child_uses_id=False, grandchild_uses_id=False, protected=None, preview=False)
+            return {
+                "parent": configure(chain, is_changed=is_changed)["parent"],
+                "suffix": resource("random_pet", keepers={"database": "${parent.name}"}),
+                "archive": Resource("local_file", {"filename": "${suffix.id}", "content": "kept"}, {"protect": True}),
+            }
+
+        project.pulumi.up(config(False), preview=False).check()
+        project.pulumi.write_resources(config(True))
+        result = project.run("pulumi", *project.apply, "--skip-preview")
+
+    assert result.returncode == 0, result
+    assert 'warning: "archive" has `protect`' in result.stderr
 
 
 @pytest.mark.warns("may be lost")

@@ -2,11 +2,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
-use std::io::{self, BufReader, IsTerminal as _};
+use std::io::{self, BufRead as _, BufReader, IsTerminal as _};
 use std::path::Path;
 use std::process::Command;
 
 use denobridge_hosts::pulumi_command::{CommandLine, option_env_var};
+use denobridge_hosts::stored_objects::protection::PROTECT_MARK;
 use serde_json::Value as Json;
 
 use super::args::{NON_PREVIEW_FLAGS, preview_flags};
@@ -20,6 +21,8 @@ use crate::saved_plan::mute_step_outputs;
 use crate::supervisor::{CheckSubject, CheckedPreview};
 
 const EVENT_LOG: &str = "events";
+/// The directive that surrounds each message in the event log.
+const COLOR_RESET: &str = "<{%reset%}>";
 
 /// Runs the user's preview, and fails if integrations would deny its update.
 pub(super) async fn run(runner: &mut CommandRunner<'_>, line: &CommandLine) -> Result<Termination, EarlyExit> {
@@ -94,13 +97,17 @@ pub(super) async fn run_private(
     let file = File::create(&output).map_err(RunError::Folder)?;
 
     // In a terminal, Pulumi may have to ask for a stack or a passphrase.
-    if line.is_set("json") || !io::stdout().is_terminal() {
+    let is_hidden = line.is_set("json") || !io::stdout().is_terminal();
+    if is_hidden {
         let stderr = file.try_clone().map_err(RunError::Folder)?;
         command.stdout(file).stderr(stderr);
     }
 
     let termination = runner.run_step(command, None).await?;
     if termination == Termination::Code(0) {
+        if is_hidden && line.is_set("skip-preview") {
+            print_protect_warnings(&session.dir.path().join(EVENT_LOG));
+        }
         return Ok(());
     }
 
@@ -109,6 +116,18 @@ pub(super) async fn run_private(
     }
     print_line("denobridge run: nothing was changed, because the preview failed");
     Err(EarlyExit::Terminated(termination))
+}
+
+/// Repeats the warnings about protected resources, which only a preview reports. Other messages may hold secrets.
+fn print_protect_warnings(event_log: &Path) {
+    let Ok(log) = File::open(event_log) else { return };
+
+    for line in BufReader::new(log).lines().map_while(Result::ok).filter(|line| line.contains(PROTECT_MARK)) {
+        let event: Json = serde_json::from_str(&line).unwrap_or_default();
+        if let Some(message) = event["diagnosticEvent"]["message"].as_str() {
+            print_line(&format!("warning: {}", message.replace(COLOR_RESET, "").trim()));
+        }
+    }
 }
 
 /// Reads the finished preview. The inner error explains why it cannot be checked.

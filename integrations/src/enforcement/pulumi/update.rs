@@ -60,9 +60,10 @@ async fn preview_and_update(
         command.arg(path_flag("save-plan", &plan));
     }
 
-    // An update without a preview of its own follows the plugins' record of this one.
+    // An update without a preview of its own follows the plugins' record of this one. The plugins then rely on `run`
+    // to block the other steps.
     let record = session.dir.path().join("plugin-preview");
-    let shares_preview = !line.is_destroy() && line.is_set("skip-preview");
+    let shares_preview = !line.is_destroy() && line.is_set("skip-preview") && !runner.policy.allows_unchecked;
     if shares_preview {
         command.env(RUN_PREVIEW_ENV_VAR, &record).env_remove(RUN_STACK_ENV_VAR);
     }

@@ -82,12 +82,12 @@ impl Runtime {
         Self { host_state: Some(state), ..self }
     }
 
-    /// Without a declaration, as in a program that embeds this crate, Terraform's handshake variable decides.
     /// Returns the tool whose names and commands a message shows.
     pub(crate) fn tool(&self) -> Tool {
         self.host_state.as_ref().map(|host| host.tool()).unwrap_or_default()
     }
 
+    /// Without a declaration, as in a program that embeds this crate, Terraform's handshake variable decides.
     pub(crate) fn host_strips_attributes(&self) -> bool {
         self.host_strips_attributes.unwrap_or_else(|| std::env::var_os("TF_PLUGIN_MAGIC_COOKIE").is_some())
     }

@@ -62,24 +62,24 @@ GROUPS = {
 }
 
 
-def plan_groups(host, group):
+def plan_groups(host, group, setting):
     scripts = {name: source.replace("GROUP", f"{group}.optional()") for name, source in GROUPS.items()}
-    install(host, scripts)
+    install(host, scripts, config={"properties": {"writeOnly": setting}})
 
     return printed(host.plan({"a": Instance("Props", {})}).check())
 
 
 @pytest.mark.warns("hides nothing")
 def test_group_that_hides_nothing_warns(host):
-    diagnostics = plan_groups(host, "z.object({ password: z.string() })")
+    diagnostics = plan_groups(host, "z.object({ password: z.string() })", {"properties": {"key": {"type": "string"}}})
 
-    for path in ("props.sensitive", "state.writeOnly", "props.writeOnly"):
+    for path in ("props.sensitive", "state.writeOnly", "props.writeOnly", "config.writeOnly"):
         assert f"`{path}` hides nothing" in diagnostics
 
 
 @pytest.mark.parametrize("group", ['z.object({ key: z.string().meta({ "x-sensitive": true }) })', "z.boolean()"])
 def test_marked_group_or_flag_is_quiet(host, group):
-    assert "hides nothing" not in plan_groups(host, group)
+    assert "hides nothing" not in plan_groups(host, group, {"type": "boolean"})
 
 
 FUNCTION = """\

@@ -56,10 +56,15 @@ pub fn schema_warnings(package: &ScriptPackage) -> Vec<String> {
 pub fn schema_warnings_under(package: &ScriptPackage, tool: Tool) -> Vec<String> {
     let location = SchemaLocation::new("denobridge.json", "config");
     let mut warnings = check_schema(package.config.as_ref(), &location, Section::Settings, None);
+    warnings.extend(secret_group_warnings("denobridge.json", "config", package.config.as_ref()));
 
     for script in &package.scripts {
         warnings.extend(keyword_warnings(&script.file, &script.description));
-        warnings.extend(secret_group_warnings(&script.file, &script.description));
+
+        let Description { props, state, list, .. } = &script.description;
+        for (section, schema) in [("props", props), ("state", state), ("list", list)] {
+            warnings.extend(secret_group_warnings(&script.file, section, schema.as_ref()));
+        }
 
         if tool != Tool::Pulumi {
             warnings.extend(sensitive_function_warnings(script));

@@ -1,10 +1,10 @@
 //! Warns about a top-level object named `sensitive` or `writeOnly` in a schema where that name hides nothing.
 
 use denobridge_core::hinted::Hinted;
+use serde_json::Value as Json;
 
 use super::cursor::SchemaCursor;
 use super::tree::ChildKey;
-use crate::package::Description;
 
 const GROUP_NAMES: [&str; 2] = ["sensitive", "writeOnly"];
 const SENSITIVE: &str = "x-sensitive";
@@ -12,19 +12,15 @@ const SENSITIVE: &str = "x-sensitive";
 /// Returns a warning for each such object that has no marked field.
 ///
 /// The library moves a group that acts into its own schema, so any group that remains is an ordinary field.
-pub(super) fn secret_group_warnings(file: &str, description: &Description) -> Vec<String> {
-    let schemas = [("props", &description.props), ("state", &description.state), ("list", &description.list)];
+pub(super) fn secret_group_warnings(file: &str, section: &str, schema: Option<&Json>) -> Vec<String> {
+    let root = SchemaCursor::from_documents(schema);
 
     let mut warnings = Vec::new();
-    for (section, schema) in schemas {
-        let root = SchemaCursor::from_documents(schema);
-
-        for name in GROUP_NAMES.into_iter().filter(|name| is_unmarked_object(&root, name)) {
-            let message = format!("{file}: the name of `{section}.{name}` hides nothing.");
-            let hint = "`sensitive` applies only to outputs, and `writeOnly` only to a resource's props. Mark each \
-                        secret field with `x-sensitive`";
-            warnings.push(Hinted::new(message).or_hint(hint).to_string());
-        }
+    for name in GROUP_NAMES.into_iter().filter(|name| is_unmarked_object(&root, name)) {
+        let message = format!("{file}: the name of `{section}.{name}` hides nothing.");
+        let hint = "`sensitive` applies only to outputs, and `writeOnly` only to a resource's props. Mark each secret \
+                    field with `x-sensitive`";
+        warnings.push(Hinted::new(message).or_hint(hint).to_string());
     }
     warnings
 }

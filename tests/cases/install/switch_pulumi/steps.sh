@@ -14,8 +14,8 @@ running() {
   quiet pu preview --expect-no-changes
   if [ -e "$SANDBOX/go-ran" ]; then echo Go; else echo denobridge; fi
 }
-stand_in "$PULUMI_HOME/plugins/resource-terraform-provider-v0.8.0"
-stand_in "$PULUMI_HOME/plugins/resource-terraform-provider-v0.9.0"
+stand_in "$PULUMI_HOME/plugins/resource-terraform-provider-v0.80.0"
+stand_in "$PULUMI_HOME/plugins/resource-terraform-provider-v0.90.0"
 ln -s "$(time_provider)" .
 stack
 quiet pu package add terraform-provider ./terraform-provider-time
@@ -35,7 +35,7 @@ guide switch-from-the-go-bridge "Switch back"
 same "$(running)" Go
 
 step "a machine without the Go bridge, where only the stack names an earlier version"
-sed -i 's/0\.9\.0/0.9.1/' Pulumi.yaml sdks/*/*.yaml
+sed -i 's/0\.90\.0/0.90.1/' Pulumi.yaml sdks/*/*.yaml
 export PULUMI_HOME=$SANDBOX/runner
 run denobridge switch pulumi
 quiet pu install

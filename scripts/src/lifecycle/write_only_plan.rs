@@ -46,7 +46,7 @@ pub(crate) fn plan_warning(plan: &PlanEdit, props: &Value, updates: bool) -> Opt
         return None;
     }
 
-    let cause = "The state has no record of the object's write-only values, as after an import.";
+    let cause = "The state has no record of the write-only values, because the object was imported or is older.";
     if updates {
         let detail = format!("{cause} The configured values may overwrite those on the server.");
         return Some(Diagnostic::warning(FIRST_SEND_SUMMARY, detail));

@@ -6,7 +6,8 @@ use serde::{Deserialize, Deserializer};
 use serde_json::Value as Json;
 
 use super::{DeploymentError, ensure_version_supported};
-use crate::json::string_or_none;
+use crate::json::Shallow;
+use crate::stored_objects::Scalars;
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
@@ -46,22 +47,41 @@ pub(crate) struct EntrySummary {
 
 /// The inputs that denobridge reads.
 #[derive(Default, Deserialize)]
-#[serde(default)]
+#[serde(from = "Shallow")]
 pub(crate) struct Inputs {
     /// The engine's record of a provider. For a parameterized package, `name` is the plugin.
-    #[serde(rename = "__internal")]
     pub internal: Json,
+    /// The props of a generic resource, whose outputs encrypt all of them if one is secret.
+    pub scalars: Scalars,
+}
+
+impl From<Shallow> for Inputs {
+    fn from(Shallow(inputs): Shallow) -> Self {
+        Self { internal: inputs["__internal"].clone(), scalars: Scalars::of([&inputs["props"]]) }
+    }
 }
 
 /// The outputs that denobridge reads. An encrypted one counts as absent.
 #[derive(Default, Deserialize)]
-#[serde(default)]
+#[serde(from = "Shallow")]
 pub(crate) struct Outputs {
-    #[serde(deserialize_with = "string_or_none")]
     pub path: Option<String>,
     /// Whether denobridge has marked the object as tainted in its metadata.
-    #[serde(rename = "__meta", deserialize_with = "is_tainted")]
     pub has_failed_create: bool,
+    pub scalars: Scalars,
+}
+
+impl From<Shallow> for Outputs {
+    fn from(mut outputs: Shallow) -> Self {
+        let meta = outputs.take_string("__meta").and_then(|text| serde_json::from_str::<Json>(&text).ok());
+        outputs.take_string("id");
+
+        Self {
+            path: outputs.0["path"].as_str().map(str::to_owned),
+            has_failed_create: meta.is_some_and(|meta| meta["tainted"] == true),
+            scalars: Scalars::of([&outputs.0]),
+        }
+    }
 }
 
 /// Parses the output of `pulumi stack export`.
@@ -80,11 +100,6 @@ fn dependency_pairs<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Box<[(
         pairs.extend(urns.into_iter().flatten().map(|urn| (input.clone(), urn)));
     }
     Ok(pairs.into())
-}
-
-fn is_tainted<'de, D: Deserializer<'de>>(deserializer: D) -> Result<bool, D::Error> {
-    let Some(text) = string_or_none(deserializer)? else { return Ok(false) };
-    Ok(serde_json::from_str::<Json>(&text).is_ok_and(|meta| meta["tainted"] == true))
 }
 
 #[cfg(test)]

@@ -1,15 +1,18 @@
 //! The objects in the state of the host that is running this plugin.
 //!
-//! Only types, IDs, addresses and flags are stored. No error quotes the state or a command's output.
+//! Only types, IDs, addresses, flags and hashes are stored. No error quotes the state or a command's output.
 
 pub mod protection;
 pub mod pulumi;
+mod scalars;
 pub mod terraform;
 
 use std::time::Duration;
 
 use denobridge_core::Call;
 use denobridge_core::hinted::Hinted;
+
+pub use self::scalars::Scalars;
 
 /// The number of attempts to read a state. It is empty or invalid while the host rewrites it.
 const READ_ATTEMPTS: usize = 4;
@@ -32,6 +35,7 @@ pub struct StoredObject {
     pub provider_id: Option<String>,
     /// Whether the host replaces or deletes the object, regardless of the configuration.
     pub is_superseded: bool,
+    pub scalars: Scalars,
 }
 
 /// An extension of a [`Call`] with the ID of the Pulumi provider that serves it.

@@ -119,6 +119,7 @@ fn to_object(entry: EntrySummary) -> StoredObject {
         id: entry.id,
         provider_id: entry.provider.rsplit_once("::").map(|(_, id)| id.to_owned()),
         is_superseded: entry.delete || entry.taint || entry.outputs.has_failed_create,
+        scalars: entry.inputs.scalars.join(&entry.outputs.scalars),
     }
 }
 

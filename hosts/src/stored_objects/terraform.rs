@@ -20,6 +20,7 @@ pub fn to_objects(state: Summary) -> Vec<StoredObject> {
                 script: instance.path().filter(|_| resource.type_name == GENERIC_TYPE).map(str::to_owned),
                 provider_id: None,
                 is_superseded: instance.is_superseded(),
+                scalars: instance.scalars(),
             });
         }
     }

@@ -5,7 +5,8 @@ use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 
 use super::{InstanceKey, StateError, VERSION};
-use crate::json::string_or_none;
+use crate::json::Shallow;
+use crate::stored_objects::Scalars;
 
 /// The resources of a state. `I` selects the data to store for each instance.
 #[derive(Default, Deserialize)]
@@ -40,13 +41,22 @@ pub struct InstanceSummary {
     attributes: Option<Attributes>,
 }
 
-#[derive(Default, Deserialize)]
-#[serde(default)]
+#[derive(Deserialize)]
+#[serde(from = "Shallow")]
 struct Attributes {
-    #[serde(deserialize_with = "string_or_none")]
     id: Option<String>,
-    #[serde(deserialize_with = "string_or_none")]
     path: Option<String>,
+    scalars: Scalars,
+}
+
+impl From<Shallow> for Attributes {
+    fn from(mut attributes: Shallow) -> Self {
+        let id = attributes.take_string("id");
+        let fields = attributes.0;
+        let path = fields["path"].as_str().map(str::to_owned);
+
+        Self { id, path, scalars: Scalars::of([&fields, &fields["props"]["value"]]) }
+    }
 }
 
 impl<I: Default + DeserializeOwned> Summary<I> {
@@ -84,6 +94,11 @@ impl InstanceSummary {
     /// Returns the attribute `path`, if it is a string.
     pub fn path(&self) -> Option<&str> {
         self.attributes.as_ref()?.path.as_deref()
+    }
+
+    /// Returns the scalar props.
+    pub fn scalars(&self) -> Scalars {
+        self.attributes.as_ref().map(|attributes| attributes.scalars.clone()).unwrap_or_default()
     }
 
     /// Returns `true` if the instance is deposed or tainted.

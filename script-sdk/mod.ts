@@ -69,6 +69,7 @@ export type { Builder, ComponentOptions } from "./src/define/builder.ts";
 export type { Call, PropsCall } from "./src/define/call.ts";
 export * from "./src/define/data_source.ts";
 export * from "./src/define/ephemeral_resource.ts";
+export type * from "./src/define/keyed_types.ts";
 export * from "./src/define/resource.ts";
 export type {
   CreateCall,

@@ -401,7 +401,12 @@ fn lock(target: &Target) -> Fix {
             fix
         }
         // The fixes file only holds options for a `RestResource`, so mark this fix as one that `--fix` must not store.
-        None => option("concurrent", json!(false)).with_risk("the script then handles one call at a time"),
+        None => {
+            let mut fix = option("concurrent", json!(false)).with_risk("the script then handles one call at a time");
+            fix.description +=
+                "; with `resource()`, prefer the option `id`, and start it or `lock` with the shared parent";
+            fix
+        }
     }
 }
 

@@ -85,7 +85,10 @@ impl Cause {
                 "`list` must return the IDs of all objects; for a REST API, see `list` and `paging`"
             }
             Self::AlreadyExists => "use values in the examples that no object has",
-            Self::TakesOver => "`create` must fail if the object exists; for a REST API, see `exists` and `unique`",
+            Self::TakesOver => {
+                "`create` must fail if the object exists. With `resource()`, set the option `id`; for a REST API, see \
+                 `exists` and `unique`"
+            }
             Self::ChangesParent => "give the parent's prop \"x-computed\" or \"x-reset\" instead of a default",
             Self::ValueRejected => "if the prop depends on other props, add an example that sets them together",
             Self::NotExercised => {

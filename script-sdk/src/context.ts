@@ -18,6 +18,9 @@ export const objectOrigin: unique symbol = Symbol("objectOrigin");
 /** The key of the internal copy of a request's params, before any parsing. */
 export const rawRequest: unique symbol = Symbol("rawRequest");
 
+/** The key of the internal mark on a create by `denobridge try` or `check`. */
+export const isTrial: unique symbol = Symbol("isTrial");
+
 /** The key of the internal signal that no grace period delays. */
 export const interruption: unique symbol = Symbol("interruption");
 
@@ -85,6 +88,12 @@ export interface CallContext {
    * @internal
    */
   readonly [rawRequest]?: unknown;
+  /**
+   * Whether a create only tests the script.
+   *
+   * @internal
+   */
+  readonly [isTrial]?: boolean;
   /**
    * Like `signal`, but aborted at once even in a `create`.
    *

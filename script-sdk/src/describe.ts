@@ -61,11 +61,15 @@ export interface ComponentSchemas {
   list?: DescribingSchema;
 }
 
+/** Names the props of an object's key, in the options and the result of `find`. */
+export const KEY_PROPS: unique symbol = Symbol("key props");
+
 /** The options that appear in the description of a component. */
 interface ComponentOptions extends DescriptionOptions {
   stateVersion?: number;
   renamedFrom?: string | readonly string[];
   fixes?: Fixes;
+  [KEY_PROPS]?: string[];
 }
 
 /** The fields of `x-component`, a keyword that describes a whole component. */
@@ -149,6 +153,9 @@ function describeComponent(
 
   for (const schema of [inputs.rest, outputs.rest, outputs.property]) {
     addKeywords(schema, options.fixes);
+  }
+  for (const name of options[KEY_PROPS] ?? []) {
+    addKeywords(inputs.rest, { keywords: { [name]: { "x-replaces": true } } });
   }
 
   return {

@@ -6,14 +6,19 @@
 
 import type { AnyResource } from "./checked_resource.ts";
 import { type ContentsRequest, hashContents } from "./contents.ts";
-import type {
-  CallContext,
-  CreateContext,
-  PlanContext,
-  ReadContext,
-  UpdateContext,
+import {
+  type CallContext,
+  type CreateContext,
+  isTrial,
+  type PlanContext,
+  type ReadContext,
+  type UpdateContext,
 } from "./context.ts";
-import { createSchemaMethods, type DescriptionOptions } from "./describe.ts";
+import {
+  createSchemaMethods,
+  type DescriptionOptions,
+  KEY_PROPS,
+} from "./describe.ts";
 import { type Diagnostics, hasError, isRecord } from "./diagnostics.ts";
 import type { Fixes } from "./fixes.ts";
 import { RpcError } from "./json_rpc.ts";
@@ -401,7 +406,8 @@ async function handleCreate(
   context: CreateContext,
 ): Promise<PlainObject> {
   const props = joinProps(params.props, params.writeOnlyProps);
-  const returned = await script.create(props, context);
+  const createContext = { ...context, [isTrial]: params.trial === true };
+  const returned = await script.create(props, createContext);
 
   return await reportIdOnError(returned, context, () => {
     checkClassResults("create", [returned], context);
@@ -433,7 +439,9 @@ async function handleFind(
       "`find` must return `{ id }`, or nothing if no object matches",
     );
   }
-  return withDiagnostics({ id }, diagnostics);
+
+  const key = Reflect.get(toRecord(returned), KEY_PROPS);
+  return withDiagnostics(omitUndefined({ id, key }), diagnostics);
 }
 
 /**

@@ -4,7 +4,8 @@
  * @module
  */
 
-import { facts } from "../provider.ts";
+import { KEY_PROPS } from "../describe.ts";
+import { facts, lifecycle } from "../provider.ts";
 import type { Infer, Schema } from "../schema.ts";
 import { type ZodResourceOptions, ZodResourceProvider } from "../zod.ts";
 import {
@@ -14,6 +15,15 @@ import {
   rejectNonSchemas,
   type Returned,
 } from "./builder.ts";
+import { createKeyTemplate } from "./key_props.ts";
+import { type AnyKeyedDefinition, toPlainDefinition } from "./keyed_methods.ts";
+import type {
+  KeyedOptions,
+  KeyedResourceDefinition,
+  KeyOf,
+  PropsTemplate,
+  ReadProps,
+} from "./keyed_types.ts";
 import { type AnyDefinition, toClassMethods } from "./resource_methods.ts";
 import type {
   ReceivedUpdateCall,
@@ -34,11 +44,35 @@ const NAMES: ComponentNames = {
     "migrateState",
     "list",
   ],
-  options: ["alwaysPlan", "fixes", "renamedFrom", "schema", "stateVersion"],
+  options: [
+    "alwaysPlan",
+    "fixes",
+    "id",
+    "lock",
+    "renamedFrom",
+    "schema",
+    "stateVersion",
+  ],
 };
 
 /** A resource that has its schemas, but no methods yet. */
 export interface ResourceBuilder<TProps, TState, TNewState, TProvider> {
+  /** Sets the options of a resource whose props name its object. */
+  options<const TId extends string, const TLock extends string = "">(
+    options:
+      & ComponentOptions
+      & Omit<ZodResourceOptions, "find">
+      & KeyedOptions<
+        PropsTemplate<TId, TProps> & TId,
+        PropsTemplate<TLock, TProps> & TLock
+      >,
+  ): KeyedResourceBuilder<
+    KeyOf<TProps, TId>,
+    TProps,
+    TState,
+    TNewState,
+    TProvider
+  >;
   /** Sets the resource's options. */
   options(options: ComponentOptions & Omit<ZodResourceOptions, "find">): this;
   /** Completes the resource. Make the result the script's default export. */
@@ -59,6 +93,39 @@ export interface ResourceBuilder<TProps, TState, TNewState, TProvider> {
   ): TProvider;
 }
 
+/** A resource that has the option `id`, but no methods yet. */
+export interface KeyedResourceBuilder<
+  TKey,
+  TProps,
+  TState,
+  TNewState,
+  TProvider,
+> {
+  /** Sets further options. */
+  options(
+    options:
+      & ComponentOptions
+      & Omit<ZodResourceOptions, "find">
+      & Pick<KeyedOptions, "lock">,
+  ): this;
+  /** Completes the resource. Make the result the script's default export. */
+  methods<
+    TCreated extends WriteResult<TNewState>,
+    TRead extends RefreshResult<ReadProps<TProps, TKey>, TNewState>,
+    TUpdated extends WriteResult<TNewState>,
+  >(
+    methods: KeyedResourceDefinition<
+      TKey,
+      TProps,
+      TState,
+      TNewState,
+      TCreated,
+      TRead,
+      TUpdated
+    >,
+  ): TProvider;
+}
+
 /**
  * Defines a resource from the schemas of its props and, if it has outputs, of
  * its state.
@@ -67,29 +134,27 @@ export interface ResourceBuilder<TProps, TState, TNewState, TProvider> {
  * import { resource } from "@denobridge/script-sdk";
  * import { z } from "npm:zod@4";
  *
- * const Props = z.object({ path: z.string().meta({ "x-replaces": true }) });
+ * const Props = z.object({ path: z.string() });
  * const State = z.object({ realPath: z.string() });
  *
  * function ignoreNotFound(error: unknown): undefined {
  *   if (!(error instanceof Deno.errors.NotFound)) throw error;
  * }
  *
- * export default resource(Props, State).methods({
- *   async create({ props, reportId }) {
- *     // Without `recursive`, an existing folder is an error.
- *     await Deno.mkdir(props.path);
- *     await reportId(props.path);
+ * export default resource(Props, State).options({ id: "{path}" }).methods({
+ *   async create({ key, reportId }) {
+ *     await Deno.mkdir(key.path);
+ *     await reportId();
  *
- *     const realPath = await Deno.realPath(props.path);
- *     return { id: props.path, state: { realPath } };
+ *     return { state: { realPath: await Deno.realPath(key.path) } };
  *   },
- *   async read({ id }) {
- *     const realPath = await Deno.realPath(id).catch(ignoreNotFound);
+ *   async read({ key }) {
+ *     const realPath = await Deno.realPath(key.path).catch(ignoreNotFound);
  *     if (realPath === undefined) return { exists: false };
  *
- *     return { props: { path: id }, state: { realPath } };
+ *     return { state: { realPath } };
  *   },
- *   delete: ({ id }) => Deno.remove(id).catch(ignoreNotFound),
+ *   delete: ({ key }) => Deno.remove(key.path).catch(ignoreNotFound),
  * });
  * ```
  */
@@ -123,6 +188,45 @@ export function resource<
     return provider;
   };
 
+  const constructKeyed = (
+    definition: AnyKeyedDefinition,
+    { id, lock, ...options }: ZodResourceOptions & KeyedOptions,
+  ): ZodResourceProvider<TProps, TState> => {
+    const keyOptions = { id, lock, fixes: options.fixes };
+    const outputs = stateSchema as Schema | undefined;
+    const template = createKeyTemplate(propsSchema, outputs, keyOptions);
+
+    const plain = toPlainDefinition(definition, template, lock);
+    const plainOptions = { ...options, [KEY_PROPS]: template.names };
+    const provider = construct(plain, plainOptions);
+
+    // `create` has its own test, so the host only needs `find` to adopt.
+    provider[lifecycle].find = "adopt";
+    provider[facts].find = "adopt";
+    provider[facts].importId = id;
+    if (!definition.modifyPlan) provider[facts].plansDeletes = false;
+    return provider;
+  };
+
   // The builder's type checks the methods, and the schemas check their values.
-  return createBuilder(NAMES, construct) as never;
+  return createBuilder(
+    NAMES,
+    (
+      definition: never,
+      options: Partial<KeyedOptions> & ZodResourceOptions,
+    ) => {
+      const { id, lock, ...plainOptions } = options;
+      if (id !== undefined) {
+        return constructKeyed(definition, {
+          ...options,
+          id,
+        });
+      }
+      if (lock !== undefined) {
+        throw new TypeError("The option `lock` requires the option `id`");
+      }
+
+      return construct(definition, plainOptions);
+    },
+  ) as never;
 }

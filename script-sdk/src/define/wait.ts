@@ -129,7 +129,10 @@ function toDelay(seconds: number): number {
 }
 
 /** Waits for `seconds`, or until `signal` is aborted. */
-async function pause(seconds: number, signal: AbortSignal): Promise<void> {
+export async function pause(
+  seconds: number,
+  signal: AbortSignal,
+): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   const timer = setTimeout(resolve, toDelay(seconds));
 

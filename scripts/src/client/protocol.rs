@@ -68,6 +68,9 @@ pub(crate) struct CreateRequest {
     /// Additional props that are never stored. Omitted if none are configured.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub write_only_props: Option<Json>,
+    /// Whether `try` or `check` makes the call. Only sent if the script declares `find: "adopt"`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub trial: Option<bool>,
 }
 
 #[derive(Serialize, JsonSchema)]

@@ -70,6 +70,8 @@ pub(super) struct Match {
     /// The ID of the object with the identity of the props. Omitted if there is none.
     #[schemars(length(min = 1), extend("type" = ["string", "number", "null"]))]
     pub id: Option<String>,
+    /// The props that name the object. An entry of the state that has them owns it, whatever its ID.
+    pub key: Option<serde_json::Map<String, serde_json::Value>>,
     /// Errors and warnings.
     pub diagnostics: Option<Vec<Diagnostic>>,
 }

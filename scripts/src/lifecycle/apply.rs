@@ -5,6 +5,7 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::same_value;
 use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_deno::lifecycle::Finds;
 use denobridge_deno::object_id::ReportedId;
 use denobridge_framework::erased::{Create, Delete, Update};
 use denobridge_framework::{Context, Outcome, PrivateData, PrivateDataError};
@@ -27,7 +28,8 @@ pub(super) async fn create(
     let lifecycle = script.lifecycle(context, ScriptMethod::Create).await?;
 
     let reported = ReportedId::default();
-    let request = CreateRequest { props: props_json(&planned), write_only_props: write_only_json(&config) };
+    let trial = (lifecycle.finds == Finds::ToAdopt && script.runner.ownership.lacks_host()).then_some(true);
+    let request = CreateRequest { props: props_json(&planned), write_only_props: write_only_json(&config), trial };
     let call = script.call(context, &request, Scope::of(&planned).redacting(&config)).with_reported_id(&reported);
 
     // Even a failed call may have created the object. Once there is an ID, errors are collected instead of returned, so

@@ -118,6 +118,10 @@ class Pulumi:
     def destroy(self) -> Outcome:
         return self._run("destroy", "--yes", "--skip-preview")
 
+    def run(self, command: str, *flags: str) -> Outcome:
+        """Run `up`, `preview` or `destroy` with these flags."""
+        return self._run(command, *flags, previews="--skip-preview" not in flags)
+
     def outputs(self) -> Any:
         return json.loads(self._query("stack", "output", "--json", "--show-secrets", "--stack", _STACK))
 

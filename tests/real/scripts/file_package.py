@@ -20,7 +20,12 @@ const remove = (name) => Deno.removeSync(`server/${name}`);
 
 
 def install(host: Host, scripts: dict[str, str], **manifest: Any) -> None:
-    """Install the scripts. They use the executable's own library, so that an earlier release can run them too."""
+    write(host, scripts, **manifest)
+    host.install()
+
+
+def write(host: Host, scripts: dict[str, str], **manifest: Any) -> None:
+    """Write the scripts. They use the executable's own library, so that an earlier release can run them too."""
     config_file = host.package / "deno.json"
     config = json.loads(config_file.read_text())
     config["imports"] = {"zod": config["imports"]["zod"]}
@@ -33,7 +38,6 @@ def install(host: Host, scripts: dict[str, str], **manifest: Any) -> None:
         (host.package / f"{name}.ts").write_text(_HEADER + source)
 
     (host.workspace.directory / "server").mkdir(exist_ok=True)
-    host.install()
 
 
 def load(host: Host, name: str) -> Any:

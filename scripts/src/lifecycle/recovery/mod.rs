@@ -204,7 +204,17 @@ async fn try_create<F: Future<Output = Result<Comparison, Diagnostics>>>(
 
     match decide(context, script, found, &request.config, lifecycle).await? {
         Decision::Create(existing) => {
+            let config = request.config.clone();
             let outcome = create_new(context, script, request, &existing).await;
+
+            // The script knows neither the owner of an existing object nor the name of its own type.
+            if lifecycle.finds == Finds::ToAdopt
+                && !script.adopts()
+                && is_refusal(&outcome)
+                && let Ok(found) = search(context, script, &config, &planned, &compare, &mut Diagnostics::new()).await
+            {
+                decide(context, script, found, &config, lifecycle).await?;
+            }
 
             if let Some(object) = outcome.state.as_ref().filter(|_| lifecycle.finds == Finds::Always) {
                 warnings.extend(warn_if_shared(context, script, object, &planned, lifecycle, compare).await);
@@ -223,6 +233,11 @@ async fn try_create<F: Future<Output = Result<Comparison, Diagnostics>>>(
             Ok(Created { outcome: adopt(context, script, request, *found, lifecycle).await?, adopted: Some(id) })
         }
     }
+}
+
+/// Returns `true` if the script's `create` has found an existing object itself.
+fn is_refusal(outcome: &Outcome) -> bool {
+    outcome.state.is_none() && outcome.diagnostics.iter().any(|diagnostic| diagnostic.summary == EXISTS_SUMMARY)
 }
 
 /// Decides what a create does about the result of a search. Fails if it may neither create nor adopt.

@@ -13,6 +13,7 @@ use denobridge_hosts::stored_objects::StoredObject;
 use denobridge_hosts::tool::Tool;
 use denobridge_process::files::without_dots;
 use parking_lot::Mutex;
+use serde_json::{Map, Value as Json};
 use tokio::sync::{OnceCell, RwLock, RwLockReadGuard};
 
 use crate::client::Script;
@@ -76,6 +77,11 @@ impl Ownership {
         }
     }
 
+    /// Returns `true` under `try` and `check`, which have no state to read.
+    pub(crate) fn lacks_host(&self) -> bool {
+        self.host.is_none()
+    }
+
     pub(crate) fn tool(&self) -> Tool {
         self.host.as_ref().map(|host| host.tool()).unwrap_or_default()
     }
@@ -104,6 +110,31 @@ impl Ownership {
             return Ok(Owner::Predecessor);
         }
         Ok(entries.first().map_or(Owner::Nobody, |entry| Owner::Entry(entry.address.clone())))
+    }
+
+    /// Returns the ID under which the state has the object with this `id` and `key`.
+    ///
+    /// An object that is older than its script's key may have any ID. An entry counts unless its props rule it out.
+    pub(super) async fn stored_id(&self, call: &Call, script: &Script, id: String, key: &Map<String, Json>) -> String {
+        // `owner` reports an unreadable state.
+        let Some(Ok(stored)) = call.cancellation().run_until_cancelled(self.stored_objects(call)).await else {
+            return id;
+        };
+
+        let entries = Vec::from_iter(stored.iter().filter(|entry| is_entry_of(script, entry)));
+        if entries.iter().any(|entry| entry.id == id) {
+            return id;
+        }
+
+        // A prop with a reserved name is stored with the type's name as a prefix.
+        let prefix = script.resource_type.as_ref().map_or("", |resource_type| &resource_type.pulumi);
+        let has_other_key = |entry: &StoredObject| {
+            key.iter().any(|(name, value)| {
+                let stored_name = if entry.scalars.has(name) { name } else { &format!("{prefix}{name}") };
+                entry.scalars.differs(stored_name, value)
+            })
+        };
+        entries.into_iter().find(|entry| !has_other_key(entry)).map_or(id, |entry| entry.id.clone())
     }
 
     async fn stored_objects(&self, call: &Call) -> Result<&[StoredObject], Hinted> {

@@ -121,7 +121,10 @@ async fn find(
     }
 
     warnings.extend(diagnostics);
-    Ok(response.id().map_err(|error| call.invalid_response(&error))?)
+
+    let Some(id) = response.id().map_err(|error| call.invalid_response(&error))? else { return Ok(None) };
+    let Some(key) = response.get("key").and_then(Json::as_object) else { return Ok(Some(id)) };
+    Ok(Some(script.runner.ownership.stored_id(context.call(), script, id, key).await))
 }
 
 /// Returns `true` if the schema or `modifyPlan` would replace `object` to give it the planned props.

@@ -1,0 +1,131 @@
+/**
+ * Checks that the props in the options `id` and `lock` can name an object.
+ *
+ * @module
+ */
+
+import { exportWithFixes, type Fixes } from "../fixes.ts";
+import type { Schema } from "../schema.ts";
+import { SchemaCursor } from "../schema_cursor.ts";
+import { getAtPath, getChild, toArray } from "../values.ts";
+import { collectSchemas, getDefinition, unwrap } from "../zod_structure.ts";
+import { getPlaceholders, KeyTemplate, type PartType } from "./key_template.ts";
+
+const PART_TYPES: Record<string, PartType | undefined> = {
+  string: "string",
+  number: "number",
+  integer: "number",
+  boolean: "boolean",
+};
+
+/** The types of Zod schemas that can replace a value. */
+const ZOD_TRANSFORMS = ["pipe", "transform", "catch"];
+
+/** The members of an ArkType schema that reveal a field's transform. */
+interface ArkType {
+  get?(name: string): { includesTransform?: boolean };
+}
+
+/** The options that select an object's key. */
+export interface KeyOptions {
+  id: string;
+  lock?: string;
+  fixes?: Fixes;
+}
+
+/** Returns the template of the option `id`. Throws if an option is invalid. */
+export function createKeyTemplate(
+  propsSchema: Schema,
+  stateSchema: Schema | undefined,
+  { id, lock, fixes }: KeyOptions,
+): KeyTemplate {
+  const props = SchemaCursor.of(exportWithFixes(propsSchema, "input", fixes));
+  const state = SchemaCursor.of(exportWithFixes(stateSchema, "output", fixes));
+
+  const lockNames = lock === undefined ? [] : getPlaceholders("lock", lock);
+  for (const name of lockNames) {
+    if (!isStored(props, name)) reject("lock", name, "is not a stored prop");
+  }
+
+  return new KeyTemplate(id, (name) => {
+    if (!isStored(props, name)) reject("id", name, "is not a stored prop");
+    if (isSecret(props, state, name)) reject("id", name, "is a secret");
+    if (hasTransform(propsSchema, name)) {
+      reject("id", name, "has a transform that an import cannot undo");
+    }
+
+    const field = props.child(name);
+    const types = field.getAll("type").map((type) => PART_TYPES[String(type)]);
+    const [type, ...otherTypes] = new Set(types);
+    if (type === undefined || otherTypes.length > 0) {
+      reject("id", name, "is not always a string, a number or a boolean");
+    }
+
+    const hasDefault = field.default !== undefined ||
+      field.get("x-default-function") !== undefined;
+    if (!props.requires(name) && !hasDefault) {
+      reject("id", name, "is optional and has no default");
+    }
+    return type;
+  });
+}
+
+function reject(option: string, name: string, problem: string): never {
+  throw new TypeError(
+    `The option \`${option}\` contains \`${name}\`, which ${problem}`,
+  );
+}
+
+function isStored(props: SchemaCursor, name: string): boolean {
+  return name !== "writeOnly" && props.fields.includes(name);
+}
+
+/** Whether a prop is marked, itself or through the output of the same name. */
+function isSecret(
+  props: SchemaCursor,
+  state: SchemaCursor,
+  name: string,
+): boolean {
+  if (state.child("sensitive").fields.includes(name)) return true;
+
+  return [props, state].some((schema) =>
+    schema.fields.includes(name) &&
+    (schema.is("x-sensitive") || schema.child(name).is("x-sensitive"))
+  );
+}
+
+/** Whether Zod, Valibot or ArkType may change a prop while it parses it. */
+function hasTransform(schema: Schema, name: string): boolean {
+  if (getDefinition(schema)) {
+    const field = getDefinition(unwrap(schema))?.shape?.[name];
+    return [...collectSchemas(field ?? schema)].some(isZodTransform);
+  }
+
+  // ArkType's schemas are functions, with a method that selects a field.
+  if (typeof schema === "function") {
+    return (schema as ArkType).get?.(name).includesTransform === true;
+  }
+
+  const field = getAtPath(schema, ["entries", name]);
+  return [schema, field].some(isValibotTransform);
+}
+
+function isZodTransform(schema: unknown): boolean {
+  const def = getDefinition(schema);
+  if (!def) return false;
+
+  const checks = (def.checks ?? []).map((check) => getDefinition(check)?.check);
+  return ZOD_TRANSFORMS.includes(def.type) || checks.includes("overwrite") ||
+    getChild(def, "coerce") === true;
+}
+
+function isValibotTransform(schema: unknown): boolean {
+  if (schema === undefined) return false;
+  if (getChild(schema, "kind") === "transformation") return true;
+
+  const parts = [
+    getChild(schema, "wrapped"),
+    ...toArray(getChild(schema, "pipe")),
+  ];
+  return parts.some(isValibotTransform);
+}

@@ -1,0 +1,304 @@
+/**
+ * Adds the safeguards of the option `id` to a resource's methods.
+ *
+ * @module
+ */
+
+import { commandHost, interruption, isTrial } from "../context.ts";
+import { KEY_PROPS } from "../describe.ts";
+import { DiagnosticsError, isRecord } from "../diagnostics.ts";
+import { normalizeId, type ObjectId } from "../object_id.ts";
+import { rejectInvalidResult, warnOnce } from "../results.ts";
+import { getChild, isSameJson, toRecord } from "../values.ts";
+import type { Call } from "./call.ts";
+import { fill, type Key, type KeyTemplate } from "./key_template.ts";
+import type { KeyedCall, KeyedResourceDefinition } from "./keyed_types.ts";
+import { throwReturnedErrors } from "./mistakes.ts";
+import type { AnyDefinition } from "./resource_methods.ts";
+import type { PlanCall } from "./resource_types.ts";
+import { pause } from "./wait.ts";
+
+/** The methods of a script, after the builder has checked their types. */
+export type AnyKeyedDefinition = KeyedResourceDefinition<Key, unknown, unknown>;
+
+/** The argument of a method for one object. */
+type Target = Call & KeyedCall<Key> & { id: string; props: unknown };
+
+/** The pauses, in seconds, before a read that may lag causes a refusal. */
+const READ_PAUSES = [0.25, 0.5, 0.75, 1, 1.25, 1.25];
+
+/** How long a call waits for its lock before it reports that. */
+const LOCK_NOTICE_MS = 500;
+
+/** The host recognizes a refused create by this summary. */
+const EXISTS_SUMMARY = "The object already exists";
+
+/** Returns the methods of a plain resource that call those of `definition`. */
+export function toPlainDefinition(
+  definition: AnyKeyedDefinition,
+  template: KeyTemplate,
+  lock: string | undefined,
+): AnyDefinition {
+  if (typeof definition.read !== "function") {
+    throw new TypeError("The option `id` requires the method `read`");
+  }
+  if (Reflect.get(definition, "find")) {
+    throw new TypeError("The option `id` replaces `find`; remove that method");
+  }
+
+  const own = definition as Required<AnyKeyedDefinition>;
+  const methods = guardAll(own, template, lock ?? getDefaultLock(template));
+
+  for (const name of ["update", "delete", "list", "migrateState"] as const) {
+    if (!definition[name]) delete methods[name];
+  }
+  return methods;
+}
+
+/** Returns the template of the parents, which a group shares with its members. */
+function getDefaultLock({ names }: KeyTemplate): string {
+  const parents = names.length > 1 ? names.slice(0, -1) : names;
+  return parents.map((name) => `{${name}}`).join("/");
+}
+
+/** Returns the guarded methods for a definition that has every method. */
+function guardAll(
+  own: Required<AnyKeyedDefinition>,
+  template: KeyTemplate,
+  lock: string,
+): AnyDefinition {
+  /** Adds the key and the ID of the object that `props` or `id` names. */
+  function toTarget<T extends Call>(call: T, props: unknown, id?: string) {
+    const key = template.getKey(props, id);
+    return { ...call, key, id: id ?? template.format(key), lock: rejectLock };
+  }
+
+  /** Whether `read` finds the object. */
+  async function exists(
+    target: Target,
+    props: unknown,
+    state: unknown = null,
+  ): Promise<boolean> {
+    const { writeOnly: _, ...storedProps } = toRecord(props);
+    const result = await own.read({ ...target, props: storedProps, state });
+
+    rejectInvalidResult("read", result);
+    return result.exists !== false;
+  }
+
+  /** Warns unless `returned` is unset, or one of the object's own IDs. */
+  function checkId(returned: unknown, target: Target): void {
+    const id = normalizeId(returned) ?? target.id;
+    if (id === target.id || id === template.format(target.key)) return;
+
+    const problem = `The object has the ID "${target.id}", not "${id}".`;
+    const hint = "hint: return no `id`, because the option `id` sets it";
+    warnOnce([`${problem}\n\n${hint}`], target);
+  }
+
+  /** Removes the `id` from a method's result. */
+  function withoutId<T>(result: T, target: Target): T {
+    if (!isRecord(result) || !Object.hasOwn(result, "id")) return result;
+
+    const { id, ...rest } = result;
+    checkId(id, target);
+    return rest as T;
+  }
+
+  return {
+    async find(call) {
+      const target = toTarget(call, call.props);
+
+      try {
+        const isFound = await exists(target, call.props);
+        return isFound && { id: target.id, [KEY_PROPS]: target.key };
+      } catch (error) {
+        // In a plan, the parent may not exist yet. The create reads again.
+        call.warn(
+          "An existing object may be adopted",
+          `"read" failed for "${target.id}", so the apply may still find and adopt it: ${error}`,
+        );
+      }
+    },
+
+    async create(call) {
+      const target = toTarget(call, call.props);
+      rejectEmptyId(target.id, template);
+      await acquire(call, target, lock);
+
+      if (await persists(call, () => exists(target, call.props))) {
+        throw createError(
+          EXISTS_SUMMARY,
+          `"read" found the object "${target.id}", so nothing was created.`,
+          "if this is a replacement, make it delete first: remove `create_before_destroy`, or set " +
+            "`deleteBeforeReplace`. Otherwise, import the object, or choose another name",
+        );
+      }
+
+      const reportId = (id?: ObjectId): Promise<void> => {
+        checkId(id, target);
+        return call.reportId(target.id);
+      };
+      const result = await own.create({ ...target, reportId });
+      throwReturnedErrors(result);
+
+      await reportId();
+      return withoutId(result, target);
+    },
+
+    async read(call) {
+      const target = toTarget(call, call.props, call.id);
+      const result = withoutId(await own.read(target), target);
+      rejectInvalidResult("read", result);
+
+      // The server's spelling of the key must not plan a replacement.
+      const keepsProps = result.props == null && call.props !== null;
+      if (keepsProps || result.exists === false) return result;
+      return { ...result, props: { ...toRecord(result.props), ...target.key } };
+    },
+
+    async update(call) {
+      const target = toTarget(call, call.previousProps, call.id);
+      if (!isSameJson(template.getKey(call.props, call.id), target.key)) {
+        throw createError(
+          "The object's key has changed",
+          `An update cannot rename the object "${target.id}".`,
+          "plan again to replace the object",
+        );
+      }
+      await acquire(call, target, lock);
+
+      const isGone = async (): Promise<boolean> =>
+        !await exists(target, call.previousProps, call.state);
+      if (await persists(call, isGone)) {
+        throw createError(
+          "The object no longer exists",
+          `"read" did not find the object "${target.id}", so nothing was updated.`,
+          "to create the object again, run with a refresh",
+        );
+      }
+
+      const writeOnlyChanged = Boolean(call.writeOnlyChanged);
+      return withoutId(
+        await own.update({ ...target, writeOnlyChanged }),
+        target,
+      );
+    },
+
+    async delete(call) {
+      const target = toTarget(call, call.props, call.id);
+      await acquire(call, target, lock);
+
+      return await own.delete(target);
+    },
+
+    async modifyPlan(call) {
+      const key = getPlannedKey(call, template);
+      const isRenamed = call.planType === "update" &&
+        !isSameJson(key, template.getKey(call.previousProps, call.id ?? ""));
+
+      if (key && (isRenamed || call.planType === "create")) {
+        rejectEmptyId(template.format(key), template);
+      }
+
+      const result = await own.modifyPlan?.({ ...call, key, lock: rejectLock });
+      if (!isRenamed) return result;
+
+      rejectInvalidResult("modifyPlan", result ?? {});
+      return { ...result, requiresReplacement: true };
+    },
+
+    async list(call) {
+      const page = await own.list(call);
+      if (!Array.isArray(page?.objects)) return page as never;
+
+      const objects = page.objects.map((item) => {
+        if (!isRecord(item) || !("key" in item)) return item;
+
+        const { key, ...fields } = item;
+        const props = fields.props && { ...fields.props, ...toRecord(key) };
+        return { ...fields, id: template.format(template.getKey(key)), props };
+      });
+      return { ...page, objects } as never;
+    },
+
+    migrateState: (call) => own.migrateState(call),
+  };
+}
+
+/** Returns the key of a plan's object, or `null` if a part of it is unknown. */
+function getPlannedKey(
+  call: PlanCall<unknown, unknown>,
+  template: KeyTemplate,
+): Key | null {
+  const isUnknown = call.unknownPaths.some(([name]) =>
+    name === undefined || template.names.includes(String(name))
+  );
+  if (isUnknown) return null;
+
+  return template.getKey(call.props ?? call.previousProps, call.id ?? "");
+}
+
+/** Waits for the lock that the `lock` template selects for an object. */
+async function acquire(call: Call, target: Target, lock: string) {
+  const name = fill(
+    lock,
+    (prop) => String(target.key[prop] ?? getChild(target.props, prop)),
+  );
+
+  const notice = `Waiting for another write before changing "${target.id}"`;
+  const timer = setTimeout(() => call.progress(notice), LOCK_NOTICE_MS);
+  try {
+    await call.lock(name || target.id);
+  } finally {
+    clearTimeout(timer);
+  }
+}
+
+/** Whether `condition` stays true while a read may lag behind a recent write. */
+async function persists(
+  call: Call,
+  condition: () => Promise<boolean>,
+): Promise<boolean> {
+  const signal = call[interruption] ?? call.signal;
+
+  for (const seconds of getReadPauses(call)) {
+    if (!await condition()) return false;
+
+    await pause(seconds, signal);
+    if (signal.aborted) return true;
+  }
+  return await condition();
+}
+
+function getReadPauses(call: Call): number[] {
+  // The testing helper has no host, and `check` repeats creates on purpose.
+  if (!call[commandHost]) return [];
+  return call[isTrial] ? READ_PAUSES.slice(0, 2) : READ_PAUSES;
+}
+
+function rejectEmptyId(id: string, { names }: KeyTemplate): void {
+  if (id !== "") return;
+
+  throw DiagnosticsError.at(
+    ["props", ...names],
+    "The ID is empty",
+    "This prop is the object's whole ID, so it cannot be empty.",
+  );
+}
+
+function rejectLock(): Promise<never> {
+  const message =
+    "A resource with the option `id` cannot call `lock`, because each write already holds a lock\n\n" +
+    'hint: remove the call. To choose another key, set the option `lock` to a template such as "{group}"';
+  return Promise.reject(new Error(message));
+}
+
+function createError(
+  summary: string,
+  problem: string,
+  hint: string,
+): DiagnosticsError {
+  const detail = `${problem}\n\nhint: ${hint}`;
+  return new DiagnosticsError([{ severity: "error", summary, detail }]);
+}

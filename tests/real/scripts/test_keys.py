@@ -1,0 +1,412 @@
+"""With the option `id`, a careless script never overwrites, duplicates or revives an object, or loses a write."""
+
+import json
+from dataclasses import replace
+from urllib.parse import quote, unquote
+
+import pytest
+
+from harness.workspace import Workspace
+from scripts.file_package import printed
+from scripts.keyed_stack import Item, Stack
+
+# The server's PUT overwrites. Files named `.FAULT` switch its faults on.
+CLIENT = """\
+const sleep = (milliseconds) => new Promise((resolve) => setTimeout(resolve, milliseconds));
+const file = (config, ...parts) => encodeURIComponent([config.tenant, ...parts].join("|").toLowerCase());
+
+function get(name) {
+  if (exists(".revoked")) return undefined;
+  if (exists(name)) return load(name);
+
+  const ghost = exists(".lag") && exists(`.${name}`) && load(`.${name}`);
+  return ghost && Date.now() < ghost.until ? ghost.object : undefined;
+}
+
+function del(name) {
+  if (exists(".revoked")) throw new Error("the token is revoked");
+
+  save(`.${name}`, { object: load(name), until: Date.now() + 3000 });
+  remove(name);
+}
+"""
+
+NOTE = """
+const Props = z.object({
+  NAME: z.string()FORMER,
+  kind: z.string(),
+  text: z.string(),
+  writeOnly: z.object({ password: z.string().optional() }),
+});
+const put = ({ config, props: { writeOnly, ...props } }) => save(file(config, props.NAME), { ...props, ...writeOnly });
+
+export default resource(Props).options({ OPTIONS }).methods({
+  async create(call) {
+    put(call);
+    if (exists(".killed")) Deno.exit(1);
+    if (exists(".tainted")) await call.reportId();
+    if (exists(".failing") || exists(".tainted")) throw new Error("not ready");
+  },
+  read({ config, key, props }) {
+    const note = get(file(config, (key ?? props).NAME));
+    if (!note) return { exists: false };
+
+    const name = (key ?? props).NAME;
+    return { props: { NAME: exists(".lower") ? name.toLowerCase() : name, kind: note.kind, text: note.text } };
+  },
+  update: put,
+  delete: ({ config, props }) => del(file(config, props.NAME)),
+  modifyPlan: ({ props, previousProps }) => ({ requiresReplacement: props?.kind !== previousProps?.kind }),
+});
+"""
+
+MEMBER = """
+async function edit({ config, key }, change) {
+  const group = load(file(config, key.group));
+  await sleep(100);
+  save(file(config, key.group), { ...group, users: change(group.users ?? []) });
+}
+
+export default resource(z.object({ group: z.string(), user: z.string() })).options({ id: "{group}/{user}" }).methods({
+  create: (call) => edit(call, (users) => [...users, call.key.user]),
+  read: ({ config, key }) => ({ exists: (load(file(config, key.group)).users ?? []).includes(key.user) }),
+  delete: (call) => edit(call, (users) => users.filter((user) => user !== call.key.user)),
+});
+"""
+
+# A create ends only after its sibling has started.
+SIBLING = """
+const Props = z.object({ group: z.string(), user: z.string() });
+
+export default resource(Props).options({ id: "{group}/{user}", lock: "{group}/{user}" }).methods({
+  async create({ config, key, waitFor }) {
+    save(file(config, key.user), {});
+    await waitFor("both", () => exists(file(config, "ada")) && exists(file(config, "bob")), { timeoutSeconds: 60 });
+  },
+  read: ({ config, key }) => ({ exists: exists(file(config, key.user)) }),
+});
+"""
+
+ROUTE = """
+const Props = z.object({ zone: z.string(), port: z.int(), tls: z.boolean(), name: z.string() });
+const path = ({ config, key }) => file(config, JSON.stringify(key));
+
+export default resource(Props).options({ id: "zones/{zone}/ports/{port}/{tls}/{name}" }).methods({
+  create: (call) => save(path(call), call.key),
+  read: (call) => ({ exists: exists(path(call)) }),
+  delete: (call) => remove(path(call)),
+});
+"""
+
+
+def scripts(options='id: "{NAME}"', name="name", former=""):
+    note = NOTE.replace("OPTIONS", options).replace("FORMER", former).replace("NAME", name)
+    sources = {"note": note, "member": MEMBER, "sibling": SIBLING, "route": ROUTE}
+
+    return {script: CLIENT + source for script, source in sources.items()}
+
+
+def note(name="plan", kind="draft", text="mine", **options):
+    return Item("note", {"name": name, "kind": kind, "text": text}, **options)
+
+
+class Server:
+    def __init__(self, folder):
+        self.folder = folder
+
+    def objects(self):
+        files = [file for file in self.folder.iterdir() if not file.name.startswith(".")]
+        return {unquote(file.name): json.loads(file.read_text()) for file in files}
+
+    def texts(self):
+        return {name: item["text"] for name, item in self.objects().items()}
+
+    def put(self, name, **fields):
+        (self.folder / quote(name)).write_text(json.dumps(fields))
+
+    def delete(self, name):
+        (self.folder / quote(name)).unlink()
+
+    def set_fault(self, name):
+        (self.folder / f".{name}").touch()
+
+    def clear_fault(self, name):
+        (self.folder / f".{name}").unlink()
+
+
+def refused(outcome, text):
+    assert not outcome.ok
+    assert text in " ".join(outcome.diagnostics.split())
+
+
+def unchanged(stack):
+    assert stack.plan().check().planned.keys() & stack.items.keys() == set()
+
+
+def existing_object_is_refused(stack, server):
+    stack.items = {"same": note("same"), "other": note("other"), "late": note("late")}
+    server.put("a|same", kind="draft", text="theirs")
+    server.put("a|other", kind="final", text="theirs")
+
+    stack.save_plan().check()
+    server.put("a|late", kind="draft", text="theirs")
+
+    refused(stack.apply_saved_plan(), "already exists")
+    assert set(server.texts().values()) == {"theirs"}
+    assert stack.ids() == {}
+
+
+def second_resource_with_one_key_is_refused(stack, server):
+    stack.items = {"first": note(text="first"), "second": note(text="second")}
+
+    refused(stack.apply(), "already exists")
+    assert list(server.texts().values()) == list(stack.ids())
+
+
+def lost_create_is_adopted(stack, server, fault):
+    stack.items = {"memo": note(write_only={"password": "first"})}
+    server.set_fault(fault)
+    assert not stack.apply().ok
+    assert stack.ids() == {}
+    server.clear_fault(fault)
+
+    refused(stack.apply(), "DENOBRIDGE_ADOPT=")
+
+    stack.items["memo"].write_only["password"] = "second"
+    stack.apply(adopts=True).check()
+    assert server.objects()["a|plan"]["password"] == "second"
+    unchanged(stack)
+
+
+def killed_create_is_adopted(stack, server):
+    lost_create_is_adopted(stack, server, "killed")
+
+
+def failed_create_is_adopted(stack, server):
+    lost_create_is_adopted(stack, server, "failing")
+
+
+def adoption_allows_a_missing_parent(stack, server):
+    stack.items = {"group": note("ops"), "ada": Item("member", {"group": "${group}", "user": "ada"})}
+    stack.items["bob"] = Item("member", {"group": "ops", "user": "bob"})
+    assert "may be adopted" in printed(stack.apply(adopts=True))
+
+    stack.apply(adopts=True).check()
+    assert sorted(server.objects()["a|ops"]["users"]) == ["ada", "bob"]
+
+
+def replacement_deletes_first(stack, server):
+    stack.items = {"memo": note()}
+    server.set_fault("tainted")
+    assert not stack.apply().ok
+    server.clear_fault("tainted")
+    server.set_fault("lag")
+
+    stack.apply().check()
+    assert stack.apply(replace="memo").check().applied == {"memo": "replace"}
+
+    stack.items = {"memo": note(kind="final")}
+    assert stack.apply().check().applied == {"memo": "replace"}
+    assert server.objects()["a|plan"]["kind"] == "final"
+
+
+def replacement_that_creates_first_is_refused(stack, server):
+    stack.items = {"memo": note(creates_first=True)}
+    stack.apply().check()
+
+    refused(stack.apply(replace="memo"), "deleteBeforeReplace" if stack.is_pulumi else "delete first")
+    assert server.texts() == {"a|plan": "mine"}
+    assert stack.ids() == {"memo": "plan"}
+
+
+def rename_changes_nothing(stack, server):
+    stack.items = {"old": note()}
+    stack.apply().check()
+
+    stack.items = {"new": note(former_name="old")}
+    assert stack.apply().check().applied == {}
+
+    # Only a package can declare a renamed prop.
+    if not stack.is_generic:
+        stack.install(scripts(name="title", former='.meta({ "x-renamed-from": "name" })'))
+        stack.items["new"].props["title"] = stack.items["new"].props.pop("name")
+        assert "replace" not in stack.apply().check().applied.values()
+
+    assert server.texts() == {"a|plan": "mine"}
+
+
+def unknown_key_and_two_providers_work(stack, server):
+    stack.items = {"first": note(), "second": note(tenant="b"), "copy": note("${first}-copy")}
+    stack.apply().check()
+
+    assert server.texts().keys() == {"a|plan", "b|plan", "a|plan-copy"}
+    unchanged(stack)
+
+
+def spelling_of_the_server_changes_nothing(stack, server):
+    server.set_fault("lower")
+    stack.items = {"memo": note("Plan")}
+    stack.apply().check()
+
+    unchanged(stack)
+    assert stack.ids() == {"memo": "Plan"}
+
+
+def awkward_key_survives_an_import(stack, server):
+    keys = [
+        ("prod", 443, True, "web"),
+        ("a/b", 0, False, "c/d/"),
+        ("a%2Fb", -1, False, "100% é"),
+        (" 名 ", 1, True, ""),
+    ]
+    props = [dict(zip(["zone", "port", "tls", "name"], key, strict=True)) for key in keys]
+    stack.items = {f"route{index}": Item("route", fields) for index, fields in enumerate(props)}
+    stack.apply().check()
+
+    ids = stack.ids()
+    objects = server.objects()
+    assert ids["route0"] == "zones/prod/ports/443/true/web"
+
+    items = {name: replace(item, import_id=ids[name]) for name, item in stack.items.items()}
+    stack.reset()
+    for name, fields in objects.items():
+        (server.folder / quote(name, safe="")).write_text(json.dumps(fields))
+
+    stack.items = items
+    assert "replace" not in stack.apply().check().applied.values()
+    unchanged(stack)
+
+    stack.destroy().check()
+    assert server.objects() == {}
+
+
+def edited_key_replaces(stack, server):
+    stack.items = {"memo": note("old")}
+    stack.apply().check()
+
+    stack.items = {"memo": note("new")}
+    assert stack.apply().check().applied == {"memo": "replace"}
+    assert server.texts() == {"a|new": "mine"}
+
+
+def object_with_an_older_id_keeps_its_owner(stack, server):
+    stack.install(scripts(options=""))
+    stack.items = {"old": note()}
+    stack.apply().check()
+    stack.install(scripts())
+
+    stack.items = {"new": note()}
+    refused(stack.apply(adopts=True), "the state has that ID as")
+    assert server.texts() == {"a|plan": "mine"}
+
+    # An entry with another key owns nothing else, and an entry's own replacement is no adoption.
+    server.put("a|lost", kind="draft", text="theirs")
+    stack.items = {"old": note(), "found": note("lost")}
+    stack.apply(adopts=True, replace="old").check()
+    assert server.texts() == {"a|plan": "mine", "a|lost": "mine"}
+
+
+def empty_id_fails_the_plan(stack, server):
+    stack.items = {"memo": note()}
+    stack.apply().check()
+
+    stack.items = {"memo": note("")}
+    refused(stack.plan(), "cannot be empty")
+    assert server.texts() == {"a|plan": "mine"}
+
+
+def added_or_removed_option_changes_nothing(stack, server):
+    stack.install(scripts(options=""))
+    stack.items = {"memo": note()}
+    stack.apply().check()
+    ids = stack.ids()
+
+    stack.install(scripts())
+    unchanged(stack)
+
+    stack.items = {"memo": note(text="edited")}
+    stack.apply().check()
+    assert (stack.ids(), server.texts()) == (ids, {"a|plan": "edited"})
+
+    stack.install(scripts(options=""))
+    unchanged(stack)
+
+
+def update_of_a_deleted_object_is_refused(stack, server):
+    stack.items = {"memo": note()}
+    stack.apply().check()
+    server.delete("a|plan")
+
+    stack.items = {"memo": note(text="edited")}
+    refused(stack.apply(refresh=False), "no longer exists")
+    assert server.objects() == {}
+
+
+def failed_delete_keeps_the_object(stack, server):
+    stack.items = {"memo": note()}
+    stack.apply().check()
+    server.set_fault("revoked")
+
+    refused(stack.destroy(), "the token is revoked")
+    assert (stack.ids(), server.texts()) == ({"memo": "plan"}, {"a|plan": "mine"})
+
+
+def parallel_members_lose_no_write(stack, server):
+    server.put("a|ops", users=["owner"])
+    users = ["ada", "bob", "cy", "di"]
+    stack.items = {user: Item("member", {"group": "ops", "user": user}) for user in users}
+
+    stack.apply().check()
+    assert sorted(server.objects()["a|ops"]["users"]) == [*users, "owner"]
+
+    stack.destroy().check()
+    assert server.objects()["a|ops"]["users"] == ["owner"]
+
+
+def own_lock_runs_siblings_in_parallel(stack, server):
+    stack.items = {user: Item("sibling", {"group": "ops", "user": user}) for user in ("ada", "bob")}
+
+    stack.apply().check()
+    assert server.objects().keys() == {"a|ada", "a|bob"}
+
+
+# Each row, and the warnings that it expects.
+TABLE = {
+    existing_object_is_refused: [],
+    second_resource_with_one_key_is_refused: [],
+    killed_create_is_adopted: ["Adopting the existing object"],
+    failed_create_is_adopted: ["Adopting the existing object"],
+    adoption_allows_a_missing_parent: ["may be adopted"],
+    replacement_deletes_first: [],
+    replacement_that_creates_first_is_refused: [],
+    rename_changes_nothing: [],
+    unknown_key_and_two_providers_work: [],
+    spelling_of_the_server_changes_nothing: [],
+    awkward_key_survives_an_import: [],
+    edited_key_replaces: [],
+    object_with_an_older_id_keeps_its_owner: ["Adopting the existing object"],
+    empty_id_fails_the_plan: [],
+    added_or_removed_option_changes_nothing: [],
+    update_of_a_deleted_object_is_refused: [],
+    failed_delete_keeps_the_object: [],
+    parallel_members_lose_no_write: [],
+    own_lock_runs_siblings_in_parallel: [],
+}
+
+ROWS = [pytest.param(row, id=row.__name__, marks=pytest.mark.warns(*warnings)) for row, warnings in TABLE.items()]
+
+
+@pytest.fixture(scope="module", params=["terraform-package", "terraform-generic", "pulumi-package", "pulumi-generic"])
+def stack(request, session):
+    tool, provider = request.param.split("-")
+    with Workspace(session, []) as workspace:
+        yield Stack(workspace, tool, is_generic=provider == "generic")
+
+
+@pytest.mark.parametrize("row", ROWS)
+@pytest.mark.slow_variants("terraform-generic", "pulumi-package")
+def test_table(stack, row):
+    stack.reset()
+    stack.install(scripts())
+
+    row(stack, Server(stack.workspace.directory / "server"))

@@ -253,7 +253,7 @@ interface ExportableSchema {
 
 /** A step of a Valibot pipe, and the keywords that were exported so far. */
 interface ValibotNode {
-  valibotAction: { metadata?: unknown };
+  valibotAction: { kind?: string; metadata?: unknown };
   jsonSchema: JsonObject;
 }
 
@@ -369,6 +369,22 @@ function exportAllSteps(schema: ExportableSchema): unknown {
     // The library does not support the schema or the options.
   }
   return undefined;
+}
+
+/** Exports a Valibot schema with `transforms: true` on each transformed value. */
+export function exportValibotTransforms(schema: Schema): unknown {
+  const standard = (schema as ExportableSchema)["~standard"];
+  if (standard?.vendor !== "valibot") return undefined;
+
+  const overrideAction = ({ valibotAction, jsonSchema }: ValibotNode): void => {
+    if (valibotAction.kind === "transformation") jsonSchema.transforms = true;
+  };
+  const libraryOptions = {
+    errorMode: "ignore",
+    typeMode: "ignore",
+    overrideAction,
+  };
+  return standard.jsonSchema?.input?.({ target: TARGET_DRAFT, libraryOptions });
 }
 
 /** Adds `x-` metadata, which older versions of Valibot's exporter omit. */

@@ -5,9 +5,10 @@
  */
 
 import { exportWithFixes, type Fixes } from "../fixes.ts";
+import { exportValibotTransforms } from "../json_schema.ts";
 import type { Schema } from "../schema.ts";
 import { SchemaCursor } from "../schema_cursor.ts";
-import { getAtPath, getChild, toArray } from "../values.ts";
+import { getChild } from "../values.ts";
 import { collectSchemas, getDefinition, unwrap } from "../zod_structure.ts";
 import { getPlaceholders, KeyTemplate, type PartType } from "./key_template.ts";
 
@@ -106,8 +107,8 @@ function hasTransform(schema: Schema, name: string): boolean {
     return (schema as ArkType).get?.(name).includesTransform === true;
   }
 
-  const field = getAtPath(schema, ["entries", name]);
-  return [schema, field].some(isValibotTransform);
+  const exported = SchemaCursor.of(exportValibotTransforms(schema));
+  return exported.is("transforms") || exported.child(name).is("transforms");
 }
 
 function isZodTransform(schema: unknown): boolean {
@@ -117,15 +118,4 @@ function isZodTransform(schema: unknown): boolean {
   const checks = (def.checks ?? []).map((check) => getDefinition(check)?.check);
   return ZOD_TRANSFORMS.includes(def.type) || checks.includes("overwrite") ||
     getChild(def, "coerce") === true;
-}
-
-function isValibotTransform(schema: unknown): boolean {
-  if (schema === undefined) return false;
-  if (getChild(schema, "kind") === "transformation") return true;
-
-  const parts = [
-    getChild(schema, "wrapped"),
-    ...toArray(getChild(schema, "pipe")),
-  ];
-  return parts.some(isValibotTransform);
 }

@@ -1,4 +1,4 @@
-// A resource that manages a DNS record. Its ID is ZONE/NAME/TYPE.
+// A resource that manages a DNS record.
 import { resource } from "@denobridge/script-sdk";
 import { z } from "npm:zod@4";
 import { dns, DnsRecord, toPath } from "./_api.ts";
@@ -18,35 +18,30 @@ const Props = DnsRecord.partial({ ttl: true }).refine(
 
 const State = z.object({ fqdn: z.string() });
 
-type Props = z.infer<typeof Props>;
+type Key = Pick<DnsRecord, "zone" | "name" | "type">;
 
-const idOf = ({ zone, name, type }: Props) => `${zone}/${name}/${type}`;
-const stateOf = ({ zone, name }: Props) => ({ fqdn: `${name}.${zone}` });
+const stateOf = ({ zone, name }: Key) => ({ fqdn: `${name}.${zone}` });
 
-function pathOf(id: string): string {
-  const [zone, name, type] = id.split("/");
+function pathOf({ zone, name, type }: Key): string {
   return toPath("zones", zone, "records", name, type);
 }
 
 export default resource(Props, State).options({
+  id: "{zone}/{name}/{type}",
   schema: { list: z.object({ zone: z.string() }) },
 }).methods({
   async create(call) {
     const { props } = call;
     const body = { ...props, ttl: props.ttl ?? DEFAULT_TTL };
+
     const api = await dns(call);
-
-    // The API refuses an existing record with status 409.
     await api.request("POST", toPath("zones", props.zone, "records"), { body });
-    return { id: idOf(props), state: stateOf(props) };
+    return { state: stateOf(props) };
   },
-
-  // The props determine the ID, so `read` decides whether the record exists.
-  find: ({ props }) => ({ id: idOf(props) }),
 
   async read(call) {
     const api = await dns(call);
-    const found = await api.find<DnsRecord>(pathOf(call.id), call.signal);
+    const found = await api.find<DnsRecord>(pathOf(call.key), call.signal);
     if (!found) return { exists: false };
 
     // Omit an unconfigured default, so that it does not appear as drift.
@@ -56,22 +51,17 @@ export default resource(Props, State).options({
   },
 
   async update(call) {
-    const { id, props, signal } = call;
+    const { key, props, signal } = call;
     const body = { value: props.value, ttl: props.ttl ?? DEFAULT_TTL };
 
     const api = await dns(call);
-    await api.request("PATCH", pathOf(id), { body, signal });
+    await api.request("PATCH", pathOf(key), { body, signal });
     return { state: stateOf(props) };
   },
 
   async delete(call) {
     const api = await dns(call);
-    await api.remove(pathOf(call.id), call.signal);
-  },
-
-  // A typed package would mark the parts of the ID with `x-replaces` instead.
-  modifyPlan({ id, props }) {
-    if (id && props) return { requiresReplacement: idOf(props) !== id };
+    await api.remove(pathOf(call.key), call.signal);
   },
 
   async list(call) {
@@ -82,7 +72,7 @@ export default resource(Props, State).options({
     const records = await api.request<DnsRecord[]>("GET", path, { signal });
 
     const objects = records.map((record) => ({
-      id: idOf(record),
+      key: { zone: record.zone, name: record.name, type: record.type },
       displayName: `${stateOf(record).fqdn} ${record.type} ${record.value}`,
       props: record,
       state: stateOf(record),

@@ -2,7 +2,7 @@ import { type Call, resource } from "@denobridge/script-sdk";
 import { z } from "npm:zod@4";
 
 const Props = z.object({
-  name: z.string().regex(/^\w[\w./+-]*$/).meta({ "x-replaces": true }),
+  name: z.string().regex(/^\w[\w./+-]*$/),
   ref: z.string().meta({
     description: "The revision to tag. The tag does not follow a moving ref.",
     "x-replaces": true,
@@ -41,42 +41,23 @@ function resolve(ref: string, { run }: Call) {
 
 export default resource(Props, State).options({
   description: "A tag in the remote `origin`.",
+  id: "{name}",
 }).methods({
   async create(call) {
     const { props: { name, ref }, run } = call;
     const commit = await resolve(ref, call);
 
-    // Git refuses to move a tag, but accepts one that has the same commit.
-    await call.lock(`refs/tags/${name}`);
-    if (await getCommit(name, call)) {
-      throw new Error(`The tag ${name} already exists. Import it instead.`);
-    }
-
     await run("git", ["push", "origin", `${commit}:refs/tags/${name}`]);
-    return { id: name, state: { commit } };
+    return { state: { commit } };
   },
 
-  // Ctrl-C stops `git push`, possibly after the remote has stored the tag.
-  find: ({ props }) => ({ id: props.name }),
-
   async read(call) {
-    // After a takeover, the ID is that of the former resource.
-    const name = call.props?.name ?? call.id;
-    const commit = await getCommit(name, call);
-    if (!commit) return { exists: false };
-
-    return { props: { name } as z.output<typeof Props>, state: { commit } };
+    const commit = await getCommit(call.key.name, call);
+    return commit ? { state: { commit } } : { exists: false };
   },
 
   // Both props replace the tag. This method lets an imported tag store its `ref`.
-  async update(call) {
-    const commit = await getCommit(call.props.name, call);
-    if (!commit) {
-      throw new Error(`The tag ${call.props.name} no longer exists.`);
-    }
-
-    return { state: { commit } };
-  },
+  update: ({ state }) => ({ state }),
 
   // A replacement deletes the tag first, so a mistyped `ref` must fail the plan.
   async modifyPlan(call) {
@@ -86,7 +67,7 @@ export default resource(Props, State).options({
   },
 
   // With the full name of a ref, Git accepts a missing tag.
-  async delete({ props, run }) {
-    await run("git", ["push", "origin", `:refs/tags/${props.name}`]);
+  async delete({ key, run }) {
+    await run("git", ["push", "origin", `:refs/tags/${key.name}`]);
   },
 });

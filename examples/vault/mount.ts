@@ -6,7 +6,7 @@ import { vault } from "./_client.ts";
 const Seconds = z.int().positive().optional().meta({ "x-computed": true });
 
 const Props = z.object({
-  path: z.string().regex(/^[\w-]+$/).meta({ "x-replaces": true }),
+  path: z.string().regex(/^[\w-]+$/),
   type: z.string().default("kv").meta({ "x-replaces": true }),
   description: z.string().optional().meta({ "x-equality": "empty-is-absent" }),
   lease: z.object({ defaultSeconds: Seconds, maxSeconds: Seconds }).optional()
@@ -45,7 +45,7 @@ async function getMount(path: string, call: Call) {
     maxSeconds: tuning?.max_lease_ttl,
   };
   return {
-    props: { path, type, description, lease },
+    props: { type, description, lease },
     state: { accessor },
   };
 }
@@ -63,32 +63,31 @@ async function tune(call: PropsCall<z.infer<typeof Props>>) {
 
   const mount = await getMount(path, call);
   if (!mount) throw new Error(`The mount ${path} no longer exists.`);
-  return { id: path, state: mount.state };
+  return { state: mount.state };
 }
 
 export default resource(Props, State).options({
   description: "A secrets engine.",
+  id: "{path}",
   stateVersion: 1,
 }).methods({
   async create(call) {
     const { path, type } = call.props;
     const client = await vault(call);
-
-    // Vault refuses a path that is in use.
     await client.write(`sys/mounts/${path}`, { type });
 
     // Keeps the mount in the state if tuning fails.
-    await call.reportId(path);
+    await call.reportId();
     return await tune(call);
   },
 
-  find: ({ props }) => ({ id: props.path }),
-  read: async (call) => await getMount(call.id, call) ?? { exists: false },
+  read: async (call) =>
+    await getMount(call.key.path, call) ?? { exists: false },
   update: tune,
 
   async delete(call) {
     const client = await vault(call);
-    await client.remove(`sys/mounts/${call.id}`, call.signal);
+    await client.remove(`sys/mounts/${call.key.path}`, call.signal);
   },
 
   // Release 1 stored `name` and `leaseHours`.

@@ -14,9 +14,8 @@ function isJsonObject(text: string): boolean {
 const mount = { $parent: "mount.path" };
 
 const Props = z.object({
-  mount: z.string().regex(/^[\w-]+$/).meta({ "x-replaces": true }),
-  name: z.string().regex(/^\w[\w.-]*(\/\w[\w.-]*)*$/)
-    .meta({ "x-replaces": true }),
+  mount: z.string().regex(/^[\w-]+$/),
+  name: z.string().regex(/^\w[\w.-]*(\/\w[\w.-]*)*$/),
   // The state stores this value. For a password, which the server does not
   // return, use a write-only prop as in `infra/database.ts`.
   //
@@ -30,58 +29,40 @@ const Props = z.object({
   ],
 });
 
-const idOf = ({ mount, name }: z.infer<typeof Props>) => `${mount}/${name}`;
+function pathOf({ mount, name }: { mount: string; name: string }): string {
+  return `${mount}/${name}`;
+}
 
 export default resource(Props).options({
   description: "A secret in an unversioned key-value engine.",
+  id: "{mount}/{name}",
+  // Secrets are independent, so they need not wait for others in their mount.
+  lock: "{mount}/{name}",
 }).methods({
   async create(call) {
     const client = await vault(call);
-    const id = idOf(call.props);
-
-    // This engine overwrites on every write. The lock keeps a parallel create
-    // from writing between the check and the write. If your server has a
-    // conditional write, use that instead.
-    await call.lock(id);
-    if (await client.read(id, call.signal)) {
-      throw new Error(`The secret ${id} already exists. Import it instead.`);
-    }
-
-    await client.write(id, JSON.parse(call.props.dataJson));
-    return { id };
+    await client.write(pathOf(call.key), JSON.parse(call.props.dataJson));
   },
-
-  // Lets a user adopt the secret that a killed run has left. If your server
-  // assigns the IDs, search for the object by a unique name here instead.
-  find: ({ props }) => ({ id: idOf(props) }),
 
   async read(call) {
     const client = await vault(call);
 
     // The state forgets a missing object, so `client.read` must have confirmed
     // that it is gone. Any other failure must throw.
-    const data = await client.read(call.id, call.signal);
+    const data = await client.read(pathOf(call.key), call.signal);
     if (!data) return { exists: false };
 
-    const [mount, ...rest] = call.id.split("/");
-    return {
-      props: { mount, name: rest.join("/"), dataJson: JSON.stringify(data) },
-    };
+    return { props: { dataJson: JSON.stringify(data) } };
   },
 
   async update(call) {
     const client = await vault(call);
-
-    // Pulumi updates without a refresh, and this write would create the secret.
-    if (!await client.read(call.id, call.signal)) {
-      throw new Error(`The secret ${call.id} no longer exists.`);
-    }
-
-    await client.write(call.id, JSON.parse(call.props.dataJson), call.signal);
+    const data = JSON.parse(call.props.dataJson);
+    await client.write(pathOf(call.key), data, call.signal);
   },
 
   async delete(call) {
     const client = await vault(call);
-    await client.remove(call.id, call.signal);
+    await client.remove(pathOf(call.key), call.signal);
   },
 });

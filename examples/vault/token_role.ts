@@ -14,9 +14,7 @@ const Cidr = z.union([z.cidrv4(), z.ipv4()]).meta({
 const Props = z.object({
   name: z.string().regex(/^\w([\w.-]*\w)?$/).default(() =>
     `role-${crypto.randomUUID()}`
-  ).meta({
-    "x-replaces": true,
-  }),
+  ),
   // Use `unordered` only if the order has no meaning, unlike in a list of rules.
   policies: z.array(Policy).optional().meta({
     "x-equality": ["unordered", "empty-is-absent"],
@@ -52,31 +50,20 @@ function toRole(props: z.infer<typeof Props>): Role {
 
 export default resource(Props).options({
   description: "A template for tokens.",
+  id: "{name}",
 }).methods({
   async create(call) {
-    const { name } = call.props;
     const client = await vault(call);
-
-    // Vault would overwrite an existing role.
-    await call.lock(path(name));
-    if (await client.read(path(name), call.signal)) {
-      throw new Error(`The role ${name} already exists. Import it instead.`);
-    }
-
-    await client.write(path(name), toRole(call.props));
-    return { id: name };
+    await client.write(path(call.key.name), toRole(call.props));
   },
-
-  find: ({ props }) => ({ id: props.name }),
 
   async read(call) {
     const client = await vault(call);
-    const role = await client.read<Role>(path(call.id), call.signal);
+    const role = await client.read<Role>(path(call.key.name), call.signal);
     if (!role) return { exists: false };
 
     return {
       props: {
-        name: call.id,
         policies: role.allowed_policies,
         boundCidrs: role.token_bound_cidrs,
         maxUses: role.token_num_uses ?? 0,
@@ -86,17 +73,11 @@ export default resource(Props).options({
 
   async update(call) {
     const client = await vault(call);
-
-    // Pulumi updates without a refresh, and this write would create the role.
-    if (!await client.read(path(call.id), call.signal)) {
-      throw new Error(`The role ${call.id} no longer exists.`);
-    }
-
-    await client.write(path(call.id), toRole(call.props), call.signal);
+    await client.write(path(call.key.name), toRole(call.props), call.signal);
   },
 
   async delete(call) {
     const client = await vault(call);
-    await client.remove(path(call.id), call.signal);
+    await client.remove(path(call.key.name), call.signal);
   },
 });

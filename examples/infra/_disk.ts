@@ -7,6 +7,14 @@ interface Config {
   root: string;
 }
 
+/** The content of a database's file. */
+export interface StoredDatabase {
+  owner: string;
+  passwordHash?: string;
+  key: string;
+  readers?: string[];
+}
+
 /** Stores each object as the file `KIND/NAME.json` below a root directory. */
 class Disk {
   readonly #root: string;
@@ -34,11 +42,16 @@ class Disk {
   /** Returns `undefined` if the object does not exist. */
   async read<T>(kind: string, name: string): Promise<T | undefined> {
     try {
-      return JSON.parse(await Deno.readTextFile(this.#path(kind, name)));
+      return await this.get<T>(kind, name);
     } catch (error) {
       if (error instanceof Deno.errors.NotFound) return undefined;
       throw error;
     }
+  }
+
+  /** Returns an object. Fails if it does not exist. */
+  async get<T>(kind: string, name: string): Promise<T> {
+    return JSON.parse(await Deno.readTextFile(this.#path(kind, name)));
   }
 
   /** Replaces an object's content. Fails if it does not exist. */

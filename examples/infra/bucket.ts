@@ -13,7 +13,6 @@ const Rule = z.strictObject({
 const Props = z.strictObject({
   name: z.string().regex(/^[a-z0-9-]{3,63}$/).meta({
     description: "The bucket name. Changing it replaces the bucket.",
-    "x-replaces": true,
   }),
   access: z.enum(["private", "public"]).default("private").meta({
     description: "The read access level.",
@@ -51,30 +50,28 @@ const state = ({ name }: Props) => ({ url: `disk://${name}` });
 
 export default resource(Props, State).options({
   description: "Manages an object storage bucket.",
+  id: "{name}",
 }).methods({
   async create(call) {
     const disk = await storage(call);
-    await disk.create("buckets", call.props.name, call.props);
-    return { id: call.props.name, state: state(call.props) };
+    await disk.create("buckets", call.key.name, call.props);
+    return { state: state(call.props) };
   },
-
-  // The name is the ID, so `read` decides whether the bucket exists.
-  find: ({ props }) => ({ id: props.name }),
 
   async read(call) {
     const disk = await storage(call);
-    const props = await disk.read<Props>("buckets", call.id);
+    const props = await disk.read<Props>("buckets", call.key.name);
     return props ? { props, state: state(props) } : { exists: false };
   },
 
   async update(call) {
     const disk = await storage(call);
-    await disk.update("buckets", call.id, call.props);
+    await disk.update("buckets", call.key.name, call.props);
     return { state: state(call.props) };
   },
 
   async delete(call) {
     const disk = await storage(call);
-    await disk.remove("buckets", call.id);
+    await disk.remove("buckets", call.key.name);
   },
 });

@@ -3,10 +3,10 @@
 import { resource } from "@denobridge/script-sdk";
 import { scryptSync } from "node:crypto";
 import { z } from "npm:zod@4";
-import { storage } from "./_disk.ts";
+import { storage, type StoredDatabase } from "./_disk.ts";
 
 const Props = z.strictObject({
-  name: z.string().regex(/^[a-z0-9-]{1,63}$/).meta({ "x-replaces": true }),
+  name: z.string().regex(/^[a-z0-9-]{1,63}$/),
   owner: z.string().default("admin"),
   // Users set `password` as a top-level attribute, from an ephemeral variable.
   writeOnly: z.strictObject({
@@ -28,13 +28,7 @@ const State = z.object({
   }),
 });
 
-interface Stored {
-  owner: string;
-  passwordHash?: string;
-  key: string;
-}
-
-function stateOf(name: string, { key }: Stored) {
+function stateOf(name: string, { key }: StoredDatabase) {
   return { address: `disk://${name}`, key };
 }
 
@@ -46,34 +40,32 @@ function hashPassword(password: string): string {
 
 export default resource(Props, State).options({
   description: "A database with one owner.",
+  id: "{name}",
 }).methods({
   async create(call) {
     const { name, owner, writeOnly } = call.props;
-    const stored: Stored = { owner, key: crypto.randomUUID() };
+    const stored: StoredDatabase = { owner, key: crypto.randomUUID() };
     if (writeOnly) stored.passwordHash = hashPassword(writeOnly.password);
 
     const disk = await storage(call);
     await disk.create("databases", name, stored);
-    return { id: name, state: stateOf(name, stored) };
+    return { state: stateOf(name, stored) };
   },
-
-  find: ({ props }) => ({ id: props.name }),
 
   async read(call) {
     const disk = await storage(call);
-    const stored = await disk.read<Stored>("databases", call.id);
+    const stored = await disk.read<StoredDatabase>("databases", call.key.name);
     if (!stored) return { exists: false };
 
     // If a server can mask or omit the key, mark it "x-unreadable" instead, and
     // return it only from `create`. Otherwise, a refresh would store the mask.
-    const props = { name: call.id, owner: stored.owner };
-    return { props, state: stateOf(call.id, stored) };
+    const props = { owner: stored.owner };
+    return { props, state: stateOf(call.key.name, stored) };
   },
 
   async update(call) {
     const disk = await storage(call);
-    const stored = await disk.read<Stored>("databases", call.id);
-    if (!stored) throw new Error(`The database ${call.id} no longer exists.`);
+    const stored = await disk.get<StoredDatabase>("databases", call.key.name);
 
     const { owner, writeOnly } = call.props;
     stored.owner = owner;
@@ -83,12 +75,12 @@ export default resource(Props, State).options({
       stored.passwordHash = hashPassword(writeOnly.password);
     }
 
-    await disk.update("databases", call.id, stored);
-    return { state: stateOf(call.id, stored) };
+    await disk.update("databases", call.key.name, stored);
+    return { state: stateOf(call.key.name, stored) };
   },
 
   async delete(call) {
     const disk = await storage(call);
-    await disk.remove("databases", call.id);
+    await disk.remove("databases", call.key.name);
   },
 });

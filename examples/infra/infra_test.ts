@@ -9,6 +9,7 @@ import {
 } from "@denobridge/script-sdk/testing";
 import bucket from "./bucket.ts";
 import database from "./database.ts";
+import databaseReader from "./database_reader.ts";
 import getZone from "./get_zone.ts";
 import lock from "./lock.ts";
 import names from "./names.ts";
@@ -19,7 +20,9 @@ const assets = { name: "our-assets", access: "private" as const };
 /** Creates an empty directory and configures all scripts to use it. */
 async function disk() {
   const root = await Deno.makeTempDir();
-  for (const script of [bucket, database, getZone, lock, notify]) {
+  for (
+    const script of [bucket, database, databaseReader, getZone, lock, notify]
+  ) {
     await configure(script, { root });
   }
   return {
@@ -54,7 +57,7 @@ Deno.test("bucket names are unique", async () => {
   await using _here = await disk();
   await using object = resource(bucket);
   await object.apply(assets);
-  await rejects(resource(bucket).apply(assets), /"our-assets" already exists/);
+  await rejects(resource(bucket).apply(assets), /already exists.*"our-assets"/);
   const other = resource(bucket);
   await other.import("our-assets");
   deepEqual(other.props, assets);
@@ -73,6 +76,30 @@ Deno.test("a database stores its key but not its password", async () => {
     owner: "somebody",
   });
   equal((await here.text("databases/people.json")).includes("horse"), false);
+});
+
+Deno.test("parallel readers keep each other's entries", async () => {
+  await using here = await disk();
+  await using people = resource(database);
+  await people.apply({ name: "people", owner: "admin" });
+
+  const ada = resource(databaseReader);
+  const grace = resource(databaseReader);
+  await Promise.all([
+    ada.apply({ database: "people", user: "ada" }),
+    grace.apply({ database: "people", user: "grace" }),
+    people.apply({ name: "people", owner: "somebody" }),
+  ]);
+
+  const created = await here.json("databases/people.json");
+  deepEqual(created.readers.toSorted(), ["ada", "grace"]);
+  equal(created.owner, "somebody");
+  equal(ada.id, "people/ada");
+
+  await Promise.all([ada.destroy(), grace.destroy()]);
+
+  const deleted = await here.json("databases/people.json");
+  deepEqual(deleted.readers, []);
 });
 
 Deno.test("a zone is read, or reported as missing", async () => {

@@ -11,7 +11,7 @@ from harness.sandbox import ROOT
 def test_check_has_no_findings(host):
     shutil.copytree(ROOT / "examples/infra", host.package, dirs_exist_ok=True)
 
-    assert "2 of 2 resources passed" in host.probe()
+    assert "3 of 3 resources passed" in host.probe()
 
     host.assert_upgrades_from_itself()
     assert list(host.workspace.directory.glob("data/*/*.json")) == []

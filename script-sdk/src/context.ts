@@ -83,7 +83,7 @@ export interface CallContext {
    */
   readonly [objectOrigin]?: "create" | "import";
   /**
-   * The params of the request. Only a REST resource has them.
+   * The params of the request.
    *
    * @internal
    */

@@ -156,7 +156,7 @@ export abstract class Provider {
   ): Promise<PlainObject> {
     // A request with `nextProps` names this field `nextWriteOnlyProps`.
     const writeOnly = params.writeOnlyProps ?? params.nextWriteOnlyProps;
-    const { context, warnings } = createContext(caller, {
+    const { context, warnings } = createContext({ params, ...caller }, {
       // The protocol sends `null` for no props, but scripts expect `undefined`.
       writeOnly: writeOnly ?? undefined,
       config: this.#config,

@@ -119,26 +119,29 @@ Deno.test("every key survives its ID", () => {
   for (
     const text of ["{a}/{b}", "zones/{a}/in/{b}.json", "{a} → {b}", "{a}-{b}"]
   ) {
-    const template = new KeyTemplate(text, () => "string");
+    const template = new KeyTemplate(text, () => ({ type: "string" }));
 
     for (const key of parts.flatMap((a) => parts.map((b) => ({ a, b })))) {
-      deepEqual(template.getKey(null, template.format(key)), key);
+      deepEqual(template.getStoredKey(null, template.format(key)), key);
     }
   }
 
-  const template = new KeyTemplate("{a}/in/{b}", () => "string");
+  const template = new KeyTemplate("{a}/in/{b}", () => ({ type: "string" }));
   equal(template.format({ a: "pin/é 1%", b: "c/d" }), "pin%2Fé 1%25/in/c/d");
 });
 
 Deno.test("rejects an ID in another format", () => {
   const template = new KeyTemplate(
     "{port}/{tls}",
-    (name) => name === "port" ? "number" : "boolean",
+    (name) => ({ type: name === "port" ? "number" : "boolean" }),
   );
 
-  deepEqual(template.getKey(null, "-1.5/false"), { port: -1.5, tls: false });
+  deepEqual(template.getStoredKey(null, "-1.5/false"), {
+    port: -1.5,
+    tls: false,
+  });
   for (const id of ["443", "/true", "0443/true", "NaN/true", "443/yes"]) {
-    throws(() => template.getKey(null, id), /does not have the format/);
+    throws(() => template.getStoredKey(null, id), /does not have the format/);
   }
 });
 
@@ -172,6 +175,54 @@ Deno.test("update refuses a changed key", async () => {
     nextProps: { group: "ops", user: "bob" },
   };
   await rejects(call(provider, "update", request), /key has changed/);
+});
+
+Deno.test("a default never changes the key of a stored object", async () => {
+  const uuid = crypto.randomUUID();
+  const zone = z.string().default("us");
+  const generated = z.string().default(() => crypto.randomUUID());
+
+  const cases: [string, z.ZodType, string, string | RegExp][] = [
+    ["{zone}/{name}", zone, "eu/web", "eu"],
+    ["{zone}/{name}", zone, "servers/41", "us"],
+    ["{zone}", zone, uuid, "us"],
+    ["{zone}", generated, uuid, uuid],
+    ["{zone}", z.string(), uuid, /migrateState/],
+    ["{zone}/{name}", z.string(), "servers/41", /migrateState/],
+  ];
+
+  for (const [template, schema, id, expected] of cases) {
+    let deleted: unknown;
+    const Props = z.object({ zone: schema, name: z.string() });
+    const provider = define(Props, { id: template }, {
+      ...MINIMAL,
+      delete: ({ key }: { key: { zone: string } }) => deleted = key.zone,
+    });
+
+    const deletion = call(provider, "delete", { id, props: { name: "web" } });
+    if (expected instanceof RegExp) {
+      await rejects(deletion, expected);
+      continue;
+    }
+
+    await deletion;
+    equal(deleted, expected);
+  }
+});
+
+Deno.test("an edit keeps a generated key", async () => {
+  const name = z.string().default(() => crypto.randomUUID());
+  const Props = z.object({ name, text: z.string() });
+  const provider = define(Props, { id: "{name}" }, { ...MINIMAL, update() {} });
+
+  const request = {
+    id: "web",
+    planType: "update",
+    currentProps: { text: "old" },
+    nextProps: { text: "new" },
+  };
+  deepEqual(await call(provider, "modifyPlan", request), { noChanges: true });
+  await call(provider, "update", request);
 });
 
 Deno.test("only a different returned ID warns", async () => {

@@ -37,10 +37,10 @@ fn hash_name(name: &str) -> u64 {
     hash(name.replace(['_', '-'], "").to_lowercase())
 }
 
-/// Hashes the text of a value, because Pulumi stores a large integer as a string.
+/// Hashes the text of a value, because Pulumi stores a large integer as a string. Many servers ignore the case of a name.
 fn hash_value(value: &Json) -> Option<u64> {
     match value {
-        Json::String(text) => Some(hash(text)),
+        Json::String(text) => Some(hash(text.to_lowercase())),
         Json::Bool(flag) => Some(hash(flag.to_string())),
         Json::Number(number) => Some(hash(number.as_i64()?.to_string())),
         _ => None,
@@ -67,7 +67,7 @@ mod tests {
         assert!(scalars.differs("port", &json!(80)));
 
         for (name, value) in
-            [("userName", json!("ada")), ("port", json!(443)), ("team", json!("a")), ("zone", json!(1))]
+            [("userName", json!("Ada")), ("port", json!(443)), ("team", json!("a")), ("zone", json!(1))]
         {
             assert!(!scalars.differs(name, &value), "{name}");
         }

@@ -10,9 +10,9 @@ import type { Schema } from "../schema.ts";
 import { SchemaCursor } from "../schema_cursor.ts";
 import { getChild } from "../values.ts";
 import { collectSchemas, getDefinition, unwrap } from "../zod_structure.ts";
-import { getPlaceholders, KeyTemplate, type PartType } from "./key_template.ts";
+import { getPlaceholders, KeyTemplate, type Part } from "./key_template.ts";
 
-const PART_TYPES: Record<string, PartType | undefined> = {
+const PART_TYPES: Record<string, Part["type"] | undefined> = {
   string: "string",
   number: "number",
   integer: "number",
@@ -62,12 +62,11 @@ export function createKeyTemplate(
       reject("id", name, "is not always a string, a number or a boolean");
     }
 
-    const hasDefault = field.default !== undefined ||
-      field.get("x-default-function") !== undefined;
-    if (!props.requires(name) && !hasDefault) {
+    const isGenerated = field.get("x-default-function") !== undefined;
+    if (!props.requires(name) && field.default === undefined && !isGenerated) {
       reject("id", name, "is optional and has no default");
     }
-    return type;
+    return { type, default: field.default, isGenerated };
   });
 }
 

@@ -10,10 +10,18 @@ import { getChild } from "../values.ts";
 /** The values of the props that name an object. */
 export type Key = Record<string, unknown>;
 
-/** The type of a key's prop. */
-export type PartType = "string" | "number" | "boolean";
+/** The schema of a key's prop. */
+export interface Part {
+  type: "string" | "number" | "boolean";
+  /** The constant default, if there is one. */
+  default?: unknown;
+  /** Whether a function supplies the default. */
+  isGenerated?: boolean;
+}
 
 const PLACEHOLDER = /\{([^{}]+)\}/g;
+/** The ID that an object gets from a script that returns none. */
+const RANDOM_ID = /^[\da-f]{8}(-[\da-f]{4}){3}-[\da-f]{12}$/;
 const PUNCTUATION = /[^\p{L}\p{N}]/gu;
 
 /** Returns the placeholders of the option's template. Throws at other braces. */
@@ -46,16 +54,16 @@ export class KeyTemplate {
   readonly names: string[];
 
   readonly #template: string;
-  readonly #types: PartType[];
+  readonly #parts: Part[];
   readonly #pattern: RegExp;
   /** The escape of each reserved character. */
   readonly #escapes: Map<string, string>;
 
   /** Throws unless an ID in this format has exactly one key. */
-  constructor(template: string, getType: (name: string) => PartType) {
+  constructor(template: string, getPart: (name: string) => Part) {
     this.names = getPlaceholders("id", template);
     this.#template = template;
-    this.#types = this.names.map(getType);
+    this.#parts = this.names.map(getPart);
 
     if (new Set(this.names).size < this.names.length) {
       throw new TypeError("The option `id` contains a prop twice");
@@ -89,31 +97,65 @@ export class KeyTemplate {
     });
   }
 
+  /** Returns the key of parsed props. */
+  getKey(props: unknown): Key {
+    return this.#toKey((name) => getChild(props, name));
+  }
+
   /**
-   * Returns the key of an object. Its props come first, because an object that
-   * is older than the template may have any ID.
+   * Returns the key of an existing object. Its unparsed props come first,
+   * because an object that is older than the template may have any ID. A default
+   * comes last, because it may have changed since the create.
    */
-  getKey(props: unknown, id = ""): Key {
+  getStoredKey(props: unknown, id: string): Key {
+    const parsed = this.#parse(id, props);
+
+    return this.#toKey((name, part) => {
+      const value = getChild(props, name) ?? parsed?.[name] ?? part.default;
+      if (value !== undefined) return value;
+
+      const problem =
+        `The ID "${id}" does not have the format ${this.#template}`;
+      if (props === null) throw new Error(problem);
+      throw new Error(
+        `${problem}, and the state lacks \`${name}\`\n\n` +
+          "hint: set the prop in `migrateState`, or remove the object from the state and import it",
+      );
+    });
+  }
+
+  /** Returns the key that unparsed props select for the object `stored`. */
+  getNextKey(props: unknown, stored: Key): Key {
+    return this.#toKey((name, part) =>
+      getChild(props, name) ?? (part.isGenerated ? stored[name] : part.default)
+    );
+  }
+
+  #toKey(getValue: (name: string, part: Part, index: number) => unknown): Key {
     const entries = this.names.map((name, index) => [
       name,
-      getChild(props, name) ?? this.#parsePart(id, index),
+      getValue(name, this.#parts[index], index),
     ]);
     return Object.fromEntries(entries);
   }
 
-  /** Returns one part of an ID, with the type of its prop. */
-  #parsePart(id: string, index: number): unknown {
-    const part = this.#pattern.exec(id)?.[index + 1];
-    const isLast = index === this.names.length - 1;
-    const text = isLast || part === undefined ? part : this.#unescape(part);
+  /** Returns the key in an ID, unless the ID has another format or contradicts `props`. */
+  #parse(id: string, props: unknown): Key | undefined {
+    const match = this.#pattern.exec(id);
+    const mayBeRandom = props !== null &&
+      !this.#parts.some((part) => part.isGenerated);
+    if (!match || (mayBeRandom && RANDOM_ID.test(id))) return undefined;
 
-    const value = toValue(text, this.#types[index]);
-    if (value === undefined || String(value) !== text) {
-      throw new Error(
-        `The ID "${id}" does not have the format ${this.#template}`,
-      );
-    }
-    return value;
+    const key = this.#toKey((_name, { type }, index) => {
+      const text = match[index + 1];
+      const isLast = index === this.names.length - 1;
+      return toValue(isLast ? text : this.#unescape(text), type);
+    });
+
+    const isValid = Object.entries(key).every(([name, value]) =>
+      value !== undefined && (getChild(props, name) ?? value) === value
+    );
+    return isValid ? key : undefined;
   }
 
   /** Decodes the escapes of the reserved characters, and no others. */
@@ -131,10 +173,9 @@ function toEscape(character: string): string {
 }
 
 /** Converts the text of a part, or returns `undefined` if that is impossible. */
-function toValue(text: string | undefined, type: PartType): unknown {
+function toValue(text: string, type: Part["type"]): unknown {
   if (type === "string") return text;
-  if (type === "boolean") return text === "true";
 
-  const number = Number(text);
-  return Number.isFinite(number) ? number : undefined;
+  const value = type === "boolean" ? text === "true" : Number(text);
+  return String(value) === text && !Number.isNaN(value) ? value : undefined;
 }

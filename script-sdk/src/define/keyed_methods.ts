@@ -4,13 +4,13 @@
  * @module
  */
 
-import { commandHost, interruption, isTrial } from "../context.ts";
+import { commandHost, interruption, isTrial, rawRequest } from "../context.ts";
 import { KEY_PROPS } from "../describe.ts";
 import { DiagnosticsError, isRecord } from "../diagnostics.ts";
 import { normalizeId, type ObjectId } from "../object_id.ts";
 import { rejectInvalidResult, warnOnce } from "../results.ts";
 import { getChild, isSameJson, toRecord } from "../values.ts";
-import type { Call } from "./call.ts";
+import type { Call, PropsCall } from "./call.ts";
 import { fill, type Key, type KeyTemplate } from "./key_template.ts";
 import type { KeyedCall, KeyedResourceDefinition } from "./keyed_types.ts";
 import { throwReturnedErrors } from "./mistakes.ts";
@@ -67,10 +67,19 @@ function guardAll(
   template: KeyTemplate,
   lock: string,
 ): AnyDefinition {
-  /** Adds the key and the ID of the object that `props` or `id` names. */
-  function toTarget<T extends Call>(call: T, props: unknown, id?: string) {
-    const key = template.getKey(props, id);
-    return { ...call, key, id: id ?? template.format(key), lock: rejectLock };
+  /** The objects that this process has created, which `read` may not show yet. */
+  const createdIds = new Set<string>();
+
+  /** Adds the key and the ID of the object that a create would make. */
+  function toNewTarget<T extends PropsCall<unknown>>(call: T) {
+    const key = template.getKey(call.props);
+    return { ...call, key, id: template.format(key), lock: rejectLock };
+  }
+
+  /** Adds the key of an existing object. */
+  function toTarget<T extends PropsCall<unknown> & { id: string }>(call: T) {
+    const key = getStoredKey(call, call.id, template);
+    return { ...call, key, lock: rejectLock };
   }
 
   /** Whether `read` finds the object. */
@@ -107,7 +116,7 @@ function guardAll(
 
   return {
     async find(call) {
-      const target = toTarget(call, call.props);
+      const target = toNewTarget(call);
 
       try {
         const isFound = await exists(target, call.props);
@@ -122,11 +131,15 @@ function guardAll(
     },
 
     async create(call) {
-      const target = toTarget(call, call.props);
+      const target = toNewTarget(call);
       rejectEmptyId(target.id, template);
       await acquire(call, target, lock);
 
-      if (await persists(call, () => exists(target, call.props))) {
+      const isFound = (): Promise<boolean> => exists(target, call.props);
+      const isTaken = createdIds.has(target.id)
+        ? !await persists(call, async () => !await isFound())
+        : await persists(call, isFound);
+      if (isTaken) {
         throw createError(
           EXISTS_SUMMARY,
           `"read" found the object "${target.id}", so nothing was created.`,
@@ -137,6 +150,7 @@ function guardAll(
 
       const reportId = (id?: ObjectId): Promise<void> => {
         checkId(id, target);
+        createdIds.add(target.id);
         return call.reportId(target.id);
       };
       const result = await own.create({ ...target, reportId });
@@ -147,7 +161,7 @@ function guardAll(
     },
 
     async read(call) {
-      const target = toTarget(call, call.props, call.id);
+      const target = toTarget(call);
       const result = withoutId(await own.read(target), target);
       rejectInvalidResult("read", result);
 
@@ -158,8 +172,8 @@ function guardAll(
     },
 
     async update(call) {
-      const target = toTarget(call, call.previousProps, call.id);
-      if (!isSameJson(template.getKey(call.props, call.id), target.key)) {
+      const target = toTarget(call);
+      if (!isSameJson(getNextKey(call, target.key, template), target.key)) {
         throw createError(
           "The object's key has changed",
           `An update cannot rename the object "${target.id}".`,
@@ -186,16 +200,19 @@ function guardAll(
     },
 
     async delete(call) {
-      const target = toTarget(call, call.props, call.id);
+      const target = toTarget(call);
       await acquire(call, target, lock);
 
+      createdIds.delete(target.id);
       return await own.delete(target);
     },
 
     async modifyPlan(call) {
-      const key = getPlannedKey(call, template);
-      const isRenamed = call.planType === "update" &&
-        !isSameJson(key, template.getKey(call.previousProps, call.id ?? ""));
+      const stored = call.id === null
+        ? null
+        : getStoredKey(call, call.id, template);
+      const key = getPlannedKey(call, stored, template);
+      const isRenamed = call.planType === "update" && !isSameJson(key, stored);
 
       if (key && (isRenamed || call.planType === "create")) {
         rejectEmptyId(template.format(key), template);
@@ -216,7 +233,8 @@ function guardAll(
         if (!isRecord(item) || !("key" in item)) return item;
 
         const { key, ...fields } = item;
-        const props = fields.props && { ...fields.props, ...toRecord(key) };
+        const props = (fields.props || fields.state) &&
+          { ...fields.props, ...toRecord(key) };
         return { ...fields, id: template.format(template.getKey(key)), props };
       });
       return { ...page, objects } as never;
@@ -226,17 +244,39 @@ function guardAll(
   };
 }
 
+/** Returns the key of the existing object that a call concerns. */
+function getStoredKey(
+  call: PropsCall<unknown>,
+  id: string,
+  template: KeyTemplate,
+): Key {
+  // For a listed object, `read` has no props, and the request has the criteria.
+  const { currentProps, props } = toRecord(call[rawRequest]);
+  const stored = currentProps ?? (call.props === null ? null : props);
+  return template.getStoredKey(stored ?? null, id);
+}
+
+/** Returns the key that an update would give the object `stored`. */
+function getNextKey(call: Call, stored: Key, template: KeyTemplate): Key {
+  return template.getNextKey(getChild(call[rawRequest], "nextProps"), stored);
+}
+
 /** Returns the key of a plan's object, or `null` if a part of it is unknown. */
 function getPlannedKey(
   call: PlanCall<unknown, unknown>,
+  stored: Key | null,
   template: KeyTemplate,
 ): Key | null {
+  if (call.planType === "delete") return stored;
+
   const isUnknown = call.unknownPaths.some(([name]) =>
     name === undefined || template.names.includes(String(name))
   );
   if (isUnknown) return null;
 
-  return template.getKey(call.props ?? call.previousProps, call.id ?? "");
+  return stored
+    ? getNextKey(call, stored, template)
+    : template.getKey(call.props);
 }
 
 /** Waits for the lock that the `lock` template selects for an object. */
@@ -266,7 +306,7 @@ async function persists(
     if (!await condition()) return false;
 
     await pause(seconds, signal);
-    if (signal.aborted) return true;
+    signal.throwIfAborted();
   }
   return await condition();
 }

@@ -17,7 +17,10 @@ const file = (config, ...parts) => encodeURIComponent([config.tenant, ...parts].
 
 function get(name) {
   if (exists(".revoked")) return undefined;
-  if (exists(name)) return load(name);
+  if (exists(name)) {
+    const isHidden = exists(".slow") && Date.now() - Deno.statSync(`server/${name}`).mtime < 2000;
+    return isHidden ? undefined : load(name);
+  }
 
   const ghost = exists(".lag") && exists(`.${name}`) && load(`.${name}`);
   return ghost && Date.now() < ghost.until ? ghost.object : undefined;
@@ -158,6 +161,7 @@ def existing_object_is_refused(stack, server):
 
 def second_resource_with_one_key_is_refused(stack, server):
     stack.items = {"first": note(text="first"), "second": note(text="second")}
+    server.set_fault("slow")
 
     refused(stack.apply(), "already exists")
     assert list(server.texts().values()) == list(stack.ids())
@@ -306,6 +310,15 @@ def object_with_an_older_id_keeps_its_owner(stack, server):
     assert server.texts() == {"a|plan": "mine", "a|lost": "mine"}
 
 
+def respelled_key_is_not_adopted(stack, server):
+    stack.items = {"memo": note("Plan", creates_first=True)}
+    stack.apply().check()
+
+    stack.items = {"memo": note("plan", creates_first=True)}
+    refused(stack.apply(adopts=True), "already exists")
+    assert server.texts() == {"a|plan": "mine"}
+
+
 def empty_id_fails_the_plan(stack, server):
     stack.items = {"memo": note()}
     stack.apply().check()
@@ -385,6 +398,7 @@ TABLE = {
     awkward_key_survives_an_import: [],
     edited_key_replaces: [],
     object_with_an_older_id_keeps_its_owner: ["Adopting the existing object"],
+    respelled_key_is_not_adopted: [],
     empty_id_fails_the_plan: [],
     added_or_removed_option_changes_nothing: [],
     update_of_a_deleted_object_is_refused: [],

@@ -154,8 +154,11 @@ function describeComponent(
   for (const schema of [inputs.rest, outputs.rest, outputs.property]) {
     addKeywords(schema, options.fixes);
   }
+
+  // With `x-create-only`, a plan does not blame other props for the replacement.
+  const keyKeywords = { "x-replaces": true, "x-create-only": true };
   for (const name of options[KEY_PROPS] ?? []) {
-    addKeywords(inputs.rest, { keywords: { [name]: { "x-replaces": true } } });
+    addKeywords(inputs.rest, { keywords: { [name]: keyKeywords } });
   }
 
   return {

@@ -1,5 +1,5 @@
 /**
- * Serializes the body of a request as JSON or as a form.
+ * Serializes the body of a request as JSON, as a form or as it is.
  *
  * @module
  */
@@ -14,6 +14,13 @@ import type { Message } from "./transport.ts";
 const ENCODINGS: Encoding[] = ["form", "form-brackets", "multipart", "query"];
 
 const FORM_TYPE = "application/x-www-form-urlencoded";
+const BINARY_TYPE = "application/octet-stream";
+
+/** A type such as `application/json` or `application/ld+json; charset=utf-8`. */
+const JSON_TYPE = /^[^;]*[/+]json\s*(;|$)/i;
+
+/** The classes whose content is lost in JSON and in text. */
+const OPAQUE_CLASSES = [Blob, FormData, ArrayBuffer, ReadableStream];
 
 /** The characters that would end the name of a part. */
 const NAME_DELIMITERS = /["\r\n]/g;
@@ -37,21 +44,33 @@ export function encodeBody(
     return { headers, body: content };
   };
 
-  if (body instanceof Uint8Array) {
-    return withType("application/octet-stream", new Uint8Array(body));
-  }
+  const file = toBlob(body);
+  if (file) return withType(file.type || BINARY_TYPE, file);
+
+  if (body instanceof ReadableStream) return withType(BINARY_TYPE, body);
+  if (body instanceof FormData) return encodeMultipart([...body], headers);
   if (body instanceof URLSearchParams) {
     return withType(FORM_TYPE, body.toString());
   }
   if (encoding === undefined) {
-    return withType(jsonContentType, JSON.stringify(body, jsonReplacer));
+    const ownType = headers.get("content-type");
+    const isText = typeof body === "string" && ownType &&
+      !JSON_TYPE.test(ownType);
+
+    return withType(jsonContentType, isText ? body : toJson(body));
   }
 
   const fields = toFormFields(body, encoding);
-  if (encoding !== "multipart") {
-    return withType(FORM_TYPE, toUrlEncoded(fields));
-  }
+  if (encoding === "multipart") return encodeMultipart(fields, headers);
 
+  return withType(FORM_TYPE, toUrlEncoded(fields));
+}
+
+/** Returns a multipart body, and sets its type in `headers`. */
+function encodeMultipart(
+  fields: FormField[],
+  headers: Headers,
+): Pick<Message, "headers" | "body"> {
   // The type names the boundary, so a configured one cannot be used.
   const boundary = crypto.randomUUID();
   headers.set("content-type", `multipart/form-data; boundary=${boundary}`);
@@ -83,7 +102,9 @@ export function validateEncoding(encoding: Encoding | undefined): void {
 /** Converts an object to the fields of a form. */
 function toFormFields(body: unknown, encoding: Encoding): FormField[] {
   validateEncoding(encoding);
-  if (!isRecord(body)) throw new Error("The body of a form must be an object");
+  if (!isRecord(body) || isOpaque(body)) {
+    throw new Error("The body of a form must be an object");
+  }
 
   const flatten = encoding === "form-brackets" ? nestInBrackets : repeatName;
   return Object.entries(body).flatMap(([name, value]) => flatten(name, value));
@@ -119,9 +140,32 @@ function toJsonValue(value: unknown): unknown {
   return typeof value === "bigint" ? value : jsonReplacer("", value);
 }
 
+/** Whether JSON or text would lose the content of a value. */
+function isOpaque(value: unknown): boolean {
+  return OPAQUE_CLASSES.some((type) => value instanceof type);
+}
+
+/** Returns a file or bytes as a `Blob`, and `undefined` for any other value. */
+function toBlob(value: unknown): Blob | undefined {
+  if (value instanceof Blob) return value;
+  if (value instanceof ArrayBuffer) return new Blob([value]);
+  if (value instanceof Uint8Array) return new Blob([new Uint8Array(value)]);
+}
+
+/** Serializes a value as JSON. Throws if it contains a file or a stream. */
+function toJson(value: unknown): string {
+  return JSON.stringify(value, (key, child) => {
+    if (!isOpaque(child)) return jsonReplacer(key, child);
+
+    throw new Error(
+      `A ${child.constructor.name} cannot be sent as JSON or text\nhint: send it as the whole body, or send a file as a field with \`encoding: "multipart"\``,
+    );
+  });
+}
+
 /** Formats the value of a field. A form represents `null` as no text. */
 function toText(value: unknown): string {
-  if (isContainer(value)) return JSON.stringify(value, jsonReplacer);
+  if (isContainer(value) || isOpaque(value)) return toJson(value);
   return String(value ?? "");
 }
 
@@ -135,18 +179,28 @@ function toUrlEncoded(fields: FormField[]): string {
  * Serializes fields as `multipart/form-data`. `FormData` is not used, because
  * it rewrites the line breaks in values.
  */
-function toMultipart(fields: FormField[], boundary: string): string {
-  const lines: string[] = [];
+function toMultipart(fields: FormField[], boundary: string): Blob {
+  const lines: (string | Blob)[] = [];
 
   for (const [name, value] of fields) {
-    const escapedName = name.replace(NAME_DELIMITERS, encodeURIComponent);
-    lines.push(`--${boundary}`);
-    lines.push(`Content-Disposition: form-data; name="${escapedName}"`);
+    const file = toBlob(value);
+    let disposition = `Content-Disposition: form-data; name=${quote(name)}`;
+    if (file) {
+      const fileName = file instanceof File ? file.name : "blob";
+      disposition += `; filename=${quote(fileName)}`;
+    }
+    lines.push(`--${boundary}`, disposition);
 
+    if (file) lines.push(`Content-Type: ${file.type || BINARY_TYPE}`);
     if (isContainer(value)) lines.push("Content-Type: application/json");
-    lines.push("", toText(value));
+    lines.push("", file ?? toText(value));
   }
 
-  lines.push(`--${boundary}--`, "");
-  return lines.join("\r\n");
+  lines.push(`--${boundary}--`);
+  return new Blob(lines.flatMap((line) => [line, "\r\n"]));
+}
+
+/** Quotes the name of a part or of its file. */
+function quote(name: string): string {
+  return `"${name.replace(NAME_DELIMITERS, encodeURIComponent)}"`;
 }

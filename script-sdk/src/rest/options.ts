@@ -39,7 +39,8 @@ export interface RestOptions {
   maxResponseBytes?: number;
   /**
    * How long reads may lag behind a write, in milliseconds. Defaults to 3
-   * seconds, or 10 for a new object.
+   * seconds, or 10 for a new object. If it is set above 0, every create of a
+   * readable resource waits for its object.
    */
   lag?: number;
   /**
@@ -50,6 +51,7 @@ export interface RestOptions {
   paging?: Paging;
   /**
    * Whether an error means that the object is missing. Defaults to 404 and 410.
+   * Status 401, 403 or 407 never does, because it may reject the credentials.
    */
   isNotFound?: (error: RestError) => boolean;
   /**
@@ -120,7 +122,11 @@ export interface RequestOptions {
   query?: Query;
   /** Headers to add or override. */
   headers?: Record<string, string>;
-  /** Sent as JSON, unless it is `URLSearchParams` or a `Uint8Array`. */
+  /**
+   * Sent as JSON, except for `URLSearchParams`, `FormData`, a `Blob`, bytes, a
+   * `ReadableStream`, or a string whose request names another content type. A
+   * request with a stream is never repeated.
+   */
   body?: unknown;
   /** Sends an object as a form instead of JSON. */
   encoding?: Encoding;

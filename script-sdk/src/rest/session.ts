@@ -281,6 +281,7 @@ export class Session {
           // A missing object also shows that the server accepts requests.
           const status = error instanceof RestError ? error.status : undefined;
           if (status === 404) limit.recordSuccess();
+          if (!isRepeatable(message)) throw error;
           if (!this.#mayRetry(error, { isIdempotent, isLogin })) throw error;
 
           const delay = getRetryDelay(error, attempt, retry);
@@ -359,7 +360,7 @@ export class Session {
         return response;
       }
 
-      const next = redirects < MAX_REDIRECTS
+      const next = redirects < MAX_REDIRECTS && isRepeatable(message)
         ? createRedirectMessage(message, reply)
         : undefined;
       if (!next) {
@@ -388,6 +389,8 @@ export class Session {
     if (rejected.length === 0) return reply;
 
     for (const token of rejected) token.discard();
+    if (!isRepeatable(message)) return reply;
+
     const retried = await this.#sendAuthenticated(message, signal);
     return retried.reply;
   }
@@ -594,6 +597,11 @@ function findContentType(
     if (name.toLowerCase() === "content-type") return value;
   }
   return undefined;
+}
+
+/** Whether the body of a request can be read again. */
+function isRepeatable({ body }: Message): boolean {
+  return !(body instanceof ReadableStream);
 }
 
 /** Whether the method or an `Idempotency-Key` makes a repetition harmless. */

@@ -9,12 +9,12 @@ import { type DecodedText, decodeText } from "./charset.ts";
 /** A longer delay would make a timer fire at once. */
 const MAX_TIMER_DELAY = 2 ** 31 - 1;
 
-/** A request that can be sent several times. */
+/** A request. Unless its body is a stream, it can be sent several times. */
 export interface Message {
   method: string;
   url: URL;
   headers: Headers;
-  body?: Uint8Array<ArrayBuffer> | string;
+  body?: Blob | ReadableStream | Uint8Array<ArrayBuffer> | string;
   signal?: AbortSignal;
   /** The timeout in milliseconds, including the response's body. */
   timeout: number;
@@ -77,7 +77,8 @@ export class Transport {
       const combinedSignal = signal
         ? AbortSignal.any([signal, timeoutController.signal])
         : timeoutController.signal;
-      const limited = { ...message, signal: combinedSignal };
+      const body = await this.#bufferBody(message.body, combinedSignal);
+      const limited = { ...message, body, signal: combinedSignal };
       return await this.#sendWithFetch(limited, onHead);
     } catch (error) {
       if (!timeoutController.signal.aborted) throw error;
@@ -89,6 +90,21 @@ export class Transport {
     } finally {
       clearTimeout(timer);
     }
+  }
+
+  /**
+   * Converts a `Blob` to bytes. With a certificate, also converts a stream,
+   * because `fetch` would consume it before the fallback to Node.
+   */
+  async #bufferBody(
+    body: Message["body"],
+    signal: AbortSignal,
+  ): Promise<Message["body"]> {
+    if (body instanceof Blob) return new Uint8Array(await body.arrayBuffer());
+    if (!(body instanceof ReadableStream) || !this.#certificate) return body;
+
+    const stream = body.pipeThrough(new TransformStream(), { signal });
+    return new Uint8Array(await new Response(stream).arrayBuffer());
   }
 
   /** Reads a body. Throws a {@linkcode LimitError} if it is too large. */

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { opened, Session } from "./connection_session.ts";
+import { opened, type RetryRule, Session } from "./connection_session.ts";
 import { logForErrors } from "./console.ts";
 import type { CallContext } from "./context.ts";
 import type { Call } from "./define/call.ts";
@@ -150,13 +150,16 @@ async function selectSession(
     await unlessAborted(previous.check(), call.signal);
 
     const isRetry = previous.hasFailed && tried?.has(previous) === false;
-    isStale = !closing && (previous.isDead || isRetry);
+    isStale = !closing && (previous.isDead || previous.isRetryDue || isRetry);
   }
 
   // Another call may have replaced the session during the check.
   let session = sessions.get(connect);
   if (!session || (isStale && session === previous)) {
-    session = new Session(definition, call, { replacesDead: session?.isDead });
+    session = new Session(definition, call, {
+      replacesDead: session?.isDead,
+      retryIf: session?.hasFailed ? session.retryIf : undefined,
+    });
     sessions.set(connect, session);
   }
 
@@ -193,15 +196,19 @@ export function noteStrayException(message: string): void {
   strayException = message;
 }
 
-/** Closes a session and opens another, unless a call has done so already. */
+/**
+ * Closes a session and opens another, unless a call has done so already. After
+ * a failure that `retryIf` accepts, the next use tries again.
+ */
 export function reopen<TClient>(
   connect: Connection<TClient>,
   { session: stale }: Lease<TClient>,
+  retryIf?: RetryRule,
 ): void {
   if (!stale) return;
 
   const isCurrent = sessions.get(connect) === stale && opened.includes(stale);
-  if (isCurrent) sessions.set(connect, stale.renew());
+  if (isCurrent) sessions.set(connect, stale.renew(retryIf));
 }
 
 /**

@@ -24,6 +24,16 @@ export const opened: Session<unknown>[] = [];
 /** How long `isAlive` may take. A half-open socket never responds. */
 const CHECK_TIMEOUT_MS = 10_000;
 
+/** Whether the next use repeats an `open` that has thrown `error`. */
+export type RetryRule = (error: unknown) => boolean;
+
+/** How a session follows an earlier one. */
+interface Succession {
+  after?: Promise<void>;
+  replacesDead?: boolean;
+  retryIf?: RetryRule;
+}
+
 /** One opening of a connection. */
 export class Session<TClient> {
   /** The functions that open and close the client. */
@@ -34,6 +44,10 @@ export class Session<TClient> {
   isPending = true;
   /** Whether `open` has thrown. */
   hasFailed = false;
+  /** Selects the temporary failures of a renewal. */
+  readonly retryIf: RetryRule | undefined;
+  /** Whether `open` has thrown an error that `retryIf` accepts. */
+  isRetryDue = false;
   /** The latest session of each connection that `open` has used. */
   readonly dependencies = new Map<unknown, Session<unknown>>();
 
@@ -50,9 +64,10 @@ export class Session<TClient> {
   constructor(
     definition: ConnectionDefinition<TClient>,
     context: CallContext,
-    { after, replacesDead }: { after?: Promise<void>; replacesDead?: boolean },
+    { after, replacesDead, retryIf }: Succession,
   ) {
     this.definition = definition;
+    this.retryIf = retryIf;
     this.#context = {
       ...context,
       // The session outlives its first caller, whose signals must not stop it.
@@ -97,9 +112,12 @@ export class Session<TClient> {
   }
 
   /** Closes this session, which the server rejects, and returns another. */
-  renew(): Session<TClient> {
+  renew(retryIf?: RetryRule): Session<TClient> {
     const closed = this.close({ isRejected: true });
-    return new Session(this.definition, this.#context, { after: closed });
+    return new Session(this.definition, this.#context, {
+      after: closed,
+      retryIf,
+    });
   }
 
   /** Calls `close`, and stops the commands of `open`. */
@@ -152,6 +170,7 @@ export class Session<TClient> {
       // The connection stays dead, so its next use tries again.
       this.#hasDied = replacesDead;
       this.hasFailed = true;
+      this.isRetryDue = this.retryIf?.(error) ?? false;
       this.abort();
       throw error;
     } finally {

@@ -13,6 +13,7 @@ import {
 import { type CallContext, reportSecret } from "../context.ts";
 import { NetworkError, RestError } from "./error.ts";
 import type { Json, RequestOptions } from "./options.ts";
+import { LimitError } from "./transport.ts";
 
 /** A bearer token or an API key. */
 export interface TokenAuth {
@@ -170,7 +171,7 @@ export class Credentials {
     }
 
     applyToken({ ...auth, token }, url, headers);
-    return () => reopen(auth.token, session);
+    return () => reopen(auth.token, session, isTemporary);
   }
 
   /**
@@ -242,6 +243,14 @@ export class Credentials {
 /** Returns `true` if a connection supplies the token. */
 function usesConnection(auth: Auth): auth is ConnectionAuth {
   return "token" in auth && isConnection(auth.token);
+}
+
+/** Whether a login has failed for a reason other than its credentials. */
+function isTemporary(error: unknown): boolean {
+  if (error instanceof RestError) {
+    return error.status === 429 || error.status >= 500;
+  }
+  return error instanceof NetworkError || error instanceof LimitError;
 }
 
 /**

@@ -355,7 +355,7 @@ export class RestClient {
     } catch (error) {
       const isMissing = error instanceof RestError &&
         this.#isMissingError(error);
-      if (!isMissing) throw error;
+      if (!isMissing) throw this.#explainForbidden(error);
 
       // Some APIs respond to invalid credentials as if the object were missing.
       await verifyCredentials(this).catch((cause) => {
@@ -412,6 +412,21 @@ export class RestClient {
   #describeSource(source: string | URL | (() => unknown)): string {
     if (typeof source === "function") return "the object";
     return describeRequest("GET", this.#session.resolveUrl(source));
+  }
+
+  /** Adds a hint to an error with status 403 that `isNotFound` accepts. */
+  #explainForbidden(error: unknown): unknown {
+    if (!(error instanceof RestError) || error.status !== 403) return error;
+
+    const hint =
+      "\nhint: status 403 never counts as missing, even with `isNotFound`. Check the credentials. If the API returns 403 for a missing object, catch the error in a `read` function and return `null`";
+    try {
+      const isAccepted = this.options.isNotFound?.(error);
+      if (isAccepted && !error.message.endsWith(hint)) error.message += hint;
+    } catch {
+      // The function may not expect the body of this response.
+    }
+    return error;
   }
 
   /** Whether an error shows that the requested object does not exist. */

@@ -7,6 +7,7 @@
 import { isRecord } from "../diagnostics.ts";
 import type { PlainObject } from "../provider.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
+import { getMessage } from "../thrown.ts";
 import {
   getChild,
   isEmpty,
@@ -14,8 +15,10 @@ import {
   mapValues,
   toCanonicalJson,
 } from "../values.ts";
+import { getSecrets } from "./client.ts";
 import { extractProps, lacksOutputs } from "./conversion.ts";
 import type { Remote } from "./remote.ts";
+import { redact } from "./secrets.ts";
 import { isVariantField } from "./variants.ts";
 
 // Times are in milliseconds.
@@ -117,6 +120,25 @@ export async function waitUntilReady(
     );
   }
   return object;
+}
+
+/**
+ * Warns if `ready` throws for a refreshed object. A server may store the props
+ * of a failed change, and the plan is then empty.
+ */
+export async function warnIfFailed(
+  { api, context, layout }: Remote,
+  object: PlainObject,
+): Promise<void> {
+  try {
+    await layout.definition.ready?.(object);
+  } catch (error) {
+    const reason = redact(getMessage(error), getSecrets(api));
+    context.warn(
+      "The object is in a failed state",
+      `${reason}\n\nhint: the plan may not repeat the failed change. Repair the object on the server, change its configuration, or replace it`,
+    );
+  }
 }
 
 /**

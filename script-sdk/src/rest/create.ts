@@ -115,7 +115,18 @@ async function finishCreate(
     objects = [await waitUntilReady(remote, jobStatus), ...responses];
   } else if (definition.read === "collection") {
     // A refresh will search the collection, so check that it lists the object.
-    await warnUnlessListed(remote);
+    await warnUnlessVisible(
+      remote,
+      "The new object was not found in its collection",
+      "check `paging` and `list`",
+    );
+  } else if (canRead && remote.lag && !needsUpdate(remote)) {
+    // The next request may be the create of a child, or a refresh.
+    await warnUnlessVisible(
+      remote,
+      "The new object cannot be read yet",
+      "raise `lag`, or check `path`",
+    );
   }
 
   const state = extractOutputs(remote, objects, responses);
@@ -308,10 +319,13 @@ function indicatesConflict(
   return exists === response.status;
 }
 
-/** Warns if a new object does not appear in its collection. */
-async function warnUnlessListed(remote: Remote): Promise<void> {
+/** Waits for a new object, and warns if it does not appear. */
+async function warnUnlessVisible(
+  remote: Remote,
+  summary: string,
+  hint: string,
+): Promise<void> {
   const { context } = remote;
-  const summary = "The new object was not found in its collection";
 
   try {
     const object = await pollUntilVisible(remote);
@@ -323,7 +337,7 @@ async function warnUnlessListed(remote: Remote): Promise<void> {
 
   context.warn(
     summary,
-    "The next refresh may treat it as deleted.\nhint: check `paging` and `list`",
+    `The next refresh may treat it as deleted.\nhint: ${hint}`,
   );
 }
 

@@ -135,7 +135,7 @@ export interface RestDefinition<TProps extends Schema, TState>
   lock?: string;
   /**
    * Whether the object has finished changing. Changes wait for it. Throw if it
-   * has failed.
+   * has failed, which fails a change and makes a refresh warn.
    */
   ready?: (object: Json) => boolean;
   /**
@@ -163,8 +163,13 @@ export interface FieldMapping {
   write?: FieldName | false;
   /** Converts a value for a request. */
   encode?: (value: Json) => unknown;
-  /** Converts a value from a response. */
-  decode?: (value: Json) => unknown;
+  /**
+   * Converts a value from a response. `context.stored` is the prop's value in
+   * the state, or its new value after a write. It is `null` after an import,
+   * for an unset prop, and for an output. `context` is loosely typed, so that
+   * functions such as `parseInt` are accepted.
+   */
+  decode?: (value: Json, context: Json) => unknown;
 }
 
 /**

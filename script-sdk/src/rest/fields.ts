@@ -8,6 +8,7 @@ import { isRecord } from "../diagnostics.ts";
 import type { PlainObject } from "../provider.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
 import {
+  copyTree,
   getChild,
   getField,
   isContainer,
@@ -37,11 +38,19 @@ export function separateWords(name: string, separator: string): string {
   return name.replace(WORD_BOUNDARY, separator).toLowerCase();
 }
 
+/** A value in a request body. */
+interface WrittenField {
+  path: string[];
+  value: unknown;
+}
+
 /** The names and formats of one resource's fields. */
 export class Fields {
   readonly #mappings: Record<string, FieldName | FieldMapping>;
   readonly #rename: (name: string) => string;
   readonly #omitsEmpty: boolean;
+  /** The fields that have been written to each body. */
+  readonly #written = new WeakMap<PlainObject, WrittenField[]>();
 
   /** Takes a resource's `fields` and `omitsEmpty`, and its API's `naming`. */
   constructor(
@@ -89,7 +98,9 @@ export class Fields {
     const { read: apiName, decode } = this.getMapping(name);
     const value = getField(object, apiName);
 
-    if (decode && value != null) return decode(value);
+    if (decode && value != null) {
+      return decode(value, { stored: stored ?? null });
+    }
     return schema ? this.#decode(value, schema, stored) : value;
   }
 
@@ -121,7 +132,28 @@ export class Fields {
       : this.#encodeField(apiName, schema, resolved);
     if (apiName === false || value === undefined) return;
 
-    setField(body, apiName, value);
+    const path = Array.isArray(apiName) ? apiName : apiName.split(".");
+    this.#merge(body, { path, value });
+  }
+
+  /** Sets a field, and then restores the more specific fields inside it. */
+  #merge(body: PlainObject, field: WrittenField): void {
+    const written = this.#written.get(body) ?? [];
+    this.#written.set(body, [...written, field]);
+
+    const inner = written.filter(({ path, value }) => {
+      const isInside = path.length > field.path.length &&
+        field.path.every((step, index) => step === path[index]);
+
+      // Clearing a field also clears the fields inside it.
+      return isInside && (value !== null || field.value !== null);
+    });
+    inner.sort((left, right) => left.path.length - right.path.length);
+
+    // A value may belong to the props, so an inner field must change a copy.
+    for (const { path, value } of [field, ...inner]) {
+      setField(body, path, copyTree(value));
+    }
   }
 
   /** Converts a top-level prop that has no `encode` function for a request. */

@@ -23,6 +23,7 @@ import type { Infer, Schema } from "../schema.ts";
 import { getChild } from "../values.ts";
 import type { StateOf } from "../zod.ts";
 import type { Api } from "./client.ts";
+import { warnIfFailed } from "./confirmation.ts";
 import { extractOutputs, extractProps, hasOutputs } from "./conversion.ts";
 import { createObject, findExisting } from "./create.ts";
 import type { RestDefinition } from "./definition.ts";
@@ -331,6 +332,7 @@ async function readObject(
   const outputs = extractOutputs(remote, [object], [], state);
   if (!isTrial) warnIfRecreated(remote, state, outputs);
 
+  await warnIfFailed(remote, object);
   return { props, state: outputs };
 }
 

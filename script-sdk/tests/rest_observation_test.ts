@@ -1,0 +1,91 @@
+// The reads after a create, and how a refresh interprets the server's object.
+import { deepEqual, equal, match, rejects } from "node:assert/strict";
+import { z } from "@zod/zod";
+import type { Json, RestError } from "../rest.ts";
+import { sequence, summaries, thing } from "./rest_support.ts";
+
+const object = { id: "1", name: "a" };
+
+Deno.test("a create waits for the object only with `lag`", async () => {
+  const state = z.object({ url: z.string() });
+  const responses = [{ ...object, url: "a" }, 404, { ...object, url: "b" }];
+
+  await using lagging = sequence(...responses);
+  const created = await thing(lagging, { state, lag: 60_000 }).create();
+  deepEqual([created.state, summaries(created)], [{ url: "a" }, []]);
+  equal(lagging.requests.length, 3);
+
+  for (const definition of [{}, { lag: 60_000, read: false }]) {
+    await using server = sequence(...responses);
+    await thing(server, definition, { lag: undefined }).create();
+    equal(server.requests.length, 1);
+  }
+});
+
+Deno.test("a create only warns if the object stays unreadable", async () => {
+  for (const status of [404, 403]) {
+    await using server = sequence(object, status);
+
+    const created = await thing(server, { lag: 1 }).create();
+
+    equal(created.id, "1");
+    deepEqual(summaries(created), ["The new object cannot be read yet"]);
+  }
+});
+
+Deno.test("a refresh warns only if `ready` throws", async () => {
+  await using server = sequence({ ...object, hasFailed: true }, object);
+  const resource = thing(server, {
+    ready({ hasFailed }: Json) {
+      if (hasFailed) throw new Error("The rollout failed");
+      return false;
+    },
+  });
+
+  const failed = await resource.refresh({ name: "a" });
+  match(failed.diagnostics[0].detail, /The rollout failed/);
+  deepEqual(failed.props, { name: "a" });
+
+  deepEqual(summaries(await resource.refresh({ name: "a" })), []);
+});
+
+Deno.test("overlapping fields are merged in any order", async () => {
+  const type = z.string();
+  const options = z.record(z.string(), z.string());
+  const props = { type: "x", options: { kind: "y", size: "1" } };
+
+  for (const shape of [{ type, options }, { options, type }]) {
+    await using server = sequence(object);
+    const fields = { type: "options.kind" };
+
+    await thing(server, { props: z.object(shape), fields }).create(props);
+
+    const body = JSON.parse(server.requests[0].text);
+    deepEqual(body, { options: { kind: "x", size: "1" } });
+  }
+});
+
+Deno.test("`decode` receives the stored value", async () => {
+  await using server = sequence({ ...object, size: "12" });
+  const resource = thing(server, {
+    props: z.object({ name: z.string(), size: z.number() }),
+    fields: {
+      name: { decode: (name: string, { stored }: Json) => `${name} ${stored}` },
+      size: { decode: parseInt },
+    },
+  });
+
+  const refreshed = await resource.refresh({ name: "b", size: 1 });
+  deepEqual(refreshed.props, { name: "a b", size: 12 });
+
+  const imported = await resource.read("1");
+  equal(imported.props.name, "a null");
+});
+
+Deno.test("status 403 has a hint if `isNotFound` accepts it", async () => {
+  await using server = sequence(403);
+  const isNotFound = ({ status }: RestError) => status === 403;
+
+  await rejects(thing(server, {}, { isNotFound }).read("1"), /hint: .*403/);
+  await rejects(thing(server).read("1"), /status 403$/);
+});

@@ -1,7 +1,7 @@
 // Request bodies that are files, streams or plain text.
 import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { RestClient } from "../rest.ts";
-import type { FakeApi } from "./fake_api.ts";
+import { type FakeApi, fakeApi } from "./fake_api.ts";
 import { reply, sequence } from "./rest_support.ts";
 
 function createClient(server: FakeApi): RestClient {
@@ -78,4 +78,23 @@ Deno.test("quotes a string unless its request names another type", async () => {
   await new RestClient({ baseUrl: server.url, headers }).post("/", "a");
 
   match(server.take().join(), /^POST \/ a(,POST \/ "a"){3}$/);
+});
+
+Deno.test({
+  name: "sends a stream to a server with a self-signed certificate",
+  // Clients keep their connections for the life of the process.
+  sanitizeResources: false,
+  sanitizeOps: false,
+  async fn() {
+    const read = (name: string): string =>
+      Deno.readTextFileSync(new URL(`certificates/${name}`, import.meta.url));
+    const cert = read("self_signed.crt");
+    const key = read("self_signed.key");
+    await using server = fakeApi(() => ({}), { cert, key });
+
+    const client = new RestClient({ baseUrl: server.url, caCertificate: cert });
+    await client.put("/", file.stream());
+
+    deepEqual(server.take(), ["PUT / data"]);
+  },
 });

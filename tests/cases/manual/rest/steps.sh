@@ -43,6 +43,35 @@ END
   printf 'data "infra_label" "it" {\nproject = "big"\nname = "bug"\n}\n' > lookup.tf
 }
 
+# Creates and destroys one object of each recipe. The plan between them must be empty.
+check_recipes() {
+  cat > main.tf <<'END'
+resource "infra_team" "it" { name = "web" }
+resource "infra_volume" "it" { labels = { team = "web" } }
+resource "infra_topic" "it" { name = "news" }
+resource "infra_document" "it" {
+  name    = "notes.txt"
+  content = "hello"
+}
+END
+  terraform apply -auto-approve > apply.log &&
+    ! grep Warning apply.log &&
+    terraform plan -detailed-exitcode &&
+    terraform destroy -auto-approve
+}
+
+# Makes the team unreadable during its create, and then failed during a refresh.
+check_warnings() {
+  echo 'resource "infra_team" "it" { name = "web" }' > main.tf
+
+  sed -i.bak 's/lag: 30_000/lag: 1, read: () => null/' infra/team.ts
+  terraform apply -auto-approve > apply.log || return
+  grep "The new object cannot be read yet" apply.log || return
+
+  sed -i.bak 's/() => null/() => ({ name: "web" }), ready() { throw new Error("The rollout failed"); }/' infra/team.ts
+  terraform plan > plan.log && grep "The rollout failed" plan.log
+}
+
 start_api() {
   python3 "$SANDBOX/work/api.py" > url 2> /dev/null &
   for _ in $(seq 100); do [ -s url ] || sleep 0.1; done

@@ -48,31 +48,13 @@ Deno.test("a PATCH sends only a planned default", async () => {
   equal((await getBody(definition, rename({}, { mode: "fast" }))).mode, "fast");
 });
 
-Deno.test("a PUT does not overwrite an imported value", async () => {
-  const definition = { props: withDefault, update: "PUT" };
-  const imported = rename({}, {}, { origin: "import" });
-
-  deepEqual(await getWarnings(definition, imported), [CANNOT_PRESERVE]);
-  await rejects(getBody(definition, imported), /cannot preserve/);
-
-  deepEqual(await getWarnings(definition, rename({})), [CANNOT_PRESERVE]);
-  equal((await getBody(definition, rename({}))).mode, "fast");
-
-  const configured = rename({}, { mode: "slow" }, { origin: "import" });
-  deepEqual(await getWarnings(definition, configured), []);
-  equal((await getBody(definition, configured)).mode, "slow");
-
-  const unknown = { ...imported, unknownPaths: [["nextProps", "mode"]] };
-  deepEqual(await getWarnings(definition, unknown), []);
-});
-
 Deno.test("only a merge patch can omit a nested default", async () => {
   const tuning = { size: 1 };
   const params = rename({ tuning }, { tuning }, { origin: "import" });
 
   const body = await getBody({ props, update: { mergePatch: true } }, params);
   deepEqual(body.tuning, tuning);
-  await rejects(getBody({ props }, params), /tuning\.mode/);
+  deepEqual(await getWarnings({ props }, params), [CANNOT_PRESERVE]);
 });
 
 Deno.test("omitUnchanged leaves out an unchanged password", async () => {

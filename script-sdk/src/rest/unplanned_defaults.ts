@@ -1,6 +1,6 @@
 /**
- * Keeps an update from overwriting an unreadable prop with a default that no
- * plan shows. Such a prop has no stored value after an import.
+ * Keeps an update from changing an unreadable prop in a way that no plan shows.
+ * Such a prop has no stored value after an import.
  *
  * @module
  */
@@ -26,7 +26,7 @@ const SUMMARY = "The update cannot preserve an unreadable prop";
 
 /**
  * Removes the defaults that the schema has added to `props`, if the update can
- * omit them. Throws if it must send one for an imported object.
+ * omit them. Throws if it must send one for an imported object's secret.
  */
 export function omitUnplannedDefaults(
   layout: Layout,
@@ -41,7 +41,7 @@ export function omitUnplannedDefaults(
     if (canOmit(layout, path)) {
       const parent = getAtPath(result, path.slice(0, -1));
       if (isContainer(parent)) Reflect.deleteProperty(parent, path.at(-1)!);
-    } else if (context[objectOrigin] === "import") {
+    } else if (overwritesSecret(layout, context, path)) {
       const detail = describe(layout, context, path);
       throw DiagnosticsError.at(["props", ...path], SUMMARY, detail);
     }
@@ -63,7 +63,11 @@ export function warnAboutUnplannedDefaults(
   const isReplaced = editedNames.some((name) =>
     layout.requiresReplacement(name) && getChild(stored, name) != null
   );
-  if (editedNames.length === 0 || isReplaced) return;
+  if (isReplaced) return;
+
+  // A change of the write-only props is an update too, although it edits none.
+  const mayBeUnchanged = !isImported(context) || layout.definition.alwaysPlan;
+  if (editedNames.length === 0 && mayBeUnchanged) return;
 
   for (const path of findUnplannedDefaults(layout, context)) {
     if (canOmit(layout, path)) continue;
@@ -71,7 +75,7 @@ export function warnAboutUnplannedDefaults(
   }
 }
 
-/** Returns the paths of the unreadable defaults that are neither planned nor stored. */
+/** Returns the paths of the unreadable props at risk that are neither planned nor stored. */
 function findUnplannedDefaults(layout: Layout, context: CallContext): Step[][] {
   if (layout.definition.update === false) return [];
 
@@ -89,14 +93,40 @@ function findUnplannedDefaults(layout: Layout, context: CallContext): Step[][] {
       steps.every((step, index) => step === path[index])
     );
 
-  return paths.filter((path) => {
+  const stored = paths.filter((path) => {
     const name = String(path[0]);
     const isWritten = layout.isWritten(name) && isSent(layout, "update", name);
-    return isWritten && name !== "writeOnly" && !isUnknown(path);
+
+    // Any other object only lacks a value that was never set.
+    const isAtRisk = isImported(context) ||
+      getField(layout, path).default != null;
+    return isWritten && isAtRisk && name !== "writeOnly" && !isUnknown(path);
   });
+  return [...stored, ...findUnsetWriteOnlyProps(layout, context)];
 }
 
-/** Finds the unreadable fields with a default that two existing objects both lack. */
+/** Returns the paths of an imported object's write-only props that are not configured. */
+function findUnsetWriteOnlyProps(
+  layout: Layout,
+  context: CallContext,
+): Step[][] {
+  const request = context[rawRequest];
+  const plannedNames = getChild(request, "writeOnlyNames");
+  const isPlan = getChild(request, "planType") !== undefined;
+  if (!isImported(context) || (isPlan && !plannedNames)) return [];
+
+  const isUnset = (name: string): boolean =>
+    isPlan
+      ? !toArray(plannedNames).includes(name)
+      : getChild(context.writeOnly, name) == null;
+
+  const names = layout.props.child("writeOnly").fields.filter((name) =>
+    isUnset(name) && layout.isWritten(name) && isSent(layout, "update", name)
+  );
+  return names.map((name) => ["writeOnly", name]);
+}
+
+/** Finds the unreadable fields that two existing objects both lack. */
 function findUnset(
   schema: SchemaCursor,
   next: unknown,
@@ -114,7 +144,7 @@ function findUnset(
     const storedValue = getChild(stored, key);
 
     if (nextValue == null && storedValue == null) {
-      return field.is("x-unreadable") && field.default != null ? [[key]] : [];
+      return field.is("x-unreadable") ? [[key]] : [];
     }
     return findUnset(field, nextValue, storedValue).map((
       path,
@@ -127,23 +157,57 @@ function canOmit(layout: Layout, path: Step[]): boolean {
   const { method } = layout.getStep("update");
   if (method === "PUT" || !hasUpdateRequest(layout.definition)) return false;
 
-  const isTopLevel = path.length === 1 && !isNested(layout, String(path[0]));
+  const steps = path[0] === "writeOnly" ? path.slice(1) : path;
+  const isTopLevel = steps.length === 1 && !isNested(layout, String(steps[0]));
   const isInList = path.some((step) => typeof step === "number");
   return isTopLevel || (isMergePatch(layout) && !isInList);
 }
 
-/** Explains what an update does about the default at `path`. */
-function describe(layout: Layout, context: CallContext, path: Step[]): string {
-  const field = path.reduce((parent, key) => parent.child(key), layout.props);
-  const value = field.is("x-sensitive")
-    ? ""
-    : ` ${JSON.stringify(field.default)}`;
+function isImported(context: CallContext): boolean {
+  return context[objectOrigin] === "import";
+}
 
-  const effect = context[objectOrigin] === "import"
-    ? "would overwrite the imported object's value, so it fails"
-    : `sends the default${value}`;
-  return `\`${
-    path.join(".")
-  }\` has no stored value, and the request cannot leave it out. The update ${effect}.\n\n` +
+function getField(layout: Layout, path: Step[]): SchemaCursor {
+  return path.reduce((parent, key) => parent.child(key), layout.props);
+}
+
+function hasDefault(field: SchemaCursor): boolean {
+  return field.default != null || field.get("x-default-function") !== undefined;
+}
+
+/** Whether the value at `path` is write-only, or marked itself or by a parent. */
+function isSecret(layout: Layout, path: Step[]): boolean {
+  return path[0] === "writeOnly" || layout.props.is("x-sensitive") ||
+    path.some((_, index) =>
+      getField(layout, path.slice(0, index + 1)).is("x-sensitive")
+    );
+}
+
+/** Whether a request with the value at `path` would replace an imported secret. */
+function overwritesSecret(
+  layout: Layout,
+  context: CallContext,
+  path: Step[],
+): boolean {
+  return isImported(context) && isSecret(layout, path) &&
+    hasDefault(getField(layout, path));
+}
+
+/** Explains what an update does about the value at `path`. */
+function describe(layout: Layout, context: CallContext, path: Step[]): string {
+  const field = getField(layout, path);
+  const name = path.filter((step) => step !== "writeOnly").join(".");
+  const canQuote = field.default != null && !isSecret(layout, path);
+
+  let effect = "may erase the imported object's value";
+  if (overwritesSecret(layout, context, path)) {
+    effect = "would overwrite the imported object's value, so it fails";
+  } else if (hasDefault(field)) {
+    effect = `sends the default${
+      canQuote ? ` ${JSON.stringify(field.default)}` : ""
+    }`;
+  }
+
+  return `\`${name}\` has no stored value, and the request cannot leave it out. The update ${effect}.\n\n` +
     "hint: configure the value that the object should have";
 }

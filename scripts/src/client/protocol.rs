@@ -163,6 +163,9 @@ pub(crate) struct ModifyPlanRequest {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schemars(with = "Option<Vec<Vec<Step>>>")]
     pub unknown_paths: Vec<Vec<Json>>,
+    /// The names of the configured write-only props. Only sent if `origin` is `import`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub write_only_names: Option<Vec<String>>,
     /// How the object entered the state. Only recorded if the schema has `needsOrigin: true` in `x-component`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,
@@ -181,7 +184,7 @@ pub(crate) enum PlanType {
 }
 
 /// How an object entered the state.
-#[derive(Clone, Copy, Deserialize, Serialize, JsonSchema)]
+#[derive(Clone, Copy, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
 pub(crate) enum Origin {
     /// The script created the object.

@@ -15,7 +15,7 @@ impl Origin {
         private.set(KEY, &self).map_err(|error| Diagnostic::error("Failed to store private data", error.to_string()))
     }
 
-    pub(super) fn load(private: &PrivateData) -> Option<Self> {
+    pub(crate) fn load(private: &PrivateData) -> Option<Self> {
         private.get(KEY).ok().flatten()
     }
 }

@@ -89,7 +89,7 @@ fn planned_names(private: &PrivateData) -> Option<BTreeSet<String>> {
 }
 
 /// Returns the names of the fields that are set. A value that is not an object counts as one unnamed field.
-fn value_names(props: &Value) -> BTreeSet<String> {
+pub(super) fn value_names(props: &Value) -> BTreeSet<String> {
     let Some(fields) = props.as_entries() else { return BTreeSet::from_iter((!props.is_null()).then(String::new)) };
     fields.iter().filter(|(_, value)| !value.is_null()).map(|(name, _)| name.to_string()).collect()
 }

@@ -50,6 +50,10 @@ class _Handler(BaseHTTPRequestHandler):
         self.server.users[self._user_id] |= fields
         self._respond_with_user(self._user_id)
 
+    def do_PUT(self) -> None:
+        self.server.users[self._user_id] = dict.fromkeys(CREDENTIALS) | self._body()
+        self._respond_with_user(self._user_id)
+
     def do_DELETE(self) -> None:
         # Never fails: `pulumi up --continue-on-error` hangs after a failed delete that starts a replacement.
         del self.server.users[self._user_id]

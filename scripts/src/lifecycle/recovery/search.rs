@@ -148,6 +148,7 @@ pub(super) async fn needs_replacement(
         current_state: object::to_json(current, "state"),
         current_sensitive_state: object::to_json(current, "sensitive_state"),
         unknown_paths: Vec::new(),
+        write_only_names: None,
         origin: None,
     };
     let call = script.call(context, &request, Scope::of(planned).with_prior(current));

@@ -109,7 +109,7 @@ impl Component {
         let fields = self.layout.to_fields(config);
         let null = Value::null(Type::Dynamic);
         let generate = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
-            let with_defaults = with_generated_defaults(comparator, root, &null, &fields);
+            let with_defaults = with_generated_defaults(comparator, root, &null, &fields, false);
             visible_part(root, &fields, &with_defaults)
         };
 

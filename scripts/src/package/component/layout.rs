@@ -360,11 +360,21 @@ impl AttributeLayout {
 
     /// Returns the props that the script gets for an object.
     pub(crate) fn script_props(&self, object: &Value, omitted: &OmittedProps) -> Value {
+        self.script_props_with(object, omitted, with_nested_defaults)
+    }
+
+    /// Like [`Self::script_props`], with the defaults that `add_defaults` supplies.
+    pub(crate) fn script_props_with(
+        &self,
+        object: &Value,
+        omitted: &OmittedProps,
+        add_defaults: fn(&SchemaNode<'_>, &Value) -> Value,
+    ) -> Value {
         let props = to_script_object(&self.props, object, &|property| !omitted.contains(&*property.terraform));
         let props = self.rules.with_declared_names(props);
 
         let root = self.rules.root();
-        with_valid_nulls(&root, &with_nested_defaults(&root, &props))
+        with_valid_nulls(&root, &add_defaults(&root, &props))
     }
 
     /// Returns the write-only props of a configuration, or null if none are set.

@@ -1,6 +1,6 @@
 //! Fills in the default values of props.
 
-use denobridge_core::cty::Value;
+use denobridge_core::cty::{Path, Value};
 
 use super::tree::{ABSENT, ChildKey, child_keys, insert_if_missing, map_children};
 use super::{Comparator, SchemaNode};
@@ -66,6 +66,44 @@ pub(in crate::package) fn with_nested_defaults(node: &SchemaNode<'_>, value: &Va
     map_children(value, node.keys(&[value]), |key, child| with_nested_defaults(&node.child(key, &[value]), child))
 }
 
+/// Like [`with_nested_defaults`], but skips unreadable props.
+pub(in crate::package) fn with_readable_nested_defaults(node: &SchemaNode<'_>, value: &Value) -> Value {
+    if value.is_null() {
+        return value.clone();
+    }
+    if !node.has_nested_attributes() {
+        return with_readable_defaults(node, value);
+    }
+
+    map_children(value, node.keys(&[value]), |key, child| {
+        with_readable_nested_defaults(&node.child(key, &[value]), child)
+    })
+}
+
+/// Returns the unreadable attributes that have a default, and a value in neither `prior` nor `config`.
+pub(in crate::package) fn find_unrecorded_defaults(
+    comparator: Comparator<'_>,
+    node: &SchemaNode<'_>,
+    prior: &Value,
+    config: &Value,
+) -> Vec<Path> {
+    if prior.is_null() && config.is_null() {
+        let has_default = node.default_value().is_some() || node.default_function().is_some();
+        return Vec::from_iter((node.is_unreadable() && has_default).then(|| node.path.clone()));
+    }
+    if prior.is_null() || config.is_null() || !config.is_known() || !node.has_nested_attributes() {
+        return Vec::new();
+    }
+
+    let counterpart = comparator.match_prior_elements(node, prior, config);
+    let mut paths = Vec::new();
+    for key in node.keys(&[config]) {
+        let child = node.child(&key, &[config]);
+        paths.extend(find_unrecorded_defaults(comparator, &child, counterpart(&key), key.get_or_null(config)));
+    }
+    paths
+}
+
 /// Returns `true` if the field is set to null rather than omitted. Only a dynamic attribute can distinguish the two.
 fn is_explicit_null(child: &SchemaNode<'_>, key: &ChildKey, parent: &Value) -> bool {
     child.attribute.is_none() && key.find(parent).is_some_and(Value::is_null) && child.allows_null()
@@ -80,17 +118,24 @@ pub(in crate::package) fn with_preserved_values(
     prior: &Value,
     planned: &Value,
 ) -> Value {
-    fill_missing(comparator, node, prior, planned, &|_| None)
+    fill_missing(comparator, node, prior, planned, &|_, _| None)
 }
 
 /// Like [`with_preserved_values`], and calls the default functions of the fields that are still missing.
+///
+/// With `omits_unreadable`, an unreadable field stays null if the plan has left it so.
 pub(in crate::package) fn with_generated_defaults(
     comparator: Comparator<'_>,
     node: &SchemaNode<'_>,
     prior: &Value,
     planned: &Value,
+    omits_unreadable: bool,
 ) -> Value {
-    fill_missing(comparator, node, prior, planned, &|node| {
+    fill_missing(comparator, node, prior, planned, &|node, planned| {
+        if omits_unreadable && node.is_unreadable() && planned.is_null() {
+            return None;
+        }
+
         let value = comparator.functions.generate_default(node.default_function()?, &node.path)?;
         Some(with_static_defaults(node, value))
     })
@@ -101,7 +146,7 @@ fn fill_missing(
     node: &SchemaNode<'_>,
     prior: &Value,
     planned: &Value,
-    generate: &dyn Fn(&SchemaNode<'_>) -> Option<Value>,
+    generate: &dyn Fn(&SchemaNode<'_>, &Value) -> Option<Value>,
 ) -> Value {
     // Inside a dynamic attribute, the plan cannot show a value that was chosen during an earlier apply.
     let is_hidden = planned.is_null() && node.shape.is_none() && node.is_chosen_at_apply();
@@ -109,7 +154,7 @@ fn fill_missing(
         return prior.clone();
     }
     if planned.is_null() || !planned.is_known() {
-        return generate(node).unwrap_or_else(|| planned.clone());
+        return generate(node, planned).unwrap_or_else(|| planned.clone());
     }
 
     let counterpart = comparator.match_prior_elements(node, prior, planned);

@@ -35,7 +35,8 @@ mod validators;
 pub(super) use candidates::EXTRA_FIELD_KEYWORDS;
 pub(super) use compare::Comparator;
 pub(super) use defaults::{
-    with_generated_defaults, with_nested_defaults, with_preserved_values, with_static_defaults, with_valid_nulls,
+    find_unrecorded_defaults, with_generated_defaults, with_nested_defaults, with_preserved_values,
+    with_readable_nested_defaults, with_static_defaults, with_valid_nulls,
 };
 pub(super) use dropped_fields::{DropCause, DroppedField, find_dropped_fields};
 pub use equality::is_equal_by_rule;

@@ -21,6 +21,8 @@ pub(in crate::package) struct Planner<'f> {
     /// Whether the server has confirmed the null values in the prior state. If so, a null `x-stable` field is planned
     /// as null instead of unknown.
     pub trusts_nulls: bool,
+    /// Whether an unreadable prop without a stored value gets none from its default function.
+    pub omits_unreadable: bool,
 }
 
 impl Planner<'_> {
@@ -86,7 +88,9 @@ impl Planner<'_> {
     fn keeps_null(self, node: &SchemaNode<'_>) -> bool {
         let is_stable = self.trusts_nulls && node.is_stable && node.is_server_chosen() && !node.is_required_output();
         // Do not store the default of an unreadable prop, because an imported object may have a different value.
-        is_stable || (node.is_unreadable() && node.default_value().is_some())
+        let has_default =
+            node.default_value().is_some() || (self.omits_unreadable && node.default_function().is_some());
+        is_stable || (node.is_unreadable() && has_default)
     }
 
     /// Returns the parts of a server-chosen value that an update cannot change. The rest is unknown.

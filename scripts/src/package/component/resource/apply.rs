@@ -81,10 +81,11 @@ impl TypedResource {
         let configured = layout.to_fields(&config);
         let stored = private_data::load_fields(layout, &prior, private);
         let visible = layout.to_fields(&planned);
+        let omits_unreadable = self.omits_unreadable_defaults(&prior, private);
         let generate = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
-            let planner = Planner { comparator, applies: true, trusts_nulls: false };
+            let planner = Planner { comparator, applies: true, trusts_nulls: false, omits_unreadable };
             let retried = is_retry.then(|| planner.plan(root, &visible, &stored, &configured));
-            with_generated_defaults(comparator, root, &stored, retried.as_ref().unwrap_or(&visible))
+            with_generated_defaults(comparator, root, &stored, retried.as_ref().unwrap_or(&visible), omits_unreadable)
         };
         let fields = self.component.evaluate(context, &self.schema, &[&config, &prior], generate).await?;
 

@@ -7,7 +7,7 @@ use denobridge_framework::PrivateData;
 use super::{TypedResource, attribute, private_data};
 use crate::lifecycle::{self, object};
 use crate::package::component::layout::{OmittedProps, WRITE_ONLY_VERSION};
-use crate::package::rules::{strip_pending_fields, with_static_defaults};
+use crate::package::rules::{strip_pending_fields, with_readable_nested_defaults, with_static_defaults};
 
 /// The objects, in the script's format, of a create or an update.
 pub(super) struct ObjectChange {
@@ -71,9 +71,20 @@ impl TypedResource {
             !attribute(planned, name).is_wholly_known() || (was_server_chosen && without_default.contains(name))
         });
 
+        let omits_unreadable = self.omits_unreadable_defaults(prior, private);
+        let convert = |object: &Value, omitted: &OmittedProps| {
+            let converted = self.to_object(object, omitted);
+            if !omits_unreadable {
+                return converted;
+            }
+
+            let marked = mark_sensitive(&self.schema.block, object);
+            converted.with_attribute("props", layout.script_props_with(&marked, omitted, with_readable_nested_defaults))
+        };
+
         // Strip the nested fields that the server has yet to choose from both the prior and the planned props.
         let configured = with_static_defaults(&root, &layout.to_fields(config));
-        let next = self.to_object(planned, &omitted);
+        let next = convert(planned, &omitted);
         let strip_pending = |object: Value| {
             let props =
                 strip_pending_fields(&root, attribute(&object, "props"), attribute(&next, "props"), &configured);
@@ -94,7 +105,8 @@ impl TypedResource {
         } else {
             // Keep a prop that the user configured before or configures now, so that the script sees its old value.
             let still_omitted = &prior_omitted & &omitted;
-            strip_pending(self.stored_to_object(prior, private, &still_omitted))
+            let stored = layout.with_fields(prior, &private_data::load_fields(layout, prior, private));
+            strip_pending(convert(&stored, &still_omitted))
         };
 
         ObjectChange { config, prior, planned: strip_pending(next.clone()), omitted }

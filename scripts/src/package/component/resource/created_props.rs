@@ -52,6 +52,11 @@ impl TypedResource {
     }
 }
 
+/// Returns `true` if the object is known to have been created. Not every such object has a record.
+pub(super) fn is_recorded(private: &PrivateData) -> bool {
+    private.contains(KEY)
+}
+
 fn load(private: &PrivateData) -> Option<BTreeSet<String>> {
     private.get(KEY).ok().flatten()
 }

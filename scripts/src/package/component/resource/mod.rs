@@ -19,6 +19,7 @@ mod resets;
 mod stripped_props;
 mod takeover;
 mod timeouts;
+mod unreadable;
 mod upgrade;
 mod upgrade_spelling;
 

@@ -159,6 +159,9 @@ impl TypedResource {
             let write_only_props = layout.write_only_props(&config);
             diagnostics.extend(write_only_plan::plan_warning(plan, &write_only_props, self.lifecycle().updates));
         }
+        if props_change || script_plan.has_changes() {
+            diagnostics.extend(self.unrecorded_default_warnings(context, plan).await);
+        }
         if plan.has_changes() {
             diagnostics.extend(self.component.stale_default_warnings(context, &config).await);
         }
@@ -195,9 +198,10 @@ impl TypedResource {
         let stored = layout.to_fields(plan.prior());
         let fields = layout.to_fields(config);
         let prior = private_data::load_fields(layout, plan.prior(), &plan.private);
+        let omits_unreadable = self.omits_unreadable_defaults(plan.prior(), &plan.private);
 
         let draft = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
-            let planner = Planner { comparator, applies: true, trusts_nulls: false };
+            let planner = Planner { comparator, applies: true, trusts_nulls: false, omits_unreadable };
             let prior = with_fallback(comparator, root, &prior, &layout.to_fields(remote));
             let applied = planner.plan(root, &stored, &prior, &fields);
             DraftPlan {

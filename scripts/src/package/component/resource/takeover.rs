@@ -140,7 +140,12 @@ impl TypedResource {
         let configured = self.component.layout.to_fields(config);
 
         let draft = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
-            Planner { comparator, applies: true, trusts_nulls: false }.plan(root, &null, &null, &configured)
+            Planner { comparator, applies: true, trusts_nulls: false, omits_unreadable: false }.plan(
+                root,
+                &null,
+                &null,
+                &configured,
+            )
         };
         self.evaluate_with_fallback(context, &[config], draft).await
     }

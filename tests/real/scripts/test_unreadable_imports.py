@@ -1,0 +1,154 @@
+"""After an import, no update silently changes an unreadable prop that the user has not configured."""
+
+import threading
+from dataclasses import dataclass
+
+import pytest
+
+from scripts.file_package import install, printed
+from scripts.host import Instance
+from scripts.pulumi_host import PulumiHost
+from scripts.user_api import UserApi
+
+OWN = "set-on-the-server"
+
+UNREADABLE = '{ "x-unreadable": true }'
+SECRET = '{ "x-unreadable": true, "x-sensitive": true }'
+FIELDS = {
+    "optional": f"password: z.string().optional().meta({SECRET})",
+    "nullable": f"password: z.string().nullable().meta({SECRET})",
+    "plain": f'password: z.string().default("default").meta({UNREADABLE})',
+    "secret": f'password: z.string().default("default").meta({SECRET})',
+    "generated": f"password: z.string().default(() => `new-${{crypto.randomUUID()}}`).meta({SECRET})",
+    "hidden": "writeOnly: z.object({ password: z.string().optional() })",
+    "preset": 'writeOnly: z.object({ password: z.string().default("default") })',
+}
+
+PROPS = "const Props = z.object({ name: z.string(), note: z.string(), FIELD });\n"
+
+REST = """\
+import { defineApi, RestResource } from "@denobridge/script-sdk/rest";
+
+const api = defineApi(() => ({ baseUrl: "URL", lag: 0 }));
+export default new RestResource(api, { path: "/users/{id}", props: Props, update: UPDATE });
+"""
+
+HAND_WRITTEN = """\
+const send = (method, id, body) => fetch(`URL/users/${id}`, { method, body: JSON.stringify(body) });
+
+export default resource(Props).methods({
+  create: async ({ props }) => ({ id: (await (await send("POST", "", props)).json()).id }),
+  async read({ id }) {
+    const { name, note } = await (await send("GET", id)).json();
+    return { props: { name, note } };
+  },
+  update: async ({ id, props }) => void await send("PATCH", id, props),
+});
+"""
+
+SCRIPTS = {
+    "patch": REST.replace("UPDATE", '"PATCH"'),
+    "put": REST.replace("UPDATE", '"PUT"'),
+    "merge": REST.replace("UPDATE", "{ merge: true }"),
+    "hand": HAND_WRITTEN,
+}
+
+
+@dataclass(frozen=True)
+class Expectation:
+    # The server's password after an update. A generated one is cut to its prefix.
+    password: str | None
+    warns: bool = True
+    fails: bool = False
+
+
+KEPT = Expectation(OWN, warns=False)
+REFUSED = Expectation(OWN, fails=True)
+
+EXPECTED = {f"patch_{field}": KEPT for field in FIELDS} | {
+    "put_optional": Expectation(None),
+    "put_plain": Expectation("default"),
+    "put_secret": REFUSED,
+    "put_generated": REFUSED,
+    "put_hidden": Expectation(None),
+    "put_preset": REFUSED,
+    "merge_optional": Expectation(None),
+    "hand_optional": KEPT,
+    "hand_secret": Expectation("default"),
+    "hand_generated": Expectation("new-"),
+}
+
+
+@pytest.fixture
+def api(host):
+    with UserApi() as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+
+        scripts = {}
+        for name in EXPECTED:
+            script, field = name.split("_")
+            scripts[name] = PROPS.replace("FIELD", FIELDS[field]) + SCRIPTS[script].replace("URL", server.url)
+        install(host, scripts, process="shared", permissions={"*": ["net=127.0.0.1"]})
+
+        yield server
+        server.shutdown()
+
+
+def program(note, ids=None, **props):
+    kinds = {name: name.title().replace("_", "") for name in EXPECTED}
+    ids = ids or {}
+
+    return {name: Instance(kinds[name], {"name": name, "note": note, **props}, ids.get(name)) for name in EXPECTED}
+
+
+def apply(host, instances):
+    if isinstance(host, PulumiHost):
+        return host.apply_with_preview(instances, "--continue-on-error")
+    return host.apply(instances)
+
+
+def named_in_warnings(outcome):
+    names = set()
+    for event in outcome.events:
+        diagnostic = event.get("diagnostic") or event.get("diagnosticEvent") or {}
+        address = diagnostic.get("address") or diagnostic.get("urn", "")
+
+        if diagnostic.get("severity") == "warning" and "password" in str(diagnostic):
+            names.add(address.replace("::", ".").rpartition(".")[2])
+    return names
+
+
+@pytest.mark.warns("has no stored value", "will send the write-only values")
+@pytest.mark.slow_variants("opentofu")
+def test_update_keeps_the_password_or_warns(host, api):
+    ids = {name: api.add({"name": name, "note": "first", "password": OWN}) for name in EXPECTED}
+    host.apply(program("first", ids)).check()
+
+    for note in ("second", "third"):
+        # The hand-written script has stored its generated default by the second update.
+        expected = {name for name, result in EXPECTED.items() if result.warns}
+        expected -= {"hand_generated"} if note == "third" else set()
+        assert named_in_warnings(host.plan(program(note)).check()) == expected
+
+        apply(host, program(note))
+
+        for name, result in EXPECTED.items():
+            user = api.users[ids[name]]
+            password = user.get("password")
+            actual = "new-" if password and password.startswith("new-") else password
+            assert (actual, user["note"]) == (result.password, "first" if result.fails else note), name
+
+    outcome = apply(host, program("fourth", password="configured")).check()
+    assert "has no stored value" not in printed(outcome)
+    assert {user["password"] for user in api.users.values()} == {"configured"}
+
+
+@pytest.mark.slow_variants("opentofu", "pulumi")
+def test_created_object_is_quiet(host, api):
+    host.apply(program("first")).check()
+    passwords = [user.get("password") for user in api.users.values()]
+
+    host.apply(program("second")).check()
+
+    assert [user.get("password") for user in api.users.values()] == passwords
+    assert {user["note"] for user in api.users.values()} == {"second"}

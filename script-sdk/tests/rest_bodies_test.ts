@@ -2,7 +2,7 @@
 import { deepEqual, equal, match } from "node:assert/strict";
 import { z } from "@zod/zod";
 import type { Json } from "../rest.ts";
-import { sequence, summaries, thing } from "./rest_support.ts";
+import { sequence, thing } from "./rest_support.ts";
 
 const anyMap = z.record(z.string(), z.unknown());
 
@@ -92,19 +92,6 @@ Deno.test("a merge sends configured nulls", async () => {
     await updateJson({ props, update: { merge: true } }, stored, planned),
     planned,
   );
-});
-
-Deno.test("a merge patch reports a null that it cannot store", async () => {
-  await using server = sequence({ data: {} });
-  const definition = {
-    props: z.object({ data: anyMap }),
-    update: { mergePatch: true },
-  };
-
-  const updated = await thing(server, definition).update({ data: {} }, {
-    data: { a: null },
-  });
-  deepEqual(summaries(updated), ["The update cannot store a null"]);
 });
 
 Deno.test("a value can change its type in a merge patch", async () => {

@@ -216,10 +216,6 @@ Deno.test("a PATCH omits only the masked props that it does not know", async () 
   equal(await sendValue("s", "s", "s"), "s");
 });
 
-Deno.test("an imported object accepts its mask as a configured value", async () => {
-  equal(await sendValue("***", undefined, "***", put), "***");
-});
-
 Deno.test("a run of X is a mask only in place of a secret", async () => {
   const cases: [returned: Json, stored: Json, imported: Json][] = [
     ["pg://me:XXXXXXXXXX@db", "pg://me:s@db", undefined],

@@ -247,21 +247,6 @@ Deno.test("only an import lets an unreadable prop be stored", async () => {
   deepEqual(summaries(imported), Array(2).fill("The value was only stored"));
 });
 
-Deno.test("an unknown or a similar value replaces the object", async () => {
-  await using server = sequence({ name: "a" });
-  const { plan } = thing(server, grant);
-
-  const unknown = await plan({ name: "a" }, { name: null }, [[
-    "nextProps",
-    "name",
-  ]]);
-  equal(unknown.requiresReplacement, true);
-
-  const similar = await plan({ name: "a" }, { name: "A" });
-  equal(similar.requiresReplacement, true);
-  deepEqual(summaries(similar), ["A similar value replaces the object"]);
-});
-
 Deno.test("a normalized ID can be corrected in place", async () => {
   await using server = sequence({ name: "web" });
   const { send } = thing(server, {

@@ -437,27 +437,3 @@ Deno.test("a merge matches each list element at most once", async () => {
     [wanted[0], ports[1], wanted[2]],
   );
 });
-
-Deno.test("an update that changes the ID is undone", async () => {
-  await using server = fakeApi(({ text }) =>
-    text ? { slug: JSON.parse(text).name } : 404
-  );
-  const provider = new RestResource(apiOf(server), {
-    path: "/teams/{slug}",
-    props: z.object({ name: z.string() }),
-  });
-  await rejects(
-    call(provider, "update", {
-      id: "a",
-      nextProps: { name: "b" },
-      currentProps: { name: "a" },
-      currentState: null,
-    }),
-    /changed the ID to "b", so it was undone/,
-  );
-  deepEqual(server.take(), [
-    'PATCH /teams/a {"name":"b"}',
-    "GET /teams/a",
-    'PATCH /teams/b {"name":"a"}',
-  ]);
-});

@@ -141,28 +141,6 @@ Deno.test("an output can have a value that its enum lacks", async () => {
   deepEqual(diagnostics[0].propPath, ["state", "status"]);
 });
 
-Deno.test("a mistyped output warns in a create as in a read", async () => {
-  const once = { "x-unreadable": true, "x-sensitive": true };
-  const state = z.object({ size: z.int(), token: z.string().meta(once) });
-
-  await using server = sequence({ id: 1, name: "a", size: [], token: "t" });
-  const { create, read } = thing(server, { state });
-
-  const created = await create();
-  deepEqual([created.id, created.state.token], ["1", "t"]);
-  equal(created.diagnostics.length, 1);
-  equal(created.diagnostics[0].detail.includes("hint: correct"), true);
-  deepEqual(created.diagnostics, (await read("1")).diagnostics);
-});
-
-Deno.test("an ID output that cannot be stored fails the create", async () => {
-  await using server = sequence({ id: "x" }, { id: "7" });
-  const { create } = thing(server, { state: z.object({ id: z.int() }) });
-
-  await rejects(create(), ({ answer }: Json) => answer.id === "x");
-  deepEqual(await create(), { id: "7", state: { id: 7 } });
-});
-
 Deno.test("a mistyped secret is never dropped with only a warning", async () => {
   await using server = sequence({ id: 1, name: "a", grant: { code: "c" } });
   const create = (type: z.ZodType, isSecret = true): Promise<Json> => {

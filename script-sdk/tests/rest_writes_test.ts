@@ -86,17 +86,6 @@ Deno.test("a create waits for its job and takes the ID from it", async () => {
   }
 });
 
-Deno.test("a failed job fails its write", async () => {
-  await using server = fakeApi(({ method }) =>
-    method === "GET"
-      ? { status: "FAILED", message: "no quota" }
-      : reply(202, {}, { "operation-location": "/jobs/1" })
-  );
-  await rejects(thing(server).update({ name: "a" }, { name: "b" }), /no quota/);
-  await rejects(thing(server).create(), /no quota/);
-  await rejects(thing(server).delete(), /no quota/);
-});
-
 Deno.test("status 303 is followed without repeating the write", async () => {
   const create = ({ api }: Json) => api.post("/things");
   for (const definition of [{}, { create }]) {
@@ -131,22 +120,6 @@ Deno.test("only an ignored update warns", async () => {
       expected,
     );
   }
-});
-
-Deno.test("an ignored delete warns, and a refused one fails", async () => {
-  await using server = sequence(
-    204,
-    { id: 1 },
-    { error: "in use" },
-    { id: 1 },
-    204,
-    404,
-  );
-  deepEqual(summaries(await thing(server).delete()), [
-    "The object still exists",
-  ]);
-  await rejects(thing(server).delete(), /in use/);
-  deepEqual(summaries(await thing(server).delete()), []);
 });
 
 Deno.test("a merge is conditional on a strong ETag", async () => {
@@ -259,20 +232,6 @@ Deno.test("errors show the reason in any format, without secrets", async () => {
   }
 });
 
-Deno.test("requests have a time and a size limit", async () => {
-  const { promise, resolve } = Promise.withResolvers<number>();
-  await using server = sequence({ name: "a".repeat(100) }, promise);
-  await rejects(
-    thing(server, {}, { maxResponseBytes: 50 }).read("1"),
-    /more than 50 bytes/,
-  );
-  await rejects(
-    thing(server, {}, { timeout: 20 }).read("1"),
-    /timed out after 0.02s/,
-  );
-  resolve(204);
-});
-
 Deno.test("a configured content type is sent", async () => {
   await using server = sequence({ id: 1 });
   const options = { headers: { "Content-Type": "application/vnd.api+json" } };
@@ -343,25 +302,6 @@ Deno.test("the schema reports unknown options", async () => {
     props["x-component"].warnings.join(),
     /`overwite`.*`create.merge`.*`pagin`/,
   );
-});
-
-Deno.test("createOnly refuses a change, and updateOnly adds an update", async () => {
-  await using server = sequence({ id: 1 });
-  const props = z.object({ name: z.string(), wiki: z.boolean().optional() });
-  const { create, update } = thing(server, {
-    props,
-    createOnly: ["name"],
-    updateOnly: ["wiki"],
-  });
-
-  await rejects(update({ name: "a" }, { name: "b" }), /cannot be changed/);
-
-  await create({ name: "a", wiki: true });
-  deepEqual(server.take(), [
-    'POST /things {"name":"a"}',
-    "GET /things/1",
-    'PATCH /things/1 {"wiki":true}',
-  ]);
 });
 
 Deno.test("an ambiguous list element inherits nothing", async () => {

@@ -20,6 +20,7 @@ mod recovery;
 mod redaction;
 mod renames;
 mod resets;
+mod rest_promises;
 mod shared_cases;
 mod state_upgrade;
 mod timeouts;

@@ -65,6 +65,30 @@ Deno.test("overlapping fields are merged in any order", async () => {
   }
 });
 
+Deno.test("a removed field does not clear a value in its map", async () => {
+  const type = z.string().optional();
+  const options = z.record(z.string(), z.string());
+  const request = {
+    id: "1",
+    currentProps: { type: "x", options: {} },
+    nextProps: { options: { kind: "x" } },
+  };
+
+  for (const shape of [{ type, options }, { options, type }]) {
+    await using server = sequence({ ...object, options: { kind: "x" } });
+    const definition = {
+      props: z.object(shape),
+      fields: { type: "options.kind" },
+      lag: 0,
+    };
+
+    await thing(server, definition).send("update", request);
+
+    const write = server.requests.find(({ method }) => method === "PATCH")!;
+    deepEqual(JSON.parse(write.text), { options: { kind: "x" } });
+  }
+});
+
 Deno.test("`decode` receives the stored value", async () => {
   await using server = sequence({ ...object, size: "12" });
   const resource = thing(server, {

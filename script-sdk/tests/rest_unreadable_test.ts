@@ -55,6 +55,9 @@ Deno.test("only a merge patch can omit a nested default", async () => {
   const body = await getBody({ props, update: { mergePatch: true } }, params);
   deepEqual(body.tuning, tuning);
   deepEqual(await getWarnings({ props }, params), [CANNOT_PRESERVE]);
+
+  const added = rename({}, { tuning }, { origin: "import" });
+  deepEqual(await getWarnings({ props }, added), [CANNOT_PRESERVE]);
 });
 
 Deno.test("omitUnchanged leaves out an unchanged password", async () => {

@@ -98,3 +98,11 @@ Deno.test({
     deepEqual(server.take(), ["PUT / data"]);
   },
 });
+
+Deno.test("redacts a password in a `FormData` body", async () => {
+  await using server = sequence(reply(400, { message: "bad: hunter2-canary" }));
+  const form = new FormData();
+  form.set("password", "hunter2-canary");
+
+  await rejects(createClient(server).post("/", form), /bad: \(sensitive\)/);
+});

@@ -152,6 +152,9 @@ export class Fields {
 
     // A value may belong to the props, so an inner field must change a copy.
     for (const { path, value } of [field, ...inner]) {
+      if (value === null && isSetByOuterField(path, [...written, field])) {
+        continue;
+      }
       setField(body, path, copyTree(value));
     }
   }
@@ -590,4 +593,17 @@ export function coerceScalar(value: unknown, schema: SchemaCursor): unknown {
 function isExactNumber(text: string): boolean {
   const number = Number(text);
   return !Number.isNaN(number) && String(number) === text;
+}
+
+/** Whether a less specific field has a value at `path`, which must not be cleared. */
+function isSetByOuterField(
+  path: readonly string[],
+  fields: WrittenField[],
+): boolean {
+  return fields.some((outer) => {
+    const isOutside = outer.path.length < path.length &&
+      outer.path.every((step, index) => step === path[index]);
+    return isOutside &&
+      getField(outer.value, path.slice(outer.path.length)) != null;
+  });
 }

@@ -37,9 +37,12 @@ export function collectSecrets(
   schema?: SchemaCursor,
 ): string[] {
   if (schema?.is("x-sensitive")) return collectStrings(value);
-  if (!isContainer(value)) return [];
+  if (!isContainer(value) && !(value instanceof FormData)) return [];
 
-  return Object.entries(value).flatMap(([name, field]) => {
+  const entries = value instanceof FormData
+    ? [...value]
+    : Object.entries(value);
+  return entries.flatMap(([name, field]) => {
     if (isCredentialName(name)) return collectStrings(field);
     return collectSecrets(field, schema?.child(name));
   });

@@ -84,6 +84,7 @@ function findUnplannedDefaults(layout: Layout, context: CallContext): Step[][] {
     layout.props,
     getChild(request, "nextProps"),
     getChild(request, "currentProps"),
+    isImported(context),
   );
 
   // A plan sends an unknown value as `null`.
@@ -126,13 +127,19 @@ function findUnsetWriteOnlyProps(
   return names.map((name) => ["writeOnly", name]);
 }
 
-/** Finds the unreadable fields that two existing objects both lack. */
+/**
+ * Finds the unreadable fields that two existing objects both lack. The state of
+ * an imported object may also lack their parent.
+ */
 function findUnset(
   schema: SchemaCursor,
   next: unknown,
   stored: unknown,
+  mayLackParent: boolean,
 ): Step[][] {
-  if (!isContainer(next) || !isContainer(stored)) return [];
+  const isExisting = isContainer(stored) ||
+    (mayLackParent && !Array.isArray(next));
+  if (!isContainer(next) || !isExisting) return [];
 
   const keys: Step[] = Array.isArray(next)
     ? [...next.keys()]
@@ -146,9 +153,15 @@ function findUnset(
     if (nextValue == null && storedValue == null) {
       return field.is("x-unreadable") ? [[key]] : [];
     }
-    return findUnset(field, nextValue, storedValue).map((
-      path,
-    ) => [key, ...path]);
+
+    const isField = schema.fields.includes(String(key));
+    const paths = findUnset(
+      field,
+      nextValue,
+      storedValue,
+      mayLackParent && isField,
+    );
+    return paths.map((path) => [key, ...path]);
   });
 }
 
@@ -189,8 +202,14 @@ function overwritesSecret(
   context: CallContext,
   path: Step[],
 ): boolean {
-  return isImported(context) && isSecret(layout, path) &&
-    hasDefault(getField(layout, path));
+  if (!isImported(context) || hasCustomBody(layout)) return false;
+  return isSecret(layout, path) && hasDefault(getField(layout, path));
+}
+
+/** Whether a function decides which props the update sends. */
+function hasCustomBody(layout: Layout): boolean {
+  return !hasUpdateRequest(layout.definition) ||
+    typeof layout.getStep("update").body === "function";
 }
 
 /** Explains what an update does about the value at `path`. */
@@ -203,7 +222,7 @@ function describe(layout: Layout, context: CallContext, path: Step[]): string {
   if (overwritesSecret(layout, context, path)) {
     effect = "would overwrite the imported object's value, so it fails";
   } else if (hasDefault(field)) {
-    effect = `sends the default${
+    effect = `${hasCustomBody(layout) ? "may send" : "sends"} the default${
       canQuote ? ` ${JSON.stringify(field.default)}` : ""
     }`;
   }

@@ -50,6 +50,7 @@ SCRIPTS = {
     "patch": REST.replace("UPDATE", '"PATCH"'),
     "put": REST.replace("UPDATE", '"PUT"'),
     "merge": REST.replace("UPDATE", "{ merge: true }"),
+    "custom": REST.replace("UPDATE", "({ api, path, props }) => api.patch(path, { note: props.note })"),
     "hand": HAND_WRITTEN,
 }
 
@@ -73,6 +74,7 @@ EXPECTED = {f"patch_{field}": KEPT for field in FIELDS} | {
     "put_hidden": Expectation(None),
     "put_preset": REFUSED,
     "merge_optional": Expectation(None),
+    "custom_secret": Expectation(OWN),
     "hand_optional": KEPT,
     "hand_secret": Expectation("default"),
     "hand_generated": Expectation("new-"),
@@ -140,7 +142,7 @@ def test_update_keeps_the_password_or_warns(host, api):
 
     outcome = apply(host, program("fourth", password="configured")).check()
     assert "has no stored value" not in printed(outcome)
-    assert {user["password"] for user in api.users.values()} == {"configured"}
+    assert {user["password"] for user in api.users.values() if user["name"] != "custom_secret"} == {"configured"}
 
 
 @pytest.mark.slow_variants("opentofu", "pulumi")

@@ -48,13 +48,13 @@ Deno.test("a PATCH sends only a planned default", async () => {
   equal((await getBody(definition, rename({}, { mode: "fast" }))).mode, "fast");
 });
 
-Deno.test("only a merge patch can omit a nested default", async () => {
+Deno.test("a plain PATCH omits a nested default with its parent", async () => {
   const tuning = { size: 1 };
   const params = rename({ tuning }, { tuning }, { origin: "import" });
 
   const body = await getBody({ props, update: { mergePatch: true } }, params);
   deepEqual(body.tuning, tuning);
-  deepEqual(await getWarnings({ props }, params), [CANNOT_PRESERVE]);
+  deepEqual(await getBody({ props }, params), { name: "b" });
 
   const added = rename({}, { tuning }, { origin: "import" });
   deepEqual(await getWarnings({ props }, added), [CANNOT_PRESERVE]);

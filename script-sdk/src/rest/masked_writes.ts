@@ -205,12 +205,27 @@ export function isMergePatch(layout: Layout): boolean {
 }
 
 /** Whether `fields` maps a prop to a field of a nested object. */
-export function isNested({ definition }: Layout, name: string): boolean {
+export function isNested(layout: Layout, name: string): boolean {
+  return getMappedPath(layout, name).length > 1;
+}
+
+/** Identifies the request's top-level field that holds a prop. */
+export function getTopLevelField(layout: Layout, name: string): string {
+  // An unmapped prop gets the API's `naming`, which only changes its spelling.
+  const [field] = getMappedPath(layout, name);
+  return field.replaceAll(/[-_]/g, "").toLowerCase();
+}
+
+/** Returns the path to which `fields` writes a prop, or else the prop's name. */
+function getMappedPath(
+  { definition }: Layout,
+  name: string,
+): readonly string[] {
   const mapping = definition.fields?.[name];
   const isName = typeof mapping === "string" || Array.isArray(mapping);
   const write = isName ? mapping : mapping?.write ?? mapping?.name;
 
-  return Array.isArray(write) ? write.length > 1 : String(write).includes(".");
+  return Array.isArray(write) ? write : String(write || name).split(".");
 }
 
 /** Whether a mask could be in a place where neither value is set. */

@@ -20,7 +20,12 @@ import {
 } from "../values.ts";
 import { isSent } from "./conversion.ts";
 import { hasUpdateRequest, type Layout } from "./layout.ts";
-import { isMergePatch, isNested } from "./masked_writes.ts";
+import {
+  getTopLevelField,
+  isMergePatch,
+  isNested,
+  isPartial,
+} from "./masked_writes.ts";
 
 const SUMMARY = "The update cannot preserve an unreadable prop";
 
@@ -38,7 +43,11 @@ export function omitUnplannedDefaults(
 
   const result = copyTree(props) as PlainObject;
   for (const path of paths) {
-    if (canOmit(layout, path)) {
+    const siblings = findUneditedSiblings(layout, context, path);
+
+    if (siblings) {
+      for (const name of siblings) delete result[name];
+    } else if (canOmit(layout, path)) {
       const parent = getAtPath(result, path.slice(0, -1));
       if (isContainer(parent)) Reflect.deleteProperty(parent, path.at(-1)!);
     } else if (overwritesSecret(layout, context, path)) {
@@ -71,6 +80,8 @@ export function warnAboutUnplannedDefaults(
 
   for (const path of findUnplannedDefaults(layout, context)) {
     if (canOmit(layout, path)) continue;
+    if (findUneditedSiblings(layout, context, path)) continue;
+
     context.warn(SUMMARY, describe(layout, context, path), ["props", ...path]);
   }
 }
@@ -174,6 +185,36 @@ function canOmit(layout: Layout, path: Step[]): boolean {
   const isTopLevel = steps.length === 1 && !isNested(layout, String(steps[0]));
   const isInList = path.some((step) => typeof step === "number");
   return isTopLevel || (isMergePatch(layout) && !isInList);
+}
+
+/**
+ * Returns the props that form the API's top-level field around `path`, if a
+ * PATCH of an imported object can preserve the value only by omitting them all.
+ */
+function findUneditedSiblings(
+  layout: Layout,
+  context: CallContext,
+  path: Step[],
+): string[] | undefined {
+  const isCandidate = isImported(context) && isPartial(layout) &&
+    !hasCustomBody(layout) && !canOmit(layout, path);
+  if (!isCandidate || path[0] === "writeOnly") return undefined;
+
+  const field = getTopLevelField(layout, String(path[0]));
+  const isInField = (name: string): boolean =>
+    getTopLevelField(layout, name) === field;
+  if (layout.props.child("writeOnly").fields.some(isInField)) return undefined;
+
+  const request = context[rawRequest];
+  const isUnedited = (name: string): boolean =>
+    !layout.id.names.includes(name) &&
+    isSameJson(
+      getAtPath(request, ["nextProps", name]) ?? null,
+      getAtPath(request, ["currentProps", name]) ?? null,
+    );
+
+  const names = layout.propNames.filter(isInField);
+  return names.every(isUnedited) ? names : undefined;
 }
 
 function isImported(context: CallContext): boolean {

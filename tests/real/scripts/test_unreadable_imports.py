@@ -145,6 +145,37 @@ def test_update_keeps_the_password_or_warns(host, api):
     assert {user["password"] for user in api.users.values() if user["name"] != "custom_secret"} == {"configured"}
 
 
+NESTED = {
+    "mapped": ("url: z.string(), PASSWORD", 'fields: { url: "config.url", password: "config.password" }'),
+    "nested": ("config: z.object({ url: z.string(), PASSWORD })", "fields: {}"),
+}
+
+
+@pytest.mark.warns("has no stored value")
+@pytest.mark.slow_variants("opentofu", "pulumi")
+def test_patch_omits_an_unchanged_parent(host, api):
+    scripts = {}
+    for name, (fields, option) in NESTED.items():
+        props = PROPS.replace("FIELD", fields.replace("PASSWORD", FIELDS["secret"]))
+        scripts[name] = props + REST.replace("URL", api.url).replace("update: UPDATE", option)
+    install(host, scripts, version="1.1.0", permissions={"*": ["net=127.0.0.1"]})
+
+    config = {"url": "old", "password": OWN}
+    ids = {name: api.add({"name": name, "note": "first", "config": config}) for name in NESTED}
+
+    def instances(note, url, ids):
+        props = {"mapped": {"url": url}, "nested": {"config": {"url": url}}}
+        return {
+            name: Instance(name.title(), {"name": name, "note": note} | props[name], ids.get(name)) for name in NESTED
+        }
+
+    host.apply(instances("first", "old", ids)).check()
+    assert "has no stored value" not in printed(host.apply(instances("second", "old", {})).check())
+    assert [(user["note"], user["config"]) for user in api.users.values()] == [("second", config)] * 2
+
+    assert named_in_warnings(host.plan(instances("second", "new", {})).check()) == NESTED.keys()
+
+
 @pytest.mark.slow_variants("opentofu", "pulumi")
 def test_created_object_is_quiet(host, api):
     host.apply(program("first")).check()

@@ -71,7 +71,8 @@ class _Handler(BaseHTTPRequestHandler):
 
     def _respond_with_user(self, user_id: str) -> None:
         if user := self.server.users.get(user_id):
-            self._respond(HTTPStatus.OK, {"id": user_id, "name": user["name"], "note": user["note"]})
+            config = {"config": {"url": user["config"]["url"]}} if "config" in user else {}
+            self._respond(HTTPStatus.OK, {"id": user_id, "name": user["name"], "note": user["note"]} | config)
         else:
             self._respond(HTTPStatus.NOT_FOUND, {})
 

@@ -353,6 +353,7 @@ impl Checker<'_> {
             file: target.script.file.clone(),
             status: self.status(&findings, leftovers),
             findings,
+            skipped: self.environment.take_skipped(),
             untested: Vec::new(),
             leftovers: redact_all(leftovers),
             retained: redact_all(retained),

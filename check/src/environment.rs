@@ -5,6 +5,8 @@ use denobridge_core::cty::Value;
 use denobridge_framework::host::Host;
 use denobridge_scripts::package::ScriptPackage;
 
+use crate::SkippedStep;
+
 /// Two handles to one configured provider.
 pub struct Hosts {
     /// The host for regular calls, which an interruption cancels.
@@ -18,6 +20,13 @@ pub struct Hosts {
 pub enum Event<'a> {
     /// A step has succeeded.
     Passed(&'a str),
+    /// A step did not run. The resource's report lists it too.
+    Skipped {
+        /// The name of the step.
+        step: &'a str,
+        /// Why the step did not run.
+        reason: &'a str,
+    },
     /// Information that needs no action.
     Note(&'a str),
 }
@@ -36,6 +45,9 @@ pub trait Environment {
 
     /// Shows progress.
     fn report(&self, event: Event<'_>);
+
+    /// Returns the steps that were reported as skipped since the previous call.
+    fn take_skipped(&self) -> Vec<SkippedStep>;
 
     /// Formats a value without its secrets.
     fn format_value(&self, value: &Value) -> String;

@@ -15,6 +15,9 @@ pub struct ResourceReport {
     pub status: Status,
     /// The problems, in the order of their discovery.
     pub findings: Vec<Finding>,
+    /// The steps that did not run. They do not affect the verdict.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub skipped: Vec<SkippedStep>,
     /// The paths of the props that `--probe` did not exercise, if the resource passed.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub untested: Vec<String>,
@@ -23,6 +26,15 @@ pub struct ResourceReport {
     /// The objects that remain because their resource has no `delete`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub retained: Vec<String>,
+}
+
+/// A step that did not run.
+#[derive(Debug, PartialEq, Eq, Serialize)]
+pub struct SkippedStep {
+    /// The name of the step.
+    pub step: String,
+    /// Why the step did not run.
+    pub reason: String,
 }
 
 /// The verdict for one resource.

@@ -33,7 +33,7 @@ mod verify_path;
 pub use self::{
     checker::{Checker, Options},
     environment::{Environment, Event, Hosts},
-    finding::{Finding, ResourceReport, Severity, Status},
+    finding::{Finding, ResourceReport, Severity, SkippedStep, Status},
     fixes::{Fix, Fixes},
     problem::Cause,
     questions::Questions,

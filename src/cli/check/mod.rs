@@ -100,7 +100,8 @@ async fn check(
 
     let permissions = PermissionFlags::parse(arguments.allows_requested(), &arguments.allow, &arguments.deny)?;
     let selection = target::load(arguments, &settings, &permissions).await?;
-    let terminal = Terminal { printer, runtime, settings, permissions, interrupts: InterruptHandler::default() };
+    let interrupts = InterruptHandler::default();
+    let terminal = Terminal { printer, runtime, settings, permissions, interrupts, skipped: std::rc::Rc::default() };
     if let Some(from) = &arguments.from {
         return check_upgrade(arguments, from, terminal, selection, results).await;
     }

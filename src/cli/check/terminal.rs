@@ -1,9 +1,11 @@
 //! Connects a check to the command line's settings and output.
 
+use std::cell::RefCell;
+use std::rc::Rc;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use denobridge_check::{Environment, Event, Finding, Hosts, ResourceReport, Severity, Status};
+use denobridge_check::{Environment, Event, Finding, Hosts, ResourceReport, Severity, SkippedStep, Status};
 use denobridge_core::Diagnostic;
 use denobridge_core::cty::Value;
 use denobridge_scripts::generic::{GenericOptions, Runtime};
@@ -25,6 +27,8 @@ pub(super) struct Terminal<'a> {
     pub settings: ProviderSettings,
     pub permissions: PermissionFlags,
     pub interrupts: InterruptHandler,
+    /// The skipped steps of the current resource. Both versions of an upgrade share them.
+    pub skipped: Rc<RefCell<Vec<SkippedStep>>>,
 }
 
 impl Terminal<'_> {
@@ -173,7 +177,20 @@ impl Environment for Terminal<'_> {
         match event {
             Event::Passed(step) => self.printer.success(&self.redact(step)),
             Event::Note(text) => self.printer.note(&format!("note: {}", self.redact(text))),
+            Event::Skipped { step, reason } => {
+                let skipped = SkippedStep { step: self.redact(step), reason: self.redact(reason) };
+
+                // A repeated probe skips the same steps again.
+                if !self.skipped.borrow().contains(&skipped) {
+                    self.printer.print_line(&format!("- skipped {}: {}", skipped.step, skipped.reason));
+                    self.skipped.borrow_mut().push(skipped);
+                }
+            }
         }
+    }
+
+    fn take_skipped(&self) -> Vec<SkippedStep> {
+        self.skipped.take()
     }
 
     fn format_value(&self, value: &Value) -> String {

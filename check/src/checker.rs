@@ -202,8 +202,12 @@ impl Checker<'_> {
             self.environment.report(Event::Note(note));
         }
 
+        if self.options.for_target(target).skips_import {
+            let reason = if lifecycle.reads { "--skip-import is set" } else { "it requires `read`" };
+            self.environment.report(Event::Skipped { step: "import", reason });
+        }
         if self.options.is_probing && !target.supports_probes() {
-            self.environment.report(Event::Note("skipping the probes, which require `read` and `delete`"));
+            self.environment.report(Event::Skipped { step: "probes", reason: "they require `read` and `delete`" });
         }
     }
 
@@ -267,6 +271,7 @@ impl Checker<'_> {
 
         if self.options.is_probing {
             prover.find_verify_path(&self.targets).await;
+            prover.probe_other_parents(parents, self.options).await;
         }
         Ok(prover)
     }

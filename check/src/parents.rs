@@ -233,6 +233,35 @@ impl Parents {
         }
     }
 
+    /// Returns copies of the first example of `target`. In each, one parent is replaced by its second object.
+    pub(crate) async fn vary(
+        &mut self,
+        target: &Target,
+        host: &Host,
+        environment: &dyn Environment,
+        options: Options,
+    ) -> Vec<Props> {
+        let example = &target.examples[0];
+
+        let mut variants = Vec::new();
+        for (name, _) in references(example) {
+            // The other parents would still belong to the first object.
+            let used = self.objects.iter().flat_map(|parent| references(&parent.target.examples[0]));
+            let owners: Vec<_> = used.map(|(owner, _)| owner).collect();
+            let is_owner = |parent: &Parent| owners.iter().any(|owner| parent.matches_name(owner));
+            if self.objects.iter().any(|parent| parent.matches_name(name) && is_owner(parent)) {
+                continue;
+            }
+
+            let reference = json!({ PARENT_KEY: format!("{name}.id") });
+            if self.alternative_value(&reference, environment, options).await.is_some() {
+                let variant = self.resolve_with(example, Some(name));
+                variants.extend(target.validate(&[variant], host).await.unwrap_or_default());
+            }
+        }
+        variants
+    }
+
     /// Resolves a reference to a second object of its resource, which it creates unless there already is one.
     async fn alternative_value(
         &mut self,
@@ -308,10 +337,20 @@ impl Parents {
 
     /// Replaces the references in an example with the values of the parents.
     pub(crate) fn resolve(&self, example: &Json) -> Json {
+        self.resolve_with(example, None)
+    }
+
+    /// Like [`Self::resolve`], but uses the second object of the resource named `varied`.
+    fn resolve_with(&self, example: &Json, varied: Option<&str>) -> Json {
+        let resolve = |value| self.resolve_with(value, varied);
+
         match example {
-            _ if example[PARENT_KEY].is_string() => self.referenced_value(example, 0).unwrap_or_default(),
-            Json::Object(fields) => fields.iter().map(|(name, field)| (name.clone(), self.resolve(field))).collect(),
-            Json::Array(items) => items.iter().map(|item| self.resolve(item)).collect(),
+            _ if example[PARENT_KEY].is_string() => {
+                let is_varied = references(example).iter().any(|&(name, _)| Some(name) == varied);
+                self.referenced_value(example, is_varied.into()).unwrap_or_default()
+            }
+            Json::Object(fields) => fields.iter().map(|(name, field)| (name.clone(), resolve(field))).collect(),
+            Json::Array(items) => items.iter().map(resolve).collect(),
             other => other.clone(),
         }
     }

@@ -26,6 +26,8 @@ pub(crate) struct Prover<'e> {
     pub surveyed: Vec<Props>,
     /// Whether every probe has run with the final fixes.
     pub is_complete: bool,
+    /// Whether the latest parallel probe found no two objects that can exist at once.
+    pub lacks_second_object: bool,
     /// The paths whose stored `x-computed` the probes did not need.
     pub obsolete_marks: Vec<String>,
     /// The candidate fixes with which a probe completed fewer steps than before. They are not tried again.
@@ -47,6 +49,7 @@ impl<'e> Prover<'e> {
             samples: Vec::new(),
             surveyed: Vec::new(),
             is_complete: false,
+            lacks_second_object: false,
             obsolete_marks: Vec::new(),
             harmful: Vec::new(),
             can_update: None,

@@ -2,15 +2,18 @@
 
 use crate::coverage::Coverage;
 use crate::field::Field;
+use crate::parents::Parents;
 use crate::problem::{Problem, quote_all};
 use crate::prover::Prover;
 use crate::run::Probe;
 use crate::target::configuration;
 use crate::variants::Variants;
-use crate::{Cause, Event, Props};
+use crate::{Cause, Event, Options, Props};
 
 /// The maximum number of rounds. A fix can affect earlier probes, so the suite repeats until it finds no new fix.
 const MAX_ROUNDS: usize = 5;
+
+const PARALLEL_WRITES: &str = "probe: parallel writes";
 
 impl Prover<'_> {
     pub(crate) async fn run_suite(&mut self) {
@@ -102,23 +105,63 @@ impl Prover<'_> {
         }
         self.probe_survival(&accepted).await;
 
-        // The remaining probes create and delete objects, which must not happen to an existing singleton.
-        if self.session.borrowed.is_some() {
-            return;
+        for (step, probe) in [
+            ("probe: duplicate", Probe::Duplicate),
+            (PARALLEL_WRITES, Probe::Parallel(Vec::new())),
+            ("probe: second delete", Probe::SecondDelete),
+        ] {
+            match self.reason_to_skip(&probe) {
+                Some(reason) => self.session.environment.report(Event::Skipped { step, reason }),
+                None => self.run_step(step, &probe).await,
+            }
+        }
+    }
+
+    /// Returns why a probe that creates and deletes objects does not apply to the resource.
+    fn reason_to_skip(&self, probe: &Probe) -> Option<&'static str> {
+        let overwrites = self.target.rest().is_some_and(|rest| rest.overwrites || rest.is_singleton);
+
+        match probe {
+            _ if self.session.borrowed.is_some() => Some("it would delete the existing singleton"),
+            Probe::Duplicate if overwrites => Some("a create takes over an existing object by design"),
+            Probe::SecondDelete if !self.target.lifecycle.deletes => Some("it requires `delete`"),
+            _ => None,
+        }
+    }
+
+    /// Runs a probe, and reports `step` as passed if the probe has tested it.
+    async fn run_step(&mut self, step: &str, probe: &Probe) {
+        let outcome = self.run(probe).await;
+
+        // The first step of each probe is only its setup.
+        if outcome.steps > 1 && outcome.faults().next().is_none() {
+            if !outcome.lacks_second_object {
+                self.session.environment.report(Event::Passed(step));
+            } else if outcome.has_updated {
+                self.session.environment.report(Event::Passed("probe: parallel updates"));
+            }
         }
 
-        for (name, probe) in [
-            ("duplicate", Probe::Duplicate),
-            ("parallel writes", Probe::Parallel),
-            ("second delete", Probe::SecondDelete),
-        ] {
-            let outcome = self.run(&probe).await;
+        if matches!(probe, Probe::Parallel(_)) {
+            self.lacks_second_object = outcome.lacks_second_object;
+        }
+        self.resolve(probe, outcome).await;
+    }
 
-            // The first step of each probe is only its setup.
-            if outcome.steps > 1 && outcome.faults().next().is_none() {
-                self.session.environment.report(Event::Passed(&format!("probe: {name}")));
+    /// Repeats the parallel probe with second parents, if the examples name only one object, as those of a membership do.
+    pub(crate) async fn probe_other_parents(&mut self, parents: &mut Parents, options: Options) {
+        let environment = self.session.environment;
+
+        if self.lacks_second_object && !self.target.is_singleton() && !self.session.must_stop() {
+            let others = parents.vary(&self.target, &self.hosts.main, environment, options).await;
+            if !others.is_empty() {
+                self.run_step(PARALLEL_WRITES, &Probe::Parallel(others)).await;
             }
-            self.resolve(&probe, outcome).await;
+        }
+
+        if self.lacks_second_object {
+            let reason = "no example of the resource or its parents names a second object";
+            environment.report(Event::Skipped { step: PARALLEL_WRITES, reason });
         }
     }
 

@@ -39,7 +39,8 @@ pub(crate) enum Probe {
     /// Creates objects that exist at the same time, and observes the values of their omitted fields.
     Survey(Vec<Props>),
     Duplicate,
-    Parallel,
+    /// Creates and deletes objects at once, from the examples and from these further configurations.
+    Parallel(Vec<Props>),
     SecondDelete,
     /// Verifies that the object which the check deleted last counts as missing.
     Missing,
@@ -63,6 +64,8 @@ pub(crate) struct Outcome {
     /// The number of steps that the probe completed.
     pub steps: usize,
     pub has_updated: bool,
+    /// Whether a [`Probe::Parallel`] found no two objects that can exist at once.
+    pub lacks_second_object: bool,
     /// Whether an unexpected replacement prevented the comparison of the other props.
     pub may_hide_differences: bool,
     /// The object that a [`Probe::Parent`] created, which the caller must delete.
@@ -165,7 +168,7 @@ impl<'e> Session<'e> {
             Probe::Create(props) => run.apply_and_import(std::slice::from_ref(props)).await,
             Probe::Survey(configurations) => run.survey(configurations).await,
             Probe::Duplicate => run.duplicate().await,
-            Probe::Parallel => run.parallel().await,
+            Probe::Parallel(others) => run.parallel(others).await,
             Probe::SecondDelete => run.second_delete().await,
             Probe::Missing => run.missing().await,
         };

@@ -10,7 +10,7 @@ use super::{Run, id_of};
 use crate::problem::Problem;
 use crate::target::configuration;
 use crate::variants::with_prop;
-use crate::{Cause, Event, Props};
+use crate::{Cause, Props};
 
 /// The number of concurrent writes in the parallel probe.
 const PARALLELISM: usize = 4;
@@ -33,11 +33,6 @@ impl Run<'_, '_> {
 
     /// Verifies that a second create either fails or creates a separate object.
     pub(super) async fn duplicate(&mut self) -> Option<()> {
-        // These resources take over an existing object by design.
-        if self.target.rest().is_some_and(|rest| rest.overwrites || rest.is_singleton) {
-            return Some(());
-        }
-
         // Try an exact duplicate, and copies with one key prop changed. The copies show whether the server identifies
         // objects by the remaining key props alone.
         let first = self.first_example();
@@ -120,12 +115,17 @@ impl Run<'_, '_> {
     }
 
     /// Creates and deletes several objects at once, after the same writes have worked one at a time.
-    pub(super) async fn parallel(&mut self) -> Option<()> {
-        let creates = self.coexisting_creates().await?;
+    pub(super) async fn parallel(&mut self, others: &[Props]) -> Option<()> {
+        for props in others {
+            self.ensure_absent(props).await?;
+        }
+
+        let creates = self.coexisting_creates(others).await?;
         self.outcome.steps += 1;
 
         // If no two objects can exist at once, test concurrent updates of a single object instead.
         if creates.len() < 2 {
+            self.outcome.lacks_second_object = true;
             return self.parallel_updates().await;
         }
 
@@ -155,13 +155,13 @@ impl Run<'_, '_> {
         Some(())
     }
 
-    /// Returns the create plans and configurations of the examples whose objects can exist at the same time.
-    async fn coexisting_creates(&mut self) -> Option<Vec<(Plan, Value)>> {
+    /// Returns the create plans and configurations of the examples and `others` whose objects can exist at the same time.
+    async fn coexisting_creates(&mut self, others: &[Props]) -> Option<Vec<(Plan, Value)>> {
         let examples: Vec<Props> = self.session.examples.iter().cycle().take(PARALLELISM).cloned().collect();
         let mut creates = Vec::new();
 
         // Create the objects one at a time, skipping any create that fails or returns an earlier object.
-        for props in &examples {
+        for props in examples.iter().chain(others.iter().take(PARALLELISM - 1)) {
             let config = self.configuration(props).await?;
             let plan = self.plan(&config, None).await?;
             let Some(state) = self.resource.apply(&plan, &config).await.value else { continue };
@@ -185,9 +185,6 @@ impl Run<'_, '_> {
 
     /// Applies the same update to one object concurrently. Hosts never do that, so a failure is only a warning.
     async fn parallel_updates(&mut self) -> Option<()> {
-        let note = "parallel creates were not tried; they need an example that names a second object";
-        self.session.environment.report(Event::Note(note));
-
         // Change only the updatable props to the values of the last example, to avoid a replacement.
         let state = self.create_first().await?;
         let last = self.with_current_values(self.session.examples.last()?, |name| !self.target.is_updatable(name));
@@ -208,6 +205,7 @@ impl Run<'_, '_> {
         self.unless_interrupted()?;
         self.only_warns = true;
         self.expect_parallel_success(&updated)?;
+        self.outcome.has_updated = true;
         self.outcome.steps += 1;
         Some(())
     }

@@ -10,6 +10,7 @@ mod import_map;
 #[doc(hidden)]
 pub mod library_copy;
 mod local_modules;
+mod lock_file;
 mod node_modules;
 mod profile;
 mod project;
@@ -28,6 +29,7 @@ use sha2::{Digest as _, Sha256};
 pub use self::import_map::relative_url;
 use self::import_map::{ImportMap, absolute_specifier};
 pub use self::local_modules::local_modules;
+pub use self::lock_file::preserve_lock_files;
 pub(crate) use self::profile::ImportProfile;
 pub use self::project::Project;
 pub use self::relocate::{ModuleRelocator, ResolvedImport};
@@ -126,9 +128,11 @@ impl ScriptImports {
             if self.project.config.is_none() {
                 // Leave no deno.lock in a project that does not use Deno.
                 flags.push("--no-lock".into());
+                return Ok(flags);
             }
         }
 
+        flags.extend(lock_file::flag(&self.project));
         Ok(flags)
     }
 

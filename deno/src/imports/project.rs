@@ -92,6 +92,16 @@ impl Project {
         self.lock_file().filter(|file| file.is_file())
     }
 
+    /// Like [`Self::active_lock_file`], but also finds the lock file of a project that only has a `package.json`.
+    pub(super) fn existing_lock_file(&self) -> Option<PathBuf> {
+        if self.root_config.is_some() {
+            return self.active_lock_file();
+        }
+
+        let dir = self.folder.as_deref()?;
+        Some(workspace_root(dir).unwrap_or(dir).join("deno.lock")).filter(|file| file.is_file())
+    }
+
     /// Returns a configuration file that Deno cannot parse because it starts with a byte order mark.
     pub fn config_with_bom(&self) -> Option<&Path> {
         self.config.iter().chain(&self.root_config).map(PathBuf::as_path).find(|file| has_byte_order_mark(file))

@@ -1,6 +1,7 @@
 //! Handles Ctrl-C and SIGTERM.
 
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use denobridge_process::signals::Signals;
@@ -20,17 +21,33 @@ pub(crate) struct InterruptHandler {
     pub stop: CancellationToken,
     /// Cancelled by the second signal: stop cleaning up.
     pub abort: CancellationToken,
+    /// Whether [`Self::listen`] has been called.
+    is_listening: Arc<AtomicBool>,
 }
 
 impl InterruptHandler {
+    /// Awaits `work`. A signal before [`Self::listen`] drops it and returns `None`, so that its temporary files go too.
+    pub(crate) async fn cancel_setup<T>(&self, work: impl Future<Output = T>) -> Option<T> {
+        let Ok(mut signals) = Signals::interrupts_and_termination() else { return Some(work.await) };
+        let mut work = std::pin::pin!(work);
+
+        tokio::select! {
+            result = &mut work => Some(result),
+            () = signals.next() => if self.is_listening.load(Ordering::Relaxed) { Some(work.await) } else { None },
+        }
+    }
+
     /// Handles signals until the returned handle is dropped. The second signal stops the scripts of `runtime`.
     pub(crate) fn listen(&self, printer: &Arc<Printer>, runtime: &Runtime) -> AbortOnDropHandle<std::io::Result<()>> {
-        let Self { stop, abort } = self.clone();
+        let Self { stop, abort, .. } = self.clone();
         let printer = Arc::clone(printer);
         let runtime = runtime.clone();
 
+        let signals = Signals::interrupts_and_termination();
+        self.is_listening.store(true, Ordering::Relaxed);
+
         AbortOnDropHandle::new(tokio::spawn(async move {
-            Signals::interrupts_and_termination()?.next().await;
+            signals?.next().await;
             printer.note("interrupted: waiting for the current call to finish");
             stop.cancel();
 

@@ -1,0 +1,159 @@
+"""`denobridge check` reports only the steps that it ran, and leaves no files of its own."""
+
+import json
+import signal
+import subprocess
+import time
+from collections.abc import Iterator
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from harness.sandbox import denobridge_binary
+from harness.workspace import Workspace
+from scripts.host import write_package
+
+HEADER = """
+import { existsSync } from "node:fs";
+import { resource } from "@denobridge/script-sdk";
+import { z } from "zod";
+
+const load = (name) => existsSync(`data/${name}`) ? JSON.parse(Deno.readTextFileSync(`data/${name}`)) : undefined;
+const save = (name, list) => Deno.writeTextFileSync(`data/${name}`, JSON.stringify(list));
+"""
+
+PARENT = """
+export default resource(z.object({ name: z.string() }).meta({ examples: %s })).methods({
+  create({ props }) {
+    if (load(props.name)) throw new Error("exists");
+    save(props.name, []);
+    return { id: props.name };
+  },
+  read: ({ id }) => load(id) ? { props: { name: id } } : { exists: false },
+  delete: ({ id }) => void (load(id) && Deno.removeSync(`data/${id}`)),
+});
+"""
+
+MEMBER = """
+const examples = [{ group: { $parent: "group.name" }, user: { $parent: "user.name" } }];
+
+async function edit(call, change) {
+  %s
+  const members = load(call.props.group);
+  await new Promise((resolve) => setTimeout(resolve, 200));
+  save(call.props.group, change(members));
+}
+
+export default resource(z.object({ group: z.string(), user: z.string() }).meta({ examples })).methods({
+  async create(call) {
+    const { group, user } = call.props;
+    if (load(group).includes(user)) throw new Error("exists");
+    await edit(call, (members) => [...members, user]);
+    return { id: `${group}/${user}` };
+  },
+  read({ id }) {
+    const [group, user] = id.split("/");
+    return load(group)?.includes(user) ? { props: { group, user } } : { exists: false };
+  },
+  delete: (call) => edit(call, (members) => members.filter((user) => user !== call.props.user)),
+});
+"""
+
+LOCK = "await call.lock(call.props.group);"
+
+
+@pytest.fixture
+def workspace(session: Any) -> Iterator[Workspace]:
+    with Workspace(session, []) as workspace:
+        package = workspace.directory / "demo"
+        write_package(workspace, package)
+        (workspace.directory / "data").mkdir()
+
+        manifest = {"name": "demo", "edition": 3, "permissions": {"*": ["read", "write"]}}
+        (package / "denobridge.json").write_text(json.dumps(manifest))
+        (package / "group.ts").write_text(HEADER + PARENT % '[{ name: "admins" }]')
+        yield workspace
+
+
+def check(workspace: Workspace, *flags: str) -> Any:
+    command = [denobridge_binary(), "check", "demo", "--yes", "--json", "--allow-requested", *flags]
+    return workspace.session.execute(command, cwd=workspace.directory, env=workspace.env, succeeds=None)
+
+
+def probe_membership(workspace: Workspace, users: list[str], lock: str) -> Any:
+    examples = json.dumps([{"name": user} for user in users])
+    (workspace.directory / "demo/user.ts").write_text(HEADER + PARENT % examples)
+    (workspace.directory / "demo/member.ts").write_text(HEADER + MEMBER % lock)
+
+    result = check(workspace, "--probe", "--resource=member")
+    assert list((workspace.directory / "data").iterdir()) == []
+    return result
+
+
+def test_reports_skipped_steps(workspace: Workspace) -> None:
+    result = check(workspace, "--probe", "--skip-import")
+    [report] = json.loads(result.stdout)["resources"]
+
+    assert (result.returncode, report["status"]) == (0, "passed")
+    assert [skipped["step"] for skipped in report["skipped"]] == ["import", "probe: parallel writes"]
+    assert "- skipped probe: parallel writes: no example" in result.stderr
+    assert "✓ probe: parallel" not in result.stderr
+
+
+def test_second_parent_reveals_lost_write(workspace: Workspace) -> None:
+    result = probe_membership(workspace, ["ada", "grace"], lock="")
+    [report] = json.loads(result.stdout)["resources"]
+
+    assert result.returncode == 1
+    assert [finding["code"] for finding in report["findings"]] == ["parallel-writes"]
+
+
+def test_locked_membership_passes(workspace: Workspace) -> None:
+    result = probe_membership(workspace, ["ada", "grace"], lock=LOCK)
+    [report] = json.loads(result.stdout)["resources"]
+
+    assert (result.returncode, report["findings"], report.get("skipped")) == (0, [], None)
+    assert "✓ probe: parallel writes" in result.stderr
+
+
+def test_preserves_lock_file(workspace: Workspace) -> None:
+    config_file = workspace.directory / "demo/deno.json"
+    lock_file = workspace.directory / "demo/deno.lock"
+    config = json.loads(config_file.read_text())
+    config_file.write_text(json.dumps(config | {"lock": True}))
+
+    assert check(workspace).returncode == 0
+    assert not lock_file.exists()
+
+    # Deno would add the dependencies to this file.
+    outdated = '{"version": "5"}'
+    lock_file.write_text(outdated)
+    assert check(workspace).returncode == 0
+    assert lock_file.read_text() == outdated
+
+    config_file.write_text(json.dumps(config | {"lock": {"frozen": True}}))
+    assert "lockfile is out of date" in json.loads(check(workspace).stdout)["error"]
+
+
+def test_interrupt_removes_revision(workspace: Workspace, tmp_path: Path) -> None:
+    # The committed version never finishes loading.
+    hanging = workspace.directory / "demo/hanging.ts"
+    hanging.write_text(HEADER + "await new Promise(() => setInterval(() => {}, 1000));" + PARENT % "[]")
+
+    git = ["git", "-c", "user.name=Test", "-c", "user.email=test@example.org", "-C", "demo"]
+    for arguments in [["init"], ["add", "."], ["commit", "--message=first"]]:
+        workspace.session.execute([*git, *arguments], cwd=workspace.directory, env=workspace.env)
+    hanging.unlink()
+
+    command = [denobridge_binary(), "check", "demo", "--from=HEAD", "--json"]
+    env = workspace.session.env | workspace.env | {"TMPDIR": str(tmp_path)}
+    with subprocess.Popen(command, cwd=workspace.directory, env=env, stdout=subprocess.PIPE) as process:
+        while not any(tmp_path.glob("denobridge-revision-*/files/hanging.ts")) and process.poll() is None:
+            time.sleep(0.05)
+
+        process.send_signal(signal.SIGINT)
+        output, _ = process.communicate()
+
+    assert list(tmp_path.glob("denobridge-revision-*")) == []
+    assert "interrupted" in json.loads(output)["error"]

@@ -23,6 +23,7 @@ mod prover;
 mod questions;
 mod run;
 mod schema;
+mod schema_changes;
 mod suite;
 mod target;
 mod upgrade;
@@ -38,6 +39,7 @@ pub use self::{
     problem::Cause,
     questions::Questions,
     schema::fold_name,
+    schema_changes::required_settings,
     target::Target,
 };
 

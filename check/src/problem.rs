@@ -50,6 +50,10 @@ pub enum Cause {
     Replaced,
     Updated,
     NullOutput,
+    ChangedOutput,
+    SensitiveOutput,
+    RequiredSetting,
+    UndeclaredRename,
     ScriptWarning,
     Setup,
 }
@@ -106,6 +110,12 @@ impl Cause {
             Self::Replaced => {
                 "check what `modifyPlan`, `x-contents` or a write-only prop compares with the stored state"
             }
+            Self::ChangedOutput => {
+                "resources that use this value would be updated or replaced; keep it, and add an output for the new one"
+            }
+            Self::SensitiveOutput => "tell Terraform users to mark each `output` that has this value `sensitive`",
+            Self::RequiredSetting => "give the setting a default, or tell users to set it before they upgrade",
+            Self::UndeclaredRename => "Pulumi's state has the earlier name; restore it, or add \"x-renamed-from\"",
             _ => return None,
         })
     }

@@ -32,6 +32,8 @@ pub struct Target {
     pub type_name: String,
     /// The example props. The first example creates the object, and each later one updates it.
     pub examples: Vec<Json>,
+    /// Whether the resource takes part in `check --from`, and so runs exactly as it does for users.
+    pub is_in_upgrade: bool,
     /// The props, including write-only ones, and the fields nested in them.
     pub(crate) fields: Vec<Field>,
     pub(crate) facts: Facts,
@@ -61,6 +63,7 @@ impl Target {
             script: script.clone(),
             type_name: names.into_keys().map(|(_, name)| name).next().unwrap_or_default(),
             examples: examples.cloned().unwrap_or_default(),
+            is_in_upgrade: false,
             fields,
             facts: Facts::of(&script.description),
             has_edition_3: facts::has_edition_3(package),
@@ -154,7 +157,7 @@ impl Target {
         // A REST resource reads its fixes at run time, so pass them in an extra provider setting. Other scripts do not
         // read schema keywords, so the schema that `with_fixes` changed is enough for them. The setting also reveals
         // the differences that the resource would otherwise only warn about, and excuses the masked values of an import.
-        if self.rest().is_some() {
+        if self.rest().is_some() && !self.is_in_upgrade {
             let combined_fixes = self.stored_fixes().with(&self.fixes);
             setting = Some((TRIAL_SETTING, json!(combined_fixes).to_string()));
 

@@ -1,7 +1,5 @@
 //! Checks that the objects of an earlier version of a package survive an upgrade to the next one.
 
-use std::cmp::Reverse;
-
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::host::ResourceHost;
 use serde_json::Value as Json;
@@ -11,14 +9,12 @@ use crate::parents::{self, Parents};
 use crate::problem::{Problem, quote_all};
 use crate::run::Session;
 use crate::run::upgrade::{Transitions, Version, hand_over};
+use crate::schema_changes::{attribute_changes, untested_defaults};
 use crate::target::{configuration, field_path};
 use crate::variants::with_prop;
 use crate::{Cause, Checker, Event, Props, ResourceReport, Target, questions};
 
 const REJECTED_VALUE_HINT: &str = "keep accepting the earlier value, or describe the edit in your release notes";
-
-/// The keywords that decide the value of an omitted prop.
-const DEFAULT_KEYWORDS: [&str; 3] = ["default", "x-computed", "x-reset"];
 
 /// The upgrade of one resource.
 pub(crate) struct Upgrade<'c> {
@@ -70,17 +66,29 @@ impl<'c> Upgrade<'c> {
     }
 
     async fn upgrade_examples(&mut self) -> Result<(), Box<Problem>> {
+        let resource = self.earlier_target.resource(self.earlier.host)?;
+        let next_resource = self.next_target.resource(self.next.host)?;
+        let normalize = |example| self.earlier_target.normalize(&resource, example);
+        let examples: Vec<_> = self.earlier_target.examples.iter().map(normalize).collect();
+
+        let [attributes, next_attributes] = [&resource, &next_resource].map(|host| &host.schema().block.attributes);
+        self.problems.extend(attribute_changes(self.next_target, "", attributes, next_attributes));
+        self.problems.extend(untested_defaults(self.earlier_target, self.next_target, &examples));
+
         // The earlier version must resolve its references before the parents are upgraded.
         let mut runs = Vec::new();
-        for example in self.chosen_examples()? {
+        for example in examples {
             let earlier = self.start_earlier(&example).await.map_err(|problem| problem.in_earlier_version())?;
             runs.push((example, earlier));
         }
         self.parents.upgrade(&self.next.targets, self.next.environment).await;
 
-        for (example, earlier) in runs {
+        for (number, (example, earlier)) in (1..).zip(runs) {
             if self.leftovers.is_empty() && self.retained.is_empty() {
                 self.upgrade_object(&example, earlier).await?;
+            } else {
+                let reason = "the object of an earlier example was not deleted";
+                self.next.environment.report(Event::Skipped { step: &format!("example {number}"), reason });
             }
         }
         Ok(())
@@ -97,8 +105,11 @@ impl<'c> Upgrade<'c> {
             possible_successors: self.possible_successors(example),
         };
 
+        let edits = self.edits(&resource, &props).await;
+
         // The next version may look for the object in another place, which must be free too.
         let mut next = start(self.next, self.next_target, &Json::Object(props)).await?;
+        next.session.examples.extend(edits);
         next.session.borrowed.clone_from(&earlier.session.borrowed);
         if next.session.borrowed.is_none() {
             next.session.verify_absence(next.target, &next.hosts).await?;
@@ -121,35 +132,25 @@ impl<'c> Upgrade<'c> {
         }
     }
 
-    /// Returns the earlier version's example with the most props. A changed default only affects users who omit the
-    /// prop, so it adds the example that omits the most such props. Examples keep their `$parent` references.
-    fn chosen_examples(&self) -> Result<Vec<Props>, Box<Problem>> {
-        let target = self.earlier_target;
-        let resource = target.resource(self.earlier.host)?;
+    /// Returns the next version's examples that may update the object of `props` in place, and need no other parent.
+    async fn edits(&mut self, resource: &ResourceHost<'_>, props: &Props) -> Vec<Props> {
+        let target = self.next_target;
+        let mut fixed_names = target.prop_names();
+        fixed_names.retain(|name| !target.is_updatable(name) || target.identifies_object(name));
 
-        let mut examples: Vec<_> = target.examples.iter().map(|example| target.normalize(&resource, example)).collect();
-        examples.sort_by_key(|example| Reverse(target.fields.iter().flat_map(|field| field.values(example)).count()));
+        let mut edits = Vec::new();
+        for example in &target.examples {
+            if !self.parents.missing_references(example).is_empty() {
+                continue;
+            }
 
-        let changed: Vec<_> = target.fields.iter().filter(|field| self.has_other_default(&field.path)).collect();
-        let omissions = |example: &Props| changed.iter().filter(|field| field.omissions(example) > 0).count();
-
-        let mut chosen = Vec::from_iter(examples.first().cloned());
-        chosen.extend(examples.iter().min_by_key(|example| Reverse(omissions(example))).cloned());
-        chosen.dedup();
-
-        for field in changed.iter().filter(|field| chosen.iter().all(|example| field.omissions(example) == 0)) {
-            let note = format!("the default of `{}` has changed; to test that, omit the prop in --props", field.path);
-            self.next.environment.report(Event::Note(&note));
+            let edit = target.normalize(resource, &self.parents.resolve(example));
+            let is_in_place = edit != *props && fixed_names.iter().all(|name| edit.get(name) == props.get(name));
+            if is_in_place && self.validate(resource, &edit).await.is_ok_and(|errors| !errors.has_errors()) {
+                edits.push(edit);
+            }
         }
-        Ok(chosen)
-    }
-
-    /// Whether both versions have the field, and differ in the value that it gets if a configuration omits it.
-    fn has_other_default(&self, path: &str) -> bool {
-        let differs = |keyword| self.earlier_target.keyword(path, keyword) != self.next_target.keyword(path, keyword);
-        let was_optional = self.earlier_target.field(path).is_some_and(|field| !field.is_required);
-
-        was_optional && self.next_target.field(path).is_some() && DEFAULT_KEYWORDS.into_iter().any(differs)
+        edits
     }
 
     async fn start_earlier(&mut self, example: &Props) -> Result<Version<'c>, Box<Problem>> {

@@ -385,7 +385,15 @@ impl Run<'_, '_> {
     }
 
     pub(super) fn halt(&mut self, cause: Cause, message: String) -> Option<()> {
-        let problem = Problem { is_warning: self.only_warns, ..Problem::error(cause, message) };
+        let mut problem = Problem::error(cause, message);
+
+        // An untested upgrade must not pass. Without `delete`, however, every earlier check leaves such an object.
+        if cause == Cause::AlreadyExists && self.target.is_in_upgrade {
+            self.only_warns = !self.target.lifecycle.deletes;
+            problem = problem.with_hint("remove that object from the server, or pass other values with --props");
+        }
+
+        problem.is_warning = self.only_warns;
         self.session.halted_by = Some(problem.clone());
         self.record(problem);
         None

@@ -2,19 +2,20 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use denobridge_core::cty::Value;
 use denobridge_core::planning::Action;
 use denobridge_framework::host::{MoveOrigin, ResourceHost, ResourceState, Step, StoredState};
 use denobridge_scripts::package::attribute_names::attribute_name;
 
-use super::{Object, Run, Session};
+use super::{Object, Outcome, Run, Session};
 use crate::problem::Problem;
 use crate::target::to_json;
 use crate::{Cause, Event, Hosts, Props, Target};
 
+const NO_EDIT_REASON: &str = "no other example changes the object in place";
+
 /// A resource in one version of a package.
 pub(crate) struct Version<'c> {
-    /// The session's only example is the object's configuration.
+    /// The session's first example is the object's configuration. The others are possible edits.
     pub session: Session<'c>,
     pub target: &'c Target,
     pub hosts: Hosts,
@@ -42,17 +43,63 @@ struct Deployed {
     refreshed: Snapshot,
 }
 
-/// Upgrades a new object from `earlier` to `next`, and deletes it even after a failure or an interruption.
+/// The first thing that a user does with the new version. A write changes the state, so each needs its own object.
+#[derive(Clone, Copy)]
+enum FirstUse<'t> {
+    /// Plans the unchanged configuration, and applies any update.
+    Apply(&'t Transitions),
+    /// Applies another example without a refresh.
+    Edit,
+    /// Deletes the object without a refresh.
+    Destroy,
+}
+
+/// Upgrades new objects from `earlier` to `next`, and deletes them even after a failure or an interruption.
 pub(crate) async fn hand_over(
     earlier: &mut Version<'_>,
     next: &mut Version<'_>,
     transitions: &Transitions,
 ) -> Result<Vec<Problem>, Box<Problem>> {
+    let Outcome { mut problems, has_updated, .. } = run_first_use(earlier, next, FirstUse::Apply(transitions)).await?;
+
+    // Unless it was updated, the first object has already tested the destroy.
+    let uses = [
+        (next.target.lifecycle.updates, FirstUse::Edit, "update without a refresh"),
+        (next.target.lifecycle.deletes && has_updated, FirstUse::Destroy, "destroy without a refresh"),
+    ];
+    for (_, first_use, step) in uses.into_iter().filter(|(is_needed, ..)| *is_needed) {
+        let has_stopped = earlier.session.must_stop() || next.session.must_stop();
+        let reason = if has_stopped || problems.iter().any(|problem| !problem.is_warning) {
+            "an earlier step failed"
+        } else if next.session.borrowed.is_some() {
+            "the singleton existed before the check"
+        } else if !earlier.session.retained.is_empty() || !next.session.retained.is_empty() {
+            "the resource has no `delete`, so the check creates only one object"
+        } else if matches!(first_use, FirstUse::Edit) && next.session.examples.len() == 1 {
+            NO_EDIT_REASON
+        } else {
+            problems.extend(run_first_use(earlier, next, first_use).await?.problems);
+            continue;
+        };
+        next.session.environment.report(Event::Skipped { step, reason });
+    }
+    Ok(problems)
+}
+
+async fn run_first_use(
+    earlier: &mut Version<'_>,
+    next: &mut Version<'_>,
+    first_use: FirstUse<'_>,
+) -> Result<Outcome, Box<Problem>> {
     let mut earlier = Run::new(&mut earlier.session, earlier.target, &earlier.hosts)?;
     let mut next = Run::new(&mut next.session, next.target, &next.hosts)?;
 
     if let Some(deployed) = earlier.deploy().await {
-        next.upgrade(&deployed, transitions).await;
+        match first_use {
+            FirstUse::Apply(transitions) => next.upgrade(&earlier.resource, &deployed, transitions).await,
+            FirstUse::Edit => next.edit_upgraded(&deployed.unrefreshed).await,
+            FirstUse::Destroy => next.load_snapshot(&deployed.unrefreshed).await.map(|state| next.take_over(state)),
+        };
     }
     if next.current.is_some() {
         next.clean_up().await;
@@ -60,9 +107,9 @@ pub(crate) async fn hand_over(
     }
 
     // The faults exclude the script's own warnings, which the author can no longer act on.
-    let mut problems = next.outcome.problems;
-    problems.extend(earlier.finish().await.faults().cloned().map(Problem::in_earlier_version));
-    Ok(problems)
+    let mut outcome = next.outcome;
+    outcome.problems.extend(earlier.finish().await.faults().cloned().map(Problem::in_earlier_version));
+    Ok(outcome)
 }
 
 /// Loads a state into a later version of its resource, whose type may have been renamed.
@@ -107,7 +154,12 @@ impl Run<'_, '_> {
     }
 
     /// Plans the upgrade of both states, and applies an update. Sets the current object if this version may delete it.
-    async fn upgrade(&mut self, deployed: &Deployed, transitions: &Transitions) -> Option<()> {
+    async fn upgrade(
+        &mut self,
+        earlier: &ResourceHost<'_>,
+        deployed: &Deployed,
+        transitions: &Transitions,
+    ) -> Option<()> {
         if deployed.unrefreshed.stored.type_name != self.target.type_name {
             self.show(Event::Note(&format!("Terraform users need a `moved` block to {}", self.target.type_name)));
         }
@@ -125,6 +177,12 @@ impl Run<'_, '_> {
         self.record_changes(&refreshed_changes, &unrefreshed_changes);
         self.find_null_outputs(&deployed.unrefreshed, &unrefreshed, "the upgrade");
         self.find_null_outputs(&deployed.refreshed, &refreshed, "a refresh");
+
+        // The earlier version reads before and after this one, so that a clock or a counter differs between its reads.
+        let reread = earlier.refresh(&deployed.refreshed.state).await.value;
+        self.find_changed_outputs(&deployed.unrefreshed, None, &unrefreshed, "the upgrade");
+        self.find_changed_outputs(&deployed.refreshed, reread.as_ref(), &refreshed, "a refresh");
+
         if let Some(props) = &transitions.without_deprecated {
             self.find_replacing_deprecations(props, &refreshed).await;
         }
@@ -136,18 +194,32 @@ impl Run<'_, '_> {
 
         // The object can only be updated once. Prefer the state that has the least from this version's `read`.
         if self.session.borrowed.is_some() {
-            self.show(Event::Note(
-                "the upgrade of an existing singleton is only planned, because it could not be undone",
-            ));
+            let reason = "the singleton existed before the check, and its upgrade could not be undone";
+            self.show(Event::Skipped { step: "apply", reason });
         } else if unrefreshed_plan.action == Action::Update {
-            unrefreshed = self.update_upgraded(&deployed.unrefreshed, unrefreshed, &config).await?;
+            unrefreshed = self.update_upgraded(&deployed.unrefreshed, unrefreshed, self.first_example()).await?;
         } else if refreshed_plan.action == Action::Update {
-            self.update_upgraded(&deployed.refreshed, refreshed.clone(), &config).await?;
+            self.update_upgraded(&deployed.refreshed, refreshed.clone(), self.first_example()).await?;
         } else {
-            self.take_over(refreshed.clone());
+            self.take_over(unrefreshed.clone());
         }
 
         self.find_new_outputs(&deployed.refreshed, &unrefreshed, &refreshed);
+        Some(())
+    }
+
+    /// Applies the first of the other examples whose plan is an update.
+    async fn edit_upgraded(&mut self, snapshot: &Snapshot) -> Option<()> {
+        let state = self.load_snapshot(snapshot).await?;
+
+        for props in self.session.examples.clone().into_iter().skip(1) {
+            let config = self.configuration(&props).await?;
+            if self.plan(&config, Some(&state)).await?.action == Action::Update {
+                return self.update_upgraded(snapshot, state, props).await.map(drop);
+            }
+        }
+
+        self.show(Event::Skipped { step: "update without a refresh", reason: NO_EDIT_REASON });
         Some(())
     }
 
@@ -194,17 +266,22 @@ impl Run<'_, '_> {
         &mut self,
         earlier: &Snapshot,
         state: ResourceState,
-        config: &Value,
+        props: Props,
     ) -> Option<ResourceState> {
         self.take_over(state);
         let before = self.current.clone();
 
-        let props = self.first_example();
-        let applied = self.apply(&props, config).await?;
+        let is_edit = props != self.first_example();
+        let config = self.configuration(&props).await?;
+        let applied = self.apply(&props, &config).await?;
         let updated = self.current.as_ref()?.state.clone();
-        self.find_null_outputs(earlier, &updated, "the first update");
 
-        self.verify_applied(props, config, &applied, before).await?;
+        // An edit may clear an output by design.
+        if !is_edit {
+            self.find_null_outputs(earlier, &updated, "the first update");
+        }
+
+        self.verify_applied(props, &config, &applied, before).await?;
         Some(updated)
     }
 

@@ -4,11 +4,11 @@ use denobridge_core::planning::Action;
 use denobridge_framework::host::{Plan, ResourceState};
 use serde_json::Value as Json;
 
-use super::Run;
 use super::analysis::forces_replacement;
 use super::upgrade::Snapshot;
+use super::{Run, id_of};
 use crate::diff::{DiffCause, diff_values};
-use crate::edited_props::current_outputs;
+use crate::edited_props::{Edits, current_outputs, edit_props};
 use crate::problem::Problem;
 use crate::schema::fold_name;
 use crate::target::{configuration, to_json};
@@ -117,6 +117,40 @@ impl Run<'_, '_> {
         }
     }
 
+    /// Warns about each output that has another value than in the earlier version, unless that version's own `reread`
+    /// changes it too. `step` is the cause.
+    pub(super) fn find_changed_outputs(
+        &mut self,
+        earlier: &Snapshot,
+        reread: Option<&ResourceState>,
+        state: &ResourceState,
+        step: &str,
+    ) {
+        let before = self.server_values(&earlier.state);
+        let reread = self.server_values(reread.unwrap_or(&earlier.state));
+        let after = self.server_values(state);
+
+        // A value may be a credential, so the message omits it.
+        for (name, value) in before.as_object().into_iter().flatten() {
+            if has_changed(value, &reread[name], &after[name]) {
+                let message = format!("{step} changes the value of `{name}`");
+                self.record(Problem::warning(Cause::ChangedOutput, message).at(name));
+            }
+        }
+    }
+
+    /// Returns the values that other resources can use: the ID, the outputs, and the props that the server filled in.
+    fn server_values(&self, state: &ResourceState) -> Json {
+        let attributes = to_json(&state.value).as_object().cloned().unwrap_or_default();
+
+        let mut values = edit_props(self.target, &attributes, &[], Edits::All);
+        values.retain(|name, _| self.target.is_computed(name));
+        values.extend(self.outputs(state));
+        values.retain(|name, _| !self.session.examples[0].contains_key(name));
+        values.insert("id".to_owned(), id_of(&state.value).into());
+        Json::Object(values)
+    }
+
     /// Warns about each output that the earlier version lacked, and that is null without a refresh.
     pub(super) fn find_new_outputs(
         &mut self,
@@ -146,6 +180,19 @@ impl Run<'_, '_> {
     fn outputs(&self, state: &ResourceState) -> Props {
         let attributes = to_json(&state.value);
         attributes.as_object().map(|attributes| current_outputs(self.target, attributes)).unwrap_or_default()
+    }
+}
+
+/// Whether a part of `before` has another value in `after`, but not in `reread`. New and lost fields do not count.
+fn has_changed(before: &Json, reread: &Json, after: &Json) -> bool {
+    match (before, after) {
+        (Json::Object(fields), Json::Object(_)) => {
+            fields.iter().any(|(name, value)| has_changed(value, &reread[name], &after[name]))
+        }
+        (Json::Array(items), Json::Array(others)) if items.len() == others.len() => {
+            items.iter().enumerate().any(|(index, item)| has_changed(item, &reread[index], &others[index]))
+        }
+        _ => before == reread && before != after && !after.is_null(),
     }
 }
 

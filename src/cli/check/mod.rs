@@ -9,10 +9,13 @@ mod used_permissions;
 
 use std::collections::BTreeSet;
 use std::io::IsTerminal;
+use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 
-use denobridge_check::{Checker, Environment, Hosts, Options, Questions, ResourceReport};
+use denobridge_check::{
+    Checker, Environment, Finding, Hosts, Options, Questions, ResourceReport, Status, required_settings,
+};
 use denobridge_core::hinted::Hinted;
 use denobridge_deno::dev_tools::DevTools;
 use denobridge_scripts::generic::{GenericOptions, Runtime};
@@ -39,6 +42,8 @@ struct CheckResults {
     permissions: Option<UsedPermissions>,
     /// The changes since the version of `--from`.
     changes: Option<Changes>,
+    /// The findings of `--from` that belong to no resource.
+    findings: Vec<Finding>,
 }
 
 /// Runs the command. Exits with 1 if any finding is an error.
@@ -51,6 +56,8 @@ pub(super) async fn run(arguments: &CheckArgs) -> ExitCode {
         Printer::new(Box::new(std::io::stdout()), Style::for_stdout(), verbosity)
     };
     let printer = Arc::new(printer);
+
+    denobridge_deno::imports::preserve_lock_files();
 
     let recorder = arguments.list_permissions.then(|| permission_list::new_recorder(&arguments.allow));
     let runtime = Runtime::with_dev_tools(DevTools { recorder, inspector: None });
@@ -71,6 +78,7 @@ pub(super) async fn run(arguments: &CheckArgs) -> ExitCode {
         }
         if let Some(changes) = results.changes {
             document["changes"] = json!(changes);
+            document["findings"] = json!(results.findings);
         }
         println!("{document:#}");
     }
@@ -103,7 +111,10 @@ async fn check(
     let interrupts = InterruptHandler::default();
     let terminal = Terminal { printer, runtime, settings, permissions, interrupts, skipped: std::rc::Rc::default() };
     if let Some(from) = &arguments.from {
-        return check_upgrade(arguments, from, terminal, selection, results).await;
+        let interrupts = terminal.interrupts.clone();
+        let outcome =
+            interrupts.cancel_setup(Box::pin(check_upgrade(arguments, from, terminal, selection, results))).await;
+        return outcome.ok_or_else(|| Hinted::new("interrupted; nothing was created"))?;
     }
 
     let selection = selection.narrow(arguments, &[])?;
@@ -140,11 +151,15 @@ async fn check_upgrade(
 ) -> Result<bool, SetupError> {
     let printer = terminal.printer;
     let version = EarlierVersion::locate(from, &next.root).await?;
-    let earlier = version.load(&next, arguments, &terminal.settings, &terminal.permissions).await?;
+    let earlier = version.load(&next, arguments, &terminal.settings, &terminal.permissions).await;
+    let earlier = earlier.map_err(|error| with_revision_hint(error, from, &next.root))?;
 
     let changes = Changes::between(&earlier.package, &next.package).await?;
     changes.print(printer);
     results.changes = Some(changes);
+
+    results.findings = required_settings(&earlier.package, &next.package, &terminal);
+    terminal.print_findings(&results.findings);
 
     if earlier.selected.is_empty() {
         printer.success("the earlier version has no resources to upgrade");
@@ -169,6 +184,19 @@ async fn check_upgrade(
     check_resources(arguments, &earlier_terminal, checker, &earlier.selected, &mut results.reports).await
 }
 
+/// Replaces Deno's advice to run `deno install`, which cannot help in the temporary copy of a Git revision.
+fn with_revision_hint(error: Hinted, from: &str, root: &Path) -> Hinted {
+    let root = std::path::absolute(root).unwrap_or_default();
+    let has_node_modules = root.ancestors().any(|folder| folder.join("node_modules").is_dir());
+    if Path::new(from).exists() || !has_node_modules || !error.to_string().contains("deno install") {
+        return error;
+    }
+
+    let hint = "a Git revision lacks an ignored `node_modules`. Check out the revision with `git worktree add`, \
+                install its dependencies there, and pass that folder to --from";
+    Hinted::new(Hinted::from_rendered(&error.message).message).or_hint(hint).indented()
+}
+
 fn new_checker<'e>(
     arguments: &CheckArgs,
     terminal: &'e Terminal<'_>,
@@ -181,7 +209,12 @@ fn new_checker<'e>(
         skips_import: arguments.skip_import,
         is_named: selection.is_named,
     };
-    Checker { environment: terminal, host: &hosts.main, targets: selection.targets.clone(), options, next: None }
+
+    let mut targets = selection.targets.clone();
+    for target in &mut targets {
+        target.is_in_upgrade = arguments.from.is_some();
+    }
+    Checker { environment: terminal, host: &hosts.main, targets, options, next: None }
 }
 
 /// Checks the resources at the indexes `selected`. Returns `true` if they all passed.
@@ -217,7 +250,7 @@ async fn check_resources(
         let names: Vec<_> = ready.iter().map(|&(_, index)| checker.targets[index].type_name.as_str()).collect();
         printer.print_line(&format!("Resources: {}", names.join(", ")));
         if !arguments.yes {
-            confirm()?;
+            confirm().await?;
         }
     }
 
@@ -236,6 +269,14 @@ async fn check_resources(
         reports.push(report);
     }
 
+    let is_all_skipped = reports.iter().all(|report| report.status == Status::Skipped);
+    if checker.next.is_some() && is_all_skipped && !terminal.is_interrupted() {
+        let hint = "remove the existing objects, or name a singleton with --resource";
+        return Err(Hinted::new("no upgrade was tested, because every resource was skipped")
+            .or_hint(hint)
+            .indented()
+            .into());
+    }
     Ok(terminal.print_summary(reports))
 }
 
@@ -252,15 +293,19 @@ fn ensure_permissions_granted(selection: &Selection, permissions: &PermissionFla
     Err(Hinted::new(message).or_hint("grant all of them with --allow-requested, or some with --allow LIST").indented())
 }
 
-fn confirm() -> Result<(), Hinted> {
+async fn confirm() -> Result<(), Hinted> {
     if !std::io::stdin().is_terminal() {
         let message = "cannot ask for confirmation without a terminal; nothing was created";
         return Err(Hinted::new(message).or_hint("pass --yes").indented());
     }
 
     eprint!("Create real objects? [y/N] ");
-    let mut reply = String::new();
-    std::io::stdin().read_line(&mut reply).map_err(|error| format!("failed to read the confirmation: {error}"))?;
+
+    // Read on a detached thread, so that a signal can cancel the wait.
+    let (sender, receiver) = tokio::sync::oneshot::channel();
+    std::thread::spawn(move || sender.send(std::io::stdin().lines().next()));
+    let reply = receiver.await.ok().flatten().transpose();
+    let reply = reply.map_err(|error| format!("failed to read the confirmation: {error}"))?.unwrap_or_default();
 
     match reply.trim().to_lowercase().as_str() {
         "y" | "yes" => Ok(()),

@@ -26,6 +26,26 @@ export default new RestResource(defineApi(() => ({ baseUrl: "%s", lag: 0 })), {
 });
 """
 
+THING = """
+import { defineApi, RestResource } from "@denobridge/script-sdk/rest";
+import { z } from "zod";
+
+export default new RestResource(defineApi(() => ({ baseUrl: "%s", lag: 0 })), {
+  path: "/things/{id}",
+  props: z.object({ name: z.string() }).meta({ examples: [{ name: "check" }] }),
+});
+"""
+
+WITHOUT_ZOD = """
+import "local";
+import { resource } from "@denobridge/script-sdk";
+
+const input = () => ({ type: "object", properties: { name: { type: "string" } } });
+const standard = { version: 1, vendor: "test", validate: (value) => ({ value }), jsonSchema: { input, output: input } };
+
+export default resource({ "~standard": standard }).methods({ create() {} });
+"""
+
 
 class Project:
     def __init__(self, workspace):
@@ -77,7 +97,15 @@ def statuses(report):
     return {resource["file"]: resource["status"] for resource in report["resources"]}
 
 
-@pytest.mark.warns("updated in place", "is null until a refresh", "[Dd]eprecated", "rejects the configured")
+@pytest.mark.warns(
+    "updated in place",
+    "is null until a refresh",
+    "[Dd]eprecated",
+    "rejects the configured",
+    "changes the value",
+    "becomes sensitive",
+    "no example omits",
+)
 def test_reports_each_change(project):
     string = {"type": "string"}
     earlier_config = {"properties": {"key": string, "legacy": string}, "required": ["legacy"]}
@@ -96,7 +124,84 @@ def test_reports_each_change(project):
         assert change.advice in " ".join(texts), kind
         assert resources[kind]["leftovers"] == [], kind
 
+    assert report["findings"] == []
     assert project.objects() == []
+
+
+@pytest.mark.warns("is now required")
+def test_warns_about_newly_required_setting(project):
+    properties = {"key": {"type": "string"}, "region": {"type": "string"}}
+    project.write("old", {"note": PLAIN}, config={"properties": properties, "required": ["key"]})
+    project.write("new", {"note": PLAIN}, config={"properties": properties, "required": ["key", "region"]})
+
+    report = project.check("--config", json.dumps({"key": "k", "region": "eu"}))
+
+    assert report["passed"]
+    assert summarize(report) == ("warning required-setting region",)
+
+
+@pytest.mark.warns("existing object")
+def test_fails_if_every_resource_is_skipped(project):
+    kept = Version(NOTE.props, NOTE.example, methods="delete: undefined,", has_minimal_example=True)
+    project.write("new", {"note": kept})
+
+    first = project.check(earlier="new")
+    second = project.check(earlier="new")
+
+    assert first["passed"]
+    assert "example 2" in [skipped["step"] for skipped in first["resources"][0]["skipped"]]
+    assert statuses(second) == {"note.ts": "skipped"}
+    assert "every resource was skipped" in second["error"]
+
+
+def test_existing_name_fails_rest_resource(project):
+    with serve() as api:
+        project.write("new", {}, permissions={"*": ["net"]})
+        (project.directory / "new/thing.ts").write_text(THING % api.url)
+        assert project.check(earlier="new")["passed"]
+
+        api.things["theirs"] = {"id": "theirs", "name": "check"}
+        [resource] = project.check(earlier="new")["resources"]
+
+        assert summarize(resource) == ("error already-exists",)
+        assert "remove that object" in resource["findings"][0]["hint"]
+        assert list(api.things) == ["theirs"]
+
+
+def test_new_server_filled_prop_replaces_nothing(project):
+    with serve() as api:
+        for folder in ["old", "new"]:
+            project.write(folder, {}, permissions={"*": ["net"]})
+
+        api.defaults = lambda _: {"zone": "eu"}
+        script = THING % api.url
+        (project.directory / "old/thing.ts").write_text(script)
+        zone = 'name: z.string(), zone: z.string().optional().meta({ "x-replaces": true })'
+        (project.directory / "new/thing.ts").write_text(script.replace("name: z.string()", zone))
+
+        [resource] = project.check()["resources"]
+
+        assert summarize(resource) == ()
+
+
+def test_revision_without_node_modules_suggests_folder(project):
+    project.write("repository", {"note": PLAIN})
+    package = project.directory / "repository"
+    library = package / "node_modules/local"
+    library.mkdir(parents=True)
+    (library / "package.json").write_text('{"name": "local", "version": "1.0.0"}')
+    (library / "index.js").write_text("")
+    (package / "package.json").write_text('{"dependencies": {"local": "1.0.0"}}')
+    deno_config = json.loads((package / "deno.json").read_text())
+    (package / "deno.json").write_text(json.dumps(deno_config | {"nodeModulesDir": "manual"}))
+    (package / ".gitignore").write_text("node_modules")
+    (package / "note.ts").write_text(WITHOUT_ZOD)
+
+    project.git("init", "--quiet", "repository")
+    project.git("-C", "repository", "add", ".")
+    project.git("-C", "repository", "commit", "--quiet", "--message=first")
+
+    assert "pass that folder to --from" in project.check(package="repository", earlier="HEAD")["error"]
 
 
 def test_lists_changes_without_failing(project):

@@ -4,7 +4,7 @@ The first fifteen kinds come from the changelogs of real providers. Objects are 
 """
 
 import json
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 LIBRARY = """\
@@ -55,9 +55,11 @@ class Version:
     # A call on the props schema, such as `.refine(…)`.
     refinement: str = ""
     has_minimal_example: bool = False
+    later_examples: tuple[dict[str, Any], ...] = ()
 
     def script(self, kind: str) -> str:
-        examples = json.dumps([{"name": "a"} | self.example] + [{"name": "a"}] * self.has_minimal_example)
+        values = [self.example, *self.later_examples] + [{}] * self.has_minimal_example
+        examples = json.dumps([{"name": "a"} | example for example in values])
         return f"""\
 import {{ resource }} from "@denobridge/script-sdk";
 import {{ z }} from "zod";
@@ -101,6 +103,24 @@ WITH_SERVER = 'read: undefined, create: (call) => ({ ...base.create(call), state
 LINK_CHILD = Version("link: z.string().meta(replaces)", {"link": {"$parent": "link.url"}})
 TWO_FLAGS = "view: z.boolean(), table: z.boolean()"
 ALWAYS_REPLACED = Version(options="alwaysPlan: true", methods="modifyPlan: () => ({ requiresReplacement: true }),")
+EDITED_NOTE = Version(NOTE.props, NOTE.example, later_examples=({"note": "edited"},))
+WITH_TOKEN = "url: z.string(), token: z.string()"
+DELETE_BY_TOKEN = "delete(call) { if (call.state.token) base.delete(call); },"
+UNREAD = 'z.string().optional().meta({ "x-unreadable": true })'
+SECRET_URL = Version(state='url: z.string().meta({ "x-sensitive": true })')
+VPC = Version(f"vpcID: {UNREAD}", {"vpcID": "v"})
+DEFAULT_ZONE = Version('zone: z.string().default("eu")', {"zone": "ap"})
+
+
+def with_stats(region: str) -> Version:
+    """Return a resource whose output has a constant field, and one that differs in every read."""
+    stats = f'{{ region: "{region}", nonce: crypto.randomUUID() }}'
+    return Version(
+        state="stats: z.object({ region: z.string(), nonce: z.string() })",
+        methods=f"create: (call) => ({{ ...base.create(call), state: {{ stats: {stats} }} }}),"
+        f"read: (call) => ({{ ...base.read(call), ...base.read(call).props && {{ state: {{ stats: {stats} }} }} }}),",
+    )
+
 
 CHANGES = {
     "unchanged": Change(NOTE, NOTE),
@@ -189,6 +209,7 @@ CHANGES = {
         Version(
             methods='read: (call) => ({ ...base.read(call), ...base.read(call).props && { state: { url: "/b" } } }),'
         ),
+        ("warning changed-output url",),
     ),
     "link_child": Change(LINK_CHILD, LINK_CHILD, ("error replaced link",), 'to "/b"'),
     "renamed_parent_child": Change(
@@ -266,9 +287,11 @@ CHANGES = {
         NOTE,
         Version(
             'note: z.string().optional().meta({ "x-sensitive": true })',
+            NOTE.example,
             state='url: z.string().meta({ "x-sensitive": true })',
             methods="read: (call) => call.config.sensitive.key ? base.read(call) : { exists: false },",
         ),
+        ("warning sensitive-output note", "warning sensitive-output url"),
     ),
     "sensitive_misread": Change(
         PLAIN,
@@ -277,7 +300,9 @@ CHANGES = {
         "no key",
     ),
     # A resource is deprecated and split
-    "type_renamed": Change(NOTE, Version(NOTE.props, options='renamedFrom: "TypeRenamed"', stem="channel")),
+    "type_renamed": Change(
+        NOTE, Version(NOTE.props, NOTE.example, options='renamedFrom: "TypeRenamed"', stem="channel")
+    ),
     "type_deprecated": Change(
         PLAIN, Version(options='deprecated: "Use the channel."'), ("warning script-warning",), "Use the channel."
     ),
@@ -361,6 +386,39 @@ CHANGES = {
             "({ attributes: { ...rest, details: { noteText: note } } }),",
         ),
     ),
+    "middle_example": Change(
+        Version("tier: z.string()", {"tier": "free"}, later_examples=({"tier": "old"}, {"tier": "pro"})),
+        Version('tier: z.string().refine((tier) => tier !== "old")', {"tier": "free"}),
+        ("warning value-rejected tier", "warning updated tier"),
+    ),
+    "default_never_omitted": Change(
+        DEFAULT_ZONE, Version('zone: z.string().default("us")', {"zone": "ap"}), ("warning not-exercised zone",)
+    ),
+    "default_kept": Change(DEFAULT_ZONE, DEFAULT_ZONE),
+    # Writes from a state that no refresh has completed
+    "edited": Change(EDITED_NOTE, EDITED_NOTE),
+    "edit_rejects_id": Change(
+        EDITED_NOTE,
+        replace(EDITED_NOTE, methods='update() { throw new Error("unknown ID"); },'),
+        ("error update-failed",),
+        "unknown ID",
+    ),
+    "delete_needs_refresh": Change(
+        PLAIN,
+        Version(state=WITH_TOKEN, methods=DELETE_BY_TOKEN),
+        ("warning null-output token", "error not-deleted"),
+    ),
+    "delete_needs_update": Change(
+        PLAIN,
+        Version('zone: z.string().default("eu")', state=WITH_TOKEN, methods=DELETE_BY_TOKEN),
+        ("warning updated zone", "error not-deleted"),
+    ),
+    # Values and names that other resources use
+    "volatile_output": Change(with_stats("eu"), with_stats("eu")),
+    "changed_field": Change(with_stats("eu"), with_stats("EU"), ("warning changed-output stats",)),
+    "still_sensitive": Change(SECRET_URL, SECRET_URL),
+    "respelled": Change(VPC, Version(f"vpcId: {UNREAD}"), ("error undeclared-rename vpcId",), "x-renamed-from"),
+    "respelled_declared": Change(VPC, Version(f'vpcId: {UNREAD}.meta({{ "x-renamed-from": "vpcID" }})')),
     # Rules that every check has
     "always_replaced": Change(ALWAYS_REPLACED, ALWAYS_REPLACED),
     "newly_replaced": Change(PLAIN, ALWAYS_REPLACED, ("error replaced",), "modifyPlan"),

@@ -64,7 +64,8 @@ impl Fixture {
         let printer = Arc::new(Printer::new(Box::new(shown.clone()), Style::PLAIN, arguments.verbosity()));
         // A test program is no watcher.
         let runtime = Runtime::with_watcher(Watcher::new(WatcherProgram::None));
-        let interrupts = InterruptHandler { stop: stop.clone(), ..InterruptHandler::default() };
+        let mut interrupts = InterruptHandler::default();
+        interrupts.stop = stop.clone();
         let good = run_with(&arguments, &printer, &interrupts, &runtime).await;
         let shown = String::from_utf8(shown.0.lock().unwrap().clone()).unwrap();
         assert_eq!(shown.contains("│ starting "), arguments.verbose && shown.contains('→'), "{shown}");

@@ -53,6 +53,7 @@ pub enum Cause {
     ChangedOutput,
     SensitiveOutput,
     RequiredSetting,
+    ChangedLifecycle,
     UndeclaredRename,
     ScriptWarning,
     Setup,
@@ -115,6 +116,7 @@ impl Cause {
             }
             Self::SensitiveOutput => "tell Terraform users to mark each `output` that has this value `sensitive`",
             Self::RequiredSetting => "give the setting a default, or tell users to set it before they upgrade",
+            Self::ChangedLifecycle => "if you intend that, describe it in your release notes",
             Self::UndeclaredRename => "Pulumi's state has the earlier name; restore it, or add \"x-renamed-from\"",
             _ => return None,
         })

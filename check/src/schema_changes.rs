@@ -53,6 +53,11 @@ pub(crate) fn attribute_changes(
             problems.push(Problem::warning(Cause::SensitiveOutput, format!("`{path}` becomes sensitive")).at(&path));
         }
 
+        if former.sensitive && !attribute.sensitive && !attribute.write_only {
+            let problem = Problem::warning(Cause::SensitiveOutput, format!("`{path}` is no longer sensitive"));
+            problems.push(problem.at(&path).with_hint("plans would print the stored value; restore \"x-sensitive\""));
+        }
+
         if let (AttributeType::Nested(former), AttributeType::Nested(nested)) = (&former.ty, &attribute.ty) {
             problems.extend(attribute_changes(target, &format!("{path}."), &former.attributes, &nested.attributes));
         }
@@ -64,6 +69,23 @@ pub(crate) fn attribute_changes(
 fn names(attribute: &Attribute) -> Option<(&str, &str)> {
     let annotations = attribute.annotations.as_ref()?;
     Some((annotations.script_name.as_deref()?, annotations.pulumi_name.as_deref()?))
+}
+
+/// Warns if an edit that was an update now replaces the object, or if a destroy no longer deletes it.
+pub(crate) fn lifecycle_changes(earlier: &Target, next: &Target) -> Vec<Problem> {
+    let mut problems = Vec::new();
+    for name in earlier.prop_names() {
+        if next.field(&name).is_some() && earlier.is_updatable(&name) && next.replaces(&name) {
+            let message = format!("a change of `{name}` now replaces the object");
+            problems.push(Problem::warning(Cause::ChangedLifecycle, message).at(name));
+        }
+    }
+
+    if earlier.lifecycle.deletes && !next.lifecycle.deletes {
+        let message = "a destroy now leaves the object on the server, because `delete` was removed";
+        problems.push(Problem::warning(Cause::ChangedLifecycle, message));
+    }
+    problems
 }
 
 /// Warns about each changed default that no example tests, because all of them set the prop.

@@ -1,5 +1,7 @@
 //! Checks that the objects of an earlier version of a package survive an upgrade to the next one.
 
+use std::cmp::Reverse;
+
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::host::ResourceHost;
 use serde_json::Value as Json;
@@ -9,12 +11,15 @@ use crate::parents::{self, Parents};
 use crate::problem::{Problem, quote_all};
 use crate::run::Session;
 use crate::run::upgrade::{Transitions, Version, hand_over};
-use crate::schema_changes::{attribute_changes, untested_defaults};
+use crate::schema_changes::{attribute_changes, lifecycle_changes, untested_defaults};
 use crate::target::{configuration, field_path};
 use crate::variants::with_prop;
 use crate::{Cause, Checker, Event, Props, ResourceReport, Target, questions};
 
 const REJECTED_VALUE_HINT: &str = "keep accepting the earlier value, or describe the edit in your release notes";
+
+const BLOCKED_PARENT_HINT: &str = "if a check left the parent, remove that object from the server, and check this \
+                                   resource alone with --resource";
 
 /// The upgrade of one resource.
 pub(crate) struct Upgrade<'c> {
@@ -55,7 +60,7 @@ impl<'c> Upgrade<'c> {
     /// Creates objects and their parents, upgrades the objects, and deletes them all.
     pub(crate) async fn check(mut self) -> ResourceReport {
         if let Err(problem) = self.upgrade_examples().await {
-            self.problems.push(*problem);
+            self.problems.push(self.require_test(*problem));
         }
 
         let environment = self.earlier.environment;
@@ -65,29 +70,46 @@ impl<'c> Upgrade<'c> {
         self.earlier.report(self.earlier_target, findings.collect(), &self.leftovers, &self.retained)
     }
 
+    /// Makes a blocked parent an error. The parent may be skipped for its lack of `delete`, but its child may not.
+    fn require_test(&self, problem: Problem) -> Problem {
+        if problem.cause == Cause::AlreadyExists && problem.is_warning && self.earlier_target.lifecycle.deletes {
+            return Problem { is_warning: false, ..problem }.with_hint(BLOCKED_PARENT_HINT);
+        }
+        problem
+    }
+
     async fn upgrade_examples(&mut self) -> Result<(), Box<Problem>> {
         let resource = self.earlier_target.resource(self.earlier.host)?;
         let next_resource = self.next_target.resource(self.next.host)?;
         let normalize = |example| self.earlier_target.normalize(&resource, example);
-        let examples: Vec<_> = self.earlier_target.examples.iter().map(normalize).collect();
+        let mut examples: Vec<_> = (1..).zip(self.earlier_target.examples.iter().map(normalize)).collect();
+
+        // Without `delete`, there is only one object, so it gets the most props.
+        let mut tested_count = examples.len();
+        if !self.earlier_target.lifecycle.deletes {
+            examples.sort_by_key(|(_, example)| Reverse(example.len()));
+            tested_count = 1;
+        }
+        let tested: Vec<_> = examples.iter().take(tested_count).map(|(_, example)| example.clone()).collect();
 
         let [attributes, next_attributes] = [&resource, &next_resource].map(|host| &host.schema().block.attributes);
         self.problems.extend(attribute_changes(self.next_target, "", attributes, next_attributes));
-        self.problems.extend(untested_defaults(self.earlier_target, self.next_target, &examples));
+        self.problems.extend(lifecycle_changes(self.earlier_target, self.next_target));
+        self.problems.extend(untested_defaults(self.earlier_target, self.next_target, &tested));
 
         // The earlier version must resolve its references before the parents are upgraded.
         let mut runs = Vec::new();
-        for example in examples {
+        for (number, example) in examples {
             let earlier = self.start_earlier(&example).await.map_err(|problem| problem.in_earlier_version())?;
-            runs.push((example, earlier));
+            runs.push((number, example, earlier));
         }
         self.parents.upgrade(&self.next.targets, self.next.environment).await;
 
-        for (number, (example, earlier)) in (1..).zip(runs) {
+        for (number, example, earlier) in runs {
             if self.leftovers.is_empty() && self.retained.is_empty() {
                 self.upgrade_object(&example, earlier).await?;
             } else {
-                let reason = "the object of an earlier example was not deleted";
+                let reason = "the object of another example was not deleted";
                 self.next.environment.report(Event::Skipped { step: &format!("example {number}"), reason });
             }
         }
@@ -100,16 +122,16 @@ impl<'c> Upgrade<'c> {
         let resource = self.next_target.resource(self.next.host)?;
         let next_examples = self.closest_examples(&resource, example);
         let props = self.edit_configuration(&resource, example, &next_examples).await?;
+        let (required_edits, optional_edits) = self.edits(&resource, &props, next_examples.first()).await;
         let transitions = Transitions {
+            required_edit_count: required_edits.len(),
             without_deprecated: self.without_deprecated_props(&props, &next_examples),
             possible_successors: self.possible_successors(example),
         };
 
-        let edits = self.edits(&resource, &props).await;
-
         // The next version may look for the object in another place, which must be free too.
         let mut next = start(self.next, self.next_target, &Json::Object(props)).await?;
-        next.session.examples.extend(edits);
+        next.session.examples.extend(required_edits.into_iter().chain(optional_edits));
         next.session.borrowed.clone_from(&earlier.session.borrowed);
         if next.session.borrowed.is_none() {
             next.session.verify_absence(next.target, &next.hosts).await?;
@@ -127,30 +149,49 @@ impl<'c> Upgrade<'c> {
 
     /// Records a problem, unless another example had it too.
     fn record(&mut self, problem: Problem) {
-        if !self.problems.iter().any(|known| known.is_same(&problem)) {
-            self.problems.push(problem);
+        match self.problems.iter_mut().find(|known| known.is_same(&problem)) {
+            Some(known) => known.is_warning &= problem.is_warning,
+            None => self.problems.push(problem),
         }
     }
 
-    /// Returns the next version's examples that may update the object of `props` in place, and need no other parent.
-    async fn edits(&mut self, resource: &ResourceHost<'_>, props: &Props) -> Vec<Props> {
+    /// Returns the edits that may update the object of `props` in place, and need no other parent.
+    ///
+    /// The first list has the examples after `closest`, which a plain check applies too. The server may refuse the
+    /// edits of the second list: they return to an earlier example, or keep the props that cannot change.
+    async fn edits(
+        &mut self,
+        resource: &ResourceHost<'_>,
+        props: &Props,
+        closest: Option<&Json>,
+    ) -> (Vec<Props>, Vec<Props>) {
         let target = self.next_target;
         let mut fixed_names = target.prop_names();
         fixed_names.retain(|name| !target.is_updatable(name) || target.identifies_object(name));
 
-        let mut edits = Vec::new();
-        for example in &target.examples {
+        let is_closest = |example| closest.and_then(Json::as_object) == Some(&target.normalize(resource, example));
+        let position = target.examples.iter().position(is_closest);
+
+        let mut required = Vec::new();
+        let mut optional = Vec::new();
+        for (index, example) in target.examples.iter().enumerate() {
             if !self.parents.missing_references(example).is_empty() {
                 continue;
             }
 
-            let edit = target.normalize(resource, &self.parents.resolve(example));
-            let is_in_place = edit != *props && fixed_names.iter().all(|name| edit.get(name) == props.get(name));
-            if is_in_place && self.validate(resource, &edit).await.is_ok_and(|errors| !errors.has_errors()) {
-                edits.push(edit);
+            let written = target.normalize(resource, &self.parents.resolve(example));
+            let edit = fixed_names.iter().fold(written.clone(), |edit, name| with_prop(&edit, name, props.get(name)));
+            if edit == *props || !self.validate(resource, &edit).await.is_ok_and(|errors| !errors.has_errors()) {
+                continue;
+            }
+
+            if edit == written && position.is_some_and(|position| index >= position) {
+                required.push(edit);
+            } else {
+                optional.push(edit);
             }
         }
-        edits
+        (required, optional)
     }
 
     async fn start_earlier(&mut self, example: &Props) -> Result<Version<'c>, Box<Problem>> {

@@ -64,6 +64,8 @@ pub(crate) struct Outcome {
     /// The number of steps that the probe completed.
     pub steps: usize,
     pub has_updated: bool,
+    /// Whether an upgraded object was deleted from a state that a refresh had changed.
+    pub has_refreshed: bool,
     /// Whether a [`Probe::Parallel`] found no two objects that can exist at once.
     pub lacks_second_object: bool,
     /// Whether an unexpected replacement prevented the comparison of the other props.

@@ -390,7 +390,9 @@ impl Run<'_, '_> {
         // An untested upgrade must not pass. Without `delete`, however, every earlier check leaves such an object.
         if cause == Cause::AlreadyExists && self.target.is_in_upgrade {
             self.only_warns = !self.target.lifecycle.deletes;
-            problem = problem.with_hint("remove that object from the server, or pass other values with --props");
+            let hint =
+                "if a check left it, remove that object from the server; otherwise pass other values with --props";
+            problem = problem.with_hint(hint);
         }
 
         problem.is_warning = self.only_warns;

@@ -21,8 +21,10 @@ pub(crate) struct Version<'c> {
     pub hosts: Hosts,
 }
 
-/// The ways in which users move from an old prop to a new one.
+/// The ways in which users change their configuration after the upgrade.
 pub(crate) struct Transitions {
+    /// The number of the session's first edits that must succeed. A failure of the others is a warning.
+    pub required_edit_count: usize,
     /// The configuration without the newly deprecated props.
     pub without_deprecated: Option<Props>,
     /// The new props that may take the place of a removed one.
@@ -49,7 +51,7 @@ enum FirstUse<'t> {
     /// Plans the unchanged configuration, and applies any update.
     Apply(&'t Transitions),
     /// Applies another example without a refresh.
-    Edit,
+    Edit(&'t Transitions),
     /// Deletes the object without a refresh.
     Destroy,
 }
@@ -60,12 +62,14 @@ pub(crate) async fn hand_over(
     next: &mut Version<'_>,
     transitions: &Transitions,
 ) -> Result<Vec<Problem>, Box<Problem>> {
-    let Outcome { mut problems, has_updated, .. } = run_first_use(earlier, next, FirstUse::Apply(transitions)).await?;
+    let outcome = run_first_use(earlier, next, FirstUse::Apply(transitions)).await?;
+    let mut problems = outcome.problems;
 
-    // Unless it was updated, the first object has already tested the destroy.
+    // Unless an update or a refresh changed its state, the first object has already tested the destroy.
+    let has_changed = outcome.has_updated || outcome.has_refreshed;
     let uses = [
-        (next.target.lifecycle.updates, FirstUse::Edit, "update without a refresh"),
-        (next.target.lifecycle.deletes && has_updated, FirstUse::Destroy, "destroy without a refresh"),
+        (next.target.lifecycle.updates, FirstUse::Edit(transitions), "update without a refresh"),
+        (next.target.lifecycle.deletes && has_changed, FirstUse::Destroy, "destroy without a refresh"),
     ];
     for (_, first_use, step) in uses.into_iter().filter(|(is_needed, ..)| *is_needed) {
         let has_stopped = earlier.session.must_stop() || next.session.must_stop();
@@ -75,7 +79,7 @@ pub(crate) async fn hand_over(
             "the singleton existed before the check"
         } else if !earlier.session.retained.is_empty() || !next.session.retained.is_empty() {
             "the resource has no `delete`, so the check creates only one object"
-        } else if matches!(first_use, FirstUse::Edit) && next.session.examples.len() == 1 {
+        } else if matches!(first_use, FirstUse::Edit(_)) && next.session.examples.len() == 1 {
             NO_EDIT_REASON
         } else {
             problems.extend(run_first_use(earlier, next, first_use).await?.problems);
@@ -97,7 +101,7 @@ async fn run_first_use(
     if let Some(deployed) = earlier.deploy().await {
         match first_use {
             FirstUse::Apply(transitions) => next.upgrade(&earlier.resource, &deployed, transitions).await,
-            FirstUse::Edit => next.edit_upgraded(&deployed.unrefreshed).await,
+            FirstUse::Edit(transitions) => next.edit_upgraded(&deployed.unrefreshed, transitions).await,
             FirstUse::Destroy => next.load_snapshot(&deployed.unrefreshed).await.map(|state| next.take_over(state)),
         };
     }
@@ -201,7 +205,8 @@ impl Run<'_, '_> {
         } else if refreshed_plan.action == Action::Update {
             self.update_upgraded(&deployed.refreshed, refreshed.clone(), self.first_example()).await?;
         } else {
-            self.take_over(unrefreshed.clone());
+            self.outcome.has_refreshed = refreshed != unrefreshed;
+            self.take_over(refreshed.clone());
         }
 
         self.find_new_outputs(&deployed.refreshed, &unrefreshed, &refreshed);
@@ -209,10 +214,12 @@ impl Run<'_, '_> {
     }
 
     /// Applies the first of the other examples whose plan is an update.
-    async fn edit_upgraded(&mut self, snapshot: &Snapshot) -> Option<()> {
+    async fn edit_upgraded(&mut self, snapshot: &Snapshot, transitions: &Transitions) -> Option<()> {
         let state = self.load_snapshot(snapshot).await?;
 
-        for props in self.session.examples.clone().into_iter().skip(1) {
+        for (index, props) in self.session.examples.clone().into_iter().skip(1).enumerate() {
+            self.only_warns = index >= transitions.required_edit_count;
+
             let config = self.configuration(&props).await?;
             if self.plan(&config, Some(&state)).await?.action == Action::Update {
                 return self.update_upgraded(snapshot, state, props).await.map(drop);

@@ -4,6 +4,7 @@ import json
 import signal
 import subprocess
 import time
+from dataclasses import replace
 
 import pytest
 
@@ -11,7 +12,7 @@ from harness.sandbox import denobridge_binary
 from harness.workspace import Workspace
 from scripts.host import write_package
 from scripts.quirky_api import serve
-from scripts.version_changes import CHANGES, LIBRARY, NOTE, PLAIN, Version
+from scripts.version_changes import CHANGES, LIBRARY, LINK_CHILD, NOTE, PLAIN, Version
 
 FLAGS = ["--yes", "--json", "--allow-requested"]
 
@@ -105,6 +106,10 @@ def statuses(report):
     "changes the value",
     "becomes sensitive",
     "no example omits",
+    "update failed",
+    "no longer sensitive",
+    "now replaces",
+    "now leaves",
 )
 def test_reports_each_change(project):
     string = {"type": "string"}
@@ -152,6 +157,31 @@ def test_fails_if_every_resource_is_skipped(project):
     assert "example 2" in [skipped["step"] for skipped in first["resources"][0]["skipped"]]
     assert statuses(second) == {"note.ts": "skipped"}
     assert "every resource was skipped" in second["error"]
+
+
+@pytest.mark.warns("no example omits", "now replaces")
+def test_only_object_gets_fullest_example(project):
+    kept = Version(NOTE.props, methods="delete: undefined,", later_examples=(NOTE.example,))
+    project.write("old", {"note": kept})
+    project.write("new", {"note": replace(kept, props='note: z.string().default("other").meta(replaces)')})
+
+    [resource] = project.check()["resources"]
+
+    assert "example 1" in [skipped["step"] for skipped in resource["skipped"]]
+    assert "hello" in (project.directory / "data/note.a").read_text()
+
+
+@pytest.mark.warns("existing object")
+def test_fails_if_kept_parent_blocks_child(project):
+    project.write("new", {"link": Version(methods="delete: undefined,"), "link_child": LINK_CHILD})
+
+    report = project.check(earlier="new")
+
+    assert statuses(report) == {"link.ts": "passed", "link_child.ts": "failed"}
+    assert "--resource" in report["resources"][1]["findings"][0]["hint"]
+
+    (project.directory / "data/link.a").unlink()
+    assert project.check("--resource=link_child", earlier="new")["passed"]
 
 
 def test_existing_name_fails_rest_resource(project):

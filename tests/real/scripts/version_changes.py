@@ -104,6 +104,13 @@ LINK_CHILD = Version("link: z.string().meta(replaces)", {"link": {"$parent": "li
 TWO_FLAGS = "view: z.boolean(), table: z.boolean()"
 ALWAYS_REPLACED = Version(options="alwaysPlan: true", methods="modifyPlan: () => ({ requiresReplacement: true }),")
 EDITED_NOTE = Version(NOTE.props, NOTE.example, later_examples=({"note": "edited"},))
+TWO_NAMES = Version(NOTE.props, NOTE.example, later_examples=({"name": "b", "note": "edited"},))
+ONE_WAY = Version(
+    "size: z.int()",
+    {"size": 1},
+    later_examples=({"size": 2},),
+    methods='update(call) { if (call.props.size === 1) throw new Error("cannot shrink"); return base.update(call); },',
+)
 WITH_TOKEN = "url: z.string(), token: z.string()"
 DELETE_BY_TOKEN = "delete(call) { if (call.state.token) base.delete(call); },"
 UNREAD = 'z.string().optional().meta({ "x-unreadable": true })'
@@ -277,7 +284,8 @@ CHANGES = {
     # A prop is removed
     "prop_removed": Change(NOTE, PLAIN),
     # Every prop now replaces
-    "no_update": Change(NOTE, Version(NOTE.props, NOTE.example, methods="update: undefined,")),
+    "no_update": Change(NOTE, replace(NOTE, methods="update: undefined,"), ("warning changed-lifecycle note",)),
+    "newly_replaces": Change(Version("team: z.string()", TEAM.example), TEAM, ("warning changed-lifecycle team",)),
     # A new provider setting, which the test passes to both versions
     "setting": Change(
         PLAIN, Version(methods='read: (call) => call.config.region === "eu" ? base.read(call) : { exists: false },')
@@ -348,7 +356,7 @@ CHANGES = {
     "required_replaces": Change(
         Version("zone: z.string().optional()"),
         Version("zone: z.string().meta(replaces)", {"zone": "us"}, methods=SERVER_ZONE),
-        ("error replaced zone", "warning updated zone"),
+        ("warning changed-lifecycle zone", "error replaced zone", "warning updated zone"),
     ),
     "required_question": Change(
         PLAIN, Version("zone: z.string()", {"zone": {"$ask": "a zone"}}), ("error setup zone",), "a zone"
@@ -403,6 +411,18 @@ CHANGES = {
         ("error update-failed",),
         "unknown ID",
     ),
+    "edit_of_other_name": Change(
+        TWO_NAMES,
+        replace(TWO_NAMES, methods='update() { throw new Error("unknown ID"); },'),
+        ("warning update-failed",),
+        "unknown ID",
+    ),
+    "edit_cannot_be_undone": Change(ONE_WAY, ONE_WAY, ("warning update-failed",), "cannot shrink"),
+    "delete_fails_after_refresh": Change(
+        PLAIN,
+        Version(state=WITH_TOKEN, methods="delete(call) { if (!call.state.token) base.delete(call); },"),
+        ("warning null-output token", "error not-deleted"),
+    ),
     "delete_needs_refresh": Change(
         PLAIN,
         Version(state=WITH_TOKEN, methods=DELETE_BY_TOKEN),
@@ -417,6 +437,7 @@ CHANGES = {
     "volatile_output": Change(with_stats("eu"), with_stats("eu")),
     "changed_field": Change(with_stats("eu"), with_stats("EU"), ("warning changed-output stats",)),
     "still_sensitive": Change(SECRET_URL, SECRET_URL),
+    "revealed": Change(SECRET_URL, PLAIN, ("warning sensitive-output url",), "no longer sensitive"),
     "respelled": Change(VPC, Version(f"vpcId: {UNREAD}"), ("error undeclared-rename vpcId",), "x-renamed-from"),
     "respelled_declared": Change(VPC, Version(f'vpcId: {UNREAD}.meta({{ "x-renamed-from": "vpcID" }})')),
     # Rules that every check has
@@ -425,5 +446,5 @@ CHANGES = {
     "delete_fails": Change(
         PLAIN, Version(methods='delete() { throw new Error("forbidden"); },'), ("error delete-failed",), "forbidden"
     ),
-    "delete_removed": Change(PLAIN, Version(methods="delete: undefined,")),
+    "delete_removed": Change(PLAIN, Version(methods="delete: undefined,"), ("warning changed-lifecycle",), "leaves"),
 }

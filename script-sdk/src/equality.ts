@@ -6,9 +6,16 @@
  */
 
 import { isRecord } from "./diagnostics.ts";
+import { ElementIndex, type Traits } from "./element_index.ts";
 import type { SchemaCursor } from "./schema_cursor.ts";
 import { parseTimestamp } from "./timestamp.ts";
-import { isContainer, isEmpty, isSameJson, toCanonicalJson } from "./values.ts";
+import {
+  getChild,
+  isContainer,
+  isEmpty,
+  isSameJson,
+  toCanonicalJson,
+} from "./values.ts";
 
 /**
  * Converts the strings that an `x-equality` rule equates to one value. Returns
@@ -71,41 +78,165 @@ export function areEqualByRule(
 /** Yields the indexes of two elements, and receives whether they are equal. */
 type Pairing<Result> = Generator<[number, number], Result, boolean>;
 
+/** The role of an array in a comparison. */
+export type Side = "expected" | "actual";
+
+/** A left element in search of a partner. */
+interface Seeker {
+  index: number;
+  /** The right element that it gives up if it finds another one. */
+  previous?: number;
+  /** The paired right elements that it has yet to try. */
+  candidates?: Iterator<number>;
+}
+
 /**
  * Pairs as many elements of two unordered arrays as possible, and returns the
  * left index for each paired right one. The caller compares the elements, so
- * that it can await an equality function.
+ * that it can await an equality function. Elements with conflicting traits
+ * count as different.
  */
 export function* pairElements(
-  left: unknown[],
-  right: unknown[],
+  left: Traits[],
+  right: Traits[],
 ): Pairing<Map<number, number>> {
   const owners = new Map<number, number>();
-  const free = new Set(right.keys());
+  const taken = new Set<number>();
+  const all = new ElementIndex(right);
+  const paired = new ElementIndex(right, []);
 
-  function* assign(index: number, tried: Set<number>): Pairing<boolean> {
-    for (const partner of free) {
-      if (yield [index, partner]) {
-        owners.set(partner, index);
-        return free.delete(partner);
-      }
+  // An element that could not be freed stays so until some pairs change.
+  let tried = new Set<number>();
+
+  function* findEqual(
+    index: number,
+    candidates: Iterator<number>,
+  ): Pairing<number | undefined> {
+    for (let next = candidates.next(); !next.done; next = candidates.next()) {
+      if (yield [index, next.value]) return next.value;
     }
-
-    // Take the partner of an element that has another choice.
-    for (const [partner, owner] of owners) {
-      if (tried.has(partner) || !(yield [index, partner])) continue;
-
-      tried.add(partner);
-      if (yield* assign(owner, tried)) {
-        owners.set(partner, index);
-        return true;
-      }
-    }
-    return false;
+    return undefined;
   }
 
-  for (const index of left.keys()) yield* assign(index, new Set());
+  function* assign(start: number): Pairing<void> {
+    const chain: Seeker[] = [{ index: start }];
+
+    while (chain.length > 0) {
+      const seeker = chain.at(-1)!;
+      const { index } = seeker;
+
+      if (!seeker.candidates) {
+        const free = yield* findEqual(index, all.find(left[index], taken));
+        if (free !== undefined) return shiftPartners(chain, free);
+
+        seeker.candidates = paired.find(left[index], tried);
+      }
+
+      // Take the partner of an element that has another choice.
+      const partner = yield* findEqual(index, seeker.candidates);
+      if (partner === undefined) {
+        chain.pop();
+      } else {
+        tried.add(partner);
+        chain.push({ index: owners.get(partner)!, previous: partner });
+      }
+    }
+  }
+
+  function shiftPartners(chain: Seeker[], free: number): void {
+    taken.add(free);
+    paired.add(free);
+    if (chain.length > 1) tried = new Set();
+
+    for (const [step, { index }] of chain.entries()) {
+      owners.set(chain[step + 1]?.previous ?? free, index);
+    }
+  }
+
+  for (const index of left.keys()) yield* assign(index);
   return owners;
+}
+
+/**
+ * Returns the traits of each element of an array, which never conflict for
+ * equal elements. `rules` are those of `schema` and of the enclosing values.
+ */
+export function getElementTraits(
+  schema: SchemaCursor,
+  rules: unknown[],
+  elements: unknown[],
+  side: Side,
+): Traits[] {
+  // In a tuple, the rules for an element depend on its position.
+  const isTuple = schema.getAll("prefixItems").length > 0 ||
+    schema.fields.length > 0;
+  const elementSchema = schema.child(0);
+
+  return elements.map((element) =>
+    new Map(isTuple ? [] : listTraits(elementSchema, rules, element, side, ""))
+  );
+}
+
+/**
+ * Lists the normal forms of the scalars that are set and readable, by path. An
+ * unset expected field also conflicts with an actual one that is truthy.
+ */
+function listTraits(
+  schema: SchemaCursor,
+  inheritedRules: unknown[],
+  value: unknown,
+  side: Side,
+  path: string,
+): [string, string][] {
+  const ownRules = schema.getAll("x-equality");
+  const hasFunction = ownRules.some(isRecord);
+  if (hasFunction || schema.is("x-unreadable")) return [];
+
+  if (value == null && side === "expected") {
+    const isSupplied = schema.isComputed || schema.default != null ||
+      schema.getAll("x-default-function").length > 0;
+    return isSupplied ? [] : [[`${path}?`, "unset"]];
+  }
+  if (isEmpty(value)) return [];
+
+  const rules = [...inheritedRules, ...ownRules];
+  if (Array.isArray(value) && ownRules.includes("unordered")) {
+    const elements = getElementTraits(schema, rules, value, side);
+    const scalars = elements.map((traits) => traits.get(""));
+    if (scalars.includes(undefined)) return [];
+
+    return [[`${path}[]`, JSON.stringify(scalars.sort())]];
+  }
+
+  if (isContainer(value)) {
+    const keys = new Set([...Object.keys(value), ...schema.fields]);
+    return [...keys].flatMap((key) => {
+      const child = getChild(value, key);
+      const childPath = path + JSON.stringify(key);
+      return listTraits(schema.child(key), rules, child, side, childPath);
+    });
+  }
+
+  const trait = getScalarTrait(rules, value);
+  if (trait === undefined) return [];
+
+  if (side === "expected" || !value) return [[path, trait]];
+  return [[path, trait], [`${path}?`, "set"]];
+}
+
+/** Returns a string that all equal scalars share, if there is one. */
+function getScalarTrait(rules: unknown[], value: unknown): string | undefined {
+  if (typeof value === "object") return undefined;
+  if (typeof value !== "string") return toCanonicalJson(value);
+
+  // Several ways to be equal have no common normal form.
+  const [rule, ...others] = Object.keys(NORMAL_FORMS).filter((name) =>
+    rules.includes(name)
+  );
+  if (rule === undefined) return value.normalize();
+  if (others.length > 0 || value !== value.normalize()) return undefined;
+
+  return String(NORMAL_FORMS[rule](value) ?? value);
 }
 
 /** Whether a value is empty, or an object without a field that is set. */

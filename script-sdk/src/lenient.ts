@@ -292,12 +292,12 @@ async function findAlternative(
   value: unknown,
   { alternatives = [] }: Translation,
 ): Promise<Translation | undefined> {
-  for (const alternative of alternatives) {
-    if (!isSameJson(value, alternative.output)) continue;
-
-    // The other element may belong to a different branch of a union.
-    const parsed = await tryParse(schema, alternative.input);
-    if (parsed && isSameJson(value, parsed.value)) return alternative;
+  for (const others of alternatives) {
+    for (const alternative of others.withOutput(value)) {
+      // The other element may belong to a different branch of a union.
+      const parsed = await tryParse(schema, alternative.input);
+      if (parsed && isSameJson(value, parsed.value)) return alternative;
+    }
   }
   return undefined;
 }

@@ -4,14 +4,59 @@
  * @module
  */
 
-import { getChild, isContainer, toCanonicalJson } from "./values.ts";
+import { SimilarityIndex } from "./similarity_index.ts";
+import {
+  getChild,
+  getOrCreate,
+  isContainer,
+  toCanonicalJson,
+} from "./values.ts";
 
 /** A value before and after parsing. */
 export interface Translation {
   input: unknown;
   output: unknown;
   /** The same field in other array elements, in case the match was wrong. */
-  alternatives?: Translation[];
+  alternatives?: Alternatives[];
+}
+
+/** Translations that the elements of an array share, so each step runs once. */
+class Alternatives {
+  readonly #translations: Translation[];
+  readonly #children = new Map<string | number, Alternatives>();
+  #elements?: Alternatives;
+  #byOutput?: Map<string | undefined, Translation[]>;
+
+  constructor(translations: Translation[]) {
+    this.#translations = translations;
+  }
+
+  /** The elements of all arrays among the translations. */
+  get elements(): Alternatives {
+    this.#elements ??= new Alternatives(
+      this.#translations.flatMap(splitElements),
+    );
+    return this.#elements;
+  }
+
+  /** Narrows the translations to a child, where parsing has changed it. */
+  child(key: string | number): Alternatives {
+    return getOrCreate(this.#children, key, () => {
+      const children = this.#translations.map((parent) =>
+        getChildCounterpart(parent, key)
+      );
+      return new Alternatives(children.filter(isTransformed));
+    });
+  }
+
+  /** Returns the translations whose output has the same JSON as `value`. */
+  withOutput(value: unknown): Translation[] {
+    this.#byOutput ??= Map.groupBy(
+      this.#translations,
+      ({ output }) => toCanonicalJson(output),
+    );
+    return this.#byOutput.get(toCanonicalJson(value)) ?? [];
+  }
 }
 
 /**
@@ -22,14 +67,10 @@ export function getChildCounterpart(
   parent: Translation,
   key: string | number,
 ): Translation {
-  const alternatives = parent.alternatives?.map((other) =>
-    getChildCounterpart(other, key)
-  );
-
   return {
     input: getChild(parent.input, key),
     output: getChild(parent.output, key),
-    alternatives: alternatives?.filter(isTransformed),
+    alternatives: parent.alternatives?.map((others) => others.child(key)),
   };
 }
 
@@ -49,59 +90,20 @@ export function createElementFinder(
 ): (element: unknown, key: string) => Translation {
   const { input, output, alternatives: otherArrays = [] } = parent;
   const storedElements = splitElements({ input, output });
-  const otherElements = otherArrays.flatMap(splitElements);
-  const alternatives = [...storedElements, ...otherElements];
+  const alternatives = [
+    new Alternatives(storedElements),
+    ...otherArrays.map((arrays) => arrays.elements),
+  ];
 
-  const unmatched = new Map<Translation, Set<string>>();
-  for (const stored of storedElements) {
-    const leaves = collectLeaves(stored.output);
-    unmatched.set(stored, new Set(leaves));
-  }
+  const unmatched = new SimilarityIndex(
+    storedElements.map((stored) => new Set(collectLeaves(stored.output))),
+  );
 
   return (element, key) => {
-    const samePosition = storedElements[Number(key)];
-    const match = takeBestMatch(unmatched, element, samePosition);
+    const index = unmatched.takeBestMatch(collectLeaves(element), Number(key));
+    const match: Translation | undefined = storedElements[index];
     return { input: match?.input, output: match?.output, alternatives };
   };
-}
-
-/**
- * Removes and returns the candidate that is most similar to `element`.
- * `candidates` maps each one to its {@linkcode collectLeaves | leaves}.
- *
- * `samePosition` wins a tie. If no candidate is similar at all, returns
- * `samePosition` and removes nothing.
- */
-function takeBestMatch(
-  candidates: Map<Translation, Set<string>>,
-  element: unknown,
-  samePosition: Translation | undefined,
-): Translation | undefined {
-  const elementLeaves = collectLeaves(element);
-  let best = samePosition;
-  let bestSimilarity = 0;
-
-  for (const [candidate, candidateLeaves] of candidates) {
-    const similarity = measureSimilarity(elementLeaves, candidateLeaves);
-    const winsTie = similarity === bestSimilarity && candidate === samePosition;
-    if (similarity > bestSimilarity || winsTie) {
-      best = candidate;
-      bestSimilarity = similarity;
-    }
-  }
-
-  if (best && bestSimilarity > 0) candidates.delete(best);
-  return best;
-}
-
-/**
- * Returns the number of leaves that two values share, relative to their
- * combined size. With a plain count, a large value that merely contains the
- * other one would score as high as an exact match.
- */
-function measureSimilarity(left: string[], right: Set<string>): number {
-  const shared = left.filter((leaf) => right.has(leaf));
-  return shared.length / (left.length + right.size);
 }
 
 /** Splits the translation of an array into one for each element. */

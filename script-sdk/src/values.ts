@@ -75,6 +75,18 @@ export function getChild(value: unknown, key: string | number): unknown {
   return Reflect.get(value, key);
 }
 
+/** Returns a map's value for `key`, which is created on first use. */
+export function getOrCreate<Key, Value>(
+  map: Pick<Map<Key, Value>, "get" | "has"> & {
+    set(key: Key, value: Value): unknown;
+  },
+  key: Key,
+  create: () => Value,
+): Value {
+  if (!map.has(key)) map.set(key, create());
+  return map.get(key)!;
+}
+
 /** Maps the first step of each path to the remaining steps. */
 export function groupByFirstStep(paths: readonly Path[]): Map<string, Path[]> {
   const groups = Map.groupBy(paths, (path) => String(path[0]));

@@ -6,7 +6,14 @@
  */
 
 import { isRecord } from "../diagnostics.ts";
-import { areEquivalent, differsInPresence, pairElements } from "../equality.ts";
+import type { Traits } from "../element_index.ts";
+import {
+  areEquivalent,
+  differsInPresence,
+  getElementTraits,
+  pairElements,
+  type Side,
+} from "../equality.ts";
 import type { SchemaCursor } from "../schema_cursor.ts";
 import type { SchemaFunctions } from "../schema_functions.ts";
 import { collectKeys, getChild, isContainer } from "../values.ts";
@@ -26,16 +33,27 @@ export interface Pair {
 export class Comparison {
   readonly #functions: SchemaFunctions;
   readonly #isSkipped: (pair: Pair) => boolean;
+  readonly #isRespelled?: (pair: Pair) => boolean;
 
-  /** `functions` holds the schema's equality functions. */
-  constructor(functions: SchemaFunctions, isSkipped: (pair: Pair) => boolean) {
+  /**
+   * `functions` holds the schema's equality functions. `isSkipped` may only
+   * accept a position that is `x-unreadable`, whose actual value is empty, or
+   * whose expected value is unset while the actual one is computed or falsy.
+   * `isRespelled` may accept any, but makes unordered arrays quadratic.
+   */
+  constructor(
+    functions: SchemaFunctions,
+    isSkipped: (pair: Pair) => boolean,
+    isRespelled?: (pair: Pair) => boolean,
+  ) {
     this.#functions = functions;
     this.#isSkipped = isSkipped;
+    this.#isRespelled = isRespelled;
   }
 
   /** Whether two values are equal at every position that is not skipped. */
   async matches(pair: Pair): Promise<boolean> {
-    if (this.#isSkipped(pair)) return true;
+    if (this.#isSkipped(pair) || this.#isRespelled?.(pair)) return true;
 
     const { schema, inheritedRules = [] } = pair;
     const rules = [...inheritedRules, ...schema.getAll("x-equality")];
@@ -95,12 +113,20 @@ export class Comparison {
 
   /** Whether each expected element has a partner of its own, in any order. */
   async #matchesUnordered(
-    { schema, inheritedRules }: Pair,
+    { schema, inheritedRules = [] }: Pair,
     expectedItems: unknown[],
     actualItems: unknown[],
   ): Promise<boolean> {
+    const getTraits = (items: unknown[], side: Side): Traits[] =>
+      this.#isRespelled
+        ? items.map(() => new Map())
+        : getElementTraits(schema, inheritedRules, items, side);
+
     const element = { schema: schema.child(0), inheritedRules };
-    const pairing = pairElements(expectedItems, actualItems);
+    const pairing = pairElements(
+      getTraits(expectedItems, "expected"),
+      getTraits(actualItems, "actual"),
+    );
 
     let step = pairing.next();
     while (!step.done) {

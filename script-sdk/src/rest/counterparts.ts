@@ -5,7 +5,22 @@
  * @module
  */
 
-import { getChild, isContainer, toArray, toCanonicalJson } from "../values.ts";
+import { ElementIndex, type Traits } from "../element_index.ts";
+import {
+  getChild,
+  getOrCreate,
+  isContainer,
+  toArray,
+  toCanonicalJson,
+} from "../values.ts";
+
+/** The unmatched elements that have the same values as some equal items. */
+interface Candidates {
+  indexes: Set<number>;
+  /** Those of `indexes` at which one of the items is still unmatched. */
+  aligned: Set<number>;
+  isInterchangeable?: boolean;
+}
 
 /**
  * Returns the server's element for each configured item, or `undefined` if it
@@ -38,7 +53,14 @@ class Matcher {
   readonly #items: unknown[];
   readonly #elements: unknown[];
   readonly #apiNames: Map<string, string>;
-  readonly #unmatchedElements: Set<number>;
+  readonly #matchedElements = new Set<number>();
+  readonly #index: ElementIndex;
+  /** The candidates of the items so far, by their fields and values. */
+  readonly #candidates = new Map<string, Candidates>();
+  /** The candidates that each element is among. */
+  readonly #memberships: Candidates[][];
+  /** A number for each value, which tells `1` from `"1"`. */
+  readonly #valueIds = new Map<unknown, number>();
 
   /** `apiNames` maps each declared field to the API's name for it. */
   constructor(
@@ -49,7 +71,13 @@ class Matcher {
     this.#items = items;
     this.#elements = elements;
     this.#apiNames = apiNames;
-    this.#unmatchedElements = new Set(elements.keys());
+    this.#memberships = elements.map(() => []);
+
+    const names = this.#getReturnedFields();
+    const traits = elements.map((element) =>
+      getTraits(names, (name) => this.#read(element, name))
+    );
+    this.#index = new ElementIndex(traits);
   }
 
   /**
@@ -82,13 +110,16 @@ class Matcher {
    * ambiguous.
    */
   #match(index: number, names: string[]): void {
-    const candidates = [...this.#unmatchedElements].filter((candidate) =>
-      this.#hasSameValues(candidate, this.#items[index], names)
-    );
-    if (candidates.length === 0) return;
+    const candidates = this.#getCandidates(this.#items[index], names);
+    const { indexes, aligned } = candidates;
+    if (indexes.size === 0) return;
 
-    const keepsPosition = this.#canMatchByPosition(index, candidates, names);
-    if (!keepsPosition && !this.#areInterchangeable(candidates)) {
+    // Equal items keep their positions if they and the candidates all line up.
+    const keepsPosition = aligned.has(index) && aligned.size === indexes.size;
+    if (!keepsPosition) {
+      candidates.isInterchangeable ||= this.#areInterchangeable(indexes);
+    }
+    if (!keepsPosition && !candidates.isInterchangeable) {
       const fields = names.join(", ");
       throw new Error(
         `Element ${index} of a list matches several elements on the server by ${fields}\n` +
@@ -96,9 +127,48 @@ class Matcher {
       );
     }
 
-    const chosen = keepsPosition ? index : candidates[0];
-    this.#unmatchedElements.delete(chosen);
+    const [chosen] = keepsPosition ? [index] : indexes;
+    this.#matchedElements.add(chosen);
     this.matches.set(index, this.#elements[chosen]);
+
+    for (const others of this.#memberships[chosen]) {
+      others.indexes.delete(chosen);
+      others.aligned.delete(chosen);
+    }
+    for (const others of this.#memberships[index] ?? []) {
+      others.aligned.delete(index);
+    }
+  }
+
+  /** Returns the candidates for the items that equal `item` in `names`. */
+  #getCandidates(item: unknown, names: string[]): Candidates {
+    const ids = this.#valueIds;
+    const valueIds = names.map((name) =>
+      getOrCreate(ids, getChild(item, name), () => ids.size)
+    );
+
+    const key = JSON.stringify([names, valueIds]);
+    const find = (): Candidates => this.#findCandidates(item, names);
+    return getOrCreate(this.#candidates, key, find);
+  }
+
+  /** Collects the unmatched elements that have the values of `item`. */
+  #findCandidates(item: unknown, names: string[]): Candidates {
+    const candidates: Candidates = { indexes: new Set(), aligned: new Set() };
+    const traits = getTraits(names, (name) => getChild(item, name));
+
+    for (const index of this.#index.find(traits, this.#matchedElements)) {
+      if (!this.#hasSameValues(index, item, names)) continue;
+
+      candidates.indexes.add(index);
+      this.#memberships[index].push(candidates);
+
+      const isSame = names.every((name) =>
+        getChild(this.#items[index], name) === getChild(item, name)
+      );
+      if (isSame && !this.matches.has(index)) candidates.aligned.add(index);
+    }
+    return candidates;
   }
 
   /**
@@ -112,34 +182,8 @@ class Matcher {
     });
   }
 
-  /**
-   * Whether the item at `index` can take the element at the same index,
-   * although `candidates` may hold other element indexes too. It can if every
-   * candidate's index holds an unmatched item with the same values for `names`,
-   * so that all of them can pair up by position.
-   */
-  #canMatchByPosition(
-    index: number,
-    candidates: number[],
-    names: string[],
-  ): boolean {
-    if (!candidates.includes(index)) return false;
-
-    const item = this.#items[index];
-    for (const candidate of candidates) {
-      if (this.matches.has(candidate)) return false;
-
-      const other = this.#items[candidate];
-      const isSame = names.every((name) =>
-        getChild(other, name) === getChild(item, name)
-      );
-      if (!isSame) return false;
-    }
-    return true;
-  }
-
   /** Whether the elements at these indexes are equal in all declared fields. */
-  #areInterchangeable(candidates: number[]): boolean {
+  #areInterchangeable(candidates: Set<number>): boolean {
     const names = [...this.#apiNames.keys()];
     const variants = new Set<string | undefined>();
 
@@ -166,6 +210,12 @@ class Matcher {
   #read(element: unknown, name: string): unknown {
     return getChild(element, this.#apiNames.get(name)!);
   }
+}
+
+/** Returns the fields in `names` as strings, apart from arrays and objects. */
+function getTraits(names: string[], read: (name: string) => unknown): Traits {
+  const scalarNames = names.filter((name) => !isContainer(read(name)));
+  return new Map(scalarNames.map((name) => [name, String(read(name))]));
 }
 
 /** Returns those of `names` for which `item` has a scalar value. */

@@ -188,12 +188,13 @@ export async function propMatches(
   expected: unknown,
   actual: unknown,
   isSkipped: (pair: Pair) => boolean,
+  isRespelled?: (pair: Pair) => boolean,
 ): Promise<boolean> {
   // The server supplies an omitted prop that is also an output.
   if (expected == null && layout.state.fields.includes(name)) return true;
 
   const schema = layout.props.child(name);
-  const comparison = new Comparison(layout.functions, isSkipped);
+  const comparison = new Comparison(layout.functions, isSkipped, isRespelled);
   return await comparison.matches({ schema, expected, actual });
 }
 

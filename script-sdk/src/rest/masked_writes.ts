@@ -12,9 +12,11 @@ import {
   collectKeys,
   getAtPath,
   getChild,
+  getOrCreate,
   isContainer,
   isSameJson,
   toArray,
+  toCanonicalJson,
   toRecord,
 } from "../values.ts";
 import { createRequestBody, isSent, readMaskedProp } from "./conversion.ts";
@@ -35,6 +37,9 @@ const SECRET_FLAG = /^(is_?)?(hidden|masked|secret|secured?|sensitive)$/i;
 
 /** The types of the values that servers do not mask. */
 const PUBLIC_TYPES: unknown[] = ["boolean", "integer", "null", "number"];
+
+/** A condition on the path of a mask. */
+type PathTest = (path: string[]) => boolean;
 
 /** Whether an update could harm a masked value, which only a read can tell. */
 export function mayEraseMaskedValue(
@@ -127,13 +132,16 @@ function findStoredMasks(
 
   const find = (value: unknown): Mask[] =>
     findMasks(value, undefined, layout.props);
-  const has = (value: unknown, { path, text }: Mask): boolean =>
-    find(value).some((mask) =>
-      mask.text === text && isSameJson(mask.path, path)
-    );
+  const identify = ({ path, text }: Mask): string =>
+    JSON.stringify([path, text]);
 
-  return find(returned).filter((mask) =>
-    has(storedProps, mask) && has(props, mask)
+  const masks = find(returned);
+  if (masks.length === 0) return [];
+
+  const stored = new Set(find(storedProps).map(identify));
+  const planned = new Set(find(props).map(identify));
+  return masks.filter((mask) =>
+    stored.has(identify(mask)) && planned.has(identify(mask))
   );
 }
 
@@ -147,13 +155,16 @@ export function ensureNoCopiedMask(
   sent: unknown,
 ): void {
   const format = ({ path }: Mask): string => path.join(".");
-  const sentPaths = findMasks(sent).map((mask) => `.${format(mask)}`);
+  const sentSuffixes = new Set(
+    findMasks(sent).flatMap((mask) => {
+      const steps = format(mask).split(".");
+      return steps.map((_, start) => steps.slice(start).join("."));
+    }),
+  );
 
   const configured = createRequestBody(remote, "update");
   const copiedPaths = findMasks(body, configured).map(format);
-  const path = copiedPaths.find((copied) =>
-    sentPaths.some((other) => other.endsWith(`.${copied}`))
-  );
+  const path = copiedPaths.find((copied) => sentSuffixes.has(copied));
   if (path === undefined) return;
 
   throw new Error(
@@ -280,10 +291,14 @@ function erasesMask(
   stored: PlainObject,
 ): boolean {
   const schema = layout.props;
-  const unstored = findMasks(returned, stored, schema);
+  const unstored = Map.groupBy(
+    findMasks(returned, stored, schema),
+    ({ path }) => JSON.stringify(path),
+  );
+  const replacesElement = createReplacementTest(stored, props);
 
   return findMasks(returned, props, schema).some((mask) => {
-    const storedMask = unstored.find(({ path }) => isSameJson(path, mask.path));
+    const storedMask = unstored.get(JSON.stringify(mask.path))?.[0];
     if (!storedMask || mask.isKept || isKeptWhenRemoved(mask.schema)) {
       return false;
     }
@@ -296,30 +311,43 @@ function erasesMask(
 
     // The plan shows the removal of a whole element.
     const isUnmatched = mask.isInNewElement && !storedMask.isInNewElement;
-    return !isUnmatched || !replacesElement(stored, props, path);
+    return !isUnmatched || !replacesElement(path);
   });
 }
 
 /**
- * Whether a planned list on `path` has only stored elements, or others that set
- * the masked field. Any other element may be an edit of the one with the mask.
+ * Creates a test of whether a planned list on `path` has only stored elements, or
+ * others that set the masked field. Any other element may be an edit of the one
+ * with the mask.
  */
-function replacesElement(
-  stored: unknown,
-  planned: unknown,
-  [key, ...rest]: string[],
-): boolean {
+function createReplacementTest(stored: unknown, planned: unknown): PathTest {
   const before = parseJsonText(stored) ?? stored;
   const after = parseJsonText(planned) ?? planned;
-  if (key === undefined) return false;
 
   if (!Array.isArray(before)) {
-    return replacesElement(getChild(before, key), getChild(after, key), rest);
+    const tests = new Map<string, PathTest>();
+    return ([key, ...rest]) => {
+      if (key === undefined) return false;
+
+      const create = (): PathTest =>
+        createReplacementTest(getChild(before, key), getChild(after, key));
+      return getOrCreate(tests, key, create)(rest);
+    };
   }
-  return toArray(after).every((item) =>
-    getAtPath(item, rest) != null ||
-    before.some((other) => isSameJson(item, other))
+
+  const storedJson = new Set(before.map(toCanonicalJson));
+  const added = toArray(after).filter((item) =>
+    !storedJson.has(toCanonicalJson(item))
   );
+
+  const results = new Map<string, boolean>();
+  return ([key, ...rest]) => {
+    if (key === undefined) return false;
+
+    const isSet = (): boolean =>
+      added.every((item) => getAtPath(item, rest) != null);
+    return getOrCreate(results, JSON.stringify(rest), isSet);
+  };
 }
 
 /** Creates the error for an update that would erase a masked value. */

@@ -4,12 +4,14 @@
  * @module
  */
 
+import { ElementIndex, type Traits } from "../element_index.ts";
 import { areEqualByRule } from "../equality.ts";
 import { jsonReplacer, reviveExactInteger } from "../json_rpc.ts";
 import { SchemaCursor } from "../schema_cursor.ts";
 import {
   collectKeys,
   getChild,
+  getOrCreate,
   isContainer,
   isEmpty,
   isSameJson,
@@ -61,6 +63,9 @@ export interface Mask extends Position {
 
 /** Returns the value to use in place of a mask, or `undefined` to omit it. */
 type Fallback = (mask: Mask) => unknown;
+
+/** Yields the indexes of the known elements that may match an item. */
+type Search = (item: unknown, taken: Set<number>) => Iterable<number>;
 
 /** Whether a value is a placeholder for a whole secret. */
 export function isMask(value: unknown): boolean {
@@ -246,22 +251,39 @@ function abbreviates(text: string, known: unknown): boolean {
  * Returns the known element for each index of `items` that has one. Content
  * comes before position, because a server may reorder a list.
  */
-function findPartners(
+export function findPartners(
   items: unknown[],
   known: unknown[],
 ): Map<number, unknown> {
   const partners = new Map<number, unknown>();
-  const free = new Set(known.keys());
+  const taken = new Set<number>();
+  const passes = [
+    [isSameJson, searchByJson],
+    [hasSameVisibleValues, searchByVisibleValues],
+    [hasSameIdentifier, searchByIdentifier],
+  ] as const;
 
-  for (const matches of [isSameJson, hasSameVisibleValues, hasSameIdentifier]) {
+  for (const [matches, createSearch] of passes) {
+    let search: Search | undefined;
+
+    const findMatch = (item: unknown, index: number): number | undefined => {
+      const isFree = index < known.length && !taken.has(index);
+      if (isFree && matches(item, known[index])) return index;
+
+      search ??= createSearch(known);
+      for (const other of search(item, taken)) {
+        if (matches(item, known[other])) return other;
+      }
+      return undefined;
+    };
+
     for (const [index, item] of items.entries()) {
       if (partners.has(index)) continue;
 
-      const candidates = free.has(index) ? [index, ...free] : [...free];
-      const match = candidates.find((other) => matches(item, known[other]));
+      const match = findMatch(item, index);
       if (match === undefined) continue;
 
-      free.delete(match);
+      taken.add(match);
       partners.set(index, known[match]);
     }
   }
@@ -269,12 +291,71 @@ function findPartners(
   // The server may have normalized an element that has no identifier.
   if (items.length !== known.length) return partners;
 
-  for (const index of free) {
+  for (const index of known.keys()) {
+    if (taken.has(index)) continue;
+
     const isAnonymous =
       findIdentifier(items[index], known[index]) === undefined;
     if (isAnonymous && !partners.has(index)) partners.set(index, known[index]);
   }
   return partners;
+}
+
+/** Indexes the known elements for {@linkcode isSameJson}. */
+function searchByJson(known: unknown[]): Search {
+  const getTraits = (value: unknown): Traits =>
+    new Map([["", String(toCanonicalJson(value))]]);
+
+  const index = new ElementIndex(known.map(getTraits));
+  return (item, taken) => index.find(getTraits(item), taken);
+}
+
+/** Indexes the known elements for {@linkcode hasSameVisibleValues}. */
+function searchByVisibleValues(known: unknown[]): Search {
+  const index = new ElementIndex(
+    known.map((element) => collectScalars(element, (value) => value == null)),
+  );
+  return (item, taken) => index.find(collectScalars(item, mayHaveMask), taken);
+}
+
+/** Returns the JSON of each scalar in a value that is not ignored, by path. */
+function collectScalars(
+  value: unknown,
+  isIgnored: (scalar: unknown) => boolean,
+  path = "",
+  traits: Traits = new Map(),
+): Traits {
+  if (isContainer(value)) {
+    for (const [key, child] of Object.entries(value)) {
+      collectScalars(child, isIgnored, path + JSON.stringify(key), traits);
+    }
+  } else if (!isIgnored(value)) {
+    traits.set(path, String(toCanonicalJson(value)));
+  }
+  return traits;
+}
+
+/** Indexes the known elements for {@linkcode hasSameIdentifier}. */
+function searchByIdentifier(known: unknown[]): Search {
+  const getTraits = (value: unknown, names: string[]): Traits =>
+    new Map(names.map((name) => [name, String(spell(value, name))]));
+
+  // The identifier of a known element depends on those that the item shows.
+  const indexes = new Map<string, ElementIndex>();
+  const createIndex = (shown: string[]): ElementIndex => {
+    const traits = known.map((element) => {
+      const names = shown.filter((name) => getChild(element, name) != null);
+      return getTraits(element, names.slice(0, 1));
+    });
+    const identified = [...known.keys()].filter((at) => traits[at].size > 0);
+    return new ElementIndex(traits, identified);
+  };
+
+  return (item, taken) => {
+    const shown = getShownIdentifiers(item);
+    const index = getOrCreate(indexes, shown.join(), () => createIndex(shown));
+    return index.find(getTraits(item, shown), taken);
+  };
 }
 
 /** Whether two values are equal wherever both are set and none is masked. */
@@ -295,16 +376,24 @@ function hasSameIdentifier(returned: unknown, known: unknown): boolean {
   const key = findIdentifier(returned, known);
   if (key === undefined) return false;
 
-  const spell = (item: unknown): string | undefined =>
-    toCanonicalJson(getChild(item, key))?.toLowerCase();
-  return spell(returned) === spell(known);
+  return spell(returned, key) === spell(known, key);
+}
+
+/** Returns the JSON of an element's field in lowercase. */
+function spell(element: unknown, name: string): string | undefined {
+  return toCanonicalJson(getChild(element, name))?.toLowerCase();
 }
 
 /** Returns the best identifying field that both elements show. */
 function findIdentifier(returned: unknown, known: unknown): string | undefined {
-  return IDENTIFIERS.find((name) => {
+  const shown = getShownIdentifiers(returned);
+  return shown.find((name) => getChild(known, name) != null);
+}
+
+/** Returns the identifying fields that are set and not masked, the best first. */
+function getShownIdentifiers(returned: unknown): string[] {
+  return IDENTIFIERS.filter((name) => {
     const value = getChild(returned, name);
-    return value != null && !mayHaveMask(value) &&
-      getChild(known, name) != null;
+    return value != null && !mayHaveMask(value);
   });
 }

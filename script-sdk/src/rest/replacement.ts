@@ -193,7 +193,8 @@ async function mayBeNormalized(
     name,
     planned,
     stored,
-    (pair) => isLeftToServer(pair) || isRespelled(pair),
+    isLeftToServer,
+    isRespelled,
   );
 }
 

@@ -7,10 +7,21 @@
  */
 
 import { isRecord } from "../diagnostics.ts";
-import { areEquivalent, differsInPresence, pairElements } from "../equality.ts";
+import {
+  areEquivalent,
+  differsInPresence,
+  getElementTraits,
+  pairElements,
+} from "../equality.ts";
 import type { PlainObject } from "../provider.ts";
 import { SchemaCursor } from "../schema_cursor.ts";
-import { collectKeys, getChild, isContainer, isEmpty } from "../values.ts";
+import {
+  collectKeys,
+  getChild,
+  isContainer,
+  isEmpty,
+  toArray,
+} from "../values.ts";
 
 /** A value that differs from the expected one. */
 interface Difference {
@@ -212,8 +223,9 @@ export class Rules {
     returned: unknown,
   ): unknown {
     if (Array.isArray(returned)) {
+      const findStoredElement = createStoredElementFinder(toArray(stored));
       return returned.map((item, index) => {
-        const storedItem = findStoredElement(stored, item, index);
+        const storedItem = findStoredElement(item, index);
         return this.#child(index)[method](storedItem, item);
       });
     }
@@ -299,7 +311,12 @@ export class Rules {
   #alignElements(expected: unknown[], actual: unknown[]): unknown[] {
     if (!this.#cursor.getAll("x-equality").includes("unordered")) return actual;
 
-    const pairing = pairElements(expected, actual);
+    const equality = this.#collectInherited("x-equality");
+    const pairing = pairElements(
+      getElementTraits(this.#cursor, equality, expected, "expected"),
+      getElementTraits(this.#cursor, equality, actual, "actual"),
+    );
+
     let step = pairing.next();
     while (!step.done) {
       const [index, partner] = step.value;
@@ -389,27 +406,29 @@ export function withDefaults(value: unknown, defaults: unknown): unknown {
 }
 
 /**
- * Finds the element of `stored` that corresponds to `item`. Compares by `id` if
- * both sides have IDs, or else by `name` if both have names, or else by
- * `index`.
+ * Creates a function that finds the element of `stored` that corresponds to
+ * `item`. It compares by `id` if both sides have IDs, or else by `name` if both
+ * have names, or else by `index`.
  */
-function findStoredElement(
-  stored: unknown,
-  item: unknown,
-  index: number,
-): unknown {
-  if (!Array.isArray(stored)) return undefined;
+function createStoredElementFinder(
+  stored: unknown[],
+): (item: unknown, index: number) => unknown {
+  const lookups = ["id", "name"].map((key) => {
+    const identified = stored.filter((other) => getChild(other, key) != null);
+    const groups = Map.groupBy(identified, (other) => getChild(other, key));
+    return { key, groups };
+  });
 
-  // Among several matches, the one at the same position wins.
-  const candidates = [stored[index], ...stored];
+  return (item, index) => {
+    for (const { key, groups } of lookups) {
+      const identifier = getChild(item, key);
+      if (identifier == null || groups.size === 0) continue;
 
-  for (const key of ["id", "name"]) {
-    const identifier = getChild(item, key);
-    const hasKey = candidates.some((other) => getChild(other, key) != null);
-    if (identifier != null && hasKey) {
-      return candidates.find((other) => getChild(other, key) === identifier);
+      // Among several matches, the one at the same position wins.
+      if (getChild(stored[index], key) === identifier) return stored[index];
+      return groups.get(identifier)?.[0];
     }
-  }
 
-  return stored[index];
+    return stored[index];
+  };
 }

@@ -1,0 +1,288 @@
+// The indexed matchers of list elements choose the same pairs as the plain ones.
+import { deepEqual, equal } from "node:assert/strict";
+import type { Json } from "../rest.ts";
+import { getElementTraits, pairElements } from "../src/equality.ts";
+import { Comparison } from "../src/rest/comparison.ts";
+import { findCounterparts } from "../src/rest/counterparts.ts";
+import {
+  isLeftToServer,
+  isNoDrift,
+  isUnsetOnBothSides,
+} from "../src/rest/drift.ts";
+import { findPartners } from "../src/rest/masks.ts";
+import { SchemaCursor } from "../src/schema_cursor.ts";
+import { SchemaFunctions } from "../src/schema_functions.ts";
+import { Rules } from "../src/testing/rules.ts";
+import {
+  createElementFinder,
+  getChildCounterpart,
+} from "../src/translation.ts";
+import { isContainer, isSameJson, mapValues } from "../src/values.ts";
+import * as plainCounterparts from "./plain_matchers/counterparts.ts";
+import * as plainEquality from "./plain_matchers/equality.ts";
+import * as plainMasks from "./plain_matchers/masks.ts";
+import * as plainTranslation from "./plain_matchers/translation.ts";
+
+const ROUNDS = 600;
+const FIELDS = ["id", "name", "key", "value"];
+const SCALARS = [
+  ...[
+    "a",
+    "A",
+    "b",
+    "",
+    "1",
+    1,
+    0,
+    false,
+    null,
+    "***",
+    "a****",
+    "é",
+    "e\u0301",
+  ],
+  ...['{"a":1}', '{ "a": 1.0 }', '{"a":"***"}'],
+  ...["2020-01-01T00:00:00Z", "2020-01-01T01:00:00+01:00"],
+];
+const KEYWORDS = [
+  ...["case-insensitive", "json", "timestamp", "empty-is-absent", "unordered"]
+    .map((rule) => ({ "x-equality": rule })),
+  ...[{}, { default: "a" }, { "x-computed": true }, { "x-unreadable": true }],
+  { "x-default-function": "0" },
+];
+
+/** Generates the same inputs for a seed, with many similar elements. */
+class Random {
+  #state: number;
+  readonly #scalars: unknown[];
+
+  constructor(seed: number) {
+    this.#state = Math.imul(seed, 0x9e3779b1);
+
+    const start = this.below(SCALARS.length);
+    this.#scalars = [...SCALARS, ...SCALARS].slice(
+      start,
+      start + 2 + this.below(6),
+    );
+  }
+
+  below(limit: number): number {
+    this.#state = (Math.imul(this.#state, 1664525) + 1013904223) >>> 0;
+    return Math.floor(this.#state / 2 ** 32 * limit);
+  }
+
+  pick<T>(choices: T[]): T {
+    return choices[this.below(choices.length)];
+  }
+
+  list<T>(limit: number, create: () => T): T[] {
+    return Array.from({ length: this.below(limit) }, create);
+  }
+
+  value(depth: number): unknown {
+    const kind = depth === 0 ? 0 : this.below(depth * 3);
+    if (kind < 2) return this.pick(this.#scalars);
+    if (kind === 2 && this.below(2)) {
+      return this.list(4, () => this.value(depth - 1));
+    }
+
+    const names = FIELDS.filter(() => this.below(3));
+    return Object.fromEntries(
+      names.map((name) => [name, this.value(depth - 1)]),
+    );
+  }
+
+  /** Masks, changes, drops and reorders some parts of a value. */
+  edit(value: unknown, rarity: number): Json {
+    if (Array.isArray(value)) {
+      const items = value.map((item) => this.edit(item, rarity));
+      if (this.below(3) === 0) return items;
+
+      const shuffled: unknown[] = [];
+      for (const item of items) {
+        shuffled.splice(this.below(shuffled.length + 1), 0, item);
+      }
+      return shuffled;
+    }
+    if (isContainer(value)) {
+      return mapValues(value, (field) => this.edit(field, rarity));
+    }
+
+    if (this.below(rarity) > 0) return value;
+    return this.pick(["***", undefined, this.value(0), this.value(1)]);
+  }
+
+  /** Returns a stored list, and the server's version of it. */
+  lists(): [Json[], Json[]] {
+    const templates = [this.value(2), ...this.list(8, () => this.value(2))];
+    const stored = this.list(
+      10,
+      () => this.edit(this.pick(templates), 12) ?? null,
+    );
+
+    const returned = this.edit(stored, this.pick([2, 6, 30]));
+    if (this.below(5) === 0) returned.pop();
+    if (this.below(5) === 0) returned.unshift(this.value(2));
+    return [stored, returned];
+  }
+
+  schema(depth: number): Json {
+    const keywords = { ...this.pick(KEYWORDS) };
+    if (depth === 0) return keywords;
+
+    const fields = FIELDS.map((name) => [name, this.schema(depth - 1)]);
+    const items = this.schema(depth - 1);
+    if (this.below(3) === 0) {
+      return { ...keywords, items, additionalProperties: items };
+    }
+    return { ...keywords, items, properties: Object.fromEntries(fields) };
+  }
+}
+
+/** Defines a test that runs once for each seed. */
+function property(name: string, check: (random: Random) => unknown): void {
+  Deno.test(name, async () => {
+    for (let seed = 1; seed <= ROUNDS; seed++) {
+      try {
+        await check(new Random(seed));
+      } catch (cause) {
+        throw new Error(`Failed for seed ${seed}`, { cause });
+      }
+    }
+  });
+}
+
+/** Runs a pairing to its end, and returns the pairs in their order. */
+function runPairing(
+  pairing: ReturnType<typeof pairElements>,
+  areEqual: (left: number, right: number) => boolean,
+): [number, number][] {
+  let step = pairing.next();
+  while (!step.done) step = pairing.next(areEqual(...step.value));
+  return [...step.value];
+}
+
+/** Returns the schema of an unordered list with random rules. */
+function createUnorderedSchema(random: Random): SchemaCursor {
+  const inherited = random.pick([[], [], ["json"], ["case-insensitive"]]);
+  return SchemaCursor.of({
+    "x-equality": ["unordered", ...inherited],
+    items: random.schema(2),
+  });
+}
+
+property("masked elements get the same partners", (random) => {
+  const [stored, returned] = random.lists();
+
+  // Equal elements are told apart by identity.
+  const locate = (partners: Map<number, unknown>): number[][] =>
+    [...partners].map(([index, partner]) => [index, stored.indexOf(partner)]);
+
+  deepEqual(
+    locate(findPartners(returned, stored)),
+    locate(plainMasks.findPartners(returned, stored)),
+  );
+});
+
+property("any relation gets the same pairs", (random) => {
+  const left = random.list(12, () => new Map([["", random.pick(["a", "b"])]]));
+  const right = random.list(
+    12,
+    () =>
+      new Map(random.pick<[string, string][]>([[], [["", "a"]], [["", "b"]]])),
+  );
+  const relation = left.map((own) =>
+    right.map((other) =>
+      random.below(3) === 0 &&
+      (other.size === 0 || other.get("") === own.get(""))
+    )
+  );
+
+  const areEqual = (index: number, partner: number): boolean =>
+    relation[index][partner];
+  deepEqual(
+    runPairing(pairElements(left, right), areEqual),
+    runPairing(plainEquality.pairElements(left, right), areEqual),
+  );
+});
+
+property("the test helpers get the same pairs", (random) => {
+  const lists = random.lists();
+  const [left, right] = random.below(2) ? lists : lists.toReversed();
+  const schema = createUnorderedSchema(random);
+
+  const rules = new Rules(schema.child(0), new Rules(schema));
+  const areEqual = (index: number, partner: number): boolean =>
+    !rules.hasChanged(left[index], right[partner]);
+
+  const equality = schema.getAll("x-equality");
+  const pairing = pairElements(
+    getElementTraits(schema, equality, left, "expected"),
+    getElementTraits(schema, equality, right, "actual"),
+  );
+  deepEqual(
+    runPairing(pairing, areEqual),
+    runPairing(plainEquality.pairElements(left, right), areEqual),
+  );
+});
+
+property("unordered props compare the same", async (random) => {
+  const lists = random.lists();
+  const [expected, actual] = random.below(2) ? lists : lists.toReversed();
+  const pair = { schema: createUnorderedSchema(random), expected, actual };
+  const isSkipped = random.pick([
+    isNoDrift,
+    isLeftToServer,
+    isUnsetOnBothSides,
+  ]);
+
+  // A test for respellings turns the index off.
+  const functions = new SchemaFunctions();
+  const plain = new Comparison(functions, isSkipped, () => false);
+  equal(
+    await new Comparison(functions, isSkipped).matches(pair),
+    await plain.matches(pair),
+  );
+});
+
+property("configured items get the same counterparts", (random) => {
+  const [items, elements] = random.lists();
+  const apiNames = new Map(FIELDS.map((name) => [name, name]));
+
+  const run = (find: typeof findCounterparts): unknown => {
+    try {
+      return find(items, elements, apiNames).map((match) =>
+        elements.indexOf(match)
+      );
+    } catch (error) {
+      return String(error);
+    }
+  };
+  deepEqual(run(findCounterparts), run(plainCounterparts.findCounterparts));
+});
+
+property("returned elements get the same translations", (random) => {
+  const [output, returned] = random.lists();
+  const input = output.map((_, index) => ({ value: index }));
+  const find = createElementFinder({ input, output });
+  const findPlainly = plainTranslation.createElementFinder({ input, output });
+
+  for (const [index, element] of returned.entries()) {
+    const match = find(element, String(index));
+    const plain = findPlainly(element, String(index));
+    equal(match.input, plain.input);
+
+    const value = element?.value;
+    const { alternatives = [] } = getChildCounterpart(match, "value");
+    const { alternatives: all = [] } = plainTranslation.getChildCounterpart(
+      plain,
+      "value",
+    );
+    deepEqual(
+      alternatives.flatMap((others) => others.withOutput(value)).map((it) =>
+        it.input
+      ),
+      all.filter((it) => isSameJson(it.output, value)).map((it) => it.input),
+    );
+  }
+});

@@ -33,6 +33,8 @@ pub mod suggest;
 pub mod url;
 #[doc(hidden)]
 pub mod well_known;
+#[doc(hidden)]
+pub mod whitespace;
 
 pub use call::{Call, CallError};
 pub use diagnostics::{Diagnostic, Diagnostics, Severity};

@@ -3,6 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use denobridge_core::whitespace;
 use denobridge_process::user_file;
 use semver::Version;
 use serde_yaml_ng::Value as Yaml;
@@ -55,7 +56,10 @@ impl ProjectFile {
     /// Reads a project file, failing if it is unreadable or not valid YAML.
     pub fn load(path: &Path) -> io::Result<Self> {
         let text = user_file::read_text(path).map_err(io::Error::other)?;
-        let document = serde_yaml_ng::from_str(&text).map_err(io::Error::other)?;
+        let document = serde_yaml_ng::from_str(&text).map_err(|error| {
+            let line = error.location().map_or(0, |location| location.line());
+            io::Error::other(format!("{error}{}", whitespace::yaml_hint(&text, line)))
+        })?;
 
         Ok(Self { path: path.to_owned(), document })
     }
@@ -143,6 +147,21 @@ pub fn parse_version(text: &str) -> Option<Version> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn syntax_error_names_whitespace() {
+        for (content, expected) in [
+            ("name: a\nruntime:\n\tname: go\n", "line 3 has a tab"),
+            ("name:\u{a0}a\nruntime: go\n", "line 1 has a no-break space"),
+        ] {
+            let dir = tempfile::tempdir().unwrap();
+            let path = dir.path().join("Pulumi.yaml");
+            std::fs::write(&path, content).unwrap();
+
+            let error = ProjectFile::load(&path).err().unwrap().to_string();
+            assert!(error.contains(expected), "{error}");
+        }
+    }
 
     #[test]
     fn reads_runtime_in_every_notation() {

@@ -38,8 +38,8 @@ pub enum Content {
 /// Parses a file.
 ///
 /// # Errors
-/// Returns the number of the first invalid line.
-pub fn parse(text: &str) -> Result<Vec<Item>, usize> {
+/// Returns a message with the cause and the line. It does not quote the file, which may contain secrets.
+pub fn parse(text: &str) -> Result<Vec<Item>, String> {
     let mut scanner = Scanner::new(text);
     if let Some(body) = scanner.parse_body()
         && scanner.rest.is_empty()
@@ -48,7 +48,14 @@ pub fn parse(text: &str) -> Result<Vec<Item>, usize> {
     }
 
     let consumed = &text[..scanner.offset()];
-    Err(consumed.matches('\n').count() + 1)
+    let line = consumed.matches('\n').count() + 1;
+    if scanner.depth > MAX_DEPTH {
+        return Err(format!(
+            "line {line} exceeds denobridge's limit of {MAX_DEPTH} levels of nesting; move the inner part to a local value"
+        ));
+    }
+
+    Err(format!("invalid syntax on line {line}"))
 }
 
 /// The meaning of a line break in an expression.
@@ -75,16 +82,16 @@ impl<'t> Scanner<'t> {
         self.length - self.rest.len()
     }
 
-    /// Scans a block, a bracket or an interpolation.
+    /// Scans a block, a bracket or an interpolation. A failure leaves `depth` at the level where it occurred.
     fn nested<T>(&mut self, scan: impl FnOnce(&mut Self) -> Option<T>) -> Option<T> {
-        if self.depth == MAX_DEPTH {
+        self.depth += 1;
+        if self.depth > MAX_DEPTH {
             return None;
         }
 
-        self.depth += 1;
-        let scanned = scan(self);
+        let scanned = scan(self)?;
         self.depth -= 1;
-        scanned
+        Some(scanned)
     }
 
     fn eat(&mut self, prefix: &str) -> bool {

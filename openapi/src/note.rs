@@ -14,6 +14,7 @@ pub(crate) struct Note {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Topic {
     OmittedField,
+    RenamedField,
     UntypedField,
     NoDriftDetection,
     OmittedDefault,
@@ -33,6 +34,7 @@ impl Topic {
     pub(crate) fn heading(self) -> &'static str {
         match self {
             Self::OmittedField => "Omitted fields",
+            Self::RenamedField => "Fields to rename in their scripts, because names lose non-ASCII characters",
             Self::UntypedField => "Fields that the provider does not validate",
             Self::NoDriftDetection => "Fields without drift detection",
             Self::OmittedDefault => "Omitted defaults of fields that only some variants have",

@@ -34,8 +34,12 @@ pub enum NumberError {
     /// The text is not a decimal number.
     #[error("a number is required")]
     NotANumber,
-    /// Written in full the number would need more digits than [`MAX_NUMBER_DIGITS`].
-    #[error("the number exceeds the limit of {MAX_NUMBER_DIGITS} digits")]
+    /// The number has too many significant digits, or more decimal places or trailing zeros than
+    /// [`MAX_NUMBER_DIGITS`].
+    #[error(
+        "the number exceeds the limit of about 7400 significant digits, or of {MAX_NUMBER_DIGITS} decimal places or \
+         trailing zeros"
+    )]
     TooLong,
 }
 
@@ -300,6 +304,14 @@ mod tests {
             assert_eq!(text.parse::<Number>(), Err(NumberError::TooLong));
         }
         assert_eq!(number("1e4000").to_string().len(), 4001);
+    }
+
+    #[test]
+    fn error_states_digit_limit() {
+        assert_eq!(number(&"9".repeat(7390)).to_string().len(), 7390);
+
+        let error = "9".repeat(7410).parse::<Number>().unwrap_err();
+        assert!(error.to_string().contains("about 7400 significant digits"), "{error}");
     }
 
     #[test]

@@ -1,5 +1,6 @@
 //! A format-independent syntax tree with line numbers.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use serde_json::{Map, Number, Value as Json};
@@ -35,6 +36,8 @@ pub(super) enum ValueKind {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Table {
     pub(super) entries: Vec<TableEntry>,
+    /// The line of each key in `entries`.
+    key_lines: BTreeMap<String, usize>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -107,33 +110,33 @@ impl Table {
 
     /// Adds an entry, or records a duplicate key error.
     pub(super) fn insert(&mut self, entry: TableEntry, errors: &mut ErrorCollector) {
-        if let Some(first) = self.entries.iter().find(|other| other.key == entry.key) {
+        if let Some(&first) = self.key_lines.get(&entry.key) {
             let key = entry.key.clone();
-            errors.add(entry.line, ConfigurationErrorKind::Repeated { key, first: first.line });
+            errors.add(entry.line, ConfigurationErrorKind::Repeated { key, first });
             return;
         }
 
         // In JSON and HCL, null means unset.
         if entry.value.kind != ValueKind::Null {
+            self.key_lines.insert(entry.key.clone(), entry.line);
             self.entries.push(entry);
         }
     }
 }
 
 /// Maps byte offsets to line numbers.
-pub(super) struct LineIndex<'t> {
-    text: &'t str,
+pub(super) struct LineIndex {
+    line_breaks: Vec<usize>,
 }
 
-impl<'t> LineIndex<'t> {
-    pub(super) fn new(text: &'t str) -> Self {
-        Self { text }
+impl LineIndex {
+    pub(super) fn new(text: &str) -> Self {
+        Self { line_breaks: text.match_indices('\n').map(|(offset, _)| offset).collect() }
     }
 
     /// Returns the one-based line that contains `offset`.
     pub(super) fn line_at(&self, offset: usize) -> usize {
-        let before = self.text.as_bytes().get(..offset).unwrap_or(self.text.as_bytes());
-        before.iter().filter(|byte| **byte == b'\n').count() + 1
+        self.line_breaks.partition_point(|line_break| *line_break < offset) + 1
     }
 }
 

@@ -1,6 +1,7 @@
 //! Parses HCL in the grammar of Terraform's integrations proposal:
 //! `terraform { integrations { integration "name" { … } } }`. The two outer blocks are optional.
 
+use denobridge_core::whitespace;
 use hcl_edit::expr::{Expression, Object, ObjectKey};
 use hcl_edit::structure::{Block, Body, Structure};
 use hcl_edit::template::{Element, HeredocTemplate};
@@ -17,7 +18,9 @@ pub(super) fn parse(text: &str, errors: &mut ErrorCollector) -> Option<Table> {
     let body = match hcl_edit::parser::parse_body(text) {
         Ok(body) => body,
         Err(error) => {
-            errors.add(error.location().line(), ConfigurationErrorKind::Syntax(error.message().to_owned()));
+            let line = error.location().line();
+            let message = error.message().to_owned() + &whitespace::hint(text, line);
+            errors.add(line, ConfigurationErrorKind::Syntax(message));
             return None;
         }
     };
@@ -35,12 +38,12 @@ pub(super) fn parse(text: &str, errors: &mut ErrorCollector) -> Option<Table> {
     Some(table)
 }
 
-struct HclReader<'t, 'f> {
-    lines: LineIndex<'t>,
+struct HclReader<'f> {
+    lines: LineIndex,
     errors: &'f mut ErrorCollector,
 }
 
-impl HclReader<'_, '_> {
+impl HclReader<'_> {
     fn line_of(&self, node: &impl Span) -> usize {
         let offset = node.span().map_or(0, |span| span.start);
         self.lines.line_at(offset)

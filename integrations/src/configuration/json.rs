@@ -46,7 +46,7 @@ pub(super) fn parse(text: &str, errors: &mut ErrorCollector) -> Option<Table> {
     Some(read_object(object, &lines, Depth::ROOT, errors))
 }
 
-fn read_object(object: &Object<'_>, lines: &LineIndex<'_>, depth: Depth, errors: &mut ErrorCollector) -> Table {
+fn read_object(object: &Object<'_>, lines: &LineIndex, depth: Depth, errors: &mut ErrorCollector) -> Table {
     let mut table = Table::default();
     for property in &object.properties {
         let key = property.name.as_str().to_owned();
@@ -57,7 +57,7 @@ fn read_object(object: &Object<'_>, lines: &LineIndex<'_>, depth: Depth, errors:
     table
 }
 
-fn read_value(value: &Ast<'_>, lines: &LineIndex<'_>, depth: Depth, errors: &mut ErrorCollector) -> Value {
+fn read_value(value: &Ast<'_>, lines: &LineIndex, depth: Depth, errors: &mut ErrorCollector) -> Value {
     let line = lines.line_at(value.range().start);
     let Some(depth) = depth.descend(line, errors) else { return Value { line, kind: ValueKind::Invalid } };
 

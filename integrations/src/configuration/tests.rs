@@ -295,6 +295,33 @@ fn reports_syntax_errors() {
 }
 
 #[test]
+fn syntax_error_names_no_break_space() {
+    for (name, line) in [
+        ("a.toml", "report\u{a0}= 'a'"),
+        ("a.toml", "report =\u{a0}'a'"),
+        ("a.toml", "\u{a0}report = 'a'"),
+        ("a.toml", "report = 'a'\u{a0}"),
+        ("a.hcl", "report =\u{a0}\"a\""),
+    ] {
+        let error = parse_errors(name, &format!("\n{line}\n"));
+        assert!(error.contains("line 2 has a no-break space"), "{error}");
+    }
+
+    assert!(parse_config("a.toml", "report = 'a\u{a0}b'").is_ok());
+    assert!(!parse_errors("a.toml", "report = 'a\u{a0}b'\nb =").contains("no-break"));
+}
+
+/// A scan of the text or the table for each key would take more than 10^10 steps.
+#[test]
+fn locates_keys_in_large_table() {
+    let keys: String = (0..50_000).map(|index| format!("key{index} = 1\n")).collect();
+    let text = format!("[[integration]]\nname = 'a'\ncommand = ['a']\n[integration.settings]\n{keys}[extra]");
+
+    let error = parse_errors("a.toml", &text);
+    assert!(error.starts_with("a.toml:50005: unknown key \"extra\""), "{error}");
+}
+
+#[test]
 fn rejects_deeply_nested_values() {
     let deep = |depth: usize| ("[".repeat(depth), "]".repeat(depth));
     for (name, before, after) in

@@ -1,5 +1,6 @@
 //! Configuration in TOML.
 
+use denobridge_core::whitespace;
 use toml::Spanned;
 use toml::de::{DeInteger, DeTable, DeValue};
 
@@ -13,14 +14,14 @@ pub(super) fn parse(text: &str, errors: &mut ErrorCollector) -> Option<Table> {
         Ok(table) => Some(read_table(table.get_ref(), &lines, Depth::ROOT, errors)),
         Err(error) => {
             let line = lines.line_at(error.span().map_or(0, |span| span.start));
-            let message = error.message().trim().replace('\n', "; ");
+            let message = error.message().trim().replace('\n', "; ") + &whitespace::hint(text, line);
             errors.add(line, ConfigurationErrorKind::Syntax(message));
             None
         }
     }
 }
 
-fn read_table(table: &DeTable<'_>, lines: &LineIndex<'_>, depth: Depth, errors: &mut ErrorCollector) -> Table {
+fn read_table(table: &DeTable<'_>, lines: &LineIndex, depth: Depth, errors: &mut ErrorCollector) -> Table {
     let mut result = Table::default();
     for (key, value) in table {
         let line = lines.line_at(key.span().start);
@@ -33,7 +34,7 @@ fn read_table(table: &DeTable<'_>, lines: &LineIndex<'_>, depth: Depth, errors: 
     result
 }
 
-fn read_value(value: &Spanned<DeValue<'_>>, lines: &LineIndex<'_>, depth: Depth, errors: &mut ErrorCollector) -> Value {
+fn read_value(value: &Spanned<DeValue<'_>>, lines: &LineIndex, depth: Depth, errors: &mut ErrorCollector) -> Value {
     let line = lines.line_at(value.span().start);
     let Some(depth) = depth.descend(line, errors) else { return Value { line, kind: ValueKind::Invalid } };
 

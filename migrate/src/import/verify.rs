@@ -7,12 +7,13 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning::same_value;
 use denobridge_pulumi::conversion::{ImportKey, ResourceConverter, TerraformObject, Verification};
 use tokio::sync::OnceCell;
+use unicode_normalization::UnicodeNormalization;
 
 use super::fingerprint::{Fingerprint, FingerprintIndex};
 use super::import_id::{IdFormats, IdPolicy};
 use super::managed::ManagedObjects;
 use super::provider::Provider;
-use super::report::ImportReport;
+use super::report::{ImportReport, key_text};
 use super::secrets::find_in_import_id;
 use super::{Candidate, VerifiedObject, root_address, text_attribute};
 use crate::console::Console;
@@ -261,6 +262,17 @@ async fn import_first(resource: &ResourceConverter, key: &ImportKey) -> Result<(
         }
     }
 
-    let state = result?.ok_or_else(|| Error::new("the provider finds no such object"))?;
-    Ok((key.clone(), state))
+    match result? {
+        Some(state) => Ok((key.clone(), state)),
+        None if has_accent(&key_text(key)) => Err(Error::new(
+            "the provider finds no such object; denobridge converts names to Unicode NFC, as Terraform does, \
+             so rename the object if its stored name has a decomposed accent",
+        )),
+        None => Err(Error::new("the provider finds no such object")),
+    }
+}
+
+/// Returns `true` if `text` has both a composed and a decomposed spelling.
+fn has_accent(text: &str) -> bool {
+    !text.nfc().eq(text.nfd())
 }

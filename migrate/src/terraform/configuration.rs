@@ -160,7 +160,7 @@ impl Configuration {
 
     /// Creates a root module with one file of generated code.
     pub(crate) fn from_code(code: &str) -> Result<Self> {
-        let file = parse(code).map_err(|line| Error::new(format!("the generated code is invalid on line {line}")))?;
+        let file = parse(code).map_err(|error| Error::new(format!("failed to parse the generated code: {error}")))?;
 
         let mut root = ModuleConfig::default();
         root.add_file(&file, None);

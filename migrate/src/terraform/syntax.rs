@@ -24,8 +24,8 @@ pub(crate) fn parse_file(path: &Path) -> Result<Json> {
 /// Like [`parse_file`], for a file that has been read.
 pub(crate) fn parse_content(path: &Path, text: &str) -> Result<Json> {
     let is_json = path.extension().is_some_and(|extension| extension == "json");
-    let parsed = if is_json { serde_json::from_str(text).map_err(|error| error.line()) } else { parse(text) };
-    parsed.map_err(|line| Error::io("parse", path)(format!("invalid syntax on line {line}")))
+    let parsed = if is_json { serde_json::from_str(text).map_err(|error| error.to_string()) } else { parse(text) };
+    parsed.map_err(Error::io("parse", path))
 }
 
 /// Returns the value of a template that has no interpolation or directive.
@@ -135,9 +135,14 @@ mod tests {
 
     #[test]
     fn rejects_deep_nesting() {
-        for (start, opening) in [("a = ", "["), ("a = ", "\"${"), ("", "b {"), ("", "label ")] {
-            assert_eq!(parse(&(start.to_owned() + &opening.repeat(100_000))), Err(1));
+        for (start, opening) in [("a = ", "["), ("a = ", "\"${"), ("", "b {")] {
+            let error = parse(&(start.to_owned() + &opening.repeat(100_000))).unwrap_err();
+            assert!(error.starts_with("line 1 exceeds denobridge's limit of 64 levels"), "{error}");
         }
+
+        assert_eq!(parse(&"label ".repeat(100_000)).unwrap_err(), "invalid syntax on line 1");
+        assert_eq!(parse(&"b {".repeat(64)).unwrap_err(), "invalid syntax on line 1");
+        assert!(parse(&("b {".repeat(64) + &"}".repeat(64))).is_ok());
     }
 
     fn parse_argument(code: &str) -> String {

@@ -11,6 +11,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use denobridge_core::url::redact_url;
+use denobridge_core::whitespace::NO_BREAK_SPACE;
 use denobridge_download::{Downloader, Limits, OriginTokens};
 use denobridge_process::user_file;
 use percent_encoding::percent_decode_str;
@@ -142,6 +143,14 @@ impl Loader {
                 apply_yaml_merge(fields);
                 self.link_mapping(fields, base);
                 for (name, field) in fields {
+                    // Such a line is valid YAML, but its key ends up in another mapping.
+                    if name.starts_with(NO_BREAK_SPACE) {
+                        let file = file_name(base);
+                        self.warnings.insert(format!(
+                            "{file} has keys that are indented with a no-break space (U+00A0); use regular spaces"
+                        ));
+                    }
+
                     match field {
                         Json::String(reference) if name == "$ref" => *reference = self.register(reference, base),
                         _ => self.link(field, base),

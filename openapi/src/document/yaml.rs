@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use denobridge_core::whitespace;
 use serde::de::{self, DeserializeSeed, Deserializer, MapAccess, SeqAccess, Visitor};
 use serde_json::{Map, Number, Value as Json};
 
@@ -31,7 +32,10 @@ impl YamlParser {
 
         self.remaining_bytes = self.remaining_bytes.saturating_add(text.len().saturating_mul(BYTES_PER_INPUT_BYTE));
         let deserializer = serde_yaml_ng::Deserializer::from_str(text);
-        self.deserialize(deserializer).map_err(|error| format!("invalid YAML: {error}"))
+        self.deserialize(deserializer).map_err(|error| {
+            let line = error.location().map_or(0, |location| location.line());
+            format!("invalid YAML: {error}{}", whitespace::yaml_hint(text, line))
+        })
     }
 
     fn charge<E: de::Error>(&mut self, bytes: usize) -> Result<(), E> {

@@ -97,7 +97,7 @@ pub fn generate(
     warnings.extend(warnings::missing_verify_paths(resources, &operations, &connections, &package));
     warnings.extend(examples.warnings(resources));
     if let Some(first) = document.warnings.first() {
-        warnings.push(format!("{first}; {SKIPPED_FILE} lists all unresolved references"));
+        warnings.push(format!("{first}; {SKIPPED_FILE} lists all problems in the document"));
     }
 
     let upgrade = match edition {

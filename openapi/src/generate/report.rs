@@ -7,7 +7,7 @@ use crate::Edition;
 use crate::edition::Spec;
 use crate::note::{Note, Topic, abbreviate};
 use crate::operation::{Operation, path_key};
-use crate::render::{Zod, escape_invisible, is_open};
+use crate::render::{Zod, escape_invisible, is_open, named_fields};
 use crate::resource::Resource;
 use crate::schema::{Field, Kind, Schema, Variants};
 
@@ -109,7 +109,7 @@ fn unused_operations<'o, 'd>(
     unused
 }
 
-/// Returns the notes about the types and the secrecy of a resource's fields.
+/// Returns the notes about the names, the types and the secrecy of a resource's fields.
 fn field_notes(resource: &Resource<'_>, zod: Zod) -> Vec<Note> {
     let mut notes = Vec::new();
 
@@ -140,6 +140,10 @@ fn field_notes(resource: &Resource<'_>, zod: Zod) -> Vec<Note> {
         }
     }
 
+    for attribute in resource.props.iter().chain(&resource.outputs) {
+        note_lossy_names(attribute.field.name, &attribute.name, &attribute.field, &mut notes);
+    }
+
     let mut add_guess = |path: &str| {
         let text = format!("marks `{path}` as sensitive because of its name or context; review that");
         notes.push(Note::new(Topic::GuessedSecret, path, text));
@@ -155,6 +159,23 @@ fn field_notes(resource: &Resource<'_>, zod: Zod) -> Vec<Note> {
         });
     }
     notes
+}
+
+/// Adds a note for a field, and each field nested in it, whose `name` in the script lacks its non-ASCII characters.
+fn note_lossy_names(path: &str, name: &str, field: &Field<'_>, notes: &mut Vec<Note>) {
+    if !field.name.is_ascii() {
+        let text = format!(
+            "uses the name `{name}` for the field `{path}`; to choose another, replace `{name}` in its scripts"
+        );
+        notes.push(Note::new(Topic::RenamedField, format!("{path} (`{name}`)"), text));
+    }
+
+    let inner = field.schema.innermost();
+    if !is_open(inner) {
+        for (name, nested) in named_fields(inner.fields()) {
+            note_lossy_names(&format!("{path}.{}", nested.name), &name, nested, notes);
+        }
+    }
 }
 
 /// Calls `visitor` with a field and each field nested in it, and with their dotted paths.

@@ -361,3 +361,27 @@ async fn examples_omit_documented_addresses() {
     project.assert_contains("pet.ts", &["https://example.invalid/", "@example.invalid"]);
     assert!(!project.read("pet.ts").contains("vendor.test"));
 }
+
+#[tokio::test]
+async fn reports_non_ascii_field_names() {
+    let text = json!({ "type": "string" });
+    let project = Project::from(pets(json!({ "größe": text, "owner": { "properties": { "名前": text } } }))).await;
+
+    project.assert_contains("pet.ts", &["grE: z.string()", "field: z.string()"]);
+    project.assert_contains("skipped.txt", &["`grE` for the field `größe`", "`field` for the field `owner.名前`"]);
+    project.assert_lacks("skipped.txt", &["`owner`"]);
+}
+
+#[tokio::test]
+async fn yaml_errors_name_whitespace() {
+    for (rest, expected) in [
+        ("info:\n\ttitle: a\n", "line 3 has a tab"),
+        ("info:\n  title: a\n  \tversion: b\n", "line 4 has a tab"),
+        ("info:\n  title:\u{a0}a\n  version: b\n", "line 3 has a no-break space"),
+        ("info:\n\u{a0} title: a\n  version: b\n", "line 3 has a no-break space"),
+        ("paths:\n\u{a0}\u{a0}/pets: {}\n", "indented with a no-break space"),
+    ] {
+        let error = Project::new().generate(format!("openapi: 3.1.0\n{rest}")).await.unwrap_err().to_string();
+        assert!(error.contains(expected), "{error}");
+    }
+}

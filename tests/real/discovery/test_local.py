@@ -7,6 +7,7 @@ import pytest
 
 from discovery.importer import Importer
 from harness.sandbox import ROOT, denobridge_binary, free_port
+from scripts.host import write_package
 
 
 def test_secret_ids_are_not_printed(tools_for):
@@ -86,3 +87,35 @@ def test_failed_import_finishes_when_repeated(tools_for, target, step):
     tools.stand_in(program, 'exec "$real" "$@"')
     assert "1 to import" in importer.run("--ids=ids.txt", "--write")
     assert importer.changes() == {}
+
+
+NAMED_SCRIPT = """
+import { resource } from "@denobridge/script-sdk";
+import { z } from "zod";
+
+const names = ["Zoe\\u0308", "Chlo\\u00eb"];
+
+export default resource(z.object({ name: z.string() })).options({ id: "{name}" }).methods({
+  create() {},
+  read: ({ key }) => names.includes(key.name) ? { props: key } : { exists: false },
+  delete() {},
+  list: () => ({ objects: names.map((name) => ({ key: { name } })) }),
+});
+"""
+
+
+def test_decomposed_name_reports_normalization(tools_for):
+    tools = tools_for()
+    write_package(tools.workspace, tools.root / "people")
+    tools.write("people/person.ts", NAMED_SCRIPT)
+    tools.write("people/denobridge.json", '{ "edition": 3 }')
+    tools.write("ids.txt", "people_person Zoe\u0308\npeople_person Chlo\u00eb\npeople_person 名前\n")
+
+    importer = Importer(tools, "./people")
+    listed = importer.run()
+    specified = importer.run("--ids=ids.txt")
+
+    for output in (listed, specified):
+        assert "1 to import" in output
+        assert output.count("Unicode NFC") == 1, output
+    assert specified.count("the provider finds no such object") == 2

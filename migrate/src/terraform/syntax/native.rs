@@ -12,8 +12,8 @@ use serde_json::{Map, Value as Json, json};
 
 type Spans = HashMap<Vec<String>, Range<usize>>;
 
-/// Parses native syntax. The error is a line number.
-pub(crate) fn parse(text: &str) -> Result<Json, usize> {
+/// Parses native syntax.
+pub(crate) fn parse(text: &str) -> Result<Json, String> {
     terraform_syntax::parse(text).map(convert_body)
 }
 

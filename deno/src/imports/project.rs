@@ -3,6 +3,7 @@
 use std::io;
 use std::path::{Path, PathBuf};
 
+use denobridge_core::hinted::Hinted;
 use globset::GlobBuilder;
 use jsonc_parser::ParseOptions;
 use reqwest::Url;
@@ -105,6 +106,14 @@ impl Project {
     /// Returns a configuration file that Deno cannot parse because it starts with a byte order mark.
     pub fn config_with_bom(&self) -> Option<&Path> {
         self.config.iter().chain(&self.root_config).map(PathBuf::as_path).find(|file| has_byte_order_mark(file))
+    }
+
+    /// Explains Deno's "Unexpected token on line 1 column 1" for a configuration file that looks valid in an editor.
+    #[doc(hidden)]
+    pub fn encoding_error(&self) -> Option<Hinted> {
+        let file = self.config_with_bom()?;
+        let problem = format!("Deno cannot read {} because it starts with a byte order mark", file.display());
+        Some(Hinted::new(problem).or_hint("save the file as UTF-8 without one"))
     }
 
     /// Returns the `.npmrc` of the workspace root, or of the project if it is not in a workspace.

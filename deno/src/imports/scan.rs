@@ -134,7 +134,7 @@ fn read_without_comments(module: &Url) -> Option<String> {
     let bytes = std::fs::read(path).ok()?;
     let source = user_file::decode(bytes.clone()).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned());
 
-    Some(source.split_inclusive('\n').filter(|line| !is_comment_line(line)).collect())
+    Some(source.split_inclusive(['\n', '\r']).filter(|line| !is_comment_line(line)).collect())
 }
 
 fn is_comment_line(line: &str) -> bool {
@@ -151,7 +151,7 @@ fn is_comment_line(line: &str) -> bool {
 fn find_specifiers(code: &str) -> impl Iterator<Item = &str> {
     code.match_indices(['"', '\'', '`']).filter_map(|(start, quote)| {
         let (literal, _) = code[start + 1..].split_once(quote)?;
-        if literal.contains('\n') {
+        if literal.contains(['\n', '\r']) {
             return None;
         }
 

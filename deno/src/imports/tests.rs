@@ -56,6 +56,14 @@ fn all_specifiers_resolve_without_config() {
 }
 
 #[test]
+fn resolves_sdk_with_any_line_ending() {
+    for ending in ["\n", "\r\n", "\r"] {
+        let script = format!("// A comment.{ending}import '@denobridge/script-sdk';{ending}");
+        assert!(!import_flags(&[(SCRIPT_PATH, &script)]).unwrap().is_empty(), "{ending:?}");
+    }
+}
+
+#[test]
 fn resolves_sdk_in_utf16_script() {
     // ASCII text with a zero byte after each character is UTF-16.
     let script: String = "import '@denobridge/script-sdk';".chars().flat_map(|character| [character, '\0']).collect();

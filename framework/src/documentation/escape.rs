@@ -16,6 +16,16 @@ pub(super) fn escape_markdown(markdown: &str) -> String {
     }
 }
 
+/// Wraps `text` in a code span, with a fence that is longer than any run of backticks in the text.
+#[doc(hidden)]
+pub fn code_span(text: &str) -> String {
+    let longest_run = text.split(|character| character != '`').map(str::len).max().unwrap_or_default();
+    let fence = "`".repeat(longest_run + 1);
+    let padding = if longest_run == 0 { "" } else { " " };
+
+    format!("{fence}{padding}{text}{padding}{fence}")
+}
+
 fn find_html_tag(text: &str) -> Option<usize> {
     Parser::new(text).into_offset_iter().find_map(|(event, range)| match event {
         Event::Html(html) | Event::InlineHtml(html) if !matches!(html.trim(), "<br>" | "<br/>" | "<br />") => {

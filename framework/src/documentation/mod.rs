@@ -39,6 +39,8 @@ use denobridge_core::schema::{FunctionSignature, ProviderSchema, Schema};
 use denobridge_core::{Call, Provider};
 
 pub use self::error::{Error, Problem};
+#[doc(hidden)]
+pub use self::escape::code_span;
 pub use self::kind::PageKind;
 pub use self::output_dir::{check, write};
 pub use self::sources::Sources;

@@ -7,7 +7,7 @@ use denobridge_core::schema::{
     Annotations, Attribute, AttributeType, Block, IdentityAttribute, IdentitySchema, NestedBlock, Nesting,
 };
 
-use super::escape::escape_markdown;
+use super::escape::{code_span, escape_markdown};
 use super::types;
 
 const WRITE_ONLY_DOCS_URL: &str =
@@ -393,7 +393,7 @@ fn attribute_description(attribute: &Attribute, is_root: bool, is_resource: bool
 fn describe_annotations(annotations: &Annotations, attribute: &Attribute, is_resource: bool) -> Vec<String> {
     let literal = |value: &denobridge_core::cty::Value| {
         let json = json::to_json(value, &value.ty()).ok()?;
-        Some(format!("`{json}`"))
+        Some(code_span(&json.to_string()))
     };
     let ty = attribute.implied_type();
     let mut sentences = Vec::new();

@@ -163,3 +163,19 @@ fn ignores_windows_line_endings() {
     let sources = Sources::read(&dir.0).unwrap();
     assert_eq!(sources.get("examples/provider/provider.tf").unwrap().text, "a\nb\n");
 }
+
+#[test]
+fn default_with_backticks_stays_code() {
+    for default in ["plain", "a`b", "`<b>`", "a```b`"] {
+        let annotations = Annotations { default: Some(Value::string(default)), ..Annotations::default() };
+        let annotations = Some(Arc::new(annotations));
+        let quote = Attribute { optional: true, annotations, ..Attribute::new("quote", Type::String) };
+        let thing = Schema { version: 0, block: Block { attributes: vec![quote], ..Block::default() } };
+        let schema = ProviderSchema { resources: [("some_thing".into(), thing)].into(), ..ProviderSchema::default() };
+
+        let generated = Documentation::new("some", Arc::new(schema)).generate();
+        let expected = pulldown_cmark::Event::Code(format!("{default:?}").into());
+        let mut events = generated.pages.iter().flat_map(|page| pulldown_cmark::Parser::new(&page.text));
+        assert!(events.any(|event| event == expected), "{default}");
+    }
+}

@@ -4,6 +4,7 @@ use denobridge_core::cty::{PathStep, Type, Value, ValueKind, convert};
 use denobridge_core::schema::Nesting;
 
 use super::{FieldKind, ModelError, ModelProblem, ModelValue, Shape, ToValue};
+use crate::documentation::code_span;
 use crate::schema::{AttributeDefinition, BlockDefinition, NestedBlockDefinition};
 
 pub use super::field_checks::{
@@ -80,7 +81,7 @@ pub fn with_environment(mut definition: AttributeDefinition, variables: &[&str])
     if let Some(default) = definition.default.take()
         && !definition.sensitive
     {
-        text += &format!(", then to `{default:?}`");
+        text += &format!(", then to {}", code_span(&format!("{default:?}")));
     }
     text += if definition.required { ". Required if that is not set." } else { "." };
 

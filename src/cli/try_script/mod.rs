@@ -18,8 +18,12 @@ use std::path::Path;
 use std::process::ExitCode;
 use std::sync::Arc;
 
+use denobridge_core::Diagnostic;
 use denobridge_core::cty::Value;
+use denobridge_core::hinted::Hinted;
 use denobridge_core::url::redact_urls;
+use denobridge_deno::command::{ConfigurationFile, Location};
+use denobridge_deno::imports::Project;
 use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_framework::host::Host;
 use denobridge_scripts::generic::{RESOURCE, Runtime};
@@ -106,6 +110,10 @@ async fn run_with(
 impl TryContext<'_> {
     async fn execute(mut self) -> Result<bool, SetupError> {
         let arguments = self.arguments;
+        if let Some(error) = self.config_encoding_error() {
+            self.printer.diagnostic(&Diagnostic::warning("Invalid Deno configuration", error));
+        }
+
         if arguments.only == Some(InspectMode::Schema) {
             let outcome = self.load_schema().await?.outcome;
             self.printer.print_line(&schema::render_schema(&arguments.script, outcome)?);
@@ -146,6 +154,14 @@ impl TryContext<'_> {
             used_permissions::print(&self, recorder, &target, has_passed);
         }
         Ok(has_passed)
+    }
+
+    fn config_encoding_error(&self) -> Option<Hinted> {
+        let working_dir = std::env::current_dir().ok()?;
+        let location = Location::parse(&self.arguments.script, &working_dir).ok()?;
+        let configuration = ConfigurationFile::parse(self.inputs.launch.config_file.as_deref(), &working_dir).ok()?;
+
+        Project::find(&configuration, location.file().and_then(Path::parent)).encoding_error()
     }
 
     async fn load_schema(&self) -> Result<schema::ScriptSchemaResult, String> {

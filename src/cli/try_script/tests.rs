@@ -58,7 +58,10 @@ impl Fixture {
 
     async fn run_until(&self, stop: &CancellationToken, arguments: &[&str]) -> (bool, String) {
         let (script, deno) = (self.path("note.ts"), deno());
-        let fixed = ["try", &script, "--deno", deno.to_str().unwrap(), "--config-file", "/dev/null"];
+        let mut fixed = vec!["try", &script, "--deno", deno.to_str().unwrap()];
+        if !self.0.path().join("deno.json").exists() {
+            fixed.extend(["--config-file", "/dev/null"]);
+        }
         let arguments = TestCli::parse_from(fixed.iter().chain(arguments)).arguments;
         let shown = SharedBuffer::default();
         let printer = Arc::new(Printer::new(Box::new(shown.clone()), Style::PLAIN, arguments.verbosity()));
@@ -288,4 +291,19 @@ async fn undefined_method_is_shown_only_if_verbose() {
 
     let (_, shown) = fixture.run(&["--allow", "read,write", "--props", &props, "--verbose"]).await;
     assert!(shown.contains("modifyPlan is not implemented"), "{shown}");
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn explains_byte_order_mark_in_config() {
+    let fixture = Fixture::new();
+    let props = fixture.props("a", "one").to_string();
+
+    for (config, is_valid) in [(&b"{}"[..], true), (b"\xef\xbb\xbf{}", false), (b"\xff\xfe{\0}\0", false)] {
+        std::fs::write(fixture.path("deno.json"), config).unwrap();
+
+        let (has_passed, shown) = fixture.run(&["--plan", "--props", &props]).await;
+        assert_eq!(has_passed, is_valid, "{shown}");
+        assert_eq!(shown.contains("starts with a byte order mark"), !is_valid, "{shown}");
+    }
 }

@@ -109,11 +109,8 @@ impl Collector {
     }
 }
 
-/// Explains Deno's "Unexpected token on line 1 column 1" for a file that looks valid in an editor.
 fn warn_about_encoding(call: &Call, graph: &ModuleRoots<'_>, batch: &Batch) {
-    if let Some(file) = Project::find(graph.configuration, Some(&batch.dir)).config_with_bom() {
-        let problem = format!("Deno cannot read {} because it starts with a byte order mark", file.display());
-        let message = Hinted::new(problem).or_hint("save the file as UTF-8 without one");
+    if let Some(message) = Project::find(graph.configuration, Some(&batch.dir)).encoding_error() {
         call.log(LogLevel::Warn, "collect", &message.to_string());
     }
 }
@@ -136,6 +133,8 @@ enum StopReason {
     TimedOut,
     /// A report exceeded the size limit.
     TooLarge,
+    /// A report could not be parsed, usually because it is nested too deeply.
+    Unparsable(serde_json::Error),
 }
 
 /// A collector process that stopped early, with its results so far.
@@ -298,7 +297,7 @@ impl BatchFailure {
             let output = Box::new(output);
             return Err(match reason {
                 StopReason::TimedOut => CollectError::Late { place, limit, output },
-                StopReason::Exited | StopReason::TooLarge => CollectError::Ended { place, exit, output },
+                _ => CollectError::Ended { place, exit, output },
             });
         }
 
@@ -316,6 +315,9 @@ impl BatchFailure {
                 format!("{}; the script is blocking the event loop{}", timeout_message(limit), output.format_streams())
             }
             StopReason::TooLarge => format!("the `schema` response exceeds the limit of {MAX_SCHEMA_BYTES} bytes"),
+            StopReason::Unparsable(error) => Hinted::new(format!("failed to parse the `schema` response: {error}"))
+                .or_hint("if the schema is deeply nested, use at most 60 levels of objects, or 40 of lists of objects")
+                .to_string(),
         };
         outcomes.push(Outcome::Failed(message));
         Ok(outcomes)
@@ -380,10 +382,8 @@ impl<R: AsyncRead + Unpin> MessageReader<R> {
             while let Some(end) = self.rest.iter().position(|byte| *byte == b'\n') {
                 self.line.extend(self.rest.drain(..=end));
                 let line = std::mem::take(&mut self.line);
-                if let Some(json) = line.strip_prefix(self.mark.as_bytes())
-                    && let Ok(message) = serde_json::from_slice(json)
-                {
-                    return Ok(message);
+                if let Some(json) = line.strip_prefix(self.mark.as_bytes()) {
+                    return serde_json::from_slice(json).map_err(StopReason::Unparsable);
                 }
             }
 

@@ -55,12 +55,12 @@ fn skip_trivia(mut source: &str) -> &str {
     loop {
         source = source.trim_start();
 
-        let terminator = match source.get(..2) {
-            Some("//") => "\n",
-            Some("/*") => "*/",
+        let comment = match source.get(..2) {
+            Some("//") => source.split_once(['\n', '\r']),
+            Some("/*") => source[2..].split_once("*/"),
             _ => return source,
         };
-        source = source[2..].split_once(terminator).map_or("", |(_, rest)| rest);
+        source = comment.map_or("", |(_, rest)| rest);
     }
 }
 
@@ -74,6 +74,7 @@ mod tests {
             ("/* don't */ import x from \"./a.ts\"; // isn't", "./a.ts", false),
             ("export*from'./a.ts'", "./a.ts", false),
             ("import // why\n './a.ts'", "./a.ts", false),
+            ("import // why\r './a.ts'", "./a.ts", false),
             ("import(/* why */ './a.json', options)", "./a.json", false),
             ("import.defer('./a.ts')", "./a.ts", false),
             ("require('./a.cjs')", "./a.cjs", false),

@@ -395,3 +395,18 @@ async fn hints_name_the_library_or_variable() {
     assert!(expect_failure(&found[0]).contains(r#"await import("@acme/addon")"#), "{found:?}");
     assert!(expect_failure(&found[1]).contains("code that requires TOKEN into"), "{found:?}");
 }
+
+#[needs(deno)]
+#[tokio::test]
+async fn deep_schema_error_names_the_limit() {
+    let script = |levels: usize| {
+        let props = format!("{}{{}}{}", "{ properties: { a: ".repeat(levels), " } }".repeat(levels));
+        raw_script(&format!("{{ result: {{ kind: 'action', props: {props} }} }}"))
+    };
+    let fixture = CollectorFixture::new(&[("deep.ts", &script(200)), ("shallow.ts", &script(60))]);
+
+    let found = fixture.collect(&["deep.ts", "shallow.ts"]).await;
+    let message = expect_failure(&found[0]);
+    assert!(message.contains("recursion limit exceeded") && message.contains("at most 60 levels"), "{message}");
+    assert_eq!(expect_description(&found[1]).kind, Kind::Action);
+}

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::schema::{Annotations, Attribute, AttributeType};
 use denobridge_deno::lifecycle::Lifecycle;
+use denobridge_framework::documentation::code_span;
 use denobridge_framework::schema::{SchemaKind, is_reserved};
 use denobridge_sdk_gen::{ComponentKind, Edition, native};
 use serde_json::Value as Json;
@@ -251,7 +252,7 @@ impl AttributeLayout {
             Some(_) if attribute.sensitive || matches!(attribute.ty, AttributeType::Nested(_)) => {
                 "resets it".to_owned()
             }
-            Some(value) => format!("resets it to `{}`", values::to_json(value)),
+            Some(value) => format!("resets it to {}", code_span(&values::to_json(value).to_string())),
             None if self.edition < Edition::V3 || node.is_output || node.contains_resets() => return None,
             None => "does not reset it".to_owned(),
         };

@@ -1,10 +1,17 @@
 //! Flattens a schema: resolves references, merges `allOf` and extracts nullability.
 
+use std::cell::Cell;
+
+use denobridge_core::hinted::Hinted;
 use serde_json::{Map, Value as Json};
 
 use super::SchemaLocation;
 use crate::package::ProviderError;
 use crate::package::error::SchemaErrorKind;
+
+/// The maximum number of subschemas to merge for one document. An attribute takes two, or four with a `$ref`, so a
+/// provider needs several gigabytes for a type of this size.
+const MAX_MERGES: usize = 2_000_000;
 
 /// A schema without references.
 #[derive(Clone, Debug, Default)]
@@ -22,10 +29,16 @@ pub(super) struct FlatSchema {
 /// Flattens the schemas of one document.
 pub(super) struct SchemaDocument<'d> {
     /// The base for resolving references.
-    pub root: &'d Json,
+    root: &'d Json,
+    /// The number of subschemas merged so far. A definition counts once for each path that leads to it.
+    merges: Cell<usize>,
 }
 
-impl SchemaDocument<'_> {
+impl<'d> SchemaDocument<'d> {
+    pub(super) fn new(root: &'d Json) -> Self {
+        Self { root, merges: Cell::new(0) }
+    }
+
     /// Flattens `schema`. `followed` lists the enclosing references, to detect recursion.
     pub(super) fn flatten(
         &self,
@@ -51,6 +64,14 @@ impl SchemaDocument<'_> {
         flat: &mut FlatSchema,
         location: &SchemaLocation<'_>,
     ) -> Result<(), ProviderError> {
+        self.merges.set(self.merges.get() + 1);
+        if self.merges.get() > MAX_MERGES {
+            let reason =
+                Hinted::new("the type is too large to load, because each `$ref` is expanded wherever it is used")
+                    .or_hint("share fewer nested definitions, or declare part of the value as a free-form object");
+            return Err(location.error(SchemaErrorKind::Invalid(reason.to_string())));
+        }
+
         let keywords = match schema {
             Json::Bool(true) => return Ok(()),
             Json::Bool(false) => return Err(location.error(SchemaErrorKind::Never)),

@@ -8,6 +8,8 @@
 
 mod attributes;
 mod convert;
+#[cfg(test)]
+mod expansion_tests;
 mod flatten;
 mod paths;
 mod read;

@@ -1,6 +1,7 @@
 //! Parses JSON Schema into shapes and properties.
 
-use std::collections::BTreeMap;
+use std::cell::{Cell, RefCell};
+use std::collections::{BTreeMap, HashSet};
 use std::sync::Arc;
 
 use denobridge_core::cty::{Type, Value};
@@ -22,12 +23,17 @@ use crate::package::rules::{
 };
 use crate::package::sdk::EXACT_TYPES;
 
+/// The number of fields in the dynamic values of a document after which a repeated field is no longer expanded.
+///
+/// Such fields do not affect any type. Documentation and `x-renamed-from` use them, so small schemas keep all of them.
+const MAX_DYNAMIC_FIELDS: usize = 30_000;
+
 /// Reads the properties of an object schema.
 pub(in crate::package) fn read_object(
     schema: &Json,
     location: &SchemaLocation<'_>,
 ) -> Result<Vec<Property>, ProviderError> {
-    let reader = SchemaReader { document: SchemaDocument { root: schema } };
+    let reader = SchemaReader::new(schema);
     let flat = reader.document.flatten(schema, &[], location)?;
 
     let is_object = flat.keywords.get("type").is_none_or(|name| name == "object") && !flat.recursive;
@@ -56,7 +62,7 @@ pub(in crate::package) fn read_value(
     // A missing schema allows any value.
     let schema = if schema.is_null() { &Json::Bool(true) } else { schema };
 
-    let reader = SchemaReader { document: SchemaDocument { root: schema } };
+    let reader = SchemaReader::new(schema);
     let ParsedSchema { shape, mut metadata, nullable } = reader.read_schema(schema, &[], location)?;
     metadata.sensitive = reader.document.apply_marks(schema, &mut Shape::dynamic());
     Ok((shape, metadata, nullable))
@@ -64,6 +70,20 @@ pub(in crate::package) fn read_value(
 
 struct SchemaReader<'d> {
     document: SchemaDocument<'d>,
+    /// The number of fields read in dynamic values.
+    dynamic_fields: Cell<usize>,
+    /// The outermost union, tuple or collection that is being read.
+    container: RefCell<Option<Container>>,
+}
+
+/// A union, tuple or collection, which is dynamic as a whole if a part of it is.
+#[derive(Default)]
+struct Container {
+    /// The number of enclosing unions and tuples. One that has a field is dynamic.
+    unions: usize,
+    has_dynamic_field: bool,
+    /// The fields not to expand again.
+    expanded: HashSet<Json>,
 }
 
 struct ParsedSchema {
@@ -85,7 +105,11 @@ impl ParsedSchema {
     }
 }
 
-impl SchemaReader<'_> {
+impl<'d> SchemaReader<'d> {
+    fn new(root: &'d Json) -> Self {
+        Self { document: SchemaDocument::new(root), dynamic_fields: Cell::new(0), container: RefCell::new(None) }
+    }
+
     fn read_properties(
         &self,
         flat: &FlatSchema,
@@ -101,7 +125,7 @@ impl SchemaReader<'_> {
             let location = location.property(script);
             let terraform = snake_case(script).ok_or_else(|| location.error(SchemaErrorKind::Unnameable))?;
 
-            let ParsedSchema { shape, mut metadata, nullable } = self.read_schema(schema, &flat.followed, &location)?;
+            let ParsedSchema { shape, mut metadata, nullable } = self.read_field(schema, &flat.followed, &location)?;
             let shape = normalize_shape(shape, &mut metadata);
             let keywords = self.document.flatten(schema, &flat.followed, &location)?.keywords;
             metadata.default = read_default(keywords.get("default"), &shape, &location)?;
@@ -125,6 +149,64 @@ impl SchemaReader<'_> {
             });
         }
         Ok(properties)
+    }
+
+    /// Runs `read` for the contents of a container.
+    fn within_container<T>(&self, read: impl FnOnce() -> T) -> T {
+        if self.container.borrow().is_some() {
+            return read();
+        }
+
+        self.container.replace(Some(Container::default()));
+        let result = read();
+        self.container.take();
+        result
+    }
+
+    /// Runs `read` for the contents of a union or tuple.
+    fn within_union<T>(&self, read: impl FnOnce() -> T) -> T {
+        self.within_container(|| {
+            self.container.borrow_mut().get_or_insert_default().unions += 1;
+            let result = read();
+            self.container.borrow_mut().get_or_insert_default().unions -= 1;
+            result
+        })
+    }
+
+    /// Reads a property or a tuple element. Beyond [`MAX_DYNAMIC_FIELDS`], a repeated one is free-form.
+    fn read_field(
+        &self,
+        schema: &Json,
+        followed: &[String],
+        location: &SchemaLocation<'_>,
+    ) -> Result<ParsedSchema, ProviderError> {
+        let is_repeated = self.container.borrow().as_ref().is_some_and(|container| container.expanded.contains(schema));
+        if is_repeated {
+            let flat = self.document.flatten(schema, followed, location)?;
+            let metadata = read_metadata(&flat.keywords);
+            return Ok(ParsedSchema { shape: Shape::dynamic(), metadata, nullable: flat.nullable });
+        }
+
+        let field = self.read_schema(schema, followed, location)?;
+        if let Some(container) = self.container.borrow_mut().as_mut() {
+            self.count_field(container, schema, &field.shape);
+        }
+        Ok(field)
+    }
+
+    /// Counts a field that is part of a dynamic value, and records it as expanded once there are too many.
+    fn count_field(&self, container: &mut Container, schema: &Json, shape: &Shape) {
+        container.has_dynamic_field = container.has_dynamic_field || shape.contains_dynamic();
+        if container.unions == 0 && !container.has_dynamic_field {
+            return;
+        }
+
+        self.dynamic_fields.set(self.dynamic_fields.get() + 1);
+
+        let is_primitive = matches!(shape, Shape::String | Shape::Bool | Shape::Number { .. });
+        if self.dynamic_fields.get() > MAX_DYNAMIC_FIELDS && !is_primitive {
+            container.expanded.insert(schema.clone());
+        }
     }
 
     fn read_schema(
@@ -196,7 +278,7 @@ impl SchemaReader<'_> {
         // If the schema has an explicit type, `anyOf` and `oneOf` only constrain its values and do not form a union.
         let has_explicit_type = has_children || name.is_some_and(|name| name != "object");
         if !has_explicit_type && !branches.is_empty() {
-            return self.read_union(&branches, flat, metadata, location);
+            return self.within_union(|| self.read_union(&branches, flat, metadata, location));
         }
 
         match name {
@@ -260,7 +342,7 @@ impl SchemaReader<'_> {
             return Ok(Shape::free_form(Type::map(Type::Dynamic)));
         };
 
-        let element = self.read_schema(schema, &flat.followed, &location.elements())?;
+        let element = self.within_container(|| self.read_schema(schema, &flat.followed, &location.elements()))?;
         metadata.sensitive |= element.metadata.sensitive;
         element.record_element_type(metadata);
         Ok(Shape::Map(Box::new(element.shape)))
@@ -275,16 +357,18 @@ impl SchemaReader<'_> {
         if !flat.keywords.contains_key("prefixItems")
             && let Some(schema @ (Json::Object(_) | Json::Bool(true))) = flat.keywords.get("items")
         {
-            let element = self.read_schema(schema, &flat.followed, &location.elements())?;
+            let element = self.within_container(|| self.read_schema(schema, &flat.followed, &location.elements()))?;
             metadata.sensitive |= element.metadata.sensitive;
             element.record_element_type(metadata);
             return Ok(Shape::List(Box::new(element.shape)));
         }
 
         // A tuple or an untyped array becomes a dynamic value, which is sensitive if any of its elements is.
+        let items = array(&flat.keywords, "prefixItems").iter();
+        let elements = items.map(|schema| self.read_field(schema, &flat.followed, &location.elements()));
+
         let mut declared = Vec::new();
-        for schema in array(&flat.keywords, "prefixItems") {
-            let element = self.read_schema(schema, &flat.followed, &location.elements())?;
+        for element in self.within_union(|| elements.collect::<Result<Vec<_>, _>>())? {
             metadata.sensitive |= element.metadata.sensitive;
             declared.push(element.shape);
         }

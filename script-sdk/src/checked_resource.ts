@@ -17,6 +17,7 @@ import {
   hasError,
   isRecord,
 } from "./diagnostics.ts";
+import { warnAboutDroppedKeys } from "./dropped_keys.ts";
 import { exportWithFixes, type Fixes } from "./fixes.ts";
 import { toJsonSchema } from "./json_schema.ts";
 import { callUpdate, OPTIONAL_METHODS, registerWrapper } from "./lifecycle.ts";
@@ -290,6 +291,7 @@ class CheckedResource {
 
       const { issues } = await validateKnown(schema, nextInput, unknownPaths);
       await this.#rejectNewIssues(issues, nextInput, currentInput);
+      await warnAboutDroppedKeys(schema, nextInput, context);
     }
     if (!this.#methods.modifyPlan) return;
 

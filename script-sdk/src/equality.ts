@@ -200,28 +200,32 @@ function listTraits(
   if (isEmpty(value)) return [];
 
   const rules = [...inheritedRules, ...ownRules];
+  const presence: [string, string][] = side === "actual" && value
+    ? [[`${path}?`, "set"]]
+    : [];
+
   if (Array.isArray(value) && ownRules.includes("unordered")) {
     const elements = getElementTraits(schema, rules, value, side);
     const scalars = elements.map((traits) => traits.get(""));
-    if (scalars.includes(undefined)) return [];
+    if (scalars.includes(undefined)) return presence;
 
-    return [[`${path}[]`, JSON.stringify(scalars.sort())]];
+    return [[`${path}[]`, JSON.stringify(scalars.sort())], ...presence];
   }
 
   if (isContainer(value)) {
     const keys = new Set([...Object.keys(value), ...schema.fields]);
-    return [...keys].flatMap((key) => {
+    const traits = [...keys].flatMap((key) => {
       const child = getChild(value, key);
       const childPath = path + JSON.stringify(key);
       return listTraits(schema.child(key), rules, child, side, childPath);
     });
+
+    // An object may equal an unset value, but an array with elements cannot.
+    return Array.isArray(value) ? [...traits, ...presence] : traits;
   }
 
   const trait = getScalarTrait(rules, value);
-  if (trait === undefined) return [];
-
-  if (side === "expected" || !value) return [[path, trait]];
-  return [[path, trait], [`${path}?`, "set"]];
+  return trait === undefined ? [] : [[path, trait], ...presence];
 }
 
 /** Returns a string that all equal scalars share, if there is one. */

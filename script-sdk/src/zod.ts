@@ -14,6 +14,7 @@ import {
   type DatasourceProviderMethods,
 } from "./datasource.ts";
 import { isRecord } from "./diagnostics.ts";
+import { warnAboutDroppedKeys } from "./dropped_keys.ts";
 import {
   type EphemeralResourceOptions,
   EphemeralResourceProvider,
@@ -170,6 +171,8 @@ export class ZodDatasourceProvider<
     > = {
       async read(input, context) {
         const props = await parseProps(propsSchema, input);
+        await warnAboutDroppedKeys(propsSchema, input, context);
+
         const returned = await methods.read(props as Infer<TProps>, context);
         const result = await parseReturnedResult(
           returned,
@@ -234,6 +237,8 @@ export class ZodActionProvider<TProps extends Schema>
     const checkedMethods: typeof methods = {
       async invoke(input, progress, context) {
         const props = await parseProps(propsSchema, input);
+        await warnAboutDroppedKeys(propsSchema, input, context);
+
         return await methods.invoke(props as Infer<TProps>, progress, context);
       },
     };
@@ -307,6 +312,8 @@ function createCheckedEphemeral(
   const checked: AnyEphemeral = {
     async open(input, context) {
       const props = await parseProps(propsSchema, input);
+      await warnAboutDroppedKeys(propsSchema, input, context);
+
       const returned = await methods.open(props, context);
       const opened = await withParsedPrivateData(privateDataSchema, returned);
 

@@ -30,6 +30,9 @@ const SHAPES: Record<string, (index: number) => Json> = {
     [`option${index % 3}`]: 1,
   }),
   "variants": (index) => ({ [index % 2 ? "user" : "team"]: `n${index}` }),
+  "variants with lists": (index) => ({
+    [index % 2 ? "user" : "team"]: [`n${index}`],
+  }),
   "nested lists": (index) => ({
     hosts: [{ name: "a" }, { name: `h${index}` }],
   }),

@@ -15,6 +15,7 @@ import {
   type RestOptions,
 } from "../rest.ts";
 import { type FakeApi, fakeApi } from "./fake_api.ts";
+import { thing } from "./rest_support.ts";
 
 function client(
   { url }: FakeApi,
@@ -354,4 +355,38 @@ Deno.test("an error omits a token that the query encodes", async () => {
   await using server = fakeApi(({ path }) => reply(400, {}, { message: path }));
   const api = client(server, { auth: { token: "a b+~", query: "k" } });
   await rejects(api.get("/a"), /k=\(sensitive\)$/);
+});
+
+Deno.test("an invalid header is named without its value", async () => {
+  await using server = fakeApi(() => ({}));
+
+  for (const value of ["canary名前", "can\nary", "can\nary\n"]) {
+    const headers = { accept: "text/plain", "X-Name": value };
+    const auth = { token: value, header: "X-Name" };
+    const requests = [
+      () => client(server).get("/a", { headers }),
+      () => client(server, { headers }).get("/a"),
+      () => client(server, { auth }).get("/a"),
+      () => thing(server, { create: { headers } }).create(),
+    ];
+
+    for (const request of requests) {
+      const error = await request().catch((error) => error);
+      match(error.message, /header "X-Name" has invalid characters/);
+      doesNotMatch(Deno.inspect(error), /ary\b|canary/);
+    }
+  }
+
+  const headers = { "Authorization: canary": "" };
+  await rejects(client(server).get("/a", { headers }), {
+    message: "The name of a header has invalid characters",
+  });
+  deepEqual(server.take(), []);
+});
+
+Deno.test("a header is sent as Latin-1", async () => {
+  await using server = fakeApi(() => ({}));
+
+  await client(server).get("/a", { headers: { "X-Name": "Zoë\n" } });
+  equal(server.requests[0].headers.get("x-name"), "Zoë");
 });

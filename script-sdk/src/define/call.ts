@@ -27,6 +27,13 @@ export interface Call extends Omit<CallContext, "writeOnly"> {
    * ```ts ignore
    * const commit = await run("git", ["rev-parse", "HEAD"], { cwd: "app" });
    * ```
+   *
+   * Stdout is decoded as UTF-8, without a byte order mark. Above about 512 MiB,
+   * `run` stops the command and throws. Redirect a dump to a file instead:
+   *
+   * ```ts ignore
+   * await run("sh", ["-c", 'pg_dump "$1" > "$2"', "sh", database, file]);
+   * ```
    */
   run(
     program: string,
@@ -74,7 +81,7 @@ export function createCall<TContext extends CallContext, TFields>(
       const runOptions = { ...options, signal };
       const command = fake
         ? runFakeCommand(fake, program, args, runOptions)
-        : runCommand(program, args, runOptions, ownSignal, host);
+        : runCommand(program, args, runOptions, ownSignal, host, context.warn);
       if (isOwn) scope?.commands.add(command);
       context[watchCommand]?.(command, signal);
 

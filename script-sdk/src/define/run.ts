@@ -5,10 +5,11 @@
  */
 
 import { CommandError } from "../command_error.ts";
-import type { CommandHost } from "../context.ts";
+import type { CallContext, CommandHost } from "../context.ts";
 import { importNodeModule } from "../node_module.ts";
 import { BoundedOutput } from "./bounded_output.ts";
 import { CommandLog } from "./command_log.ts";
+import { CompleteOutput } from "./complete_output.ts";
 import { rejectUnknownNames } from "./mistakes.ts";
 import { MARKER_VARIABLE, stopOnAbort } from "./stop_command.ts";
 
@@ -24,7 +25,10 @@ export interface RunOptions {
   secret?: boolean;
   /** Shows both streams as they arrive, unless `secret` is set. */
   stream?: boolean;
-  /** Set to `false` to keep the final line break, as for a file's text. */
+  /**
+   * Set to `false` to keep the final line break, as for a file's text. `run`
+   * then warns if it replaces invalid UTF-8 or removes a byte order mark.
+   */
   trim?: boolean;
   /** Stops the command. Defaults to the call's signal. */
   signal?: AbortSignal;
@@ -43,7 +47,7 @@ export type FakeRun = (
 /** Collects the text of a stream. */
 interface Output {
   readonly text: string;
-  append(part: string): void;
+  append(part: string, bytes?: Uint8Array): void;
 }
 
 const OPTION_NAMES = [
@@ -66,6 +70,9 @@ const OWN_STOP_HINT =
   "hint: the script's own signal stopped the command. If that is expected, as for a tunnel, " +
   "write `run(…).catch((error) => { if (!error.wasStopped) throw error; })`";
 
+const EXACT_BYTES_HINT =
+  "hint: for the exact bytes, redirect the output to a file, or pipe it through `base64`";
+
 /**
  * Runs a program to its end, and returns its stdout. `callSignal` is the
  * default for `options.signal`.
@@ -75,7 +82,8 @@ export async function runCommand(
   args: readonly string[],
   options: RunOptions,
   callSignal: AbortSignal,
-  host?: CommandHost,
+  host: CommandHost | undefined,
+  warn: CallContext["warn"],
 ): Promise<string> {
   validateArguments(args, options);
 
@@ -94,24 +102,39 @@ export async function runCommand(
 
   const stdoutLog = stream ? createLog() : undefined;
 
+  const output = new CompleteOutput(program);
+  const { overflow } = output;
+  const signal = AbortSignal.any([options.signal ?? callSignal, overflow]);
+
   const result = Promise.all([
     child.status,
     // A signal that is aborted after the exit has not stopped the command.
     child.status.then(() => options.signal?.aborted ?? false),
-    readOutput(child.stdout, child.status, createCompleteOutput(), stdoutLog),
+    readOutput(child.stdout, child.status, output, stdoutLog),
     readOutput(child.stderr, child.status, new BoundedOutput(), createLog()),
   ]);
   const [status, wasStopped, stdout, stderr] = await stopOnAbort(
     { program, child, marker },
     result,
-    options.signal,
+    signal,
     host,
-  );
+  ).finally(() => overflow.throwIfAborted());
 
   // Many programs exit with 0 after a clean shutdown, without having finished.
-  if (status.success && !wasStopped) return trimOutput(stdout, options);
+  if (status.success && !wasStopped) {
+    // Other stdout is often a log that the script ignores.
+    if (options.trim === false && output.change) {
+      warn(
+        "Command output was changed",
+        `The stdout of \`${program}\` ${output.change}.\n\n${EXACT_BYTES_HINT}`,
+      );
+    }
+    return trimOutput(stdout, options);
+  }
 
-  if (!stream) createLog()?.write(`${stdout}\n`);
+  const failureLog = stream ? undefined : createLog();
+  failureLog?.write(stdout);
+  failureLog?.end();
 
   // The arguments may hold secrets that nothing has marked.
   const outcome = describeExit(status, wasStopped);
@@ -162,17 +185,6 @@ function describeExit(status: Deno.CommandStatus, wasStopped: boolean): string {
 
   const exit = `exited with code ${status.code}`;
   return wasStopped ? `was told to stop, and ${exit}` : exit;
-}
-
-/** Creates an output that stores all of its text. */
-function createCompleteOutput(): Output {
-  const output = {
-    text: "",
-    append(part: string): void {
-      output.text += part;
-    },
-  };
-  return output;
 }
 
 /** Returns the absolute path of `cwd`, which programs such as Make read from `PWD`. */
@@ -270,7 +282,7 @@ async function readText(
   while (true) {
     const { done, value } = await reader.read();
     const part = decoder.decode(value, { stream: !done });
-    output.append(part);
+    output.append(part, value);
     log?.write(part);
 
     if (done) {

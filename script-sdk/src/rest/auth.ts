@@ -12,6 +12,7 @@ import {
 } from "../connection.ts";
 import { type CallContext, reportSecret } from "../context.ts";
 import { NetworkError, RestError } from "./error.ts";
+import { setHeader } from "./headers.ts";
 import type { Json, RequestOptions } from "./options.ts";
 import { LimitError } from "./transport.ts";
 
@@ -188,7 +189,7 @@ export class Credentials {
     }
 
     const { value } = await tokenPromise;
-    headers.set("authorization", `Bearer ${value}`);
+    setHeader(headers, "authorization", `Bearer ${value}`);
     return () => this.#discard(tokenPromise);
   }
 
@@ -340,14 +341,14 @@ function applyToken(auth: TokenAuth, url: URL, headers: Headers): void {
   if (auth.cookie) {
     const cookie = `${auth.cookie}=${token}`;
     const others = headers.get("cookie");
-    headers.set("cookie", others ? `${others}; ${cookie}` : cookie);
+    setHeader(headers, "cookie", others ? `${others}; ${cookie}` : cookie);
     return;
   }
 
   const defaultScheme = auth.header ? "" : "Bearer";
   const scheme = auth.scheme ?? defaultScheme;
   const header = auth.header ?? "authorization";
-  headers.set(header, `${scheme} ${token}`);
+  setHeader(headers, header, `${scheme} ${token}`);
 }
 
 /** Builds the body of a token request, and its basic authentication if any. */

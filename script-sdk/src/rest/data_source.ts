@@ -7,6 +7,7 @@
 import type { CallContext } from "../context.ts";
 import { DatasourceProvider } from "../datasource.ts";
 import type { DescriptionOptions } from "../describe.ts";
+import { warnAboutDroppedKeys } from "../dropped_keys.ts";
 import { parseLeniently } from "../lenient.ts";
 import type { PlainObject } from "../provider.ts";
 import { type Infer, parseProps, type Schema } from "../schema.ts";
@@ -121,6 +122,8 @@ export class RestDataSource<TProps extends Schema, TResult extends Schema>
       context: CallContext,
     ): Promise<Infer<TResult>> {
       const parsed = await parseProps(props, input) as PlainObject;
+      await warnAboutDroppedKeys(props, input, context);
+
       const client = createClient(api, layout, context);
       const query = new Remote(layout, client, context, parsed);
 

@@ -7,6 +7,7 @@
 import { isRecord } from "../diagnostics.ts";
 import { jsonReplacer } from "../json_rpc.ts";
 import { ensureArray, isContainer, isEmpty } from "../values.ts";
+import { createHeaders } from "./headers.ts";
 import type { Encoding, RequestOptions } from "./options.ts";
 import type { Message } from "./transport.ts";
 
@@ -36,7 +37,7 @@ export function encodeBody(
   { body, encoding, headers: ownHeaders }: RequestOptions,
   jsonContentType = "application/json",
 ): Pick<Message, "headers" | "body"> {
-  const headers = new Headers(ownHeaders);
+  const headers = createHeaders(ownHeaders);
   if (body === undefined || encoding === "query") return { headers };
 
   const withType = (type: string, content: Message["body"]) => {

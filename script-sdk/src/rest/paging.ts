@@ -32,6 +32,9 @@ const LINK_START = /^(https?:\/)?[/?]/;
 /** The statuses with which servers reject a page that does not exist. */
 const OUT_OF_RANGE_STATUSES: readonly unknown[] = [400, 404, 416, 422];
 
+/** How many linked pages in a row may be empty or repeat an earlier page. */
+const MAX_STALE_PAGES = 10_000;
+
 /** A collection to iterate over. */
 export interface Listing {
   method: string;
@@ -181,12 +184,17 @@ async function requestNextNumberedPage(
 async function* iterateLinkedPages(listing: Listing): AsyncGenerator<Json> {
   const { paging } = listing;
   const visited = new Set<string>();
+  const seenPages = new Set<string>();
+  let stalePages = 0;
 
   let response = await requestPage(listing, undefined);
   const progress = startProgress(listing, response);
 
   while (true) {
     const pageItems = extractItems(response, listing);
+    const isNew = pageItems.length > 0 && await addPage(seenPages, pageItems);
+    stalePages = isNew ? 0 : stalePages + 1;
+
     yield* pageItems;
     progress.pagesRead++;
     progress.itemsRead += pageItems.length;
@@ -199,11 +207,42 @@ async function* iterateLinkedPages(listing: Listing): AsyncGenerator<Json> {
     }
     visited.add(String(next));
 
+    // Not an `IncompleteListing`, which callers retry or ignore.
+    if (stalePages >= MAX_STALE_PAGES) {
+      const count = MAX_STALE_PAGES.toLocaleString("en-US");
+      throw new Error(
+        `${progress.requestLabel} returned ${count} pages in a row that are empty or repeat an earlier page\n` +
+          "hint: check `paging.next` and `paging.parameter`. If the API also accepts page numbers or offsets, set `paging.style` to page or offset",
+      );
+    }
+
     response = await requestPage(listing, next).catch(rethrowWithoutStatus);
   }
 
   ensureAllReceived(progress);
   ensureNoPageFollows(listing, progress, response);
+}
+
+/**
+ * Adds a page to `seen`, and returns whether it is new. Stores only a checksum,
+ * so that a long listing does not stay in memory.
+ */
+async function addPage(seen: Set<string>, items: unknown[]): Promise<boolean> {
+  let json: string | undefined;
+  try {
+    json = toCanonicalJson(items);
+  } catch {
+    // A `paging.items` function can return values that JSON cannot hold.
+    return true;
+  }
+
+  const bytes = new TextEncoder().encode(json);
+  const digest = await crypto.subtle.digest("SHA-256", bytes);
+  const checksum = String.fromCharCode(...new Uint8Array(digest));
+  if (seen.has(checksum)) return false;
+
+  seen.add(checksum);
+  return true;
 }
 
 /** Throws if a page without a next link or cursor may not be the last one. */

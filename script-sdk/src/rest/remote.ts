@@ -23,6 +23,7 @@ import { IncompleteListing } from "./completeness.ts";
 import type { StepOptions, StepRequest } from "./definition.ts";
 import { acceptInvalidText, RestError } from "./error.ts";
 import { Fields } from "./fields.ts";
+import { createHeaders } from "./headers.ts";
 import type { Layout, StepName } from "./layout.ts";
 import type { Index, SharedListings } from "./listings.ts";
 import type { Json, RestResponse } from "./options.ts";
@@ -159,7 +160,7 @@ export class Remote {
   /** Sends the HTTP request of a step, and unwraps the response's object. */
   async #send(name: StepName, input: StepInput): Promise<StepResult> {
     const step = this.layout.getStep(name);
-    const headers = new Headers({ ...input.headers, ...step.headers });
+    const headers = createHeaders({ ...input.headers, ...step.headers });
     const isJsonPatch = step.mergePatch && step.encoding === undefined;
     if (isJsonPatch && !headers.has("content-type")) {
       headers.set("content-type", "application/merge-patch+json");

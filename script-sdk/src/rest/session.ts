@@ -16,6 +16,7 @@ import {
   NetworkError,
   RestError,
 } from "./error.ts";
+import { createHeaders, HeaderError } from "./headers.ts";
 import type {
   Json,
   Query,
@@ -405,6 +406,7 @@ export class Session {
       authenticated = await this.#authenticate(message, signal);
     } catch (error) {
       if (signal?.aborted) throw signal.reason;
+      if (error instanceof HeaderError) throw error;
       if (!(error instanceof TypeError)) throw error;
 
       // `Headers` quotes an invalid value, which may be a secret.
@@ -427,7 +429,7 @@ export class Session {
     const headers = new Headers({ accept: "application/json" });
 
     // Credentials override the API's headers, and the request's override both.
-    const configuredHeaders = new Headers(this.#getConfiguredHeaders(url));
+    const configuredHeaders = createHeaders(this.#getConfiguredHeaders(url));
     setHeaders(headers, configuredHeaders);
 
     let tokens: RenewableToken[] = [];

@@ -1,0 +1,75 @@
+// A map key that the schema library drops gets a warning.
+import { deepEqual } from "node:assert/strict";
+import { toStandardJsonSchema } from "@valibot/to-json-schema";
+import { z } from "@zod/zod";
+import * as v from "valibot";
+import {
+  type Schema,
+  ZodActionProvider,
+  ZodDatasourceProvider,
+  ZodEphemeralResourceProvider,
+} from "../mod.ts";
+import { defineApi, type Json, RestDataSource } from "../rest.ts";
+import { call } from "../testing.ts";
+import { sequence, thing } from "./rest_support.ts";
+
+const Empty = z.object({});
+const Tags = z.record(z.string(), z.string());
+const tags = { ["__proto__"]: "a", constructor: "b" };
+
+function getPaths(response: Json): unknown[] {
+  return (response?.diagnostics ?? []).map((it: Json) => it.propPath);
+}
+
+/** Plans a create, and returns the paths of the warnings. */
+async function plan(props: Schema, nextProps: Json): Promise<unknown[]> {
+  await using server = sequence({});
+
+  const params = { planType: "create", nextProps };
+  return getPaths(await thing(server, { props }).send("modifyPlan", params));
+}
+
+Deno.test("a plan warns about each dropped key", async () => {
+  const nested = z.object({ rules: z.array(z.object({ tags: Tags })) });
+  deepEqual(await plan(nested, { rules: [{ tags }] }), [
+    ["props", "rules", "0", "tags"],
+  ]);
+
+  const valibot = v.object({ tags: v.record(v.string(), v.string()) });
+  deepEqual(await plan(toStandardJsonSchema(valibot), { tags }), [
+    ["props", "tags"],
+    ["props", "tags"],
+  ]);
+});
+
+Deno.test("a key that arrives or is renamed is quiet", async () => {
+  const text = z.any().transform((value) => JSON.stringify(value));
+  const renamed = z.object({ prototype: z.string() })
+    .transform(({ prototype }) => ({ base: prototype }));
+  const prefixed = Tags.transform((map) => ({ label: map.prototype }));
+
+  const labels = { prototype: "true" };
+  deepEqual(await plan(z.object({ labels: prefixed }), { labels }), []);
+  deepEqual(await plan(z.object({ tags: z.any() }), { tags }), []);
+  deepEqual(await plan(z.object({ tags: text }), { tags }), []);
+  deepEqual(await plan(z.object({ a: renamed }), { a: { prototype: "" } }), []);
+});
+
+Deno.test("every other kind of script warns too", async () => {
+  await using server = sequence({ id: "1" });
+  const api = defineApi(() => ({ baseUrl: server.url }));
+  const props = z.object({ id: z.string(), tags: Tags });
+
+  const open = () => ({ result: {} });
+  const calls = [
+    ["read", new ZodDatasourceProvider(props, Empty, { read: () => ({}) })],
+    ["open", new ZodEphemeralResourceProvider(props, Empty, Empty, { open })],
+    ["invoke", new ZodActionProvider(props, { invoke() {} })],
+    ["read", new RestDataSource(api, { path: "/{id}", props, result: Empty })],
+  ] as const;
+
+  for (const [method, provider] of calls) {
+    const response = await call(provider, method, { props: { id: "1", tags } });
+    deepEqual(getPaths(response), [["props", "tags"]]);
+  }
+});

@@ -17,6 +17,11 @@ pub(crate) struct RestServer {
 impl RestServer {
     /// Starts a server that runs until the process exits.
     pub(crate) fn start() -> Result<Self> {
+        Self::start_with(|_| {})
+    }
+
+    /// Starts a server that applies `edit` to each object before storing it.
+    pub(crate) fn start_with(edit: fn(&mut Json)) -> Result<Self> {
         let listener = TcpListener::bind("127.0.0.1:0")?;
         let server = Self { url: format!("http://{}", listener.local_addr()?), sent: Arc::default() };
 
@@ -24,7 +29,7 @@ impl RestServer {
         std::thread::spawn(move || {
             let mut objects = Vec::new();
             for stream in listener.incoming().flatten() {
-                if let Err(error) = respond(&stream, &mut objects, &sent) {
+                if let Err(error) = respond(&stream, &mut objects, &sent, edit) {
                     eprintln!("the REST server failed to respond: {error}");
                 }
             }
@@ -38,7 +43,7 @@ impl RestServer {
     }
 }
 
-fn respond(mut stream: &TcpStream, objects: &mut Vec<String>, sent: &AtomicUsize) -> Result<()> {
+fn respond(mut stream: &TcpStream, objects: &mut Vec<String>, sent: &AtomicUsize, edit: fn(&mut Json)) -> Result<()> {
     let mut reader = BufReader::new(stream);
     let head: Vec<_> = reader.by_ref().lines().map_while(Result::ok).take_while(|line| !line.is_empty()).collect();
 
@@ -49,6 +54,7 @@ fn respond(mut stream: &TcpStream, objects: &mut Vec<String>, sent: &AtomicUsize
         let mut object: Json = serde_json::from_reader(reader.take(length.parse()?))?;
         id = Some(objects.len());
         object["id"] = json!(id);
+        edit(&mut object);
         objects.push(object.to_string());
     }
 

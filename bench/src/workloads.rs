@@ -9,6 +9,7 @@ mod framework;
 mod idle;
 mod import;
 mod integrations;
+mod lists;
 mod migrate;
 mod migrate_aws;
 mod openapi;
@@ -61,6 +62,8 @@ pub(crate) enum Workload {
     Review,
     /// Refreshing 1,000 REST resources of one collection, compared with 100.
     Rest,
+    /// Planning a masked and an unordered list of 5,000 elements, compared with 500.
+    Lists,
     /// Generating a package from 1 MB and 10 MB of OpenAPI, and planning 3 of its 200 resources.
     Openapi,
     /// 50 scripts under Pulumi, with and without the limit on Deno processes.
@@ -113,6 +116,7 @@ impl Workload {
             Self::Import => import::run(bench),
             Self::Review => review::run(bench),
             Self::Rest => rest::run(bench),
+            Self::Lists => lists::run(bench),
             Self::Openapi => openapi::run(bench),
             Self::Pool => pool::run(bench),
             Self::Readme => readme::run(bench),

@@ -19,12 +19,15 @@ const ROWS: &[(&str, &str, &str)] = &[
     ("Nesting of script", "scripts/src/client/values.rs core/src/limits.rs", "MAX_VALUE_DEPTH"),
     ("Nesting of a Pulumi", "pulumi/src/property_value/wire.rs", "MAX_NESTING"),
     ("Nesting of Pulumi", "pulumi/src/property_value/wire.rs", "MAX_RECORD_NESTING"),
+    ("Nesting of Terraform", "hosts/src/terraform_syntax.rs", "MAX_DEPTH"),
     ("Decimal places", "core/src/limits.rs", "MAX_NUMBER_DIGITS"),
     // `Number` allows six bits for each digit of the constant, which is about 1.8 decimal digits.
     ("Significant digits", "core/src/limits.rs", "MAX_NUMBER_DIGITS * 7400 / 4096"),
     ("Terraform message", "core/src/limits.rs", "MAX_MESSAGE_BYTES"),
     ("Pulumi message", "pulumi/src/server.rs", "MAX_MESSAGE_BYTES"),
     ("Script schema", "scripts/src/package/collect/process.rs", "MAX_SCHEMA_BYTES"),
+    ("Subschemas", "scripts/src/package/schema/flatten.rs", "MAX_MERGES"),
+    ("Empty or repeated", "script-sdk/src/rest/paging.ts", "MAX_STALE_PAGES"),
     ("Registry version", "registry/src/limits.rs", "MAX_DOCUMENT_BYTES"),
     ("Remote package", "scripts/src/package/remote.rs", "max_bytes"),
     ("Source files", "scripts/src/package/folder/discovery.rs", "MAX_FILES"),
@@ -131,8 +134,10 @@ fn evaluate(expression: &str, source: &str) -> f64 {
 
 /// Returns the value of a constant, or the first numeric initializer of a field.
 fn find_definition<'a>(name: &str, source: &'a str) -> Option<&'a str> {
-    if let Some((_, rest)) = source.split_once(&format!("const {name}: ")) {
-        let (_, value) = rest.split_once(" = ")?;
+    // A TypeScript constant has no type.
+    let start = source.find(&format!("const {name}: ")).or_else(|| source.find(&format!("const {name} = ")));
+    if let Some(start) = start {
+        let (_, value) = source[start..].split_once(" = ")?;
         return value.split(';').next();
     }
 

@@ -12,7 +12,7 @@
  * @module
  */
 
-import { disableConcurrencyByDefault } from "./src/server.ts";
+import { disableConcurrencyByDefault } from "./src/protocol/server.ts";
 
 disableConcurrencyByDefault();
 

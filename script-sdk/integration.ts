@@ -35,7 +35,7 @@
  */
 
 // Imported first, so that later imports cannot write to stdout.
-import "./src/console.ts";
+import "./src/runtime/console.ts";
 
 export type { Hook, HookEvents } from "./src/integration/hooks.ts";
 export { inspect, type Inspection } from "./src/integration/inspect.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 
-import { Connection, type Handler, RpcError } from "./src/json_rpc.ts";
+import { Connection, type Handler, RpcError } from "./src/protocol/json_rpc.ts";
 
 /** A stream that can be read and closed, such as `Deno.stdin`. */
 export interface CloseableReadable {

@@ -45,25 +45,25 @@
  */
 
 // Imported first, so that later imports cannot write to stdout.
-import "./src/console.ts";
+import "./src/runtime/console.ts";
 
-export * from "./src/action.ts";
-export { CommandError } from "./src/command_error.ts";
+export * from "./src/components/action.ts";
+export { CommandError } from "./src/errors/command_error.ts";
 export type { ProviderConfig } from "./src/config.ts";
 export {
   type Connection,
   connection,
   type ConnectionCall,
   type ConnectionDefinition,
-} from "./src/connection.ts";
+} from "./src/connection/connection.ts";
 export type {
   CallContext,
   CreateContext,
   PlanContext,
   ReadContext,
   UpdateContext,
-} from "./src/context.ts";
-export * from "./src/datasource.ts";
+} from "./src/components/context.ts";
+export * from "./src/components/datasource.ts";
 export * from "./src/define/action.ts";
 export type { Builder, ComponentOptions } from "./src/define/builder.ts";
 export type { Call, PropsCall } from "./src/define/call.ts";
@@ -84,15 +84,15 @@ export type {
   DescriptionOptions,
   FunctionDescription,
   ParameterDescription,
-} from "./src/describe.ts";
+} from "./src/protocol/describe.ts";
 export {
   type Diagnostic,
   type Diagnostics,
   DiagnosticsError,
-} from "./src/diagnostics.ts";
-export * from "./src/ephemeral_resource.ts";
-export * from "./src/function.ts";
-export { RpcError } from "./src/json_rpc.ts";
+} from "./src/errors/diagnostics.ts";
+export * from "./src/components/ephemeral_resource.ts";
+export * from "./src/components/function.ts";
+export { RpcError } from "./src/protocol/json_rpc.ts";
 export type {
   DescribingSchema,
   Equality,
@@ -100,10 +100,10 @@ export type {
   JsonSchemaKeywords,
   JsonType,
 } from "./src/json_schema.ts";
-export type { ObjectId } from "./src/object_id.ts";
-export { Provider, type ProviderOptions } from "./src/provider.ts";
-export * from "./src/resource.ts";
-export type { Infer, Schema } from "./src/schema.ts";
+export type { ObjectId } from "./src/results/object_id.ts";
+export { Provider, type ProviderOptions } from "./src/components/provider.ts";
+export * from "./src/components/resource.ts";
+export type { Infer, Schema } from "./src/schema/schema.ts";
 export * from "./src/version.ts";
-export * from "./src/zod.ts";
-export type { Fixes } from "./src/fixes.ts";
+export * from "./src/components/zod.ts";
+export type { Fixes } from "./src/components/fixes.ts";

@@ -23,7 +23,7 @@
  */
 
 // Imported first, so that later imports cannot write to stdout.
-import "./src/console.ts";
+import "./src/runtime/console.ts";
 
 export type {
   Auth,

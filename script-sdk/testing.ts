@@ -20,9 +20,9 @@
  * @module
  */
 
-import { closeConnections } from "./src/connection.ts";
-import { restoreConsole } from "./src/console.ts";
-import { disableServer } from "./src/server.ts";
+import { closeConnections } from "./src/connection/connection.ts";
+import { restoreConsole } from "./src/runtime/console.ts";
+import { disableServer } from "./src/protocol/server.ts";
 
 disableServer();
 restoreConsole();

@@ -1,4 +1,4 @@
-//! Corrections to a resource, in the format of `NAME.fixes.json`. `script-sdk/src/fixes.ts` reads the same format.
+//! Corrections to a resource, in the format of `NAME.fixes.json`. `script-sdk/src/components/fixes.ts` reads the same format.
 
 use std::collections::BTreeMap;
 use std::io;

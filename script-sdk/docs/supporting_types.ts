@@ -19,12 +19,12 @@ export type {
   WriteResult,
 } from "../src/define/resource_types.ts";
 export type { Condition } from "../src/define/wait.ts";
-export type { PlainObject } from "../src/provider.ts";
+export type { PlainObject } from "../src/components/provider.ts";
 export type {
   InferInput,
   Issue,
   SafeParseSchema,
   StandardResult,
   StandardSchema,
-} from "../src/schema.ts";
-export type { Awaitable } from "../src/wire.ts";
+} from "../src/schema/schema.ts";
+export type { Awaitable } from "../src/protocol/wire.ts";

@@ -5,17 +5,21 @@
  * @module
  */
 
-import { isRecord } from "./diagnostics.ts";
+import { isRecord } from "./errors/diagnostics.ts";
 import {
   copyExtensions,
   copySensitiveMarks,
   getExtensions,
-} from "./lost_keywords.ts";
-import type { Schema } from "./schema.ts";
-import { SchemaFunctions } from "./schema_functions.ts";
-import { copyTree, toArray, toRecord } from "./values.ts";
-import { getImpliedKeywords } from "./zod_keywords.ts";
-import { collectSchemas, getDefinition, getMetadata } from "./zod_structure.ts";
+} from "./schema/lost_keywords.ts";
+import type { Schema } from "./schema/schema.ts";
+import { SchemaFunctions } from "./schema/schema_functions.ts";
+import { copyTree, toArray, toRecord } from "./values/values.ts";
+import { getImpliedKeywords } from "./schema/zod_keywords.ts";
+import {
+  collectSchemas,
+  getDefinition,
+  getMetadata,
+} from "./schema/zod_structure.ts";
 
 /** The types of JSON Schema. */
 export type JsonType =

@@ -8,14 +8,14 @@
  * @module
  */
 
-import { reviveExactInteger } from "./json_rpc.ts";
+import { reviveExactInteger } from "./protocol/json_rpc.ts";
 import {
   describeHealth,
   interceptProviders,
   type Router,
   serve,
   type Served,
-} from "./server.ts";
+} from "./protocol/server.ts";
 
 /** Imports a script. */
 export type Loader = () => Promise<{ default?: unknown }>;

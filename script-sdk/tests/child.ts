@@ -1,5 +1,5 @@
 // A script as a child process, spoken to as the host speaks.
-import { lines } from "../src/lines.ts";
+import { lines } from "../src/protocol/lines.ts";
 
 export type Message = Record<string, unknown>;
 

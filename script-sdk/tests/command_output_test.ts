@@ -3,7 +3,7 @@ import { deepEqual, equal, match, ok } from "node:assert/strict";
 import { z } from "@zod/zod";
 import { action } from "../src/define/action.ts";
 import type { Call } from "../src/define/call.ts";
-import { isUnanswered } from "../src/unanswered.ts";
+import { isUnanswered } from "../src/errors/unanswered.ts";
 import { invoke } from "../testing.ts";
 
 const MAX_STRING_LENGTH = 2 ** 29 - 24;

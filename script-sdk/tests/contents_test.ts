@@ -1,7 +1,7 @@
 import { equal, notEqual } from "node:assert/strict";
 import { createHash } from "node:crypto";
 import { dirname } from "node:path";
-import { hashContents } from "../src/contents.ts";
+import { hashContents } from "../src/components/contents.ts";
 
 const SITE = { "index.html": "one", "css/main.css": "two" };
 

@@ -1,9 +1,9 @@
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { CommandError } from "../mod.ts";
 import "../testing.ts";
-import { createContext } from "../src/context.ts";
+import { createContext } from "../src/components/context.ts";
 import { createCall } from "../src/define/call.ts";
-import { isUnanswered } from "../src/unanswered.ts";
+import { isUnanswered } from "../src/errors/unanswered.ts";
 
 function startCall() {
   const controller = new AbortController();

@@ -7,7 +7,7 @@ import {
   type Provider,
   resource,
 } from "../mod.ts";
-import { getAtPath } from "../src/values.ts";
+import { getAtPath } from "../src/values/values.ts";
 import { call, resource as manage } from "../testing.ts";
 
 const Props = z.object({ name: z.string().trim() });

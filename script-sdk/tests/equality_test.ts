@@ -1,8 +1,8 @@
 // Runs the equality vectors that the plugin must pass too.
 import { deepEqual } from "node:assert/strict";
 import { Comparison } from "../src/rest/comparison.ts";
-import { SchemaCursor } from "../src/schema_cursor.ts";
-import { SchemaFunctions } from "../src/schema_functions.ts";
+import { SchemaCursor } from "../src/schema/schema_cursor.ts";
+import { SchemaFunctions } from "../src/schema/schema_functions.ts";
 import { Rules } from "../src/testing/rules.ts";
 import vectors from "./equality_vectors.json" with { type: "json" };
 

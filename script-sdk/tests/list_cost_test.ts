@@ -2,13 +2,13 @@
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { z } from "@zod/zod";
 import type { Json } from "../rest.ts";
-import { toInput } from "../src/lenient.ts";
+import { toInput } from "../src/schema/lenient.ts";
 import { Comparison } from "../src/rest/comparison.ts";
 import { findCounterparts } from "../src/rest/counterparts.ts";
 import { isNoDrift } from "../src/rest/drift.ts";
 import { unmask } from "../src/rest/masks.ts";
-import { SchemaCursor } from "../src/schema_cursor.ts";
-import { SchemaFunctions } from "../src/schema_functions.ts";
+import { SchemaCursor } from "../src/schema/schema_cursor.ts";
+import { SchemaFunctions } from "../src/schema/schema_functions.ts";
 import { Rules } from "../src/testing/rules.ts";
 import { sequence, thing } from "./rest_support.ts";
 

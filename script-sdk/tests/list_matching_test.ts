@@ -1,7 +1,7 @@
 // The indexed matchers of list elements choose the same pairs as the plain ones.
 import { deepEqual, equal } from "node:assert/strict";
 import type { Json } from "../rest.ts";
-import { getElementTraits, pairElements } from "../src/equality.ts";
+import { getElementTraits, pairElements } from "../src/values/equality.ts";
 import { Comparison } from "../src/rest/comparison.ts";
 import { findCounterparts } from "../src/rest/counterparts.ts";
 import {
@@ -10,14 +10,14 @@ import {
   isUnsetOnBothSides,
 } from "../src/rest/drift.ts";
 import { findPartners } from "../src/rest/masks.ts";
-import { SchemaCursor } from "../src/schema_cursor.ts";
-import { SchemaFunctions } from "../src/schema_functions.ts";
+import { SchemaCursor } from "../src/schema/schema_cursor.ts";
+import { SchemaFunctions } from "../src/schema/schema_functions.ts";
 import { Rules } from "../src/testing/rules.ts";
 import {
   createElementFinder,
   getChildCounterpart,
-} from "../src/translation.ts";
-import { isContainer, isSameJson, mapValues } from "../src/values.ts";
+} from "../src/values/translation.ts";
+import { isContainer, isSameJson, mapValues } from "../src/values/values.ts";
 import * as plainCounterparts from "./plain_matchers/counterparts.ts";
 import * as plainEquality from "./plain_matchers/equality.ts";
 import * as plainMasks from "./plain_matchers/masks.ts";

@@ -6,7 +6,7 @@ import { type } from "arktype";
 import * as v from "valibot";
 import type { Schema } from "../mod.ts";
 import { toJsonSchema } from "../src/json_schema.ts";
-import { SchemaCursor } from "../src/schema_cursor.ts";
+import { SchemaCursor } from "../src/schema/schema_cursor.ts";
 
 const MARK = { "x-sensitive": true, description: "A secret." };
 

@@ -2,7 +2,7 @@
 import { deepEqual, equal, match } from "node:assert/strict";
 import { z } from "@zod/zod";
 import { resource, ResourceProvider, ZodResourceProvider } from "../mod.ts";
-import type { Diagnostic } from "../src/diagnostics.ts";
+import type { Diagnostic } from "../src/errors/diagnostics.ts";
 import { call, resource as underTest } from "../testing.ts";
 
 const Props = z.object({});

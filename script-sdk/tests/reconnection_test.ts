@@ -7,7 +7,7 @@ import {
 } from "node:assert/strict";
 import { type Connection, connection } from "../mod.ts";
 import { defineApi } from "../rest.ts";
-import { createContext, fakeRun } from "../src/context.ts";
+import { createContext, fakeRun } from "../src/components/context.ts";
 import { createCall } from "../src/define/call.ts";
 import { closeConnections } from "../testing.ts";
 import { Child } from "./child.ts";

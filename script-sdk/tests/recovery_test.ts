@@ -1,9 +1,9 @@
 import { deepEqual, equal, ok, rejects } from "node:assert/strict";
 import { resource, ResourceProvider } from "../mod.ts";
 import "../testing.ts";
-import { withCreateGrace } from "../src/create_grace.ts";
-import { dispatch, lifecycle } from "../src/provider.ts";
-import { isUnanswered } from "../src/unanswered.ts";
+import { withCreateGrace } from "../src/runtime/create_grace.ts";
+import { dispatch, lifecycle } from "../src/components/provider.ts";
+import { isUnanswered } from "../src/errors/unanswered.ts";
 
 const caller = {
   signal: new AbortController().signal,

@@ -10,7 +10,11 @@ import {
   resource,
   ResourceProvider,
 } from "../mod.ts";
-import { type ResultName, type ResultRule, RESULTS } from "../src/results.ts";
+import {
+  type ResultName,
+  type ResultRule,
+  RESULTS,
+} from "../src/results/results.ts";
 import { call } from "../testing.ts";
 
 const Props = z.object({});

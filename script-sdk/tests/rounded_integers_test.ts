@@ -1,5 +1,5 @@
 import { deepEqual, match } from "node:assert/strict";
-import { roundingWarnings } from "../src/rounded_integers.ts";
+import { roundingWarnings } from "../src/protocol/rounded_integers.ts";
 import { Child } from "./child.ts";
 
 /** Returns the paths that cause a warning, for params in JSON. */

@@ -1,5 +1,5 @@
 import { deepEqual } from "node:assert/strict";
-import { getCauses } from "../src/thrown.ts";
+import { getCauses } from "../src/errors/thrown.ts";
 
 Deno.test("omits causes that explain nothing", () => {
   const describe = (cause: unknown): string[] =>

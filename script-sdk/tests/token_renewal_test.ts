@@ -1,6 +1,6 @@
 // Failed renewals of a token that is a connection.
 import { equal, rejects } from "node:assert/strict";
-import { closeConnections, connection } from "../src/connection.ts";
+import { closeConnections, connection } from "../src/connection/connection.ts";
 import { defineApi, RestClient } from "../rest.ts";
 import { fakeApi } from "./fake_api.ts";
 import { sequence } from "./rest_support.ts";

@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { Infer, Schema } from "../schema.ts";
-import { ZodActionProvider } from "../zod.ts";
+import type { Infer, Schema } from "../schema/schema.ts";
+import { ZodActionProvider } from "../components/zod.ts";
 import {
   type Builder,
   type ComponentOptions,

@@ -4,10 +4,10 @@
  * @module
  */
 
-import type { DescriptionOptions } from "../describe.ts";
-import { COMPONENT_OPTIONS } from "../known_options.ts";
-import type { Provider } from "../provider.ts";
-import { type Infer, type InferInput, isSchema } from "../schema.ts";
+import type { DescriptionOptions } from "../protocol/describe.ts";
+import { COMPONENT_OPTIONS } from "../components/known_options.ts";
+import type { Provider } from "../components/provider.ts";
+import { type Infer, type InferInput, isSchema } from "../schema/schema.ts";
 import { rejectUnknownNames } from "./mistakes.ts";
 
 /** The options of every kind of component. */

@@ -12,7 +12,7 @@ import {
   pendingCommands,
   reportSecret,
   watchCommand,
-} from "../context.ts";
+} from "../components/context.ts";
 import { runCommand, runFakeCommand, type RunOptions } from "./run.ts";
 import { type Condition, waitFor, type WaitOptions } from "./wait.ts";
 import { getScope } from "./wait_scope.ts";

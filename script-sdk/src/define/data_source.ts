@@ -4,10 +4,10 @@
  * @module
  */
 
-import { rejectInvalidResult } from "../results.ts";
-import type { Infer, Schema } from "../schema.ts";
-import type { Awaitable } from "../wire.ts";
-import { ZodDatasourceProvider } from "../zod.ts";
+import { rejectInvalidResult } from "../results/results.ts";
+import type { Infer, Schema } from "../schema/schema.ts";
+import type { Awaitable } from "../protocol/wire.ts";
+import { ZodDatasourceProvider } from "../components/zod.ts";
 import {
   type Builder,
   type ComponentOptions,

@@ -7,10 +7,10 @@
 import type {
   EphemeralResourceProviderMethods,
   Lease,
-} from "../ephemeral_resource.ts";
-import type { Infer, Schema } from "../schema.ts";
-import type { Awaitable } from "../wire.ts";
-import { ZodEphemeralResourceProvider } from "../zod.ts";
+} from "../components/ephemeral_resource.ts";
+import type { Infer, Schema } from "../schema/schema.ts";
+import type { Awaitable } from "../protocol/wire.ts";
+import { ZodEphemeralResourceProvider } from "../components/zod.ts";
 import {
   type Builder,
   type ComponentNames,

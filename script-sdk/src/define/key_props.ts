@@ -4,12 +4,16 @@
  * @module
  */
 
-import { exportWithFixes, type Fixes } from "../fixes.ts";
+import { exportWithFixes, type Fixes } from "../components/fixes.ts";
 import { exportValibotTransforms } from "../json_schema.ts";
-import type { Schema } from "../schema.ts";
-import { SchemaCursor } from "../schema_cursor.ts";
-import { getChild } from "../values.ts";
-import { collectSchemas, getDefinition, unwrap } from "../zod_structure.ts";
+import type { Schema } from "../schema/schema.ts";
+import { SchemaCursor } from "../schema/schema_cursor.ts";
+import { getChild } from "../values/values.ts";
+import {
+  collectSchemas,
+  getDefinition,
+  unwrap,
+} from "../schema/zod_structure.ts";
 import { getPlaceholders, KeyTemplate, type Part } from "./key_template.ts";
 
 const PART_TYPES: Record<string, Part["type"] | undefined> = {

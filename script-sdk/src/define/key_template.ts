@@ -5,7 +5,7 @@
  * @module
  */
 
-import { getChild } from "../values.ts";
+import { getChild } from "../values/values.ts";
 
 /** The values of the props that name an object. */
 export type Key = Record<string, unknown>;

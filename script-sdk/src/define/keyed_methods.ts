@@ -4,12 +4,17 @@
  * @module
  */
 
-import { commandHost, interruption, isTrial, rawRequest } from "../context.ts";
-import { KEY_PROPS } from "../describe.ts";
-import { DiagnosticsError, isRecord } from "../diagnostics.ts";
-import { normalizeId, type ObjectId } from "../object_id.ts";
-import { rejectInvalidResult, warnOnce } from "../results.ts";
-import { getChild, isSameJson, toRecord } from "../values.ts";
+import {
+  commandHost,
+  interruption,
+  isTrial,
+  rawRequest,
+} from "../components/context.ts";
+import { KEY_PROPS } from "../protocol/describe.ts";
+import { DiagnosticsError, isRecord } from "../errors/diagnostics.ts";
+import { normalizeId, type ObjectId } from "../results/object_id.ts";
+import { rejectInvalidResult, warnOnce } from "../results/results.ts";
+import { getChild, isSameJson, toRecord } from "../values/values.ts";
 import type { Call, PropsCall } from "./call.ts";
 import { fill, type Key, type KeyTemplate } from "./key_template.ts";
 import type { KeyedCall, KeyedResourceDefinition } from "./keyed_types.ts";

@@ -4,9 +4,9 @@
  * @module
  */
 
-import type { ObjectId } from "../object_id.ts";
-import type { ListItem } from "../resource.ts";
-import type { Awaitable } from "../wire.ts";
+import type { ObjectId } from "../results/object_id.ts";
+import type { ListItem } from "../components/resource.ts";
+import type { Awaitable } from "../protocol/wire.ts";
 import type { PropsCall } from "./call.ts";
 import type {
   Exact,

@@ -4,10 +4,13 @@
  * @module
  */
 
-import { KEY_PROPS } from "../describe.ts";
-import { facts, lifecycle } from "../provider.ts";
-import type { Infer, Schema } from "../schema.ts";
-import { type ZodResourceOptions, ZodResourceProvider } from "../zod.ts";
+import { KEY_PROPS } from "../protocol/describe.ts";
+import { facts, lifecycle } from "../components/provider.ts";
+import type { Infer, Schema } from "../schema/schema.ts";
+import {
+  type ZodResourceOptions,
+  ZodResourceProvider,
+} from "../components/zod.ts";
 import {
   type ComponentNames,
   type ComponentOptions,

@@ -8,12 +8,12 @@ import {
   type AnyResource,
   RANDOM_ID,
   STORED_STATE,
-} from "../checked_resource.ts";
-import type { CallContext } from "../context.ts";
-import { normalizeId, type ObjectId } from "../object_id.ts";
-import { checkResult, rejectInvalidResult } from "../results.ts";
-import { reportIdOnError } from "../storable.ts";
-import { toRecord } from "../values.ts";
+} from "../components/checked_resource.ts";
+import type { CallContext } from "../components/context.ts";
+import { normalizeId, type ObjectId } from "../results/object_id.ts";
+import { checkResult, rejectInvalidResult } from "../results/results.ts";
+import { reportIdOnError } from "../results/storable.ts";
+import { toRecord } from "../values/values.ts";
 import { createCall } from "./call.ts";
 import { throwReturnedErrors } from "./mistakes.ts";
 import type { ResourceDefinition } from "./resource_types.ts";

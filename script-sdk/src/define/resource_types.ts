@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { CreateContext, PlanContext } from "../context.ts";
-import type { ObjectId } from "../object_id.ts";
+import type { CreateContext, PlanContext } from "../components/context.ts";
+import type { ObjectId } from "../results/object_id.ts";
 import type {
   FindResult,
   ListItem,
@@ -13,8 +13,8 @@ import type {
   PlanChanges,
   PlanType,
   Subset,
-} from "../resource.ts";
-import type { Awaitable } from "../wire.ts";
+} from "../components/resource.ts";
+import type { Awaitable } from "../protocol/wire.ts";
 import type { Call, PropsCall } from "./call.ts";
 
 /** Props as they are stored, without the write-only ones. */

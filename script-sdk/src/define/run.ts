@@ -4,9 +4,9 @@
  * @module
  */
 
-import { CommandError } from "../command_error.ts";
-import type { CallContext, CommandHost } from "../context.ts";
-import { importNodeModule } from "../node_module.ts";
+import { CommandError } from "../errors/command_error.ts";
+import type { CallContext, CommandHost } from "../components/context.ts";
+import { importNodeModule } from "../runtime/node_module.ts";
 import { BoundedOutput } from "./bounded_output.ts";
 import { CommandLog } from "./command_log.ts";
 import { CompleteOutput } from "./complete_output.ts";

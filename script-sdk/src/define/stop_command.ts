@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { CommandHost } from "../context.ts";
-import { InterruptedError } from "../json_rpc.ts";
+import type { CommandHost } from "../components/context.ts";
+import { InterruptedError } from "../protocol/json_rpc.ts";
 
 /** The variable by which the host finds all processes of a command. */
 export const MARKER_VARIABLE = "DENOBRIDGE_COMMAND_ID";

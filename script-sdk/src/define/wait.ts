@@ -4,11 +4,11 @@
  * @module
  */
 
-import { type CallContext, interruption } from "../context.ts";
-import { describeDenial } from "../denials.ts";
-import { DiagnosticsError } from "../diagnostics.ts";
-import { InterruptedError } from "../json_rpc.ts";
-import type { Awaitable } from "../wire.ts";
+import { type CallContext, interruption } from "../components/context.ts";
+import { describeDenial } from "../errors/denials.ts";
+import { DiagnosticsError } from "../errors/diagnostics.ts";
+import { InterruptedError } from "../protocol/json_rpc.ts";
+import type { Awaitable } from "../protocol/wire.ts";
 import { ConnectionCycleError, rejectUnknownNames } from "./mistakes.ts";
 import { getScope, runInScope, type WaitScope } from "./wait_scope.ts";
 

@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { Session } from "../connection_session.ts";
-import { importNodeModule } from "../node_module.ts";
+import type { Session } from "../connection/connection_session.ts";
+import { importNodeModule } from "../runtime/node_module.ts";
 
 /** A running `waitFor`. */
 export interface WaitScope {

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { toRecord } from "../values.ts";
+import { toRecord } from "../values/values.ts";
 import type { InstanceEvent, StageComplete } from "./messages.ts";
 import {
   findUnnamedElements,

@@ -4,12 +4,12 @@
  * @module
  */
 
-import { Connection, type Handler, RpcError } from "../json_rpc.ts";
-import { serveWhenLoaded, shutDown } from "../server.ts";
-import { getMessage } from "../thrown.ts";
-import { toRecord } from "../values.ts";
+import { Connection, type Handler, RpcError } from "../protocol/json_rpc.ts";
+import { serveWhenLoaded, shutDown } from "../protocol/server.ts";
+import { getMessage } from "../errors/thrown.ts";
+import { toRecord } from "../values/values.ts";
 import { DENOBRIDGE_VERSION } from "../version.ts";
-import type { Awaitable } from "../wire.ts";
+import type { Awaitable } from "../protocol/wire.ts";
 import { WatchedEvent } from "./blind_spots.ts";
 import { type Hook, type HookEvents, methods } from "./hooks.ts";
 import type { Action, Initialize, Result, ShutdownReason } from "./messages.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { toRecord } from "../values.ts";
+import { toRecord } from "../values/values.ts";
 
 /** The step for a set element that the event omits, written as `[]`. */
 export const OMITTED_ELEMENT: unique symbol = Symbol("omitted element");

@@ -9,8 +9,8 @@ import {
   getSession,
   isConnection,
   reopen,
-} from "../connection.ts";
-import { type CallContext, reportSecret } from "../context.ts";
+} from "../connection/connection.ts";
+import { type CallContext, reportSecret } from "../components/context.ts";
 import { NetworkError, RestError } from "./error.ts";
 import { setHeader } from "./headers.ts";
 import type { Json, RequestOptions } from "./options.ts";

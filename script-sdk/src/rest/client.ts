@@ -5,8 +5,8 @@
  */
 
 import type { ProviderConfig } from "../config.ts";
-import type { CallContext } from "../context.ts";
-import { getChild } from "../values.ts";
+import type { CallContext } from "../components/context.ts";
+import { getChild } from "../values/values.ts";
 import { acceptInvalidText, describeRequest, RestError } from "./error.ts";
 import type {
   Json,

@@ -5,18 +5,18 @@
  * @module
  */
 
-import { isRecord } from "../diagnostics.ts";
-import type { Traits } from "../element_index.ts";
+import { isRecord } from "../errors/diagnostics.ts";
+import type { Traits } from "../values/element_index.ts";
 import {
   areEquivalent,
   differsInPresence,
   getElementTraits,
   pairElements,
   type Side,
-} from "../equality.ts";
-import type { SchemaCursor } from "../schema_cursor.ts";
-import type { SchemaFunctions } from "../schema_functions.ts";
-import { collectKeys, getChild, isContainer } from "../values.ts";
+} from "../values/equality.ts";
+import type { SchemaCursor } from "../schema/schema_cursor.ts";
+import type { SchemaFunctions } from "../schema/schema_functions.ts";
+import { collectKeys, getChild, isContainer } from "../values/values.ts";
 
 /** Two values at the same position. */
 export interface Pair {

@@ -7,8 +7,8 @@
  * @module
  */
 
-import { isRecord } from "../diagnostics.ts";
-import { getField } from "../values.ts";
+import { isRecord } from "../errors/diagnostics.ts";
+import { getField } from "../values/values.ts";
 import type { Paging, RestResponse } from "./options.ts";
 
 /** How many levels of nested objects are searched for paging fields. */

@@ -4,17 +4,17 @@
  * @module
  */
 
-import { isRecord } from "../diagnostics.ts";
-import type { PlainObject } from "../provider.ts";
-import type { SchemaCursor } from "../schema_cursor.ts";
-import { getMessage } from "../thrown.ts";
+import { isRecord } from "../errors/diagnostics.ts";
+import type { PlainObject } from "../components/provider.ts";
+import type { SchemaCursor } from "../schema/schema_cursor.ts";
+import { getMessage } from "../errors/thrown.ts";
 import {
   getChild,
   isEmpty,
   isSameJson,
   mapValues,
   toCanonicalJson,
-} from "../values.ts";
+} from "../values/values.ts";
 import { getSecrets } from "./client.ts";
 import { extractProps, lacksOutputs } from "./conversion.ts";
 import type { Remote } from "./remote.ts";

@@ -4,17 +4,17 @@
  * @module
  */
 
-import { isRecord } from "../diagnostics.ts";
-import type { PlainObject } from "../provider.ts";
-import type { SchemaCursor } from "../schema_cursor.ts";
+import { isRecord } from "../errors/diagnostics.ts";
+import type { PlainObject } from "../components/provider.ts";
+import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import {
   getChild,
   getField,
   isContainer,
   isEmpty,
   toRecord,
-} from "../values.ts";
-import { omitUndefined } from "../wire.ts";
+} from "../values/values.ts";
+import { omitUndefined } from "../protocol/wire.ts";
 import {
   coerceScalar,
   type Fields,

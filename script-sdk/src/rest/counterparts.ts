@@ -5,14 +5,14 @@
  * @module
  */
 
-import { ElementIndex, type Traits } from "../element_index.ts";
+import { ElementIndex, type Traits } from "../values/element_index.ts";
 import {
   getChild,
   getOrCreate,
   isContainer,
   toArray,
   toCanonicalJson,
-} from "../values.ts";
+} from "../values/values.ts";
 
 /** The unmatched elements that have the same values as some equal items. */
 interface Candidates {

@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { CreateContext } from "../context.ts";
-import { isRecord } from "../diagnostics.ts";
+import type { CreateContext } from "../components/context.ts";
+import { isRecord } from "../errors/diagnostics.ts";
 import {
   type JobStatus,
   needsFinalRead,

@@ -4,14 +4,14 @@
  * @module
  */
 
-import type { CallContext } from "../context.ts";
-import { DatasourceProvider } from "../datasource.ts";
-import type { DescriptionOptions } from "../describe.ts";
-import { warnAboutDroppedKeys } from "../dropped_keys.ts";
-import { parseLeniently } from "../lenient.ts";
-import type { PlainObject } from "../provider.ts";
-import { type Infer, parseProps, type Schema } from "../schema.ts";
-import { omitUndefined } from "../wire.ts";
+import type { CallContext } from "../components/context.ts";
+import { DatasourceProvider } from "../components/datasource.ts";
+import type { DescriptionOptions } from "../protocol/describe.ts";
+import { warnAboutDroppedKeys } from "../schema/dropped_keys.ts";
+import { parseLeniently } from "../schema/lenient.ts";
+import type { PlainObject } from "../components/provider.ts";
+import { type Infer, parseProps, type Schema } from "../schema/schema.ts";
+import { omitUndefined } from "../protocol/wire.ts";
 import type { Api } from "./client.ts";
 import { readOutputs } from "./conversion.ts";
 import type { RestDefinition } from "./definition.ts";

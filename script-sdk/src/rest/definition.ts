@@ -4,10 +4,10 @@
  * @module
  */
 
-import type { CallContext } from "../context.ts";
-import type { ResourceProviderMethods } from "../resource.ts";
-import type { Infer, Schema } from "../schema.ts";
-import type { StateOf, ZodResourceOptions } from "../zod.ts";
+import type { CallContext } from "../components/context.ts";
+import type { ResourceProviderMethods } from "../components/resource.ts";
+import type { Infer, Schema } from "../schema/schema.ts";
+import type { StateOf, ZodResourceOptions } from "../components/zod.ts";
 import type { RestClient } from "./client.ts";
 import type {
   Encoding,

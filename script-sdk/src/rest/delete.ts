@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { PlainObject } from "../provider.ts";
-import { getMessage } from "../thrown.ts";
+import type { PlainObject } from "../components/provider.ts";
+import { getMessage } from "../errors/thrown.ts";
 import { IncompleteListing } from "./completeness.ts";
 import { pollBriefly } from "./confirmation.ts";
 import { createRequestBody } from "./conversion.ts";

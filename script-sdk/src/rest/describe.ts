@@ -4,10 +4,10 @@
  * @module
  */
 
-import { addFacts } from "../describe.ts";
-import { isRecord } from "../diagnostics.ts";
-import type { PlainObject } from "../provider.ts";
-import { ensureArray, getAtPath, toRecord } from "../values.ts";
+import { addFacts } from "../protocol/describe.ts";
+import { isRecord } from "../errors/diagnostics.ts";
+import type { PlainObject } from "../components/provider.ts";
+import { ensureArray, getAtPath, toRecord } from "../values/values.ts";
 import { type Api, tryGetDefaultOptions } from "./client.ts";
 import { hasUpdateRequest, type Layout, markProperties } from "./layout.ts";
 import { isPartial } from "./masked_writes.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 
-import type { SchemaCursor } from "../schema_cursor.ts";
+import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import type { Remote } from "./remote.ts";
 import { isCredentialName } from "./secrets.ts";
 

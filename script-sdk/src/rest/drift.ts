@@ -5,16 +5,16 @@
  * @module
  */
 
-import { isRecord } from "../diagnostics.ts";
-import type { PlainObject } from "../provider.ts";
+import { isRecord } from "../errors/diagnostics.ts";
+import type { PlainObject } from "../components/provider.ts";
 import {
   collectKeys,
   getChild,
   isContainer,
   isEmpty,
   mapChildren,
-} from "../values.ts";
-import { omitUndefined } from "../wire.ts";
+} from "../values/values.ts";
+import { omitUndefined } from "../protocol/wire.ts";
 import { Comparison, type Pair } from "./comparison.ts";
 import { extractProps } from "./conversion.ts";
 import { describeDifference } from "./difference.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { SchemaCursor } from "../schema_cursor.ts";
+import type { SchemaCursor } from "../schema/schema_cursor.ts";
 
 /**
  * Returns the empty value that the absence of a prop or nested field stands

@@ -4,9 +4,9 @@
  * @module
  */
 
-import { isRecord } from "../diagnostics.ts";
-import type { PlainObject } from "../provider.ts";
-import type { SchemaCursor } from "../schema_cursor.ts";
+import { isRecord } from "../errors/diagnostics.ts";
+import type { PlainObject } from "../components/provider.ts";
+import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import {
   copyTree,
   getChild,
@@ -15,8 +15,8 @@ import {
   isEmpty,
   setField,
   toRecord,
-} from "../values.ts";
-import { omitUndefined } from "../wire.ts";
+} from "../values/values.ts";
+import { omitUndefined } from "../protocol/wire.ts";
 import { narrowToProps, narrowToResponse } from "./branches.ts";
 import { findCounterparts } from "./counterparts.ts";
 import type { FieldMapping, FieldName } from "./definition.ts";

@@ -5,8 +5,8 @@
  * @module
  */
 
-import { normalizeId } from "../object_id.ts";
-import { getChild, isContainer, isSameJson } from "../values.ts";
+import { normalizeId } from "../results/object_id.ts";
+import { getChild, isContainer, isSameJson } from "../values/values.ts";
 import { isAlike, pollUntilVisible } from "./confirmation.ts";
 import { mayMeanMissing } from "./error.ts";
 import { getHeaderUrl, getJobUrl, parseIdFromUrl, startsJob } from "./jobs.ts";

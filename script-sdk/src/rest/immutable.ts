@@ -4,17 +4,17 @@
  * @module
  */
 
-import type { PlanContext } from "../context.ts";
-import { DiagnosticsError, isRecord } from "../diagnostics.ts";
-import type { PlainObject } from "../provider.ts";
-import type { SchemaCursor } from "../schema_cursor.ts";
+import type { PlanContext } from "../components/context.ts";
+import { DiagnosticsError, isRecord } from "../errors/diagnostics.ts";
+import type { PlainObject } from "../components/provider.ts";
+import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import {
   collectKeys,
   getChild,
   isContainer,
   isEmpty,
   isSameJson,
-} from "../values.ts";
+} from "../values/values.ts";
 import { isAlike } from "./confirmation.ts";
 import { extractProps } from "./conversion.ts";
 import { REPLACE_ADVICE } from "./error.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { getChild, getField, isEmpty } from "../values.ts";
+import { getChild, getField, isEmpty } from "../values/values.ts";
 import { describeRequest, RestError } from "./error.ts";
 import type { Json, RestResponse } from "./options.ts";
 import { isWebPage } from "./reason.ts";

@@ -4,13 +4,13 @@
  * @module
  */
 
-import { exportWithFixes, type Fixes } from "../fixes.ts";
+import { exportWithFixes, type Fixes } from "../components/fixes.ts";
 import type { Direction, JsonObject } from "../json_schema.ts";
-import type { SafeParseSchema, Schema } from "../schema.ts";
-import { SchemaCursor } from "../schema_cursor.ts";
-import { SchemaFunctions } from "../schema_functions.ts";
-import { getChild, isSameJson, toRecord } from "../values.ts";
-import { omitUndefined } from "../wire.ts";
+import type { SafeParseSchema, Schema } from "../schema/schema.ts";
+import { SchemaCursor } from "../schema/schema_cursor.ts";
+import { SchemaFunctions } from "../schema/schema_functions.ts";
+import { getChild, isSameJson, toRecord } from "../values/values.ts";
+import { omitUndefined } from "../protocol/wire.ts";
 import type { ListOptions, RestDefinition, StepOptions } from "./definition.ts";
 import type { Json } from "./options.ts";
 import { getPlaceholders, IdTemplate, type Parameters } from "./template.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { getMessage } from "../thrown.ts";
+import { getMessage } from "../errors/thrown.ts";
 import { getUnreadableOutputs } from "./conversion.ts";
 import { REPLACE_ADVICE } from "./error.ts";
 import type { Created } from "./identity.ts";

@@ -4,10 +4,10 @@
  * @module
  */
 
-import { objectOrigin } from "../context.ts";
-import { DiagnosticsError, isRecord } from "../diagnostics.ts";
-import type { PlainObject } from "../provider.ts";
-import type { SchemaCursor } from "../schema_cursor.ts";
+import { objectOrigin } from "../components/context.ts";
+import { DiagnosticsError, isRecord } from "../errors/diagnostics.ts";
+import type { PlainObject } from "../components/provider.ts";
+import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import {
   collectKeys,
   getAtPath,
@@ -18,7 +18,7 @@ import {
   toArray,
   toCanonicalJson,
   toRecord,
-} from "../values.ts";
+} from "../values/values.ts";
 import { createRequestBody, isSent, readMaskedProp } from "./conversion.ts";
 import { isKeptWhenRemoved } from "./fields.ts";
 import { hasUpdateRequest, type Layout } from "./layout.ts";

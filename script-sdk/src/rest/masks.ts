@@ -4,10 +4,10 @@
  * @module
  */
 
-import { ElementIndex, type Traits } from "../element_index.ts";
-import { areEqualByRule } from "../equality.ts";
-import { jsonReplacer, reviveExactInteger } from "../json_rpc.ts";
-import { SchemaCursor } from "../schema_cursor.ts";
+import { ElementIndex, type Traits } from "../values/element_index.ts";
+import { areEqualByRule } from "../values/equality.ts";
+import { jsonReplacer, reviveExactInteger } from "../protocol/json_rpc.ts";
+import { SchemaCursor } from "../schema/schema_cursor.ts";
 import {
   collectKeys,
   getChild,
@@ -17,8 +17,8 @@ import {
   isSameJson,
   toArray,
   toCanonicalJson,
-} from "../values.ts";
-import { omitUndefined } from "../wire.ts";
+} from "../values/values.ts";
+import { omitUndefined } from "../protocol/wire.ts";
 import { isCredentialName } from "./secrets.ts";
 
 /** A placeholder for a whole secret, such as `****` or `[redacted]`. */

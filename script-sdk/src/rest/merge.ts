@@ -4,9 +4,9 @@
  * @module
  */
 
-import { isRecord } from "../diagnostics.ts";
-import type { PlainObject } from "../provider.ts";
-import { getChild, isContainer, toRecord } from "../values.ts";
+import { isRecord } from "../errors/diagnostics.ts";
+import type { PlainObject } from "../components/provider.ts";
+import { getChild, isContainer, toRecord } from "../values/values.ts";
 import { createRequestBody } from "./conversion.ts";
 import type { Remote } from "./remote.ts";
 

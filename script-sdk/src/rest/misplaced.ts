@@ -5,9 +5,9 @@
  * @module
  */
 
-import { isRecord } from "../diagnostics.ts";
-import type { PlainObject } from "../provider.ts";
-import { ensureArray, isSameJson } from "../values.ts";
+import { isRecord } from "../errors/diagnostics.ts";
+import type { PlainObject } from "../components/provider.ts";
+import { ensureArray, isSameJson } from "../values/values.ts";
 import type { Remote } from "./remote.ts";
 
 /** Warns about each unread prop whose value is in another field of `object`. */

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { isRecord } from "../diagnostics.ts";
+import { isRecord } from "../errors/diagnostics.ts";
 import type { RestResponse } from "./options.ts";
 
 /** A write that failed, but may have taken effect. */

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { getChild, getField, toCanonicalJson } from "../values.ts";
+import { getChild, getField, toCanonicalJson } from "../values/values.ts";
 import {
   IncompleteListing,
   type PageInfo,

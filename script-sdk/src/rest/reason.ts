@@ -4,8 +4,8 @@
  * @module
  */
 
-import { isRecord } from "../diagnostics.ts";
-import { isContainer } from "../values.ts";
+import { isRecord } from "../errors/diagnostics.ts";
+import { isContainer } from "../values/values.ts";
 import { isCredentialName, redact } from "./secrets.ts";
 
 /** The number of characters after which an explanation is cut off. */

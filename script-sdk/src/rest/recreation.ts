@@ -5,7 +5,7 @@
  * @module
  */
 
-import { getChild, isEmpty } from "../values.ts";
+import { getChild, isEmpty } from "../values/values.ts";
 import { isAlike, TIMESTAMP } from "./confirmation.ts";
 import type { Remote } from "./remote.ts";
 

@@ -4,11 +4,11 @@
  * @module
  */
 
-import type { CallContext } from "../context.ts";
-import { isRecord } from "../diagnostics.ts";
-import { normalizeId } from "../object_id.ts";
-import type { PlainObject } from "../provider.ts";
-import { getField, isEmpty, toRecord } from "../values.ts";
+import type { CallContext } from "../components/context.ts";
+import { isRecord } from "../errors/diagnostics.ts";
+import { normalizeId } from "../results/object_id.ts";
+import type { PlainObject } from "../components/provider.ts";
+import { getField, isEmpty, toRecord } from "../values/values.ts";
 import {
   addSecrets,
   type Api,

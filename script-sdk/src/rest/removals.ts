@@ -4,10 +4,10 @@
  * @module
  */
 
-import { isRecord } from "../diagnostics.ts";
-import type { PlainObject } from "../provider.ts";
-import type { SchemaCursor } from "../schema_cursor.ts";
-import { collectKeys, getAtPath, getChild } from "../values.ts";
+import { isRecord } from "../errors/diagnostics.ts";
+import type { PlainObject } from "../components/provider.ts";
+import type { SchemaCursor } from "../schema/schema_cursor.ts";
+import { collectKeys, getAtPath, getChild } from "../values/values.ts";
 import { extractProps } from "./conversion.ts";
 import { isKeptWhenRemoved } from "./fields.ts";
 import { hasUpdateRequest } from "./layout.ts";

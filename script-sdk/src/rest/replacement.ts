@@ -5,10 +5,10 @@
  * @module
  */
 
-import { objectOrigin, type PlanContext } from "../context.ts";
-import { DiagnosticsError } from "../diagnostics.ts";
-import type { PlainObject } from "../provider.ts";
-import { getChild } from "../values.ts";
+import { objectOrigin, type PlanContext } from "../components/context.ts";
+import { DiagnosticsError } from "../errors/diagnostics.ts";
+import type { PlainObject } from "../components/provider.ts";
+import { getChild } from "../values/values.ts";
 import type { Pair } from "./comparison.ts";
 import { isAlike } from "./confirmation.ts";
 import { readMaskedProp } from "./conversion.ts";

@@ -7,21 +7,26 @@
 import {
   type AnyResource,
   createCheckedResource,
-} from "../checked_resource.ts";
+} from "../components/checked_resource.ts";
 import {
   type CallContext,
   type Caller,
   interruption,
   type ReadContext,
-} from "../context.ts";
-import { isRecord } from "../diagnostics.ts";
-import type { Fixes } from "../fixes.ts";
+} from "../components/context.ts";
+import { isRecord } from "../errors/diagnostics.ts";
+import type { Fixes } from "../components/fixes.ts";
 import type { JsonSchema } from "../json_schema.ts";
-import { dispatch, facts, lifecycle, type PlainObject } from "../provider.ts";
-import { type ReadResult, ResourceProvider } from "../resource.ts";
-import type { Infer, Schema } from "../schema.ts";
-import { getChild } from "../values.ts";
-import type { StateOf } from "../zod.ts";
+import {
+  dispatch,
+  facts,
+  lifecycle,
+  type PlainObject,
+} from "../components/provider.ts";
+import { type ReadResult, ResourceProvider } from "../components/resource.ts";
+import type { Infer, Schema } from "../schema/schema.ts";
+import { getChild } from "../values/values.ts";
+import type { StateOf } from "../components/zod.ts";
 import type { Api } from "./client.ts";
 import { warnIfFailed } from "./confirmation.ts";
 import { extractOutputs, extractProps, hasOutputs } from "./conversion.ts";

@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { SchemaCursor } from "../schema_cursor.ts";
-import { isContainer } from "../values.ts";
+import type { SchemaCursor } from "../schema/schema_cursor.ts";
+import { isContainer } from "../values/values.ts";
 
 const REPLACEMENT = "(sensitive)";
 

@@ -4,10 +4,10 @@
  * @module
  */
 
-import type { CallContext } from "../context.ts";
+import type { CallContext } from "../components/context.ts";
 import { getScope } from "../define/wait_scope.ts";
-import { reviveExactInteger } from "../json_rpc.ts";
-import { ensureArray } from "../values.ts";
+import { reviveExactInteger } from "../protocol/json_rpc.ts";
+import { ensureArray } from "../values/values.ts";
 import { type BasicAuth, Credentials, type RenewableToken } from "./auth.ts";
 import { encodeBody, encodeUrl } from "./encoding.ts";
 import {

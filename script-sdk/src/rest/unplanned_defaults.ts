@@ -5,11 +5,15 @@
  * @module
  */
 
-import { type CallContext, objectOrigin, rawRequest } from "../context.ts";
-import { DiagnosticsError } from "../diagnostics.ts";
-import type { PlainObject } from "../provider.ts";
-import type { Step } from "../schema.ts";
-import type { SchemaCursor } from "../schema_cursor.ts";
+import {
+  type CallContext,
+  objectOrigin,
+  rawRequest,
+} from "../components/context.ts";
+import { DiagnosticsError } from "../errors/diagnostics.ts";
+import type { PlainObject } from "../components/provider.ts";
+import type { Step } from "../schema/schema.ts";
+import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import {
   copyTree,
   getAtPath,
@@ -17,7 +21,7 @@ import {
   isContainer,
   isSameJson,
   toArray,
-} from "../values.ts";
+} from "../values/values.ts";
 import { isSent } from "./conversion.ts";
 import { hasUpdateRequest, type Layout } from "./layout.ts";
 import {

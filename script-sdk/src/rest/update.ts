@@ -4,12 +4,17 @@
  * @module
  */
 
-import { rawRequest, type UpdateContext } from "../context.ts";
-import { isRecord } from "../diagnostics.ts";
-import type { PlainObject } from "../provider.ts";
-import type { SchemaCursor } from "../schema_cursor.ts";
-import { getMessage } from "../thrown.ts";
-import { collectKeys, getAtPath, getChild, isSameJson } from "../values.ts";
+import { rawRequest, type UpdateContext } from "../components/context.ts";
+import { isRecord } from "../errors/diagnostics.ts";
+import type { PlainObject } from "../components/provider.ts";
+import type { SchemaCursor } from "../schema/schema_cursor.ts";
+import { getMessage } from "../errors/thrown.ts";
+import {
+  collectKeys,
+  getAtPath,
+  getChild,
+  isSameJson,
+} from "../values/values.ts";
 import { addSecrets } from "./client.ts";
 import {
   findIgnoredProps,

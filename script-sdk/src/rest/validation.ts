@@ -8,9 +8,9 @@ import {
   COMPONENT_OPTIONS,
   findUnknownOptions,
   formatUnknownOption,
-} from "../known_options.ts";
-import type { SchemaCursor } from "../schema_cursor.ts";
-import { ensureArray } from "../values.ts";
+} from "../components/known_options.ts";
+import type { SchemaCursor } from "../schema/schema_cursor.ts";
+import { ensureArray } from "../values/values.ts";
 import { validateEncoding } from "./encoding.ts";
 import type { AnyDefinition, Layout } from "./layout.ts";
 import type { Paging, RestOptions } from "./options.ts";

@@ -5,8 +5,8 @@
  * @module
  */
 
-import type { SchemaCursor } from "../schema_cursor.ts";
-import { getChild } from "../values.ts";
+import type { SchemaCursor } from "../schema/schema_cursor.ts";
+import { getChild } from "../values/values.ts";
 
 /** Whether only some variants of an object have the field. */
 export function isVariantField(schema: SchemaCursor): boolean {

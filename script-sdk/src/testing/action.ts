@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { ActionProvider } from "../action.ts";
-import type { Diagnostic } from "../diagnostics.ts";
+import type { ActionProvider } from "../components/action.ts";
+import type { Diagnostic } from "../errors/diagnostics.ts";
 import { call, type CallOptions, getWarnings } from "./call.ts";
 
 /** The result of invoking an action. */

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { Caller } from "../context.ts";
+import type { Caller } from "../components/context.ts";
 import type { FakeRun } from "../define/run.ts";
 import {
   type Diagnostic,
@@ -12,10 +12,14 @@ import {
   hasError,
   isDiagnostics,
   isRecord,
-} from "../diagnostics.ts";
-import { code, jsonReplacer, RpcError } from "../json_rpc.ts";
-import { normalizeId } from "../object_id.ts";
-import { dispatch, type PlainObject, type Provider } from "../provider.ts";
+} from "../errors/diagnostics.ts";
+import { code, jsonReplacer, RpcError } from "../protocol/json_rpc.ts";
+import { normalizeId } from "../results/object_id.ts";
+import {
+  dispatch,
+  type PlainObject,
+  type Provider,
+} from "../components/provider.ts";
 
 /**
  * For each key of `context.lock`, a promise that all its calls have finished.

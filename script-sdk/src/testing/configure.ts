@@ -4,9 +4,9 @@
  * @module
  */
 
-import { closeConnections } from "../connection.ts";
-import type { Provider } from "../provider.ts";
-import { splitSensitive } from "../wire.ts";
+import { closeConnections } from "../connection/connection.ts";
+import type { Provider } from "../components/provider.ts";
+import { splitSensitive } from "../protocol/wire.ts";
 import { call } from "./call.ts";
 
 /**

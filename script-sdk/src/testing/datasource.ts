@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { DatasourceProvider } from "../datasource.ts";
-import { joinSensitive } from "../wire.ts";
+import type { DatasourceProvider } from "../components/datasource.ts";
+import { joinSensitive } from "../protocol/wire.ts";
 import { call, type CallOptions } from "./call.ts";
 
 /**

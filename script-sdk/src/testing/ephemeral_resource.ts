@@ -4,8 +4,8 @@
  * @module
  */
 
-import type { EphemeralResourceProvider } from "../ephemeral_resource.ts";
-import { joinSensitive } from "../wire.ts";
+import type { EphemeralResourceProvider } from "../components/ephemeral_resource.ts";
+import { joinSensitive } from "../protocol/wire.ts";
 import { call, callOptional, type CallOptions } from "./call.ts";
 
 /** An open ephemeral resource. `await using` closes it automatically. */

@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { FunctionProvider, Functions } from "../function.ts";
+import type { FunctionProvider, Functions } from "../components/function.ts";
 import { call } from "./call.ts";
 
 /**

@@ -4,12 +4,12 @@
  * @module
  */
 
-import type { Diagnostic } from "../diagnostics.ts";
-import { normalizeId } from "../object_id.ts";
-import { lifecycle, type PlainObject } from "../provider.ts";
-import type { PlanType, ResourceProvider } from "../resource.ts";
-import { getChild } from "../values.ts";
-import { joinSensitive } from "../wire.ts";
+import type { Diagnostic } from "../errors/diagnostics.ts";
+import { normalizeId } from "../results/object_id.ts";
+import { lifecycle, type PlainObject } from "../components/provider.ts";
+import type { PlanType, ResourceProvider } from "../components/resource.ts";
+import { getChild } from "../values/values.ts";
+import { joinSensitive } from "../protocol/wire.ts";
 import {
   call,
   callOptional,

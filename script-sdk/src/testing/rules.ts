@@ -6,22 +6,22 @@
  * @module
  */
 
-import { isRecord } from "../diagnostics.ts";
+import { isRecord } from "../errors/diagnostics.ts";
 import {
   areEquivalent,
   differsInPresence,
   getElementTraits,
   pairElements,
-} from "../equality.ts";
-import type { PlainObject } from "../provider.ts";
-import { SchemaCursor } from "../schema_cursor.ts";
+} from "../values/equality.ts";
+import type { PlainObject } from "../components/provider.ts";
+import { SchemaCursor } from "../schema/schema_cursor.ts";
 import {
   collectKeys,
   getChild,
   isContainer,
   isEmpty,
   toArray,
-} from "../values.ts";
+} from "../values/values.ts";
 
 /** A value that differs from the expected one. */
 interface Difference {

@@ -4,7 +4,7 @@ import {
   isContainer,
   toArray,
   toCanonicalJson,
-} from "../../src/values.ts";
+} from "../../src/values/values.ts";
 
 /**
  * Returns the server's element for each configured item, or `undefined` if it

@@ -6,7 +6,7 @@ import {
   isContainer,
   isSameJson,
   toCanonicalJson,
-} from "../../src/values.ts";
+} from "../../src/values/values.ts";
 
 const IDENTIFIERS = ["id", "name", "key"];
 

@@ -1,5 +1,9 @@
 // The reference for the indexed matcher: it compares every pair of elements.
-import { getChild, isContainer, toCanonicalJson } from "../../src/values.ts";
+import {
+  getChild,
+  isContainer,
+  toCanonicalJson,
+} from "../../src/values/values.ts";
 
 /** A value before and after parsing. */
 export interface Translation {

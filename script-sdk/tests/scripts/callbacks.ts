@@ -5,8 +5,8 @@ import { EventEmitter } from "node:events";
 import fs from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { promisify } from "node:util";
-import { Connection } from "../../src/json_rpc.ts";
-import { UncaughtErrors } from "../../src/uncaught.ts";
+import { Connection } from "../../src/protocol/json_rpc.ts";
+import { UncaughtErrors } from "../../src/runtime/uncaught.ts";
 
 const GRACE_SECONDS = 0.05;
 

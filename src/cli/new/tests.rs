@@ -123,8 +123,8 @@ fn invalid_names_are_rejected() {
 
 #[test]
 fn updates_outdated_library_only_on_request() {
-    let dir = temp_project(&[("denobridge-sdk/src/zod.ts", "older")]);
-    let module = || fs::read_to_string(dir.path().join("denobridge-sdk/src/zod.ts")).unwrap();
+    let dir = temp_project(&[("denobridge-sdk/src/components/zod.ts", "older")]);
+    let module = || fs::read_to_string(dir.path().join("denobridge-sdk/src/components/zod.ts")).unwrap();
     assert!(new(dir.path(), &["action", "one"]).unwrap().contains("is an outdated or edited copy"));
     assert_eq!(module(), "older");
     new(dir.path(), &["sdk"]).unwrap();

@@ -1,0 +1,235 @@
+/**
+ * The context objects that provider methods receive.
+ *
+ * @module
+ */
+
+import type { ProviderConfig } from "../config.ts";
+import type { FakeRun } from "../define/run.ts";
+import type { Diagnostic } from "../errors/diagnostics.ts";
+import { normalizeId, type ObjectId } from "../results/object_id.ts";
+
+/** The key of the internal function that makes the host redact a value. */
+export const reportSecret: unique symbol = Symbol("reportSecret");
+
+/** The key of the internal record of how an object entered the state. */
+export const objectOrigin: unique symbol = Symbol("objectOrigin");
+
+/** The key of the internal copy of a request's params, before any parsing. */
+export const rawRequest: unique symbol = Symbol("rawRequest");
+
+/** The key of the internal mark on a create by `denobridge try` or `check`. */
+export const isTrial: unique symbol = Symbol("isTrial");
+
+/** The key of the internal signal that no grace period delays. */
+export const interruption: unique symbol = Symbol("interruption");
+
+/** The key of the host's internal services for commands. */
+export const commandHost: unique symbol = Symbol("commandHost");
+
+/** The key of the internal replacement for `run` in a test. */
+export const fakeRun: unique symbol = Symbol("fakeRun");
+
+/** The key of the internal set of commands that a method should await. */
+export const pendingCommands: unique symbol = Symbol("pendingCommands");
+
+/** The key of the internal function that shows a command to its connection. */
+export const watchCommand: unique symbol = Symbol("watchCommand");
+
+/** What the host does for the commands of one call. */
+export interface CommandHost {
+  /** Logs whole lines of output, and shows them to the user if `show` is set. */
+  log(text: string, show: boolean): void;
+  /** Stops all processes of a command. Rejects if the host cannot do that. */
+  stop(pid: number, marker: string): Promise<unknown>;
+  /** Resolves once the call has reported an ID. */
+  readonly idReported: Promise<void>;
+}
+
+/** The last argument of every method of a script. */
+export interface CallContext {
+  /**
+   * Aborted when the user interrupts the run or a timeout expires. Pass it to
+   * `fetch` and other cancellable APIs, except for the request that creates an
+   * object. In a `create` without a reported ID, it is aborted four seconds late.
+   */
+  readonly signal: AbortSignal;
+  /** The write-only props. Also in `props.writeOnly` if props are an object. */
+  readonly writeOnly?: unknown;
+  /**
+   * The provider's `config`, with secrets under `sensitive`. It is `null` if
+   * the user has not set any.
+   */
+  readonly config: ProviderConfig;
+  /** Shows a progress message to the user. */
+  progress(message: string): Promise<void>;
+  /**
+   * Waits until no other call holds `key`, and holds it until the method ends.
+   * Keys apply across scripts and processes. A call can hold one key.
+   */
+  lock(key: string): Promise<void>;
+  /** Reports a warning, even if the method later throws. */
+  warn(summary: string, detail?: string, propPath?: (string | number)[]): void;
+  /**
+   * Redacts a value from the later logs and errors of this process.
+   *
+   * @internal
+   */
+  [reportSecret]?(value: string): Promise<void>;
+  /**
+   * How the object entered the state, if the host has recorded that.
+   *
+   * @internal
+   */
+  readonly [objectOrigin]?: "create" | "import";
+  /**
+   * The params of the request.
+   *
+   * @internal
+   */
+  readonly [rawRequest]?: unknown;
+  /**
+   * Whether a create only tests the script.
+   *
+   * @internal
+   */
+  readonly [isTrial]?: boolean;
+  /**
+   * Like `signal`, but aborted at once even in a `create`.
+   *
+   * @internal
+   */
+  readonly [interruption]?: AbortSignal;
+  /**
+   * Absent if no host has made the call, as in a test.
+   *
+   * @internal
+   */
+  readonly [commandHost]?: CommandHost;
+  /**
+   * Replaces every command of the call, if a test has set it.
+   *
+   * @internal
+   */
+  readonly [fakeRun]?: FakeRun;
+  /**
+   * Absent in a connection, whose commands outlive the call.
+   *
+   * @internal
+   */
+  readonly [pendingCommands]?: Set<{ program: string; signal?: AbortSignal }>;
+  /**
+   * Receives each command as it starts. Only a connection has it.
+   *
+   * @internal
+   */
+  [watchCommand]?(command: Promise<unknown>, signal?: AbortSignal): void;
+}
+
+/** The last argument of a resource's `create`. */
+export interface CreateContext extends CallContext {
+  /**
+   * Reports the object's ID as soon as the object exists. If `create` then
+   * throws, times out, crashes or is interrupted, the object stays in the
+   * state, marked as failed.
+   */
+  reportId(id: ObjectId): Promise<void>;
+}
+
+/** The last argument of a resource's `read`. */
+export interface ReadContext<TState> extends CallContext {
+  /** The stored state, or `null` after an import. */
+  readonly state: TState | null;
+  /**
+   * If present, reads with the same value had no write between them, and may
+   * share a response.
+   */
+  readonly revision?: string;
+}
+
+/** The last argument of a resource's `update`. */
+export interface UpdateContext extends CallContext {
+  /**
+   * Whether to apply the write-only props: the plan changes their version, or
+   * the update finishes a create or an adoption. The library always sets it.
+   */
+  readonly writeOnlyChanged?: boolean;
+}
+
+/** The last argument of a resource's `modifyPlan`. */
+export interface PlanContext extends CallContext {
+  /**
+   * The paths of values that are unknown until apply, and therefore `null` in
+   * `nextProps`. Each path lists field names and indexes relative to
+   * `nextProps`. An empty path means that all props are unknown.
+   */
+  readonly unknownPaths: readonly (readonly (string | number)[])[];
+}
+
+/** The part of a context that the caller of a method provides. */
+export interface Caller {
+  signal: AbortSignal;
+  progress(message: string): Promise<void>;
+  reportId?(id: string): void | Promise<void>;
+  lock?(key: string): Promise<unknown>;
+  reportSecret?(value: string): Promise<void>;
+  origin?: "create" | "import";
+  params?: unknown;
+  interruption?: AbortSignal;
+  commands?: CommandHost;
+  fakeRun?: FakeRun;
+}
+
+/**
+ * Creates the context for one call of a script's method. `context.warn` appends
+ * to the returned `warnings`; the other functions forward to `caller`.
+ */
+export function createContext(
+  caller: Caller,
+  values: { config: unknown; writeOnly: unknown },
+): { context: CreateContext; warnings: Diagnostic[] } {
+  const warnings: Diagnostic[] = [];
+
+  const context: CreateContext = {
+    ...values,
+    config: values.config as ProviderConfig,
+    signal: caller.signal,
+    progress: (message) => caller.progress(message),
+    [reportSecret]: caller.reportSecret,
+    [objectOrigin]: caller.origin,
+    [rawRequest]: caller.params,
+    [interruption]: caller.interruption,
+    [commandHost]: caller.commands,
+    [fakeRun]: caller.fakeRun,
+    [pendingCommands]: new Set(),
+    async reportId(id) {
+      const normalizedId = normalizeId(id);
+      if (normalizedId === undefined) {
+        throw new TypeError("reportId requires a non-empty string or a number");
+      }
+      await caller.reportId?.(normalizedId);
+    },
+    async lock(key) {
+      await caller.lock?.(String(key));
+    },
+    warn(summary, detail = "", propPath) {
+      warnings.push({ severity: "warning", summary, detail, propPath });
+    },
+  };
+
+  return { context, warnings };
+}
+
+/** Warns about each program that still runs, unless it was told to stop. */
+export function warnAboutPendingCommands(context: CallContext): void {
+  const commands = [...context[pendingCommands] ?? []];
+  const running = commands.filter(({ signal }) => !signal?.aborted);
+
+  for (const program of new Set(running.map(({ program }) => program))) {
+    context.warn(
+      "Command is still running",
+      `The method returned before \`${program}\` exited, so the command may not finish.\n\n` +
+        "hint: write `await run(…)`, stop the command with a `signal`, or start a tunnel in a `connection`",
+    );
+  }
+}

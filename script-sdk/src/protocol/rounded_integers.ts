@@ -1,0 +1,68 @@
+/**
+ * Detects integers that lose digits when JavaScript parses a request.
+ *
+ * @module
+ */
+
+import type { Diagnostic } from "../errors/diagnostics.ts";
+import { reviveExactInteger } from "./json_rpc.ts";
+import { getChild } from "../values/values.ts";
+
+/** The methods that act on configured props. */
+const METHODS_WITH_PROPS = ["create", "update", "read", "open", "invoke"];
+
+/** The parameters that hold configured props. */
+const PROPS_PARAMETERS = [
+  "props",
+  "nextProps",
+  "writeOnlyProps",
+  "nextWriteOnlyProps",
+];
+
+/** Every integer above 2^53 has at least 16 digits. */
+const LONG_INTEGER = /\d{16}/;
+
+/**
+ * Returns a warning for each prop that reached a method with a rounded integer.
+ * `line` is the request's JSON text. A warning quotes no value, because the
+ * value may be secret.
+ */
+export function roundingWarnings(
+  method: string,
+  params: unknown,
+  line = "",
+): Diagnostic[] {
+  // A refresh receives the stored props, which already caused a warning.
+  const isRefresh = method === "read" && getChild(params, "id") !== undefined;
+  if (isRefresh || !METHODS_WITH_PROPS.includes(method)) return [];
+  if (!LONG_INTEGER.test(line)) return [];
+
+  const exactParams = getChild(JSON.parse(line, reviveExactInteger), "params");
+
+  return PROPS_PARAMETERS
+    .flatMap((name) => Object.entries(getChild(exactParams, name) ?? {}))
+    .filter(([, value]) => hasRoundedInteger(value))
+    .map(([name]) => ({
+      severity: "warning",
+      summary: "The script received a rounded integer",
+      detail:
+        `\`${name}\` has an integer above 2^53, which a JavaScript number cannot hold exactly.\n\nhint: pass the value as a string, or set \`exactIntegers: true\` in the script's options`,
+      propPath: ["props", name],
+    }));
+}
+
+/** Whether `value` contains an integer whose digits change in a `number`. */
+function hasRoundedInteger(value: unknown): boolean {
+  if (typeof value === "object" && value !== null) {
+    return Object.values(value).some(hasRoundedInteger);
+  }
+  if (typeof value !== "bigint") return false;
+
+  const number = Number(value);
+  if (!Number.isFinite(number)) return true;
+
+  // 1e30 is not an exact double, but JavaScript prints the same digits again.
+  const [digits] = number.toExponential().replace(".", "").split("e");
+  const isPrintedExactly = digits === String(value).replace(/0+$/, "");
+  return !isPrintedExactly && BigInt(number) !== value;
+}

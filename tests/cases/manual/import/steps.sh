@@ -2,4 +2,4 @@
 # needs: deno, go_providers, pulumi, terraform, tofu
 # shellcheck source=tests/support/manual.sh
 . "$SUPPORT/manual.sh"
-manual_examples migration/import.md
+manual_examples guides/import.md

@@ -252,7 +252,10 @@ impl<'s> KeywordChecker<'s> {
         Some(hint)
     }
 
-    /// Returns `true` if the current output belongs to a prop without any `x-replaces`, so is no reused schema.
+    /// Returns `true` if the current top-level output has a prop of the same name, in which no part has `x-replaces`.
+    ///
+    /// The author then probably meant to mark the prop. If the prop has the keyword too, the output may only reuse the
+    /// prop's schema, which needs no warning.
     fn has_updatable_prop(&self) -> bool {
         let Some(name) = self.fields.first() else { return false };
 

@@ -65,7 +65,16 @@ export interface JsonSchemaKeywords {
   title?: string;
   /** The text of the value's documentation. */
   description?: string;
-  /** The value to use if the configuration omits it. */
+  /**
+   * The value to use if the configuration omits it.
+   *
+   * Zod's `.default(() => [])` and `.default(() => ({}))` appear in the plan
+   * like constants. With another library, so does any default function that
+   * returns the same value twice.
+   *
+   * Pulumi SDKs include only simple primitive defaults. If you change any other
+   * default, the preview reports it beside the update.
+   */
   default?: unknown;
   /** Sample values. `denobridge check` tests a resource with those of its props. */
   examples?: readonly unknown[];
@@ -137,7 +146,11 @@ export interface JsonSchemaKeywords {
   minLength?: number;
   /** The maximum number of characters in a string. */
   maxLength?: number;
-  /** A regular expression that must match part of a string. It is not anchored. */
+  /**
+   * A regular expression in JavaScript's syntax that must match part of a
+   * string. It is not anchored. In plain JSON Schema, denobridge skips a
+   * pattern that it cannot translate, such as a range of surrogates.
+   */
   pattern?: string;
   /** The format of a string, such as `date-time` or `uri`. */
   format?: string;
@@ -157,25 +170,121 @@ export interface JsonSchemaKeywords {
   exclusiveMaximum?: number;
   /** A number must be a multiple of this value. */
   multipleOf?: number;
-  /** Marks the value as sensitive. */
+  /**
+   * Marks the value as sensitive in Terraform, and as secret in Pulumi. With a
+   * transform, the value is secret before and after it.
+   */
   "x-sensitive"?: boolean;
-  /** Changing the value replaces the object. */
+  /**
+   * Changing the value replaces the object. The mark covers everything inside
+   * an object, an array or a union branch. The object is not replaced if:
+   *
+   * - The new value is equal to the old one under `x-equality`.
+   * - You omit a server-chosen prop, or set it to its current value. If the
+   *   state lacks that value, the plan calls `read`.
+   * - `read` omits the prop. The stored value stays, even if the prop is
+   *   optional.
+   * - You set a required or unreadable prop that has no stored value, as after
+   *   an import. `update` receives the value instead.
+   *
+   * If a field is both a prop and an output, mark the prop. Write-only props
+   * cannot use the keyword, because only a combined hash detects their changes.
+   */
   "x-replaces"?: boolean;
-  /** The former names of a prop or output, whose stored value it receives. */
+  /**
+   * The former names of a prop or output, whose stored value it receives. It
+   * has no effect while another prop or output has the former name.
+   */
   "x-renamed-from"?: string | readonly string[];
-  /** The prop names a file or folder, and an edit of its contents is a change. */
+  /**
+   * The prop names a file or folder, and an edit of its contents is a change.
+   * In `exclude`, a name matches at any depth, and a path with a slash starts
+   * at the folder.
+   *
+   * The hash follows symbolic links. It ignores timestamps, file modes, empty
+   * folders, `.git`, `.terragrunt-*`, `.DS_Store`, `._*`, `Thumbs.db`,
+   * `ehthumbs.db` and `desktop.ini`.
+   *
+   * - Changed or missing contents plan an update with an unknown hash. With
+   *   `x-replaces` or without `update`, they plan a replacement.
+   * - If that replacement would delete the object while the contents are
+   *   missing, only the hash is updated, because they may never be built. If
+   *   another edit replaces the object then, the plan warns, unless a prop is
+   *   unknown.
+   * - Unreadable contents are an error if the resource changes anyway, and
+   *   otherwise a warning.
+   */
   "x-contents"?: boolean | { exclude: readonly string[] };
-  /** The server chooses a value if the configuration omits the prop. */
+  /**
+   * The server chooses a value if the configuration omits the prop. The plan of
+   * an update shows that value as unknown, unless the prop is also `x-stable`
+   * or `x-replaces`.
+   *
+   * If you remove the prop from the configuration, it keeps its value. If the
+   * last create or update set it, plans warn until the next update.
+   *
+   * `create` and `update` do not receive an omitted prop, with two exceptions.
+   * An `x-stable` field stays inside a configured object or array. `update`
+   * also receives a prop that was configured before, if the plan keeps its
+   * value.
+   *
+   * If `read` cannot find the object just after a write, denobridge retries for
+   * three seconds. It then stores null with a warning.
+   */
   "x-computed"?: boolean;
-  /** Like `x-computed`, but removing the configured prop sends this value. */
+  /**
+   * Like `x-computed`, but removing the configured prop sends this value. It
+   * must have the prop's type, and cannot be null. The keyword works on
+   * top-level props and the fields of objects, also in arrays and records, but
+   * not in dynamic values.
+   *
+   * A reset acts once, so plans show nothing if the server changes the value
+   * afterwards. If the removed prop already has this value, the reset stays
+   * pending until the next update.
+   *
+   * `ignore_changes` and `ignoreChanges` prevent a reset. If a reset would
+   * replace the object, or if the prop is `x-create-only`, the prop keeps its
+   * value with a warning.
+   */
   "x-reset"?: unknown;
-  /** An update does not change this output or server-chosen value. */
+  /**
+   * An update does not change this output or server-chosen value. To keep an
+   * array or record known, mark the collection itself. If you mark only its
+   * elements, its size is still unknown.
+   *
+   * An edited object in an array keeps its stable and generated values if its
+   * identifying field is unchanged. That is the first of these, ignoring enums:
+   * `id` (in a refresh only), `name`, the first required string or number, and
+   * the first configured string without a default. Otherwise, the element is
+   * new and inherits no unreadable values. `update` finds the old element in
+   * `previousProps`.
+   */
   "x-stable"?: boolean;
-  /** `read` cannot return the value, so a refresh keeps the stored one. */
+  /**
+   * `read` cannot return the value, so a refresh keeps the stored one. Such an
+   * output changes only if `update` returns a non-empty value.
+   *
+   * Without the keyword, an optional prop that `read` omits counts as removed,
+   * or returns to its default with a warning. A required prop or output keeps
+   * its stored value. To omit a required prop from `read`, cast the result:
+   * `{ props: { name } as z.output<typeof Props> }`.
+   */
   "x-unreadable"?: boolean;
   /** On the props object: Pulumi creates a replacement before it deletes. */
   "x-create-first"?: boolean;
-  /** Differences that are neither drift nor a change. */
+  /**
+   * Differences that are neither drift nor a change. On an array or object, the
+   * rules for strings apply to every nested string. Without a rule, two strings
+   * are equal if Zod parses them to the same result, as with `.trim()`.
+   *
+   * A function receives two non-null values, before any transform. If it
+   * throws, they differ. For large arrays, prefer a built-in rule, because a
+   * function may run for every pair of changed or moved elements.
+   *
+   * Terraform does not let a provider ignore a newly set attribute. Setting an
+   * omitted prop to `[]` therefore causes one update, even with
+   * `empty-is-absent`.
+   */
   "x-equality"?: Equality | readonly Equality[];
   /** An update refuses a changed value. `RestResource` sets it for `createOnly`. */
   "x-create-only"?: boolean;

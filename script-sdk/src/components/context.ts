@@ -52,6 +52,10 @@ export interface CallContext {
    * Aborted when the user interrupts the run or a timeout expires. Pass it to
    * `fetch` and other cancellable APIs, except for the request that creates an
    * object. In a `create` without a reported ID, it is aborted four seconds late.
+   *
+   * After Ctrl-C, denobridge waits for `create`, `update`, `delete`, `open`,
+   * `renew`, `close` and `invoke`, and cancels other calls. Canceling a call
+   * kills the process, unless the script supports concurrent calls.
    */
   readonly signal: AbortSignal;
   /** The write-only props. Also in `props.writeOnly` if props are an object. */
@@ -59,13 +63,21 @@ export interface CallContext {
   /**
    * The provider's `config`, with secrets under `sensitive`. It is `null` if
    * the user has not set any.
+   *
+   * In a package, a setting can be undefined unless it is required or has a
+   * default. If the package declares secrets, `sensitive` exists even if the
+   * user omits them all. Without `config` in `denobridge.json`, the type is
+   * `unknown`.
    */
   readonly config: ProviderConfig;
-  /** Shows a progress message to the user. */
+  /**
+   * Reports a progress message, which Pulumi displays and Terraform logs.
+   */
   progress(message: string): Promise<void>;
   /**
    * Waits until no other call holds `key`, and holds it until the method ends.
-   * Keys apply across scripts and processes. A call can hold one key.
+   * Keys apply across scripts and processes. A call can hold one key. Waiting
+   * does not count towards `call_timeout`.
    */
   lock(key: string): Promise<void>;
   /** Reports a warning, even if the method later throws. */

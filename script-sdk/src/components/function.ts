@@ -26,6 +26,9 @@ export interface FunctionOptions<TFunctions extends Functions>
   /**
    * The signature of each function, required in a typed package. This class
    * does not validate values against it.
+   *
+   * Terraform treats an object as dynamic if it has an optional field, or a
+   * name that does not convert to snake case and back.
    */
   schema?: {
     [Name in keyof TFunctions]: FunctionDescription<

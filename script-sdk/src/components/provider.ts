@@ -39,6 +39,17 @@ export interface ProviderOptions {
   /**
    * Gives the script its own process in a package with `"process": "shared"`.
    * Set it if the script changes global settings, such as a default client.
+   *
+   * Only scripts with equal permissions and the same Deno project share a
+   * process. Each loads on its first call, and one that fails to load fails
+   * only its own calls. Functions share another process, without permissions. A
+   * script also keeps its own process if:
+   *
+   * - It sets `concurrent: false`, imports `/compat`, or uses
+   *   `import.meta.main` or `Deno.mainModule`.
+   * - It does not use the library, or uses a copy from before 0.6.0.
+   * - Deno is older than 2.4, or you use `fresh_processes`, a debugger or
+   *   `--list-permissions`.
    */
   isolated?: boolean;
   /**

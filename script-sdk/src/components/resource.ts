@@ -256,6 +256,17 @@ export interface ResourceOptions extends DescriptionOptions {
   /**
    * Calls `modifyPlan` in every plan, even if no prop changed, so that the
    * script can react to outside changes such as a new file.
+   *
+   * `planType` is then `"update"` for an existing object, and each top-level
+   * output in `plannedState` is compared with the stored one. The generic
+   * resource compares them too, but plans its `state` as unknown.
+   *
+   * If `modifyPlan` fails for an unchanged configuration, that is only a
+   * warning, because an error would block `terraform destroy`.
+   *
+   * If the result changes between plan and apply, a Terraform resource without
+   * a planned change waits for the next plan. With `--plan`, Pulumi rejects a
+   * step that the plan lacks.
    */
   alwaysPlan?: boolean;
   /**

@@ -79,6 +79,10 @@ export type StateOf<TState> = TState extends Schema ? Infer<TState>
  *   },
  * });
  * ```
+ *
+ * The `Zod…` classes accept any Standard Schema. A method can return
+ * `{ diagnostics: […] }`, alone or with its result. Its `context` has no `run`
+ * or `waitFor`.
  */
 export class ZodResourceProvider<
   TProps extends Schema,

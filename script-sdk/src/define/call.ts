@@ -34,6 +34,18 @@ export interface Call extends Omit<CallContext, "writeOnly"> {
    * ```ts ignore
    * await run("sh", ["-c", 'pg_dump "$1" > "$2"', "sh", database, file]);
    * ```
+   *
+   * The error of a failed command shows the first 10 and the last 20 lines of
+   * each stream, with known secrets redacted. The debug log has all of stderr,
+   * and the stdout of a failed command.
+   *
+   * Every command ends with the script's process. If a method returns while its
+   * command still runs, denobridge warns, except in a connection or an
+   * ephemeral resource.
+   *
+   * A command that you start with `Deno.Command` or `node:child_process`
+   * instead inherits an empty stdin. Its inherited stdout and stderr go to the
+   * debug log. Errors show only stderr, because stdout may hold a new secret.
    */
   run(
     program: string,
@@ -46,6 +58,9 @@ export interface Call extends Omit<CallContext, "writeOnly"> {
    * ```ts ignore
    * await waitFor("the cluster", async () => await getStatus() === "ready");
    * ```
+   *
+   * The wait reports progress, and stops at once on Ctrl-C. Its timeout also
+   * stops the commands that `condition` runs.
    */
   waitFor<T>(
     subject: string,

@@ -48,12 +48,23 @@ export interface KeyedOptions<TId = string, TLock = string> {
    *
    * Each prop must be a string, a number or a boolean that is required or has a
    * default. It cannot be secret or have a transform.
+   *
+   * Before a create or an update refuses an object, `read` is repeated for five
+   * seconds in case it lags. `read` need not return the key's props.
+   *
+   * In every part of an ID but the last, `%` and the template's punctuation are
+   * escaped: the group `a/b` has the ID `a%2Fb/ada`.
    */
   id: TId;
   /**
    * A template of props. Writes with the same result run one at a time, across
    * scripts. Defaults to all placeholders of `id` but the last, or to the only
    * one. Set it to the template of `id` if the objects are independent.
+   *
+   * By default, a group's `"{name}"` and its members' `"{group}/{user}"`
+   * therefore share a lock. A nested group with the ID `"{org}/{name}"` needs
+   * that template here too, to share the lock of its members. Waiting counts
+   * towards `timeouts`. Use this option instead of calling `lock()`.
    */
   lock?: TLock;
 }

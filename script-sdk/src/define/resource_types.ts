@@ -69,7 +69,19 @@ export interface PlanCall<TProps, TState>
 
 /** The argument of `migrateState`. */
 export interface MigrateCall extends Call {
-  /** The stored `id`, props and outputs. */
+  /**
+   * The stored `id`, props and outputs, including secrets but without nulls. A
+   * removed attribute has its camelCase name, and one with `x-renamed-from` has
+   * its current name.
+   *
+   * You can read and return a nested field in camelCase or snake case. If you
+   * return both, the last wins.
+   *
+   * - If you turn an object into a map of the same name, read both spellings:
+   *   `conf.logLevel ?? conf.log_level`.
+   * - If you remove a map from the schema, `tags.costCentre` can find the key
+   *   `cost_centre`. To match keys exactly, keep the map declared.
+   */
   // deno-lint-ignore no-explicit-any
   readonly attributes: Record<string, any>;
   /** The `stateVersion` under which they were stored. */
@@ -80,12 +92,23 @@ export interface MigrateCall extends Call {
 // deno-lint-ignore no-explicit-any
 export interface ListCall extends PropsCall<any>, ListQuery {}
 
-/** The result of `create` and `update`. `state` needs a state schema. */
+/**
+ * The result of `create` and `update`. `state` needs a state schema. Without
+ * one, write `await run(…)`, not `return run(…)`.
+ *
+ * denobridge warns about an `id` that is only inside `state`, an output in
+ * another spelling such as `created_at` for `createdAt`, and an unknown field.
+ * It also warns about a returned `Error` or failed `Response`, so throw
+ * instead.
+ */
 export type WriteResult<TState> = [TState] extends [never]
   ? { id?: ObjectId } | void
   : { id?: ObjectId; state: TState };
 
-/** The result of `read`. An omitted field keeps its stored value. */
+/**
+ * The result of `read`. An omitted field keeps its stored value, and so does a
+ * missing required output. An unknown field is an error.
+ */
 export interface RefreshResult<TProps, TState> {
   /**
    * The ID to store after an import, if a second `read` finds the object under
@@ -133,7 +156,11 @@ export interface ResourceDefinition<
   TUpdated = WriteResult<TNewState>,
   TUpdateCall = UpdateCall<TProps, TState>,
 > {
-  /** Creates the object. Without an `id`, the object gets a random one. */
+  /**
+   * Creates the object. Without an `id`, the object gets a random one. If an
+   * output cannot be written as JSON, the create fails, and the object is
+   * stored without that output.
+   */
   create:
     & ((call: CreateCall<TProps>) => Awaitable<TCreated>)
     & Exact<TCreated, WriteResult<TNewState>>;
@@ -148,21 +175,45 @@ export interface ResourceDefinition<
       call: ObjectCall<Stored<TProps> | null, TState | null>,
     ) => Awaitable<TRead>)
     & Exact<TRead, RefreshResult<TProps, TNewState>>;
-  /** Changes the object in place. Without it, an edit replaces the object. */
+  /**
+   * Changes the object in place. Without it, an edit replaces the object.
+   *
+   * The ID cannot change. Returning another `id` fails the update, or only
+   * warns if `read` still finds the object by its stored ID.
+   */
   update?:
     & ((call: TUpdateCall) => Awaitable<TUpdated>)
     & Exact<TUpdated, WriteResult<TNewState>>;
-  /** Deletes the object. Its result is ignored. */
+  /**
+   * Deletes the object, and must succeed if it is already gone. A returned
+   * `Error` or failed `Response` causes a warning, except for status 404 or
+   * 410. Any other result is ignored.
+   *
+   * After a failed create, `state` may lack a required output. If the method
+   * reads one, denobridge warns that the object may remain. It does not warn if
+   * the object has other outputs, unless the missing one is `x-unreadable`.
+   */
   delete?: (call: ObjectCall<Stored<TProps>, TState>) => unknown;
-  /** Reviews a planned change, without side effects. */
+  /**
+   * Reviews a planned change, without side effects. For a generic resource, it
+   * also runs when `path`, `permissions`, `config_file` or `transport` changes.
+   */
   modifyPlan?: (
     call: PlanCall<Stored<TProps>, TState>,
   ) => Awaitable<PlanResult<TProps, TState>>;
-  /** Converts an object that was stored under a lower `stateVersion`. */
+  /**
+   * Converts an object that was stored under a lower `stateVersion`. Returning
+   * another `id` fails, unless the schema declares `id`. After an error or a
+   * value of the wrong type, the state is unchanged.
+   */
   migrateState?: (
     call: MigrateCall,
   ) => Awaitable<{ attributes: Record<string, unknown> }>;
-  /** Lists existing objects. Return a `cursor` to receive another call. */
+  /**
+   * Lists existing objects. Return a `cursor` to receive another call. An item
+   * may be only an ID, and denobridge calls `read` if the query needs more. The
+   * option `schema: { list }` declares the props, which are not parsed.
+   */
   list?: (call: ListCall) => Awaitable<{
     objects: ListItem<Stored<TProps>, TNewState, string>[];
     cursor?: unknown;

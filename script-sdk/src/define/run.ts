@@ -23,14 +23,20 @@ export interface RunOptions {
   input?: string | Uint8Array;
   /** Keeps the output out of logs and errors, and redacts stdout from later ones. */
   secret?: boolean;
-  /** Shows both streams as they arrive, unless `secret` is set. */
+  /**
+   * Shows both streams as they arrive, unless `secret` is set. Terraform shows
+   * them for an action, and otherwise logs them at the `info` level.
+   */
   stream?: boolean;
   /**
    * Set to `false` to keep the final line break, as for a file's text. `run`
    * then warns if it replaces invalid UTF-8 or removes a byte order mark.
    */
   trim?: boolean;
-  /** Stops the command. Defaults to the call's signal. */
+  /**
+   * Stops the command. Defaults to the call's signal, so pass another one to
+   * clean up after Ctrl-C.
+   */
   signal?: AbortSignal;
 }
 

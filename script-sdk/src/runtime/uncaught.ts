@@ -5,6 +5,10 @@
  * exception could leave a call waiting for its callback forever. The call that
  * started the callback therefore fails, unless it ends within a grace period.
  *
+ * An exception outside any method, as in a socket's listener, fails no call. It
+ * limits the wait after Ctrl-C to the grace period, and appears in the error of
+ * a call that times out. An unhandled rejection does not affect running calls.
+ *
  * @module
  */
 

@@ -1,6 +1,9 @@
 /**
  * Finds the map keys that schema libraries drop to protect prototypes.
  *
+ * The plan warns about such a key, except in a write-only prop, a function's
+ * argument or a map that a transform moves or converts.
+ *
  * @module
  */
 

@@ -1,4 +1,7 @@
 //! Gives a package a copy of the script library, for editors, `deno check` and `deno test`.
+//!
+//! An existing mapping or an edited copy is never changed. If `deno.json` is above the package, the mapping goes under
+//! `scopes`.
 
 use std::path::{Path, PathBuf};
 

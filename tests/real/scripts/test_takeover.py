@@ -1,7 +1,6 @@
 """Scripts take over the objects of the real PostgreSQL and random providers."""
 
 import json
-import re
 from pathlib import Path
 
 import pytest
@@ -15,12 +14,50 @@ from scripts.host import copy_npm_packages
 from scripts.pulumi_host import PulumiHost
 from scripts.terraform_host import TerraformHost
 
-GUIDE = ROOT / "docs/guides/add-or-fix-a-resource.md"
-
 DEPLOYED = {
     "password": resource("random_password", length=20, special=False),
     "role": resource("postgresql_role", name="@-app", login=True, password="${password.result}"),
 }
+
+# Has the ID format and the attribute names of `postgresql_role`.
+ROLE_SCRIPT = """\
+import { connection, resource } from "@denobridge/script-sdk";
+import pg from "npm:pg@^8.16";
+import { z } from "zod";
+
+const Props = z.object({
+  name: z.string().meta({ "x-replaces": true }),
+  login: z.boolean().default(false),
+}).meta({ examples: [{ name: "check" }, { name: "check", login: true }] });
+
+const database = connection({
+  open: ({ config }) => new pg.Pool({ password: config.sensitive.password }).on("error", console.debug),
+  close: (pool) => pool.end(),
+});
+
+const role = (name: string, login: boolean) => `ROLE ${pg.escapeIdentifier(name)} ${login ? "LOGIN" : "NOLOGIN"}`;
+
+export default resource(Props).methods({
+  async create(call) {
+    const pool = await database(call);
+    await pool.query(`CREATE ${role(call.props.name, call.props.login)}`);
+    return { id: call.props.name };
+  },
+  async read(call) {
+    const pool = await database(call);
+    const { rows } = await pool.query("SELECT rolcanlogin FROM pg_roles WHERE rolname = $1", [call.id]);
+    return rows.length ? { props: { name: call.id, login: rows[0].rolcanlogin } } : { exists: false };
+  },
+  async update(call) {
+    const pool = await database(call);
+    await pool.query(`ALTER ${role(call.id, call.props.login)}`);
+  },
+  async delete(call) {
+    const pool = await database(call);
+    await pool.query(`DROP ROLE IF EXISTS ${pg.escapeIdentifier(call.id)}`);
+  },
+});
+"""
 
 # `result` is not sensitive, so only the former provider's mark can keep it secret.
 PASSWORD_SCRIPT = """\
@@ -52,8 +89,7 @@ def workspace(session):
 
 
 def install(host, name):
-    """Install a package with the guide's role script and a password script."""
-    role_script = re.search(r"^```ts\n(// infra/role.ts\n.*?)^```", GUIDE.read_text(), re.DOTALL | re.MULTILINE)[1]
+    """Install a package with a role script and a password script."""
     manifest = {
         "name": name,
         "edition": 3,
@@ -62,7 +98,7 @@ def install(host, name):
         "permissions": {"role.ts": ["net=127.0.0.1", "env=PG*,USER,NODE_PG_FORCE_NATIVE"]},
     }
 
-    (host.package / "role.ts").write_text(role_script.replace("npm:zod@4", "zod"))
+    (host.package / "role.ts").write_text(ROLE_SCRIPT)
     (host.package / "password.ts").write_text(PASSWORD_SCRIPT)
     (host.package / "denobridge.json").write_text(json.dumps(manifest))
 

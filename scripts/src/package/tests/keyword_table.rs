@@ -283,7 +283,7 @@ fn manual_has_the_current_table() {
         writeln!(table, "| `{}` | {acts} | {quiet} |", keyword.name).unwrap();
     }
 
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/schema-rules.md");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/spec/keywords.md");
     let stored = std::fs::read_to_string(path).unwrap().replace("\r\n", "\n");
     let (before, rest) = stored.split_once(HEADER).unwrap();
     let (_, after) = rest.split_once("\n\n").unwrap();

@@ -2,6 +2,15 @@
 //!
 //! If one stored value is discarded and a prop is left without its value, the script may look for the object in the
 //! wrong place. It would then report the object as deleted, or fail to delete it.
+//!
+//! An undeclared rename stops the run if all of these hold:
+//!
+//! - A stored prop was removed, became an output or changed type, so its value is discarded.
+//! - A new or retyped prop has no stored value. In a dynamic value, only required fields count. With `read`, required
+//!   outputs count too.
+//! - `read` does not find the object, fails or is not implemented.
+//!
+//! Pulumi stores no unset props, so an unset optional prop can look new.
 
 use std::collections::BTreeSet;
 

@@ -6,7 +6,7 @@ use serde_json::Value as Json;
 
 use crate::{Environment, Finding, Fix, Severity};
 
-/// The kind of a problem. `docs/reference/check-output.md` describes each one.
+/// The kind of a problem. `check/spec/output.md` describes each one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[allow(missing_docs)]

@@ -28,7 +28,10 @@ Deno.test("a changed createOnly prop warns in the plan", async () => {
 
   const planned = await plan({ name: "a" }, { name: "b" });
   deepEqual(summaries(planned), ["The value cannot be changed"]);
-  match(planned.diagnostics[0].detail, /-replace=ADDRESS.*pulumi up --replace/);
+  match(
+    planned.diagnostics[0].detail,
+    /-replace=ADDRESS.*deleteBeforeReplace.*pulumi up --replace/,
+  );
   match(planned.diagnostics[0].detail, /dependent resources .* deleted/);
 
   await rejects(update({ name: "a" }, { name: "b" }), /restore the previous/);

@@ -32,7 +32,14 @@ export interface TokenAuth {
   cookie?: string;
 }
 
-/** A token from a login. It is renewed when the server rejects it. */
+/**
+ * A token from a login. It is renewed when the server rejects it.
+ *
+ * The connection closes and opens once for all waiting calls, and each request
+ * is repeated once. If the login fails with a network error, 429 or 5xx during
+ * a renewal, the next call tries again. The token is redacted from errors and
+ * logs.
+ */
 export interface ConnectionAuth extends Omit<TokenAuth, "token"> {
   /** A connection whose `open` returns the token. */
   token: Connection<string>;
@@ -48,7 +55,11 @@ export interface BasicAuth {
   password: string | undefined;
 }
 
-/** The OAuth2 client credentials grant. */
+/**
+ * The OAuth2 client credentials grant.
+ *
+ * The token is renewed when it expires or is rejected.
+ */
 export interface OAuth2Auth {
   /** The token endpoint. A path is appended to the API's base URL. */
   tokenUrl: string;

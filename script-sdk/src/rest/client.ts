@@ -251,6 +251,13 @@ export function getSession(client: RestClient): Session {
 /**
  * A client for a JSON API. A status other than 2xx throws a {@linkcode RestError}.
  *
+ * A path can also be a full URL. GET follows redirects. Other methods follow
+ * 303 with a GET, and 307 and 308 within the same origin.
+ *
+ * Responses are decoded in their declared charset, or else as UTF-8. Invalid
+ * bytes are an error, but a resource's refresh only warns and keeps the stored
+ * values, and a delete ignores them.
+ *
  * ```ts
  * import { RestClient } from "@denobridge/script-sdk/rest";
  *

@@ -7,9 +7,12 @@
 import type { Json, RestResponse } from "./options.ts";
 import { extractReason } from "./reason.ts";
 
-/** How a package's user replaces a resource, for hints. */
+/**
+ * How a package's user replaces a resource, for hints. Pulumi's command creates
+ * the new object first, which fails if the old one has the same name.
+ */
 export const REPLACE_ADVICE =
-  "replace the resource with `terraform apply -replace=ADDRESS` or `pulumi up --replace URN`";
+  "replace the resource with `terraform apply -replace=ADDRESS`, or set `deleteBeforeReplace` and run `pulumi up --replace URN`";
 
 /** Part of a network error such as `invalid peer certificate: Expired`. */
 const CERTIFICATE_ERROR = /certificate/i;
@@ -17,7 +20,12 @@ const CERTIFICATE_ERROR = /certificate/i;
 /** How `fetch` and Node report that they could not open a connection. */
 const CONNECT_ERROR = /\(Connect\)|ECONNREFUSED/;
 
-/** A response with a status other than 2xx. */
+/**
+ * A response with a status other than 2xx.
+ *
+ * The message quotes up to 1,000 characters of the server's explanation, with
+ * secrets redacted.
+ */
 export class RestError extends Error {
   /** The HTTP status. */
   readonly status: number;

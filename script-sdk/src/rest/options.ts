@@ -21,11 +21,23 @@ export type QueryValue = string | number | bigint | boolean;
 export interface RestOptions {
   /**
    * The URL that paths are appended to. Only its origin receives credentials.
+   *
+   * A query in it, such as `?api-version=2`, is added to each path.
    */
   baseUrl: string;
-  /** The credentials, which are all sent. An empty one is an error. */
+  /**
+   * The credentials. All those in an array are sent, so they cannot share a
+   * header. An empty one is an error.
+   */
   auth?: Auth | Auth[];
-  /** Headers for every request to the API's origin. */
+  /**
+   * Headers for every request to the API's origin. `Content-Type` applies to
+   * JSON bodies.
+   *
+   * Values are sent as Latin-1, and any other character fails the request.
+   * Encode such values as the API expects, for example with
+   * `encodeURIComponent`.
+   */
   headers?: Record<string, string>;
   /** A private authority's or a self-signed certificate, in PEM format. */
   caCertificate?: string;
@@ -41,6 +53,11 @@ export interface RestOptions {
    * How long reads may lag behind a write, in milliseconds. Defaults to 3
    * seconds, or 10 for a new object. If it is set above 0, every create of a
    * readable resource waits for its object.
+   *
+   * If the new object does not appear, the create succeeds with a warning, and
+   * takes its outputs from the response. After an update or a delete, the
+   * resource reads for this long, and warns if the old value or the object
+   * remains. It fails instead if the write's response also reported an error.
    */
   lag?: number;
   /**
@@ -52,22 +69,40 @@ export interface RestOptions {
   /**
    * Whether an error means that the object is missing. Defaults to 404 and 410.
    * Status 401, 403 or 407 never does, because it may reject the credentials.
+   * Nor does an error from the token endpoint or another origin, or an error
+   * after a redirect to another name, such as `/signin`.
    */
   isNotFound?: (error: RestError) => boolean;
   /**
    * A path that only succeeds with valid credentials, such as `/user`. It is
    * requested before an object counts as missing.
+   *
+   * If that request fails, returns a web page or redirects to a sign-in, the
+   * read fails, so the object stays in the state.
    */
   verifyPath?: string;
   /**
    * How a `RestResource` spells field names. By default, they are unchanged.
+   *
+   * The keys of maps are never converted.
    */
   naming?: "snake_case" | "kebab-case" | "PascalCase";
   /** The field in which responses wrap an object, such as `data`. */
   unwrap?: string;
 }
 
-/** Limits for retries. Times are in milliseconds. */
+/**
+ * Limits for retries. Times are in milliseconds.
+ *
+ * GET, PUT and DELETE are retried after a network error or a listed status.
+ * POST and PATCH are retried only if they never connected, or if the listed
+ * status is below 500. `idempotent: true` or an `Idempotency-Key` header lifts
+ * that restriction. The client honors `Retry-After`.
+ *
+ * Status 429 pauses all of the process's requests to the API. While other
+ * requests get through, a refused one keeps retrying beyond `attempts`, for up
+ * to `maxRetryAfter`.
+ */
 export interface RetryOptions {
   /** The maximum number of attempts. Defaults to 5. */
   attempts?: number;
@@ -79,7 +114,16 @@ export interface RetryOptions {
   statuses?: number[];
 }
 
-/** How to request the pages of a collection. */
+/**
+ * How to request the pages of a collection.
+ *
+ * A listing fails if `X-Total-Count` or a field such as `total`, `total_pages`,
+ * `nextPageToken` or `has_more` shows that items are missing.
+ *
+ * Link and cursor paging fail after 10,000 pages in a row that are empty or
+ * repeat an earlier page. If the API also accepts page numbers or offsets, use
+ * that style instead.
+ */
 export interface Paging {
   /** `link` follows a URL. The other styles set a query parameter. */
   style: "link" | "page" | "offset" | "cursor";
@@ -92,8 +136,8 @@ export interface Paging {
   /** The field with the items, or a function that returns them. */
   items?: string | ((body: Json) => unknown[]);
   /**
-   * The field with the number of items in the collection. With `false`, totals
-   * are ignored.
+   * The field with the number of items in the collection, which saves
+   * requesting an empty page. With `false`, totals are ignored.
    */
   total?: string | false;
   /**
@@ -110,9 +154,16 @@ export interface Paging {
 }
 
 /**
- * The format of a form. With `form` and `multipart`, an array repeats its name
- * and an object is JSON. `form-brackets` nests names, as in `a[b][0]=1`.
- * `query` puts the fields of `form` in the URL, and sends no body.
+ * The format of a form. `{ tags: ["a", "b"], spec: { size: 1 } }` becomes:
+ *
+ * - `form`: `tags=a&tags=b&spec={"size":1}`
+ * - `form-brackets`: `tags[0]=a&tags[1]=b&spec[size]=1`
+ * - `multipart`: the fields of `form`, as `multipart/form-data`. A field can
+ *   also be a `File` or bytes.
+ * - `query`: the fields of `form` in the URL, and no body
+ *
+ * A resource omits `null` and empty collections from a form, or sends an empty
+ * field such as `tags=` to clear a stored value.
  */
 export type Encoding = "form" | "form-brackets" | "multipart" | "query";
 
@@ -125,7 +176,7 @@ export interface RequestOptions {
   /**
    * Sent as JSON, except for `URLSearchParams`, `FormData`, a `Blob`, bytes, a
    * `ReadableStream`, or a string whose request names another content type. A
-   * request with a stream is never repeated.
+   * request with a stream is never retried or redirected.
    */
   body?: unknown;
   /** Sends an object as a form instead of JSON. */
@@ -138,6 +189,9 @@ export interface RequestOptions {
   idempotent?: boolean;
   /**
    * With `false`, cancellation waits for the response to a request in progress.
+   *
+   * Use `false` for a request that creates an object, so that Ctrl-C does not
+   * lose the ID.
    */
   abortable?: boolean;
   /** Overrides the API's `timeout`. */
@@ -171,7 +225,11 @@ export interface RestResponse<T = Json> {
   status: number;
   /** The response headers. */
   headers: Headers;
-  /** The JSON or text, if any. Integers above 2^53 are `bigint` values. */
+  /**
+   * The JSON or text, if any. Integers above 2^53 are `bigint` values.
+   *
+   * Props that hold such integers need the option `exactIntegers`.
+   */
   body: T;
   /** The URL after redirects. */
   url: URL;

@@ -31,6 +31,8 @@ const ASCII_ESCAPE = /%([2-7][0-9A-F])/gi;
 /**
  * A tag for template literals that encodes each value as one path segment.
  *
+ * It rejects `""`, `"."` and `".."`, which would address another object.
+ *
  * ```ts
  * import { path } from "@denobridge/script-sdk/rest";
  *

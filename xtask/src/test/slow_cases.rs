@@ -56,7 +56,6 @@ pub(super) const SLOW_CASES: &[&str] = &[
     "manual/import",
     "manual/library",
     "manual/migrate",
-    "manual/openapi",
     "manual/packages",
     "manual/permissions",
     "manual/planning",

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use denobridge_core::whitespace;
 use denobridge_process::user_file;
 use semver::Version;
-use serde_yaml_ng::Value as Yaml;
+use yaml_serde::Value as Yaml;
 
 /// The names of a project file, in the order that they are searched.
 pub const FILE_NAMES: [&str; 3] = ["Pulumi.yaml", "Pulumi.yml", "Pulumi.json"];
@@ -56,7 +56,7 @@ impl ProjectFile {
     /// Reads a project file, failing if it is unreadable or not valid YAML.
     pub fn load(path: &Path) -> io::Result<Self> {
         let text = user_file::read_text(path).map_err(io::Error::other)?;
-        let document = serde_yaml_ng::from_str(&text).map_err(|error| {
+        let document = yaml_serde::from_str(&text).map_err(|error| {
             let line = error.location().map_or(0, |location| location.line());
             io::Error::other(format!("{error}{}", whitespace::yaml_hint(&text, line)))
         })?;

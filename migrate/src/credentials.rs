@@ -119,7 +119,7 @@ pub(crate) fn file_has_credential(file: &Path, text: &str) -> bool {
         return find_in_text(text).iter().any(|credential| !is_template(credential));
     }
 
-    let document = serde_yaml_ng::from_str::<Json>(text).unwrap_or_default();
+    let document = yaml_serde::from_str::<Json>(text).unwrap_or_default();
     !find_in_text(text).is_empty() || !credential_paths(&document).is_empty()
 }
 

@@ -7,7 +7,7 @@ use denobridge_core::well_known::{GO_PLUGIN_NAMES, PLUGIN_NAME};
 use denobridge_process::user_file;
 use semver::Version;
 use serde_json::Value as Json;
-use serde_yaml_ng::Value as Yaml;
+use yaml_serde::Value as Yaml;
 
 use super::{SystemEnv, file_name, sorted_entries};
 use crate::pulumi_project::{self, ProjectFile, parse_version};
@@ -91,7 +91,7 @@ fn sdk_plugin(file: &Path) -> Option<Json> {
     }
 
     if file_name(file).ends_with(".yaml") {
-        let sdk: Json = serde_yaml_ng::from_str(&text).ok()?;
+        let sdk: Json = yaml_serde::from_str(&text).ok()?;
         return sdk["packageDeclarationVersion"].is_number().then_some(sdk);
     }
 

@@ -326,7 +326,7 @@ mod tests {
         for text in pieces.iter().flat_map(|a| pieces.iter().flat_map(move |b| pieces.map(|c| format!("{a}{b}{c}")))) {
             let string = || Expression::String(text.clone());
             let value = Expression::List(vec![Expression::Map(vec![(text.clone(), string())]), string()]);
-            let parsed: serde_json::Value = serde_yaml_ng::from_str(&(render_entry("a", &value) + "\n")).unwrap();
+            let parsed: serde_json::Value = yaml_serde::from_str(&(render_entry("a", &value) + "\n")).unwrap();
             assert_eq!(parsed, serde_json::json!({"a": [{&text: text}, text]}));
         }
     }

@@ -8,7 +8,7 @@ use denobridge_hosts::pulumi_project::{self, ProjectFile, package_plugin};
 use denobridge_hosts::pulumi_state::Deployment;
 use denobridge_process::user_file;
 use serde::{Deserialize, Serialize};
-use serde_yaml_ng::Value as Yaml;
+use yaml_serde::Value as Yaml;
 
 use crate::{Error, Result};
 

@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 
 use denobridge_process::user_file;
 use regex::Regex;
-use serde_yaml_ng::Value as Yaml;
+use yaml_serde::Value as Yaml;
 
 use crate::program::{token_class, token_module};
 
@@ -109,7 +109,7 @@ fn qualified_class(token: &str) -> String {
 
 /// Returns the keys that a YAML program declares, or refers to in a variable.
 fn yaml_keys(text: &str) -> Vec<String> {
-    let program: Yaml = serde_yaml_ng::from_str(text).unwrap_or_default();
+    let program: Yaml = yaml_serde::from_str(text).unwrap_or_default();
     let entries = |section: &str| program[section].as_mapping().into_iter().flatten();
 
     let declared = entries("config").filter_map(|(key, entry)| entry["name"].as_str().or(key.as_str()));
@@ -121,7 +121,7 @@ fn yaml_keys(text: &str) -> Vec<String> {
 type Declarations = Vec<((String, String), String)>;
 
 fn scan_yaml(text: &str) -> Declarations {
-    let program: Yaml = serde_yaml_ng::from_str(text).unwrap_or_default();
+    let program: Yaml = yaml_serde::from_str(text).unwrap_or_default();
     let Some(resources) = program["resources"].as_mapping() else { return Vec::new() };
 
     let mut declarations = Vec::new();

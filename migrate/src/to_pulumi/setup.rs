@@ -185,7 +185,7 @@ impl ProjectSetup<'_> {
             packages.insert(package.name(), entry);
         }
 
-        serde_yaml_ng::to_string(&BTreeMap::from([("packages", packages)])).map_err(Error::new)
+        yaml_serde::to_string(&BTreeMap::from([("packages", packages)])).map_err(Error::new)
     }
 
     async fn add_packages(&self, project: &Project, rollback: &mut Rollback, console: &mut Console) -> Result<()> {

@@ -31,7 +31,7 @@ impl YamlParser {
         }
 
         self.remaining_bytes = self.remaining_bytes.saturating_add(text.len().saturating_mul(BYTES_PER_INPUT_BYTE));
-        let deserializer = serde_yaml_ng::Deserializer::from_str(text);
+        let deserializer = yaml_serde::Deserializer::from_str(text);
         self.deserialize(deserializer).map_err(|error| {
             let line = error.location().map_or(0, |location| location.line());
             format!("invalid YAML: {error}{}", whitespace::yaml_hint(text, line))

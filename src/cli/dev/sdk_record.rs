@@ -47,7 +47,7 @@ impl<'a> SdkRecord<'a> {
             "denobridge": VERSION,
             "plugin": entry.version.as_ref().map_or(VERSION.to_owned(), ToString::to_string),
             "arguments": entry.arguments,
-            "runtime": serde_yaml_ng::to_string(&project.file.document["runtime"]).ok(),
+            "runtime": yaml_serde::to_string(&project.file.document["runtime"]).ok(),
             "manifest": fs::read(root.join(MANIFEST)).ok(),
             "package": package,
         });

@@ -7,7 +7,7 @@ use denobridge_pulumi::{LifecycleOptions, PLAIN_RESULTS_ENV_VAR, Parameter};
 use denobridge_scripts::generic::PROVIDER_NAME;
 use semver::Version;
 use serde_json::Value as Json;
-use serde_yaml_ng::Value as Yaml;
+use yaml_serde::Value as Yaml;
 
 use super::{HostError, SystemEnv, read_error};
 
@@ -98,7 +98,7 @@ fn sdk_package(sdk: &Json) -> Option<DeclaredPackage> {
 fn listed_package(name: &Yaml, entry: &Yaml) -> Option<DeclaredPackage> {
     let (plugin, version) = package_requirement(entry)?;
     let arguments = entry.get("parameters")?.clone();
-    let parameter = Parameter::Arguments(serde_yaml_ng::from_value(arguments).ok()?);
+    let parameter = Parameter::Arguments(yaml_serde::from_value(arguments).ok()?);
 
     Some(DeclaredPackage { name: name.as_str()?.to_owned(), plugin: plugin.to_owned(), version, parameter })
 }

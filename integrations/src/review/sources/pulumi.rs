@@ -9,7 +9,7 @@ use denobridge_hosts::pulumi_state::parse_urn;
 use denobridge_process::user_file;
 use percent_encoding::percent_decode_str;
 use serde::de::{self, DeserializeSeed, Deserializer, IgnoredAny, MapAccess, Visitor};
-use serde_yaml_ng::Value as Yaml;
+use yaml_serde::Value as Yaml;
 
 use super::{Location, Position, Repository, SourceRoot};
 
@@ -64,7 +64,7 @@ impl YamlProgram {
         let file = main.or_else(|| pulumi_project::find_in_dir(&dir))?;
 
         let text = user_file::read_text(&file).ok()?;
-        let document = serde_yaml_ng::from_str(&text).ok()?;
+        let document = yaml_serde::from_str(&text).ok()?;
         Some(Self { file, text, document })
     }
 
@@ -80,7 +80,7 @@ impl YamlProgram {
         let (Some(key), None) = (keys.next(), keys.next()) else { return None };
 
         // The parser reveals a position only in an error, so fail at the key.
-        let parser = serde_yaml_ng::Deserializer::from_str(&self.text);
+        let parser = yaml_serde::Deserializer::from_str(&self.text);
         let location = FailAtKey(&["resources", key]).deserialize(parser).err()?.location()?;
         Some(Position { file: self.file.clone(), line: location.line() })
     }

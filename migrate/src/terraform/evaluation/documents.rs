@@ -74,7 +74,7 @@ fn parse_yaml(text: &str) -> Option<Json> {
         return None;
     }
 
-    let mut document: serde_yaml_ng::Value = serde_yaml_ng::from_str(text).ok()?;
+    let mut document: yaml_serde::Value = yaml_serde::from_str(text).ok()?;
     document.apply_merge().ok()?;
     serde_json::to_value(document).ok()
 }

@@ -100,38 +100,67 @@ export function createSchemaMethods(
 
   const describe = (functions: SchemaFunctions): PlainObject => {
     const description = describeComponent(kind, schemas, options, functions);
-
-    // Only a resource stores its props.
-    const warnings = [...metadata.warnings ?? []];
-    if (kind === "resource") warnings.push(...functions.getDefaultWarnings());
+    const warnings = collectWarnings(kind, metadata, functions);
 
     addComponentMetadata(description, kind, options, { ...metadata, warnings });
     return description;
   };
 
-  let registeredFunctions: SchemaFunctions | undefined;
   return {
     schema: createSchemaMethod(() => describe(new SchemaFunctions())),
-
-    async validate(params) {
-      const schema = params.list ? schemas.list : schemas.props;
-      return await validateProps(requireLibrary(schema), params);
-    },
-
-    async evaluate({ calls }) {
-      // The host may have requested the schema from another process. Exporting
-      // it again registers the same functions under the same names.
-      if (registeredFunctions === undefined) {
-        registeredFunctions = new SchemaFunctions();
-        describe(registeredFunctions);
-      }
-
-      const results = await registeredFunctions.evaluate(
-        calls as FunctionCall[],
-      );
-      return { results };
-    },
+    validate: createValidateMethod(schemas),
+    evaluate: createEvaluateMethod(describe),
   };
+}
+
+/** Returns the warnings for a component whose schemas have been exported. */
+function collectWarnings(
+  kind: Kind,
+  { warnings = [] }: ComponentMetadata,
+  functions: SchemaFunctions,
+): string[] {
+  // Only a resource stores its props.
+  const aboutDefaults = kind === "resource"
+    ? functions.getDefaultWarnings()
+    : [];
+
+  return [...warnings, ...aboutDefaults];
+}
+
+/** Creates the method that validates props, or the filter of a listing. */
+function createValidateMethod(schemas: ComponentSchemas): Method {
+  return async (params) => {
+    const schema = params.list ? schemas.list : schemas.props;
+    return await validateProps(requireLibrary(schema), params);
+  };
+}
+
+/** Creates the method that calls the functions that `describe` registers. */
+function createEvaluateMethod(
+  describe: (functions: SchemaFunctions) => unknown,
+): Method {
+  let functions: SchemaFunctions | undefined;
+
+  return async ({ calls }) => {
+    if (!Array.isArray(calls) || !calls.every(isFunctionCall)) {
+      throw new TypeError("`calls` must be an array of function calls");
+    }
+
+    // The host may have requested the schema from another process. Exporting
+    // it again registers the same functions under the same names.
+    if (functions === undefined) {
+      functions = new SchemaFunctions();
+      describe(functions);
+    }
+
+    return { results: await functions.evaluate(calls) };
+  };
+}
+
+/** Whether `call` is an element of an `evaluate` request. */
+function isFunctionCall(call: unknown): call is FunctionCall {
+  return isRecord(call) && typeof call.function === "string" &&
+    Array.isArray(call.arguments);
 }
 
 /**

@@ -6,6 +6,7 @@ use denobridge_core::schema::Attribute;
 use denobridge_core::{Diagnostic, hcl};
 use denobridge_process::files::relative;
 use denobridge_process::shell;
+use reqwest::Url;
 
 use super::folder::{Manifest, PackageRoot};
 use super::permissions::{PermissionGrant, covers_entry, missing_grants};
@@ -198,14 +199,23 @@ impl PackageHints {
 
 const PROXY_ENV_VARS: [&str; 6] = ["ALL_PROXY", "all_proxy", "HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy"];
 
-/// Returns `true` if `entry` is the permission to connect to `proxy`, and that URL has a SOCKS scheme.
-fn names_socks_proxy(entry: &str, proxy: &str) -> bool {
-    let proxy = proxy.to_lowercase();
-    let Some((scheme, authority)) = proxy.trim_end_matches('/').split_once("://") else { return false };
-    let address = authority.rsplit_once('@').map_or(authority, |(_, address)| address);
+const DEFAULT_SOCKS_PORT: u16 = 1080;
 
-    let has_address = entry == format!("net={address}") || entry == format!("net={address}:1080");
-    scheme.starts_with("socks") && has_address
+/// Returns the permission to connect to `proxy`, if that URL has a SOCKS scheme.
+fn socks_proxy_permission(proxy: &str) -> Option<String> {
+    let url = Url::parse(proxy).ok()?;
+    if !url.scheme().starts_with("socks") {
+        return None;
+    }
+
+    let host = url.host_str()?.to_lowercase();
+    let port = url.port().unwrap_or(DEFAULT_SOCKS_PORT);
+    Some(format!("net={host}:{port}"))
+}
+
+/// Returns `true` if `entry` is the permission to connect to the SOCKS proxy at the URL `proxy`.
+fn names_socks_proxy(entry: &str, proxy: &str) -> bool {
+    socks_proxy_permission(proxy).is_some_and(|permission| covers_entry(&[permission], entry))
 }
 
 /// The methods that `pulumi destroy` and `pulumi refresh` call.
@@ -383,6 +393,7 @@ mod tests {
         for (proxy, is_named) in [
             ("socks5://proxy:1080", true),
             ("SOCKS5H://user:pass@Proxy/", true),
+            ("socks5://proxy/?timeout=5", true),
             ("socks5://proxy:9050", false),
             ("http://proxy:1080", false),
             ("proxy:1080", false),

@@ -36,129 +36,244 @@ struct MergedFields {
     unread: Vec<Path>,
 }
 
+/// A create or update that calls the script.
+struct Operation {
+    /// The configuration as the user wrote it.
+    user_config: Value,
+    /// The configuration with the value of each prop that the plan resets.
+    config: Value,
+    /// The prior object, which is null for a create.
+    prior: Value,
+    planned: Value,
+    /// The fields of the prior object, including those that only its private data holds.
+    stored_fields: Value,
+    /// The planned fields, with generated defaults.
+    next_fields: Value,
+}
+
+impl Operation {
+    fn method(&self) -> ScriptMethod {
+        if self.prior.is_null() { ScriptMethod::Create } else { ScriptMethod::Update }
+    }
+}
+
 impl TypedResource {
     /// Applies a plan. `prior` is null for a create.
     pub(super) async fn apply(&self, context: &Context, mut request: Update<'_>) -> Result<Outcome, Diagnostics> {
         self.ignore_timeouts_in_retry(&mut request);
+
+        // Pulumi retries a failed create with an update that has no changes.
         let is_retry = same_value(&request.planned, &request.prior);
         let has_new_contents = self.resolve_hashes(context, &mut request).await?;
 
-        let Update { config, prior, planned, private } = request;
-        let layout = &self.component.layout;
-
-        if let Some(id) = lifecycle::takeover::pending_id(&prior, private) {
-            return self.apply_takeover(context, Update { config, prior, planned, private }, id).await;
+        if let Some(id) = lifecycle::takeover::pending_id(&request.prior, request.private) {
+            return self.apply_takeover(context, request, id).await;
         }
 
-        // Repeat the resets of the plan, so that the script receives their values.
-        let user_config = config;
-        let with_resets = if private_data::take_planned_resets(private) {
-            self.config_with_resets(context, &user_config, &prior, private).await?
-        } else {
-            None
-        };
-        let config = with_resets.unwrap_or_else(|| user_config.clone());
+        let Update { config: user_config, prior, planned, private } = request;
+        let config = self.repeat_resets(context, &user_config, &prior, private).await?;
 
-        // Without `update`, only a change that does not affect the object is planned as an update.
         if !prior.is_null() && !self.lifecycle().updates {
-            let object = unknowns_as_null(&planned);
-            if lacks_record(&prior) && !lacks_record(&object) {
-                store_hash(private, &layout.write_only_props(&config))
-                    .map_err(|error| ScriptMethod::Update.error(error.to_string()))?;
-            }
-            return Ok(Outcome::of(object));
+            return self.apply_without_update(&config, &prior, &planned, private);
         }
-
-        // Skip the script if it would see no change. The exceptions are an update without any changes, which is how
-        // Pulumi retries a failed create, and an update that the script or new contents require.
-        let same_version = same_value(attribute(&planned, WRITE_ONLY_VERSION), attribute(&prior, WRITE_ONLY_VERSION));
-        let is_requested = has_new_contents || !attribute(&planned, "id").is_known();
-        if !is_retry && !is_requested && same_version && self.has_same_fields(&planned, &prior) {
+        if !is_retry && !has_new_contents && !self.needs_script(&planned, &prior) {
             return Ok(Outcome::of(planned));
         }
 
-        // Generate the defaults that the plan left unknown.
-        let configured = layout.to_fields(&config);
-        let stored = private_data::load_fields(layout, &prior, private);
-        let visible = layout.to_fields(&planned);
-        let omits_unreadable = self.omits_unreadable_defaults(&prior, private);
+        let layout = &self.component.layout;
+        let stored_fields = private_data::load_fields(layout, &prior, private);
+        let next_fields = layout.to_fields(&planned);
+        let mut operation = Operation { user_config, config, prior, planned, stored_fields, next_fields };
+
+        operation.next_fields = self.generate_defaults(context, &operation, is_retry, private).await?;
+        self.run_operation(context, &operation, private).await
+    }
+
+    /// Repeats the resets of the plan in `config`, so that the script receives their values.
+    async fn repeat_resets(
+        &self,
+        context: &Context,
+        config: &Value,
+        prior: &Value,
+        private: &mut PrivateData,
+    ) -> Result<Value, Diagnostics> {
+        if !private_data::take_planned_resets(private) {
+            return Ok(config.clone());
+        }
+
+        let with_resets = self.config_with_resets(context, config, prior, private).await?;
+        Ok(with_resets.unwrap_or_else(|| config.clone()))
+    }
+
+    /// Updates only the state. For a script without `update`, a change that affects the object is a replacement.
+    fn apply_without_update(
+        &self,
+        config: &Value,
+        prior: &Value,
+        planned: &Value,
+        private: &mut PrivateData,
+    ) -> Result<Outcome, Diagnostics> {
+        let object = unknowns_as_null(planned);
+        if lacks_record(prior) && !lacks_record(&object) {
+            let write_only = self.component.layout.write_only_props(config);
+            store_hash(private, &write_only).map_err(|error| ScriptMethod::Update.error(error.to_string()))?;
+        }
+
+        Ok(Outcome::of(object))
+    }
+
+    /// Returns `true` if the script would see a change, or has requested an update in the plan.
+    fn needs_script(&self, planned: &Value, prior: &Value) -> bool {
+        let is_requested = !attribute(planned, "id").is_known();
+        let same_version = same_value(attribute(planned, WRITE_ONLY_VERSION), attribute(prior, WRITE_ONLY_VERSION));
+
+        is_requested || !same_version || !self.has_same_fields(planned, prior)
+    }
+
+    /// Returns the next fields with the defaults that the plan left unknown.
+    async fn generate_defaults(
+        &self,
+        context: &Context,
+        operation: &Operation,
+        is_retry: bool,
+        private: &PrivateData,
+    ) -> Result<Value, Diagnostics> {
+        let Operation { config, prior, stored_fields, next_fields, .. } = operation;
+        let configured_fields = self.component.layout.to_fields(config);
+        let omits_unreadable = self.omits_unreadable_defaults(prior, private);
+
         let generate = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
             let planner = Planner { comparator, applies: true, trusts_nulls: false, omits_unreadable };
-            let retried = is_retry.then(|| planner.plan(root, &visible, &stored, &configured));
-            with_generated_defaults(comparator, root, &stored, retried.as_ref().unwrap_or(&visible), omits_unreadable)
+            let replanned = is_retry.then(|| planner.plan(root, next_fields, stored_fields, &configured_fields));
+            let fields = replanned.as_ref().unwrap_or(next_fields);
+
+            with_generated_defaults(comparator, root, stored_fields, fields, omits_unreadable)
         };
-        let fields = self.component.evaluate(context, &self.schema, &[&config, &prior], generate).await?;
+        self.component.evaluate(context, &self.schema, &[config, prior], generate).await
+    }
 
-        let complete = layout.with_fields(&planned, &fields);
-        let change = self.object_change(&config, &prior, &complete, private);
-        let omitted = change.omitted.clone();
+    /// Calls `create` or `update`, and builds the new state from its result.
+    async fn run_operation(
+        &self,
+        context: &Context,
+        operation: &Operation,
+        private: &mut PrivateData,
+    ) -> Result<Outcome, Diagnostics> {
+        let Operation { config, prior, planned, next_fields, .. } = operation;
+        let layout = &self.component.layout;
 
-        let method = if prior.is_null() { ScriptMethod::Create } else { ScriptMethod::Update };
-        let script = self.component.script.configured(context, method)?;
-        let compare = |found| self.compare_found(context, &config, &complete, &change, found);
+        let next_object = layout.with_fields(planned, next_fields);
+        let change = self.object_change(config, prior, &next_object, private);
+        let script = self.component.script.configured(context, operation.method())?;
+        let compare = |found| self.compare_found(context, config, &next_object, &change, found);
         let Created { outcome, adopted } = write(context, &script, &change, private, compare).await;
 
         let mut diagnostics = layout.remap_diagnostics(outcome.diagnostics);
         let Some(result) = outcome.state else { return Ok(Outcome { state: None, diagnostics }) };
 
-        if self.needs_origin && prior.is_null() {
-            let origin = if adopted.is_some() { Origin::Import } else { Origin::Create };
-            diagnostics.extend(origin.store(private).err());
-        }
+        // A new object must be stored in the state even if a later step fails.
         if prior.is_null() {
-            diagnostics.extend(self.start_created_props(adopted.is_some(), private).err());
+            self.record_creation(adopted.is_some(), private, &mut diagnostics);
         }
 
-        // A new object must be stored in the state even if a later step fails.
-        let method = method.name();
-        self.check_response(&result, &omitted, method, &mut diagnostics);
+        self.check_response(&result, &change.omitted, operation.method().name(), &mut diagnostics);
         if let Some(id) = &adopted
             && diagnostics.has_errors()
         {
-            return Err(self.lost_output_errors(id, &result, &omitted));
+            return Err(self.lost_output_errors(id, &result, &change.omitted));
         }
 
-        let object = self.with_builtin_attributes(planned, &result);
-        let mut merged = self.merge_response(context, &config, &fields, &self.output_fields(&result), true).await;
-        if !diagnostics.has_errors() {
-            diagnostics.extend(merged.mispredicted.iter().map(|path| self.inconsistent_result_error(path, method)));
-        }
-
-        // Some server-chosen props are only returned by `read`. The write succeeded, so read errors become warnings.
-        if !merged.unread.is_empty() && !diagnostics.has_errors() {
-            let outcome = self.read_back(context, &script, &result, private).await;
-            diagnostics.extend(layout.remap_diagnostics(outcome.diagnostics).into_iter().map(into_warning));
-
-            if let Some(remote) = outcome.state {
-                merged =
-                    self.merge_response(context, &config, &merged.fields, attribute(&remote, "props"), false).await;
-            } else {
-                diagnostics.push(diagnostics::failed_read_warning(&merged.unread, &self.component.script.file, method));
-            }
-        }
-
-        let restore = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
-            restore_unreadable_values(comparator, root, &stored, &merged.fields)
-        };
-        let merged_object = layout.with_fields(&config, &merged.fields);
-        let restored = self.evaluate_with_fallback(context, &[&config, &prior, &merged_object], restore).await;
-
-        // Store the values that cannot appear in the attributes as private data.
-        let full = self.resolve_unknowns(&restored, &stored);
-        let visible = visible_part(&layout.rules.root(), &visible, &full);
-        diagnostics.extend(private_data::store_hidden_values(private, &visible, &full).err());
-
-        // After a reset, the server chooses the prop's value again.
-        let reset_props = &layout.omitted_props(&user_config) - &layout.omitted_props(&config);
-        diagnostics.extend(private_data::store_omitted_props(private, &(&omitted | &reset_props)).err());
-        diagnostics.extend(self.store_records(context, &user_config, &full, private).await.err());
+        let merged = self.collect_fields(context, operation, &script, &result, private, &mut diagnostics).await;
+        let fields = self.complete_fields(context, operation, &merged).await;
+        let visible = self.store_fields(context, operation, &fields, &change.omitted, private, &mut diagnostics).await;
 
         // An adopted object would be tainted by an error, and then replaced.
         if adopted.is_some() && diagnostics.has_errors() {
             return Err(diagnostics);
         }
 
+        let object = self.with_builtin_attributes(planned.clone(), &result);
         Ok(Outcome { state: Some(layout.with_fields(&object, &visible)), diagnostics })
+    }
+
+    /// Starts the private data of a created or adopted object.
+    fn record_creation(&self, is_adopted: bool, private: &mut PrivateData, diagnostics: &mut Diagnostics) {
+        if self.needs_origin {
+            let origin = if is_adopted { Origin::Import } else { Origin::Create };
+            diagnostics.extend(origin.store(private).err());
+        }
+
+        diagnostics.extend(self.start_created_props(is_adopted, private).err());
+    }
+
+    /// Fills the next fields from the script's result, and from `read` if the result lacks a server-chosen prop.
+    async fn collect_fields(
+        &self,
+        context: &Context,
+        operation: &Operation,
+        script: &Script,
+        result: &Value,
+        private: &PrivateData,
+        diagnostics: &mut Diagnostics,
+    ) -> Value {
+        let Operation { config, next_fields, .. } = operation;
+        let method = operation.method().name();
+
+        let merged = self.merge_response(context, config, next_fields, &self.output_fields(result), true).await;
+        if !diagnostics.has_errors() {
+            diagnostics.extend(merged.mispredicted.iter().map(|path| self.inconsistent_result_error(path, method)));
+        }
+        if merged.unread.is_empty() || diagnostics.has_errors() {
+            return merged.fields;
+        }
+
+        // The write succeeded, so read errors become warnings.
+        let outcome = self.read_back(context, script, result, private).await;
+        let read_diagnostics = self.component.layout.remap_diagnostics(outcome.diagnostics);
+        diagnostics.extend(read_diagnostics.into_iter().map(into_warning));
+
+        let Some(remote) = outcome.state else {
+            diagnostics.push(diagnostics::failed_read_warning(&merged.unread, &self.component.script.file, method));
+            return merged.fields;
+        };
+        self.merge_response(context, config, &merged.fields, attribute(&remote, "props"), false).await.fields
+    }
+
+    /// Fills in the values that no response contained.
+    async fn complete_fields(&self, context: &Context, operation: &Operation, fields: &Value) -> Value {
+        let Operation { config, prior, stored_fields, .. } = operation;
+        let object = self.component.layout.with_fields(config, fields);
+
+        let restore = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
+            restore_unreadable_values(comparator, root, stored_fields, fields)
+        };
+        let restored = self.evaluate_with_fallback(context, &[config, prior, &object], restore).await;
+
+        self.resolve_unknowns(&restored, stored_fields)
+    }
+
+    /// Writes the private data, and returns the part of `fields` that the plan lets the attributes show.
+    async fn store_fields(
+        &self,
+        context: &Context,
+        operation: &Operation,
+        fields: &Value,
+        omitted: &OmittedProps,
+        private: &mut PrivateData,
+        diagnostics: &mut Diagnostics,
+    ) -> Value {
+        let Operation { user_config, config, planned, .. } = operation;
+        let layout = &self.component.layout;
+
+        let visible = visible_part(&layout.rules.root(), &layout.to_fields(planned), fields);
+        diagnostics.extend(private_data::store_hidden_values(private, &visible, fields).err());
+
+        // After a reset, the server chooses the prop's value again.
+        let reset_props = &layout.omitted_props(user_config) - &layout.omitted_props(config);
+        diagnostics.extend(private_data::store_omitted_props(private, &(omitted | &reset_props)).err());
+        diagnostics.extend(self.store_records(context, user_config, fields, private).await.err());
+
+        visible
     }
 
     fn lost_output_errors(&self, id: &str, result: &Value, omitted: &OmittedProps) -> Diagnostics {

@@ -1,11 +1,11 @@
 //! A project's copy of the script library, for tools that denobridge does not start: editors, `deno check`, `deno test`.
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::{Component, Path, PathBuf};
 use std::{fs, io};
 
 use denobridge_core::hinted::Hinted;
-use denobridge_deno::imports::library_copy::{GITIGNORE, checksum, gitignore, is_ignored, is_vendored};
+use denobridge_deno::imports::library_copy::{GITIGNORE, checksum, gitignore, is_ignored, is_vendored, parse_listing};
 use denobridge_deno::library::{self, CONFIG_MODULE, VENDOR_DIR};
 use denobridge_process::files::{relative, write_if_changed};
 use denobridge_process::shell;
@@ -44,6 +44,8 @@ impl LibraryCopy {
             return Ok(false);
         }
 
+        self.remove_obsolete_files();
+
         // An interrupted update must look neither committed nor edited.
         let is_for_editors = is_ignored(&self.dir) || self.is_replaceable();
         if is_for_editors {
@@ -78,6 +80,24 @@ impl LibraryCopy {
             shell::quote(&display(self.dir.parent()?))
         );
         Some(Hinted::new(message).or_hint(hint))
+    }
+
+    /// Removes the unedited files that another version wrote for editors. A file that remains is only unused.
+    fn remove_obsolete_files(&self) {
+        let listing = fs::read_to_string(self.dir.join(GITIGNORE)).unwrap_or_default();
+
+        for (expected, name) in parse_listing(&listing) {
+            let path = Path::new(name);
+            let is_inside = path.components().all(|part| matches!(part, Component::Normal(_)));
+            if !is_inside || self.files.contains_key(path) {
+                continue;
+            }
+
+            let file = self.dir.join(path);
+            if fs::read(&file).is_ok_and(|content| checksum(&content) == expected) {
+                let _ = fs::remove_file(file);
+            }
+        }
     }
 
     fn differing_files(&self) -> impl Iterator<Item = &PathBuf> {

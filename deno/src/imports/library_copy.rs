@@ -45,7 +45,7 @@ pub fn is_vendored(dir: &Path) -> bool {
     }
 
     let listing = fs::read_to_string(dir.join(GITIGNORE)).unwrap_or_default();
-    let entries: Vec<_> = listing.lines().filter_map(|line| line.strip_prefix("# ")?.split_once("  ")).collect();
+    let entries = parse_listing(&listing);
 
     let marker = unedited_marker(dir, &entries);
     if marker.as_deref().is_some_and(Path::exists) {
@@ -63,6 +63,11 @@ pub fn is_vendored(dir: &Path) -> bool {
         let _ = write_if_changed(&marker, b"");
     }
     false
+}
+
+/// Returns the checksum and the relative path of each file in the content of [`GITIGNORE`].
+pub fn parse_listing(listing: &str) -> Vec<(&str, &str)> {
+    listing.lines().filter_map(|line| line.strip_prefix("# ")?.split_once("  ")).collect()
 }
 
 /// Returns the path of the file that marks this version of a copy as unedited, so that its files need not be read.

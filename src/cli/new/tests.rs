@@ -133,6 +133,27 @@ fn updates_outdated_library_only_on_request() {
     assert!(!new(dir.path(), &["action", "two"]).unwrap().contains("warning"));
 }
 
+#[test]
+fn removes_only_unedited_obsolete_modules() {
+    let dir = temp_project(&[
+        ("denobridge-sdk/src/moved.ts", "older"),
+        ("denobridge-sdk/src/edited.ts", "mine"),
+        ("denobridge-sdk/src/added.ts", "older"),
+        ("outside.ts", "older"),
+    ]);
+    let library = dir.path().join("denobridge-sdk");
+    let written = ["src/moved.ts", "src/edited.ts", "../outside.ts"].map(|name| (name.into(), b"older".to_vec()));
+    let listing = denobridge_deno::imports::library_copy::gitignore(&written.into());
+    fs::write(library.join(".gitignore"), listing).unwrap();
+
+    new(dir.path(), &["sdk"]).unwrap();
+
+    assert!(!library.join("src/moved.ts").exists());
+    for name in ["src/edited.ts", "src/added.ts", "../outside.ts"] {
+        assert!(library.join(name).exists(), "{name}");
+    }
+}
+
 #[needs(deno)]
 #[test]
 fn preserves_import_map_entries_and_comments() {

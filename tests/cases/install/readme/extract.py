@@ -1,7 +1,8 @@
 """Turn the code blocks of a Markdown file into one shell script.
 
 Shell blocks run as written. Every other block must start with a comment that names its file. Diagrams
-are skipped. The option `--all` includes the blocks that need a language host or a registry.
+are skipped. The option `--all` includes the blocks that need a language host or a registry, and
+`--checkout` those that run in a checkout.
 """
 
 import re
@@ -10,6 +11,7 @@ import sys
 from pathlib import Path
 
 BLOCK = re.compile(r"^(?:<!-- ([\w ]+) -->\n)?```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+CONDITIONS = {"--all": "needs a language host or a registry", "--checkout": "runs in the checkout"}
 
 
 def commands(language: str, code: str) -> str:
@@ -22,7 +24,7 @@ def commands(language: str, code: str) -> str:
     return f"mkdir -p {path.parent}\nprintf %s {shlex.quote(code)} > {path}\n"
 
 
-conditions = {"", "needs a language host or a registry"} if "--all" in sys.argv else {""}
+conditions = {""} | {condition for option, condition in CONDITIONS.items() if option in sys.argv}
 
 for condition, language, code in BLOCK.findall(Path(sys.argv[1]).read_text()):
     if condition in conditions and language != "text":

@@ -4,33 +4,28 @@
 # shellcheck source=tests/support/new_user.sh
 . "$SUPPORT/new_user.sh"
 unset PULUMI_CONFIG_PASSPHRASE PULUMI_OPTION_SECRETS_PROVIDER
-python3 extract.py "$PROJECT/README.md" > "$SANDBOX/readme.sh"
-python3 extract.py "$PROJECT/docs/README.md" > "$SANDBOX/start.sh"
+python3 extract.py "$PROJECT/README.md" --checkout > "$SANDBOX/readme.sh"
 python3 extract.py "$PROJECT/docs/guides/write-a-package.md" > "$SANDBOX/tutorial.sh"
 
-# run_example NAME: runs the extracted script in a new folder.
-run_example() {
-  mkdir "$HOME/$1"
-  cd "$HOME/$1" || exit
+# The README starts in a checkout. This one holds the programs that its cargo commands provide, and only logs those commands.
+run_readme() {
+  mkdir -p "$HOME"/checkout/{target/debug,.tools/bin}
+  cd "$HOME/checkout" || exit
 
-  quiet bash -eux "$SANDBOX/$1.sh"
+  ln -s "$(readlink -f "$PROGRAMS/denobridge")" target/debug/denobridge
+  for name in deno terraform pulumi pulumi-language-yaml; do
+    ln -s "$(readlink -f "$PROGRAMS/$name")" ".tools/bin/$name"
+  done
+
+  cat - "$SANDBOX/readme.sh" > run.sh << 'END'
+cargo() { echo "cargo $*" >> "$HOME/cargo.log"; }
+mktemp() { mkdir "$HOME/readme" && echo "$HOME/readme"; }
+END
+  PATH=${PATH#"$PROGRAMS":} quiet bash -eux run.sh
+  cd "$HOME/readme" || exit
 }
 
 use_local_stack() { export PULUMI_BACKEND_URL=file://. PULUMI_CONFIG_PASSPHRASE=example; }
-
-# The README shows only the resources, and leaves these steps to the tutorial.
-deploy_readme() (
-  use_local_stack
-  sed '/^resource /,$d' "$HOME/tutorial/main.tf" > provider.tf
-  quiet denobridge dev ./infra
-
-  quiet terraform init
-  quiet terraform apply -auto-approve
-
-  quiet pu stack init dev
-  quiet pu config set --path infra:permissions.all true
-  quiet pu up --yes
-)
 
 edit_and_destroy() (
   use_local_stack
@@ -51,17 +46,18 @@ edit_and_destroy() (
 )
 
 step "the example of the tutorial"
-run_example tutorial
+mkdir "$HOME/tutorial"
+cd "$HOME/tutorial" || exit
+quiet bash -eux "$SANDBOX/tutorial.sh"
 edit_and_destroy
 
 step "the example of the readme"
-run_example readme
-deploy_readme
+# Neither the tutorial's plugins nor a mirror may help. Terraform uses its default folders, and no host offers a registry.
+rm -rf "$HOME/.terraform.d" "$PULUMI_HOME"
+printf 'host "%s" {\n  services = {}\n}\n' registry.terraform.io denobridge.invalid > "$TF_CLI_CONFIG_FILE"
+export PULUMI_PLUGIN_DOWNLOAD_URL_OVERRIDES='.*=disabled://plugins'
+run_readme
 edit_and_destroy
-
-step "the manual's start page shows the README's script"
-run_example start
-diff infra/file.ts "$HOME/readme/infra/file.ts"
 
 step "the examples have the settings of a new package"
 quiet denobridge new package demo
@@ -70,6 +66,17 @@ for page in readme tutorial; do
   same "$(pick "$settings" < "$HOME/$page/infra/denobridge.json")" "$(pick "$settings" < demo/denobridge.json)"
 done
 
+step "the manual's start page shows lines of a new package's script, and its picture shows that package's check"
+# shellcheck disable=SC2016
+sed -n '/^```ts$/,/^```$/{/^```\|^\/\/ /d; s| */\* ….*||; p}' "$PROJECT/docs/README.md" | while IFS= read -r line; do
+  grep -qF -- "$line" demo/note.ts || fail "demo/note.ts lacks «$line»"
+done
+
+denobridge check demo --probe --allow-requested --yes > check.txt 2>&1 || fail "$(cat check.txt)"
+sed -n 's/^<text[^>]*>\([^$].*\)<.text>$/\1/p' "$PROJECT/docs/check.svg" | grep -vx '…' | while IFS= read -r line; do
+  grep -qxF -- "$line" check.txt || fail "check does not print «$line»; run \`cargo xtask docs --record\`"
+done
+
 step "CI runs the README's test command"
-grep -o '^cargo xtask test' "$PROJECT/README.md"
+cat "$HOME/cargo.log"
 grep -o 'cargo xtask test$' "$PROJECT/.ci/run"

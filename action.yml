@@ -8,9 +8,11 @@ inputs:
     description: The tools to install the plugin for, separated by spaces or commas. An empty string installs no plugin.
     default: terraform opentofu pulumi
   release:
-    description: The URL or folder of the archives and SHA256SUMS. Defaults to the release in the action's repository.
+    description: >-
+      The HTTPS URL or the folder of the archives and SHA256SUMS, as in dist/cli. Defaults to the release in the action's repository.
+      The action sends no credentials, so for a private repository, run `gh release download` first and set this to its folder.
   sha256:
-    description: The SHA-256 checksum of the runner's archive. Defaults to its entry in SHA256SUMS.
+    description: The SHA-256 checksum of the runner's archive. Set it to detect a replaced release. Defaults to its entry in SHA256SUMS.
 
 outputs:
   version:

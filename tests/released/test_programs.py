@@ -1,6 +1,7 @@
 """Programs written against a release keep working."""
 
 import gzip
+import json
 import shutil
 
 import pytest
@@ -62,3 +63,54 @@ def test_typescript_programs_work_with_the_current_library(box):
     box.run("deno check", cwd="examples")
     output = box.run("deno test --no-check --allow-net=127.0.0.1 --allow-read --allow-write", cwd="examples")
     assert " 0 failed" in output
+
+
+NOTE_SCRIPT = """\
+import { rm, writeFile } from "node:fs/promises";
+import { resource } from "@denobridge/script-sdk";
+import { z } from "npm:zod@4";
+
+export default resource(z.object({ path: z.string() })).methods({
+  create: ({ props }) => writeFile(props.path, `${Deno.pid} ${import.meta.resolve("@denobridge/script-sdk")}`),
+  delete: ({ props }) => rm(props.path),
+});
+"""
+
+NOTES_CONFIG = """\
+terraform {
+  required_providers {
+    site = { source = "denobridge.invalid/local/site" }
+  }
+}
+
+provider "site" {
+  permissions = { allow = ["write"] }
+}
+
+resource "site_note" "one" { path = "one.txt" }
+resource "site_memo" "two" { path = "two.txt" }
+"""
+
+
+@pytest.mark.parametrize("box", ORDER[-1:], indirect=True)
+def test_committed_library_runs_in_a_shared_process(box):
+    package = box.work / "site"
+    shutil.copytree(box.library, package / "denobridge-sdk", ignore=shutil.ignore_patterns("tests", "deno.*"))
+    manifest = {"edition": 3, "process": "shared", "permissions": {"*": ["write"]}}
+    (package / "denobridge.json").write_text(json.dumps(manifest))
+    (package / "deno.json").write_text(json.dumps({"imports": {"@denobridge/script-sdk": "./denobridge-sdk/mod.ts"}}))
+    for name in ("note.ts", "memo.ts"):
+        (package / name).write_text(NOTE_SCRIPT)
+    (box.work / "main.tf").write_text(NOTES_CONFIG)
+
+    box.use_only_mirror(box.home / ".terraform.d/plugins")
+    box.run("denobridge dev ./site --only terraform")
+    box.run("terraform init")
+    box.run("terraform apply -auto-approve")
+
+    assert box.read("one.txt") == box.read("two.txt")
+    assert box.read("one.txt").endswith("/site/denobridge-sdk/mod.ts")
+
+    box.run("terraform plan -detailed-exitcode")
+    box.run("terraform destroy -auto-approve")
+    assert not (box.work / "one.txt").exists()

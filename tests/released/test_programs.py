@@ -84,7 +84,7 @@ terraform {
 }
 
 provider "site" {
-  permissions = { allow = ["write"] }
+  permissions = { allow = ["read", "write"] }
 }
 
 resource "site_note" "one" { path = "one.txt" }
@@ -96,7 +96,7 @@ resource "site_memo" "two" { path = "two.txt" }
 def test_committed_library_runs_in_a_shared_process(box):
     package = box.work / "site"
     shutil.copytree(box.library, package / "denobridge-sdk", ignore=shutil.ignore_patterns("tests", "deno.*"))
-    manifest = {"edition": 3, "process": "shared", "permissions": {"*": ["write"]}}
+    manifest = {"edition": 3, "process": "shared", "permissions": {"*": ["read", "write"]}}
     (package / "denobridge.json").write_text(json.dumps(manifest))
     (package / "deno.json").write_text(json.dumps({"imports": {"@denobridge/script-sdk": "./denobridge-sdk/mod.ts"}}))
     for name in ("note.ts", "memo.ts"):

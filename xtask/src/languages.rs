@@ -1,7 +1,7 @@
 //! `cargo xtask languages`: generates SDKs with `pulumi package gen-sdk`, compiles or type-checks them, and runs programs
 //! that use them.
 //!
-//! It then runs the tests in `tests/real` that have the marker `languages`. The results must match the table in `docs/pulumi/sdks.md`.
+//! It then runs the tests in `tests/real` that have the marker `languages`. The results must match the table in `sdk-gen/languages.md`.
 
 mod checks;
 mod disk_snapshots;

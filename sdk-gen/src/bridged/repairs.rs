@@ -1,5 +1,5 @@
 //! Named improvements over the Go bridge's schemas, which can be disabled and counted individually.
-//! `docs/reference/schema-repairs.md` explains each. Only `identifiers` renames existing properties.
+//! `sdk-gen/spec/schema-repairs.md` explains each. Only `identifiers` renames existing properties.
 
 use std::collections::BTreeSet;
 

@@ -1,4 +1,4 @@
-//! The results table in `docs/pulumi/sdks.md`.
+//! The results table in `sdk-gen/languages.md`.
 
 use std::fmt::Write as _;
 
@@ -8,7 +8,7 @@ use super::Language;
 use super::checks::{CheckOutcome, PackageResults};
 use crate::project::Project;
 
-const DOC_PATH: &str = "docs/pulumi/sdks.md";
+const DOC_PATH: &str = "sdk-gen/languages.md";
 /// The table is between these lines.
 const BEGIN_MARKER: &str = "<!-- Written by `cargo xtask languages --update`. -->\n";
 const END_MARKER: &str = "<!-- End of what is written. -->\n";

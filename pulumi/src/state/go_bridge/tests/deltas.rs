@@ -346,10 +346,10 @@ fn deep_value_delta_round_trips() {
     );
 }
 
-/// The examples of `docs/reference/stored-state.md` are true.
+/// The examples of `spec/stored-state.md` are true.
 #[test]
 fn documented_examples_are_accurate() {
-    let text = include_str!("../../../../../docs/reference/stored-state.md");
+    let text = include_str!("../../../../spec/stored-state.md");
     let blocks: Vec<Json> = text
         .split("```json\n")
         .skip(1)

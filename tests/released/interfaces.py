@@ -72,7 +72,8 @@ def _command(box: Sandbox, command: str) -> Iterator[str]:
 
 def variables(box: Sandbox) -> Iterator[str]:
     """Environment variables that both the documentation and the binary name."""
-    documentation = "".join(page.read_text() for page in REPOSITORY.glob("docs/**/*.md"))
+    pages = [*REPOSITORY.glob("docs/**/*.md"), REPOSITORY / "serve/README.md"]
+    documentation = "".join(page.read_text() for page in pages)
     binary = box.binary.read_bytes()
     names = set(re.findall(r"\b(?:DENOBRIDGE|PULUMI|TF)_\w+", documentation))
     return (name for name in names if name.encode() in binary)

@@ -1,4 +1,7 @@
 //! `denobridge build --standalone`: adds Deno and all dependencies to a release.
+//!
+//! Each archive has its platform's optional npm dependencies, such as native code. For another platform, that needs a
+//! `deno install` that supports `--os`.
 
 mod dependencies;
 mod runtime;

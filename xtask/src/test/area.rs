@@ -111,7 +111,6 @@ const INSTALL: Scope = Scope {
     cases: &[
         "bridged/registry",
         "install/",
-        "manual/cache",
         "manual/ci",
         "manual/deno",
         "manual/dev",

@@ -1,4 +1,4 @@
-//! The end-to-end cases that CI does not run. `docs/contributing/testing.md` has the rule.
+//! The end-to-end cases that CI does not run. `tests/README.md` has the rule.
 
 /// Their variants are slow too.
 pub(super) const SLOW_CASES: &[&str] = &[
@@ -45,7 +45,6 @@ pub(super) const SLOW_CASES: &[&str] = &[
     "integrations/wrap_examples",
     "integrations/wrap_lock",
     "manual/bridge",
-    "manual/cache",
     "manual/check",
     "manual/configuration",
     "manual/deno",

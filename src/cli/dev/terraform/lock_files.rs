@@ -1,4 +1,7 @@
 //! Makes the lock files of a checkout's root modules accept the installed provider.
+//!
+//! Hidden folders are skipped. Without a version constraint, a first `init` locks the highest installed version, which
+//! can come from another project. That is harmless, because every version of the launcher runs the current scripts.
 
 use std::collections::BTreeSet;
 use std::path::Path;

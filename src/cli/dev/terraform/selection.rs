@@ -1,4 +1,13 @@
 //! Chooses between the user's mirror, the project's own mirror and the one from `--mirror`.
+//!
+//! The project's own mirror, `terraform.d/plugins`, holds a complete provider and takes precedence over any launcher.
+//! It is chosen if:
+//!
+//! - It already has the package, except in a Terragrunt unit.
+//! - A `provider_installation` block lists it, or hides the user's mirror.
+//! - The root module uses remote runs.
+//! - The address has a registry's hostname. A launcher would hide that address's releases from other projects.
+//! - The user's mirror is read-only or has another provider at that address, or the platform is Windows.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};

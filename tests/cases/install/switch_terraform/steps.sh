@@ -35,10 +35,10 @@ restored() {
 step "Terraform, as in the guide"
 new_project terraform plain
 doctor_about Terraform project
-guide switch-from-the-go-provider "Switch"
+guide ../scripts/generic-provider "Switch from the Go provider"
 same "$(running terraform)" denobridge
 run denobridge switch terraform | normalized
-guide switch-from-the-go-provider "Switch back"
+guide ../scripts/generic-provider "Switch back"
 restored terraform
 
 step "OpenTofu keeps denobridge after init -upgrade and a fresh init"
@@ -59,7 +59,7 @@ new_project terraform moved
 quiet denobridge switch terraform
 quiet terraform apply -auto-approve
 sed -i 's|"brad-jones/denobridge", version = "0.4.1"|"denobridge.invalid/local/denobridge"|' main.tf
-TF_CLI_ARGS_state_replace_provider=-auto-approve guide switch-from-the-go-provider "Move to the local address"
+TF_CLI_ARGS_state_replace_provider=-auto-approve guide ../scripts/generic-provider "Move to the local address"
 grep -o '^provider.*"' .terraform.lock.hcl
 quiet terraform plan -detailed-exitcode
 

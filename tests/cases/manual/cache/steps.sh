@@ -1,5 +1,0 @@
-# shellcheck shell=bash
-# needs: deno, pulumi, terraform, tofu
-# shellcheck source=tests/support/manual.sh
-. "$SUPPORT/manual.sh"
-manual_examples operations/cache.md

@@ -1,5 +1,5 @@
 # The Go, npm and Python manifests pin test tools. They are updated by hand, because expected output depends on their
-# versions, and the Go modules must agree with each other. See "Test tools" in docs/contributing/testing.md.
+# versions, and the Go modules must agree with each other. See "Test tools" in tests/README.md.
 version: 2
 
 updates:

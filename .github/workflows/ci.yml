@@ -1,4 +1,4 @@
-# Tests each pull request, and each push to main. See docs/contributing/testing.md for the prerequisites.
+# Tests each pull request, and each push to main. See tests/README.md for the prerequisites.
 name: CI
 
 on:

@@ -1,4 +1,4 @@
-# Runs the slow tests, which pull requests skip. See docs/contributing/testing.md.
+# Runs the slow tests, which pull requests skip. See tests/README.md.
 name: Nightly
 
 on:

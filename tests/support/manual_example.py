@@ -1,4 +1,4 @@
-"""Runs the marked examples of a page of the manual. `docs/contributing/testing.md` describes the marks.
+"""Runs the marked examples of a page of the manual. `tests/README.md` describes the marks.
 
 `script PAGE` prints the examples as a shell script. `compare TEXT` fails unless stdin contains the output `TEXT`.
 """

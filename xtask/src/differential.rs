@@ -1,4 +1,4 @@
-//! `cargo xtask differential`: runs the real-provider tests in `tests/real`. See `docs/contributing/differential-testing.md`.
+//! `cargo xtask differential`: runs the real-provider tests in `tests/real`. See `tests/real/differential/README.md`.
 
 use std::process::Command;
 

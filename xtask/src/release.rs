@@ -1,4 +1,4 @@
-//! `cargo xtask release`: the steps of `.github/workflows/release.yml`. See `docs/contributing/releasing.md`.
+//! `cargo xtask release`: the steps of `.github/workflows/release.yml`. See `xtask/README.md`.
 //!
 //! The steps read the workflow's environment variables, and share two folders in the current directory.
 
@@ -81,7 +81,5 @@ fn is_prerelease() -> bool {
 fn workflow_variable(name: &str) -> Result<String> {
     let value = std::env::var(name).ok().filter(|value| !value.is_empty());
 
-    value.with_context(|| {
-        format!("{name} is not set\nhint: see docs/contributing/releasing.md for the workflow's setup")
-    })
+    value.with_context(|| format!("{name} is not set\nhint: see xtask/README.md for the workflow's setup"))
 }

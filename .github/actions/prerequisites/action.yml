@@ -1,5 +1,5 @@
 name: Test prerequisites
-description: Prepares an Ubuntu runner for the extended tests. See docs/contributing/testing.md.
+description: Prepares an Ubuntu runner for the extended tests. See tests/README.md.
 
 runs:
   using: composite

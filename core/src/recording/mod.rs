@@ -1,7 +1,7 @@
 //! The recording format for both protocols: replayable JSON Lines with secrets redacted.
 //!
 //! The protocol servers convert their messages to JSON, and the caller chooses the output. See
-//! `docs/reference/recording.md` for the format.
+//! `core/spec/recording.md` for the format.
 
 mod compare;
 mod placeholders;

@@ -2,7 +2,7 @@
 //! each kind of stdio script, and one OpenAPI document for HTTP scripts.
 //!
 //! The documents are generated from the requests that denobridge sends, and from [`types`].
-//! `denobridge contract` prints them, and `docs/reference` holds a copy. The end-to-end tests validate recorded traffic
+//! `denobridge contract` prints them, and `scripts/spec` holds a copy. The end-to-end tests validate recorded traffic
 //! against them.
 
 pub mod http_types;
@@ -35,7 +35,7 @@ impl Contract {
     pub const ALL: [Self; 6] =
         [Self::Resource, Self::Datasource, Self::Ephemeral, Self::Action, Self::Function, Self::Http];
 
-    /// Returns the name of the file that holds the document, in `docs/reference`.
+    /// Returns the name of the file that holds the document, in `scripts/spec`.
     #[must_use]
     pub fn file_name(self) -> &'static str {
         match self {
@@ -77,7 +77,7 @@ mod tests {
 
     #[test]
     fn generated_documents_are_up_to_date() {
-        let dir = denobridge_test_support::project_root().join("docs/reference");
+        let dir = denobridge_test_support::project_root().join("scripts/spec");
         for contract in Contract::ALL {
             let (file, text) = (dir.join(contract.file_name()), contract.text());
             if std::env::var_os("UPDATE_EXPECT").is_some() {

@@ -1,4 +1,4 @@
-//! The response to `schema`. See `docs/reference/schema-method.md`.
+//! The response to `schema`. See `scripts/spec/schema-method.md`.
 
 use std::collections::BTreeMap;
 

@@ -1,1 +1,1 @@
-"""Compares Terraform and Pulumi on generated sequences. See docs/contributing/differential-testing.md."""
+"""Compares Terraform and Pulumi on generated sequences. See README.md."""

@@ -1,7 +1,4 @@
-"""The accepted differences from Terraform. No rule accepts a difference from the Go bridge.
-
-Each rule is listed in docs/contributing/differential-testing.md.
-"""
+"""The accepted differences from Terraform. No rule accepts a difference from the Go bridge."""
 
 from collections.abc import Iterator
 

@@ -1,7 +1,4 @@
-"""Compares the steps that denobridge takes in the order `go-bridge` with those of the Go bridge.
-
-Each rule is listed in docs/contributing/differential-testing.md.
-"""
+"""Compares the steps that denobridge takes in the order `go-bridge` with those of the Go bridge."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass

@@ -35,7 +35,7 @@ _DOTNET_UNRESOLVED = re.compile("error CS0(246|234|616|115|308)")
 def system_program(name: str) -> Path:
     path = shutil.which(name)
     if path is None:
-        raise SetupError(f"{name} is not on PATH\nhint: install the prerequisites in docs/contributing/testing.md")
+        raise SetupError(f"{name} is not on PATH\nhint: install the prerequisites in tests/README.md")
     return Path(path)
 
 

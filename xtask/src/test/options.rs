@@ -100,7 +100,7 @@ impl Options {
         let tests = if self.selects_subset() {
             "all tests outside this selection"
         } else if self.all {
-            "the additional suites in docs/contributing/testing.md"
+            "the additional suites in tests/README.md"
         } else if self.extended {
             "the default tests (`cargo xtask test`) and the slow ones (`cargo xtask test --all`)"
         } else {

@@ -2,4 +2,4 @@
 # needs: deno, pulumi, terraform, tofu
 # shellcheck source=tests/support/manual.sh
 . "$SUPPORT/manual.sh"
-manual_examples reference/script-protocol.md
+manual_examples ../scripts/spec/protocol.md

@@ -26,8 +26,8 @@ use denobridge_release::{Content, Entry, Packager, Platform, Target, UNSIGNED_NO
 
 pub(crate) use self::executables::Executables;
 pub(crate) use self::package::DENO_VERSION;
-use crate::process;
 use crate::project::{Profile, Project};
+use crate::{docs, process};
 
 /// The workspace version.
 pub(crate) const VERSION: &str = env!("CARGO_PKG_VERSION");
@@ -145,7 +145,9 @@ fn collect_extra_files(project: &Project, binaries: &[Target]) -> Result<ExtraFi
         None => project.build_binary(Profile::Dev)?,
     };
 
-    let mut manual = vec![project_file(project, "README.md"), project_file(project, "CHANGELOG.md")];
+    let mut manual = Vec::from(["README.md", "CHANGELOG.md", docs::UPGRADING].map(|name| project_file(project, name)));
+    manual.extend(docs::specifications(project)?.iter().map(|path| project_file(project, path)));
+
     for (shell, file) in COMPLETIONS {
         let script = process::capture(Command::new(&program).args(["completions", shell]))?.into_stdout()?;
         manual.push(package::text_entry(format!("completions/{file}"), &script));

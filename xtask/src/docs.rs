@@ -1,10 +1,10 @@
 //! `cargo xtask docs`: builds the manual as a searchable site with mdBook, and adds the API references.
 
+mod pages;
 mod recording;
 mod repository;
 mod rust_api;
 mod script_api;
-mod site_links;
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -14,21 +14,26 @@ use std::process::Command;
 use anyhow::{Context, Result, ensure};
 use clap::Args;
 
+pub(crate) use self::pages::specifications;
 use self::repository::Repository;
 use crate::project::Project;
-use crate::test::links;
 use crate::tools::{self, Tool};
-use crate::{files, process};
+use crate::{files, links, process};
 
 const CONTENTS: &str = "SUMMARY.md";
 
-/// The part of the table of contents that only the site has.
-const API_CONTENTS: &str = "
-# API reference
+/// The upgrade steps of each release, which the site and the archives include.
+pub(crate) const UPGRADING: &str = "UPGRADING.md";
 
-- [Script library API](api/script-library.md)
-- [Rust framework API](api/rust-framework.md)
-";
+/// A page that only links to its specification, because released executables print its path. The site redirects it.
+const STUB: &str = "docs/reference/integration-protocol.md";
+
+/// The stylesheet and the scripts that [`BOOK_SETTINGS`] names.
+const ASSETS: [(&str, &str); 3] = [
+    ("site.css", include_str!("docs/site.css")),
+    ("hcl.js", include_str!("docs/hcl.js")),
+    ("tables.js", include_str!("docs/tables.js")),
+];
 
 /// Ends with the `output.html` table, so that settings can be appended to it.
 const BOOK_SETTINGS: &str = r#"
@@ -43,11 +48,14 @@ use-default-preprocessors = false
 
 [output.html]
 additional-css = ["site.css"]
+additional-js = ["hcl.js", "tables.js"]
+fold.enable = true
 # mdBook's page for errors only works at the root of a domain.
 input-404 = ""
 no-section-label = true
 smart-punctuation = false
 playground.runnable = false
+redirect."/reference/integration-protocol.html" = "../integrations/spec/protocol.html"
 search.use-boolean-and = true
 "#;
 
@@ -64,7 +72,7 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     }
     ensure_pages_listed(&project.path("docs"))?;
 
-    let tools = tools::install(project, &[Tool::MdBook, Tool::Deno])?;
+    let tools = tools::install(project, &[Tool::MdBook, Tool::Deno, Tool::Lychee])?;
     let repository = Repository::from_env();
 
     let book = project.path("target/docs");
@@ -78,8 +86,9 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     rust_api::build(project, &rust_reference)?;
 
     // The links are checked last, so that a draft with a broken link can still be previewed.
-    site_links::check(&site, &[&script_reference, &rust_reference])?;
-    links::check(project)?;
+    let lychee = tools.get(Tool::Lychee)?;
+    links::check_markdown(lychee, project.root())?;
+    links::check_site(lychee, &site, &[&script_reference, &rust_reference])?;
 
     println!("{}", site.join("index.html").display());
     Ok(())
@@ -92,29 +101,40 @@ fn write_book(project: &Project, book: &Path, repository: Option<&Repository>) -
     }
 
     let pages = book.join("src");
-    copy_pages(&project.path("docs"), &pages, repository)?;
+    copy_pages(project, &pages, repository)?;
+
+    let specification_links = specification_links(project)?;
+    fs::write(pages.join("specifications.md"), format!("# Specifications\n\n{}", specification_links.concat()))?;
 
     let contents = fs::read_to_string(pages.join(CONTENTS))?;
-    fs::write(pages.join(CONTENTS), add_api_contents(&contents)?)?;
+    fs::write(pages.join(CONTENTS), add_last_part(&contents, &specification_links)?)?;
+
     fs::create_dir_all(pages.join("api"))?;
     fs::write(pages.join("api/script-library.md"), script_api::landing_page(project)?)?;
     fs::write(pages.join("api/rust-framework.md"), rust_api::landing_page())?;
 
     let repository_setting = repository.map(|repository| format!("git-repository-url = {:?}\n", repository.url));
     fs::write(book.join("book.toml"), BOOK_SETTINGS.to_owned() + &repository_setting.unwrap_or_default())?;
-    fs::write(book.join("site.css"), include_str!("docs/site.css"))?;
+    for (name, text) in ASSETS {
+        fs::write(book.join(name), text)?;
+    }
+
     Ok(())
 }
 
-fn copy_pages(docs: &Path, destination: &Path, repository: Option<&Repository>) -> Result<()> {
-    for file in files::find(docs, &|_| true)? {
-        let relative = file.strip_prefix(docs)?;
-        let copy = destination.join(relative);
+fn copy_pages(project: &Project, destination: &Path, repository: Option<&Repository>) -> Result<()> {
+    let mut shown = pages::files_below(project, &project.path("docs"))?;
+    shown.extend(specifications(project)?);
+    shown.insert(UPGRADING.to_owned());
+
+    for path in shown.iter().filter(|path| *path != STUB) {
+        let file = project.path(path);
+        let copy = destination.join(pages::site_path(path));
         fs::create_dir_all(copy.parent().unwrap_or(destination))?;
 
-        if file.extension().is_some_and(|extension| extension == "md") {
-            let page = fs::read_to_string(&file)?;
-            fs::write(copy, repository::adapt_links(&page, relative.components().count(), repository))?;
+        if is_markdown(path) {
+            let page = fs::read_to_string(&file).with_context(|| format!("failed to read {path}"))?;
+            fs::write(copy, pages::adapt_links(&page, path, &shown, repository))?;
         } else {
             fs::copy(&file, copy)?;
         }
@@ -122,23 +142,52 @@ fn copy_pages(docs: &Path, destination: &Path, repository: Option<&Repository>) 
     Ok(())
 }
 
-/// Inserts the API references after the first part of the table of contents, where they are visible without scrolling.
-fn add_api_contents(contents: &str) -> Result<String> {
-    let mut parts = contents.match_indices("\n# ");
-    let (second_part, _) = parts.nth(1).with_context(|| format!("docs/{CONTENTS} has fewer than two parts"))?;
+fn is_markdown(path: &str) -> bool {
+    Path::new(path).extension().is_some_and(|extension| extension == "md")
+}
 
-    let mut contents = contents.to_owned();
-    contents.insert_str(second_part, API_CONTENTS);
-    Ok(contents)
+/// A list item for each specification, sorted by title.
+fn specification_links(project: &Project) -> Result<Vec<String>> {
+    let mut items = Vec::new();
+    for path in specifications(project)?.iter().filter(|path| is_markdown(path)) {
+        let page = fs::read_to_string(project.path(path))?;
+        let title = page.lines().find_map(|line| line.strip_prefix("# "));
+
+        items.push(format!("- [{}]({path})\n", title.with_context(|| format!("{path} has no title"))?));
+    }
+
+    items.sort();
+    Ok(items)
+}
+
+/// Adds the pages from outside `docs` to the table of contents, after its last list item.
+fn add_last_part(contents: &str, specification_links: &[String]) -> Result<String> {
+    let nested: Vec<_> = specification_links.iter().map(|item| format!("  {item}")).collect();
+    let part = format!(
+        "
+---
+
+- [Script library API](api/script-library.md)
+- [Rust framework API](api/rust-framework.md)
+- [Specifications](specifications.md)
+{}- [Upgrade notes]({UPGRADING})",
+        nested.concat()
+    );
+
+    let mut lines: Vec<_> = contents.lines().collect();
+    let last_item = lines.iter().rposition(|line| line.trim_start().starts_with("- "));
+    lines.insert(last_item.with_context(|| format!("docs/{CONTENTS} has no list"))? + 1, &part);
+
+    Ok(lines.join("\n") + "\n")
 }
 
 /// Fails if the table of contents omits a page, because mdBook would leave that page out of the site.
 fn ensure_pages_listed(docs: &Path) -> Result<()> {
     let contents = fs::read_to_string(docs.join(CONTENTS))?;
-    let listed: BTreeSet<_> = links::extract_links(&contents).iter().map(|link| docs.join(link)).collect();
+    let listed: BTreeSet<_> = pages::links(&contents).iter().map(|link| docs.join(&link.target)).collect();
 
     let mut unlisted = files::find(docs, &|name| name.ends_with(".md"))?;
-    unlisted.retain(|page| !listed.contains(page));
+    unlisted.retain(|page| !listed.contains(page) && !page.ends_with(STUB));
 
     ensure!(unlisted.is_empty(), "docs/{CONTENTS} does not link to these pages: {unlisted:?}");
     Ok(())
@@ -164,10 +213,27 @@ mod tests {
     }
 
     #[test]
-    fn api_references_follow_first_part() {
-        let start = "# Contents\n\n# One\n\n- [A](a.md)\n";
-        let end = "\n# Two\n\n- [B](b.md)\n";
+    fn last_part_precedes_closing_links() {
+        let contents = "- [A](a.md)\n  - [B](b.md)\n\n[All pages](SUMMARY.md)\n";
 
-        assert_eq!(add_api_contents(&[start, end].concat()).unwrap(), [start, API_CONTENTS, end].concat());
+        let contents = add_last_part(contents, &["- [C](c.md)\n".to_owned()]).unwrap();
+
+        assert!(contents.starts_with("- [A](a.md)\n  - [B](b.md)\n\n---\n"), "{contents}");
+        assert!(contents.contains("(specifications.md)\n  - [C](c.md)\n"), "{contents}");
+        assert!(contents.ends_with("(UPGRADING.md)\n\n[All pages](SUMMARY.md)\n"), "{contents}");
+    }
+
+    /// Covers every release since 0.2.0. Version 0.1.0 printed paths below `docs/integrations`, which 0.2.0 removed.
+    #[test]
+    fn paths_printed_by_releases_exist() {
+        let printed = [
+            "docs/guides/enforce-a-policy.md",
+            "docs/reference/integration-protocol.md",
+            "docs/reference/integration-protocol.schema.json",
+        ];
+
+        for path in printed {
+            assert!(Project::locate().path(path).is_file(), "a released executable prints {path}");
+        }
     }
 }

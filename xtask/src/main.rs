@@ -11,6 +11,7 @@ mod docs;
 mod generate;
 mod installation;
 mod languages;
+mod links;
 mod msrv;
 mod newest;
 mod opentofu;

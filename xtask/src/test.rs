@@ -3,8 +3,6 @@
 mod area;
 mod clippy;
 mod jobs;
-mod licences;
-pub(crate) mod links;
 mod lint;
 mod options;
 mod schedule;
@@ -32,7 +30,7 @@ use self::timings::Timings;
 use crate::project::Project;
 use crate::suite::{Test, TestSuite};
 use crate::tools::{self, Tool, ToolPaths};
-use crate::{differential, process};
+use crate::{differential, links, process};
 
 /// Receives the durations of the latest run.
 const TIMINGS_FILE: &str = "target/test-timings.txt";
@@ -58,8 +56,10 @@ pub(crate) fn run(project: &Project, options: &Options) -> Result<()> {
     if options.runs_linters() {
         timings.step("formatting, licences and links", |_| {
             process::run(project.cargo().args(["fmt", "--all", "--check"]))?;
-            licences::check(project)?;
-            links::check(project)
+
+            let tools = tools::install(project, &[Tool::CargoDeny, Tool::Lychee])?;
+            lint::check_dependencies(project, &tools)?;
+            links::check_markdown(tools.get(Tool::Lychee)?, project.root())
         })?;
     }
 
@@ -173,7 +173,7 @@ fn ensure_system_meets(needs: impl IntoIterator<Item = Need>) -> Result<()> {
 
     ensure!(
         missing.is_empty(),
-        "these tests need {missing}, which this machine lacks\nhint: see the prerequisites in docs/contributing/testing.md"
+        "these tests need {missing}, which this machine lacks\nhint: see the prerequisites in tests/README.md"
     );
     Ok(())
 }

@@ -1,5 +1,5 @@
-//! Runs Ruff, mypy, ShellCheck and `go vet` on every Python, shell and Go file that is not listed in `.lintignore`, and
-//! actionlint on the workflows.
+//! Runs Ruff, mypy, ShellCheck and `go vet` on every Python, shell and Go file that is not listed in `.lintignore`,
+//! actionlint on the workflows, and cargo-deny on the dependencies.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -41,6 +41,14 @@ pub(super) fn check(project: &Project, tools: &ToolPaths) -> Result<()> {
     go_vet(&go)?;
     println!("{} Python, {} shell and {} Go files pass the linters", python.len(), shell.len(), go.len());
     Ok(())
+}
+
+/// Checks the dependencies against `deny.toml`. Advisories are left out, because their database needs the network.
+pub(super) fn check_dependencies(project: &Project, tools: &ToolPaths) -> Result<()> {
+    let mut deny = Command::new(tools.get(Tool::CargoDeny)?);
+    deny.current_dir(project.root()).args(["--locked", "--workspace", "check", "licenses", "bans", "sources"]);
+
+    process::run(&mut deny)
 }
 
 /// Checks the packages that contain `files`, with their tests. `go vet` cannot check part of a package.

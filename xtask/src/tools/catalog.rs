@@ -145,6 +145,10 @@ pub enum Tool {
     WindowsOpenTofu,
     /// Checks GitHub Actions workflows.
     Actionlint,
+    /// Checks the licences and sources of dependencies.
+    CargoDeny,
+    /// Checks links.
+    Lychee,
     /// Builds the manual as a site.
     MdBook,
     /// The interpreter of a virtual environment with moto, pytest, Ruff and mypy.
@@ -199,7 +203,8 @@ impl Tool {
     /// The tools that `cargo xtask test --extended` needs.
     pub fn for_ci() -> impl Iterator<Item = Self> {
         Self::for_real_providers()
-            .chain([Self::Actionlint, Self::PulumiPython, Self::Gitea, Self::Pipelines, Self::LanguagePackages])
+            .chain([Self::Actionlint, Self::CargoDeny, Self::Lychee])
+            .chain([Self::PulumiPython, Self::Gitea, Self::Pipelines, Self::LanguagePackages])
             .chain(Self::for_tests())
             .chain([Self::ParityProvider, Self::LanguageHosts])
     }
@@ -258,6 +263,8 @@ impl Tool {
             Self::DenoFor(platform) => return format!("deno-{platform}"),
             Self::WindowsOpenTofu => "tofu-windows_amd64",
             Self::MdBook => "mdbook",
+            Self::CargoDeny => "cargo-deny",
+            Self::Lychee => "lychee",
             Self::Actionlint => "actionlint",
             Self::Python => "python-environment",
         };
@@ -310,6 +317,8 @@ impl Tool {
             Self::JavaLibraries => ToolSource::JavaLibraries,
             Self::DotnetSdk => ToolSource::CondaEnvironment(DOTNET_ENV),
             Self::MdBook => conda("mdbook", "0.5.2", "mdbook", "bin"),
+            Self::CargoDeny => conda("cargo-deny", "0.19.0", "cargo-deny", "bin"),
+            Self::Lychee => conda("lychee", "0.23.0", "lychee", "bin"),
             Self::Actionlint => conda("actionlint", "1.7.12", "actionlint", "bin"),
             Self::Python => ToolSource::Python(python::TEST_ENV),
             Self::Pulumi

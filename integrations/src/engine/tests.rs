@@ -19,7 +19,7 @@ fn hook_response(status: Status, action: Option<RequestedAction>) -> Result<Hook
     Ok(HookResult { status, message: None, messages: None, metadata: None, action })
 }
 
-/// The table of `docs/reference/integration-protocol.md`: for each of pass, warn, fail, halt and a fault, what becomes of it.
+/// The table of `integrations/spec/protocol.md`: for each of pass, warn, fail, halt and a fault, what becomes of it.
 #[test]
 fn effects_match_documented_table() {
     use ResponseEffect::{ApplyDenied, Denied, DeniedAndHalt, Error, Logged, Warning, WarningAndHalt};

@@ -33,7 +33,27 @@ export interface HookContext {
   log(level: LogLevel, message: string): void;
 }
 
-/** An integration's hook handlers. Only defined hooks are called. */
+/**
+ * An integration's hook handlers. Only defined hooks are called.
+ *
+ * An event hides unknown and redacted values. The library reports these reads
+ * of a hidden value as blind spots:
+ *
+ * - Reading the value or its child by name, index or destructuring.
+ * - `in` or `Object.hasOwn` on an omitted value.
+ * - Searching, iterating or spreading a list with hidden elements.
+ * - `Object.values` or `Object.entries` on a map or nested object with hidden
+ *   entries.
+ * - `Object.keys`, `Reflect.ownKeys` or `for…in` on one with omitted keys. Use
+ *   `in` to test one key.
+ * - Reading a literal that is withheld from a plan document, also through
+ *   `JSON.stringify` of `configuration` or a part of it. Serializing the whole
+ *   plan only warns.
+ *
+ * Copying or serializing any other object is not reported. If a policy stores
+ * an event and reads a hidden value in a later hook, the blind spot counts for
+ * the later hook.
+ */
 export type Hooks = {
   [H in Hook]?: (
     event: HookEvents[H],

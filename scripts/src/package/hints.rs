@@ -215,7 +215,10 @@ fn socks_proxy_permission(proxy: &str) -> Option<String> {
 
 /// Returns `true` if `entry` is the permission to connect to the SOCKS proxy at the URL `proxy`.
 fn names_socks_proxy(entry: &str, proxy: &str) -> bool {
-    socks_proxy_permission(proxy).is_some_and(|permission| covers_entry(&[permission], entry))
+    let Some(permission) = socks_proxy_permission(proxy) else { return false };
+
+    let is_without_port = permission == format!("{entry}:{DEFAULT_SOCKS_PORT}");
+    is_without_port || covers_entry(&[permission], entry)
 }
 
 /// The methods that `pulumi destroy` and `pulumi refresh` call.
@@ -400,5 +403,8 @@ mod tests {
         ] {
             assert_eq!(names_socks_proxy("net=proxy:1080", proxy), is_named, "{proxy}");
         }
+
+        assert!(names_socks_proxy("net=proxy", "socks5://proxy"));
+        assert!(!names_socks_proxy("net=proxy", "socks5://proxy:9050"));
     }
 }

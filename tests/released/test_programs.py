@@ -57,9 +57,17 @@ def test_typescript_programs_work_with_the_current_library(box):
     released = library.rename(box.root / "released-sdk")
     shutil.copytree(REPOSITORY / "script-sdk", library, ignore=shutil.ignore_patterns("tests"))
     shutil.copytree(released / "tests", library / "tests")
+
+    files = list(library.glob("tests/**/*.ts"))
+    public = [str(file) for file in files if '"../src/' not in file.read_text()]
+
+    # Private modules may move, so the tests' helpers take them from their own release.
+    for file in files:
+        file.write_text(file.read_text().replace("../src/", "../../released-sdk/src/"))
+
     # The library's tests assert on messages, which may change, so they are only type-checked.
-    public = [str(file) for file in library.glob("tests/**/*.ts") if '"../src/' not in file.read_text()]
     box.run("deno check", *public, cwd="script-sdk")
+
     box.run("deno check", cwd="examples")
     output = box.run("deno test --no-check --allow-net=127.0.0.1 --allow-read --allow-write", cwd="examples")
     assert " 0 failed" in output

@@ -12,6 +12,8 @@ const CHECK: &str = "check demo --probe --allow-requested --yes";
 /// How many lines from the end of the output are shown.
 const SHOWN_LINES: usize = 11;
 const LINE_HEIGHT: usize = 19;
+/// The advance of a 14-pixel monospace font, rounded up.
+const CHARACTER_WIDTH: usize = 9;
 
 pub(super) fn record(project: &Project) -> Result<()> {
     let binary = project.build_binary(Profile::Dev)?;
@@ -34,9 +36,12 @@ pub(super) fn record(project: &Project) -> Result<()> {
 }
 
 fn render(lines: &[&str]) -> String {
+    let columns = lines.iter().map(|line| line.chars().count()).max().unwrap_or(0);
+    let width = columns * CHARACTER_WIDTH + 16;
     let height = (lines.len() + 1) * LINE_HEIGHT + 8;
     let mut svg = format!(
-        "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"640\" height=\"{height}\" font-family=\"monospace\" font-size=\"14\">\n\
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"{width}\" height=\"{height}\" viewBox=\"0 0 {width} {height}\" \
+         font-family=\"monospace\" font-size=\"14\">\n\
          <rect width=\"100%\" height=\"100%\" rx=\"8\" fill=\"#161b22\"/>\n"
     );
 

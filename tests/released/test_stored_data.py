@@ -140,7 +140,10 @@ def test_script_private_data_under_pulumi(box):
     box.up()
     after = json.loads(box.read("data/databases/people.json"))
     assert after["key"] == before["key"]
-    assert after["password"] != before["password"]
+
+    # The example's field has another name since 0.8.0.
+    password = "passwordHash" if "passwordHash" in before else "password"
+    assert after[password] != before[password]
     assert json.loads(box.read("record.json"))["passwordLength"] == len("second password")
 
 

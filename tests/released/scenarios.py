@@ -23,6 +23,7 @@ PACKAGES = {
 PLUGIN = "../bin/pulumi-resource-denobridge"
 GO_BRIDGE_PLUGIN = "../bin/pulumi-resource-terraform-provider"
 GO_PROVIDER = "registry.terraform.io/brad-jones/denobridge"
+GIT_URL = "https://git.invalid/packages.git"
 GENERATE = "denobridge new package forge --openapi openapi.json"
 AUTHOR_EDIT = "// The author added this line.\n"
 DEFAULT_PRIORITY = 3
@@ -234,12 +235,8 @@ def sdks(box: Sandbox) -> None:
     _init(box)
     _generate_sdk(box, "embedded", "../embedded --embed-scripts")
 
-    # The rewrite keeps the sandbox path out of the SDK's parameter.
-    url = "https://git.invalid/packages.git"
-    box.run("git config --global", f"url.file://{box.root}/repository.insteadOf", url)
-    for command in ("init", "add .", "-c user.name=Test -c user.email=test@example.com commit --message Add"):
-        box.run(f"git {command}", cwd="repository")
-    _generate_sdk(box, "cloned", f"git::{url}//cloned")
+    publish_repository(box, "repository")
+    _generate_sdk(box, "cloned", f"git::{GIT_URL}//cloned")
 
     # denobridge reads the language from Pulumi's arguments, so the YAML host can stand in for Java.
     (box.root / "bin/pulumi-language-java").symlink_to(tool("pulumi-language-yaml"))
@@ -370,17 +367,7 @@ def readable(box: Sandbox) -> None:
 def session(box: Sandbox) -> None:
     """A package with a `connection`, a setting with `x-replaces`, and a configured write-only version."""
     (box.work / "site/user.ts.txt").rename(box.work / "site/user.ts")
-    box.use_only_mirror(box.home / ".terraform.d/plugins")
-    box.run("denobridge dev ./site")
-    box.run("terraform init")
-    _init(box)
-
-    box.run("terraform apply -auto-approve")
-    box.up()
-
-    _export(box)
-    (box.home / ".terraform.d").rename(box.work / LAUNCHER_DIR)
-    _replace_executables(box)
+    _deploy_with_both_tools(box)
 
 
 def rust_provider(box: Sandbox) -> None:
@@ -441,6 +428,40 @@ def accounts(box: Sandbox) -> None:
     _replace_executables(box)
 
 
+def respelled(box: Sandbox) -> None:
+    """Packages without an edition whose dynamic values have respelled fields: embedded, from Git and in a folder."""
+    script = (box.work / "queue.ts.txt").rename(box.root / "queue.ts.txt")
+    for folder in ("embedded", "repository/cloned", "site"):
+        package = box.work / folder
+        package.mkdir(parents=True)
+        shutil.copy(script, package / "queue.ts")
+        (package / "denobridge.json").write_text('{"version": "1.0.0", "permissions": {"*": ["write=journal"]}}')
+
+    box.use_only_mirror(box.home / ".terraform.d/plugins")
+    box.run("denobridge dev ./site --only terraform --no-library")
+    box.run("terraform init")
+    box.run("terraform apply -auto-approve")
+
+    _init(box)
+    publish_repository(box, "work/repository")
+    box.run("denobridge install pulumi")
+    box.run("pulumi package add denobridge -- ./embedded --embed-scripts")
+    box.run(f"pulumi package add denobridge -- git::{GIT_URL}//cloned")
+    box.up()
+
+    _export(box)
+    shutil.rmtree(box.work / "repository/.git")
+    shutil.rmtree(box.work / ".terraform")
+    (box.home / ".terraform.d").rename(box.work / LAUNCHER_DIR)
+    _replace_executables(box)
+
+
+def members(box: Sandbox) -> None:
+    """Objects with an ID from the option `id`, and with `created_props`."""
+    (box.work / "site/member.ts.txt").rename(box.work / "site/member.ts")
+    _deploy_with_both_tools(box)
+
+
 SCENARIOS = {
     "terraform": terraform,
     "scripts": scripts,
@@ -466,7 +487,30 @@ SCENARIOS = {
     "session": session,
     "rust_provider": rust_provider,
     "accounts": accounts,
+    "respelled": respelled,
+    "members": members,
 }
+
+
+def publish_repository(box: Sandbox, folder: str) -> None:
+    """Commits a folder and serves it as `GIT_URL`, which keeps the sandbox path out of an SDK's parameter."""
+    box.run("git config --global", f"url.file://{box.root}/{folder}.insteadOf", GIT_URL)
+    for command in ("init", "add .", "-c user.name=Test -c user.email=test@example.com commit --message Add"):
+        box.run(f"git {command}", cwd=folder)
+
+
+def _deploy_with_both_tools(box: Sandbox) -> None:
+    box.use_only_mirror(box.home / ".terraform.d/plugins")
+    box.run("denobridge dev ./site")
+    box.run("terraform init")
+    _init(box)
+
+    box.run("terraform apply -auto-approve")
+    box.up()
+
+    _export(box)
+    (box.home / ".terraform.d").rename(box.work / LAUNCHER_DIR)
+    _replace_executables(box)
 
 
 def _init(box: Sandbox, *packages: str, plugin: str = PLUGIN) -> None:

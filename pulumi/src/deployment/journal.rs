@@ -175,6 +175,7 @@ fn create_private_dir(dir: &Path) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::deployment::reach::Reach;
 
     #[test]
     fn events_outlive_their_writer() {
@@ -200,6 +201,21 @@ mod tests {
 
         let mut journal = JournalFile::open(temp.path().to_owned()).unwrap();
         assert!(journal.next_event().unwrap().is_none());
+    }
+
+    #[test]
+    fn reads_dependent_of_version_0_9() {
+        let zeros = [0; 16];
+        let key = serde_json::json!({ "state": zeros, "urn": zeros, "provider": zeros });
+        let line = serde_json::json!({ "DependentKept": {
+            "name": "user", "token": "db:index:User", "key": key, "record": null, "was_recorded": false,
+            "is_skipped": false, "properties": [], "endangered": "urn", "reach": { "Containing": [[4, zeros]] },
+        } });
+
+        let Event::DependentKept(dependent) = serde_json::from_value(line).unwrap() else { panic!("another event") };
+
+        assert_eq!(dependent.token.as_deref(), Some("db:index:User"));
+        assert!(matches!(dependent.reach, Reach::Containing(names) if names.len() == 1));
     }
 
     #[test]

@@ -18,18 +18,11 @@ pub(crate) fn candidates(target: &Target, examples: &[Props], problem: &Problem)
 
     let mut fixes = match problem.cause {
         Cause::Normalized => Vec::from_iter(problem.rule.map(|rule| keyword(path, "x-equality", json!(rule)))),
-        Cause::ServerFilled | Cause::NotRemoved if target.has_edition_3 && target.is_singleton() => {
+        Cause::ServerFilled | Cause::NotRemoved if target.is_singleton() => {
             vec![chosen_by_server(path, &Choice::Singleton)]
         }
-        Cause::ServerFilled if target.has_edition_3 => vec![unconfirmed_choice(path)],
-        Cause::ServerFilled if target.is_variant_field(path) => vec![keeps_removed_value(path)],
-        Cause::ServerFilled => server_filled(target, path, &problem.actual),
+        Cause::ServerFilled => vec![unconfirmed_choice(path)],
         Cause::NotReturned | Cause::Different => not_returned(target, example, problem, path),
-        // The server may have reset the removed prop to its zero value, which is then the prop's default. Edition 3
-        // learns such values from new objects.
-        Cause::NotRemoved if !target.has_edition_3 && (problem.actual == 0 || problem.actual == false) => {
-            vec![keyword(path, "default", problem.actual.clone())]
-        }
         Cause::NotRemoved => {
             let emptied = removals(target, path);
             let patched = entry_removals(target, &emptied);
@@ -75,7 +68,7 @@ pub(crate) fn candidates(target: &Target, examples: &[Props], problem: &Problem)
     // A default is sent with every create, and with the variants that lack the field.
     fixes.retain(|fix| !fix.changes.paths_with("default").any(|path| target.is_variant_field(path)));
     for fix in &mut fixes {
-        if target.has_edition_3 && fix.is_safe && fix.changes.paths_with("default").next().is_some() {
+        if fix.is_safe && fix.changes.paths_with("default").next().is_some() {
             *fix = fix
                 .clone()
                 .with_risk("do so only if the server never chooses another value, because every create sends it");
@@ -92,11 +85,7 @@ fn returned_once(target: &Target, path: &str) -> Fix {
     let unreadable = keyword(path, "x-unreadable", json!(true));
     let is_output = !target.fields.iter().any(|field| field.holds(path));
 
-    if is_output && target.has_edition_3 {
-        unreadable.and(keyword(path, "x-sensitive", json!(true)))
-    } else {
-        unreadable
-    }
+    if is_output { unreadable.and(keyword(path, "x-sensitive", json!(true))) } else { unreadable }
 }
 
 /// Returns the fix for a prop that no update can change.
@@ -207,22 +196,6 @@ fn option(name: &str, value: Json) -> Fix {
     Fix { description, is_safe: true, changes }
 }
 
-/// Returns the fixes for an omitted prop that the server filled in, before edition 3.
-///
-/// A default is preferred because it also lets users reset the prop. It is only offered for booleans, zero and enum
-/// members, since other values may differ for each object.
-fn server_filled(target: &Target, path: &str, actual: &Json) -> Vec<Fix> {
-    let is_member = !actual.is_null() && target.keyword(path, "enum").contains(&actual);
-    let is_constant = actual.is_boolean() || *actual == 0 || is_member;
-
-    let mut fixes = Vec::new();
-    if is_constant {
-        fixes.push(keyword(path, "default", actual.clone()));
-    }
-    fixes.push(keyword(path, "x-computed", json!(true)));
-    fixes
-}
-
 fn not_returned(target: &Target, example: &Props, problem: &Problem, path: &str) -> Vec<Fix> {
     let is_absent = problem.cause == Cause::NotReturned;
     let mut fixes = Vec::new();
@@ -284,7 +257,7 @@ fn empty_reset(target: &Target, path: &str) -> Option<Fix> {
     let field = target.field(path)?;
     let is_put = target.rest()?.update_method.as_deref() == Some("PUT");
     let is_hidden = ["x-unreadable", "x-sensitive"].iter().any(|keyword| target.mentions(path, keyword));
-    if !target.has_edition_3 || !is_put || is_hidden || field.is_nested() || target.is_variant_field(path) {
+    if !is_put || is_hidden || field.is_nested() || target.is_variant_field(path) {
         return None;
     }
 

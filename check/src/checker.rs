@@ -164,15 +164,10 @@ impl Checker<'_> {
         report
     }
 
-    /// Whether the check decides the resource's label. Before edition 3, a resource that cannot be probed gets none.
-    fn labels(&self, target: &Target) -> bool {
-        self.options.is_probing && (target.supports_probes() || target.has_edition_3)
-    }
-
     /// Returns the paths of the props that keep the resource from being verified.
     fn untested_paths(&self, prover: &Prover<'_>) -> Vec<String> {
         let target = &prover.target;
-        if !self.labels(target) {
+        if !self.options.is_probing {
             return Vec::new();
         }
 
@@ -186,7 +181,7 @@ impl Checker<'_> {
             Verification::Partial(untested) => untested != report.untested,
             Verification::Verified => !report.untested.is_empty(),
         };
-        is_outdated && self.labels(target) && report.status == Status::Passed
+        is_outdated && self.options.is_probing && report.status == Status::Passed
     }
 
     /// Reports the methods that a resource lacks, and the consequences.
@@ -229,7 +224,7 @@ impl Checker<'_> {
         let stored = target.stored_fixes();
 
         // No create shows what the server fills in for a singleton, so its marks stay.
-        let learns_marks = options.is_probing && target.has_edition_3 && !target.is_singleton();
+        let learns_marks = options.is_probing && !target.is_singleton();
         if learns_marks {
             target.forget_computed();
         }
@@ -250,8 +245,7 @@ impl Checker<'_> {
             }
         }
 
-        let watches_parents =
-            options.is_probing && target.has_edition_3 && !parents.is_empty() && session.borrowed.is_none();
+        let watches_parents = options.is_probing && !parents.is_empty() && session.borrowed.is_none();
         let initial_drift = if watches_parents { Some(parents.drift().await) } else { None };
 
         let mut prover = Prover::new(session, target, hosts, context);
@@ -330,7 +324,7 @@ impl Checker<'_> {
         report.status = self.status(&report.findings, &report.leftovers);
 
         // Only a check that ran the probes can verify the resource.
-        if self.labels(target) && report.status != Status::Skipped {
+        if self.options.is_probing && report.status != Status::Skipped {
             let has_passed = report.status == Status::Passed;
             stored.verified = Some(has_passed && report.untested.is_empty() && target.supports_probes());
             stored.untested = if has_passed { report.untested.clone() } else { Vec::new() };

@@ -55,7 +55,7 @@ pub struct Finding {
     /// Whether this finding fails the resource.
     pub severity: Severity,
     /// The kind of problem.
-    pub code: Cause,
+    pub(crate) code: Cause,
     /// The path of the affected prop or output.
     pub path: Option<String>,
     /// A summary in one line.

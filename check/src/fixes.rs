@@ -21,13 +21,13 @@ pub struct Fix {
     pub is_safe: bool,
     /// The keywords and options to add.
     #[serde(flatten)]
-    pub changes: Fixes,
+    pub(crate) changes: Fixes,
 }
 
 /// A set of corrections.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
-pub struct Fixes {
+pub(crate) struct Fixes {
     /// Whether the resource passed the probes, and they exercised every prop.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) verified: Option<bool>,

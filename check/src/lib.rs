@@ -30,18 +30,16 @@ mod upgrade;
 mod variants;
 mod verify_path;
 
-#[doc(hidden)]
-pub use self::{
-    checker::{Checker, Options},
-    environment::{Environment, Event, Hosts},
-    finding::{Finding, ResourceReport, Severity, SkippedStep, Status},
-    fixes::{Fix, Fixes},
-    problem::Cause,
-    questions::Questions,
-    schema::fold_name,
-    schema_changes::required_settings,
-    target::Target,
-};
+pub use self::checker::{Checker, Options};
+pub use self::environment::{Environment, Event, Hosts};
+pub use self::finding::{Finding, ResourceReport, Severity, SkippedStep, Status};
+pub use self::fixes::Fix;
+use self::fixes::Fixes;
+use self::problem::Cause;
+pub use self::questions::Questions;
+pub use self::schema::fold_name;
+pub use self::schema_changes::required_settings;
+pub use self::target::Target;
 
 /// A resource's input properties, keyed by the script's names rather than Terraform's. Write-only props appear next to
 /// the others instead of in a separate group.

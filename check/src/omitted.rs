@@ -30,7 +30,7 @@ impl Prover<'_> {
     /// none.
     pub(crate) async fn learn_omitted_fields(&mut self, probe: &Probe) -> bool {
         let is_singleton = self.session.borrowed.is_some() || self.target.is_singleton();
-        if !self.target.has_edition_3 || !self.session.options.is_probing || is_singleton {
+        if !self.session.options.is_probing || is_singleton {
             return false;
         }
 
@@ -63,7 +63,7 @@ impl Prover<'_> {
 
     /// Leaves the values of an existing singleton to the server, since no create can show what its defaults are.
     pub(crate) async fn keep_singleton_values(&mut self) {
-        let Some((_, config)) = self.session.borrowed.as_ref().filter(|_| self.target.has_edition_3) else { return };
+        let Some((_, config)) = &self.session.borrowed else { return };
         let Ok(resource) = self.target.resource(&self.hosts.main) else { return };
 
         let mut fixes = Vec::new();

@@ -10,7 +10,7 @@ use crate::{Environment, Finding, Fix, Severity};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[serde(rename_all = "kebab-case")]
 #[allow(missing_docs)]
-pub enum Cause {
+pub(crate) enum Cause {
     Normalized,
     ServerFilled,
     NotReturned,

@@ -7,7 +7,7 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_framework::host::{Host, ResourceHost};
 use denobridge_scripts::package::attribute_names::{props_to_config, script_path};
-use denobridge_scripts::package::facts::{self, Facts, RestFacts};
+use denobridge_scripts::package::facts::{Facts, RestFacts};
 use denobridge_scripts::package::{
     Description, PackageScript, ProviderError, ScriptPackage, component_names, former_names,
 };
@@ -37,7 +37,6 @@ pub struct Target {
     /// The props, including write-only ones, and the fields nested in them.
     pub(crate) fields: Vec<Field>,
     pub(crate) facts: Facts,
-    pub(crate) has_edition_3: bool,
     pub(crate) lifecycle: Lifecycle,
     /// The package's settings, without its scripts.
     pub(crate) package: ScriptPackage,
@@ -66,7 +65,6 @@ impl Target {
             is_in_upgrade: false,
             fields,
             facts: Facts::of(&script.description),
-            has_edition_3: facts::has_edition_3(package),
             lifecycle: Facts::lifecycle(&script.description).unwrap_or_default(),
             package: package.with_scripts([]),
             nouns: stems.map(names::subject).collect(),
@@ -432,7 +430,7 @@ impl Target {
 
 #[cfg(test)]
 impl Target {
-    /// Describes a resource of edition 3 that has these props.
+    /// Describes a resource that has these props.
     pub(crate) fn with_props(properties: &Json) -> Self {
         let description = json!({ "kind": "resource", "props": { "properties": properties } });
         let script = PackageScript {
@@ -450,7 +448,7 @@ impl Target {
             scripts: Vec::new(),
         };
 
-        Self { has_edition_3: true, ..Self::new(&package, &script).unwrap() }
+        Self::new(&package, &script).unwrap()
     }
 }
 

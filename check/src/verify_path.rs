@@ -25,7 +25,7 @@ impl Prover<'_> {
             return;
         }
 
-        let path = if self.target.has_edition_3 { self.first_working_path(package).await } else { None };
+        let path = self.first_working_path(package).await;
         if self.session.must_stop() {
             return;
         }

@@ -58,7 +58,7 @@ FIXED = {
     "rejects_null": {"keywords": {"tags": {"x-equality": "empty-is-absent"}}},
     "ignores_null": {"keywords": {"note": {"x-equality": "empty-is-absent"}}},
     "chooses_value": {"keywords": {"note": {"x-computed": True}}},
-    "token_only_once": {"keywords": {"token": {"x-unreadable": True}}},
+    "token_only_once": {"keywords": {"token": {"x-unreadable": True, "x-sensitive": True}}},
     "create_ignores_flag": {"options": {"updateAfterCreate": True}},
     "clears_omitted": {"options": {"update": {"method": "PATCH", "merge": True}}},
     "ignores_rename": {"options": {"createOnly": ["name"]}},
@@ -103,13 +103,11 @@ def check(session, api):
         write_package(workspace, package)
         fixes = package / "thing.fixes.json"
         fixes.write_text("{}")
+        (package / "denobridge.json").write_text(json.dumps({"name": "demo", "permissions": {"*": ["net"]}}))
 
-        def run(*flags, script=DRAFT, edition=None, parent=None):
+        def run(*flags, script=DRAFT, parent=None):
             if parent:
                 (package / "box.ts").write_text(SCHEMA.replace("URL", api.url) + parent)
-            if edition:
-                manifest = {"name": "demo", "edition": edition, "permissions": {"*": ["net"]}}
-                (package / "denobridge.json").write_text(json.dumps(manifest))
             (package / "thing.ts").write_text(SCHEMA.replace("URL", api.url) + script)
             command = [denobridge_binary(), "check", package, "--yes", "--json", "--allow=net=127.0.0.1", *flags]
             result = workspace.session.execute(command, env=workspace.env, succeeds=None)
@@ -157,7 +155,7 @@ def test_replacing_prop_stays_computed(api, check):
     script = resource("note: z.string().optional()", 'replaceOnChange: ["note"]')
 
     for _ in range(2):
-        report = check("--probe", "--fix", script=script, edition=3)
+        report = check("--probe", "--fix", script=script)
         assert report["stored"]["keywords"]["note"] == {"x-computed": True}
 
 
@@ -188,14 +186,15 @@ def test_reports_quirk_without_safe_fix(api, check, quirk):
     assert bool(report["leftovers"]) == bool(api.things)
 
 
-def test_replacement_is_only_proposed(api, check):
+def test_replacement_and_default_are_only_proposed(api, check):
     api.quirks = {"ignores_rename", "rejects_null"}
     report = check("--probe", "--fix", script=HAND_WRITTEN)
 
-    [proposal] = [finding for finding in report["findings"] if finding["severity"] == "error"]
-    assert proposal["fix"] == {"safe": False, "keywords": {"name": {"x-replaces": True}}}
-    assert "deletes the object" in proposal["hint"]
-    assert report["stored"]["keywords"] == {"tags": {"default": []}}
+    [replacement, default] = [finding for finding in report["findings"] if finding["severity"] == "error"]
+    assert replacement["fix"] == {"safe": False, "keywords": {"name": {"x-replaces": True}}}
+    assert "deletes the object" in replacement["hint"]
+    assert default["fix"] == {"safe": False, "keywords": {"tags": {"default": []}}}
+    assert report["stored"] == {"verified": False}
 
 
 @pytest.mark.slow
@@ -276,7 +275,8 @@ def test_singleton_is_probed_only_when_named(api, check):
     replacing = SINGLETON.replace("create:", "update:")
     assert (codes(check("--probe", "--resource=thing", script=replacing)), api.writes) == (["setup"], [])
 
-    assert check("--probe", "--resource=thing", script=SINGLETON)["status"] == "passed"
+    [finding] = check("--probe", "--resource=thing", script=SINGLETON)["findings"]
+    assert finding["fix"] == {"safe": True, "keywords": {"wiki": {"x-computed": True}}}
     assert set(api.writes) == {("PATCH", "/things/theirs")}
     assert {name: value for name, value in api.things["theirs"].items() if value is not None} == original
 
@@ -313,7 +313,7 @@ def test_stores_only_proved_constants_as_resets(api, check):
     untested = ["slug", "port", "position", "owner", "pin", "quota"]
     computed = {path: {"x-computed": True} for path in [*untested, "digest"]}
 
-    stored = check("--probe", "--fix", script=resource(fields), edition=3)["stored"]
+    stored = check("--probe", "--fix", script=resource(fields))["stored"]
     assert stored["keywords"] == computed | {"admin": {"x-reset": False}}
     assert (stored["verified"], stored["untested"], api.things) == (False, untested, {})
 
@@ -329,11 +329,11 @@ def test_create_never_sends_a_learned_value(api, check):
 
     api.defaults = encrypt_large_volumes
     script = resource("size: z.number(), encrypted: z.boolean().optional()", examples='{ name: "a", size: 1 }')
-    stored = check("--probe", "--fix", script=script, edition=3)["stored"]
+    stored = check("--probe", "--fix", script=script)["stored"]
     assert stored["keywords"] == {"encrypted": {"x-reset": False}}
 
     creates.clear()
-    check('--props={"name": "large", "size": 500}', "--skip-import", script=script, edition=3)
+    check('--props={"name": "large", "size": 500}', "--skip-import", script=script)
     assert creates == [{"name": "large", "size": 500}]
 
 
@@ -344,7 +344,7 @@ def test_partly_filled_object_is_reset(api, check):
     api.rewrite_update = lambda thing, body: body | {"access": thing["access"] | body.get("access", {})}
     fields = "access: z.object({ public: z.boolean().optional(), owner: z.string().optional() }).optional()"
 
-    stored = check("--probe", "--fix", script=resource(fields), edition=3)["stored"]
+    stored = check("--probe", "--fix", script=resource(fields))["stored"]
     assert stored["keywords"] == {"access": {"x-reset": {}}, "access.owner": {"x-computed": True}}
     assert stored["untested"] == ["access.owner"]
 
@@ -355,7 +355,7 @@ def test_ignored_reset_is_not_stored(api, check):
     api.rewrite_update = lambda thing, body: body | {"admin": thing["admin"] or body.get("admin", False)}
     script = resource("admin: z.boolean().optional()", examples='{ name: "one" }, { name: "two", admin: true }')
 
-    report = check("--probe", "--fix", script=script, edition=3)
+    report = check("--probe", "--fix", script=script)
     assert (codes(report), report["stored"]) == (["not-updated"], {"verified": False})
     assert any(finding["message"].startswith("ignored reset at `admin`") for finding in report["findings"])
 
@@ -367,7 +367,7 @@ def test_added_map_keys_store_no_mark(api, check, values):
     api.rewrite_update = lambda thing, body: body | {"data": (body.get("data") or {}) | {"self": thing["name"]}}
     fields = f'data: z.record(z.string(), {values}).optional().meta({{ examples: [{{ a: "b" }}] }})'
 
-    report = check("--probe", "--fix", script=resource(fields), edition=3)
+    report = check("--probe", "--fix", script=resource(fields))
     assert report["stored"] == {"verified": False}
     assert "the server adds keys" in report["findings"][0]["hint"]
 
@@ -377,10 +377,10 @@ def test_added_map_keys_store_no_mark(api, check, values):
 def test_obsolete_mark_is_removed(api, check):
     api.defaults = lambda thing: {"note": thing["name"], "slug": thing["name"]}
     script = resource("note: z.string().optional(), slug: z.string().optional()")
-    assert list(check("--probe", "--fix", script=script, edition=3)["stored"]["keywords"]) == ["note", "slug"]
+    assert list(check("--probe", "--fix", script=script)["stored"]["keywords"]) == ["note", "slug"]
 
     api.defaults = lambda thing: {"slug": thing["name"]}
-    report = check("--probe", "--fix", script=script, edition=3)
+    report = check("--probe", "--fix", script=script)
     assert (report["stored"]["keywords"], codes(report, "fixed")) == ({"slug": {"x-computed": True}}, [])
 
 
@@ -389,17 +389,15 @@ def test_many_resets_converge_in_one_run(api, check):
     api.defaults = lambda _: {f"size{index}": 100 + index for index in range(8)}
     script = resource("".join(f"size{index}: z.number().optional().meta({{ examples: [7] }})," for index in range(8)))
 
-    stored = check("--probe", "--fix", script=script, edition=3)["stored"]
+    stored = check("--probe", "--fix", script=script)["stored"]
     assert stored == {"verified": True, "keywords": {f"size{index}": {"x-reset": 100 + index} for index in range(8)}}
-    assert check("--probe", script=script, edition=3)["findings"] == []
+    assert check("--probe", script=script)["findings"] == []
 
 
 @pytest.mark.slow
 def test_ignored_removal_is_no_default(api, check):
     api.quirks = {"ignores_null"}
-    report = check(
-        "--probe", "--fix", script=resource("note: z.number().optional().meta({ examples: [0] })"), edition=3
-    )
+    report = check("--probe", "--fix", script=resource("note: z.number().optional().meta({ examples: [0] })"))
     assert (codes(report), report["stored"]) == (["not-removed"], {"verified": False})
 
 
@@ -412,7 +410,7 @@ def test_rejected_and_withheld_values_are_untested(api, check):
       isDefault: z.boolean().optional(),
       rule: z.object({ on: z.boolean(), host: z.string().optional() }).optional(),
     """
-    report = check("--probe", "--fix", script=resource(fields), edition=3)
+    report = check("--probe", "--fix", script=resource(fields))
     assert report["status"] == "passed"
     assert report["stored"] == {"verified": False, "untested": ["color", "isDefault", "rule.host"]}
 
@@ -425,7 +423,7 @@ def test_bad_example_spares_other_props(api, check):
     fields = "color: z.string().optional(), admin: z.boolean().optional(), wiki: z.boolean().optional()"
     script = resource(fields, examples='{ name: "one" }, { name: "two", color: "bad", admin: true }')
 
-    report = check("--probe", "--fix", script=script, edition=3)
+    report = check("--probe", "--fix", script=script)
     assert (codes(report), codes(report, "warning")) == (["update-failed"], ["value-rejected"])
     assert report["stored"] == {"verified": False, "keywords": {"admin": {"x-reset": False}}}
 
@@ -437,7 +435,7 @@ def test_rejected_object_warns_once(api, check):
     rule = "z.object({ host: z.string(), on: z.boolean().optional(), log: z.boolean().optional() })"
     script = resource(f'rule: {rule}.optional().meta({{ examples: [{{ host: "a", on: true }}] }})')
 
-    assert codes(check("--probe", script=script, edition=3), "warning") == ["value-rejected", "not-exercised"]
+    assert codes(check("--probe", script=script), "warning") == ["value-rejected", "not-exercised"]
 
 
 @pytest.mark.slow
@@ -447,12 +445,12 @@ def test_stopped_probe_stores_its_marks(api, check, quirk):
     api.defaults = lambda _: {"admin": False}
     script = resource('admin: z.boolean().optional(), color: z.string().optional().meta({ examples: ["red"] })')
 
-    stored = check("--probe", "--fix", script=script, edition=3)["stored"]
+    stored = check("--probe", "--fix", script=script)["stored"]
     assert stored == {"verified": False, "keywords": {"admin": {"x-computed": True}}}
 
     api.quirks.clear()
     api.things.clear()
-    stored = check("--probe", "--fix", script=script, edition=3)["stored"]
+    stored = check("--probe", "--fix", script=script)["stored"]
     assert stored == {"verified": True, "keywords": {"admin": {"x-reset": False}}}
 
 
@@ -462,7 +460,7 @@ def test_count_of_objects_is_no_reference(api, check):
     number = "z.number().optional().meta({ examples: [600] })"
     script = resource(f"maximumThings: {number}, nextThing: {number}")
 
-    keywords = check("--probe", "--fix", script=script, edition=3)["stored"]["keywords"]
+    keywords = check("--probe", "--fix", script=script)["stored"]["keywords"]
     assert keywords == {"maximumThings": {"x-reset": 500}, "nextThing": {"x-computed": True}}
 
 
@@ -470,14 +468,14 @@ def test_count_of_objects_is_no_reference(api, check):
 def test_proposal_for_trimmed_text_works(api, check):
     api.quirks = {"trims", "ignores_null"}
     examples = r'{ name: "one" }, { name: "two", note: "text\n" }'
-    report = check("--probe", "--fix", script=resource("note: z.string().optional()", examples=examples), edition=3)
+    report = check("--probe", "--fix", script=resource("note: z.string().optional()", examples=examples))
 
     [finding] = [finding for finding in report["findings"] if finding["code"] == "normalized"]
     assert finding["fix"] == {"safe": False}
 
     keyword = finding["hint"].split("`")[1]
     script = resource(f"note: z.string().optional().meta({{ {keyword} }})", examples=examples)
-    report = check("--probe", "--fix", script=script, edition=3)
+    report = check("--probe", "--fix", script=script)
     assert report["stored"]["verified"], report["findings"]
 
 
@@ -486,11 +484,11 @@ def test_rest_replacement_is_only_proposed(api, check):
     api.quirks = {"ignores_rename"}
     fields = "wiki: z.boolean().optional()"
 
-    report = check("--probe", "--fix", script=resource(fields), edition=3)
+    report = check("--probe", "--fix", script=resource(fields))
     assert report["stored"] == {"verified": True, "options": {"createOnly": ["name"]}}
     assert "`replaceOnChange`" in report["findings"][0]["hint"]
 
-    assert check("--probe", script=resource(fields, 'replaceOnChange: ["name"]'), edition=3)["findings"] == []
+    assert check("--probe", script=resource(fields, 'replaceOnChange: ["name"]'))["findings"] == []
 
 
 @pytest.mark.slow
@@ -498,7 +496,7 @@ def test_updated_prop_is_not_create_only(api, check):
     api.rejects = lambda body: any(thing["name"] == body.get("name") for thing in api.things.values())
     script = resource("note: z.string()", examples='{ name: "one", note: "a" }, { name: "two", note: "b" }')
 
-    report = check("--probe", "--fix", script=script, edition=3)
+    report = check("--probe", "--fix", script=script)
     assert (codes(report), report["stored"]) == (["update-failed"], {"verified": False})
 
 
@@ -509,7 +507,7 @@ def test_partial_put_gets_an_empty_reset(api, check, accepts_empty):
     script = resource('note: z.string().optional().meta({ examples: ["a"] })', 'update: "PUT"')
 
     fixed = {"verified": True, "keywords": {"note": {"x-reset": ""}}}
-    stored = check("--probe", "--fix", script=script, edition=3)["stored"]
+    stored = check("--probe", "--fix", script=script)["stored"]
     assert stored == (fixed if accepts_empty else {"verified": False})
 
 
@@ -522,19 +520,12 @@ def test_unanswered_example_stops_before_any_write(api, check):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    ("edition", "quirk", "options"),
-    [
-        (3, "", {"verifyPath": "/things"}),
-        (2, "", None),
-        (3, "lists_by_post", None),
-    ],
-)
+@pytest.mark.parametrize(("quirk", "options"), [("", {"verifyPath": "/things"}), ("lists_by_post", None)])
 @pytest.mark.warns("with a wrong base URL")
-def test_stores_only_a_working_verify_path(api, check, edition, quirk, options):
+def test_stores_only_a_working_verify_path(api, check, quirk, options):
     api.quirks = {quirk}
     script = resource("", "list: false" if quirk else "", api="bareApi")
-    report = check("--probe", "--fix", script=script, edition=edition)
+    report = check("--probe", "--fix", script=script)
 
     assert report["stored"].get("options") == options
     assert codes(report, "warning") == ([] if options else ["no-verify-path"])
@@ -544,7 +535,7 @@ def test_stores_only_a_working_verify_path(api, check, edition, quirk, options):
 def test_fixes_normalized_prop_without_update(api, check):
     api.quirks = {"uppercases_name", "sorts"}
     fields = 'tags: z.array(z.string()).optional().meta({ examples: [["b", "a"]] })'
-    report = check("--probe", "--fix", script=resource(fields, "update: false, replaceOnChange: true"), edition=3)
+    report = check("--probe", "--fix", script=resource(fields, "update: false, replaceOnChange: true"))
 
     keywords = FIXED["uppercases_name"]["keywords"] | FIXED["sorts"]["keywords"]
     assert (report["stored"], codes(report, "warning")) == ({"verified": True, "keywords": keywords}, [])
@@ -555,7 +546,7 @@ def test_singleton_without_delete_keeps_its_values(api, check):
     api.things["theirs"] = dict(original)
     script = resource("wiki: z.boolean().optional()", 'create: "PATCH", delete: false').replace("{id}", "theirs")
 
-    stored = check("--probe", "--fix", "--resource=thing", script=script, edition=3)["stored"]
+    stored = check("--probe", "--fix", "--resource=thing", script=script)["stored"]
     assert stored == {"verified": True, "keywords": {"wiki": {"x-computed": True}}}
     assert api.things == {"theirs": original}
 
@@ -577,7 +568,7 @@ def test_learns_that_responses_omit_empty_values(api, check, field, value):
     api.quirks = {"omits_empty"}
     script = resource(field, examples=f'{{ name: "one" }}, {{ name: "two", {value} }}')
 
-    stored = check("--probe", "--fix", script=script, edition=3)["stored"]
+    stored = check("--probe", "--fix", script=script)["stored"]
     assert stored == {"verified": True, "options": {"omitsEmpty": True}}
 
 
@@ -587,12 +578,12 @@ def test_hidden_prop_does_not_prove_omits_empty(api, check):
     api.quirks = {"hides_flag"}
     script = resource("wiki: z.boolean().default(true)")
 
-    assert check("--probe", "--fix", script=script, edition=3)["stored"] == {"verified": False}
+    assert check("--probe", "--fix", script=script)["stored"] == {"verified": False}
 
 
 @pytest.mark.slow
 def test_resource_without_read_is_never_verified(check):
-    stored = check("--probe", "--fix", script=resource("", 'read: false, list: "/things"'), edition=3)["stored"]
+    stored = check("--probe", "--fix", script=resource("", 'read: false, list: "/things"'))["stored"]
     assert stored == {"verified": False, "untested": ["name"]}
 
 
@@ -609,7 +600,7 @@ def test_changes_references_and_stores_no_parent_value(api, check):
     examples = '{ name: "one", holder: { $parent: "box.id" } }, { name: "two", holder: { $parent: "box.id" } }'
     script = resource(fields, examples=examples)
 
-    stored = check("--probe", "--fix", "--resource=thing", script=script, parent=parent, edition=3)["stored"]
+    stored = check("--probe", "--fix", "--resource=thing", script=script, parent=parent)["stored"]
     assert stored == {"verified": False, "untested": ["zone"], "keywords": {"zone": {"x-computed": True}}}
     assert api.things == {}
 
@@ -627,7 +618,7 @@ def test_reports_child_that_changes_its_parent(api, check):
     examples = '{ name: "one", holder: { $parent: "box.id" } }, { name: "two", holder: { $parent: "box.id" } }'
     script = resource("holder: z.string()", examples=examples)
 
-    report = check("--probe", "--resource=thing", script=script, parent=parent, edition=3)
+    report = check("--probe", "--resource=thing", script=script, parent=parent)
     assert (codes(report), api.things) == (["changes-parent"], {})
 
 
@@ -636,7 +627,7 @@ def test_stores_no_reset_without_update(api, check):
     api.defaults = lambda _: {"wiki": True}
     script = resource("wiki: z.boolean().optional()", "update: false, replaceOnChange: true")
 
-    stored = check("--probe", "--fix", script=script, edition=3)["stored"]
+    stored = check("--probe", "--fix", script=script)["stored"]
     assert stored == {"verified": True, "keywords": {"wiki": {"x-computed": True}}}
 
 
@@ -672,7 +663,7 @@ def test_omitting_props_stops_if_the_server_resets_them(api, check, resets):
 
 def test_output_that_is_returned_once_stays_hidden(api, check):
     api.quirks = {"token_only_once"}
-    report = check("--probe", "--fix", edition=3)
+    report = check("--probe", "--fix")
 
     assert report["stored"]["keywords"]["token"] == {"x-unreadable": True, "x-sensitive": True}
     assert "first" not in json.dumps(report["findings"])

@@ -24,7 +24,7 @@ pub(crate) use defaults::with_defaults;
 pub(crate) use equality::normalize_to_request;
 pub use generate_config::config_of;
 use unknowns::UnknownMarker;
-pub(crate) use unknowns::{ComputedInSets, assume_unchanged};
+pub(crate) use unknowns::assume_unchanged;
 
 use crate::model::FieldRules;
 use crate::private::{PARTIAL_CREATE_KEY, PrivateData};
@@ -69,7 +69,6 @@ pub(crate) struct PlanRules {
     block: Arc<Block>,
     modifiers: Arc<[PlanModifier]>,
     pub fields: Arc<FieldRules>,
-    computed_in_sets: ComputedInSets,
 }
 
 impl PlanRules {
@@ -85,16 +84,7 @@ impl PlanRules {
             }
         }
 
-        Self {
-            block: Arc::new(block.clone()),
-            modifiers: modifiers.into(),
-            fields: Arc::new(fields),
-            computed_in_sets: ComputedInSets::default(),
-        }
-    }
-
-    pub(crate) fn with_computed_in_sets(&self, computed_in_sets: ComputedInSets) -> Self {
-        Self { computed_in_sets, ..self.clone() }
+        Self { block: Arc::new(block.clone()), modifiers: modifiers.into(), fields: Arc::new(fields) }
     }
 
     /// Whether two states differ in their timeouts and in nothing else.
@@ -260,7 +250,7 @@ impl PlanEdit {
             return;
         }
 
-        let marker = UnknownMarker { rules: &self.rules.fields, in_sets: self.rules.computed_in_sets };
+        let marker = UnknownMarker { rules: &self.rules.fields };
         self.planned = marker.mark_block(&self.rules.block, &self.planned, &self.config);
         self.planned = equality::normalize_set_elements(&self.rules.fields, &self.planned, &self.prior);
 

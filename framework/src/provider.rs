@@ -1,16 +1,19 @@
 //! Builds a provider from components.
 
 use std::any::Any;
+use std::fmt::Display;
 use std::future::Future;
 use std::pin::Pin;
 use std::sync::Arc;
 
 use denobridge_core::cty::Value;
+use denobridge_core::hinted::HintLine;
 use denobridge_core::provider::{ClientCapabilities, Deferred};
 use denobridge_core::schema::Schema;
 use denobridge_core::{Call, Diagnostics, Provider};
 use thiserror::Error;
 
+use crate::edition::Edition;
 use crate::erased::{
     ErasedAction, ErasedCapability, ErasedDataSource, ErasedEphemeralResource, ErasedFunction, ErasedListResource,
     ErasedResource, ErasedStateStore,
@@ -105,6 +108,20 @@ pub enum BuildError {
         /// The cause.
         reason: String,
     },
+    /// The provider declares no edition, and has fields whose plans depend on it.
+    #[error(
+        "provider {provider} must declare its edition. Since denobridge 0.10, an update plans these computed fields \
+         inside sets as unknown, which could replace the resources that use them:{}\n{hint}",
+        bullet_list(.fields),
+        hint = HintLine("add `use_state_for_unknown` to each field that never changes. Otherwise, call \
+                         `.edition(Edition::V3)` on the `Plugin`, or on the `ProviderBuilder` if you build it directly.")
+    )]
+    Edition {
+        /// The provider's name.
+        provider: String,
+        /// The paths of the fields.
+        fields: Vec<String>,
+    },
     /// A schema would be rejected by Terraform or would crash it.
     #[error("provider {provider} has {} in its schemas:{}", format_error_count(.problems), bullet_list(.problems))]
     Schema {
@@ -119,8 +136,8 @@ fn format_error_count(problems: &[SchemaProblem]) -> String {
     if problems.len() == 1 { "1 error".to_owned() } else { format!("{} errors", problems.len()) }
 }
 
-fn bullet_list(problems: &[SchemaProblem]) -> String {
-    problems.iter().map(|problem| format!("\n  - {problem}")).collect()
+fn bullet_list(items: &[impl Display]) -> String {
+    items.iter().map(|item| format!("\n  - {item}")).collect()
 }
 
 /// Builds a provider from its configuration and components, which may be created at run time.
@@ -141,7 +158,7 @@ pub struct ProviderBuilder {
     /// The module within which components are discovered; empty for all.
     pub(crate) discover: Option<&'static str>,
     pub(crate) lifecycle: Arc<Lifecycle>,
-    pub(crate) is_edition_3: bool,
+    pub(crate) edition: Option<Edition>,
 }
 
 macro_rules! adders {
@@ -173,7 +190,7 @@ impl ProviderBuilder {
             hub: None,
             discover: None,
             lifecycle: Arc::default(),
-            is_edition_3: false,
+            edition: None,
         }
     }
 
@@ -301,18 +318,19 @@ impl ProviderBuilder {
         self
     }
 
-    /// Plans by the rules of edition 3. Authors select the edition with `Plugin::edition`.
-    #[doc(hidden)]
+    /// Accepts that an update plans the computed fields inside sets as unknown. Without this call, such a field needs
+    /// `use_state_for_unknown`. `Plugin::edition` makes the call for a provider that a plugin builds.
     #[must_use]
-    pub fn edition_3(mut self) -> Self {
-        self.is_edition_3 = true;
+    pub fn edition(mut self, edition: Edition) -> Self {
+        self.edition = Some(edition);
         self
     }
 
     /// Validates all components and builds the provider.
     ///
     /// # Errors
-    /// Fails if components conflict or schemas are invalid. All schema errors are reported together.
+    /// Fails if components conflict, schemas are invalid, or the provider needs an [edition](Self::edition). All schema
+    /// errors are reported together.
     pub fn build(self) -> Result<impl Provider + use<>, BuildError> {
         Server::new(self)
     }

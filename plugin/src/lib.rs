@@ -21,17 +21,16 @@ use anyhow::{Context as _, Result};
 use clap::{CommandFactory as _, Parser, Subcommand};
 use denobridge_core::Provider;
 use denobridge_core::hinted::HintLine;
+pub use denobridge_framework::Edition;
 use denobridge_framework::{BuildError, ProviderBuilder, explained};
-pub use denobridge_pulumi::{Edition, PackageOptions, SdkNames};
-
-const EDITION_HINT: &str = "call `Plugin::edition(Edition::V2)` in the provider, and regenerate the SDK";
+pub use denobridge_pulumi::{PackageOptions, SdkNames};
 
 /// The identity of a provider in the registries.
 #[derive(Clone, Debug)]
 pub struct Plugin {
     address: String,
     version: String,
-    edition: Edition,
+    edition: Option<Edition>,
     pulumi: denobridge_pulumi::Plugin,
 }
 
@@ -44,15 +43,15 @@ impl Plugin {
     pub fn new(address: impl Into<String>, version: impl Into<String>) -> Self {
         let address = address.into();
         let version = version.into();
-        let pulumi = denobridge_pulumi::plugin(name_from_address(&address), &version).edition_hint(EDITION_HINT);
+        let pulumi = denobridge_pulumi::plugin(name_from_address(&address), &version);
 
-        Self { address, version, edition: Edition::default(), pulumi }
+        Self { address, version, edition: None, pulumi }
     }
 
-    /// Selects the rules for plans, Pulumi IDs and the types in Pulumi SDKs. New providers should use [`Edition::V3`].
+    /// Declares the [edition](ProviderBuilder::edition) of each provider that the plugin builds.
     #[must_use]
     pub fn edition(self, edition: Edition) -> Self {
-        Self { edition, pulumi: self.pulumi.edition(edition), ..self }
+        Self { edition: Some(edition), ..self }
     }
 
     /// Sets the metadata of the Pulumi package, such as its description, licence and download URL.
@@ -70,10 +69,12 @@ impl Plugin {
     /// Builds a provider with this plugin's edition, as [`serve`] does. Use it in tests.
     ///
     /// # Errors
-    /// Fails if components conflict or schemas are invalid.
+    /// See [`ProviderBuilder::build`].
     pub fn build(&self, provider: ProviderBuilder) -> Result<impl Provider + use<>, BuildError> {
-        let provider = if self.edition >= Edition::V3 { provider.edition_3() } else { provider };
-        provider.build()
+        match self.edition {
+            Some(edition) => provider.edition(edition).build(),
+            None => provider.build(),
+        }
     }
 }
 
@@ -185,7 +186,6 @@ mod tests {
     use std::sync::Arc;
 
     use denobridge_core::Call;
-    use denobridge_framework::host::{Host, HostOptions};
     use denobridge_framework::prelude::*;
 
     use super::{Edition, ExitCode, Plugin, run_blocking};
@@ -237,33 +237,26 @@ mod tests {
         assert_eq!(run_blocking(start).unwrap(), ExitCode::from(7));
     }
 
-    #[tokio::test]
-    async fn build_applies_the_edition() {
-        for (edition, warnings) in [(Edition::V2, 1), (Edition::V3, 0)] {
-            let plugin = Plugin::new("acme/demo", "1.0.0").edition(edition);
-            let provider = plugin.build(ProviderBuilder::new("demo").add_resource("demo_volume", Volumes)).unwrap();
+    #[test]
+    fn computed_field_in_a_set_needs_the_edition() {
+        let provider = || ProviderBuilder::new("demo").add_resource("demo_volume", Volumes);
+        let plugin = Plugin::new("acme/demo", "1.0.0");
 
-            let host = Host::start(Arc::new(provider), HostOptions::default()).await.unwrap();
-            assert_eq!(host.edition_warnings().len(), warnings);
-        }
+        let error = plugin.build(provider()).err().unwrap().to_string();
+        assert!(error.contains("- demo_volume.mount.status\nhint: add `use_state_for_unknown`"), "{error}");
+        assert!(plugin.edition(Edition::V3).build(provider()).is_ok());
     }
 
     #[tokio::test]
-    async fn edition_selects_exact_types() {
-        let plugin = Plugin::new("acme/demo", "1.0.0");
+    async fn types_are_exact() {
+        let plugin = Plugin::new("acme/demo", "1.0.0").edition(Edition::V3);
+        let provider = plugin.build(ProviderBuilder::new("demo").add_resource("demo_volume", Volumes)).unwrap();
+        let served = plugin.pulumi.source(Arc::new(provider)).package(&Call::new()).await.unwrap();
 
-        for (plugin, size_type, required) in [
-            (plugin.clone(), "integer", r#"["host","replicas","size","url"]"#),
-            (plugin.edition(Edition::V2), "number", r#"["replicas","size","url"]"#),
-        ] {
-            let provider = ProviderBuilder::new("demo").add_resource("demo_volume", Volumes).build().unwrap();
-            let served = plugin.pulumi.source(Arc::new(provider)).package(&Call::new()).await.unwrap();
-
-            let schema = served.package.schema.to_value();
-            let volume = &schema["resources"]["demo:index:Volume"];
-            assert_eq!(volume["properties"]["replicas"]["type"], "integer");
-            assert_eq!(volume["properties"]["size"]["type"], size_type);
-            assert_eq!(volume["required"].to_string(), required);
-        }
+        let schema = served.package.schema.to_value();
+        let volume = &schema["resources"]["demo:index:Volume"];
+        assert_eq!(volume["properties"]["replicas"]["type"], "integer");
+        assert_eq!(volume["properties"]["size"]["type"], "number");
+        assert_eq!(volume["required"].to_string(), r#"["replicas","size","url"]"#);
     }
 }

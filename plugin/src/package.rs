@@ -41,7 +41,7 @@ pub(crate) struct PackageArgs {
 pub(crate) async fn run(plugin: &Plugin, provider: ProviderBuilder, arguments: &PackageArgs) -> Result<String> {
     require_empty(&arguments.out)?;
 
-    let provider = Arc::new(provider.build()?);
+    let provider = Arc::new(plugin.build(provider)?);
     let files = write_release(plugin, provider, arguments).await.inspect_err(|_| {
         // Remove the partial release so that it cannot be published by mistake. Cleanup errors are ignored in favour of
         // the original error.

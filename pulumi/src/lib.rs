@@ -50,7 +50,7 @@ pub mod state;
 pub mod translate;
 
 pub use conventions::Conventions;
-pub use denobridge_sdk_gen::{ComponentKind, Edition, PackageOptions, SdkNames};
+pub use denobridge_sdk_gen::{ComponentKind, PackageOptions, SdkNames};
 pub use invocation::{Invocation, plugin_name, started_as_plugin};
 #[doc(hidden)]
 pub use lifecycle::removed_types::RESOURCE_TYPES;

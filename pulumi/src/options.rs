@@ -27,8 +27,6 @@ pub struct LifecycleOptions {
     pub fallback_order: Option<ReplacementOrder>,
     /// A native provider's object is read again after a failed update, as a bridged provider's always is.
     pub(crate) rereads_failed_updates: bool,
-    /// A new resource without an `id` attribute takes its ID from its identity.
-    pub(crate) ids_from_identity: bool,
 }
 
 impl LifecycleOptions {

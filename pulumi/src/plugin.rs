@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use denobridge_core::hinted::Hinted;
 use denobridge_core::provider::GetProviderSchemaRequest;
 use denobridge_core::{Call, Provider};
-use denobridge_sdk_gen::{Edition, PackageOptions, Refinements, SdkNames, generate_refined};
+use denobridge_sdk_gen::{PackageOptions, Refinements, SdkNames, generate_refined};
 
 use crate::conventions::Conventions;
 use crate::invocation::Invocation;
@@ -28,7 +28,7 @@ use crate::server::{Options, ServeError, serve_packages};
 #[must_use]
 pub fn plugin(name: impl Into<String>, version: impl Into<String>) -> Plugin {
     let package = PackageOptions { name: name.into(), version: version.into(), ..PackageOptions::default() };
-    Plugin { package, refinements: Refinements::default(), takes_over: Vec::new() }
+    Plugin { package, refinements: Refinements::default(), uses_guarantees: true, takes_over: Vec::new() }
 }
 
 /// A plugin that serves one package; see [`plugin()`].
@@ -36,6 +36,7 @@ pub fn plugin(name: impl Into<String>, version: impl Into<String>) -> Plugin {
 pub struct Plugin {
     package: PackageOptions,
     refinements: Refinements,
+    uses_guarantees: bool,
     takes_over: Vec<FormerType>,
 }
 
@@ -61,19 +62,10 @@ impl Plugin {
         self
     }
 
-    /// Selects the rules for the types in generated SDKs.
+    /// Declares every computed output as always present, for a provider that does not report which ones are.
     #[must_use]
-    pub fn edition(mut self, edition: Edition) -> Self {
-        self.refinements.edition = edition;
-        self
-    }
-
-    /// Warns about values that an SDK of edition 1 cannot hold, with a hint for the package's author.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn edition_hint(mut self, hint: &'static str) -> Self {
-        self.refinements.edition_hint = Some(hint);
-        self
+    pub fn without_guarantees(self) -> Self {
+        Self { uses_guarantees: false, ..self }
     }
 
     /// Declares resource types in other packages that can be moved to this package.
@@ -140,6 +132,7 @@ impl Plugin {
         StaticPackage {
             options: self.package,
             refinements: self.refinements,
+            uses_guarantees: self.uses_guarantees,
             takes_over: self.takes_over,
             provider: Box::new(provider),
         }
@@ -150,6 +143,7 @@ impl Plugin {
 pub struct StaticPackage {
     options: PackageOptions,
     refinements: Refinements,
+    uses_guarantees: bool,
     takes_over: Vec<FormerType>,
     provider: Box<dyn Fn() -> Result<Arc<dyn Provider>, String> + Send + Sync>,
 }
@@ -175,9 +169,7 @@ impl StaticPackage {
         }
 
         let mut refinements = self.refinements.clone();
-        if refinements.edition >= Edition::V2 {
-            refinements.guarantees = provider.value_guarantees();
-        }
+        refinements.guarantees = self.uses_guarantees.then(|| provider.value_guarantees());
 
         let package =
             generate_refined(&response.schema, &self.options, &refinements).map_err(|error| unavailable(&error))?;
@@ -220,10 +212,6 @@ impl PackageSource for StaticPackage {
 
     /// Returns the options of a Rust provider. The sources of script packages have their own.
     fn lifecycle_options(&self, _parameter: &Parameter) -> LifecycleOptions {
-        LifecycleOptions {
-            rereads_failed_updates: true,
-            ids_from_identity: self.refinements.edition >= Edition::V3,
-            ..LifecycleOptions::default()
-        }
+        LifecycleOptions { rereads_failed_updates: true, ..LifecycleOptions::default() }
     }
 }

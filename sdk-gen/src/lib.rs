@@ -37,7 +37,7 @@ pub use languages::python::identifier as python_name;
 pub use languages::{AdaptedSchema, SdkLanguage, adapt_schema};
 pub use names::{ComponentNames, Field, FieldSource, ObjectNames, PackageNames, ResourceId, ReturnKind, Shape};
 pub use native::ComponentKind;
-pub use options::{BasePlugin, Edition, PackageOptions, Refinements, SdkNames};
+pub use options::{BasePlugin, PackageOptions, Refinements, SdkNames};
 pub use package::{Collection, ElementStyle, ElementType, Package, PackageSchema, generate, generate_refined};
 pub use path::{PropertyPath, PropertyPathError, PropertyStep};
 pub use translate::TranslateError;

@@ -65,14 +65,9 @@ pub struct Refinements {
     pub never_deleted: BTreeSet<String>,
     /// The names of the generated SDK packages.
     pub sdk_names: SdkNames,
-    /// The rules for the types in SDKs.
-    pub edition: Edition,
-    /// The provider's guarantees about integer ranges and null values, from which edition 2 derives exact types.
-    #[doc(hidden)]
-    pub guarantees: ProviderGuarantees,
-    /// A hint that tells the package's author how to select edition 2. If `None`, inexact types cause no warning.
-    #[doc(hidden)]
-    pub edition_hint: Option<&'static str>,
+    /// The provider's guarantees about integer ranges and null values. If `None`, every integer has 32 bits in Java and
+    /// .NET, and every computed output is declared as always present.
+    pub guarantees: Option<ProviderGuarantees>,
     /// The SDK's language. Components and properties whose names are invalid in this language are renamed.
     #[doc(hidden)]
     pub language: Option<SdkLanguage>,
@@ -88,20 +83,6 @@ pub struct Refinements {
     /// The Terraform type of each renamed resource, by its former name in Pulumi.
     #[doc(hidden)]
     pub former_names: BTreeMap<String, String>,
-}
-
-/// A version of the rules for the types in generated SDKs. Programs may need changes when a package changes its edition.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
-pub enum Edition {
-    /// Every integer has 32 bits in Java and .NET, and every computed output is declared as always present.
-    #[default]
-    V1,
-    /// Each integer has a type that holds its range, and an output that can be null is optional.
-    V2,
-    /// Outputs accept values that their enum does not list. An enum's name ends in `Enum`, and the name of a member
-    /// depends only on its value.
-    V3,
 }
 
 /// The names of the generated SDK packages. Pulumi chooses those that are not set.

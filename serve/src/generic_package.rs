@@ -2,7 +2,7 @@
 
 use denobridge_core::schema::ProviderSchema;
 use denobridge_framework::ErasedResource as _;
-use denobridge_pulumi::{ComponentKind, FormerType, PackageOptions};
+use denobridge_pulumi::{ComponentKind, FormerType, PackageOptions, Plugin, plugin};
 use denobridge_scripts::generic::{
     ACTION, DATA_SOURCE, EPHEMERAL_RESOURCE, FUNCTION, PROVIDER_NAME, RESOURCE, ScriptResource,
 };
@@ -20,7 +20,13 @@ const COMPONENT_NAMES: [(ComponentKind, &str, &str); 6] = [
     (ComponentKind::ListResource, RESOURCE, "listScript"),
 ];
 
-pub(crate) fn set_metadata(package: &mut PackageOptions, download_url: Option<&str>) {
+/// Returns the plugin of the generic package.
+pub(crate) fn generic_plugin(version: &str, download_url: Option<&str>) -> Plugin {
+    // The generic provider declares no guarantees, so its outputs would all become optional in SDKs.
+    plugin(PROVIDER_NAME, version).without_guarantees().describe(|package| set_metadata(package, download_url))
+}
+
+fn set_metadata(package: &mut PackageOptions, download_url: Option<&str>) {
     package.display_name = Some("Deno scripts".to_owned());
     package.description = Some("Manage infrastructure with Deno scripts.".to_owned());
     package.keywords = vec!["category/utility".to_owned(), "kind/native".to_owned()];

@@ -10,13 +10,13 @@ use denobridge_core::hinted::Hinted;
 use denobridge_core::{Call, Provider};
 use denobridge_hosts::pulumi_project::ProjectFile;
 use denobridge_pulumi::{
-    LifecycleOptions, PackageError, PackageSource, Parameter, SdkContext, ServedPackage, StaticPackage, plugin,
+    LifecycleOptions, PackageError, PackageSource, Parameter, SdkContext, ServedPackage, StaticPackage,
 };
 use denobridge_registry::{Environment, local_candidates};
 use denobridge_scripts::generic::PROVIDER_NAME;
 
 use crate::bridged::{self, AddRequest, AnyProvider, Bridge};
-use crate::generic_package::set_metadata;
+use crate::generic_package::generic_plugin;
 use crate::identity::{DOWNLOAD_URL, PluginIdentity};
 use crate::script_package::{ScriptPackages, ScriptParameter};
 
@@ -46,7 +46,7 @@ impl BasePackage {
         version: &str,
         provider: impl Fn() -> Result<Arc<dyn Provider>, E> + Send + Sync + 'static,
     ) -> Self {
-        let plugin = plugin(PROVIDER_NAME, version).describe(|package| set_metadata(package, DOWNLOAD_URL));
+        let plugin = generic_plugin(version, DOWNLOAD_URL);
         Self::Scripts(Box::new(plugin.source_of_each(provider)))
     }
 }
@@ -57,7 +57,7 @@ impl BasePackage {
 /// See [`PackageSource::resolve`].
 pub async fn scripts_package(call: &Call, provider: Arc<dyn Provider>) -> Result<ServedPackage, PackageError> {
     let provider = move || Ok::<_, std::convert::Infallible>(Arc::clone(&provider));
-    let plugin = plugin(PROVIDER_NAME, VERSION).describe(|package| set_metadata(package, DOWNLOAD_URL));
+    let plugin = generic_plugin(VERSION, DOWNLOAD_URL);
     plugin.source_of_each(provider).package(call).await
 }
 
@@ -227,7 +227,7 @@ mod tests {
     async fn schema_includes_plugin_download_url() {
         for url in [None, Some("github://api.github.com/owner/repository")] {
             let provider = provider(GenericOptions::default()).unwrap();
-            let source = plugin(PROVIDER_NAME, VERSION).describe(|package| set_metadata(package, url)).source(provider);
+            let source = generic_plugin(VERSION, url).source(provider);
             let served = source.package(&Call::new()).await.unwrap();
             assert_eq!(served.package.schema.to_value()["pluginDownloadURL"].as_str(), url);
         }

@@ -22,6 +22,7 @@ from scenarios import (
     MIGRATE,
     MIGRATE_WORKSPACE,
     TRY,
+    publish_repository,
 )
 from stack_keys import use_key_service
 
@@ -42,6 +43,7 @@ since_0_5 = releases_with("launcher")
 since_0_6 = releases_with("workspace")
 since_0_7 = releases_with("session")
 since_0_8 = releases_with("accounts")
+since_0_9 = releases_with("respelled")
 
 
 def json_lines(text):
@@ -319,9 +321,19 @@ def test_imported_pulumi_project(box):
     assert import_statuses(box, "pulumi") == ["managed"] * 2
 
 
+def take_edition_step(box, folder, command):
+    """Selects edition 3 for a package of an earlier edition, which `command` must refuse until then."""
+    file = box.work / folder / "denobridge.json"
+    manifest = json.loads(file.read_text())
+    if manifest["edition"] < 3:
+        assert 'set `"edition": 3`' in box.run(command, fails=True)
+        file.write_text(json.dumps(manifest | {"edition": 3}))
+
+
 @since_0_3
 def test_generated_package_applies_its_fixes(box):
     open_stack(box, "openapi")
+    take_edition_step(box, "forge", "pulumi preview")
     (label,) = box.work.glob("label-*.json")
     assert json.loads(label.read_text())["color"] == "00aabb"
 
@@ -356,12 +368,13 @@ def test_embedded_git_and_language_sdks(box):
     open_stack(box, "sdks")
     assert resources(box)["farm"]["inputs"]["yieldValue"] == "high"
 
+    take_edition_step(box, "farm", "pulumi preview")
     assert "since its SDK was generated" not in box.run("pulumi preview --expect-no-changes")
 
-    # Pulumi caches the schema that it gets for each SDK. Only edition 1 declares the nullable `note` as required.
+    # Pulumi caches the schema that it gets for each SDK.
     schemas = [json.loads(file.read_text()) for file in box.root.glob("pulumi-home/schemas/*.json")]
     required = {one["name"]: one["resources"][f"{one['name']}:index:Field"]["required"] for one in schemas}
-    assert required == {"cloned": ["note", "yield"], "embedded": ["yield"], "farm": ["yieldValue"]}
+    assert required == {"cloned": ["yield"], "embedded": ["yield"], "farm": ["yieldValue"]}
 
     # Only the SDKs still have the scripts of `embedded` and `cloned`.
     box.edit("Pulumi.yaml", "high", "low")
@@ -778,6 +791,92 @@ def test_rust_provider_finishes_a_create_and_restores_an_identity(box):
     }
     for name in ("alice", "bob", "carol", "dave"):
         assert box.read(f"{name}.account") == name
+
+
+@since_0_9
+@pytest.mark.parametrize("reinstall", [False, True], ids=["stored", "reinstalled"])
+def test_stored_packages_keep_their_spelling(box, reinstall):
+    open_stack(box, "respelled")
+    box.run("denobridge install pulumi")
+    if reinstall:
+        publish_repository(box, "work/repository")
+        shutil.rmtree(box.work / "sdks")
+        box.run("pulumi install")
+    for folder in ("embedded", "repository"):
+        shutil.rmtree(box.work / folder)
+
+    assert "warning" not in box.run("pulumi up --yes --refresh")
+    assert box.read("journal") == ""
+    assert resources(box)["embedded"]["outputs"]["shards"][0]["items"] == ["first"]
+
+    # An open object still passes its keys as written.
+    box.edit("Pulumi.yaml", "name: embedded", "name: renamed")
+    box.up()
+    assert '"max_size":50' in box.read("journal")
+
+    box.run("pulumi destroy --yes --skip-preview")
+    assert not resources(box)
+
+
+@since_0_9
+def test_new_edition_outdates_embedded_scripts(box):
+    open_stack(box, "respelled")
+    box.run("denobridge install pulumi")
+    assert "embedded scripts" not in box.run("pulumi preview")
+
+    box.edit("embedded/denobridge.json", '"version"', '"edition": 3, "version"')
+
+    assert "runs embedded scripts, which differ" in box.run("pulumi preview --expect-no-changes")
+
+
+@since_0_9
+def test_respelled_folder_opens_after_its_step(box):
+    box.restore("respelled")
+    (box.work / LAUNCHER_DIR).rename(box.home / ".terraform.d")
+    box.use_only_mirror(box.home / ".terraform.d/plugins")
+    state = box.read("terraform.tfstate")
+
+    assert "`host_name`" in box.run("terraform apply -auto-approve -no-color", fails=True)
+    assert box.read("terraform.tfstate") == state
+
+    box.edit("main.tf", "hostName", "host_name")
+    box.edit("site/denobridge.json", '"version"', '"edition": 3, "version"')
+    assert "0 added, 0 changed, 0 destroyed" in box.run("terraform apply -auto-approve -no-color")
+
+
+def open_members_project(box):
+    open_stack(box, "members")
+    (box.work / LAUNCHER_DIR).rename(box.home / ".terraform.d")
+    box.use_only_mirror(box.home / ".terraform.d/plugins")
+    box.run("denobridge install pulumi")
+
+
+@since_0_9
+def test_id_from_a_template_names_its_object(box):
+    open_members_project(box)
+    box.run("terraform plan -detailed-exitcode")
+    box.run("pulumi preview --refresh --expect-no-changes")
+
+    box.run("terraform destroy -auto-approve")
+    box.run("pulumi destroy --yes --skip-preview")
+
+    assert box.read("journal") == "delete terraform from ops/on call\ndelete pulumi from ops/on call\n"
+
+
+@since_0_9
+def test_created_props_detect_a_first_write_only_value(box):
+    open_members_project(box)
+    write_only = "user: z.string(), writeOnly: z.object({ token: z.string().optional() }) }"
+    box.edit("site/member.ts", "user: z.string() }", write_only)
+    box.edit("main.tf", '"terraform"', '"terraform"\n  token = "first"')
+    box.edit("Pulumi.yaml", "user: pulumi", "user: pulumi, token: first")
+    box.run("denobridge dev ./site")
+
+    box.run("terraform apply -auto-approve")
+    box.up()
+
+    # Without the record, the objects would count as imported, and the value would only be stored.
+    assert re.findall(r"^create .*", box.read("journal"), re.MULTILINE) == ["create terraform", "create pulumi"]
 
 
 def test_try_state(box):

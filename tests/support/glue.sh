@@ -2,7 +2,7 @@
 # Sourced by the cases in `glue`. Writes the package ./glue, whose scripts append each change to the file `journal`.
 export XDG_CACHE_HOME=$SANDBOX/cache
 mkdir glue site
-echo '{ "version": "1.0.0", "edition": 2, "permissions": { "*": ["read", "write", "run", "env"] } }' > glue/denobridge.json
+echo '{ "version": "1.0.0", "edition": 3, "permissions": { "*": ["read", "write", "run", "env"] } }' > glue/denobridge.json
 
 # resource NAME OUTPUTS [OPTIONS] < METHODS: writes a resource with the prop `name`.
 resource() {

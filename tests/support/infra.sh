@@ -1,7 +1,7 @@
-# Sourced by cases that use the edition 1 package `infra`. Copies it to ./infra, beside the files of the case, with the
+# Sourced by cases that use the package `infra`. Copies it to ./infra, beside the files of the case, with the
 # script library and a cached Zod, so that nothing is downloaded.
 cp -R "$PROJECT/script-sdk" "$SANDBOX"
-cp -R "$PROJECT/tests/fixtures/edition1/infra" "$PROJECT/examples/deno.json" .
+cp -R "$PROJECT/tests/fixtures/packages/infra" "$PROJECT/examples/deno.json" .
 . "$SUPPORT/zod.sh"
 # Where descriptions are remembered.
 export XDG_CACHE_HOME=$SANDBOX/cache

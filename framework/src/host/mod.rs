@@ -54,7 +54,6 @@ mod apply;
 mod component;
 mod data_source;
 mod determinism;
-mod edition;
 mod ephemeral_resource;
 mod exchange;
 mod function;
@@ -73,6 +72,7 @@ mod state;
 mod state_store;
 #[cfg(test)]
 mod tests;
+mod warnings;
 
 use std::sync::Arc;
 
@@ -85,7 +85,7 @@ use denobridge_core::schema::ProviderSchema;
 
 use component::ComponentHost;
 use determinism::ResultHistory;
-pub(crate) use edition::EditionWarnings;
+pub(crate) use warnings::AuthorWarnings;
 
 pub use action::ActionHost;
 pub use data_source::DataSourceHost;
@@ -131,7 +131,7 @@ pub struct Host {
     /// The calling module's `provider_meta` block, if any.
     meta: Option<Value>,
     memory: Arc<ResultHistory>,
-    edition_warnings: Diagnostics,
+    modifier_warnings: Diagnostics,
     import_warnings: Diagnostics,
 }
 
@@ -141,8 +141,8 @@ impl Host {
     /// # Errors
     /// Returns the provider's diagnostics if the schema request fails.
     pub async fn start(provider: Arc<dyn Provider>, options: HostOptions) -> Result<Self, Diagnostics> {
-        let edition_warnings = Arc::new(EditionWarnings::default());
-        let call = options.call.clone().with_extension(Arc::clone(&edition_warnings));
+        let warnings = Arc::new(AuthorWarnings::default());
+        let call = options.call.clone().with_extension(Arc::clone(&warnings));
 
         let response = match provider.get_provider_schema(&call, GetProviderSchemaRequest {}).await {
             Ok(response) => response,
@@ -159,8 +159,8 @@ impl Host {
             options,
             meta: None,
             memory: Arc::default(),
-            edition_warnings: edition_warnings.report(),
-            import_warnings: edition_warnings.report_imports(),
+            modifier_warnings: warnings.report(),
+            import_warnings: warnings.report_imports(),
         })
     }
 
@@ -172,11 +172,11 @@ impl Host {
         host
     }
 
-    /// Returns the warnings about resources that edition 3 would plan or identify differently, and about plan
-    /// modifiers that have no effect. [`Host::start`] also prints them. They are never part of a [`Report`].
+    /// Returns the warnings about plan modifiers that have no effect. [`Host::start`] also prints them.
+    /// They are never part of a [`Report`].
     #[must_use]
     pub fn edition_warnings(&self) -> &Diagnostics {
-        &self.edition_warnings
+        &self.modifier_warnings
     }
 
     /// Returns the warnings about models that a default import method cannot build. [`Host::start`] also prints them.

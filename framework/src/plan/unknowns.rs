@@ -10,22 +10,11 @@ use super::equality::pair_elements;
 use super::traversal::map_children;
 use crate::model::FieldRules;
 
-/// How an update plans the computed attributes of a set element that the configuration leaves unchanged.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum ComputedInSets {
-    /// They keep their prior values, unless those are null. This is the rule before edition 3.
-    #[default]
-    Prior,
-    /// They are unknown, like computed attributes outside a set.
-    Unknown,
-}
-
 /// Marks the computed attributes that the configuration omits as unknown.
 #[derive(Clone, Copy)]
 pub(super) struct UnknownMarker<'r> {
     /// The rules of the value to mark.
     pub rules: &'r FieldRules,
-    pub in_sets: ComputedInSets,
 }
 
 /// Marks one planned object, given its configuration.
@@ -87,7 +76,7 @@ impl UnknownMarker<'_> {
     }
 
     fn mark_objects(self, nesting: Nesting, planned: &Value, config: &Value, mark: MarkObject<'_>) -> Value {
-        let element = Self { rules: self.rules.element_rules(), ..self };
+        let element = Self { rules: self.rules.element_rules() };
 
         match (nesting, planned.kind()) {
             (_, ValueKind::Null(_) | ValueKind::Unknown(..)) => planned.clone(),
@@ -115,7 +104,7 @@ impl UnknownMarker<'_> {
 
         // An element that serves as its own configuration keeps every value that is not null.
         let mut configs: Vec<&Value> = elements.iter().collect();
-        if is_known && self.in_sets == ComputedInSets::Unknown {
+        if is_known {
             let desired: Vec<Value> = configured.iter().map(|element| with_defaults(self.rules, element)).collect();
             let partners = pair_elements(self.rules, &elements, &desired);
 
@@ -130,7 +119,7 @@ impl UnknownMarker<'_> {
     }
 
     fn field(self, name: &Arc<str>) -> Self {
-        Self { rules: self.rules.child(&PathStep::Attribute(Arc::clone(name))), ..self }
+        Self { rules: self.rules.child(&PathStep::Attribute(Arc::clone(name))) }
     }
 }
 

@@ -13,6 +13,7 @@ use denobridge_core::{Diagnostic, Diagnostics, DynamicValue};
 
 use super::signature;
 use crate::composite::{ExpansionError, expand_composites};
+use crate::edition::{Edition, find_pinned_fields};
 use crate::erased::{
     ErasedAction, ErasedCapability, ErasedDataSource, ErasedEphemeralResource, ErasedFunction, ErasedListResource,
     ErasedResource, ErasedStateStore, MoveSource, StateUpgrades,
@@ -96,6 +97,7 @@ pub(crate) struct CatalogInputs {
     pub config_model: Option<ConfigModel>,
     pub meta_schema: Option<Schema>,
     pub components: Vec<(Arc<str>, Registration)>,
+    pub edition: Option<Edition>,
 }
 
 /// Why a component is not in the catalog.
@@ -115,6 +117,15 @@ pub(crate) fn build_catalog(parts: &CatalogInputs, hub: &[(Arc<str>, Registratio
     let mut catalog = build_from_expanded(&CatalogInputs { components, ..parts.clone() }, &hub)?;
     for ExpansionError { component, reason } in errors {
         catalog.diagnostics.push(skipped_component_warning(&component, &ComponentError::Other(reason)));
+    }
+
+    if parts.edition.is_none() {
+        let resources = catalog.resources.iter();
+        let fields: Vec<_> =
+            resources.flat_map(|(name, entry)| find_pinned_fields(&entry.rules.fields, name, false)).collect();
+        if !fields.is_empty() {
+            return Err(BuildError::Edition { provider: parts.name.clone(), fields });
+        }
     }
 
     Ok(catalog)

@@ -64,7 +64,6 @@ struct ServerInner {
     configured: RwLock<ProviderState>,
     locks: InstanceLocks,
     lifecycle: Arc<Lifecycle>,
-    is_edition_3: bool,
     /// The settings of each state store.
     stores: Mutex<BTreeMap<Arc<str>, StoreSession>>,
     /// StopProvider cancels and replaces this token, so later requests are unaffected.
@@ -105,9 +104,9 @@ impl Server {
             mut hub,
             discover,
             lifecycle,
-            is_edition_3,
+            edition,
         } = builder;
-        let parts = CatalogInputs { name, config_schema, config_model, meta_schema, components };
+        let parts = CatalogInputs { name, config_schema, config_model, meta_schema, components, edition };
 
         let discovery = discover.map(|module| hub.get_or_insert_default().discover(module));
 
@@ -129,7 +128,6 @@ impl Server {
             configured: RwLock::default(),
             locks: InstanceLocks::default(),
             lifecycle,
-            is_edition_3,
             stores: Mutex::default(),
             stop: Mutex::default(),
         })))

@@ -95,6 +95,7 @@ impl ComponentGroup {
             config_model: None,
             meta_schema: None,
             components,
+            edition: None,
         };
         build_catalog(&parts, &[]).map_err(|error| error.to_string())
     }

@@ -8,7 +8,7 @@ use denobridge_core::schema::{SchemaCatalog, SchemaKind};
 use denobridge_core::{Call, Diagnostic, Diagnostics, DynamicValue};
 
 use super::{ProviderState, Server, check_deferral_allowed, decode, environment, invalid_implementation, schema_check};
-use crate::host::EditionWarnings;
+use crate::host::AuthorWarnings;
 use crate::mask::Secrets;
 use crate::model::FieldKind;
 use crate::panic_guard::HandlerLabel;
@@ -55,11 +55,8 @@ pub(super) async fn metadata(server: &Server, call: &Call, _: GetMetadataRequest
 
 pub(super) async fn schema(server: &Server, call: &Call, _: GetProviderSchemaRequest) -> GetProviderSchemaResponse {
     // Only the test host asks for these warnings, because only the author can act on them.
-    if let Some(warnings) = call.extension::<EditionWarnings>() {
+    if let Some(warnings) = call.extension::<AuthorWarnings>() {
         for (type_name, entry) in &server.catalog().resources {
-            if !server.0.is_edition_3 {
-                warnings.check_resource(type_name, &entry.rules.fields, entry.identity.is_some());
-            }
             warnings.check_modifiers(type_name, &entry.rules.fields);
             if let Some(problem) = entry.resource.import_problem() {
                 warnings.add_import_problem(type_name, problem);

@@ -1,4 +1,5 @@
 use denobridge_core::planning::Action::{Create, NoOp, Update};
+use denobridge_framework::BuildError;
 use denobridge_framework::prelude::*;
 use serde_json::json;
 
@@ -56,7 +57,7 @@ fn pool(image: &str) -> serde_json::Value {
 
 #[tokio::test]
 async fn computed_values_in_sets_are_unknown() {
-    let host = start_host(pool_provider().edition_3()).await;
+    let host = start_host(pool_provider()).await;
     let state = apply_steps(&host, &[(pool("v1"), Create), (pool("v1"), NoOp), (pool("v2"), Update)]).await;
     assert!(host.edition_warnings().is_empty());
 
@@ -69,21 +70,34 @@ async fn computed_values_in_sets_are_unknown() {
     }
 }
 
-#[tokio::test]
-async fn earlier_editions_keep_values_and_warn() {
-    let host = start_host(pool_provider()).await;
-    let state = apply_steps(&host, &[(pool("v1"), Create)]).await;
+fn build_without_edition<M: Model>() -> Option<BuildError> {
+    ProviderBuilder::new("test").add_resource("test_thing", EchoResource::<M>(|model| model)).build().err()
+}
 
-    let resource = host.resource("test_thing", "one").unwrap();
-    let step = resource.plan(&resource.config(&config(&pool("v2"))).unwrap(), Some(&state)).await;
-    assert!(step.report.diagnostics.is_empty());
-    assert!(step.expect_some().after.is_wholly_known());
+#[test]
+fn unstable_fields_in_sets_need_the_edition() {
+    let fields = ["test_thing.member.disks.revision", "test_thing.member.running"].map(str::to_owned).into();
 
-    let summaries: Vec<&str> = host.edition_warnings().iter().map(|warning| warning.summary.as_str()).collect();
-    let expected = [
-        "test_thing has no `id` attribute",
-        "test_thing.member.disks.revision keeps its prior value in plans",
-        "test_thing.member.running keeps its prior value in plans",
-    ];
-    assert_eq!(summaries, expected);
+    assert_eq!(build_without_edition::<Pool>(), Some(BuildError::Edition { provider: "test".to_owned(), fields }));
+}
+
+#[test]
+fn other_computed_fields_need_no_edition() {
+    #[derive(Model)]
+    struct Stable {
+        #[tf(computed, use_state_for_unknown)]
+        id: Tf<String>,
+        #[tf(default = 1)]
+        weight: i64,
+    }
+
+    #[derive(Model)]
+    struct Cluster {
+        #[tf(blocks = "set")]
+        member: Vec<Stable>,
+        #[tf(nested = "list")]
+        disks: Option<Vec<Disk>>,
+    }
+
+    assert_eq!(build_without_edition::<Cluster>(), None);
 }

@@ -58,7 +58,7 @@ impl<M: Model> Resource for Ports<M> {
 }
 
 async fn warnings(resource: impl Resource) -> String {
-    let host = start_host(provider(resource).edition_3()).await;
+    let host = start_host(provider(resource)).await;
     host.import_warnings().iter().map(ToString::to_string).collect()
 }
 

@@ -26,6 +26,7 @@ use denobridge_core::cty::{Type, json};
 use denobridge_core::planning::{Action, with_elements};
 use denobridge_core::provider::Layered;
 use denobridge_core::provider::reencode::Reencode;
+use denobridge_framework::Edition;
 use denobridge_framework::host::{Host, HostOptions, ResourceState};
 use denobridge_framework::prelude::*;
 use serde_json::Value as Json;
@@ -70,7 +71,7 @@ impl<M: Model> Resource for EchoResource<M> {
 }
 
 fn provider(resource: impl Resource) -> ProviderBuilder {
-    ProviderBuilder::new("test").add_resource("test_thing", resource)
+    ProviderBuilder::new("test").edition(Edition::V3).add_resource("test_thing", resource)
 }
 
 fn build_error<M: Model>() -> String {

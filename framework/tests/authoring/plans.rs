@@ -350,7 +350,7 @@ async fn warns_about_write_only_replace_modifier() {
         }
     }
 
-    let host = start_host(provider(Users).edition_3()).await;
+    let host = start_host(provider(Users)).await;
 
     let summaries: Vec<&str> = host.edition_warnings().iter().map(|warning| warning.summary.as_str()).collect();
     assert_eq!(summaries, ["a change to test_thing.password does not force replacement"]);

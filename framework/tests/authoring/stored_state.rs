@@ -231,7 +231,7 @@ async fn plan_hook_replaces_nothing_for_a_new_default() {
         (json!({"class": null}), json!({"class": "cold"}), Action::Replace),
         (json!({"class": "cold"}), json!({}), Action::Replace),
     ] {
-        let action = plan_with(provider(Buckets).edition_3(), 0, &stored, &written).await;
+        let action = plan_with(provider(Buckets), 0, &stored, &written).await;
         assert_eq!(action, expected, "{stored} to {written}");
     }
 }

@@ -134,7 +134,7 @@ impl EngineRequest {
 
         // Without an `id` attribute, an import by ID need not accept the identity's `id`.
         let lacks_id = self.component().is_some_and(|component| component.id == ResourceId::Absent);
-        let needs_wrapper = lacks_id && self.package.options.ids_from_identity;
+        let needs_wrapper = lacks_id && !self.is_bridged();
 
         match identity.get("id") {
             Some(Json::String(id)) if identity.len() == 1 && !needs_wrapper => id.clone(),

@@ -18,7 +18,7 @@ use crate::secrets::copies::scalar_to_string;
 impl EngineRequest {
     /// Returns the identity schema if the resource type takes its IDs from identities.
     fn id_schema(&self) -> Option<&IdentitySchema> {
-        let applies = self.package.options.ids_from_identity && self.component()?.id == ResourceId::Absent;
+        let applies = !self.is_bridged() && self.component()?.id == ResourceId::Absent;
         self.identity_schema().filter(|_| applies)
     }
 

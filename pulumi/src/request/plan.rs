@@ -205,7 +205,7 @@ impl EngineRequest {
             private_is_secret: state.private_is_secret,
             identity: self.encode_identity(state.identity.as_ref()),
         };
-        self.warn_about_inexact_types(&state.value);
+        self.warn_about_rounded_outputs(&state.value);
 
         let settings = self.secrets().settings.read().long().clone();
         let mut encoded =

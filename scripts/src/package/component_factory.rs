@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use denobridge_core::schema::{Block, Schema};
 use denobridge_framework::hub::Component as ProviderComponent;
-use denobridge_sdk_gen::{ComponentKind, Edition};
+use denobridge_sdk_gen::ComponentKind;
 
 use super::component::{
     AttributeLayout, Component, ComponentName, ComponentSchemas, DeclaredScript, TypedAction, TypedDataSource,
@@ -13,7 +13,7 @@ use super::component::{
 use super::definition::PackageScript;
 use super::facts::{Facts, has_flag};
 use super::schema::{SchemaLocation, markdown_description, without_computed};
-use super::{Kind, ProviderError, ScriptPackage, deprecation_message, edition, validation};
+use super::{Kind, ProviderError, ScriptPackage, deprecation_message, validation};
 use crate::client::runtime::Runtime;
 use crate::client::sensitive_fields::SensitiveFields;
 use crate::client::{ResourceType, UnconfiguredRunner};
@@ -23,7 +23,6 @@ use crate::client::{ResourceType, UnconfiguredRunner};
 pub(super) struct ComponentFactory {
     package_name: String,
     type_prefix: String,
-    edition: Edition,
     config_file: Option<String>,
     host_strips_attributes: bool,
     functions: Arc<UnconfiguredRunner>,
@@ -34,7 +33,6 @@ impl ComponentFactory {
         Self {
             package_name: package.name.clone(),
             type_prefix: super::type_prefix(package).unwrap_or_default(),
-            edition: edition::of_package(package),
             config_file: package.config_file.clone(),
             host_strips_attributes: runtime.host_strips_attributes(),
             functions,
@@ -123,7 +121,6 @@ impl ComponentFactory {
 
         let schemas = ComponentSchemas {
             file: &script.file,
-            edition: self.edition,
             name,
             props: ("props", description.props.as_ref()),
             write_only: if is_resource { description.write_only_props.as_ref() } else { None },
@@ -170,7 +167,6 @@ impl ComponentFactory {
         let props = ("list", Some(list));
         let schemas = ComponentSchemas {
             file: &script.file,
-            edition: self.edition,
             name: &name,
             props,
             write_only: None,

@@ -1,83 +1,163 @@
-//! The edition of a package, which opts in to changes of types and plans.
+//! Refuses a package that was written for the rules of an earlier edition, unless its user cannot edit it.
 //!
-//! The edition in `denobridge.json` is copied into the package's schemas as a keyword. It therefore travels with them
-//! into releases and recordings, where earlier versions of denobridge ignore it.
+//! Editions 1 and 2 kept the declared names of the fields inside dynamic values. A new spelling would silently change
+//! the values that other resources use, so the author must accept it with `"edition": 3`. A stored package, such as one
+//! that an SDK embeds, keeps the declared names instead.
+//!
+//! Each schema records the outcome as a keyword, which travels with it into SDKs, releases and recordings.
 
-use denobridge_sdk_gen::Edition;
+use denobridge_core::hinted::Hinted;
 use schemars::{Schema, SchemaGenerator};
 use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value as Json;
 
-use super::{PackageScript, ScriptPackage};
+use super::folder::{FolderError, MANIFEST};
+use super::respelled::find_respelled_fields;
+use super::{Description, ScriptPackage};
 
 const KEYWORD: &str = "x-edition";
 
-/// Tells the author of a package how to select edition 2.
-pub(super) const HINT: &str = "add `\"edition\": 2` to the package's denobridge.json, and regenerate the SDK; \
-                               a single script must move into a package folder first";
+const CURRENT: u64 = 3;
 
-/// Each edition with its number in the manifest and in schemas.
-const EDITIONS: [(u64, Edition); 3] = [(1, Edition::V1), (2, Edition::V2), (3, Edition::V3)];
+/// The value of [`KEYWORD`] in a package that keeps the declared names.
+const DECLARED_NAMES: u64 = 1;
 
-fn from_number(number: u64) -> Option<Edition> {
-    EDITIONS.into_iter().find(|(known, _)| *known == number).map(|(_, edition)| edition)
+/// The most respelled fields that an error lists.
+const MAX_LISTED_FIELDS: usize = 100;
+
+/// The edition that a package declares.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Edition {
+    /// The package has no `edition`.
+    #[default]
+    Unset,
+    /// The package is a single script, which has no manifest.
+    SingleScript,
+    Earlier(u64),
+    Current,
 }
 
-fn to_number(edition: Edition) -> Option<u64> {
-    EDITIONS.into_iter().find(|(_, known)| *known == edition).map(|(number, _)| number)
+impl<'de> Deserialize<'de> for Edition {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let value = Json::deserialize(deserializer)?;
+        let quotes = if value.is_string() { " without quotes" } else { "" };
+
+        match value.as_u64() {
+            Some(CURRENT) => Ok(Self::Current),
+            Some(number @ 1..CURRENT) => Ok(Self::Earlier(number)),
+            _ => Err(D::Error::custom(format!("unknown edition {value}, expected {CURRENT}{quotes}"))),
+        }
+    }
 }
 
-/// Reads the manifest's `edition`.
-pub(super) fn deserialize<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Edition, D::Error> {
-    let value = serde_json::Value::deserialize(deserializer)?;
-    let quotes = if value.is_string() { " without quotes" } else { "" };
+impl Edition {
+    /// Records the package's spelling in its schemas. `is_stored` is `true` if the user cannot edit the package.
+    ///
+    /// # Errors
+    /// The package needs an upgrade step, and is not stored.
+    pub(super) fn apply(self, package: &mut ScriptPackage, is_stored: bool) -> Result<(), FolderError> {
+        let fields = if self == Self::Current { Vec::new() } else { find_respelled_fields(package) };
+        let needs_upgrade = matches!(self, Self::Earlier(_)) || !fields.is_empty();
+        if needs_upgrade && !is_stored {
+            return Err(FolderError::Edition { problem: self.refusal(&package.name, &fields).to_string() });
+        }
 
-    let edition = value.as_u64().and_then(from_number);
-    edition.ok_or_else(|| D::Error::custom(format!("unknown edition {value}, expected 1, 2 or 3{quotes}")))
+        store(package, if needs_upgrade { DECLARED_NAMES } else { CURRENT });
+        Ok(())
+    }
+
+    fn refusal(self, package: &str, fields: &[String]) -> Hinted {
+        let mut message = match self {
+            Self::Earlier(number) => {
+                format!("the package {package} has edition {number}, which is no longer supported")
+            }
+            Self::SingleScript => format!("the single script {package} must move into a package"),
+            Self::Unset | Self::Current => format!("the package {package} must declare its edition"),
+        };
+
+        let mut steps = Vec::new();
+        if !fields.is_empty() {
+            message.push_str(
+                ". These fields inside dynamic values have other names than before denobridge 0.10, which could \
+                 change or replace the resources that use them:",
+            );
+            message.extend(fields.iter().take(MAX_LISTED_FIELDS).map(|field| format!("\n  {field}")));
+            if fields.len() > MAX_LISTED_FIELDS {
+                message.push_str(&format!("\n  and {} more", fields.len() - MAX_LISTED_FIELDS));
+            }
+            steps.push("use the new names in any program that already reads these fields".to_owned());
+        }
+
+        steps.push(match self {
+            Self::SingleScript => format!(
+                "move the script into a folder with a {MANIFEST} of `{{ \"name\": \"{package}\", \"edition\": \
+                 {CURRENT} }}`, and use that folder's path"
+            ),
+            _ => format!("set `\"edition\": {CURRENT}` in {MANIFEST}"),
+        });
+
+        let steps = steps.join(", then ");
+        Hinted::new(message)
+            .or_hint(format!("{steps}. For Pulumi, regenerate the SDK, and run the first update without `--refresh`."))
+    }
 }
 
 /// Returns the JSON Schema of the manifest's `edition`.
 pub(super) fn json_schema(_: &mut SchemaGenerator) -> Schema {
-    let numbers = EDITIONS.map(|(number, _)| number);
-    schemars::json_schema!({ "enum": numbers })
+    schemars::json_schema!({ "enum": [CURRENT] })
 }
 
-/// Stores the edition in every schema of the package.
-pub(super) fn store(package: &mut ScriptPackage, edition: Edition) {
-    if edition == Edition::V1 {
-        return;
+/// Reads a package from an SDK, a release or a recording. One from before edition 3 keeps the declared names.
+///
+/// # Errors
+/// The data is not a package.
+pub fn deserialize_stored_package<'de, D: Deserializer<'de>>(deserializer: D) -> Result<ScriptPackage, D::Error> {
+    let mut package = ScriptPackage::deserialize(deserializer)?;
+
+    // Edition 1 stored no keyword.
+    if !schemas_mut(&mut package).any(|schema| schema[KEYWORD] == CURRENT) {
+        store(&mut package, DECLARED_NAMES);
     }
+    Ok(package)
+}
 
-    let mut schemas = vec![package.config.as_mut()];
-    for PackageScript { description, .. } in &mut package.scripts {
-        schemas.extend(
-            [&mut description.props, &mut description.state, &mut description.sensitive_state].map(Option::as_mut),
-        );
+/// Returns `true` if the fields inside the dynamic values of `schema` are never respelled.
+pub(super) fn keeps_declared_names(schema: &Json) -> bool {
+    schema[KEYWORD] == DECLARED_NAMES
+}
 
-        // Edition 2 does not affect these schemas, and released packages must keep their digest.
-        if edition >= Edition::V3 {
-            schemas.push(description.write_only_props.as_mut());
-            schemas.extend(description.functions.values_mut().map(|function| Some(&mut function.returns)));
-        }
-    }
+impl ScriptPackage {
+    /// Returns `true` for a stored package from before edition 3.
+    #[must_use]
+    pub fn keeps_declared_names(&self) -> bool {
+        let script_schemas = self.scripts.iter().flat_map(|script| {
+            let Description { props, write_only_props, state, sensitive_state, functions, .. } = &script.description;
+            let results = functions.values().map(|function| &function.returns);
+            [props, write_only_props, state, sensitive_state].into_iter().flatten().chain(results)
+        });
 
-    for schema in schemas {
-        if let Some(Json::Object(keywords)) = schema {
-            keywords.insert(KEYWORD.to_owned(), to_number(edition).into());
-        }
+        script_schemas.chain(&self.config).any(keeps_declared_names)
     }
 }
 
-/// Returns the edition that [`store`] recorded.
-pub(super) fn of_package(package: &ScriptPackage) -> Edition {
-    let script_schemas = package.scripts.iter().flat_map(|PackageScript { description, .. }| {
-        let objects =
-            [&description.props, &description.state, &description.sensitive_state, &description.write_only_props];
-        let results = description.functions.values().map(|function| &function.returns);
-        objects.into_iter().flatten().chain(results)
+fn store(package: &mut ScriptPackage, edition: u64) {
+    for keywords in schemas_mut(package).filter_map(Json::as_object_mut) {
+        keywords.insert(KEYWORD.to_owned(), edition.into());
+    }
+}
+
+fn schemas_mut(package: &mut ScriptPackage) -> impl Iterator<Item = &mut Json> {
+    let script_schemas = package.scripts.iter_mut().flat_map(|script| {
+        let Description { props, write_only_props, state, sensitive_state, list, functions, .. } =
+            &mut script.description;
+
+        let signatures = functions.values_mut().flat_map(|function| {
+            let parameters = function.parameters.iter_mut().chain(&mut function.variadic);
+            parameters.map(|parameter| &mut parameter.schema).chain([&mut function.returns])
+        });
+        [props, write_only_props, state, sensitive_state, list].into_iter().flatten().chain(signatures)
     });
 
-    let mut schemas = script_schemas.chain(&package.config);
-    schemas.find_map(|schema| from_number(schema[KEYWORD].as_u64()?)).unwrap_or_default()
+    script_schemas.chain(&mut package.config)
 }

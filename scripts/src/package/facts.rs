@@ -1,11 +1,10 @@
 //! Component-level metadata, which a script declares in the `x-component` keyword of its props schema.
 
 use denobridge_deno::lifecycle::Lifecycle;
-use denobridge_sdk_gen::Edition;
 use serde::Deserialize;
 use serde_json::Value as Json;
 
-use super::{Description, ScriptPackage, edition};
+use super::Description;
 
 /// The metadata that a script declares about its component.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -118,11 +117,6 @@ impl Facts {
 /// Returns `true` if a script sets the flag `name` in `x-component`.
 pub(super) fn has_flag(description: &Description, name: &str) -> bool {
     description.props.as_ref().is_some_and(|props| props["x-component"][name] == true)
-}
-
-/// Whether the package has opted in to edition 3 or a later one.
-pub fn has_edition_3(package: &ScriptPackage) -> bool {
-    edition::of_package(package) >= Edition::V3
 }
 
 #[cfg(test)]

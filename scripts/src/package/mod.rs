@@ -39,6 +39,7 @@ mod provider;
 mod provider_config;
 #[doc(hidden)]
 pub mod remote;
+mod respelled;
 mod rules;
 mod schema;
 #[doc(hidden)]
@@ -56,6 +57,7 @@ pub use collect::{CollectError, CollectedScript, Collector, CollectorOptions, LI
 pub use component::KEPT_VALUE_SUMMARY;
 pub use definition::{PackageScript, ScriptPackage};
 pub use description::{Deprecation, Description, FunctionDescription, Kind, ParameterDescription};
+pub use edition::deserialize_stored_package;
 pub use error::{ProviderError, SchemaErrorKind};
 pub use location::{ScriptsRequest, is_url};
 pub use provider::{component_names, provider, type_prefix};

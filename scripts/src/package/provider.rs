@@ -18,7 +18,7 @@ use super::names::snake_case;
 use super::permissions::PermissionGrant;
 use super::process_mode::shared_scripts;
 use super::provider_config::ProviderConfig;
-use super::{Description, Kind, ProviderError, ScriptPackage, edition};
+use super::{Description, Kind, ProviderError, ScriptPackage};
 use crate::client::UnconfiguredRunner;
 use crate::generic::GenericOptions;
 
@@ -112,7 +112,6 @@ fn prepare(package: &Arc<ScriptPackage>, options: GenericOptions) -> Result<Prep
             async move { configuration.configure(&runtime, &context).await }
         });
 
-    let edition = edition::of_package(package);
     let mut names = NameRegistry::default();
     let mut scripts = Vec::new();
     for (index, script) in package.scripts.iter().enumerate() {
@@ -127,7 +126,7 @@ fn prepare(package: &Arc<ScriptPackage>, options: GenericOptions) -> Result<Prep
 
         for (name, declaration) in &description.functions {
             let runner = Arc::clone(&functions);
-            let (name, function) = TypedFunction::from_description(file, location, name, declaration, runner, edition)?;
+            let (name, function) = TypedFunction::from_description(file, location, name, declaration, runner)?;
 
             names.register(ComponentKind::Function, &name, file)?;
             builder = builder.function(name, Box::new(function));

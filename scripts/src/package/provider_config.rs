@@ -27,7 +27,7 @@ use super::schema::{
     read_object, to_script_object, without_computed,
 };
 use super::validation::ObjectValidator;
-use super::{Kind, ProviderError, ScriptPackage, edition, net_placeholders};
+use super::{Kind, ProviderError, ScriptPackage, net_placeholders};
 use crate::client::{Settings, version_conflict_warning};
 use crate::generic::{Runtime, permissions_schema, provider_schema};
 use denobridge_deno::Permissions;
@@ -110,7 +110,7 @@ impl ProviderConfig {
 
         if let Some(checker) = &self.checker {
             let input = self.script_settings(&with_defaults, &|_| true);
-            diagnostics.extend(checker.check_field_names(&input, config, edition::of_package(&self.package)));
+            diagnostics.extend(checker.check_field_names(&input, config));
         }
 
         if let Err(error) = self.validate_permissions(config.attribute(PERMISSIONS_ATTRIBUTE)) {
@@ -146,7 +146,7 @@ impl ProviderConfig {
     fn script_settings(&self, config: &Value, include: &dyn Fn(&Property) -> bool) -> Value {
         let settings = to_script_object(&self.properties, config, include);
         match &self.package.config {
-            Some(schema) => with_declared_names(schema, &settings, edition::of_package(&self.package)),
+            Some(schema) => with_declared_names(schema, &settings),
             None => settings,
         }
     }

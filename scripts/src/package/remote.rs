@@ -123,7 +123,7 @@ impl RemoteLoader<'_> {
             config_file: Some(config_file.display().to_string()),
             explicit,
         };
-        let package = builder.build(call, collected, options)?;
+        let package = builder.build(call, collected, &LoadOptions { is_stored: true, ..options.clone() })?;
 
         Ok((package, PackagePin { manifest: resolved.digest, lock }))
     }

@@ -8,7 +8,7 @@ use denobridge_hosts::pulumi_project::{self, ProjectFile};
 use denobridge_process::shell::Shell;
 use denobridge_registry::Environment;
 use denobridge_sdk_gen::{
-    Collection, Edition, ElementStyle, Package, PackageOptions, Refinements, SchemaError, SdkLanguage, generate_refined,
+    Collection, ElementStyle, Package, PackageOptions, Refinements, SchemaError, SdkLanguage, generate_refined,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
@@ -20,7 +20,7 @@ use super::folder::Manifest;
 use super::guarantees::read_properties;
 use super::rules::CREATE_FIRST;
 use super::schema::{AttributeRole, Property, SchemaLocation, read_object};
-use super::{ProviderError, ScriptPackage, component_names, edition, guarantees, type_prefix};
+use super::{ProviderError, ScriptPackage, component_names, guarantees, type_prefix};
 
 /// The schema keyword that opts in to exact element types. Nested properties inherit it.
 pub(super) const EXACT_TYPES: &str = "x-exact-types";
@@ -113,11 +113,7 @@ pub fn generate_for_language(
     refinements.former_names = super::former_names::resource_types(package);
     refinements.sdk_names = names::of_package(package);
 
-    refinements.edition = edition::of_package(package);
-    refinements.edition_hint = Some(edition::HINT);
-    if refinements.edition >= Edition::V2 {
-        refinements.guarantees = guarantees::of_package(package, schema, prefix);
-    }
+    refinements.guarantees = Some(guarantees::of_package(package, schema, prefix));
 
     // Add the details that only the scripts' JSON Schemas have: collection elements and the replacement order.
     refinements.provider = schema_collections(&[&package.config]);
@@ -134,8 +130,7 @@ pub fn generate_for_language(
         if !Facts::lifecycle(description).unwrap_or_default().deletes {
             refinements.never_deleted.insert(name.terraform.clone());
         }
-        if refinements.edition >= Edition::V3
-            && Facts::lifecycle(description).unwrap_or_default().reads
+        if Facts::lifecycle(description).unwrap_or_default().reads
             && let Some(format) = Facts::of(description).import_id
         {
             refinements.import_ids.insert(name.terraform.clone(), Shell::Posix.quote_word(&format));
@@ -146,7 +141,8 @@ pub fn generate_for_language(
         }
     }
 
-    if refinements.edition >= Edition::V3 {
+    // An object type would give its fields their Pulumi names.
+    if !package.keeps_declared_names() {
         add_declared_objects(package, prefix, &mut refinements);
     }
 

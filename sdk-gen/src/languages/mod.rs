@@ -9,7 +9,7 @@
 //! | [`python::is_reserved_property`] | Python: a property shadows a builtin, member or parameter | the generator | native: `Value` suffix |
 //! | [`python::shadows_builtin`] | Python: a function shadows a builtin that it calls | the generator | native: `Function` suffix |
 //! | [`unions`] | Python: unions reject list inputs, and list or object outputs | Pulumi's runtime | native: widened to `any` |
-//! | [`member_names`] | all: an enum's member collides with another member or a helper type | the generators | edition 3: `Value` suffix, or the primitive type |
+//! | [`member_names`] | all: an enum's member collides with another member or a helper type | the generators | native: `Value` suffix, or the primitive type |
 //! | [`is_reserved_class_name`] | all: collision with a standard SDK class | `Provider`, `Config`, `Utilities`; `Inputs` and `Outputs` in .NET | native: the component kind as a suffix |
 //! | [`HelperClasses`] | all: a component collides with another's arguments class | the generators | native: an error |
 //! | [`is_keyword`] | TypeScript, Go, .NET, Java: a positional parameter is a keyword | language specifications | the function takes an object |

@@ -14,7 +14,7 @@
 //! Values are still validated before any operation runs.
 //!
 //! Python raises `ValueError` for an output that its enum does not list. A refresh or an import can put the server's
-//! value into any output, so from edition 3, an enum output is widened to its primitive type.
+//! value into any output, so an enum output is widened to its primitive type.
 //!
 //! Inputs and outputs share object types, so a type is split when only its output needs widening. Top-level function
 //! arguments are not converted and need no widening.
@@ -24,7 +24,6 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::options::Edition;
 use crate::package::spec::{ComplexTypeSpec, ObjectTypeSpec, PackageSpec, PropertySpec, ReturnSpec, TypeSpec};
 
 /// The suffix of a type's output variant. No generated helper class uses it.
@@ -38,9 +37,9 @@ enum Direction {
 }
 
 /// Widens the types that Python cannot handle.
-pub(crate) fn widen(spec: &mut PackageSpec, edition: Edition) {
+pub(crate) fn widen(spec: &mut PackageSpec) {
     let types = std::mem::take(&mut spec.types);
-    let mut widener = UnionWidener { types: &types, variants: BTreeMap::new(), opens_enums: edition >= Edition::V3 };
+    let mut widener = UnionWidener { types: &types, variants: BTreeMap::new() };
 
     // Outputs support fewer unions than inputs, so a type that both use may need a separate output variant.
     let inputs = widener.reachable_tokens(root_types(spec, Direction::Input));
@@ -117,8 +116,6 @@ struct UnionWidener<'t> {
     types: &'t BTreeMap<String, ComplexTypeSpec>,
     /// Maps input types to their output variants.
     variants: BTreeMap<String, String>,
-    /// Whether enum outputs become their primitive types.
-    opens_enums: bool,
 }
 
 impl UnionWidener<'_> {
@@ -190,10 +187,6 @@ impl UnionWidener<'_> {
 
     /// Returns the output type for an enum or a collection of enums, or `None` if the type needs no change.
     fn opened_enum(&self, ty: &TypeSpec) -> Option<TypeSpec> {
-        if !self.opens_enums {
-            return None;
-        }
-
         if ty.is_array() || ty.is_map() {
             let element = self.opened_enum(ty.children().next()?)?;
             return Some(if ty.is_array() { TypeSpec::array(element) } else { TypeSpec::map(element) });

@@ -205,13 +205,14 @@ fn block_table(
     objects: &DeclaredObjects,
     location: &SchemaLocation,
 ) -> Result<Arc<ObjectNames>, SchemaError> {
-    object_table(&block.attributes, &block.blocks, objects, location)
+    object_table(&block.attributes, &block.blocks, objects, false, location)
 }
 
 fn object_table(
     attributes: &[Attribute],
     blocks: &[NestedBlock],
     objects: &DeclaredObjects,
+    is_open: bool,
     location: &SchemaLocation,
 ) -> Result<Arc<ObjectNames>, SchemaError> {
     let mut fields = Vec::new();
@@ -237,7 +238,7 @@ fn object_table(
     }
 
     let table = build_table(fields, location)?;
-    Ok(Arc::new(table.with_declared_types(declared_types)))
+    Ok(Arc::new(table.with_declared_types(declared_types, is_open)))
 }
 
 fn attribute_field(
@@ -250,7 +251,8 @@ fn attribute_field(
         AttributeType::Plain(ty) => (build_shape(ty, &child_location)?, FieldSource::Attribute),
         AttributeType::Nested(nested) => {
             let objects = declared_object.map_or(&NO_OBJECTS, |object| &object.nested);
-            let object = Shape::Object(object_table(&nested.attributes, &[], objects, &child_location)?);
+            let is_open = declared_object.is_some_and(|object| object.is_open);
+            let object = Shape::Object(object_table(&nested.attributes, &[], objects, is_open, &child_location)?);
             (apply_nesting(nested.nesting, object), FieldSource::NestedAttribute(nested.nesting))
         }
     };
@@ -282,7 +284,7 @@ fn attribute_field(
 }
 
 fn declared_type(object: &DeclaredObject, location: &SchemaLocation) -> Result<DeclaredType, SchemaError> {
-    let fields = object_table(&object.attributes, &[], &object.nested, location)?;
+    let fields = object_table(&object.attributes, &[], &object.nested, object.is_open, location)?;
 
     let mut shape = Shape::Object(fields);
     for nesting in object.collections.iter().rev() {

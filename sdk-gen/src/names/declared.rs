@@ -13,7 +13,7 @@ use super::Shape;
 /// The objects in the attributes of one parent, by the attribute's script name.
 pub type DeclaredObjects = BTreeMap<Arc<str>, DeclaredObject>;
 
-/// The object in an attribute. If the attribute is not dynamic, the schema describes the object and only `nested` is set.
+/// The object in an attribute. If the attribute is not dynamic, the schema has its attributes and collections.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct DeclaredObject {
     /// The lists and maps that enclose the object, outermost first.
@@ -22,6 +22,8 @@ pub struct DeclaredObject {
     pub attributes: Vec<Attribute>,
     /// The objects in those attributes.
     pub nested: DeclaredObjects,
+    /// Whether the object also accepts undeclared fields.
+    pub is_open: bool,
 }
 
 /// The type that SDKs declare for a dynamic field.

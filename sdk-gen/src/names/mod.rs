@@ -84,6 +84,8 @@ pub struct ObjectNames {
     renamed: BTreeMap<Arc<str>, Arc<str>>,
     /// The types that SDKs declare for dynamic fields, by Terraform name.
     declared: BTreeMap<Arc<str>, DeclaredType>,
+    /// Whether the object also accepts undeclared fields, so that SDKs declare it as a map.
+    pub(crate) is_open: bool,
 }
 
 /// An attribute or nested block, with the names and metadata needed to translate its value.
@@ -170,15 +172,15 @@ impl ObjectNames {
         let by_pulumi = index_by(|field| &field.pulumi);
         let by_script = index_by(|field| &field.script);
 
-        Self { fields, by_pulumi, by_script, renamed: BTreeMap::new(), declared: BTreeMap::new() }
+        Self { fields, by_pulumi, by_script, ..Self::default() }
     }
 
     pub(crate) fn with_renames(self, renamed: BTreeMap<Arc<str>, Arc<str>>) -> Self {
         Self { renamed, ..self }
     }
 
-    fn with_declared_types(self, declared: BTreeMap<Arc<str>, DeclaredType>) -> Self {
-        Self { declared, ..self }
+    fn with_declared_types(self, declared: BTreeMap<Arc<str>, DeclaredType>, is_open: bool) -> Self {
+        Self { declared, is_open, ..self }
     }
 
     /// Returns the type that SDKs declare, if the field is only dynamic because Terraform cannot express that type.

@@ -27,7 +27,6 @@ pub struct PackageNames {
     pub(crate) never_deleted: BTreeSet<String>,
     /// The current token of each renamed resource, by its former token.
     pub(crate) former_tokens: BTreeMap<String, Arc<str>>,
-    pub(crate) edition_hint: Option<&'static str>,
 }
 
 /// A list of components' tables, which may be built on demand.
@@ -85,15 +84,7 @@ impl PackageNames {
             create_first: BTreeSet::new(),
             never_deleted: BTreeSet::new(),
             former_tokens: BTreeMap::new(),
-            edition_hint: None,
         }
-    }
-
-    /// Returns a hint that tells the author how to enable exact types, if the package lacks them.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn edition_hint(&self) -> Option<&'static str> {
-        self.edition_hint
     }
 
     /// Whether a resource type declares that its replacements create the new object first.

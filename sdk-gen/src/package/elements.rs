@@ -1,8 +1,6 @@
 //! Enum and union types for the elements of arrays and maps, which a Terraform schema cannot express.
-//!
-//! Before edition 3, this pass runs after all other types have their names, so it never renames an existing type.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use denobridge_core::cty::{Type, Value, json};
 
@@ -13,11 +11,7 @@ use crate::case::pascal_case;
 use crate::languages::last_segment;
 use crate::names::{ObjectNames, PackageNames, Shape};
 use crate::native;
-use crate::options::{Edition, Refinements};
-
-/// Prefixes that the name of an enum member must avoid. They would collide with the enum's helper types in Go, or with
-/// its methods in .NET.
-const RESERVED_PREFIXES: [&str; 8] = ["Array", "Input", "Map", "Output", "Ptr", "Equals", "GetHashCode", "ToString"];
+use crate::options::Refinements;
 
 /// Controls which collection elements get open types in SDKs.
 ///
@@ -96,7 +90,7 @@ fn refine_collection(
     }
 
     let Some(path) = pulumi_path(fields, &collection.path) else { return };
-    let token = enum_token(spec, owner, &path, refinements.edition);
+    let token = enum_token(&spec.name, owner, &path);
 
     // Move the types out of `spec`, so that they can be borrowed mutably alongside the root properties.
     let mut types = std::mem::take(&mut spec.types);
@@ -202,57 +196,22 @@ fn innermost_type(ty: &mut TypeSpec) -> Option<&mut TypeSpec> {
     innermost_type(element)
 }
 
-/// Chooses a token for an element enum, such as `infra:index:UserRolesItem`.
-///
-/// The token must not be a prefix of another token, because Go prefixes the members with the enum's name.
-fn enum_token(spec: &PackageSpec, owner: &str, path: &[&str], edition: Edition) -> String {
+/// Returns the token of an element enum, which holds its path until [`type_names::assign`] names it.
+fn enum_token(package: &str, owner: &str, path: &[&str]) -> String {
     let mut name = pascal_case(last_segment(owner));
     for property in path {
-        name = type_names::of_property(&name, property, edition);
+        name = type_names::of_property(&name, property);
     }
-
-    // The path is unique, and `type_names::assign` derives the name from it.
-    if edition >= Edition::V3 {
-        return native::token(&spec.name, &name);
-    }
-
-    let taken = spec.types.keys().chain(spec.resources.keys()).chain(spec.functions.keys());
-
-    let mut token = native::token(&spec.name, &format!("{name}Item"));
-    while taken.clone().any(|other| other.to_lowercase().starts_with(&token.to_lowercase())) {
-        token.push_str("Value");
-    }
-    token
+    native::token(package, &name)
 }
 
-/// Builds the members of an enum, each with a unique explicit name.
-///
-/// Generators would otherwise derive the same name from values such as `a-b` and `a_b`.
+/// Returns a member for each distinct value.
 fn enum_members(values: &[Value]) -> Vec<EnumValueSpec> {
     let mut members: Vec<EnumValueSpec> = Vec::new();
-    let mut taken = BTreeSet::new();
-    for value in values {
-        let Ok(value) = json::to_json(value, &value.ty()) else { continue };
-        if members.iter().any(|member| member.value == value) {
-            continue;
+    for value in values.iter().filter_map(|value| json::to_json(value, &value.ty()).ok()) {
+        if members.iter().all(|member| member.value != value) {
+            members.push(EnumValueSpec { name: None, value });
         }
-
-        let text = match value.as_str() {
-            Some(text) => text.to_owned(),
-            None => value.to_string(),
-        };
-        let mut base = pascal_case(&text.replace(|c: char| !c.is_ascii_alphanumeric(), "_"));
-
-        // A name must start with a letter, and must not collide with Go's helper types or .NET's methods.
-        let is_reserved = RESERVED_PREFIXES.iter().any(|prefix| base.starts_with(prefix));
-        if is_reserved || !base.starts_with(|c: char| c.is_ascii_alphabetic()) {
-            base.insert_str(0, "Value");
-        }
-
-        let numbered = (2..=values.len()).map(|number| format!("{base}{number}"));
-        let name = std::iter::once(base.clone()).chain(numbered).find(|name| taken.insert(name.to_lowercase()));
-        members.push(EnumValueSpec { name, value });
     }
-
     members
 }

@@ -30,7 +30,7 @@ use crate::languages::component_names::{self, ComponentUsage};
 use crate::languages::{self, HelperClasses};
 use crate::names::{ComponentNames, Field, ObjectNames, PackageNames, build_component, build_function, build_provider};
 use crate::native::{self, ComponentKind};
-use crate::options::{BasePlugin, Edition, PackageOptions, Refinements};
+use crate::options::{BasePlugin, PackageOptions, Refinements};
 
 pub use self::elements::{Collection, ElementStyle, ElementType};
 pub use self::schema_json::PackageSchema;
@@ -63,7 +63,7 @@ pub fn generate_refined(
 ) -> Result<Package, SchemaError> {
     check_options(options)?;
 
-    let mut types = TypeWriter::new(&options.name, refinements.edition);
+    let mut types = TypeWriter::new(&options.name);
     let mut spec = package_spec(options);
     refinements.sdk_names.apply_to(&mut spec.language);
 
@@ -82,8 +82,6 @@ pub fn generate_refined(
     let mut names = PackageNames::new(options.name.as_str().into(), provider, components);
     names.create_first.clone_from(&refinements.create_first);
     names.never_deleted.clone_from(&refinements.never_deleted);
-    // The hint explains how to select edition 2, so it only applies to edition 1.
-    names.edition_hint = if refinements.edition == Edition::V1 { refinements.edition_hint } else { None };
 
     if refinements.named_object_arguments {
         for function in spec.functions.values_mut() {
@@ -116,19 +114,11 @@ fn add_former_names(spec: &mut PackageSpec, names: &mut PackageNames, refinement
 
 /// Runs the passes that need to know every type of the package.
 fn finish_types(spec: &mut PackageSpec, names: &PackageNames, refinements: &Refinements) -> Result<(), SchemaError> {
-    let edition = refinements.edition;
-    if edition >= Edition::V3 {
-        elements::refine_element_types(spec, names, refinements);
-        type_names::assign(spec)?;
-    }
+    elements::refine_element_types(spec, names, refinements);
+    type_names::assign(spec)?;
 
-    languages::unions::widen(spec, edition);
+    languages::unions::widen(spec);
     languages::dotnet::rename_members(spec);
-
-    // In earlier editions, element types come last, so that they never rename an existing type.
-    if edition < Edition::V3 {
-        elements::refine_element_types(spec, names, refinements);
-    }
     Ok(())
 }
 

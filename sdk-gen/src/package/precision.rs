@@ -1,37 +1,29 @@
-//! Decides which integers have 32 bits and which outputs are always present. This depends on the package's edition.
+//! Decides which integers have 32 bits and which outputs are always present.
 
 use std::sync::LazyLock;
 
 use denobridge_core::guarantees::Guarantees;
 
 use crate::names::{ComponentNames, Field};
-use crate::options::{Edition, Refinements};
+use crate::options::Refinements;
 
 /// Determines the integer width and nullability of the value at one position in a schema.
 ///
-/// Holds the provider's guarantees for that value in edition 2, and `None` in edition 1, which ignores guarantees.
+/// Holds the provider's guarantees for that value, if it has any.
 #[derive(Clone, Copy)]
 pub(super) struct Precision<'g>(Option<&'g Guarantees>);
 
 impl<'g> Precision<'g> {
-    /// The rules of edition 1. Also used for values that have the same type in both editions.
+    /// The rules for a value without guarantees, such as the result of a function.
     pub(super) const PLAIN: Self = Self(None);
 
     pub(super) fn of_config(refinements: &'g Refinements) -> Self {
-        if refinements.edition < Edition::V2 {
-            return Self::PLAIN;
-        }
-
-        Self(Some(&refinements.guarantees.config))
+        Self(refinements.guarantees.as_ref().map(|guarantees| &guarantees.config))
     }
 
     pub(super) fn of_component(refinements: &'g Refinements, names: &ComponentNames) -> Self {
-        if refinements.edition < Edition::V2 {
-            return Self::PLAIN;
-        }
-
-        let kind = names.kind.schema_kind();
-        Self(kind.map(|kind| refinements.guarantees.component(kind, &names.type_name)))
+        let Some(guarantees) = &refinements.guarantees else { return Self::PLAIN };
+        Self(names.kind.schema_kind().map(|kind| guarantees.component(kind, &names.type_name)))
     }
 
     /// Returns the rules for the result of a list resource.
@@ -61,7 +53,7 @@ impl<'g> Precision<'g> {
             return true;
         }
 
-        // Edition 1 has no guarantees and declares every computed field as present.
+        // Without guarantees, every computed field counts as present.
         let Self(guarantees) = self.field(field);
         field.computed && guarantees.is_none_or(|guarantees| guarantees.is_never_null)
     }

@@ -1,4 +1,4 @@
-//! Names the types and enum members of edition 3, so that the names stay valid and keep their meaning as an API grows.
+//! Names the types and enum members, so that the names stay valid and keep their meaning as an API grows.
 //!
 //! Until this pass, a type's token holds the path of its property, such as `demo:index:ProjectMember.Role`.
 //!
@@ -16,7 +16,6 @@ use super::spec::{ComplexTypeSpec, EnumTypeSpec, PackageSpec, TypeSpec};
 use crate::error::SchemaError;
 use crate::languages::{last_segment, member_names};
 use crate::native;
-use crate::options::Edition;
 
 const PATH_SEPARATOR: char = '.';
 
@@ -24,12 +23,8 @@ const PATH_SEPARATOR: char = '.';
 /// enum's name.
 const ENUM_SUFFIX: &str = "Enum";
 
-/// Returns the name of the type of `property` in `parent`. From edition 3, the result is a path for [`assign`].
-pub(super) fn of_property(parent: &str, property: &str, edition: Edition) -> String {
-    if edition < Edition::V3 {
-        return native::type_name(parent, property);
-    }
-
+/// Returns the path of the type of `property` in `parent`, from which [`assign`] derives its name.
+pub(super) fn of_property(parent: &str, property: &str) -> String {
     native::type_name(&format!("{parent}{PATH_SEPARATOR}"), property)
 }
 

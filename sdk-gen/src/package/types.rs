@@ -13,12 +13,10 @@ use crate::case::pascal_case;
 use crate::error::SchemaError;
 use crate::names::{Field, ObjectNames, Shape};
 use crate::native;
-use crate::options::Edition;
 
 /// Collects the named types of a package.
 pub(super) struct TypeWriter<'p> {
     package: &'p str,
-    edition: Edition,
     types: BTreeMap<String, ComplexTypeSpec>,
     /// The owner of each type, by lowercase token.
     owners: BTreeMap<String, String>,
@@ -44,8 +42,8 @@ struct TypeLocation<'s> {
 }
 
 impl<'p> TypeWriter<'p> {
-    pub(super) fn new(package: &'p str, edition: Edition) -> Self {
-        Self { package, edition, types: BTreeMap::new(), owners: BTreeMap::new() }
+    pub(super) fn new(package: &'p str) -> Self {
+        Self { package, types: BTreeMap::new(), owners: BTreeMap::new() }
     }
 
     pub(super) fn finish(self) -> BTreeMap<String, ComplexTypeSpec> {
@@ -87,7 +85,7 @@ impl<'p> TypeWriter<'p> {
         };
 
         let location = TypeLocation {
-            type_name: type_names::of_property(&parent.type_name, &field.pulumi, self.edition),
+            type_name: type_names::of_property(&parent.type_name, &field.pulumi),
             path: format!("{}{}", parent.path, field.terraform),
             docs: nested_docs,
             // Everything nested in an output-only field is output-only too.
@@ -149,6 +147,8 @@ impl<'p> TypeWriter<'p> {
             Shape::Dynamic => TypeSpec::any(),
             Shape::List(element) | Shape::Set(element) => TypeSpec::array(self.shape_type(element, location)?),
             Shape::Map(element) => TypeSpec::map(self.shape_type(element, location)?),
+            // An object type would reject the undeclared fields.
+            Shape::Object(names) if names.is_open => TypeSpec::map(TypeSpec::any()),
             Shape::Object(names) => self.object_type(names, location)?,
             Shape::Tuple(elements) => {
                 let mut types = Vec::new();
@@ -243,11 +243,7 @@ impl<'p> TypeWriter<'p> {
             if specs.iter().any(|spec| spec.value == value) {
                 return Err(error("is a duplicate"));
             }
-
-            // Generators cannot derive a member name from a string that has no letters or digits.
-            let needs_name = value.as_str().is_some_and(|text| !text.contains(|c: char| c.is_ascii_alphanumeric()));
-            let name = needs_name.then(|| format!("Value{position}"));
-            specs.push(EnumValueSpec { name, value });
+            specs.push(EnumValueSpec { name: None, value });
         }
 
         self.add_type(ComplexTypeSpec::Enum(EnumTypeSpec { ty, values: specs }), location)

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::schema::{Annotations, Attribute, Nesting, ProviderSchema};
-use denobridge_sdk_gen::{Edition, Refinements, SdkLanguage, adapt_schema, generate_refined};
+use denobridge_sdk_gen::{Refinements, SdkLanguage, adapt_schema, generate_refined};
 use serde_json::{Value as Json, json};
 
 use crate::support::{acme_options, optional, schema};
@@ -24,13 +24,11 @@ fn objects(name: &str, attribute: Attribute) -> Attribute {
 }
 
 /// Generates a package whose resources have one attribute each.
-fn package<const N: usize>(edition: Edition, resources: [(&str, Attribute); N]) -> Json {
+fn package<const N: usize>(resources: [(&str, Attribute); N]) -> Json {
     let resources = resources.map(|(name, attribute)| (format!("acme_{name}").into(), schema(vec![attribute], vec![])));
     let provider = ProviderSchema { resources: resources.into(), ..ProviderSchema::default() };
 
-    let mut refinements = Refinements::default();
-    refinements.edition = edition;
-    generate_refined(&provider, &acme_options(), &refinements).unwrap().schema.to_value()
+    generate_refined(&provider, &acme_options(), &Refinements::default()).unwrap().schema.to_value()
 }
 
 fn type_names(package: &Json) -> Vec<&str> {
@@ -44,7 +42,7 @@ fn reference(name: &str) -> Json {
 
 #[test]
 fn outputs_accept_unlisted_values() {
-    let package = package(Edition::V3, [("user", one_of("role", &["admin"]))]);
+    let package = package([("user", one_of("role", &["admin"]))]);
 
     let user = &package["resources"]["acme:index:User"];
     assert_eq!(user["inputProperties"]["role"], reference("UserRoleEnum"));
@@ -53,7 +51,7 @@ fn outputs_accept_unlisted_values() {
 
 #[test]
 fn nested_outputs_accept_unlisted_values() {
-    let package = package(Edition::V3, [("user", objects("grants", one_of("role", &["admin"])))]);
+    let package = package([("user", objects("grants", one_of("role", &["admin"])))]);
 
     let user = &package["resources"]["acme:index:User"];
     assert_eq!(user["inputProperties"]["grants"]["items"], reference("UserGrants"));
@@ -65,20 +63,10 @@ fn nested_outputs_accept_unlisted_values() {
 }
 
 #[test]
-fn second_edition_keeps_enum_outputs() {
-    let package = package(Edition::V2, [("user", one_of("role", &["admin"]))]);
-
-    assert_eq!(package["resources"]["acme:index:User"]["properties"]["role"], reference("UserRole"));
-}
-
-#[test]
 fn no_language_renames_members() {
     let values = [">", ">=", "Etc/GMT+9", "Etc/GMT-9", "input", "ptr", "toString", "-1", "1", "admin", ""];
     let name = optional("name", Type::String);
-    let package = package(
-        Edition::V3,
-        [("user", one_of("role", &values)), ("user_role", name.clone()), ("user_role_admin", name)],
-    );
+    let package = package([("user", one_of("role", &values)), ("user_role", name.clone()), ("user_role_admin", name)]);
 
     let members = &package["types"]["acme:index:UserRoleEnum"]["enum"];
     assert_eq!(members[0], json!({ "name": "GreaterThan", "value": ">" }));
@@ -92,7 +80,7 @@ fn no_language_renames_members() {
 
 #[test]
 fn ambiguous_members_give_primitive_type() {
-    let package = package(Edition::V3, [("user", one_of("role", &["read-only", "read_only"]))]);
+    let package = package([("user", one_of("role", &["read-only", "read_only"]))]);
 
     assert_eq!(package["resources"]["acme:index:User"]["inputProperties"]["role"], json!({ "type": "string" }));
     assert!(type_names(&package).is_empty());
@@ -101,49 +89,16 @@ fn ambiguous_members_give_primitive_type() {
 #[test]
 fn collision_renames_both_types() {
     let enums = [("team", one_of("member_role", &["a"])), ("team_member", one_of("role", &["b"]))];
-    assert_eq!(type_names(&package(Edition::V3, enums)), ["MemberRoleOfTeamEnum", "RoleOfTeamMemberEnum"]);
+    assert_eq!(type_names(&package(enums)), ["MemberRoleOfTeamEnum", "RoleOfTeamMemberEnum"]);
 
     let name = optional("name", Type::String);
     let lists = [("team", objects("member_keys", name.clone())), ("team_member", objects("keys", name))];
-    assert_eq!(type_names(&package(Edition::V3, lists)), ["KeysOfTeamMember", "MemberKeysOfTeam"]);
+    assert_eq!(type_names(&package(lists)), ["KeysOfTeamMember", "MemberKeysOfTeam"]);
 }
 
 #[test]
 fn enum_avoids_resource_named_like_member() {
     let resources = [("user", one_of("role", &["admin"])), ("user_role_enum_admin", optional("name", Type::String))];
 
-    assert_eq!(type_names(&package(Edition::V3, resources)), ["RoleOfUserEnum"]);
-}
-
-#[test]
-fn first_edition_renames_enum_where_needed() {
-    let resources = [("user", one_of("role", &["admin"])), ("user_role", optional("name", Type::String))];
-    let package = package(Edition::V1, resources);
-
-    for (language, name) in [
-        (SdkLanguage::Dotnet, "UserRoleItem"),
-        (SdkLanguage::Go, "UserRoleItem"),
-        (SdkLanguage::Python, "UserRoleItem"),
-        (SdkLanguage::Nodejs, "UserRole"),
-    ] {
-        let adapted = adapt_schema(package.to_string(), language).unwrap();
-        assert_eq!(type_names(&serde_json::from_str(&adapted.json).unwrap()), [name], "{language:?}");
-    }
-}
-
-#[test]
-fn positional_names_cause_a_warning() {
-    for (values, language, expected) in [
-        (&["a", ">"], SdkLanguage::Nodejs, Some(r#"UserRole: Value2 for ">""#)),
-        (&["a", ">"], SdkLanguage::All, Some(r#"UserRole: Value2 for ">""#)),
-        (&["a", ">"], SdkLanguage::Yaml, None),
-        (&["GMT+9", "GMT-9"], SdkLanguage::Go, Some(r#"UserRole: Value2 for "GMT-9""#)),
-        (&["a", "value2"], SdkLanguage::Go, None),
-    ] {
-        let package = package(Edition::V2, [("user", one_of("role", values))]);
-        let warnings = adapt_schema(package.to_string(), language).unwrap().warnings;
-
-        let listed = warnings.first().and_then(|warning| warning.lines().nth(1));
-        assert_eq!(listed.map(str::trim), expected, "{values:?} {language:?}");
-    }
+    assert_eq!(type_names(&package(resources)), ["RoleOfUserEnum"]);
 }

@@ -134,7 +134,9 @@ async fn replay_pulumi(process: &Process, tape: Arc<Tape>, mut each: impl FnMut(
 
         let response = result.map_err(|error| format!("failed to replay {}: {error}", call.procedure))?;
         let recorded = upgrade_response(&call.procedure, &call.request, &call.answer);
-        let differences = response.map(|response| compare_responses(&recorded, &response));
+        let is_comparable =
+            call.procedure != "GetSchema" || !process.scripts.as_ref().is_some_and(RecordedScripts::has_earlier_types);
+        let differences = response.filter(|_| is_comparable).map(|response| compare_responses(&recorded, &response));
         each(CallOutcome {
             procedure: call.procedure.clone(),
             about: call.about.clone(),

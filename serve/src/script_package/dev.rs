@@ -145,7 +145,8 @@ impl DevPackage {
 
         let mut options = CollectorOptions::from_environment().map_err(LoadError::machine)?;
         options.limit = options.limit.min(SCRIPT_TIMEOUT);
-        let load_options = LoadOptions { name: Some(self.name.clone()), allow: self.allow.clone(), is_known: true };
+        let load_options =
+            LoadOptions { name: Some(self.name.clone()), allow: self.allow.clone(), is_known: true, is_stored: false };
 
         let call = Call::new();
         let snapshot = std::fs::read(&self.snapshot).unwrap_or_default();

@@ -63,6 +63,7 @@ impl From<FolderError> for LoadError {
     fn from(error: FolderError) -> Self {
         match error {
             FolderError::Unasked { reason } => Self::machine(reason),
+            FolderError::Edition { problem } => Self::Scripts(Hinted::from_rendered(&problem)),
             other => Self::scripts(other),
         }
     }

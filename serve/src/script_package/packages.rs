@@ -96,7 +96,8 @@ impl ScriptPackages {
         request: &ScriptsRequest,
         flags: ScriptFlags,
     ) -> Result<ServedPackage, PackageError> {
-        let options = LoadOptions { name: request.name.clone(), allow: request.allow.clone(), is_known: false };
+        let options =
+            LoadOptions { name: request.name.clone(), allow: request.allow.clone(), ..LoadOptions::default() };
         let NewPackage { loaded, location, pin, embedded } =
             until_cancelled(call, self.load_new(call, &request.location, &options, flags.embed))
                 .await
@@ -195,7 +196,12 @@ impl ScriptPackages {
         metadata: &StoredMetadata,
         command: &str,
     ) -> Result<PinnedPackage, Hinted> {
-        let options = LoadOptions { name: Some(metadata.name.clone()), allow: metadata.allow.clone(), is_known: true };
+        let options = LoadOptions {
+            name: Some(metadata.name.clone()),
+            allow: metadata.allow.clone(),
+            is_known: true,
+            is_stored: false,
+        };
 
         let load = async { Ok(self.load_package(call, location, &options, Some(metadata)).await) };
         let error = match until_cancelled(call, load).await? {
@@ -206,7 +212,8 @@ impl ScriptPackages {
         let reason = redact_urls(&error.to_string());
         let message = format!("cannot load the package {} from {}: {reason}", metadata.name, redact_urls(location));
         match error {
-            LoadError::Machine(_) => Err(Hinted::new(message)),
+            // These errors have their own hint.
+            LoadError::Machine(_) | LoadError::Scripts(Hinted { hint: Some(_), .. }) => Err(Hinted::new(message)),
             LoadError::Absent(_) => Err(Hinted::new(message).or_hint(format!("{ABSENT_HINT}\n{RUN_PROGRAM_HINT}"))),
             LoadError::Scripts(_) => {
                 let hint = format!(

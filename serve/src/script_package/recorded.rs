@@ -7,6 +7,7 @@ use denobridge_core::recording::Recorder;
 use denobridge_core::{Call, Provider};
 use denobridge_pulumi::{PackageError, ServedPackage};
 use denobridge_scripts::generic::{GenericOptions, Runtime};
+use denobridge_scripts::package::deserialize_stored_package;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -18,6 +19,7 @@ use crate::identity::PluginIdentity;
 /// The schemas and metadata from which a script package is generated.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RecordedScripts {
+    #[serde(deserialize_with = "deserialize_stored_package")]
     package: ScriptPackage,
     manifest: Manifest,
     /// The parameter as stored in SDKs. `None` for a standalone plugin.
@@ -34,6 +36,11 @@ impl RecordedScripts {
         // The parameter is JSON, so the conversion is lossless.
         let parameter = String::from_utf8_lossy(parameter).into_owned();
         Self { package, manifest, parameter: Some(parameter), download_url: None }
+    }
+
+    /// Returns `true` if the recording may have SDK types from before edition 3, which are no longer generated.
+    pub(crate) fn has_earlier_types(&self) -> bool {
+        self.package.keeps_declared_names()
     }
 
     /// Appends the package to a recording.

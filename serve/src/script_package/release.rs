@@ -19,6 +19,7 @@ use denobridge_deno::command::NO_CONFIG;
 use denobridge_pulumi::{PackageError, PackageOptions, PackageSource, Parameter, ServedPackage, StaticPackage};
 use denobridge_registry::EXECUTABLE_PREFIX;
 use denobridge_scripts::generic::Runtime;
+use denobridge_scripts::package::deserialize_stored_package;
 use denobridge_scripts::package::sdk::{self, package_options};
 use denobridge_scripts::package::unavailable::{guarded_provider, placeholder_scripts};
 use denobridge_sdk_gen::Package;
@@ -41,6 +42,7 @@ pub struct Release {
     /// The package's `denobridge.json`.
     pub manifest: Manifest,
     /// The scripts and their schemas. Locations are stored relative to the release folder and made absolute on load.
+    #[serde(deserialize_with = "deserialize_stored_package")]
     pub package: ScriptPackage,
     /// Resources of earlier releases that the package no longer defines.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

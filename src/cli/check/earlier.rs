@@ -15,7 +15,7 @@ use super::target::{self, Selection};
 use crate::cli::local::package::ProviderSettings;
 use crate::cli::local::permissions::PermissionFlags;
 use crate::cli::local::printer::Printer;
-use crate::script_package::folder::{self, Manifest};
+use crate::script_package::folder::{self, LoadOptions, Manifest};
 use crate::script_package::{ScriptPackage, api_changes};
 
 /// The location of an earlier version.
@@ -63,7 +63,8 @@ impl EarlierVersion {
         // A package without a name is named after its folder, which may be a copy.
         let manifest = Manifest::of_folder(&folder::root(&self.root)).map_err(|error| in_context(error.to_string()))?;
         let name = manifest.name.is_none().then(|| next.package.name.clone());
-        let package = target::open(&self.root, name, settings, permissions).await.map_err(in_context)?;
+        let options = LoadOptions { name, is_stored: true, ..LoadOptions::default() };
+        let package = target::open(&self.root, options, settings, permissions).await.map_err(in_context)?;
 
         if package.name != next.package.name {
             let message = format!("the earlier version is named {}, not {}", package.name, next.package.name);

@@ -37,7 +37,7 @@ pub(super) async fn load(
     let is_script = path.is_file() && !path.ends_with(MANIFEST);
     let root = if is_script && let Some(root) = find_package_root(path) { root } else { path.clone() };
 
-    let mut package = open(&root, None, settings, permissions).await?;
+    let mut package = open(&root, LoadOptions::default(), settings, permissions).await?;
 
     // The run finds out which permissions to request, so the manifest must not restrict it.
     if arguments.list_permissions {
@@ -62,10 +62,10 @@ pub(super) async fn load(
     Ok(Selection { root, package, targets, selected, is_named: is_script })
 }
 
-/// Loads the package at `root`. `name` overrides its name.
+/// Loads the package at `root`.
 pub(super) async fn open(
     root: &Path,
-    name: Option<String>,
+    options: LoadOptions,
     settings: &ProviderSettings,
     permissions: &PermissionFlags,
 ) -> Result<ScriptPackage, String> {
@@ -73,7 +73,7 @@ pub(super) async fn open(
     let has_manifest = folder::root(root).join(MANIFEST).is_file();
     let allow = if has_manifest { Vec::new() } else { permissions.allow.clone() };
 
-    let options = LoadOptions { name, allow, ..LoadOptions::default() };
+    let options = LoadOptions { allow, ..options };
     let loaded = folder::open(&Call::new(), root, &options, &settings.collector()?).await;
     Ok(loaded.map_err(|error| error.to_string())?.package)
 }

@@ -81,7 +81,7 @@ pub(super) async fn set_up(
 /// Loads the package with an entry's options. The schemas are already cached.
 async fn load_entry(path: &Path, entry: &Entry) -> Result<ScriptPackage, String> {
     let collector = Collector::new(CollectorOptions::from_environment().map_err(|error| error.to_string())?);
-    let options = LoadOptions { name: entry.name.clone(), allow: entry.allow.clone(), is_known: false };
+    let options = LoadOptions { name: entry.name.clone(), allow: entry.allow.clone(), ..LoadOptions::default() };
 
     let loaded = folder::open(&Call::new(), path, &options, &collector).await.map_err(|error| error.to_string())?;
     Ok(loaded.package)

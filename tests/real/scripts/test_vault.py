@@ -11,7 +11,7 @@ from scripts.host import Instance, Output
 from scripts.pulumi_host import PulumiHost
 
 EXAMPLE = ROOT / "examples/vault"
-FIRST_RELEASE = ROOT / "tests/fixtures/edition1/vault"
+FIRST_RELEASE = ROOT / "tests/fixtures/packages/vault"
 
 
 @pytest.fixture

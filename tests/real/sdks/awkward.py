@@ -61,14 +61,14 @@ class Package:
 
 
 def write_package(seed: int, parent: Path) -> Package:
-    """Writes a package in which each schema is a resource and a data source. The seed selects the edition."""
-    generator = _Generator(Random(seed), edition=1 + seed % 3)
+    """Writes a package in which each schema is a resource and a data source."""
+    generator = _Generator(Random(seed))
     name = _PACKAGE_NAMES[seed] if seed < len(_PACKAGE_NAMES) else f"seed{seed}"
     package = Package(name, parent / name, {})
     package.path.mkdir()
 
     settings = generator.object(depth=1, size=3)
-    manifest = {"name": name, "version": f"{1 + seed // 2 % 3}.0.0", "edition": generator.edition}
+    manifest = {"name": name, "version": f"{1 + seed // 2 % 3}.0.0", "edition": 3}
     manifest["config"] = settings.schema | {"required": []}
     (package.path / "denobridge.json").write_text(json.dumps(manifest))
 
@@ -103,7 +103,6 @@ def _write_script(file: Path, description: Schema, sample: Any = None) -> None:
 @dataclass
 class _Generator:
     random: Random
-    edition: int
 
     def object(self, depth: int, size: int, taken: list[str] | None = None) -> Typed:
         fields = {name: self._property(depth) for name in self._names(size, taken or [])}
@@ -160,7 +159,7 @@ class _Generator:
                 return self._scalar()
 
     def _scalar(self) -> Typed:
-        integer = self.random.choice([0, -7, 10 * 2**30, 2**53 - 1] if self.edition > 1 else [0, -7, 2**31 - 1])
+        integer = self.random.choice([0, -7, 10 * 2**30, 2**53 - 1])
 
         match self.random.randrange(8):
             case 0:

@@ -16,7 +16,7 @@ const GENERIC_PACKAGE: &str = "denobridge";
 /// Packages that take minutes to generate.
 const LARGE_PACKAGES: [&str; 1] = ["aws"];
 
-/// The script package, which is in `tests/fixtures/edition1`.
+/// The script package, which is in `tests/fixtures/packages`.
 pub(super) const SCRIPT_PACKAGE: &str = "infra";
 
 /// Where a package comes from.
@@ -72,7 +72,7 @@ fn write_schemas(workspace: &Workspace<'_>) -> Result<()> {
 fn copy_scripts(workspace: &Workspace<'_>) -> Result<()> {
     let project = workspace.project;
     files::copy_dir(&project.path("script-sdk"), &workspace.path("script-sdk"))?;
-    files::copy_dir(&project.path("tests/fixtures/edition1"), &workspace.path("examples"))?;
+    files::copy_dir(&project.path("tests/fixtures/packages"), &workspace.path("examples"))?;
 
     let import_map = "examples/deno.json";
     std::fs::copy(project.path(import_map), workspace.path(import_map)).context("failed to copy the import map")?;

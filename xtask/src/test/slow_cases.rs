@@ -130,7 +130,7 @@ pub(super) const SLOW_CASES: &[&str] = &[
     "typed/changes",
     "typed/checkouts",
     "typed/delete_permission",
-    "typed/editions",
+    "typed/exact_types",
     "typed/embedded",
     "typed/generic_entry",
     "typed/git_source",

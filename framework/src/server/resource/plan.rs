@@ -10,7 +10,7 @@ use super::{Server, decode, decode_private, identity, protect_secrets, validate_
 use crate::instances::{Instance, Phase};
 use crate::mask::Secrets;
 use crate::panic_guard::HandlerLabel;
-use crate::plan::{ComputedInSets, PlanEdit, PlanInput, PlanKind};
+use crate::plan::{PlanEdit, PlanInput, PlanKind};
 use crate::validate::deprecation_warnings;
 
 /// Hosts plan an update even before a forced replacement or a destroy, and do not tell the provider.
@@ -85,12 +85,10 @@ async fn try_plan(
         server.ensure_configured(type_name, entry.capability.as_ref())?;
     }
 
-    let computed_in_sets = if server.0.is_edition_3 { ComputedInSets::Unknown } else { ComputedInSets::Prior };
-    let rules = entry.rules.with_computed_in_sets(computed_in_sets);
-
+    let rules = &entry.rules;
     let prior = input.prior.clone();
     let handler = |call| async {
-        let mut edit = PlanEdit::start(&rules, input);
+        let mut edit = PlanEdit::start(rules, input);
         let unedited = edit.planned().clone();
 
         // A deferred change only needs the framework's plan.
@@ -99,9 +97,7 @@ async fn try_plan(
             None => entry.resource.modify_plan(&context(call), &mut edit).await,
         };
 
-        if server.0.is_edition_3 {
-            edit.update_new_defaults_in_place();
-        }
+        edit.update_new_defaults_in_place();
         (unedited, edit, diagnostics)
     };
     let (unedited, edit, plan_diagnostics) =

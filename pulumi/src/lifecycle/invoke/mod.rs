@@ -111,7 +111,7 @@ impl EngineRequest {
 
     /// Converts a result to properties, copying secret marks from the configuration.
     fn result_properties(&self, value: &Value, config: &Value) -> PropertyMap {
-        self.warn_about_inexact_types(value);
+        self.warn_about_rounded_outputs(value);
 
         let marked = self.secrets().copy_marks(value, config, &Value::null(config.ty()));
         outputs::root(&marked, self.fields())

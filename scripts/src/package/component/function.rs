@@ -8,7 +8,6 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use denobridge_core::Diagnostic;
-use denobridge_core::call::LogLevel;
 use denobridge_core::cty::{Marks, Type, Value};
 use denobridge_core::hinted::Hinted;
 use denobridge_core::mask::Secrets;
@@ -17,7 +16,6 @@ use denobridge_core::schema::{FunctionParameter, FunctionSignature};
 use denobridge_deno::Permissions;
 use denobridge_framework::Context;
 use denobridge_framework::erased::{ErasedFunction, argument_error};
-use denobridge_sdk_gen::Edition;
 use serde_json::Value as Json;
 
 use crate::client::protocol::ValidateRequest;
@@ -47,7 +45,6 @@ pub(in crate::package) struct TypedFunction {
     returns: Shape,
     /// Whether the result has a mark, or could reveal a parameter that has one.
     is_sensitive: bool,
-    edition: Edition,
 }
 
 struct Parameter {
@@ -68,7 +65,6 @@ impl TypedFunction {
         name: &str,
         declaration: &FunctionDescription,
         scripts: Arc<UnconfiguredRunner>,
-        edition: Edition,
     ) -> Result<(String, Self), ProviderError> {
         let schema_location = SchemaLocation::new(file, "functions").property(name);
         let terraform_name = snake_case(name).ok_or_else(|| schema_location.error(SchemaErrorKind::Unnameable))?;
@@ -103,7 +99,6 @@ impl TypedFunction {
             variadic,
             returns,
             is_sensitive: metadata.sensitive || has_sensitive_parameter,
-            edition,
         };
         Ok((terraform_name, function))
     }
@@ -126,14 +121,14 @@ impl TypedFunction {
                 continue;
             };
 
-            let value = with_declared_names(&parameter.schema, &to_script(&parameter.shape, &value), self.edition);
+            let value = with_declared_names(&parameter.schema, &to_script(&parameter.shape, &value));
             let value = if parameter.is_sensitive { value.with_marks(Marks::SENSITIVE) } else { value };
 
             let mut secrets = Secrets::default();
             secrets.add_marked(&value);
             let to_error = |message: String| argument_error(index, secrets.mask(&message));
 
-            self.check_field_names(context, parameter, &value).map_err(to_error)?;
+            check_field_names(parameter, &value).map_err(to_error)?;
             self.check_value(context, parameter, index, &value).await.map_err(to_error)?;
             converted.push(value);
         }
@@ -171,22 +166,15 @@ impl TypedFunction {
             None => schema_error,
         }
     }
+}
 
-    /// Reports the fields of an argument that would not reach the script.
-    fn check_field_names(&self, context: &Context, parameter: &Parameter, value: &Value) -> Result<(), String> {
-        for field in find_dropped_fields(&parameter.schema, value, self.edition) {
-            let path = format_steps(&field.parent);
-            let subject = if path.is_empty() { "the value".to_owned() } else { format!("`{path}`") };
-            let message = field.describe(&subject, parameter.is_sensitive).to_string();
-            if self.edition >= Edition::V3 {
-                return Err(message);
-            }
+/// Fails if a field of an argument would not reach the script.
+fn check_field_names(parameter: &Parameter, value: &Value) -> Result<(), String> {
+    let Some(field) = find_dropped_fields(&parameter.schema, value).into_iter().next() else { return Ok(()) };
 
-            // The protocol has no warnings for functions.
-            context.call().log(LogLevel::Warn, &self.file, &format!("function {}: {message}", self.name));
-        }
-        Ok(())
-    }
+    let path = format_steps(&field.parent);
+    let subject = if path.is_empty() { "the value".to_owned() } else { format!("`{path}`") };
+    Err(field.describe(&subject, parameter.is_sensitive).to_string())
 }
 
 /// Returns a warning for each function of `script` that has a sensitive result.
@@ -242,7 +230,7 @@ fn build_parameter(
 ///
 /// Function types support neither optional nor renamed fields. An object with either becomes dynamic, and so does any
 /// value that contains it.
-fn to_plain_shape(shape: Shape) -> Shape {
+pub(in crate::package) fn to_plain_shape(shape: Shape) -> Shape {
     fn is_plain(shape: &Shape, in_collection: bool) -> bool {
         match shape {
             Shape::List(element) | Shape::Map(element) => is_plain(element, true),

@@ -8,13 +8,14 @@ use denobridge_core::schema::{Annotations, Attribute, AttributeType};
 use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_framework::documentation::code_span;
 use denobridge_framework::schema::{SchemaKind, is_reserved};
-use denobridge_sdk_gen::{ComponentKind, Edition, native};
+use denobridge_sdk_gen::{ComponentKind, native};
 use serde_json::Value as Json;
 
 use super::ComponentName;
 use crate::client::values;
 use crate::lifecycle::{DETECT_WRITE_ONLY_CHANGES, write_only};
 use crate::package::ProviderError;
+use crate::package::edition::keeps_declared_names;
 use crate::package::error::SchemaErrorKind;
 use crate::package::rules::{LifecycleRules, SchemaNode, with_nested_defaults, with_valid_nulls};
 use crate::package::schema::{
@@ -28,7 +29,6 @@ pub(in crate::package) const WRITE_ONLY_VERSION: &str = "write_only_props_versio
 pub(in crate::package) struct ComponentSchemas<'s> {
     /// The script's path in the package.
     pub file: &'s str,
-    pub edition: Edition,
     pub name: &'s ComponentName,
     /// The name of the description's field that declares the inputs (for error messages), and the input schema itself.
     pub props: (&'static str, Option<&'s Json>),
@@ -46,8 +46,8 @@ pub(in crate::package) struct AttributeLayout {
     pub sensitive: Vec<Property>,
     /// The lifecycle keywords of the props and outputs.
     pub rules: LifecycleRules,
-    /// The edition of the package.
-    pub edition: Edition,
+    /// Whether dynamic outputs and imported props keep the declared names of their fields.
+    pub(super) keeps_declared_names: bool,
     pub write_only_rules: LifecycleRules,
     /// The type of the props and outputs with their placeholders, if they have any.
     pub(super) padded_type: Option<Type>,
@@ -72,9 +72,12 @@ impl AttributeLayout {
             write_only: read_properties("writeOnlyProps", schemas.write_only)?,
             state: read_properties("state", schemas.state)?,
             sensitive: read_properties("sensitiveState", schemas.sensitive_state)?,
-            rules: LifecycleRules::new(None, &[], Vec::new(), schemas.edition),
-            write_only_rules: LifecycleRules::new(None, &[], Vec::new(), schemas.edition),
-            edition: schemas.edition,
+            rules: LifecycleRules::new(None, &[], Vec::new()),
+            write_only_rules: LifecycleRules::new(None, &[], Vec::new()),
+            keeps_declared_names: [props_schema, schemas.state, schemas.sensitive_state]
+                .into_iter()
+                .flatten()
+                .any(keeps_declared_names),
             padded_type: None,
             kind: schemas.name.kind,
             updates: props_schema.is_none_or(|schema| Lifecycle::from_json(&schema["x-component"]).updates),
@@ -91,10 +94,8 @@ impl AttributeLayout {
         let outputs =
             layout.state.iter().chain(&layout.sensitive).filter(|output| !contains_property(&layout.props, output));
         let fields = layout.props.iter().chain(outputs).cloned().collect();
-        layout.rules =
-            LifecycleRules::new(props_schema, &[schemas.state, schemas.sensitive_state], fields, schemas.edition);
-        layout.write_only_rules =
-            LifecycleRules::new(schemas.write_only, &[], layout.write_only.clone(), schemas.edition);
+        layout.rules = LifecycleRules::new(props_schema, &[schemas.state, schemas.sensitive_state], fields);
+        layout.write_only_rules = LifecycleRules::new(schemas.write_only, &[], layout.write_only.clone());
         Ok(layout)
     }
 
@@ -253,7 +254,7 @@ impl AttributeLayout {
                 "resets it".to_owned()
             }
             Some(value) => format!("resets it to {}", code_span(&values::to_json(value).to_string())),
-            None if self.edition < Edition::V3 || node.is_output || node.contains_resets() => return None,
+            None if node.is_output || node.contains_resets() => return None,
             None => "does not reset it".to_owned(),
         };
         Some(format!("If omitted, the server chooses a value. Removing it from the configuration {effect}."))

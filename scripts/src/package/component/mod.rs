@@ -28,7 +28,7 @@ pub(super) use action::TypedAction;
 pub(super) use data_source::TypedDataSource;
 pub use diagnostics::KEPT_VALUE_SUMMARY;
 pub(super) use ephemeral::TypedEphemeral;
-pub(super) use function::{TypedFunction, sensitive_function_warnings};
+pub(super) use function::{TypedFunction, sensitive_function_warnings, to_plain_shape};
 pub(super) use layout::{AttributeLayout, ComponentSchemas};
 pub(super) use list::TypedList;
 pub(super) use name::{ComponentName, kind_name};

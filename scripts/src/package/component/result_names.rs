@@ -1,4 +1,4 @@
-//! Spells the fields inside dynamic outputs and imported props in snake case, from edition 3 on.
+//! Spells the fields inside dynamic outputs and imported props in snake case.
 //!
 //! These values have no configuration to take a spelling from. Only collections of objects are renamed: Pulumi has a
 //! type for those, and translates their names like those of nested attributes. A union keeps the declared names.
@@ -7,7 +7,6 @@ use std::sync::Arc;
 
 use denobridge_core::cty::Value;
 use denobridge_core::planning::same_value;
-use denobridge_sdk_gen::Edition;
 
 use super::AttributeLayout;
 use crate::client::attribute;
@@ -70,7 +69,7 @@ impl AttributeLayout {
     }
 
     fn is_renamed(&self, property: &Property) -> bool {
-        self.edition >= Edition::V3 && property.shape.contains_dynamic()
+        !self.keeps_declared_names && property.shape.contains_dynamic()
     }
 }
 

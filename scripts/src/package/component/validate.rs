@@ -68,7 +68,7 @@ impl Component {
         let mut violations = Vec::new();
         for (validator, input, parent) in inputs {
             let Some(validator) = validator else { continue };
-            diagnostics.extend(validator.check_field_names(&input, config, self.layout.edition));
+            diagnostics.extend(validator.check_field_names(&input, config));
 
             for mut violation in validator.find_violations(&input, config) {
                 if let Some(parent) = parent {

@@ -3,17 +3,18 @@
 use std::path::Path;
 
 use denobridge_core::Call;
-use denobridge_sdk_gen::Edition;
 
 use super::{OnMissing, PackageDir};
+use crate::package::ScriptPackage;
 use crate::package::collect::{Collector, CollectorOptions, Outcome};
-use crate::package::{ScriptPackage, edition};
+use crate::package::edition::Edition;
 
 /// Returns `true` if the package at `path` has another edition or process mode than `package`, or a script that is
 /// missing from the folder `copy`, which holds the files of `package`.
 pub async fn has_new_edition_or_script(call: &Call, path: &Path, package: &ScriptPackage, copy: &Path) -> bool {
     let Ok(dir) = PackageDir::discover(path, OnMissing::Skip) else { return false };
-    if changes_edition(package, dir.edition) || !dir.process.is_stored_in(package) {
+    let is_upgraded = dir.edition == Edition::Current && package.keeps_declared_names();
+    if is_upgraded || !dir.process.is_stored_in(package) {
         return true;
     }
 
@@ -29,16 +30,4 @@ pub async fn has_new_edition_or_script(call: &Call, path: &Path, package: &Scrip
 
     let collected = collector.collect(call, &dir.root, None, &new_files).await.unwrap_or_default();
     collected.iter().any(|script| matches!(script.outcome, Outcome::Described(_)))
-}
-
-fn changes_edition(package: &ScriptPackage, current: Edition) -> bool {
-    let stored = edition::of_package(package);
-    if stored != Edition::V1 || current == Edition::V1 {
-        return stored != current;
-    }
-
-    // A package only stores its edition in the schemas that the edition affects, and it may have none.
-    let mut upgraded = package.clone();
-    edition::store(&mut upgraded, current);
-    upgraded != *package
 }

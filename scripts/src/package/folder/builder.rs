@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
 use denobridge_core::well_known::DEFAULT_VERSION;
-use denobridge_sdk_gen::Edition;
 
 use super::{FolderError, LOG_MODULE, LoadOptions, LoadedPackage, Manifest, check_name, name_of};
 use crate::package::collect::{CollectedScript, Outcome};
+use crate::package::edition::Edition;
 use crate::package::process_mode::ProcessMode;
 use crate::package::sdk::DeclaredSdkNames;
-use crate::package::{Description, Kind, PackageScript, ScriptPackage, edition};
+use crate::package::{Description, Kind, PackageScript, ScriptPackage};
 
 /// The inputs of a package other than its script schemas.
 pub(crate) struct PackageBuilder<'a> {
@@ -58,7 +58,7 @@ impl PackageBuilder<'_> {
             config_file: self.config_file,
             scripts,
         };
-        edition::store(&mut package, self.edition);
+        self.edition.apply(&mut package, options.is_stored)?;
         self.process.store(&mut package);
 
         // A project may add a package twice under different names, and those SDKs must not collide.

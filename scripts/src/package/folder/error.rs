@@ -28,6 +28,12 @@ pub enum FolderError {
         /// The cause.
         problem: String,
     },
+    /// The package needs an upgrade step.
+    #[error("{problem}")]
+    Edition {
+        /// The cause, with the step as its hint.
+        problem: String,
+    },
     /// A glob pattern in `scripts` is invalid.
     #[error("invalid `scripts` pattern {pattern:?} in {MANIFEST}: {problem}")]
     Pattern {

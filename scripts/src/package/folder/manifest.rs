@@ -5,7 +5,6 @@ use std::path::Path;
 
 use denobridge_core::hinted::Hinted;
 use denobridge_process::user_file;
-use denobridge_sdk_gen::Edition;
 use schemars::JsonSchema;
 use semver::Version;
 use serde::{Deserialize, Serialize};
@@ -14,10 +13,11 @@ use serde_json::Value as Json;
 use super::FolderError;
 use super::data_entry::DataEntry;
 use crate::client::permission::check_permission;
+use crate::package::edition::{self, Edition};
+use crate::package::env_fallback;
 use crate::package::location::is_url;
 use crate::package::process_mode::ProcessMode;
 use crate::package::sdk::DeclaredSdkNames;
-use crate::package::{edition, env_fallback};
 
 /// The manifest's file name.
 pub const MANIFEST: &str = "denobridge.json";
@@ -86,8 +86,7 @@ pub(super) struct Fields {
     /// The manifest's JSON Schema, for editors.
     #[serde(rename = "$schema")]
     schema: Option<String>,
-    /// The rules for types and plans. Use 3 in a new package. The default is 1.
-    #[serde(deserialize_with = "edition::deserialize")]
+    /// Confirms that programs use the Terraform and Pulumi names of the fields inside dynamic values.
     #[schemars(schema_with = "edition::json_schema")]
     edition: Edition,
     /// Whether the scripts share a process. The default is `isolated`.
@@ -319,9 +318,9 @@ mod tests {
             ("// Ours.\n{\n  name }", "line 3 column 3"),
             ("{} {}", "trailing characters"),
             ("{\n  \"nmae\": \"infra\"\n}", "infra/denobridge.json, `nmae`: unknown field `nmae`"),
-            (r#"{"edition": 4}"#, "`edition`: unknown edition 4, expected 1, 2 or 3"),
+            (r#"{"edition": 4}"#, "`edition`: unknown edition 4, expected 3"),
             (r#"{"process": "one"}"#, "`process`: unknown variant `one`, expected `isolated` or `shared`"),
-            (r#"{"edition": "2"}"#, r#"`edition`: unknown edition "2", expected 1, 2 or 3 without quotes"#),
+            (r#"{"edition": "2"}"#, r#"`edition`: unknown edition "2", expected 3 without quotes"#),
             (r#"{"version": 1}"#, "`version`: invalid type"),
             (r#"{"name": "Infra"}"#, "`name`: invalid package name \"Infra\""),
             (r#"{"version": "v1.0.0"}"#, "`version`: invalid version \"v1.0.0\""),

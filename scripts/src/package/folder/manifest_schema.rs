@@ -63,7 +63,7 @@ mod tests {
         let fields = &schema["properties"];
 
         assert_eq!(schema["additionalProperties"], false);
-        assert_eq!(fields["edition"]["enum"], json!([1, 2, 3]));
+        assert_eq!(fields["edition"]["enum"], json!([3]));
         assert!(fields["process"].to_string().contains(r#""shared""#));
         assert!(fields["sdk"].to_string().contains("nodejs"));
 

@@ -20,7 +20,6 @@ use std::path::{Path, PathBuf};
 
 use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
-use denobridge_sdk_gen::Edition;
 
 pub use crate::client::permission::check_permission;
 #[doc(hidden)]
@@ -48,6 +47,7 @@ pub(crate) use self::discovery::is_glob;
 use self::discovery::{OnMissing, ScriptCandidate};
 use super::ScriptPackage;
 use super::collect::{Collector, encoding_warnings};
+use super::edition::Edition;
 use super::process_mode::ProcessMode;
 use super::sdk::DeclaredSdkNames;
 
@@ -67,6 +67,8 @@ pub struct LoadOptions {
     pub allow: Vec<String>,
     /// Whether an SDK already exists. Skipped files are then only logged at debug level.
     pub is_known: bool,
+    /// Whether the user cannot edit the package, which then loads without any upgrade step.
+    pub is_stored: bool,
 }
 
 /// A loaded package.
@@ -207,7 +209,7 @@ impl PackageDir {
             stem: to_string(path.file_stem()),
             root: root(&path),
             manifest: Manifest::default(),
-            edition: Edition::default(),
+            edition: Edition::SingleScript,
             process: ProcessMode::default(),
             sdk_names: DeclaredSdkNames::default(),
             candidates: vec![ScriptCandidate { file: to_string(path.file_name()), is_named: true }],

@@ -4,20 +4,19 @@ use std::sync::Arc;
 
 use denobridge_core::cty::Type;
 use denobridge_core::schema::{Attribute, AttributeType, NestedObject, Nesting};
-use denobridge_sdk_gen::Edition;
 
 use crate::package::schema::{AttributeRole, Property, Shape, build_attribute};
 
 /// Adds the fields of each dynamic attribute, at any depth. The attributes were built from `properties`.
-pub(super) fn list_dynamic_fields(attributes: &mut [Attribute], properties: &[Property], edition: Edition) {
+pub(super) fn list_dynamic_fields(attributes: &mut [Attribute], properties: &[Property]) {
     for attribute in attributes {
         let Some(property) = find_property(attribute, properties) else { continue };
 
         if let AttributeType::Nested(nested) = &mut attribute.ty {
             let children = property.shape.properties().map_or(&[][..], |children| children);
-            list_dynamic_fields(&mut nested.attributes, children, edition);
+            list_dynamic_fields(&mut nested.attributes, children);
         } else {
-            expand_attribute(attribute, &property.shape, edition);
+            expand_attribute(attribute, &property.shape);
         }
     }
 }
@@ -28,7 +27,7 @@ pub(super) fn find_property<'p>(attribute: &Attribute, properties: &'p [Property
     properties.iter().find(|property| property.script == *name)
 }
 
-fn expand_attribute(attribute: &mut Attribute, shape: &Shape, edition: Edition) {
+fn expand_attribute(attribute: &mut Attribute, shape: &Shape) {
     let Shape::Dynamic { declared, .. } = shape else { return };
     if declared.is_empty() {
         return;
@@ -46,9 +45,9 @@ fn expand_attribute(attribute: &mut Attribute, shape: &Shape, edition: Edition) 
     let is_output = attribute.computed && !attribute.optional;
     let role = if is_output { AttributeRole::Computed { sensitive: false } } else { AttributeRole::Input };
     let mut attributes: Vec<_> = fields.iter().map(|field| build_attribute(field, role)).collect();
-    list_dynamic_fields(&mut attributes, &fields, edition);
+    list_dynamic_fields(&mut attributes, &fields);
 
-    let is_renamed = edition >= Edition::V3 && shape.declared().properties().is_some();
+    let is_renamed = shape.declared().properties().is_some();
     if is_output && !is_renamed {
         use_declared_names(&mut attributes);
     }

@@ -5,9 +5,7 @@ use std::sync::Arc;
 
 use denobridge_core::cty::Type;
 use denobridge_core::schema::FunctionSignature;
-use denobridge_sdk_gen::Edition;
 
-use super::spelling::use_accepted_names;
 use crate::package::names::snake_case;
 use crate::package::schema::{SchemaLocation, Shape, append_sentence, read_value};
 use crate::package::{PackageScript, ProviderError};
@@ -16,7 +14,6 @@ use crate::package::{PackageScript, ProviderError};
 pub(super) fn list_parameter_fields(
     signatures: &mut BTreeMap<Arc<str>, FunctionSignature>,
     script: &PackageScript,
-    edition: Edition,
 ) -> Result<(), ProviderError> {
     for (name, function) in &script.description.functions {
         let Some(signature) = snake_case(name).and_then(|name| signatures.get_mut(name.as_str())) else { continue };
@@ -30,9 +27,6 @@ pub(super) fn list_parameter_fields(
             }
 
             let (shape, ..) = read_value(&declaration.schema, &location)?;
-            let mut shape = shape.into_dynamic();
-            use_accepted_names(&mut shape, edition);
-
             let paths = Vec::from_iter(field_paths(&shape));
             if !paths.is_empty() {
                 append_sentence(&mut parameter.description.text, &format!("Fields: `{}`.", paths.join("`, `")));

@@ -5,7 +5,6 @@
 mod example;
 mod fields;
 mod functions;
-mod spelling;
 #[cfg(test)]
 mod tests;
 
@@ -15,13 +14,12 @@ use denobridge_core::hcl;
 use denobridge_core::schema::ProviderSchema;
 use denobridge_framework::documentation::{Documentation, Page, Sources};
 use denobridge_process::shell;
-use denobridge_sdk_gen::Edition;
 use serde_json::Value as Json;
 
 use super::component::ComponentName;
 use super::facts::Facts;
 use super::schema::{Property, SchemaLocation, read_object};
-use super::{Description, Kind, ProviderError, ScriptPackage, edition, type_prefix};
+use super::{Description, Kind, ProviderError, ScriptPackage, type_prefix};
 
 /// Generates the pages. `schema` is the schema of the package's provider.
 ///
@@ -30,11 +28,10 @@ use super::{Description, Kind, ProviderError, ScriptPackage, edition, type_prefi
 pub fn generate(package: &ScriptPackage, schema: &ProviderSchema) -> Result<Vec<Page>, ProviderError> {
     let prefix = type_prefix(package)?;
     let mut schema = schema.clone();
-    let edition = edition::of_package(package);
     let mut sources = Sources::default();
 
-    let settings = read_properties("denobridge.json", &[("config", &package.config)], edition)?;
-    fields::list_dynamic_fields(&mut schema.provider.block.attributes, &settings, edition);
+    let settings = read_properties("denobridge.json", &[("config", &package.config)])?;
+    fields::list_dynamic_fields(&mut schema.provider.block.attributes, &settings);
 
     for script in &package.scripts {
         let description = &script.description;
@@ -44,7 +41,7 @@ pub fn generate(package: &ScriptPackage, schema: &ProviderSchema) -> Result<Vec<
             Kind::Ephemeral => &mut schema.ephemeral_resources,
             Kind::Action => &mut schema.actions,
             Kind::Function => {
-                functions::list_parameter_fields(&mut schema.functions, script, edition)?;
+                functions::list_parameter_fields(&mut schema.functions, script)?;
                 continue;
             }
         };
@@ -59,7 +56,7 @@ pub fn generate(package: &ScriptPackage, schema: &ProviderSchema) -> Result<Vec<
             ("state", &description.state),
             ("sensitiveState", &description.sensitive_state),
         ];
-        let properties = read_properties(&script.file, &schemas, edition)?;
+        let properties = read_properties(&script.file, &schemas)?;
 
         let short_name = type_name.strip_prefix(&format!("{prefix}_")).unwrap_or(&type_name);
         let props = description.props.as_ref().map_or(&Json::Null, |props| &props["examples"][0]);
@@ -77,13 +74,13 @@ pub fn generate(package: &ScriptPackage, schema: &ProviderSchema) -> Result<Vec<
             }
             _ => {}
         }
-        fields::list_dynamic_fields(attributes, &properties, edition);
+        fields::list_dynamic_fields(attributes, &properties);
 
         if let Some(list) = schema.list_resources.get_mut(type_name.as_str())
             && description.kind == Kind::Resource
         {
-            let criteria = read_properties(&script.file, &[("list", &description.list)], edition)?;
-            fields::list_dynamic_fields(&mut list.block.attributes, &criteria, edition);
+            let criteria = read_properties(&script.file, &[("list", &description.list)])?;
+            fields::list_dynamic_fields(&mut list.block.attributes, &criteria);
         }
     }
 
@@ -92,20 +89,12 @@ pub fn generate(package: &ScriptPackage, schema: &ProviderSchema) -> Result<Vec<
 }
 
 /// Reads the properties of several schemas, each given with the name of its field in the description.
-fn read_properties(
-    file: &str,
-    schemas: &[(&str, &Option<Json>)],
-    edition: Edition,
-) -> Result<Vec<Property>, ProviderError> {
+fn read_properties(file: &str, schemas: &[(&str, &Option<Json>)]) -> Result<Vec<Property>, ProviderError> {
     let mut properties = Vec::new();
     for (field, schema) in schemas {
         if let Some(schema) = schema {
             properties.extend(read_object(schema, &SchemaLocation::new(file, field))?);
         }
-    }
-
-    for property in &mut properties {
-        spelling::use_accepted_names(&mut property.shape, edition);
     }
     Ok(properties)
 }

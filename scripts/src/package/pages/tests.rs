@@ -53,16 +53,13 @@ async fn lists_fields_of_dynamic_values() {
 
 #[needs(deno)]
 #[tokio::test]
-async fn open_objects_show_declared_names_before_edition_3() {
+async fn open_objects_show_snake_case() {
     let mut pools = node_pools();
     pools["items"]["additionalProperties"] = json!({});
-    let mut props = json!({ "properties": { "nodePools": pools }, "examples": [{ "nodePools": [{ "maxNodes": 1 }] }] });
+    let props = json!({ "properties": { "nodePools": pools }, "examples": [{ "nodePools": [{ "maxNodes": 1 }] }] });
 
-    for (edition, name) in [(2, "maxNodes"), (3, "max_nodes")] {
-        props["x-edition"] = json!(edition);
-        let page = resource_page(json!({ "kind": "resource", "props": props })).await;
-        assert!(page.contains(&format!("{name} = 1")) && page.contains(&format!("- `{name}`")), "{page}");
-    }
+    let page = resource_page(json!({ "kind": "resource", "props": props })).await;
+    assert!(page.contains("max_nodes = 1") && page.contains("- `max_nodes`"), "{page}");
 }
 
 #[needs(deno)]

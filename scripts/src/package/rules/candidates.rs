@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use denobridge_core::cty::Value;
-use denobridge_sdk_gen::Edition;
 use serde_json::Value as Json;
 
 use super::cursor::SchemaCursor;
 use super::tree::ChildKey;
 use super::validators::Validators;
+use crate::package::edition::keeps_declared_names;
 use crate::package::names::snake_case;
 
 /// Keywords that allow fields which `properties` does not list, unless their value is `false`.
@@ -19,16 +19,20 @@ pub(in crate::package) const EXTRA_FIELD_KEYWORDS: [&str; 6] =
 /// Alternative schemas for one value, in the order in which a parser tries them.
 pub(super) struct Candidates<'s> {
     schemas: Vec<SchemaCursor<'s>>,
-    edition: Edition,
+    /// Whether an open object takes no aliases, as in a stored package from before edition 3.
+    keeps_declared_names: bool,
 }
 
 impl<'s> Candidates<'s> {
-    pub(super) fn root(schema: &'s Json, edition: Edition) -> Self {
-        Self { schemas: vec![SchemaCursor::from_documents([schema])], edition }
+    pub(super) fn root(schema: &'s Json) -> Self {
+        Self {
+            schemas: vec![SchemaCursor::from_documents([schema])],
+            keeps_declared_names: keeps_declared_names(schema),
+        }
     }
 
     fn with_schemas(&self, schemas: Vec<SchemaCursor<'s>>) -> Self {
-        Self { schemas, edition: self.edition }
+        Self { schemas, ..*self }
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -42,7 +46,7 @@ impl<'s> Candidates<'s> {
             return self.with_schemas(alternatives);
         }
 
-        let scores: Vec<_> = alternatives.iter().map(|schema| match_score(schema, value, self.edition)).collect();
+        let scores: Vec<_> = alternatives.iter().map(|schema| self.match_score(schema, value)).collect();
         let best = scores.iter().max();
         let tied = alternatives.into_iter().zip(&scores).filter(|(_, score)| Some(*score) == best);
         self.with_schemas(tied.map(|(schema, _)| schema).collect())
@@ -88,11 +92,10 @@ impl<'s> Candidates<'s> {
 
     /// Maps the snake-case spelling of each declared field to its name.
     ///
-    /// A key that is valid as written is no alias: it names another field, or it may be the key of a map. Before
-    /// edition 3, this includes the extra fields of an open object, which scripts already receive unchanged.
+    /// A key that is valid as written is no alias: it names another field, or it may be the key of a map.
     pub(super) fn aliases(&self) -> BTreeMap<String, &'s str> {
         let mut aliases = BTreeMap::new();
-        let takes_any_key = if self.edition >= Edition::V3 { is_map } else { allows_extra_fields };
+        let takes_any_key = if self.keeps_declared_names { allows_extra_fields } else { is_map };
         if self.schemas.iter().any(takes_any_key) {
             return aliases;
         }
@@ -115,6 +118,24 @@ impl<'s> Candidates<'s> {
         };
         self.schemas.iter().all(|schema| !keeps_field(schema, name) && !is_strict(schema))
     }
+
+    /// Scores how well `value` matches `schema` once its own fields have their declared names. Higher is better.
+    fn match_score(&self, schema: &SchemaCursor<'s>, value: &Value) -> [bool; 4] {
+        let Some(fields) = value.as_entries() else { return schema.match_score(value) };
+
+        let aliases = self.with_schemas(vec![schema.clone()]).aliases();
+        let renamed = Value::object(fields.iter().map(|(key, field)| match aliases.get(&**key) {
+            Some(name) => (Arc::from(*name), field.clone()),
+            None => (Arc::clone(key), field.clone()),
+        }));
+
+        // A required field may be nullable, so an explicit null counts as present.
+        let mut required = schema.keyword_items("required").filter_map(Json::as_str);
+        let has_required_fields = required.all(|name| renamed.attribute(name).is_some());
+
+        let [is_allowed, tags_match, _, types_match] = schema.match_score(&renamed);
+        [is_allowed, tags_match, has_required_fields, types_match]
+    }
 }
 
 fn allows_extra_fields(schema: &SchemaCursor<'_>) -> bool {
@@ -128,22 +149,4 @@ fn is_map(schema: &SchemaCursor<'_>) -> bool {
 
 fn keeps_field(schema: &SchemaCursor<'_>, name: &str) -> bool {
     schema.has_property(name) || allows_extra_fields(schema)
-}
-
-/// Scores how well `value` matches `schema` once its own fields have their declared names. Higher is better.
-fn match_score(schema: &SchemaCursor<'_>, value: &Value, edition: Edition) -> [bool; 4] {
-    let Some(fields) = value.as_entries() else { return schema.match_score(value) };
-
-    let aliases = Candidates { schemas: vec![schema.clone()], edition }.aliases();
-    let renamed = Value::object(fields.iter().map(|(key, field)| match aliases.get(&**key) {
-        Some(name) => (Arc::from(*name), field.clone()),
-        None => (Arc::clone(key), field.clone()),
-    }));
-
-    // A required field may be nullable, so an explicit null counts as present.
-    let mut required = schema.keyword_items("required").filter_map(Json::as_str);
-    let has_required_fields = required.all(|name| renamed.attribute(name).is_some());
-
-    let [is_allowed, tags_match, _, types_match] = schema.match_score(&renamed);
-    [is_allowed, tags_match, has_required_fields, types_match]
 }

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use denobridge_core::cty::Value;
-use denobridge_sdk_gen::Edition;
 use serde_json::Value as Json;
 
 use super::candidates::Candidates;
@@ -32,9 +31,9 @@ pub(in crate::package) enum DropCause {
 ///
 /// Zod strips undeclared fields without declaring so in its JSON Schema. An object with `properties` therefore only
 /// keeps other fields if its schema allows them explicitly.
-pub(in crate::package) fn find_dropped_fields(schema: &Json, input: &Value, edition: Edition) -> Vec<DroppedField> {
+pub(in crate::package) fn find_dropped_fields(schema: &Json, input: &Value) -> Vec<DroppedField> {
     let mut dropped = Vec::new();
-    collect(&Candidates::root(schema, edition), input, &[], &mut Validators::default(), &mut dropped);
+    collect(&Candidates::root(schema), input, &[], &mut Validators::default(), &mut dropped);
     dropped
 }
 

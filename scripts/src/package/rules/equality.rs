@@ -105,7 +105,6 @@ fn parse_timestamp(text: &str) -> Option<OffsetDateTime> {
 
 #[cfg(test)]
 mod tests {
-    use denobridge_sdk_gen::Edition;
     use serde_json::json;
 
     use super::super::{Comparator, FunctionCache, LifecycleRules};
@@ -121,7 +120,7 @@ mod tests {
 
         for group in serde_json::from_str::<Vec<Json>>(VECTORS).unwrap() {
             let props = json!({ "properties": { "value": group["schema"] } });
-            let rules = LifecycleRules::new(Some(&props), &[], Vec::new(), Edition::V3);
+            let rules = LifecycleRules::new(Some(&props), &[], Vec::new());
             let node = rules.root().nested_attribute("value");
 
             for (list, expected) in [("equal", true), ("different", false)] {

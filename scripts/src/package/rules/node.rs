@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use denobridge_core::cty::{Path, Value};
-use denobridge_sdk_gen::Edition;
 use serde_json::Value as Json;
 
 use super::cursor::SchemaCursor;
@@ -20,19 +19,13 @@ pub(in crate::package) struct LifecycleRules {
     props: Option<Json>,
     outputs: Vec<Json>,
     shape: Shape,
-    edition: Edition,
 }
 
 impl LifecycleRules {
     /// Creates the rules for a component. `properties` must have been read from the same schemas.
-    pub(crate) fn new(
-        props: Option<&Json>,
-        outputs: &[Option<&Json>],
-        properties: Vec<Property>,
-        edition: Edition,
-    ) -> Self {
+    pub(crate) fn new(props: Option<&Json>, outputs: &[Option<&Json>], properties: Vec<Property>) -> Self {
         let outputs = outputs.iter().filter_map(|schema| schema.cloned()).collect();
-        Self { props: props.cloned(), outputs, shape: Shape::Object(properties.into()), edition }
+        Self { props: props.cloned(), outputs, shape: Shape::Object(properties.into()) }
     }
 
     pub(crate) fn shape(&self) -> &Shape {
@@ -42,7 +35,7 @@ impl LifecycleRules {
     /// Gives the fields inside dynamic props their declared names.
     pub(crate) fn with_declared_names(&self, fields: Value) -> Value {
         match self.dynamic_props() {
-            Some(schema) => spelling::with_declared_names(schema, &fields, self.edition),
+            Some(schema) => spelling::with_declared_names(schema, &fields),
             None => fields,
         }
     }
@@ -54,7 +47,7 @@ impl LifecycleRules {
         // The prior value comes first, so that a change of spelling alone is no change.
         let prior = to_script(&self.shape, prior);
         let config = to_script(&self.shape, config);
-        spelling::with_spelling_of(schema, &self.shape, fields, &[&prior, &config], self.edition)
+        spelling::with_spelling_of(schema, &self.shape, fields, &[&prior, &config])
     }
 
     /// Returns the props schema, unless the component has no dynamic value.

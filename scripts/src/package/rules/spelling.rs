@@ -8,10 +8,10 @@ use std::sync::Arc;
 
 use denobridge_core::cty::{Type, Value, ValueKind};
 use denobridge_core::planning::same_value;
-use denobridge_sdk_gen::Edition;
 use serde_json::Value as Json;
 
 use super::candidates::Candidates;
+use super::cursor::SchemaCursor;
 use super::tree::{ChildKey, child_keys, map_children};
 use crate::package::schema::Shape;
 
@@ -25,21 +25,24 @@ pub(in crate::package) enum Spelling {
 /// Gives each field of `value` that `schema` declares its declared name.
 ///
 /// If an object sets a field in both spellings, both stay, so that validation can report them.
-pub(in crate::package) fn with_declared_names(schema: &Json, value: &Value, edition: Edition) -> Value {
-    respell(&Candidates::root(schema, edition), value, Spelling::Declared)
+pub(in crate::package) fn with_declared_names(schema: &Json, value: &Value) -> Value {
+    respell(&Candidates::root(schema), value, Spelling::Declared)
 }
 
 /// Spells the dynamic values in `fields` like the first of `models` that has the same content.
 ///
 /// A value that no model has is in snake case if a model uses snake case for the same attribute.
-pub(super) fn with_spelling_of(
-    schema: &Json,
-    shape: &Shape,
-    fields: &Value,
-    models: &[&Value],
-    edition: Edition,
-) -> Value {
-    restore_attributes(&Candidates::root(schema, edition), shape, fields, models)
+pub(super) fn with_spelling_of(schema: &Json, shape: &Shape, fields: &Value, models: &[&Value]) -> Value {
+    restore_attributes(&Candidates::root(schema), shape, fields, models)
+}
+
+/// Returns the names of the fields that `schema` declares at any depth inside the property at `path`.
+pub(in crate::package) fn field_names_at<'s>(schema: &'s Json, path: &[&str]) -> Vec<&'s str> {
+    let mut cursor = SchemaCursor::from_documents([schema]);
+    for &name in path {
+        cursor = cursor.select_branches(&[]).child(&ChildKey::Field(name.into()));
+    }
+    cursor.descendants().field_names().collect()
 }
 
 /// Renames the fields of the objects that `shape` describes unambiguously, which excludes unions and tuples.

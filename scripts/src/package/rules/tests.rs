@@ -4,7 +4,6 @@ use std::cell::Cell;
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::matching::{Candidates, Features};
-use denobridge_sdk_gen::Edition;
 use rand::prelude::*;
 use serde_json::{Value as Json, json};
 
@@ -43,7 +42,7 @@ fn sample_rules() -> LifecycleRules {
         "either": { "anyOf": [{ "type": "string", "x-equality": "json" }, { "type": "array", "x-replaces": true }] },
     });
     let array = json!({ "type": "array", "x-equality": "unordered", "items": { "properties": fields } });
-    LifecycleRules::new(Some(&json!({ "properties": { "rules": array } })), &[], Vec::new(), Edition::V1)
+    LifecycleRules::new(Some(&json!({ "properties": { "rules": array } })), &[], Vec::new())
 }
 
 /// The textbook search for an augmenting path, which tries every partner.
@@ -143,7 +142,7 @@ fn compiles_each_union_branch_once() {
     let items = values::from_json(&items.collect()).unwrap();
 
     COMPILATIONS.set(0);
-    let dropped = find_dropped_fields(&schema, &items, Edition::V3);
+    let dropped = find_dropped_fields(&schema, &items);
 
     assert_eq!(dropped.iter().map(|field| field.parent.concat()).collect::<Vec<_>>(), ["7"]);
     assert_eq!(COMPILATIONS.get(), 2);

@@ -33,18 +33,30 @@ pub(super) fn of_script(description: &Description) -> DeclaredObjects {
 
 /// Returns the objects in `properties`.
 pub(super) fn of_properties(properties: &[Property], role: AttributeRole) -> DeclaredObjects {
+    find_objects(properties, role, false)
+}
+
+fn find_objects(properties: &[Property], role: AttributeRole, is_in_dynamic: bool) -> DeclaredObjects {
     properties
         .iter()
-        .filter_map(|property| Some((Arc::clone(&property.script), of_property(property, role)?)))
+        .filter_map(|property| Some((Arc::clone(&property.script), of_property(property, role, is_in_dynamic)?)))
         .collect()
 }
 
-fn of_property(property: &Property, role: AttributeRole) -> Option<DeclaredObject> {
+fn of_property(property: &Property, role: AttributeRole, is_in_dynamic: bool) -> Option<DeclaredObject> {
     let shape = property.shape.declared();
     let fields = shape.properties()?;
 
-    let mut object = DeclaredObject { nested: of_properties(fields, role), ..DeclaredObject::default() };
-    if let Shape::Dynamic { .. } = property.shape {
+    let is_dynamic = matches!(property.shape, Shape::Dynamic { .. });
+    let is_in_dynamic = is_in_dynamic || is_dynamic;
+
+    let mut object = DeclaredObject {
+        nested: find_objects(fields, role, is_in_dynamic),
+        // Only a dynamic value can carry undeclared fields to the script.
+        is_open: is_in_dynamic && fields.iter().any(|field| field.metadata.has_open_parent),
+        ..DeclaredObject::default()
+    };
+    if is_dynamic {
         object.collections = collections(shape);
         object.attributes = fields.iter().map(|field| build_attribute(field, role)).collect();
     }

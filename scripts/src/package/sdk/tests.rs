@@ -42,7 +42,7 @@ fn type_ref(suffix: &str) -> Json {
 #[tokio::test]
 async fn element_types_follow_target() {
     let (string, any) = (json!({ "type": "string" }), json!({ "$ref": "pulumi.json#/Any" }));
-    let (roles, exact) = (json!({ "enum": ["read", "write"] }), type_ref("RolesItem"));
+    let (roles, exact) = (json!({ "enum": ["read", "write"] }), type_ref("RolesEnum"));
     let open = json!({ "oneOf": [string, exact] });
     let union = json!({ "oneOf": [string, { "type": "number" }] });
     let nullable = json!({ "type": ["string", "number", "null"] });
@@ -52,7 +52,7 @@ async fn element_types_follow_target() {
         (&roles, SdkTarget::Portable, false, &string, &string),
         (&roles, SdkTarget::Standard, false, &open, &string),
         (&roles, SdkTarget::Nodejs, false, &open, &open),
-        (&roles, SdkTarget::Portable, true, &exact, &exact),
+        (&roles, SdkTarget::Portable, true, &exact, &string),
         (&union, SdkTarget::Portable, false, &any, &any),
         (&union, SdkTarget::Standard, false, &union, &any),
         (&union, SdkTarget::Standard, true, &union, &union),
@@ -72,19 +72,8 @@ async fn nested_collections_are_typed() {
     let rules = array(&json!({ "properties": { "byZone": by_zone } }));
     let schema = pulumi_schema(json!({ "properties": { "rules": rules } }), SdkTarget::Nodejs).await;
     let by_zone = &schema["types"][format!("{USER_TOKEN}Rules")]["properties"]["byZone"];
-    let open = json!({ "oneOf": [{ "type": "number" }, type_ref("RulesByZoneItem")] });
+    let open = json!({ "oneOf": [{ "type": "number" }, type_ref("RulesByZoneEnum")] });
     assert_eq!(by_zone["additionalProperties"], array(&open));
-}
-
-#[tokio::test]
-async fn generated_type_names_avoid_conflicts() {
-    let roles = array(&json!({ "enum": ["a-b", "a_b", "*", "output", "2x"] }));
-    let props = json!({ "properties": { "roles": roles, "rolesItem": { "enum": ["x"] } } });
-    let types = &pulumi_schema(props, SdkTarget::Portable).await["types"];
-    assert_eq!(types[format!("{USER_TOKEN}RolesItem")]["enum"], json!([{ "value": "x" }]));
-    let members = types[format!("{USER_TOKEN}RolesItemValue")]["enum"].as_array().unwrap();
-    let names: Vec<_> = members.iter().map(|member| member["name"].as_str().unwrap()).collect();
-    assert_eq!(names, ["AB", "AB2", "Value", "ValueOutput", "Value2x"]);
 }
 
 #[test]
@@ -116,9 +105,8 @@ async fn only_typescript_uses_named_object_arguments() {
     }
 }
 
-/// The resource `User` of a package of edition 2, and the package's types.
-async fn exact_schema(props: Json, mut state: Json) -> (Json, Json) {
-    state["x-edition"] = 2.into();
+/// The resource `User`, and the package's types.
+async fn exact_schema(props: Json, state: Json) -> (Json, Json) {
     let description = json!({ "kind": "resource", "props": props, "state": state });
 
     let schema = script_schema(description, SdkTarget::Portable).await;
@@ -126,7 +114,7 @@ async fn exact_schema(props: Json, mut state: Json) -> (Json, Json) {
 }
 
 #[tokio::test]
-async fn second_edition_holds_declared_range() {
+async fn integers_hold_declared_range() {
     for (bounds, expected) in [
         (json!({}), "number"),
         (json!({ "minimum": 0 }), "number"),
@@ -148,7 +136,7 @@ async fn second_edition_holds_declared_range() {
 }
 
 #[tokio::test]
-async fn second_edition_keeps_outputs_optional() {
+async fn nullable_outputs_are_optional() {
     let string = json!({ "type": "string" });
     let props = json!({
         "properties": { "name": string, "plan": { "type": "string", "default": "free" }, "zone": string, "rack": string },
@@ -165,9 +153,9 @@ async fn second_edition_keeps_outputs_optional() {
     assert_eq!(types[format!("{USER_TOKEN}Owner")]["required"], json!(["login"]));
 }
 
-/// The resource `User` of a package of edition 3, and the package's types.
-async fn third_edition_schema(properties: Json, state: Json, target: SdkTarget) -> (Json, Json) {
-    let props = json!({ "properties": properties, "x-edition": 3 });
+/// Like [`exact_schema`], from the properties of both schemas.
+async fn user_schema(properties: Json, state: Json, target: SdkTarget) -> (Json, Json) {
+    let props = json!({ "properties": properties });
     let description = json!({ "kind": "resource", "props": props, "state": { "properties": state } });
 
     let schema = script_schema(description, target).await;
@@ -182,8 +170,8 @@ fn pools() -> Json {
 }
 
 #[tokio::test]
-async fn third_edition_types_dynamic_collections() {
-    let (user, types) = third_edition_schema(json!({ "pools": pools() }), json!({}), SdkTarget::Portable).await;
+async fn types_dynamic_collections() {
+    let (user, types) = user_schema(json!({ "pools": pools() }), json!({}), SdkTarget::Portable).await;
     assert_eq!(user["inputProperties"]["pools"], array(&type_ref("Pools")));
     assert_eq!(user["properties"]["pools"], array(&type_ref("Pools")));
 
@@ -197,12 +185,12 @@ async fn third_edition_types_dynamic_collections() {
 }
 
 #[tokio::test]
-async fn third_edition_types_nested_collections() {
+async fn types_nested_collections() {
     let map = |values: &Json| json!({ "type": "object", "additionalProperties": values });
     let zones = map(&array(&json!({ "properties": { "pools": pools() } })));
     let state = json!({ "layout": { "properties": { "zones": zones } } });
 
-    let (_, types) = third_edition_schema(json!({}), state, SdkTarget::Portable).await;
+    let (_, types) = user_schema(json!({}), state, SdkTarget::Portable).await;
     let type_named = |name: &str| &types[format!("{USER_TOKEN}{name}")];
     assert_eq!(type_named("Layout")["properties"]["zones"], map(&array(&type_ref("LayoutZones"))));
     assert_eq!(type_named("LayoutZones")["properties"]["pools"], array(&type_ref("LayoutZonesPools")));
@@ -216,20 +204,36 @@ async fn ambiguous_objects_stay_untyped() {
     let similar_names = array(&json!({ "properties": { "userName": {}, "username": {} } }));
 
     for (prop, state) in [(pools(), json!({ "pools": other_fields })), (similar_names, json!({}))] {
-        let (user, _) = third_edition_schema(json!({ "pools": prop }), state, SdkTarget::Portable).await;
+        let (user, _) = user_schema(json!({ "pools": prop }), state, SdkTarget::Portable).await;
         assert_eq!(user["inputProperties"]["pools"], array(&untyped), "{prop}");
     }
 }
 
 #[tokio::test]
-async fn earlier_editions_keep_untyped_collections() {
-    let (user, _) = exact_schema(json!({ "properties": { "pools": pools() } }), json!({})).await;
+async fn earlier_stored_package_keeps_untyped_collections() {
+    let (user, _) = exact_schema(json!({ "properties": { "pools": pools() }, "x-edition": 1 }), json!({})).await;
 
     assert_eq!(user["inputProperties"]["pools"]["items"]["type"], "object");
 }
 
 #[tokio::test]
-async fn third_edition_opens_element_enums() {
+async fn open_objects_in_dynamic_values_are_maps() {
+    let untyped = json!({ "type": "object", "additionalProperties": { "$ref": "pulumi.json#/Any" } });
+    let open = json!({ "properties": { "maxSize": { "type": "number" }, "labels": {} }, "additionalProperties": {} });
+    let holders = array(&json!({ "properties": { "options": open } }));
+
+    let props = json!({ "pools": array(&open), "holders": holders, "options": open });
+    let (user, types) = user_schema(props, json!({}), SdkTarget::Portable).await;
+
+    assert_eq!(user["inputProperties"]["pools"], array(&untyped));
+    assert_eq!(types[format!("{USER_TOKEN}Holders")]["properties"]["options"], untyped);
+
+    // A nested attribute has no place for extra keys.
+    assert_eq!(user["inputProperties"]["options"], type_ref("Options"));
+}
+
+#[tokio::test]
+async fn opens_element_enums() {
     let string = json!({ "type": "string" });
     let exact = type_ref("RolesEnum");
     let open = json!({ "oneOf": [string, exact] });
@@ -240,7 +244,7 @@ async fn third_edition_opens_element_enums() {
         (["read", "READ"], false, &string, &string),
     ] {
         let roles = json!({ "type": "array", "items": { "enum": values }, EXACT_TYPES: is_exact });
-        let (user, _) = third_edition_schema(json!({ "roles": roles }), json!({}), SdkTarget::Nodejs).await;
+        let (user, _) = user_schema(json!({ "roles": roles }), json!({}), SdkTarget::Nodejs).await;
 
         let actual = (&user["inputProperties"]["roles"]["items"], &user["properties"]["roles"]["items"]);
         assert_eq!(actual, (input, output), "{values:?} exact={is_exact}");
@@ -248,16 +252,15 @@ async fn third_edition_opens_element_enums() {
 }
 
 #[tokio::test]
-async fn third_edition_documents_imports() {
+async fn documents_imports() {
     let section = "\n\n## Import\n\n```sh\npulumi import infra:index:User example '{team}/{id}'\n```";
 
-    for (edition, component, has_section) in [
-        (3, json!({ "importId": "{team}/{id}" }), true),
-        (3, json!({ "importId": "{team}/{id}", "missingMethods": ["read"] }), false),
-        (3, json!({}), false),
-        (2, json!({ "importId": "{team}/{id}" }), false),
+    for (component, has_section) in [
+        (json!({ "importId": "{team}/{id}" }), true),
+        (json!({ "importId": "{team}/{id}", "missingMethods": ["read"] }), false),
+        (json!({}), false),
     ] {
-        let props = json!({ "properties": {}, "x-edition": edition, "x-component": component });
+        let props = json!({ "properties": {}, "x-component": component });
         let schema = pulumi_schema(props, SdkTarget::Portable).await;
 
         let description = schema["resources"][USER_TOKEN]["description"].as_str().unwrap_or_default();

@@ -3,14 +3,13 @@
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::Action;
 use denobridge_framework::host::{Host, HostOptions};
-use denobridge_sdk_gen::Edition;
 use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::keywords::{NESTING_CASES, object, resource_fixture};
 use super::{PackageFixture, build_provider, package, script, state_json, value};
 use crate::client::values::to_json;
-use crate::package::edition;
+use crate::package::edition::Edition;
 use crate::package::rules::with_declared_names;
 
 fn array(items: Json) -> Json {
@@ -34,17 +33,18 @@ fn declared_pools() -> Json {
     json!({ "pools": [{ "maxNodes": 1, "labels": { "max_nodes": "a" } }] })
 }
 
-pub(super) async fn edition_fixture(description: Json, edition: Edition) -> PackageFixture {
+/// Loads a package that its user cannot edit.
+async fn stored_fixture(description: Json, edition: Edition) -> PackageFixture {
     let dir = tempfile::tempdir().unwrap();
     let mut package = PackageFixture::package(&dir, &PackageFixture::requested_permissions(&dir), description);
-    edition::store(&mut package, edition);
+    edition.apply(&mut package, true).unwrap();
     PackageFixture::with_package(dir, &package, &json!({ "permissions": { "all": true } })).await
 }
 
 /// Validates the prop `value` of a resource, and returns the diagnostics as text.
-async fn validate(schema: Json, given: Json, edition: Edition) -> String {
+async fn validate(schema: Json, given: Json) -> String {
     let description = json!({ "kind": "resource", "props": object(json!({ "value": schema })) });
-    let fixture = edition_fixture(description, edition).await;
+    let fixture = PackageFixture::new(description).await;
     let config = fixture.config(&json!({ "value": given }));
     fixture.render_diagnostics(&fixture.resource().validate(&config).await.report.diagnostics)
 }
@@ -69,9 +69,7 @@ fn renames_only_declared_fields() {
         (camel.clone(), json!({ "a_b": null, "aB": "x" }), json!({ "aB": "x" })),
     ];
     for (schema, given, expected) in cases {
-        for edition in [Edition::V1, Edition::V3] {
-            assert_eq!(to_json(&with_declared_names(&schema, &value(&given), edition)), expected, "{schema}");
-        }
+        assert_eq!(to_json(&with_declared_names(&schema, &value(&given))), expected, "{schema}");
     }
 }
 
@@ -109,13 +107,15 @@ async fn import_matches_either_spelling() {
 
     let imported = fixture.resource().import("x").await.expect_some();
     let imported = fixture.refresh_ok(&imported).await;
-    assert_eq!(state_json(&imported)["value"], declared_pools());
-    assert_eq!(fixture.planned_action(&json!({ "value": snake_case_pools() }), &imported).await, Action::NoOp);
+    assert_eq!(state_json(&imported)["value"], snake_case_pools());
+    for pools in [snake_case_pools(), declared_pools()] {
+        assert_eq!(fixture.planned_action(&json!({ "value": pools }), &imported).await, Action::NoOp);
+    }
 }
 
 #[needs(deno)]
 #[tokio::test]
-async fn outputs_and_imports_use_snake_case_in_edition_3() {
+async fn outputs_and_imports_use_snake_case_unless_stored_earlier() {
     let mut stable = pools();
     stable["x-stable"] = json!(true);
     let props = object(json!({ "note": { "type": "string" }, "value": pools() }));
@@ -123,8 +123,8 @@ async fn outputs_and_imports_use_snake_case_in_edition_3() {
     let description = json!({ "kind": "resource", "props": props, "state": state });
     let outputs = json!({ "active": declared_pools(), "either": declared_pools() });
 
-    for (edition, expected) in [(Edition::V2, declared_pools()), (Edition::V3, snake_case_pools())] {
-        let fixture = edition_fixture(description.clone(), edition).await;
+    for (edition, expected) in [(Edition::Earlier(2), declared_pools()), (Edition::Current, snake_case_pools())] {
+        let fixture = stored_fixture(description.clone(), edition).await;
         fixture.set_remote_object(&json!({ "value": declared_pools() }), &outputs);
 
         let config = json!({ "value": declared_pools() });
@@ -153,8 +153,8 @@ async fn outputs_and_imports_use_snake_case_in_edition_3() {
 
 #[needs(deno)]
 #[tokio::test]
-async fn data_source_result_uses_snake_case_in_edition_3() {
-    let fixture = edition_fixture(json!({ "kind": "datasource", "state": pools() }), Edition::V3).await;
+async fn data_source_result_uses_snake_case() {
+    let fixture = PackageFixture::new(json!({ "kind": "datasource", "state": pools() })).await;
     fixture.set_responses(&json!({ "read": { "result": { "result": declared_pools() } } }));
 
     let source = fixture.host.data_source("infra_bucket", "b").unwrap();
@@ -256,8 +256,7 @@ async fn write_only_props_use_declared_names() {
 async fn function_arguments_are_checked_in_either_spelling() {
     let function = json!({ "parameters": [{ "name": "pool", "schema": pool() }], "returns": {} });
     let description = json!({ "kind": "function", "functions": { "size": function } });
-    let mut package = package(vec![script("size.ts", "/p/size.ts", &[], description)]);
-    edition::store(&mut package, Edition::V3);
+    let package = package(vec![script("size.ts", "/p/size.ts", &[], description)]);
 
     let host = Host::start(build_provider(&package).unwrap(), HostOptions::default()).await.unwrap();
     let size = host.function("size").unwrap();
@@ -268,23 +267,22 @@ async fn function_arguments_are_checked_in_either_spelling() {
 
 #[needs(deno)]
 #[tokio::test]
-async fn undeclared_field_fails_in_edition_3() {
+async fn undeclared_field_fails() {
     let given = json!([{ "max_node": 1, "unset": null, "labels": { "any": 1 } }]);
     let message = "at [value[0]]: Undeclared field\n`value[0]` has the field `max_node`, which its schema does not \
                    declare. The script may ignore it.\n\nhint: did you mean `max_nodes`?";
 
-    assert_eq!(validate(array(pool()), given.clone(), Edition::V2).await, format!("warning {message}"));
-    assert_eq!(validate(array(pool()), given, Edition::V3).await, format!("error {message}"));
+    assert_eq!(validate(array(pool()), given).await, format!("error {message}"));
 }
 
 #[needs(deno)]
 #[tokio::test]
 async fn reports_names_as_configured() {
-    let invalid = validate(array(pool()), json!([{ "max_nodes": 10 }]), Edition::V1).await;
+    let invalid = validate(array(pool()), json!([{ "max_nodes": 10 }])).await;
     assert!(invalid.contains(r#"`value[0]["max_nodes"]` must be at most 9."#), "{invalid}");
 
     let secret = json!({ "type": "array", "items": pool(), "x-sensitive": true });
-    let redacted = validate(secret, json!([{ "hunter2": 1 }]), Edition::V1).await;
+    let redacted = validate(secret, json!([{ "hunter2": 1 }])).await;
     assert!(redacted.contains("use one of `labels`, `max_nodes`") && !redacted.contains("hunter2"), "{redacted}");
 }
 
@@ -293,42 +291,38 @@ async fn reports_names_as_configured() {
 async fn open_objects_keep_undeclared_fields() {
     let mut open = pool();
     open["additionalProperties"] = json!({});
-    assert_eq!(validate(array(open), json!([{ "other": 1 }]), Edition::V3).await, "");
+    assert_eq!(validate(array(open), json!([{ "other": 1 }])).await, "");
 }
 
 #[needs(deno)]
 #[tokio::test]
-async fn open_objects_have_no_aliases_before_edition_3() {
+async fn open_objects_have_aliases_unless_stored_earlier() {
     let mut open = pool();
     open["additionalProperties"] = json!({});
-    let description = json!({ "kind": "resource", "props": object(json!({ "value": array(open.clone()) })) });
+    let description = json!({ "kind": "resource", "props": object(json!({ "value": array(open) })) });
 
     let snake_case = json!([{ "max_nodes": 1 }]);
     let both = json!([{ "max_nodes": 1, "maxNodes": 2 }]);
     for (edition, given, expected) in [
-        (Edition::V1, &snake_case, &snake_case),
-        (Edition::V2, &both, &both),
-        (Edition::V3, &snake_case, &json!([{ "maxNodes": 1 }])),
+        (Edition::Unset, &snake_case, &snake_case),
+        (Edition::Earlier(2), &both, &both),
+        (Edition::Current, &snake_case, &json!([{ "maxNodes": 1 }])),
     ] {
-        assert_eq!(validate(array(open.clone()), given.clone(), edition).await, "");
+        let fixture = stored_fixture(description.clone(), edition).await;
+        let (_, diagnostics) = fixture.apply(&fixture.config(&json!({ "value": given })), None).await;
 
-        let fixture = edition_fixture(description.clone(), edition).await;
-        fixture.apply_ok(&json!({ "value": given }), None).await;
+        assert!(diagnostics.is_empty(), "{diagnostics:#?}");
         assert_eq!(fixture.last_params("create")["props"]["value"], *expected);
     }
 }
 
 #[needs(deno)]
 #[tokio::test]
-async fn both_spellings_fail_in_edition_3() {
+async fn both_spellings_fail() {
     let both = json!([{ "max_nodes": 1, "maxNodes": 2 }]);
-    for (edition, severity) in [(Edition::V2, "warning"), (Edition::V3, "error")] {
-        let report = validate(array(pool()), both.clone(), edition).await;
-        assert!(report.starts_with(severity) && report.contains("sets both `max_nodes` and `maxNodes`"), "{report}");
-    }
 
-    // The script's parser then strips the alias.
-    assert_eq!(to_json(&with_declared_names(&array(pool()), &value(&both), Edition::V2)), both);
+    let report = validate(array(pool()), both).await;
+    assert!(report.starts_with("error") && report.contains("sets both `max_nodes` and `maxNodes`"), "{report}");
 }
 
 #[needs(deno)]
@@ -338,8 +332,8 @@ async fn first_valid_branch_decides_what_is_stripped() {
     let sized = object(json!({ "name": { "type": "string" }, "maxSize": { "type": "number" } }));
     let union = json!({ "anyOf": [short, sized] });
 
-    assert_eq!(validate(union.clone(), json!({ "name": "long", "max_size": 1 }), Edition::V3).await, "");
+    assert_eq!(validate(union.clone(), json!({ "name": "long", "max_size": 1 })).await, "");
 
-    let stripped = validate(union, json!({ "name": "a", "max_size": 1 }), Edition::V3).await;
+    let stripped = validate(union, json!({ "name": "a", "max_size": 1 })).await;
     assert!(stripped.contains("Undeclared field"), "{stripped}");
 }

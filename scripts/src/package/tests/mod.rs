@@ -6,6 +6,7 @@ mod configuration;
 mod contents;
 mod defaults;
 mod deprecations;
+mod editions;
 mod field_names;
 mod incomplete_reads;
 mod keyword_table;

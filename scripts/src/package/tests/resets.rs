@@ -4,13 +4,11 @@ use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::Action;
-use denobridge_sdk_gen::Edition;
 use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
-use super::field_names::edition_fixture;
 use super::keywords::{NESTING_CASES, object, resource_fixture};
-use super::{build_provider, package, script, state_json};
+use super::{PackageFixture, build_provider, package, script, state_json};
 use crate::package::component::{AttributeLayout, ComponentName, ComponentSchemas};
 
 fn bits() -> Json {
@@ -123,23 +121,21 @@ async fn warns_about_removed_prop_without_reset() {
     let computed = json!({ "type": "integer", "x-computed": true });
 
     for (nest_schema, nest) in &NESTING_CASES[..3] {
-        for edition in [Edition::V1, Edition::V3] {
-            let value = nest_schema(object(json!({ "name": { "type": "string" }, "bits": computed })));
-            let description = json!({ "kind": "resource", "props": object(json!({ "value": value })) });
-            let fixture = edition_fixture(description, edition).await;
-            let configured = json!({ "value": nest(json!({ "name": "a", "bits": 1 })) });
-            let omitted = json!({ "value": nest(json!({ "name": "a" })) });
-            fixture.set_remote_object(&configured, &json!({}));
+        let value = nest_schema(object(json!({ "name": { "type": "string" }, "bits": computed })));
+        let description = json!({ "kind": "resource", "props": object(json!({ "value": value })) });
+        let fixture = PackageFixture::new(description).await;
+        let configured = json!({ "value": nest(json!({ "name": "a", "bits": 1 })) });
+        let omitted = json!({ "value": nest(json!({ "name": "a" })) });
+        fixture.set_remote_object(&configured, &json!({}));
 
-            for (before, after, expected) in
-                [(&configured, &omitted, 1), (&configured, &configured, 0), (&omitted, &omitted, 0)]
-            {
-                let state = fixture.apply_ok(before, None).await;
-                let (_, diagnostics) = fixture.plan(&fixture.config(after), Some(&state)).await;
+        for (before, after, expected) in
+            [(&configured, &omitted, 1), (&configured, &configured, 0), (&omitted, &omitted, 0)]
+        {
+            let state = fixture.apply_ok(before, None).await;
+            let (_, diagnostics) = fixture.plan(&fixture.config(after), Some(&state)).await;
 
-                assert_eq!(diagnostics.len(), expected, "{value}: {diagnostics:#?}");
-                assert!(diagnostics.iter().all(|warning| warning.detail.contains(".bits` was removed")));
-            }
+            assert_eq!(diagnostics.len(), expected, "{value}: {diagnostics:#?}");
+            assert!(diagnostics.iter().all(|warning| warning.detail.contains(".bits` was removed")));
         }
     }
 }
@@ -156,7 +152,7 @@ async fn warns_only_about_skipped_reset() {
     ] {
         let mut props = object(json!({ "bits": bits() }));
         props["x-component"] = json!({ "missingMethods": missing_methods });
-        let fixture = edition_fixture(json!({ "kind": "resource", "props": props }), Edition::V3).await;
+        let fixture = PackageFixture::new(json!({ "kind": "resource", "props": props })).await;
         fixture.set_responses(&json!({
             "create": { "result": { "id": "x" } },
             "modifyPlan": { "result": { "requiresReplacement": replaces } },
@@ -181,25 +177,14 @@ fn description_explains_removal() {
     let description = serde_json::from_value(json!({ "kind": "resource" })).unwrap();
     let name = &ComponentName::new("bucket.ts", &description, "infra").unwrap();
 
-    for (edition, expected) in [
-        (Edition::V2, ["resets it to `2048`.", "resets it.", ""]),
-        (Edition::V3, ["resets it to `2048`.", "resets it.", "does not reset it."]),
-    ] {
-        let schemas = ComponentSchemas {
-            file: "bucket.ts",
-            edition,
-            name,
-            props,
-            write_only: None,
-            state: None,
-            sensitive_state: None,
-        };
-        let attributes = AttributeLayout::from_schemas(&schemas).unwrap().attributes();
+    let expected = ["resets it to `2048`.", "resets it.", "does not reset it."];
+    let schemas =
+        ComponentSchemas { file: "bucket.ts", name, props, write_only: None, state: None, sensitive_state: None };
+    let attributes = AttributeLayout::from_schemas(&schemas).unwrap().attributes();
 
-        for (attribute, expected) in attributes.iter().zip(expected) {
-            let effect = attribute.description.text.rsplit("configuration ").next();
-            assert_eq!(effect, Some(expected), "{}", attribute.name);
-        }
+    for (attribute, expected) in attributes.iter().zip(expected) {
+        let effect = attribute.description.text.rsplit("configuration ").next();
+        assert_eq!(effect, Some(expected), "{}", attribute.name);
     }
 }
 

@@ -8,7 +8,6 @@ use std::collections::HashMap;
 use std::process::Stdio;
 
 use denobridge_framework::host::Report;
-use denobridge_sdk_gen::Edition;
 use denobridge_test_macros::needs;
 use denobridge_test_support::project_root;
 use serde::Deserialize;
@@ -19,7 +18,6 @@ use super::{
     state_json, value,
 };
 use crate::client::values::to_json;
-use crate::package::edition;
 use crate::package::process_mode::ProcessMode;
 
 /// The string that stands for an unknown value in a configuration.
@@ -177,7 +175,6 @@ async fn rest_resources_keep_their_promises() {
 
     let mut package = package(scripts.collect());
     package.config_file = Some(library.join("deno.json").to_str().unwrap().to_owned());
-    edition::store(&mut package, Edition::V3);
     ProcessMode::Shared.store(&mut package);
 
     let host = Host::start(build_provider(&package).unwrap(), HostOptions::default()).await.unwrap();

@@ -4,7 +4,6 @@ use denobridge_core::Diagnostic;
 use denobridge_core::cty::{Path, PathStep, Value};
 use denobridge_core::hinted::Hinted;
 use denobridge_core::suggest::similar;
-use denobridge_sdk_gen::Edition;
 
 use super::describe_subject;
 use crate::client::truncate_path;
@@ -30,20 +29,13 @@ impl DroppedField {
     }
 
     /// Converts the problem to a diagnostic. `parent` is the attribute path of the enclosing object.
-    pub(super) fn to_diagnostic(&self, parent: &Path, sensitive: bool, edition: Edition) -> Diagnostic {
+    pub(super) fn to_diagnostic(&self, parent: &Path, sensitive: bool) -> Diagnostic {
         let summary = match self.cause {
             DropCause::SetTwice(_) => "Duplicate field",
             DropCause::Undeclared(_) => "Undeclared field",
         };
         let detail = self.describe(&describe_subject(parent), sensitive).spaced();
-
-        // Earlier editions accepted these fields, so they only warn.
-        let diagnostic = if edition >= Edition::V3 {
-            Diagnostic::error(summary, detail)
-        } else {
-            Diagnostic::warning(summary, detail)
-        };
-        diagnostic.at(truncate_path(parent))
+        Diagnostic::error(summary, detail).at(truncate_path(parent))
     }
 }
 

@@ -13,7 +13,6 @@ use std::collections::HashSet;
 use denobridge_core::cty::{Path, Value};
 use denobridge_core::matching::PathSet;
 use denobridge_core::{Diagnostic, Diagnostics};
-use denobridge_sdk_gen::Edition;
 use jsonschema::error::ValidationErrorKind;
 use jsonschema::{ValidationError, Validator};
 use serde_json::{Value as Json, json};
@@ -99,16 +98,16 @@ impl ObjectValidator {
     }
 
     /// Reports the fields inside dynamic values that would not reach the script. `input` was converted from `config`.
-    pub(super) fn check_field_names(&self, input: &Value, config: &Value, edition: Edition) -> Diagnostics {
+    pub(super) fn check_field_names(&self, input: &Value, config: &Value) -> Diagnostics {
         let mut diagnostics = Diagnostics::new();
         if !self.properties.iter().any(|property| property.shape.contains_dynamic()) {
             return diagnostics;
         }
 
-        for field in find_dropped_fields(&self.schema, input, edition) {
+        for field in find_dropped_fields(&self.schema, input) {
             let parent = resolve_path(&self.properties, &field.parent);
             let path = field_names::spell_as_configured(&parent.path, config);
-            diagnostics.push(field.to_diagnostic(&path, parent.sensitive, edition));
+            diagnostics.push(field.to_diagnostic(&path, parent.sensitive));
         }
         diagnostics
     }

@@ -71,26 +71,6 @@ pub(super) fn name_members(entry: &mut Value, ty: &NamedType, language: SdkLangu
     }
 }
 
-/// Describes the first member of an enum whose name depends on its position, such as `Value2 for ">="`.
-pub(super) fn find_positional_member(entry: &Value) -> Option<String> {
-    let digits = |text: &str| text.replace(|character: char| !character.is_ascii_digit(), "");
-
-    for member in entry[MEMBERS_KEY].as_array()? {
-        let Some(name) = member["name"].as_str() else { continue };
-        let value = &member["value"];
-
-        // A position is a number that the value lacks. A value without words has nothing else to be named after.
-        let text = member_names::to_text(value);
-        let has_words = text.contains(|character: char| character.is_ascii_alphanumeric());
-        let has_position = !has_words || digits(name) != digits(&text);
-
-        if has_position && name != member_names::of_value(value) {
-            return Some(format!("{name} for {value}"));
-        }
-    }
-    None
-}
-
 /// Returns `true` if the Java generator derives a valid identifier from `name`.
 ///
 /// The generator drops hyphens after it has checked the first character, so `-1` becomes `1`.

@@ -24,7 +24,7 @@ use denobridge_core::hinted::Hinted;
 
 use self::document::{Document, Replacement, Section};
 use self::inventory::Inventory;
-use super::{ALL_LANGUAGES, SdkLanguage, go_package_override, last_segment};
+use super::{ALL_LANGUAGES, SdkLanguage, go_package_override};
 
 /// A package schema for one language.
 #[derive(Debug)]
@@ -45,18 +45,13 @@ pub struct AdaptedSchema {
 /// `json` is not a JSON object.
 pub fn adapt_schema(json: String, language: SdkLanguage) -> serde_json::Result<AdaptedSchema> {
     if language == SdkLanguage::All {
-        let mut warnings = Vec::from_iter(shared_schema_warning(&json)?);
-        warnings.extend(positional_names_warning(&mut Document::parse(&json)?)?);
+        let warnings = Vec::from_iter(shared_schema_warning(&json)?);
         return Ok(AdaptedSchema { json, warnings, go_import_path: None });
     }
 
     let mut document = Document::parse(&json)?;
-    let mut warnings = repair(&mut document, language)?;
+    let warnings = repair(&mut document, language)?;
 
-    // YAML programs use the values of an enum, not the names of its members.
-    if language != SdkLanguage::Yaml {
-        warnings.extend(positional_names_warning(&mut document)?);
-    }
     if !language.has_32_bit_integers() {
         document.edit_matching(properties::WIDE_INTEGER_KEY, properties::restore_integers)?;
     }
@@ -165,27 +160,6 @@ fn java_parameter_warning(base64: &str) -> Option<String> {
         .or_hint("publish the scripts as a plugin with `denobridge build --pulumi`, and add that plugin instead")
         .to_string(),
     )
-}
-
-/// Returns a warning if a change to an enum could give the name of a member to another value.
-fn positional_names_warning(document: &mut Document<'_>) -> serde_json::Result<Option<String>> {
-    let mut lines = String::new();
-    document.edit_matching(enums::MEMBERS_KEY, |token, entry| {
-        if let Some(member) = enums::find_positional_member(entry) {
-            lines.push_str(&format!("\n  {}: {member}", last_segment(token)));
-        }
-    })?;
-
-    if lines.is_empty() {
-        return Ok(None);
-    }
-
-    let message = format!(
-        "these enums have members that are named by position, so inserting or reordering values changes the value that \
-         a program sends:{lines}"
-    );
-    let hint = "the package's author can select edition 3, which names each member after its value";
-    Ok(Some(Hinted::new(message).or_hint(hint).to_string()))
 }
 
 fn shared_schema_warning(json: &str) -> serde_json::Result<Option<String>> {

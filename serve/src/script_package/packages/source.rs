@@ -53,15 +53,18 @@ impl ScriptPackages {
             return Err(Hinted::new(message).or_hint("rename or link the provider to terraform-provider-NAME"));
         }
 
+        // By default, embed local scripts if the SDK runs in other projects, where the path would point elsewhere.
+        let should_embed = is_local(specifier) && embed.unwrap_or_else(|| self.is_for_other_projects(specifier));
+
+        // `pulumi install` embeds the scripts again, also for the user of a component, who cannot edit them.
+        let options = LoadOptions { is_stored: should_embed && self.is_listed(specifier), ..options.clone() };
         let PinnedPackage { opened: loaded, pin, .. } =
-            self.load_package(call, specifier, options, None).await.map_err(|error| error.to_string())?;
+            self.load_package(call, specifier, &options, None).await.map_err(|error| error.to_string())?;
         let location = location::stored_location(specifier, &self.environment);
         if let Some(warning) = location::portability_warning(specifier, &location) {
             call.log(LogLevel::Warn, LOG_MODULE, &warning);
         }
 
-        // By default, embed local scripts if the SDK runs in other projects, where the path would point elsewhere.
-        let should_embed = is_local(specifier) && embed.unwrap_or_else(|| self.is_for_other_projects(specifier));
         if !should_embed {
             return Ok(NewPackage { loaded, location, pin, embedded: None });
         }
@@ -73,6 +76,11 @@ impl ScriptPackages {
         let notice = Hinted::new(message).or_hint("regenerate the SDK after you edit them");
         call.log(LogLevel::Info, LOG_MODULE, &notice.to_string());
         Ok(package)
+    }
+
+    /// Returns `true` if the project has already added the package at `specifier`.
+    fn is_listed(&self, specifier: &str) -> bool {
+        ProjectFile::find(&self.environment.resolve("")).is_some_and(|project| project.has_package_parameter(specifier))
     }
 
     /// Returns `true` if the SDK belongs to a component or a library. Such an SDK runs in other projects, where a
@@ -112,7 +120,8 @@ async fn load_repository(call: &Call, specifier: &str, options: &LoadOptions) ->
     // The checkout is temporary, so do not cache its schemas.
     let collector_options = CollectorOptions::from_environment().map_err(|error| error.to_string())?;
     let collector = Collector::new(CollectorOptions { cache: None, ..collector_options });
-    let loaded = folder::open(call, &path, options, &collector).await.map_err(|error| error.to_string())?;
+    let options = LoadOptions { is_stored: true, ..options.clone() };
+    let loaded = folder::open(call, &path, &options, &collector).await.map_err(|error| error.to_string())?;
 
     // Only a commit hash pins the scripts, because branches and tags can move.
     let is_pinned = source

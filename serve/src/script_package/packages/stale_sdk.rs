@@ -40,8 +40,10 @@ pub(super) fn warnings(
         warnings.push(Hinted::new(message).or_hint(hint).to_string());
     }
 
-    // Regenerating the SDK is the wrong advice while scripts are broken or missing.
+    // Regenerating the SDK is the wrong advice while scripts are broken or missing, or if they cannot have changed.
+    let is_pinned = metadata.embedded().is_some() || metadata.pin.is_some();
     if warnings.is_empty()
+        && !is_pinned
         && let Some(message) = describe_changes(metadata, current_api, summaries)
     {
         warnings.push(Hinted::new(message).or_hint(format!("regenerate the SDK: {command}")).to_string());

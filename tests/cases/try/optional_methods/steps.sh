@@ -2,7 +2,7 @@
 # `try` and `check` with resources that lack methods.
 # needs: deno
 mkdir pkg objects
-echo '{ "name": "demo", "edition": 2, "permissions": { "*": ["read=objects", "write=objects"] } }' > pkg/denobridge.json
+echo '{ "name": "demo", "permissions": { "*": ["read=objects", "write=objects"] } }' > pkg/denobridge.json
 
 create='create({ name, text }) { Deno.writeTextFileSync("objects/" + name, text, { createNew: name.includes("-") }); return { id: name }; },'
 read='read(id) { try { return { props: { name: id, text: Deno.readTextFileSync("objects/" + id) } }; } catch { return { exists: false }; } },'

@@ -1,11 +1,10 @@
 name: editions
 runtime: yaml
 resources:
-  volume:
-    type: disks:Volume
-    properties: { name: data }
-  encrypted:
-    type: disks:Volume
-    properties: { name: secrets, passphrase: correct horse }
+  pool:
+    type: pools:Pool
+    properties:
+      nodes: [{ maxSize: 50, extra_key: true }]
 outputs:
-  sizeBytes: ${volume.sizeBytes}
+  received: ${pool.received}
+  active: ${pool.active}

@@ -1,63 +1,52 @@
 # shellcheck shell=bash
-# Edition 2 has exact types. Edition 1 warns if the SDK of the project's language cannot hold an output.
-# needs: deno, pulumi
-cp "$SCRIPTS/rpc.ts" disks/_rpc.ts
+# A package that edition 3 could change is refused until it takes the upgrade step. Any other package needs no edition.
+# needs: deno, terraform, pulumi
+# shellcheck source=tests/support/installed.sh
+. "$SUPPORT/installed.sh"
+cp "$SCRIPTS/rpc.ts" pools/_rpc.ts
 quiet denobridge install pulumi
-
-# denobridge reads the language from the project file, so the YAML host can stand in for the others.
-mkdir hosts
-for language in go java nodejs; do
-  ln -s "$PROGRAMS/pulumi-language-yaml" "hosts/pulumi-language-$language"
-done
-export PATH=$PWD/hosts:$PATH
-
-use_language() { sed -i "s/^runtime: .*/runtime: $1/" Pulumi.yaml; }
-use_edition() {
-  echo "{ \"edition\": $1 }" > disks/denobridge.json
-  use_language yaml
-  quiet pu package add denobridge ./disks
-}
-outputs() {
-  use_language "$1"
-  echo "outputs in $1:"
-  pulumi package get-schema "$PROGRAMS/pulumi-resource-denobridge" ./disks | pick '[
-    "%s: %s%s" % (name, output.get("items", output)["type"], "" if name in volume["required"] else ", optional")
-    for volume in [it["resources"]["disks:index:Volume"]] for name, output in sorted(volume["properties"].items())]'
-}
-warnings() {
-  "$@" > pulumi.log 2>&1 || fail "$(cat pulumi.log)"
-  sed -nE '/ from .PATH at /d; s/^ *((warning|hint): )/  \1/p' pulumi.log | LC_ALL=C sort -ru
-}
-deploy() {
-  use_language "$1"
-  echo "warnings in $1:"
-  warnings pu up --yes --skip-preview
-  same "$(pulumi stack output sizeBytes)" 10737418240
-  quiet pu destroy --yes --skip-preview
-}
 stack
 
-step "edition 1"
-use_edition 1
-outputs java
-deploy java
-deploy go
-deploy nodejs
+manifest() { echo "$1" > pools/denobridge.json; }
+pulumi_error() { refused pu "$@" | sed -n 's/.* desc = //; /must declare/,/hint/p'; }
 
-step "a preview, in which the outputs are unknown"
-use_language java
-warnings pu preview
+step "a respelled field without an edition"
+refused denobridge dev ./pools --only terraform --no-library
+pulumi_error package add denobridge ./pools
+pulumi_error package add denobridge -- ./pools --embed-scripts
 
-step "an import of values that fit, which leaves the write-only version unset"
-warnings pu import disks:index:Volume small small --yes --skip-preview --protect=false --generate-code=false
+step "a single script, beside a manifest of edition 3"
+manifest '{ "edition": 3 }'
+refused denobridge dev ./pools/pool.ts --only terraform --no-library
+
+step "edition 3 accepts snake case and extra keys"
+quiet denobridge dev ./pools --no-library
+quiet terraform init
+quiet terraform apply -auto-approve
+terraform output -json | pick '{name: output["value"] for name, output in it.items()}'
+quiet pu up --yes --skip-preview
+pulumi stack output --json | pick it
+
+step "a deployed project is refused before any change"
+manifest '{ "edition": 2 }'
+cp terraform.tfstate before.tfstate
+refused terraform apply -auto-approve -no-color | grep -c 'has edition 2'
+cmp terraform.tfstate before.tfstate || fail "the refused apply changed the state"
+refused pu destroy --yes --skip-preview | grep -o 'hint: .*' | sort -u
+
+step "the step allows a destroy"
+manifest '{ "edition": 3 }'
+quiet terraform destroy -auto-approve
 quiet pu destroy --yes --skip-preview
 
-step "edition 2"
-use_edition 2
-outputs java
-outputs nodejs
-deploy java
+step "without a respelled field, only an earlier edition is refused"
+sed -i 's/maxSize/size/g' pools/pool.ts
+manifest '{ "edition": 1 }'
+refused denobridge dev ./pools --only terraform --no-library
+manifest '{}'
+quiet denobridge dev ./pools --only terraform --no-library
+quiet pulumi package get-schema denobridge ./pools/pool.ts
 
 step "an unknown edition"
-echo '{ "edition": 4 }' > disks/denobridge.json
-refused pulumi package get-schema "$PROGRAMS/pulumi-resource-denobridge" ./disks | sed '1d; s/.* desc = //'
+manifest '{ "edition": 4 }'
+refused denobridge dev ./pools --only terraform --no-library

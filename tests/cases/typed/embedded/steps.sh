@@ -61,9 +61,6 @@ step "an edit outside the package's folder gives a warning"
   pu preview 2>&1 | grep 'embedded scripts' > /dev/null || fail "a new script causes no warning"
 
   rm scripts/other.ts
-  sed -i '1s/{/{ "edition": 2,/' scripts/denobridge.json
-  pu preview 2>&1 | grep 'embedded scripts' > /dev/null || fail "a new edition causes no warning"
-
   echo '{ "name": "demo", "permissions": { "*": ["env=OTHER"] } }' > scripts/denobridge.json
   pu preview 2>&1 | grep 'embedded scripts' > /dev/null || fail "an edited manifest causes no warning"
 ) || exit

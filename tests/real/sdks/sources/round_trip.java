@@ -68,7 +68,7 @@ public class App {
             return value;
         }
 
-        // In edition 3, only an input has the enum type.
+        // Only an input has the enum type.
         if (target.isEnum()) {
             return member(target, value);
         }

@@ -98,7 +98,7 @@ impl TypedResource {
 
         let object = self.with_builtin_attributes(layout.with_fields(&state, &visible), &result);
 
-        // An output that an earlier edition stored still has the declared names.
+        // A stored output may still have the declared names.
         let object = if is_imported {
             self.with_imported_hashes(context, layout.with_imported_names(object)).await
         } else {

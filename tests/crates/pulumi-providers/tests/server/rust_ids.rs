@@ -4,8 +4,8 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 
 use denobridge_framework::prelude::*;
+use denobridge_pulumi::plugin;
 use denobridge_pulumi::proto::pulumirpc::ConfigureRequest;
-use denobridge_pulumi::{Edition, plugin};
 use serde_json::json;
 
 use crate::support::{TestServer, json_to_struct, secret, without_meta};
@@ -97,10 +97,10 @@ impl<K: Key> Resource for Repositories<K> {
     }
 }
 
-async fn start<K: Key>(edition: Edition) -> TestServer {
+async fn start<K: Key>() -> TestServer {
     let resource = Repositories::<K>(PhantomData);
     let provider = ProviderBuilder::new("demo").add_resource("demo_thing", resource).build().unwrap();
-    let source = plugin("demo", "1.2.3").edition(edition).source(Arc::new(provider));
+    let source = plugin("demo", "1.2.3").source(Arc::new(provider));
 
     let mut server = TestServer::serve(Arc::new(source)).await;
     let request = ConfigureRequest { args: Some(json_to_struct(json!({}))), ..ConfigureRequest::default() };
@@ -110,7 +110,7 @@ async fn start<K: Key>(edition: Edition) -> TestServer {
 
 #[tokio::test]
 async fn lookups_accept_ids_with_several_attributes() {
-    let mut server = start::<FullName>(Edition::V3).await;
+    let mut server = start::<FullName>().await;
     let inputs = json!({"owner": "alice", "name": "wiki"});
     assert_eq!(server.create(inputs.clone()).await.unwrap().id, WIKI_ID);
 
@@ -128,7 +128,7 @@ async fn lookups_accept_ids_with_several_attributes() {
 
 #[tokio::test]
 async fn identity_with_only_an_id_can_be_imported() {
-    let mut server = start::<Renamed>(Edition::V3).await;
+    let mut server = start::<Renamed>().await;
     let inputs = json!({"name": "wiki"});
 
     let created = server.create(inputs.clone()).await.unwrap();
@@ -140,19 +140,19 @@ async fn identity_with_only_an_id_can_be_imported() {
 
 #[tokio::test]
 async fn secret_identity_stays_out_of_the_id() {
-    let mut server = start::<FullName>(Edition::V3).await;
+    let mut server = start::<FullName>().await;
     let inputs = json!({"owner": secret(json!("alice")), "name": "wiki"});
     assert_eq!(server.create(inputs).await.unwrap().id, "t");
 
     for token in ["ab", "correct-horse-battery"] {
-        let mut server = start::<Renamed>(Edition::V3).await;
+        let mut server = start::<Renamed>().await;
         assert_eq!(server.create(json!({"name": "wiki", "token": token})).await.unwrap().id, "t");
     }
 }
 
 #[tokio::test]
 async fn secret_identity_is_stored_encrypted() {
-    let mut server = start::<FullName>(Edition::V3).await;
+    let mut server = start::<FullName>().await;
     let inputs = json!({"owner": secret(json!("alice")), "name": "wiki"});
     let outputs = server.create(inputs).await.unwrap().properties.unwrap();
 
@@ -165,7 +165,7 @@ async fn secret_identity_is_stored_encrypted() {
 
 #[tokio::test]
 async fn refresh_keeps_an_id_that_became_secret() {
-    let mut server = start::<FullName>(Edition::V3).await;
+    let mut server = start::<FullName>().await;
     let inputs = json!({"owner": secret(json!("alice-and-bob")), "name": "wiki"});
     let created = server.create(inputs.clone()).await.unwrap();
 
@@ -176,10 +176,12 @@ async fn refresh_keeps_an_id_that_became_secret() {
 #[tokio::test]
 async fn existing_object_keeps_its_id() {
     let inputs = json!({"owner": "alice", "name": "wiki"});
-    let created = start::<FullName>(Edition::V2).await.create(inputs.clone()).await.unwrap();
-    assert_eq!(created.id, "t");
+    let mut server = start::<FullName>().await;
 
-    let mut server = start::<FullName>(Edition::V3).await;
+    // Earlier versions used the resource's name as its ID.
+    let mut created = server.create(inputs.clone()).await.unwrap();
+    created.id = "t".to_owned();
+
     let refreshed = server.read(&created.id, created.properties, Some(inputs)).await;
     assert_eq!(refreshed.id, "t");
 

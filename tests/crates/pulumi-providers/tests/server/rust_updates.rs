@@ -3,9 +3,10 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicI32, Ordering};
 
+use denobridge_framework::Edition;
 use denobridge_framework::prelude::*;
+use denobridge_pulumi::plugin;
 use denobridge_pulumi::proto::pulumirpc::{ConfigureRequest, ErrorResourceInitFailed, UpdateRequest as UpdateCall};
-use denobridge_pulumi::{Edition, plugin};
 use serde_json::{Value as Json, json};
 
 use crate::support::{TestServer, UNKNOWN_SENTINEL, error_detail, json_to_struct, secret, urn, without_meta};
@@ -65,9 +66,10 @@ impl Resource for Machines {
     }
 }
 
-async fn start(edition: Edition, size: Arc<AtomicI32>) -> TestServer {
-    let provider = ProviderBuilder::new("demo").add_resource("demo_thing", Machines(size)).build().unwrap();
-    let source = plugin("demo", "1.2.3").edition(edition).source(Arc::new(provider));
+async fn start(size: Arc<AtomicI32>) -> TestServer {
+    let provider =
+        ProviderBuilder::new("demo").add_resource("demo_thing", Machines(size)).edition(Edition::V3).build().unwrap();
+    let source = plugin("demo", "1.2.3").source(Arc::new(provider));
 
     let mut server = TestServer::serve(Arc::new(source)).await;
     let request = ConfigureRequest { args: Some(json_to_struct(json!({}))), ..ConfigureRequest::default() };
@@ -87,7 +89,7 @@ async fn diff_disks(server: &mut TestServer, old: Json, new: Json) -> Vec<String
 
 #[tokio::test]
 async fn diff_lists_unset_fields_of_set_elements() {
-    let mut server = start(Edition::V3, Arc::default()).await;
+    let mut server = start(Arc::default()).await;
 
     for field in ["write", "cache"] {
         let old = json!([{"path": "a", field: false}]);
@@ -101,7 +103,7 @@ async fn warns_only_of_possible_replacements() {
     for (second_kind, is_possible) in [("ssd", false), ("hdd", true)] {
         let disks =
             |first: &str, second: &str| json!([{"path": first, "kind": "ssd"}, {"path": second, "kind": second_kind}]);
-        let mut server = start(Edition::V3, Arc::default()).await;
+        let mut server = start(Arc::default()).await;
         diff_disks(&mut server, disks("a", "b"), disks(UNKNOWN_SENTINEL, UNKNOWN_SENTINEL)).await;
 
         let warning = "may require a replacement";
@@ -116,7 +118,7 @@ async fn warns_only_of_possible_replacements() {
 #[tokio::test]
 async fn timed_out_update_is_read_again() {
     let size = Arc::new(AtomicI32::new(1));
-    let mut server = start(Edition::V1, Arc::clone(&size)).await;
+    let mut server = start(Arc::clone(&size)).await;
     let old = json!({"name": "web", "size": 1});
     let new = json!({"name": "web", "size": 2});
     let olds = server.create(old.clone()).await.unwrap().properties;
@@ -141,7 +143,7 @@ async fn timed_out_update_is_read_again() {
 #[tokio::test]
 async fn secret_of_a_failed_update_stays_secret() {
     let size = Arc::new(AtomicI32::new(1));
-    let mut server = start(Edition::V3, Arc::clone(&size)).await;
+    let mut server = start(Arc::clone(&size)).await;
     let old = json!({"name": "web", "size": 1});
     let olds = server.create(old.clone()).await.unwrap().properties;
 
@@ -158,20 +160,17 @@ async fn secret_of_a_failed_update_stays_secret() {
 
 #[tokio::test]
 async fn id_comes_from_identity() {
-    for (edition, name, id) in [
-        (Edition::V2, json!("web"), "t"),
-        (Edition::V3, json!("web"), "web"),
-        (Edition::V3, json!("{web}"), r#"{"identity":{"name":"{web}"}}"#),
-        (Edition::V3, secret(json!("web")), "t"),
-    ] {
-        let mut server = start(edition, Arc::default()).await;
+    for (name, id) in
+        [(json!("web"), "web"), (json!("{web}"), r#"{"identity":{"name":"{web}"}}"#), (secret(json!("web")), "t")]
+    {
+        let mut server = start(Arc::default()).await;
         assert_eq!(server.create(json!({"name": name})).await.unwrap().id, id);
     }
 }
 
 #[tokio::test]
 async fn lookups_accept_identity_ids() {
-    let mut server = start(Edition::V3, Arc::default()).await;
+    let mut server = start(Arc::default()).await;
     let inputs = json!({"name": "web"});
     let created = server.create(inputs.clone()).await.unwrap();
 
@@ -180,6 +179,6 @@ async fn lookups_accept_identity_ids() {
         assert_eq!(without_meta(&found.properties.unwrap()), inputs);
     }
 
-    // An object from an earlier edition keeps its ID.
+    // An object from an earlier version keeps its ID.
     assert_eq!(server.read("t", created.properties, Some(inputs)).await.id, "t");
 }

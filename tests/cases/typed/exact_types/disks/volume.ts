@@ -1,4 +1,4 @@
-import { type Params, serve } from "./_rpc.ts";
+import { serve } from "./_rpc.ts";
 
 const string = { type: "string" };
 
@@ -18,13 +18,4 @@ await serve({
       required: ["sizeBytes", "replicas"],
     },
   }),
-  create: ({ props }: Params) => ({
-    id: props.name,
-    state: { sizeBytes: 10 * 2 ** 30, replicas: 3, ports: [80] },
-  }),
-  read: ({ id }: Params) => ({
-    props: { name: id },
-    state: { sizeBytes: 1, replicas: 1, attachedTo: "web", ports: [] },
-  }),
-  delete: () => ({}),
 });

@@ -1,0 +1,45 @@
+//! Warns about integers that Pulumi's protocol cannot represent.
+
+use denobridge_core::cty::{Number, Value};
+use denobridge_core::hinted::Hinted;
+
+use super::EngineRequest;
+use crate::translate::inputs;
+
+impl EngineRequest {
+    /// Warns about each computed field of a state or a result that has a rounded integer.
+    pub(crate) fn warn_about_rounded_outputs(&self, object: &Value) {
+        for field in self.fields().fields().filter(|field| field.computed) {
+            if let Some(value) = object.attribute(&field.terraform) {
+                self.warn_if_rounded(format_args!("the output `{}`", field.pulumi), value);
+            }
+        }
+    }
+
+    /// Warns if `value` has an integer that loses digits in Pulumi's protocol, which only has doubles.
+    pub(crate) fn warn_if_rounded(&self, subject: impl std::fmt::Display, value: &Value) {
+        // The user cannot change the types of a bridged provider, and many of them return unused 64-bit IDs.
+        if self.is_bridged() || !has_rounded_integer(value) {
+            return;
+        }
+
+        // Quote no number, because it may be secret.
+        let token = &self.subject.token;
+        let message =
+            format!("{subject} of {token} has an integer above 2^53, so the program receives a rounded value");
+        self.warn_once(&Hinted::new(message).or_hint("make the script or provider return the value as a string"));
+    }
+}
+
+fn has_rounded_integer(value: &Value) -> bool {
+    match value.as_number() {
+        Some(number) => number.is_integer() && is_rounded(number),
+        None => value.children().any(has_rounded_integer),
+    }
+}
+
+fn is_rounded(number: &Number) -> bool {
+    // A number beyond the range of a double becomes an exact string. 1e30 is no double either, but prints the same.
+    let prints_differently = inputs::exact(number.to_f64()).is_some_and(|printed| printed != *number);
+    prints_differently && number.to_f64_exact().is_none()
+}

@@ -1,0 +1,2 @@
+name: exact-types
+runtime: yaml

@@ -6,7 +6,6 @@ use serde_json::Value as Json;
 
 use crate::Document;
 use crate::document::{elements, entries};
-use crate::edition::Spec;
 use crate::operation::Operation;
 use crate::resource::Resource;
 
@@ -54,35 +53,28 @@ pub(crate) struct Connections<'d> {
 
 impl<'d> Connections<'d> {
     /// Chooses a connection for each resource. Uses the `preferred` schemes wherever they are accepted.
-    pub(crate) fn new(spec: Spec<'d>, resources: &[Resource<'d>], preferred: &[String]) -> Self {
-        let fallback = Vec::from_iter(first_scheme(spec));
+    pub(crate) fn new(document: &'d Document, resources: &[Resource<'d>], preferred: &[String]) -> Self {
+        let fallback = Vec::from_iter(first_scheme(document));
         let mut connections =
             Self { all: Vec::new(), indexes: Vec::new(), scopes: HashMap::new(), unsupported: Vec::new() };
 
-        // Edition 2 sends one credential to one server.
-        if !spec.is_v3() {
-            connections.all.push(Connection { server: None, schemes: fallback });
-            connections.indexes = vec![0; resources.len()];
-            return connections;
-        }
-
         let operations = resources.iter().flat_map(|resource| resource.operations.all());
-        let mut ranking = most_common_first(operations.flat_map(|operation| alternatives(spec, operation)));
+        let mut ranking = most_common_first(operations.flat_map(|operation| alternatives(document, operation)));
         ranking.sort_by_key(|schemes| scheme_names(schemes) != preferred);
         let usual = ranking.first().unwrap_or(&fallback);
 
         let mut chosen = Vec::new();
         for resource in resources {
-            let mut schemes = choose_schemes(spec, resource, &ranking);
+            let mut schemes = choose_schemes(document, resource, &ranking);
             if schemes.is_empty() {
                 schemes.clone_from(usual);
             }
 
             let connection = Connection { server: resource.operations.create.server, schemes };
-            if !resource.operations.all().all(|operation| connection.authorizes(spec, operation)) {
+            if !resource.operations.all().all(|operation| connection.authorizes(document, operation)) {
                 connections.unsupported.push(resource.name.clone());
             }
-            connections.add_scopes(spec.document, resource);
+            connections.add_scopes(document, resource);
             chosen.push(connection);
         }
 
@@ -118,22 +110,22 @@ impl<'d> Connections<'d> {
 
 impl Connection<'_> {
     /// Whether the credentials meet one of the operation's requirements.
-    pub(crate) fn authorizes(&self, spec: Spec<'_>, operation: &Operation<'_>) -> bool {
+    pub(crate) fn authorizes(&self, document: &Document, operation: &Operation<'_>) -> bool {
         let is_met = |requirement: &Json| {
-            read_requirement(spec, requirement).is_some_and(|needed| {
+            read_requirement(document, requirement).is_some_and(|needed| {
                 needed.iter().all(|scheme| self.schemes.iter().any(|own| own.name == scheme.name))
             })
         };
 
-        let mut requirements = requirements(spec.document, operation).peekable();
+        let mut requirements = requirements(document, operation).peekable();
         requirements.peek().is_none() || requirements.any(is_met)
     }
 }
 
 impl<'d> Scheme<'d> {
     /// Returns the scheme with this name, if it is supported.
-    fn read(spec: Spec<'d>, name: &'d str) -> Option<Self> {
-        let source = spec.document.resolve(&spec.document.security_schemes()[name]);
+    fn read(document: &'d Document, name: &'d str) -> Option<Self> {
+        let source = document.resolve(&document.security_schemes()[name]);
         let lowercase = |field: &str| source[field].as_str().unwrap_or_default().to_lowercase();
 
         // Swagger 2.0 calls the OAuth2 client credentials flow `application`.
@@ -147,17 +139,13 @@ impl<'d> Scheme<'d> {
             ("http", "bearer") | ("oauth2" | "openidconnect", _) => SchemeKind::Bearer,
             ("apikey", _) => {
                 let location = source["in"].as_str()?;
-                let is_supported = matches!(location, "header" | "query") || (location == "cookie" && spec.is_v3());
+                let is_supported = matches!(location, "header" | "query" | "cookie");
                 is_supported.then_some(SchemeKind::ApiKey { location, name: source["name"].as_str()? })?
             }
             _ => return None,
         };
 
-        let mut description = source["description"].as_str();
-        if spec.is_v3() {
-            description = description.map(skip_headings).filter(|text| !text.is_empty());
-        }
-
+        let description = source["description"].as_str().map(skip_headings).filter(|text| !text.is_empty());
         Some(Self { name, description, kind })
     }
 
@@ -180,9 +168,9 @@ fn scheme_names(schemes: &[Scheme<'_>]) -> Vec<String> {
 }
 
 /// Returns the first supported security scheme, preferring the schemes that the document requires.
-fn first_scheme(spec: Spec<'_>) -> Option<Scheme<'_>> {
-    let required = elements(&spec.document.root()["security"]).iter().flat_map(entries);
-    required.chain(entries(spec.document.security_schemes())).find_map(|(name, _)| Scheme::read(spec, name))
+fn first_scheme(document: &Document) -> Option<Scheme<'_>> {
+    let required = elements(&document.root()["security"]).iter().flat_map(entries);
+    required.chain(entries(document.security_schemes())).find_map(|(name, _)| Scheme::read(document, name))
 }
 
 /// The security requirements of an operation. A request has to meet one of them.
@@ -191,10 +179,10 @@ fn requirements<'d>(document: &'d Document, operation: &Operation<'d>) -> impl I
 }
 
 /// Returns the schemes of one requirement, or `None` if a request cannot send them all.
-fn read_requirement<'d>(spec: Spec<'d>, requirement: &'d Json) -> Option<Vec<Scheme<'d>>> {
+fn read_requirement<'d>(document: &'d Document, requirement: &'d Json) -> Option<Vec<Scheme<'d>>> {
     let mut schemes: Vec<Scheme<'d>> = Vec::new();
     for (name, _) in entries(requirement) {
-        let scheme = Scheme::read(spec, name)?;
+        let scheme = Scheme::read(document, name)?;
 
         match schemes.iter().find(|earlier| earlier.conflicts_with(&scheme)) {
             None => schemes.push(scheme),
@@ -207,16 +195,16 @@ fn read_requirement<'d>(spec: Spec<'d>, requirement: &'d Json) -> Option<Vec<Sch
 }
 
 /// The sets of credentials that an operation accepts. Anonymous access is left out, because it can hide objects.
-fn alternatives<'d>(spec: Spec<'d>, operation: &Operation<'d>) -> Vec<Vec<Scheme<'d>>> {
-    requirements(spec.document, operation)
-        .filter_map(|requirement| read_requirement(spec, requirement))
+fn alternatives<'d>(document: &'d Document, operation: &Operation<'d>) -> Vec<Vec<Scheme<'d>>> {
+    requirements(document, operation)
+        .filter_map(|requirement| read_requirement(document, requirement))
         .filter(|schemes| !schemes.is_empty())
         .collect()
 }
 
 /// Chooses the credentials that all operations of a resource accept, preferring those that come first in `ranking`.
-fn choose_schemes<'d>(spec: Spec<'d>, resource: &Resource<'d>, ranking: &[Vec<Scheme<'d>>]) -> Vec<Scheme<'d>> {
-    let mut needs: Vec<_> = resource.operations.all().map(|operation| alternatives(spec, operation)).collect();
+fn choose_schemes<'d>(document: &'d Document, resource: &Resource<'d>, ranking: &[Vec<Scheme<'d>>]) -> Vec<Scheme<'d>> {
+    let mut needs: Vec<_> = resource.operations.all().map(|operation| alternatives(document, operation)).collect();
 
     // An operation with fewer alternatives leaves less choice, so serve it first.
     needs.sort_by_key(Vec::len);

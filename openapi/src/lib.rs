@@ -10,8 +10,8 @@
 mod connection;
 mod discovery;
 mod document;
-mod edition;
 mod error;
+mod format;
 mod generate;
 mod names;
 mod note;
@@ -25,12 +25,9 @@ mod settings;
 mod tests;
 mod update;
 
-#[doc(hidden)]
-pub use self::{
-    document::Document,
-    edition::Edition,
-    error::Error,
-    generate::{Generated, SKIPPED_FILE, generate},
-    settings::{SETTINGS_FILE, Settings},
-    update::{Change, format_scripts, update_package},
-};
+pub use self::document::Document;
+pub use self::error::Error;
+pub use self::generate::{Generated, SKIPPED_FILE, generate};
+use self::settings::SETTINGS_FILE;
+pub use self::settings::Settings;
+pub use self::update::{Change, format_scripts, update_package};

@@ -4,7 +4,6 @@ use std::collections::{HashMap, HashSet};
 
 use heck::{ToLowerCamelCase, ToSnakeCase};
 
-use crate::Edition;
 use crate::operation::literal_segments;
 
 const MAX_NAME_LENGTH: usize = 80;
@@ -93,8 +92,8 @@ pub(crate) fn is_credential(name: &str) -> bool {
     }
 }
 
-/// Refines [`is_credential`], whose results edition 2 depends on.
-pub(crate) fn is_credential_v3(name: &str) -> bool {
+/// Refines [`is_credential`] for a field that a schema declares.
+pub(crate) fn is_credential_field(name: &str) -> bool {
     let words = words(name);
     let words: Vec<_> = words.iter().map(String::as_str).collect();
 
@@ -153,15 +152,26 @@ pub(crate) fn singular(word: &str) -> String {
 }
 
 /// The name for the objects at a path, such as `org_hook` for `/api/v1/orgs/{org}/hooks/{id}`.
-pub(crate) fn resource_name(path: &str, edition: Edition) -> String {
+pub(crate) fn resource_name(path: &str) -> String {
+    let is_proper_name = |noun: &str| PROPER_NAMES.split_whitespace().any(|name| name == last_word(noun));
+
+    join_nouns(path, |noun| if is_proper_name(noun) { noun.to_owned() } else { singular(noun) })
+}
+
+/// The noun that qualifies a part of an ID, such as `org` in `orgId` for the parent in `/orgs/{id}/hooks`.
+///
+/// Unlike in [`resource_name`], a proper name also loses its final `s`. Renaming such a prop would replace objects.
+pub(crate) fn id_noun(path: &str) -> String {
+    last_word(&join_nouns(path, singular))
+}
+
+fn join_nouns(path: &str, to_singular: impl Fn(&str) -> String) -> String {
     let is_version = |segment: &str| segment.trim_start_matches('v').starts_with(|first: char| first.is_ascii_digit());
-    let is_proper_name =
-        |noun: &str| edition == Edition::V3 && PROPER_NAMES.split_whitespace().any(|name| name == last_word(noun));
 
     let mut nouns: Vec<_> = literal_segments(path)
         .filter(|segment| !is_version(segment) && !matches!(*segment, "api" | "rest"))
         .map(|segment| words(segment).join("_"))
-        .map(|noun| if is_proper_name(&noun) { noun } else { singular(&noun) })
+        .map(|noun| to_singular(&noun))
         .filter(|noun| !noun.is_empty())
         .collect();
     nouns.dedup();

@@ -1,43 +1,32 @@
 //! `generator.json`: the resources of a package, and the author's corrections to their operations.
 
 use std::collections::BTreeMap;
-use std::io::ErrorKind;
 use std::path::Path;
 
-use denobridge_process::user_file;
 use serde::{Deserialize, Serialize};
+use serde_json::{Map, Value as Json};
 
 use crate::Error;
-use crate::edition::MANIFEST_FILE;
+use crate::format::{self, FORMAT};
 use crate::names::is_valid_resource_name;
-use crate::update::base_path;
+use crate::update::read_json;
 
 /// The name of the file in the package.
-pub const SETTINGS_FILE: &str = "generator.json";
+pub(crate) const SETTINGS_FILE: &str = "generator.json";
 
 /// The choices that must stay the same when a package is generated again.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
 pub struct Settings {
+    /// The version of the generator's rules.
+    format: u64,
     /// Patterns for the names of new resources. Without any, all resources are generated.
     pub(crate) include: Vec<String>,
     /// Whether `_api.ts` sets `naming: "snake_case"`.
     pub(crate) snake_case: Option<bool>,
-    /// The security schemes that get the plain settings, such as `token`. Edition 2 does not use them.
+    /// The security schemes that get the plain settings, such as `token`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) security: Vec<String>,
-    /// Whether editing a prop that no update accepts replaces the object. Otherwise, the update fails.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) replace_on_change: Option<bool>,
-    /// Whether names that the user chooses are public, and the values of variables are sensitive whatever their type.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) revised_secrets: Option<bool>,
-    /// Whether the rules for secrets apply at any depth, and to every output that only the create returns.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) nested_secrets: Option<bool>,
-    /// Whether a PATCH leaves out the unchanged props that cannot be read back.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub(crate) omit_unchanged: Option<bool>,
     pub(crate) resources: BTreeMap<String, ResourceSettings>,
 }
 
@@ -75,37 +64,36 @@ pub(crate) enum Step {
 }
 
 impl Settings {
-    /// Reads the settings of the package in `dir`. Only a new package gets the rules that would change existing plans.
+    /// Reads the settings of the package in `dir`. A missing file counts as empty.
+    ///
+    /// Fails for a package that other rules generated, unless its author has accepted the current ones.
     pub fn read(dir: &Path) -> Result<Self, Error> {
-        let mut settings = Self::read_file(dir)?;
-
-        // The author may write the settings first, so only a manifest shows that the package exists.
-        let is_new = !dir.join(MANIFEST_FILE).exists() && !base_path(dir, MANIFEST_FILE).exists();
-        if is_new {
-            settings.replace_on_change.get_or_insert(true);
-            settings.revised_secrets.get_or_insert(true);
-            settings.nested_secrets.get_or_insert(true);
-            settings.omit_unchanged.get_or_insert(true);
-        }
-        Ok(settings)
-    }
-
-    /// Reads the file as it is. A missing file counts as empty.
-    pub(crate) fn read_file(dir: &Path) -> Result<Self, Error> {
         let path = dir.join(SETTINGS_FILE);
         let invalid = |reason: String| Error::Read { location: path.display().to_string(), reason };
 
-        let text = match user_file::read_json(&path) {
-            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Self::default()),
-            text => text.map_err(|error| invalid(error.to_string()))?,
+        let text = read_json(&path)?.unwrap_or_else(|| "{}".to_owned());
+        let mut fields: Map<String, Json> = serde_json::from_str(&text).map_err(|error| invalid(error.to_string()))?;
+        format::ensure_current(dir, &fields)?;
+
+        // Prefer the text, because its errors have a line number.
+        let settings: serde_json::Result<Self> = if format::remove_switches(&mut fields) {
+            serde_json::from_value(Json::Object(fields))
+        } else {
+            serde_json::from_str(&text)
         };
-        let settings: Self = serde_json::from_str(&text).map_err(|error| invalid(error.to_string()))?;
+        let settings = settings.map_err(|error| invalid(error.to_string()))?;
 
         match settings.resources.keys().find(|name| !is_valid_resource_name(name)) {
             Some(name) => Err(invalid(format!(
                 "{name:?} cannot name a resource; use snake case, without the prefix `get_` or the suffix `_test`"
             ))),
-            None => Ok(settings),
+            None => Ok(Self { format: FORMAT, ..settings }),
         }
+    }
+
+    /// Whether the file in `dir` has exactly these settings, in any layout.
+    pub(crate) fn is_stored_in(&self, dir: &Path) -> Result<bool, Error> {
+        let text = read_json(&dir.join(SETTINGS_FILE))?.unwrap_or_default();
+        Ok(serde_json::from_str::<Self>(&text).is_ok_and(|stored| stored == *self))
     }
 }

@@ -10,11 +10,11 @@ use denobridge_process::files::write_if_changed;
 use denobridge_process::user_file;
 use serde_json::json;
 
-use crate::edition::{MANIFEST_FILE, keep_opt_ins};
 use crate::resets::ResetTypes;
-use crate::{Error, Generated, SETTINGS_FILE, SKIPPED_FILE, Settings};
+use crate::{Error, Generated, SETTINGS_FILE, SKIPPED_FILE};
 
-const BASE_DIR: &str = ".generated";
+pub(crate) const MANIFEST_FILE: &str = "denobridge.json";
+pub(crate) const BASE_DIR: &str = ".generated";
 /// The suffix of the base copies, which keeps formatters and type checkers from processing them.
 const BASE_SUFFIX: &str = ".base";
 
@@ -68,7 +68,7 @@ pub fn format_scripts(generated: &mut Generated, deno: &Path) -> Result<(), Erro
 /// Writes the package to `dir`, and returns the changes by file. It checks every file before it writes the first one.
 pub fn update_package(dir: &Path, generated: &Generated) -> Result<Vec<(String, Change)>, Error> {
     let mut update = Update { dir, writes: Vec::new(), changes: Vec::new() };
-    if Settings::read_file(dir)? != generated.settings {
+    if !generated.settings.is_stored_in(dir)? {
         update.writes.push((dir.join(SETTINGS_FILE), format!("{:#}\n", json!(generated.settings))));
     }
     update.writes.push((dir.join(SKIPPED_FILE), generated.skipped.clone()));
@@ -102,14 +102,22 @@ impl Update<'_> {
             return Err(Error::Unresolved(conflict_path));
         }
 
-        let base = read(&base_path)?;
-        let generated = match &base {
-            Some(base) if name == MANIFEST_FILE => &keep_opt_ins(generated, base),
-            _ => generated,
-        };
+        let current = read(&path)?;
+        let mut base = read(&base_path)?;
+        let mut generated = generated;
+
+        // The author's choices become part of both versions, so the merge neither changes them nor conflicts with them.
+        let manifest;
+        if let Some(base) = base.as_mut().filter(|_| name == MANIFEST_FILE) {
+            if let Some(current) = &current {
+                *base = with_choices_of(base, current);
+            }
+            manifest = with_choices_of(generated, base);
+            generated = &manifest;
+        }
 
         // Compare the previously generated content with the file as it is now.
-        let change = match (base, read(&path)?) {
+        let change = match (base, current) {
             // The author deleted the file, so do not recreate it.
             (Some(_), None) => Some(Change::Deleted),
             (Some(base), _) if base == generated => return Ok(()),
@@ -189,16 +197,35 @@ impl Update<'_> {
     }
 }
 
+/// Replaces the `$schema`, `edition` and `process` lines of a manifest with those of `other`, or removes them.
+fn with_choices_of(manifest: &str, other: &str) -> String {
+    let sets = |line: &str, field: &str| line.starts_with(&format!("  \"{field}\":"));
+    let other_line = |field| other.split_inclusive('\n').find(|line| sets(line, field)).unwrap_or_default();
+
+    let fields = ["$schema", "edition", "process"];
+    let choose = |line| fields.into_iter().find(|field| sets(line, field)).map_or(line, other_line);
+    manifest.split_inclusive('\n').map(choose).collect()
+}
+
 /// The path of a file's base copy.
 pub(crate) fn base_path(dir: &Path, name: &str) -> PathBuf {
     dir.join(BASE_DIR).join(format!("{name}{BASE_SUFFIX}"))
 }
 
 /// Reads a file if it exists, normalizing the line endings that a checkout on Windows may have changed.
-fn read(path: &Path) -> Result<Option<String>, Error> {
+pub(crate) fn read(path: &Path) -> Result<Option<String>, Error> {
     match user_file::read_text(path) {
         Ok(text) => Ok(Some(text.replace("\r\n", "\n"))),
         Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
         Err(error) => Err(Error::io(path)(error)),
+    }
+}
+
+/// Reads a JSON file if it exists, and removes its comments and trailing commas.
+pub(crate) fn read_json(path: &Path) -> Result<Option<String>, Error> {
+    match user_file::read_json(path) {
+        Ok(text) => Ok(Some(text)),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(Error::Read { location: path.display().to_string(), reason: error.to_string() }),
     }
 }

@@ -4,7 +4,7 @@ mod singleton;
 
 use std::collections::{HashMap, HashSet};
 
-use crate::edition::Spec;
+use crate::Document;
 use crate::operation::{Operation, literal_segments, parent_key, path_key, placeholders};
 use crate::schema::Kind;
 use crate::settings::{ResourceSettings, Step};
@@ -52,7 +52,7 @@ impl<'d> Operations<'d> {
 
 /// An index of a document's operations.
 pub(crate) struct Catalog<'d> {
-    spec: Spec<'d>,
+    document: &'d Document,
     by_path: HashMap<String, Vec<&'d Operation<'d>>>,
     /// POST operations that may create objects at another path, because no DELETE operation exists directly below their
     /// own path. Keyed by the last segment of the POST's path.
@@ -60,14 +60,14 @@ pub(crate) struct Catalog<'d> {
 }
 
 impl<'d> Catalog<'d> {
-    pub(crate) fn new(spec: Spec<'d>, operations: &'d [Operation<'d>]) -> Self {
+    pub(crate) fn new(document: &'d Document, operations: &'d [Operation<'d>]) -> Self {
         let collections: HashSet<_> = operations
             .iter()
             .filter(|operation| operation.method == "DELETE" && !operation.is_deprecated())
             .map(|operation| parent_key(operation.path))
             .collect();
 
-        let mut catalog = Self { spec, by_path: HashMap::new(), detached_posts: HashMap::new() };
+        let mut catalog = Self { document, by_path: HashMap::new(), detached_posts: HashMap::new() };
         for operation in operations {
             let key = path_key(operation.path);
             if operation.method == "POST"
@@ -119,26 +119,24 @@ impl<'d> Catalog<'d> {
             || self.find_list(&collection).filter(|list| key.ends_with('}') && list.server == create.server);
         operations.list = self.choose(&settings.list, find_list)?;
 
-        if self.spec.is_v3() {
-            let checks_existence = operations.is_created_in_place() || operations.list.is_none();
-            if read.is_none() && settings.read.is_none() && checks_existence {
-                operations.read = get;
-            }
+        let checks_existence = operations.is_created_in_place() || operations.list.is_none();
+        if read.is_none() && settings.read.is_none() && checks_existence {
+            operations.read = get;
+        }
 
-            if let Some(delete) = delete
-                && !operations.has_own_id()
-                && self.is_named_by_body(create, delete)?
-            {
-                // Other requests to the path concern all members, and not this one.
-                operations = Operations {
-                    read: None,
-                    update: None,
-                    other_update: None,
-                    list: None,
-                    is_named_by_body: true,
-                    ..operations
-                };
-            }
+        if let Some(delete) = delete
+            && !operations.has_own_id()
+            && self.is_named_by_body(create, delete)?
+        {
+            // Other requests to the path concern all members, and not this one.
+            operations = Operations {
+                read: None,
+                update: None,
+                other_update: None,
+                list: None,
+                is_named_by_body: true,
+                ..operations
+            };
         }
 
         if let Some(other) = operations.all().find(|operation| operation.server != create.server) {
@@ -189,7 +187,7 @@ impl<'d> Catalog<'d> {
         }
 
         // Without a read, the response to an update shows the object's schema.
-        let update = || self.find_updates(&key).next().filter(|_| self.spec.is_v3() && key.ends_with('}'));
+        let update = || self.find_updates(&key).next().filter(|_| key.ends_with('}'));
         if let Some(returning) = read.or_else(|| update().filter(|update| !update.may_create()))
             && let Some(post) = self.find_create_elsewhere(path, returning)
         {
@@ -205,7 +203,7 @@ impl<'d> Catalog<'d> {
 
     /// Whether a path that has a POST is that of an object, and not a collection with a parameter in its name.
     fn is_parent_object(&self, key: &str, post: &Operation<'d>) -> bool {
-        let is_collection = self.spec.is_v3() && post.returns_created() && self.find("DELETE", key).is_none();
+        let is_collection = post.returns_created() && self.find("DELETE", key).is_none();
         key.ends_with('}') && !is_collection
     }
 
@@ -213,7 +211,7 @@ impl<'d> Catalog<'d> {
     ///
     /// For example, `POST /orgs/{org}/teams` creates the objects at `/teams/{id}`.
     fn find_create_elsewhere(&self, path: &str, returning: &Operation<'d>) -> Option<&'d Operation<'d>> {
-        let schema = self.spec.document.resolve(returning.response);
+        let schema = self.document.resolve(returning.response);
 
         // Every parameter except the last identifies a parent, and the POST must have a value for each parent.
         let parent_count = placeholders(path).len().checked_sub(1)?;
@@ -223,7 +221,7 @@ impl<'d> Catalog<'d> {
             .get(collection_name)?
             .iter()
             .copied()
-            .filter(|post| !schema.is_null() && self.spec.document.resolve(post.response) == schema)
+            .filter(|post| !schema.is_null() && self.document.resolve(post.response) == schema)
             .filter(|post| placeholders(post.path).len() >= parent_count)
             .min_by_key(|post| (post.is_deprecated(), post.path.matches('/').count()))
     }
@@ -231,22 +229,19 @@ impl<'d> Catalog<'d> {
     /// Returns the operations that can update the object at a path, the best first.
     fn find_updates(&self, key: &str) -> impl Iterator<Item = &'d Operation<'d>> {
         ["PATCH", "PUT", "POST"].into_iter().filter_map(|method| self.find(method, key)).filter(|update| {
-            if self.spec.is_v3() && update.method == "POST" && update.only_creates() {
+            if update.method == "POST" && update.only_creates() {
                 return false;
             }
 
             // Require an object body, because an array would be a JSON Patch.
-            let body = update.inputs(self.spec);
-            update.fixed_query(self.spec.document).is_ok() && matches!(body.kind, Kind::Object(_) | Kind::Map(_))
+            let body = update.inputs(self.document);
+            update.fixed_query(self.document).is_ok() && matches!(body.kind, Kind::Object(_) | Kind::Map(_))
         })
     }
 
     fn find_list(&self, collection: &str) -> Option<&'d Operation<'d>> {
         let searches =
             SEARCH_SEGMENTS.iter().filter_map(|segment| self.find("POST", &format!("{collection}/{segment}")));
-        self.find("GET", collection)
-            .into_iter()
-            .chain(searches)
-            .find(|list| list.fixed_query(self.spec.document).is_ok())
+        self.find("GET", collection).into_iter().chain(searches).find(|list| list.fixed_query(self.document).is_ok())
     }
 }

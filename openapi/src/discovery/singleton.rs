@@ -62,8 +62,8 @@ impl<'d> Catalog<'d> {
 
     /// Whether both operations have a body with the same fields.
     fn take_same_body(&self, create: &Operation<'d>, delete: &Operation<'d>) -> bool {
-        let added = create.inputs(self.spec);
-        let removed = delete.inputs(self.spec);
+        let added = create.inputs(self.document);
+        let removed = delete.inputs(self.document);
 
         !added.fields().is_empty()
             && added.fields().len() == removed.fields().len()
@@ -72,7 +72,7 @@ impl<'d> Catalog<'d> {
 
     fn is_collection(&self, create: &Operation<'d>, read: Option<&Operation<'d>>) -> bool {
         let has_items = self.by_path.contains_key(&format!("{}/{{}}", path_key(create.path)));
-        let response = read.map(|read| Schema::read(self.spec, read.response)).unwrap_or_default();
+        let response = read.map(|read| Schema::read(self.document, read.response)).unwrap_or_default();
         if has_items || matches!(response.kind, Kind::Array(_)) {
             return true;
         }
@@ -85,7 +85,7 @@ impl<'d> Catalog<'d> {
     }
 
     fn selects_objects(&self, delete: &Operation<'d>, create: &Operation<'d>) -> bool {
-        let selects_by_query = delete.query_inputs(self.spec.document).any(|parameter| {
+        let selects_by_query = delete.query_inputs(self.document).any(|parameter| {
             let is_identifying = SELECTING_WORDS.contains(&singular(&last_word(parameter.name)).as_str());
 
             // Without a body, a parameter that both operations take names the object.

@@ -2,7 +2,6 @@
 
 mod report;
 mod selection;
-mod upgrade;
 mod warnings;
 
 use std::collections::BTreeMap;
@@ -10,12 +9,11 @@ use std::collections::BTreeMap;
 use self::report::{Report, explain_no_resources};
 use self::selection::Selection;
 use crate::connection::Connections;
-use crate::edition::Spec;
 use crate::operation::read_operations;
 use crate::render::{Examples, Package, Zod, data_source_script, escape_invisible, resource_script};
 use crate::resets::ResetTypes;
 use crate::resource::Resource;
-use crate::{Document, Edition, Error, Settings};
+use crate::{Document, Error, Settings};
 
 /// The file that lists the skipped operations and fields.
 pub const SKIPPED_FILE: &str = "skipped.txt";
@@ -28,8 +26,6 @@ pub struct Generated {
     pub skipped_count: usize,
     /// A line for each kind of omission or guess. [`SKIPPED_FILE`] has the details.
     pub summary: Vec<String>,
-    /// For a package of an earlier edition, the lines that describe what edition 3 would change.
-    pub upgrade: Vec<String>,
     /// Warnings for the package's author, one line each.
     pub warnings: Vec<String>,
     /// The environment variables for the provider's settings, each with its description.
@@ -47,22 +43,20 @@ pub struct Generated {
 pub fn generate(
     name: &str,
     document: &Document,
-    edition: Edition,
     mut settings: Settings,
     include: &[String],
 ) -> Result<Generated, Error> {
-    let spec = Spec { document, edition };
-    let operations = read_operations(spec);
+    let operations = read_operations(document);
     let configured = settings.resources.clone();
-    let selection = Selection::new(spec, &operations, &configured, &mut settings, include)?;
+    let selection = Selection::new(document, &operations, &configured, &mut settings, include)?;
     let resources = &selection.resources;
 
     // Store the naming style in the settings, so that it stays the same when the package is generated again.
     let is_snake_case = *settings.snake_case.get_or_insert_with(|| prefers_snake_case(resources));
-    let zod = Zod { edition, is_snake_case };
+    let zod = Zod { is_snake_case };
 
     if resources.is_empty() && configured.is_empty() {
-        return Err(Error::NoResources { skipped: explain_no_resources(spec, &operations, &selection) });
+        return Err(Error::NoResources { skipped: explain_no_resources(document, &operations, &selection) });
     }
     if resources.is_empty() {
         // Warnings about the resources in the settings are more useful than the list of skipped operations.
@@ -70,15 +64,15 @@ pub fn generate(
         return Err(Error::NoResources { skipped: warnings });
     }
 
-    let report = Report::new(spec, &operations, &selection, zod);
+    let report = Report::new(document, &operations, &selection, zod);
 
-    let connections = Connections::new(spec, resources, &settings.security);
-    if spec.is_v3() && settings.security.is_empty() {
+    let connections = Connections::new(document, resources, &settings.security);
+    if settings.security.is_empty() {
         settings.security = connections.main_schemes();
     }
 
-    let package = Package::new(name, spec, &operations, &connections, is_snake_case);
-    let examples = Examples::new(spec, &operations, resources);
+    let package = Package::new(name, document, &operations, &connections, is_snake_case);
+    let examples = Examples::new(document, &operations, resources);
 
     let mut files = BTreeMap::from_iter(package.files.iter().cloned());
     for (resource, index) in resources.iter().zip(&connections.indexes) {
@@ -91,7 +85,6 @@ pub fn generate(
 
     let mut warnings = selection.warnings.clone();
     warnings.extend(resources.iter().flat_map(warnings::secrets_in_id));
-    warnings.extend(warnings::exposed_values(&settings, resources));
     warnings.extend(warnings::unused_security(&settings, &connections));
     warnings.extend(warnings::unsupported_security(&connections));
     warnings.extend(warnings::missing_verify_paths(resources, &operations, &connections, &package));
@@ -100,17 +93,11 @@ pub fn generate(
         warnings.push(format!("{first}; {SKIPPED_FILE} lists all problems in the document"));
     }
 
-    let upgrade = match edition {
-        Edition::V2 => upgrade::describe(name, document, settings.clone(), resources, &package)?,
-        Edition::V3 => Vec::new(),
-    };
-
     let printable = |lines: &[String]| lines.iter().map(|line| escape_invisible(line)).collect();
     Ok(Generated {
         resources: resources.iter().map(|resource| resource.name.clone()).collect(),
         skipped_count: report.skipped_count,
         summary: printable(&report.summary),
-        upgrade: printable(&upgrade),
         warnings: printable(&warnings),
         variables: package.variables,
         files,

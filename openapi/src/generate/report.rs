@@ -3,8 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use super::Selection;
-use crate::Edition;
-use crate::edition::Spec;
+use crate::Document;
 use crate::note::{Note, Topic, abbreviate};
 use crate::operation::{Operation, path_key};
 use crate::render::{Zod, escape_invisible, is_open, named_fields};
@@ -21,8 +20,8 @@ pub(super) struct Report {
 }
 
 impl Report {
-    pub(super) fn new(spec: Spec<'_>, operations: &[Operation<'_>], selection: &Selection<'_>, zod: Zod) -> Self {
-        let unused = unused_operations(spec, operations, selection);
+    pub(super) fn new(document: &Document, operations: &[Operation<'_>], selection: &Selection<'_>, zod: Zod) -> Self {
+        let unused = unused_operations(document, operations, selection);
         let mut lines: Vec<_> = unused.iter().map(|(operation, reason)| format!("{operation}: {reason}")).collect();
 
         let mut subjects: BTreeMap<Topic, BTreeSet<String>> = BTreeMap::new();
@@ -32,7 +31,7 @@ impl Report {
                 subjects.entry(note.topic).or_default().insert(format!("{}.{}", resource.name, note.subject));
             }
         }
-        lines.extend(selection.warnings.iter().chain(&spec.document.warnings).cloned());
+        lines.extend(selection.warnings.iter().chain(&document.warnings).cloned());
 
         let missed_paths: Vec<_> = unused
             .iter()
@@ -57,11 +56,15 @@ impl Report {
 }
 
 /// Explains in a few lines why a selection is empty.
-pub(super) fn explain_no_resources(spec: Spec<'_>, operations: &[Operation<'_>], selection: &Selection<'_>) -> String {
+pub(super) fn explain_no_resources(
+    document: &Document,
+    operations: &[Operation<'_>],
+    selection: &Selection<'_>,
+) -> String {
     const MAX_LINES: usize = 10;
 
     // Only a DELETE leads to a resource.
-    let unused = unused_operations(spec, operations, selection);
+    let unused = unused_operations(document, operations, selection);
     let deletes = unused.iter().filter(|(operation, _)| operation.method == "DELETE");
     let mut lines: Vec<_> = deletes.map(|(operation, reason)| format!("{operation}: {reason}")).collect();
 
@@ -74,13 +77,13 @@ pub(super) fn explain_no_resources(spec: Spec<'_>, operations: &[Operation<'_>],
         lines.push(format!("and {} more", rest.len()));
     }
 
-    lines.extend(spec.document.warnings.iter().take(MAX_LINES).cloned());
+    lines.extend(document.warnings.iter().take(MAX_LINES).cloned());
     lines.iter().map(|line| escape_invisible(line) + "\n").collect()
 }
 
 /// Returns each operation that no resource uses, with the reason.
 fn unused_operations<'o, 'd>(
-    spec: Spec<'_>,
+    document: &Document,
     operations: &'o [Operation<'d>],
     selection: &Selection<'_>,
 ) -> Vec<(&'o Operation<'d>, String)> {
@@ -99,7 +102,7 @@ fn unused_operations<'o, 'd>(
         let reason = match (owners.get(&key), selection.reasons.get(&key)) {
             // A resource uses other operations on this path. If a script cannot send this one, report why.
             (Some(owner), _) => {
-                operation.fixed_query(spec.document).err().unwrap_or_else(|| format!("`{owner}` does not use it"))
+                operation.fixed_query(document).err().unwrap_or_else(|| format!("`{owner}` does not use it"))
             }
             (None, Some(reason)) => reason.clone(),
             (None, None) => "no DELETE operation has this path, or this path followed by an ID".to_owned(),
@@ -120,7 +123,7 @@ fn field_notes(resource: &Resource<'_>, zod: Zod) -> Vec<Note> {
                     format!("accepts any value for `{path}`, whose schema is recursive, too large or unresolved");
                 notes.push(Note::new(Topic::UntypedField, path, text));
             }
-            if zod.edition == Edition::V3 && field.variants != Variants::All && field.schema.valid_default().is_some() {
+            if field.variants != Variants::All && field.schema.valid_default().is_some() {
                 let text = format!("has no default for `{path}`, which other variants lack; set the value explicitly");
                 notes.push(Note::new(Topic::OmittedDefault, path, text));
             }

@@ -5,16 +5,15 @@ use std::collections::{BTreeMap, HashMap, HashSet};
 use globset::{Glob, GlobMatcher};
 
 use crate::discovery::Catalog;
-use crate::edition::Spec;
 use crate::names::{Scope, resource_name};
 use crate::operation::{Operation, parent_key, path_key};
 use crate::resource::{Reading, Resource, revise_secrets};
 use crate::schema::Schema;
 use crate::settings::ResourceSettings;
-use crate::{Error, SETTINGS_FILE, Settings};
+use crate::{Document, Error, SETTINGS_FILE, Settings};
 
 pub(super) struct Selection<'d> {
-    spec: Spec<'d>,
+    document: &'d Document,
     catalog: Catalog<'d>,
     pub resources: Vec<Resource<'d>>,
     /// Why the operations at a path are skipped, by the path's key.
@@ -27,15 +26,15 @@ pub(super) struct Selection<'d> {
 impl<'d> Selection<'d> {
     /// Selects the `configured` resources, and the new ones that match a pattern. Adds those to `settings`.
     pub(super) fn new(
-        spec: Spec<'d>,
+        document: &'d Document,
         operations: &'d [Operation<'d>],
         configured: &'d BTreeMap<String, ResourceSettings>,
         settings: &mut Settings,
         patterns: &[String],
     ) -> Result<Self, Error> {
         let mut selection = Self {
-            spec,
-            catalog: Catalog::new(spec, operations),
+            document,
+            catalog: Catalog::new(document, operations),
             resources: Vec::new(),
             reasons: HashMap::new(),
             not_included: HashSet::new(),
@@ -47,36 +46,23 @@ impl<'d> Selection<'d> {
         selection.include(discovered, settings, patterns)?;
 
         for resource in &mut selection.resources {
-            resource.replaces_on_change = settings.replace_on_change == Some(true);
-            resource.omits_unchanged = settings.omit_unchanged == Some(true) && resource.can_omit_unchanged();
-
-            if settings.nested_secrets == Some(true) {
-                resource.hide_nested_secrets();
-            }
+            resource.hide_nested_secrets();
         }
-        if settings.revised_secrets == Some(true) {
-            revise_secrets(&mut selection.resources);
-        }
+        revise_secrets(&mut selection.resources);
         Ok(selection)
     }
 
     fn build(&self, path: &str, create: Option<String>) -> Result<Resource<'d>, String> {
         let settings = ResourceSettings { path: path.to_owned(), create, ..ResourceSettings::default() };
         let operations = self.catalog.operations(&settings)?;
-        let resource = Resource::new(self.spec, &resource_name(path, self.spec.edition), operations, None, &[])?;
+        let resource = Resource::new(self.document, &resource_name(path), operations, None, &[])?;
 
-        if self.spec.is_v3() {
-            ensure_create_identifies_object(self.spec, &resource)?;
-        }
+        ensure_create_identifies_object(self.document, &resource)?;
         Ok(resource)
     }
 
     /// Infers the singleton or membership that `delete` removes.
     fn detect_singleton(&self, delete: &Operation<'d>) -> Result<Resource<'d>, String> {
-        if !self.spec.is_v3() {
-            return Err(format!("the path does not end with an ID; if it is a singleton, name it in {SETTINGS_FILE}"));
-        }
-
         let create = self.catalog.find_singleton_create(delete)?;
         let resource = self.build(delete.path, Some(create.to_string()))?;
 
@@ -89,8 +75,7 @@ impl<'d> Selection<'d> {
         let result = self.build(path, None);
 
         // If inference fails, try the object's own path. Accept an operation only if it can respond with `201 Created`.
-        let methods = if self.spec.is_v3() { &["PUT", "POST"][..] } else { &["PUT"] };
-        for method in methods.iter().filter(|_| result.is_err()) {
+        for method in ["PUT", "POST"].into_iter().filter(|_| result.is_err()) {
             if let Ok(resource) = self.build(path, Some(format!("{method} {path}")))
                 && resource.operations.create.returns_created()
             {
@@ -100,7 +85,7 @@ impl<'d> Selection<'d> {
 
         let resource = result?;
         let create = resource.operations.create;
-        if self.spec.is_v3() && resource.operations.is_created_in_place() && create.only_updates() {
+        if resource.operations.is_created_in_place() && create.only_updates() {
             return Err(format!("found no operation that creates {path}; {create} only updates it"));
         }
 
@@ -111,7 +96,7 @@ impl<'d> Selection<'d> {
     fn add_named(&mut self, resources: &'d BTreeMap<String, ResourceSettings>) {
         for (name, settings) in resources {
             let result = self.catalog.operations(settings).and_then(|operations| {
-                Resource::new(self.spec, name, operations, settings.id.as_deref(), &settings.exclude)
+                Resource::new(self.document, name, operations, settings.id.as_deref(), &settings.exclude)
             });
 
             match result {
@@ -243,14 +228,14 @@ impl<'d> Selection<'d> {
 }
 
 /// Fails if a script could not learn which object it has created, and so would leave that object behind.
-fn ensure_create_identifies_object<'d>(spec: Spec<'d>, resource: &Resource<'d>) -> Result<(), String> {
+fn ensure_create_identifies_object<'d>(document: &'d Document, resource: &Resource<'d>) -> Result<(), String> {
     let create = resource.operations.create;
     if let Some(field) = resource.batch_field {
         return Err(format!("{create} is a bulk operation, which adds all items of `{field}`"));
     }
 
     let needs_id = resource.identity.own_part().is_some_and(|part| part.is_chosen_by_server);
-    if needs_id && !create.returns_location(spec.document) && Schema::read(spec, create.response).is_scalar() {
+    if needs_id && !create.returns_location(document) && Schema::read(document, create.response).is_scalar() {
         return Err(format!(
             "{create} returns a single value, not the new object; \
              if that is the ID, name the resource in {SETTINGS_FILE} and write its `create` as a function"

@@ -33,22 +33,6 @@ pub(super) fn secrets_in_id(resource: &Resource<'_>) -> Vec<String> {
     warnings
 }
 
-/// Warns about the values that `revisedSecrets` would hide, until the author has decided on that setting.
-pub(super) fn exposed_values(settings: &Settings, resources: &[Resource<'_>]) -> Option<String> {
-    let names: Vec<_> = resources
-        .iter()
-        .filter_map(|resource| Some(format!("{}.{}", resource.name, resource.exposed_value()?.name)))
-        .collect();
-
-    (settings.revised_secrets.is_none() && !names.is_empty()).then(|| {
-        format!(
-            "these values may be secret, but are not generated as sensitive: {}; \
-             set `revisedSecrets` in {SETTINGS_FILE} to true, or to false to keep them as they are",
-            abbreviate(&names)
-        )
-    })
-}
-
 pub(super) fn unused_security(settings: &Settings, connections: &Connections<'_>) -> Option<String> {
     let used = connections.main_schemes();
     (!settings.security.is_empty() && settings.security != used).then(|| {

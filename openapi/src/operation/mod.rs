@@ -11,7 +11,6 @@ use serde_json::Value as Json;
 pub(crate) use self::path::{literal_segments, parent_key, path_key, placeholders, with_placeholders};
 pub(crate) use self::read::read_operations;
 use crate::document::{Document, elements, entries};
-use crate::edition::Spec;
 use crate::names::words;
 use crate::schema::Schema;
 
@@ -108,11 +107,11 @@ impl<'d> Operation<'d> {
     }
 
     /// The schema of the request's inputs.
-    pub(crate) fn inputs(&self, spec: Spec<'d>) -> Schema<'d> {
+    pub(crate) fn inputs(&self, document: &'d Document) -> Schema<'d> {
         match self.encoding {
-            Some(Encoding::Query) => Schema::of_parameters(spec, self.query_inputs(spec.document)),
-            _ if self.body.is_null() && self.has_inputs() => Schema::of_parameters(spec, self.form_fields()),
-            _ => Schema::read(spec, self.body),
+            Some(Encoding::Query) => Schema::of_parameters(document, self.query_inputs(document)),
+            _ if self.body.is_null() && self.has_inputs() => Schema::of_parameters(document, self.form_fields()),
+            _ => Schema::read(document, self.body),
         }
     }
 

@@ -4,14 +4,12 @@ use std::collections::HashSet;
 
 use serde_json::Value as Json;
 
-use super::{Encoding, FORM, JSON, MULTIPART, Operation, Parameter, is_json};
+use super::{FORM, JSON, MULTIPART, Operation, Parameter, is_json};
 use crate::document::{Document, elements, entries};
-use crate::edition::Spec;
 
 const METHODS: [&str; 9] = ["GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS", "TRACE", "QUERY"];
 
-pub(crate) fn read_operations(spec: Spec<'_>) -> Vec<Operation<'_>> {
-    let document = spec.document;
+pub(crate) fn read_operations(document: &Document) -> Vec<Operation<'_>> {
     let mut operations = Vec::new();
 
     for (path, item) in entries(&document.root()["paths"]).filter(|(path, _)| path.starts_with('/')) {
@@ -22,17 +20,14 @@ pub(crate) fn read_operations(spec: Spec<'_>) -> Vec<Operation<'_>> {
         for (method, source) in standard.chain(additional) {
             let source = document.resolve(source);
             let parameters = read_parameters(document, source, item);
-            let (media_type, body) = read_body(spec, source, &parameters);
+            let (media_type, body) = read_body(document, source, &parameters);
             let response = read_response(document, source);
+            let server = read_server(document, source, item);
 
-            let encoding = is_json(media_type).then_some(Encoding::Json);
             let mut operation =
-                Operation { method, path, source, parameters, body, media_type, encoding, server: None, response };
-            if spec.is_v3() {
-                operation.parameters.retain(|parameter| !is_api_key(document, parameter));
-                operation.encoding = operation.find_encoding(document);
-                operation.server = read_server(document, source, item);
-            }
+                Operation { method, path, source, parameters, body, media_type, encoding: None, server, response };
+            operation.parameters.retain(|parameter| !is_api_key(document, parameter));
+            operation.encoding = operation.find_encoding(document);
             operations.push(operation);
         }
     }
@@ -84,14 +79,12 @@ fn read_parameters<'d>(document: &'d Document, operation: &'d Json, item: &'d Js
     parameters
 }
 
-fn read_body<'d>(spec: Spec<'d>, operation: &'d Json, parameters: &[Parameter<'d>]) -> (&'d str, &'d Json) {
-    let document = spec.document;
-
+fn read_body<'d>(document: &'d Document, operation: &'d Json, parameters: &[Parameter<'d>]) -> (&'d str, &'d Json) {
     // Swagger 2.0 declares the body, or each field of a form, as a parameter.
     let consumes = operation.get("consumes").unwrap_or(&document.root()["consumes"]);
     let consumes = || elements(consumes).iter().filter_map(Json::as_str);
     if let Some(body) = parameters.iter().find(|parameter| parameter.location == "body") {
-        return (preferred_body_type(spec, consumes()), body.schema);
+        return (preferred_body_type(consumes()), body.schema);
     }
     if parameters.iter().any(|parameter| parameter.location == "formData") {
         let is_multipart = consumes().any(|name| name == MULTIPART) && !consumes().any(|name| name == FORM);
@@ -100,17 +93,13 @@ fn read_body<'d>(spec: Spec<'d>, operation: &'d Json, parameters: &[Parameter<'d
 
     // OpenAPI 3 declares the body in `requestBody`, with one schema for each media type.
     let content = &document.resolve(&operation["requestBody"])["content"];
-    let media_type = preferred_body_type(spec, entries(content).map(|(name, _)| name.as_str()));
+    let media_type = preferred_body_type(entries(content).map(|(name, _)| name.as_str()));
     let schema = &document.resolve(&content[media_type])["schema"];
 
     if media_type.contains('*') { (JSON, schema) } else { (media_type, schema) }
 }
 
-fn preferred_body_type<'d>(spec: Spec<'_>, types: impl Iterator<Item = &'d str>) -> &'d str {
-    if !spec.is_v3() {
-        return preferred_media_type(types);
-    }
-
+fn preferred_body_type<'d>(types: impl Iterator<Item = &'d str>) -> &'d str {
     let rank = |name: &&str| (*name != JSON, !is_json(name), !name.starts_with(FORM), !name.starts_with(MULTIPART));
     types.min_by_key(rank).unwrap_or(JSON)
 }

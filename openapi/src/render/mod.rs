@@ -11,7 +11,6 @@ mod zod;
 use serde_json::Value as Json;
 
 pub(crate) use self::examples::Examples;
-pub(crate) use self::options::request_options;
 pub(crate) use self::package::Package;
 pub(crate) use self::scripts::{data_source_script, resource_script};
 pub(crate) use self::zod::{Zod, is_open, named_fields};

@@ -3,20 +3,15 @@
 use serde_json::json;
 
 use super::{block, entry, literal, object};
-use crate::Edition;
 use crate::names::is_implied;
 use crate::operation::Encoding;
 use crate::resource::{Attribute, Reading, Request, Resource, Writes};
 use crate::schema::{Kind, Schema};
 
 const REPLACE_COMMENT: &str = "// An update cannot change these, so editing one replaces the object.\n";
-const CREATE_ONLY_COMMENT: &str = "// An update cannot change these: the plan warns, and the apply fails. Mark one\n\
-                                   // \"x-replaces\" to delete the object and create a new one instead.\n";
-const CREATE_ONLY_COMMENT_V2: &str = "// Changing one of these is an error. Mark it \"x-replaces\" to delete the\n\
-                                      // object and create a new one instead.\n";
 
 /// Renders the options for all requests of a resource.
-pub(crate) fn request_options(resource: &Resource<'_>) -> Vec<String> {
+pub(super) fn request_options(resource: &Resource<'_>) -> Vec<String> {
     let mut options = read_options(resource, /* is_listed */ true);
     options.extend(write_options(resource));
     options
@@ -75,7 +70,7 @@ fn write_options(resource: &Resource<'_>) -> Vec<String> {
 
     let mut options = Vec::new();
     let mut details = format_details(resource, &resource.create);
-    if resource.edition == Edition::V3 && resource.operations.is_membership() {
+    if resource.operations.is_membership() {
         details.push(entry("body", "false"));
     }
     push_step(&mut options, "create", &resource.create, "POST", &create_path, details);
@@ -92,7 +87,7 @@ fn write_options(resource: &Resource<'_>) -> Vec<String> {
         }
         push_step(&mut options, "update", update, "PATCH", &path, flags);
 
-        if resource.omits_unchanged {
+        if resource.can_omit_unchanged() {
             options.push(entry("omitUnchanged", "true"));
         }
     } else {
@@ -112,7 +107,7 @@ fn write_options(resource: &Resource<'_>) -> Vec<String> {
 
     if resource.always_exists() && !resource.identity.parents.is_empty() {
         options.push(format!("// The object exists as long as its parent does.\n{}", entry("overwrite", "true")));
-    } else if resource.is_deletable_singleton() && resource.edition == Edition::V3 {
+    } else if resource.is_deletable_singleton() {
         let comment = "// A create refuses an existing object, which a destroy would delete.";
         options.push(format!("{comment}\n{}", entry("overwrite", "false")));
     }
@@ -142,9 +137,8 @@ fn encoding_option(request: &Request<'_>) -> Option<String> {
 
 /// Renders the options that say which request can change each prop.
 pub(super) fn change_options(resource: &Resource<'_>) -> Vec<String> {
-    if resource.update.is_none() && (resource.edition == Edition::V3 || resource.replaces_on_change) {
-        let scope = if resource.replaces_on_change { json!("all") } else { json!(true) };
-        return vec![entry("replaceOnChange", &literal(scope))];
+    if resource.update.is_none() {
+        return vec![entry("replaceOnChange", &literal("all"))];
     }
 
     // ID props are listed, because a normalized name would otherwise replace the object. Parent IDs are exempt,
@@ -165,11 +159,8 @@ pub(super) fn change_options(resource: &Resource<'_>) -> Vec<String> {
     }
 
     let mut options = Vec::new();
-    if !create_only.is_empty() && resource.replaces_on_change {
+    if !create_only.is_empty() {
         options.push(REPLACE_COMMENT.to_owned() + &entry("replaceOnChange", &literal(create_only)));
-    } else if !create_only.is_empty() {
-        let comment = if resource.edition == Edition::V3 { CREATE_ONLY_COMMENT } else { CREATE_ONLY_COMMENT_V2 };
-        options.push(comment.to_owned() + &entry("createOnly", &literal(create_only)));
     }
     if !update_only.is_empty() {
         options.push(entry("updateOnly", &literal(update_only)));
@@ -275,7 +266,7 @@ fn field_mapping(resource: &Resource<'_>, attribute: &Attribute<'_>, is_snake_ca
 
     // Dots in a plain name select a nested field, so a name that contains one needs the array notation.
     let is_nested = resource.identity.part_in(api_name).is_some_and(|part| part.is_nested);
-    if api_name.contains('.') && !is_nested && resource.edition == Edition::V3 {
+    if api_name.contains('.') && !is_nested {
         mapping.push(entry("name", &literal(json!([api_name]))));
         mapping.extend(conversions(attribute));
         return Some(object(mapping));

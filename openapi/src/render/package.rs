@@ -8,9 +8,9 @@ use serde_json::{Value as Json, json};
 use super::{block, entry, escape_invisible, literal, object, summary};
 use crate::Document;
 use crate::connection::{Connection, Connections, Scheme, SchemeKind};
-use crate::edition::{MANIFEST_FILE, Spec};
 use crate::names::{Scope, words};
 use crate::operation::Operation;
+use crate::update::MANIFEST_FILE;
 
 /// The endings of paths that return the caller's own account.
 const IDENTITY_PATHS: [&str; 4] = ["/user", "/me", "/myself", "/whoami"];
@@ -29,7 +29,7 @@ pub(crate) struct Package {
 pub(crate) struct Export {
     pub name: String,
     pub has_verify_path: bool,
-    pub code: String,
+    code: String,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -56,7 +56,7 @@ struct Credential {
 
 /// Collects the provider's settings while it writes the exports of `_api.ts`.
 struct ApiWriter<'c, 'd> {
-    spec: Spec<'d>,
+    document: &'d Document,
     connections: &'c Connections<'d>,
     settings: Vec<Setting>,
     names: Scope,
@@ -67,13 +67,13 @@ struct ApiWriter<'c, 'd> {
 impl Package {
     pub(crate) fn new<'d>(
         name: &str,
-        spec: Spec<'d>,
+        document: &'d Document,
         operations: &[Operation<'d>],
         connections: &Connections<'d>,
         is_snake_case: bool,
     ) -> Self {
         let mut writer = ApiWriter {
-            spec,
+            document,
             connections,
             settings: Vec::new(),
             names: Scope::default(),
@@ -84,7 +84,7 @@ impl Package {
         let mut export_names = Scope::default();
         let mut exports = Vec::new();
         for connection in &connections.all {
-            let verify_path = find_identity_path(spec, operations, connection);
+            let verify_path = find_identity_path(document, operations, connection);
             exports.push(writer.export(export_names.claim("api"), connection, verify_path, is_snake_case));
         }
 
@@ -92,7 +92,7 @@ impl Package {
         let script =
             format!("import {{ defineApi }} from \"@denobridge/script-sdk/rest\";\n\n{}", definitions.join("\n"));
         let files = [
-            (MANIFEST_FILE, format!("{:#}\n", manifest(name, spec, &writer.settings))),
+            (MANIFEST_FILE, format!("{:#}\n", manifest(name, document, &writer.settings))),
             ("deno.json", format!("{:#}\n", json!({ "imports": { "zod": "npm:zod@^4.2" } }))),
             ("_api.ts", script),
             ("README.md", include_str!("README.md.txt").replace("PACKAGE", name)),
@@ -156,7 +156,7 @@ impl<'d> ApiWriter<'_, 'd> {
             return name.clone();
         }
 
-        let example = example_url(self.spec.document, server);
+        let example = example_url(self.document, server);
         let description = format!("The base URL of the API, such as {example}");
 
         // Another server's setting is named after its host, as in `uploadsUrl`.
@@ -258,7 +258,7 @@ fn variable(package: &str, setting: &Setting) -> String {
     format!("{package}_{}", setting.name).to_shouty_snake_case()
 }
 
-fn manifest(name: &str, spec: Spec<'_>, settings: &[Setting]) -> Json {
+fn manifest(name: &str, document: &Document, settings: &[Setting]) -> Json {
     let mut properties = json!({});
     let mut permissions = Vec::new();
     for setting in settings {
@@ -274,31 +274,22 @@ fn manifest(name: &str, spec: Spec<'_>, settings: &[Setting]) -> Json {
     }
 
     let required: Vec<_> = settings.iter().filter(|setting| setting.is_required).map(|setting| &setting.name).collect();
-    let mut manifest = json!({
+    json!({
         "$schema": "./denobridge-sdk/denobridge.schema.json",
         "name": name,
         "version": "0.1.0",
-        "edition": spec.edition as u8,
+        "edition": 3,
         "process": "shared",
-        "description": summary(spec.document.root()["info"]["title"].as_str().unwrap_or(name)),
+        "description": summary(document.root()["info"]["title"].as_str().unwrap_or(name)),
         "scripts": ["*.ts"],
         "config": { "type": "object", "properties": properties, "required": required },
         "permissions": { "*": permissions },
-    });
-
-    // Only an existing package has an earlier edition.
-    if !spec.is_v3()
-        && let Some(fields) = manifest.as_object_mut()
-    {
-        fields.shift_remove("$schema");
-        fields.shift_remove("process");
-    }
-    manifest
+    })
 }
 
 /// Finds an endpoint that returns the caller's account, such as `/me`, to verify access to the API.
 fn find_identity_path<'d>(
-    spec: Spec<'d>,
+    document: &'d Document,
     operations: &[Operation<'d>],
     connection: &Connection<'d>,
 ) -> Option<&'d str> {
@@ -306,7 +297,7 @@ fn find_identity_path<'d>(
         .iter()
         .filter(|operation| operation.is_plain_get() && operation.server == connection.server)
         .filter(|operation| IDENTITY_PATHS.iter().any(|ending| operation.path.trim_end_matches('/').ends_with(ending)))
-        .filter(|operation| !spec.is_v3() || connection.authorizes(spec, operation))
+        .filter(|operation| connection.authorizes(document, operation))
         .map(|operation| operation.path)
         .min_by_key(|path| path.len())
 }

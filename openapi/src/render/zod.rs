@@ -3,7 +3,6 @@
 use serde_json::{Map, Value as Json, json};
 
 use super::{block, entry, literal, summary};
-use crate::Edition;
 use crate::names::{Scope, Siblings, fold, is_implied};
 use crate::resource::{Attribute, Writes};
 use crate::schema::{Field, Kind, Schema, Variants};
@@ -32,30 +31,25 @@ enum Presence<'d> {
 
 #[derive(Clone, Copy)]
 pub(crate) struct Zod {
-    pub edition: Edition,
     pub is_snake_case: bool,
 }
 
 impl Zod {
     /// The entry for a top-level prop. `examples` are values for `denobridge check` to try.
     pub(crate) fn prop(self, prop: &Attribute<'_>, examples: &[Json]) -> String {
-        let mut keywords = self.input_keywords(&prop.field, prop.returned.as_ref(), prop.description);
+        let mut keywords = input_keywords(&prop.field, prop.returned.as_ref(), prop.description);
         if prop.is_secret {
             keywords.insert("x-sensitive".to_owned(), json!(true));
-        }
-        if prop.writes == Writes::CreateOnly && keywords.contains_key("x-computed") {
-            // Mark a computed create-only prop as stable, so that updates do not plan its value as unknown.
-            keywords.insert("x-stable".to_owned(), json!(true));
         }
 
         // An import cannot read such a prop, and no update could then apply its default.
         let is_out_of_reach = prop.writes == Writes::CreateOnly && prop.returned.is_none();
-        let presence = match self.presence(&prop.field) {
+        let presence = match presence(&prop.field) {
             Presence::Default(_) if is_out_of_reach || prop.is_secret => Presence::Optional,
             presence => presence,
         };
 
-        if prop.update_rejects_null && self.is_kept_when_removed(presence, &keywords) {
+        if prop.update_rejects_null && is_kept_when_removed(presence, &keywords) {
             keywords.insert("x-keep-when-removed".to_owned(), json!(true));
         }
         if !examples.is_empty() {
@@ -100,68 +94,14 @@ impl Zod {
         let ty = self.output_type(&output.field.schema, MAX_OUTPUT_DEPTH)?;
 
         // An object cannot exist without its ID.
-        let is_required = output.is_id_part && self.edition == Edition::V3;
-        let presence = if is_required { Presence::Required } else { Presence::Optional };
+        let presence = if output.is_id_part { Presence::Required } else { Presence::Optional };
         Some(declaration(&output.name, ty, presence, keywords))
-    }
-
-    fn presence<'d>(self, input: &Field<'d>) -> Presence<'d> {
-        if input.is_required {
-            return Presence::Required;
-        }
-
-        // A default would also be sent with the variants that lack the field.
-        let may_have_default = self.edition == Edition::V3 && input.variants == Variants::All;
-
-        // The default of a secret would be a published credential, unless it is an empty collection.
-        let is_public = |value: &Json| !input.is_sensitive() || *value == json!({}) || *value == json!([]);
-        match input.schema.valid_default() {
-            Some(value) if may_have_default && is_public(value) => Presence::Default(value),
-            _ => Presence::Optional,
-        }
-    }
-
-    /// Whether an update must omit a removed input that rejects `null`, because no check can learn its default.
-    fn is_kept_when_removed(self, presence: Presence<'_>, keywords: &Keywords) -> bool {
-        self.edition == Edition::V3 && matches!(presence, Presence::Optional) && keywords.contains_key("x-unreadable")
-    }
-
-    /// The keywords of an input. `returned` is its schema in a read's response.
-    fn input_keywords(self, field: &Field<'_>, returned: Option<&Schema<'_>>, description: &str) -> Keywords {
-        let mut keywords = common_keywords(field, description);
-        match returned {
-            None => _ = keywords.insert("x-unreadable".to_owned(), json!(true)),
-            // A computed field keeps its value when it is unset. Only mark fields that all union variants have, so that
-            // switching variants clears the fields of the previous variant.
-            Some(_) if self.edition == Edition::V2 && !field.is_required && field.variants == Variants::All => {
-                keywords.insert("x-computed".to_owned(), json!(true));
-            }
-            Some(_) => {}
-        }
-
-        if self.edition == Edition::V3 && field.variants != Variants::All {
-            keywords.insert("x-variant-field".to_owned(), json!(true));
-        }
-        if returned.is_some() && field.schema.text("format") == "date-time" {
-            keywords.insert("x-equality".to_owned(), json!("timestamp"));
-        }
-        if self.is_set(&field.schema)
-            || returned.is_some_and(|returned| self.is_set(returned) && is_array(&field.schema))
-        {
-            keywords.insert("x-equality".to_owned(), json!("unordered"));
-        }
-        keywords
-    }
-
-    /// Whether the order of a list has no meaning.
-    fn is_set(self, schema: &Schema<'_>) -> bool {
-        self.edition == Edition::V3 && is_array(schema) && schema.is("uniqueItems")
     }
 
     fn input_type<'d>(self, schema: &Schema<'d>, returned: &Schema<'d>) -> String {
         let element = |inner| {
             let ty = nullable(self.input_type(inner, returned.element().unwrap_or(&Schema::default())), inner);
-            if self.is_set(inner) { ty + r#".meta({ "x-equality": "unordered" })"# } else { ty }
+            if is_set(inner) { ty + r#".meta({ "x-equality": "unordered" })"# } else { ty }
         };
 
         match &schema.kind {
@@ -180,11 +120,11 @@ impl Zod {
                     // The matching field of the response determines whether the input can be read back or computed.
                     let counterpart = field.counterpart_in(returned);
                     let description = field.schema.text("description");
-                    let mut keywords = self.input_keywords(field, counterpart.as_ref(), description);
+                    let mut keywords = input_keywords(field, counterpart.as_ref(), description);
                     let ty = self.input_type(&field.schema, &counterpart.unwrap_or_default());
 
-                    let presence = self.presence(field);
-                    if field.schema.rejects_null() && self.is_kept_when_removed(presence, &keywords) {
+                    let presence = presence(field);
+                    if field.schema.rejects_null() && is_kept_when_removed(presence, &keywords) {
                         keywords.insert("x-keep-when-removed".to_owned(), json!(true));
                     }
 
@@ -240,6 +180,50 @@ impl Zod {
         }
         keywords
     }
+}
+
+fn presence<'d>(input: &Field<'d>) -> Presence<'d> {
+    if input.is_required {
+        return Presence::Required;
+    }
+
+    // A default would also be sent with the variants that lack the field.
+    let may_have_default = input.variants == Variants::All;
+
+    // The default of a secret would be a published credential, unless it is an empty collection.
+    let is_public = |value: &Json| !input.is_sensitive() || *value == json!({}) || *value == json!([]);
+    match input.schema.valid_default() {
+        Some(value) if may_have_default && is_public(value) => Presence::Default(value),
+        _ => Presence::Optional,
+    }
+}
+
+/// Whether an update must omit a removed input that rejects `null`, because no check can learn its default.
+fn is_kept_when_removed(presence: Presence<'_>, keywords: &Keywords) -> bool {
+    matches!(presence, Presence::Optional) && keywords.contains_key("x-unreadable")
+}
+
+/// The keywords of an input. `returned` is its schema in a read's response.
+fn input_keywords(field: &Field<'_>, returned: Option<&Schema<'_>>, description: &str) -> Keywords {
+    let mut keywords = common_keywords(field, description);
+    if returned.is_none() {
+        keywords.insert("x-unreadable".to_owned(), json!(true));
+    }
+    if field.variants != Variants::All {
+        keywords.insert("x-variant-field".to_owned(), json!(true));
+    }
+    if returned.is_some() && field.schema.text("format") == "date-time" {
+        keywords.insert("x-equality".to_owned(), json!("timestamp"));
+    }
+    if is_set(&field.schema) || returned.is_some_and(|returned| is_set(returned) && is_array(&field.schema)) {
+        keywords.insert("x-equality".to_owned(), json!("unordered"));
+    }
+    keywords
+}
+
+/// Whether the order of a list has no meaning.
+fn is_set(schema: &Schema<'_>) -> bool {
+    is_array(schema) && schema.is("uniqueItems")
 }
 
 /// Whether an object accepts undeclared fields. Terraform would silently drop those from a typed attribute.

@@ -4,8 +4,8 @@ use std::collections::HashSet;
 
 use super::bodies::Bodies;
 use super::identity::{IdPart, Identity};
+use crate::Document;
 use crate::discovery::Operations;
-use crate::edition::{Edition, Spec};
 use crate::names::{Siblings, describes_secret, fold, is_credential, is_variable, last_word, singular};
 use crate::note::{Note, Topic};
 use crate::operation::Encoding;
@@ -29,8 +29,8 @@ const DESCRIPTIVE_WORDS: [&str; 14] = [
     "username",
 ];
 
-/// More such endings, which edition 2 does not know.
-const DESCRIPTIVE_WORDS_V3: [&str; 12] = [
+/// More such endings, which also count in the plural.
+const DESCRIPTIVE_NOUNS: [&str; 12] = [
     "account",
     "algorithm",
     "email",
@@ -99,7 +99,7 @@ impl<'d> Attribute<'d> {
     }
 
     /// Creates the attribute for a part of the ID. `input` is the matching field in the create request, if any.
-    fn from_id_part(spec: Spec<'d>, part: &IdPart<'d>, input: Option<&Field<'d>>) -> Self {
+    fn from_id_part(part: &IdPart<'d>, input: Option<&Field<'d>>) -> Self {
         let kind = if part.is_integer { Kind::Integer } else { Kind::String };
         let schema = match input {
             Some(input) => input.schema.clone(),
@@ -116,7 +116,7 @@ impl<'d> Attribute<'d> {
             update_rejects_null: false,
             is_required_in_update: false,
             is_id_part: true,
-            is_secret: spec.is_v3() && part.may_be_secret(),
+            is_secret: part.may_be_secret(),
         }
     }
 }
@@ -139,7 +139,6 @@ impl<'d> Field<'d> {
 }
 
 pub(super) fn props<'d>(
-    spec: Spec<'d>,
     identity: &mut Identity<'d>,
     bodies: &Bodies<'d>,
     excluded: &[String],
@@ -153,7 +152,7 @@ pub(super) fn props<'d>(
             Some(name) if !is_parent => bodies.create.field(name),
             _ => None,
         };
-        props.push(Attribute::from_id_part(spec, part, input));
+        props.push(Attribute::from_id_part(part, input));
     }
 
     // Add the remaining writable fields of the create and update requests.
@@ -163,12 +162,12 @@ pub(super) fn props<'d>(
         if field.schema.is("readOnly") || identity.part_in(field.name).is_some() {
             continue;
         }
-        if let Some(reason) = omission_reason(spec, field, bodies, excluded) {
+        if let Some(reason) = omission_reason(field, bodies, excluded) {
             let text = format!("has no prop for the field `{}`, because {reason}", field.name);
             notes.push(Note::new(Topic::OmittedField, field.name, text));
             continue;
         }
-        if spec.is_v3() && field.schema.is_file() {
+        if field.schema.is_file() {
             return Err(format!("the required field `{}` is a file", field.name));
         }
 
@@ -195,7 +194,7 @@ pub(super) fn props<'d>(
 
 /// Returns a note for each optional query parameter of the create or the update that no prop stands for.
 pub(super) fn omitted_query_parameters<'d>(
-    spec: Spec<'d>,
+    document: &'d Document,
     operations: &Operations<'d>,
     props: &[Attribute<'d>],
 ) -> Vec<Note> {
@@ -205,7 +204,7 @@ pub(super) fn omitted_query_parameters<'d>(
     // The parameters of a write that takes its inputs in the query are fields, which have their own notes.
     let writes = [Some(operations.create), operations.update].into_iter().flatten();
     for write in writes.filter(|write| write.encoding != Some(Encoding::Query)) {
-        for parameter in write.query_inputs(spec.document).filter(|parameter| seen.insert(parameter.name)) {
+        for parameter in write.query_inputs(document).filter(|parameter| seen.insert(parameter.name)) {
             let text = format!("has no prop for the optional query parameter `{}` of {write}", parameter.name);
             notes.push(Note::new(Topic::OmittedField, parameter.name, text));
         }
@@ -213,12 +212,7 @@ pub(super) fn omitted_query_parameters<'d>(
     notes
 }
 
-fn omission_reason<'d>(
-    spec: Spec<'d>,
-    field: &Field<'d>,
-    bodies: &Bodies<'d>,
-    excluded: &[String],
-) -> Option<&'static str> {
+fn omission_reason<'d>(field: &Field<'d>, bodies: &Bodies<'d>, excluded: &[String]) -> Option<&'static str> {
     let is_command =
         bodies.create.field(field.name).is_none() && bodies.returned(field).is_none() && !field.is_sensitive();
 
@@ -226,11 +220,9 @@ fn omission_reason<'d>(
         Some("it is excluded")
     } else if field.name.is_empty() || field.name == "__proto__" {
         Some("`fields` cannot express its name")
-    } else if field.name.contains('.') && !spec.is_v3() {
-        Some("a name with a dot needs edition 3")
     } else if field.is_required {
         None
-    } else if field.schema.is_file() && spec.is_v3() {
+    } else if field.schema.is_file() {
         Some("it is a file")
     } else if field.schema.is("deprecated") {
         Some("it is deprecated")
@@ -259,7 +251,6 @@ fn reference_field<'d>(sent: &Schema<'d>, returned: &Schema<'d>) -> Option<&'d s
 }
 
 pub(super) fn outputs<'d>(
-    spec: Spec<'d>,
     identity: &mut Identity<'d>,
     bodies: &Bodies<'d>,
     props: &[Attribute<'d>],
@@ -270,7 +261,7 @@ pub(super) fn outputs<'d>(
         .parts
         .iter()
         .filter(|part| part.is_chosen_by_server)
-        .map(|part| Attribute::from_id_part(spec, part, None))
+        .map(|part| Attribute::from_id_part(part, None))
         .collect();
 
     let prop_fields: HashSet<_> = props.iter().map(|prop| prop.field.name).collect();
@@ -295,20 +286,19 @@ pub(super) fn outputs<'d>(
 /// Marks free-form strings as secret if only the create response returns them, or if the resource is itself a
 /// credential or a variable, such as `api_key` or `env_var`.
 pub(super) fn mark_secrets<'d>(
-    spec: Spec<'d>,
     resource: &str,
     bodies: &Bodies<'d>,
     props: &mut [Attribute<'d>],
     outputs: &mut [Attribute<'d>],
 ) {
     let is_free_string = |attribute: &Attribute<'d>| {
-        !attribute.is_id_part && is_free_string(spec.edition, attribute.field.name, &attribute.field.schema)
+        !attribute.is_id_part && is_free_string(attribute.field.name, &attribute.field.schema)
     };
 
     let is_variable = is_variable(resource);
     let is_secret_value = |attribute: &Attribute<'d>| {
         let is_described = describes_secret(attribute.field.name, attribute.description);
-        spec.is_v3() && is_free_string(attribute) && (is_described || (is_variable && attribute.field.is_value()))
+        is_free_string(attribute) && (is_described || (is_variable && attribute.field.is_value()))
     };
 
     let holds_credential = is_credential(resource);
@@ -317,13 +307,13 @@ pub(super) fn mark_secrets<'d>(
         let is_content = is_content(prop.field.name);
         let is_hidden = bodies.is_readable && prop.returned.is_none();
 
-        let is_suspicious = holds_credential && (!spec.is_v3() || is_content || is_hidden);
+        let is_suspicious = holds_credential && (is_content || is_hidden);
         prop.is_secret |= (is_suspicious && is_free_string(prop)) || is_secret_value(prop);
     }
 
     for output in outputs {
         // A server generates the `key` of a resource named `key`. Without a read, no output is returned twice.
-        let is_generated_key = spec.is_v3() && resource == "key" && output.field.name == "key";
+        let is_generated_key = resource == "key" && output.field.name == "key";
         let is_returned_once = bodies.is_readable && output.returned.is_none();
 
         let is_suspicious = holds_credential || is_generated_key || is_returned_once;
@@ -332,8 +322,8 @@ pub(super) fn mark_secrets<'d>(
 }
 
 /// Whether a field can hold the text of a credential.
-pub(super) fn is_free_string(edition: Edition, name: &str, schema: &Schema<'_>) -> bool {
-    matches!(schema.kind, Kind::String) && !schema.text("format").starts_with("date") && !is_descriptive(edition, name)
+pub(super) fn is_free_string(name: &str, schema: &Schema<'_>) -> bool {
+    matches!(schema.kind, Kind::String) && !schema.text("format").starts_with("date") && !is_descriptive(name)
 }
 
 pub(super) fn is_content(name: &str) -> bool {
@@ -341,12 +331,9 @@ pub(super) fn is_content(name: &str) -> bool {
 }
 
 /// Whether a field only describes a credential, or is its public part.
-fn is_descriptive(edition: Edition, name: &str) -> bool {
+fn is_descriptive(name: &str) -> bool {
     let last = last_word(name);
-    if DESCRIPTIVE_WORDS.contains(&last.as_str()) {
-        return true;
-    }
-
-    edition == Edition::V3
-        && (DESCRIPTIVE_WORDS_V3.contains(&singular(&last).as_str()) || fold(name).contains("publickey"))
+    DESCRIPTIVE_WORDS.contains(&last.as_str())
+        || DESCRIPTIVE_NOUNS.contains(&singular(&last).as_str())
+        || fold(name).contains("publickey")
 }

@@ -2,9 +2,9 @@
 
 use super::Reading;
 use super::listing::Listing;
+use crate::Document;
 use crate::discovery::Operations;
 use crate::document::elements;
-use crate::edition::Spec;
 use crate::names::{fold, last_word, singular};
 use crate::operation::{Operation, literal_segments};
 use crate::schema::{Field, Kind, Schema};
@@ -38,19 +38,19 @@ pub(crate) struct Wrappers<'d> {
 
 impl<'d> Bodies<'d> {
     pub(super) fn read(
-        spec: Spec<'d>,
+        document: &'d Document,
         operations: &Operations<'d>,
         reading: Reading,
         listing: Option<&Listing<'d>>,
     ) -> Result<Self, String> {
-        let create = single_object(spec, operations.create.inputs(spec));
+        let create = single_object(document, operations.create.inputs(document));
         if create.fields().is_empty() && operations.create.has_inputs() {
             return Err(format!("the body of {} is not an object with named fields", operations.create));
         }
 
         // Take the object's schema from the read response, or else from an item of the list.
         let object = match (reading, operations.read, listing) {
-            (Reading::Object, Some(read), _) => Schema::read(spec, read.response),
+            (Reading::Object, Some(read), _) => Schema::read(document, read.response),
             (Reading::Collection, _, Some(listing)) => listing.item.clone(),
             _ => Schema::default(),
         };
@@ -60,7 +60,7 @@ impl<'d> Bodies<'d> {
             return Err(format!("{read} does not return a JSON object"));
         }
 
-        let created = single_object(spec, Schema::read(spec, operations.create.response));
+        let created = single_object(document, Schema::read(document, operations.create.response));
         // Unless the request's path identifies the new object, the response has to.
         if matches!(created.kind, Kind::Array(_)) && !operations.is_created_in_place() {
             return Err(format!("{} returns a list, not the new object", operations.create));
@@ -68,11 +68,11 @@ impl<'d> Bodies<'d> {
 
         // Look for a wrapper such as `data`. A list item would not show one, so fall back to the create response.
         let noun = fold(&singular(literal_segments(operations.path).next_back().unwrap_or_default()));
-        let finder = WrapperFinder { spec, noun, create: &create };
+        let finder = WrapperFinder { document, noun, create: &create };
         let response_wrapper = finder.in_response(if reading == Reading::Object { &object } else { &created });
 
         // If the update body declares no fields, assume that it accepts the same fields as the create body.
-        let mut update = operations.update.map(|update| update.inputs(spec)).unwrap_or_default();
+        let mut update = operations.update.map(|update| update.inputs(document)).unwrap_or_default();
         if matches!(update.kind, Kind::Map(_)) {
             update = create.clone();
         }
@@ -84,8 +84,8 @@ impl<'d> Bodies<'d> {
         let create_wrappers = wrappers(Some(operations.create), &create);
         let update_wrappers = wrappers(operations.update, &update);
 
-        // An item of a list has no wrapper, although edition 2 removes one.
-        let is_item = spec.is_v3() && reading == Reading::Collection;
+        // An item of a list has no wrapper.
+        let is_item = reading == Reading::Collection;
         Ok(Self {
             create: unwrap(create, create_wrappers.request),
             update: unwrap(update, update_wrappers.request),
@@ -105,7 +105,7 @@ impl<'d> Bodies<'d> {
 }
 
 struct WrapperFinder<'s, 'd> {
-    spec: Spec<'d>,
+    document: &'d Document,
     /// The last segment of the resource's path, in the singular.
     noun: String,
     /// The body of the create request, which may have a wrapper of its own.
@@ -115,12 +115,7 @@ struct WrapperFinder<'s, 'd> {
 impl<'d> WrapperFinder<'_, 'd> {
     /// Returns the field in which a response wraps the object.
     fn in_response(&self, response: &Schema<'d>) -> Option<&'d str> {
-        let typical = self.find_by_name(response);
-        if typical.is_some() || !self.spec.is_v3() {
-            return typical;
-        }
-
-        self.find_by_content(response)
+        self.find_by_name(response).or_else(|| self.find_by_content(response))
     }
 
     /// Finds a field with a typical name such as `data`, and no sibling that is an ID or a field of the create request.
@@ -166,11 +161,7 @@ impl<'d> WrapperFinder<'_, 'd> {
 
     /// Returns the wrapper in the response to a write, which can differ from the usual one of a read.
     fn in_write_response(&self, operation: &Operation<'d>, usual: Option<&'d str>) -> Option<&'d str> {
-        if !self.spec.is_v3() {
-            return usual;
-        }
-
-        let response = Schema::read(self.spec, operation.response);
+        let response = Schema::read(self.document, operation.response);
         let has_usual = usual.is_some_and(|name| response.field(name).is_some());
         if has_usual || response.fields().is_empty() { usual } else { self.in_response(&response) }
     }
@@ -188,19 +179,19 @@ impl<'d> WrapperFinder<'_, 'd> {
         // A wrapper of any other name holds fields that the object has at its top level.
         let object = response_wrapper.and_then(|name| object.field(name)).map_or(object, |field| &field.schema);
         let holds_object = only.schema.fields().iter().any(|field| object.field(field.name).is_some());
-        (self.spec.is_v3() && holds_object && object.field(only.name).is_none()).then_some(only.name)
+        (holds_object && object.field(only.name).is_none()).then_some(only.name)
     }
 }
 
 /// Returns the object of a schema that is either one object or a list. Returns any other schema unchanged.
-fn single_object<'d>(spec: Spec<'d>, schema: Schema<'d>) -> Schema<'d> {
-    if !spec.is_v3() || !matches!(schema.kind, Kind::Any) {
+fn single_object<'d>(document: &'d Document, schema: Schema<'d>) -> Schema<'d> {
+    if !matches!(schema.kind, Kind::Any) {
         return schema;
     }
 
     let branches = ["oneOf", "anyOf"].into_iter().flat_map(|keyword| elements(schema.keyword(keyword)));
     let (lists, others): (Vec<_>, Vec<_>) =
-        branches.map(|branch| Schema::read(spec, branch)).partition(|branch| matches!(branch.kind, Kind::Array(_)));
+        branches.map(|branch| Schema::read(document, branch)).partition(|branch| matches!(branch.kind, Kind::Array(_)));
 
     match <[_; 1]>::try_from(others) {
         Ok([object]) if !lists.is_empty() && !object.fields().is_empty() => object,

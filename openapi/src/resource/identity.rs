@@ -3,11 +3,10 @@
 use super::bodies::Bodies;
 use super::id_field::{GENERIC_NAMES, IdParameter, definitions, is_marked_secret, scalar_field};
 use crate::discovery::Operations;
-use crate::edition::Spec;
-use crate::names::{Scope, describes_secret, fold, is_credential, last_word, resource_name};
+use crate::names::{Scope, describes_secret, fold, id_noun, is_credential};
 use crate::operation::{Operation, placeholders};
 use crate::schema::{Kind, Schema};
-use crate::{Edition, SETTINGS_FILE};
+use crate::{Document, SETTINGS_FILE};
 
 pub(crate) struct Identity<'d> {
     /// The parts of the object's ID: one for each parent, followed by the object's own ID unless it is a singleton.
@@ -42,7 +41,7 @@ pub(crate) struct IdPart<'d> {
 
 impl<'d> Identity<'d> {
     pub(super) fn new(
-        spec: Spec<'d>,
+        document: &'d Document,
         operations: &Operations<'d>,
         bodies: &Bodies<'d>,
         id_field: Option<&'d str>,
@@ -51,7 +50,7 @@ impl<'d> Identity<'d> {
             parts: Vec::new(),
             parents: Vec::new(),
             path_names: Vec::new(),
-            noun: last_noun(operations.path),
+            noun: id_noun(operations.path),
             scope: Scope::default(),
         };
 
@@ -60,7 +59,7 @@ impl<'d> Identity<'d> {
         let own_part = if operations.has_own_id()
             && let Some(parameter) = parent_parameters.pop()
         {
-            Some(identity.find_own_part(spec, parameter, operations, bodies, id_field)?)
+            Some(identity.find_own_part(document, parameter, operations, bodies, id_field)?)
         } else {
             None
         };
@@ -78,7 +77,7 @@ impl<'d> Identity<'d> {
         let parent_count =
             if operations.is_created_in_place() { parent_parameters.len() } else { create_parameters.len() };
         for parameter in &create_parameters[..parent_count] {
-            identity.add_parent(spec, parameter, operations.create, bodies);
+            identity.add_parent(document, parameter, operations.create, bodies);
         }
 
         identity.path_names = identity.parents[..parent_parameters.len()].to_vec();
@@ -88,9 +87,7 @@ impl<'d> Identity<'d> {
         }
 
         // Every plan shows the ID, so a secret must not be a part of it.
-        if spec.is_v3()
-            && let Some(secret) = identity.parts.iter().find(|part| part.is_marked_secret)
-        {
+        if let Some(secret) = identity.parts.iter().find(|part| part.is_marked_secret) {
             return Err(format!(
                 "its ID would contain `{}`, which the document marks as secret; \
                  if the path also accepts another field, set `id` in {SETTINGS_FILE}",
@@ -121,35 +118,35 @@ impl<'d> Identity<'d> {
         }
     }
 
-    fn add_parent(&mut self, spec: Spec<'d>, parameter: &'d str, create: &Operation<'d>, bodies: &Bodies<'d>) {
+    fn add_parent(&mut self, document: &'d Document, parameter: &'d str, create: &Operation<'d>, bodies: &Bodies<'d>) {
         // Qualify a generic or duplicate name with the preceding path segment: `/orgs/{id}` yields `org_id`.
         let mut name = parameter.to_owned();
         if GENERIC_NAMES.contains(&fold(parameter).as_str()) || self.scope.contains(parameter) {
             let prefix = create.path.split(&format!("{{{parameter}}}")).next().unwrap_or_default();
-            name = format!("{}_{parameter}", last_noun(prefix));
+            name = format!("{}_{parameter}", id_noun(prefix));
         }
 
         let field = scalar_field(&bodies.create, &name).or(scalar_field(&bodies.object, &name));
-        let field = field.or(scalar_field(&bodies.created, &name).filter(|_| spec.is_v3()));
+        let field = field.or(scalar_field(&bodies.created, &name));
         let name = self.scope.claim_field(&name);
 
         self.parents.push(name.clone());
-        self.parts.push(IdPart { name, ..IdPart::of_parameter(spec, create, parameter) }.stored_in(field, bodies));
+        self.parts.push(IdPart { name, ..IdPart::of_parameter(document, create, parameter) }.stored_in(field, bodies));
     }
 
     fn find_own_part(
         &mut self,
-        spec: Spec<'d>,
+        document: &'d Document,
         parameter: &'d str,
         operations: &Operations<'d>,
         bodies: &Bodies<'d>,
         id_field: Option<&'d str>,
     ) -> Result<IdPart<'d>, String> {
         let declaring = operations.read.or(operations.delete).unwrap_or(operations.create);
-        let mut part = IdPart::of_parameter(spec, declaring, parameter);
+        let mut part = IdPart::of_parameter(document, declaring, parameter);
         let is_in_place = operations.is_created_in_place();
 
-        let field = id_field.or_else(|| self.find_field(spec, &part, operations, bodies));
+        let field = id_field.or_else(|| self.find_field(&part, operations, bodies));
 
         // A parameter that is named after a secret can accept another field too, which is then no secret.
         if id_field.is_some() || (field.is_some() && field == self.parameter(&part).find_alternative(bodies)) {
@@ -159,7 +156,7 @@ impl<'d> Identity<'d> {
 
         // An ID field is needed to learn the ID of a new object, or to find the object in a documented list.
         let is_read_from_list = operations.read.is_none() && !bodies.object.fields().is_empty();
-        let has_location = spec.is_v3() && operations.create.returns_location(spec.document);
+        let has_location = operations.create.returns_location(document);
         if field.is_none() && (!(is_in_place || has_location) || is_read_from_list) {
             return Err(format!(
                 "no field matches the parameter `{parameter}` of {}; set `id` in {SETTINGS_FILE}",
@@ -194,18 +191,8 @@ impl<'d> Identity<'d> {
         }
     }
 
-    fn find_field(
-        &self,
-        spec: Spec<'d>,
-        part: &IdPart<'d>,
-        operations: &Operations<'d>,
-        bodies: &Bodies<'d>,
-    ) -> Option<&'d str> {
+    fn find_field(&self, part: &IdPart<'d>, operations: &Operations<'d>, bodies: &Bodies<'d>) -> Option<&'d str> {
         let parameter = self.parameter(part);
-        if !spec.is_v3() {
-            return parameter.find_similar(bodies);
-        }
-
         // The path already identifies a member. A field with a similar name could replace that ID with another one.
         if operations.is_membership() || (operations.is_created_in_place() && !bodies.is_readable) {
             return parameter.find_exact(bodies);
@@ -224,7 +211,7 @@ impl<'d> Identity<'d> {
 
 impl<'d> IdPart<'d> {
     /// Creates an unnamed part with the properties that an operation declares for the parameter.
-    fn of_parameter(spec: Spec<'d>, operation: &Operation<'d>, parameter: &'d str) -> Self {
+    fn of_parameter(document: &'d Document, operation: &Operation<'d>, parameter: &'d str) -> Self {
         let declared = operation.parameter("path", parameter);
         let description = declared.map_or("", |declared| declared.description);
 
@@ -235,7 +222,8 @@ impl<'d> IdPart<'d> {
             parameter,
             is_integer: declared.is_some_and(|declared| declared.schema["type"] == "integer"),
             is_chosen_by_server: false,
-            is_marked_secret: declared.is_some_and(|declared| Schema::read(spec, declared.schema).is_marked_secret()),
+            is_marked_secret: declared
+                .is_some_and(|declared| Schema::read(document, declared.schema).is_marked_secret()),
             is_suspicious: is_credential(parameter) || describes_secret(parameter, description),
             is_nested: false,
         }
@@ -257,9 +245,4 @@ impl<'d> IdPart<'d> {
             .any(|field| field.is_sensitive() || describes_secret(name, field.schema.text("description")));
         self
     }
-}
-
-fn last_noun(path: &str) -> String {
-    // The noun names parts of the ID. Renaming a parent's prop in another edition would replace its objects.
-    last_word(&resource_name(path, Edition::V2))
 }

@@ -2,7 +2,7 @@
 
 use serde_json::{Value as Json, json};
 
-use crate::edition::Spec;
+use crate::Document;
 use crate::names::fold;
 use crate::operation::{Operation, literal_segments};
 use crate::schema::{Kind, Schema};
@@ -21,10 +21,10 @@ pub(super) struct Listing<'d> {
 }
 
 /// Determines the item schema and paging style of `list`. Returns `None` if the response is known not to be a list.
-pub(super) fn analyze<'d>(spec: Spec<'d>, list: &Operation<'d>) -> Option<Listing<'d>> {
-    let response = Schema::read(spec, list.response);
+pub(super) fn analyze<'d>(document: &'d Document, list: &Operation<'d>) -> Option<Listing<'d>> {
+    let response = Schema::read(document, list.response);
     let fields = fields_by_path(&response);
-    let mut paging = paging_style(spec, list, &fields);
+    let mut paging = paging_style(document, list, &fields);
 
     let item = match &response.kind {
         Kind::Array(item) => (**item).clone(),
@@ -73,14 +73,14 @@ fn fields_by_path<'s, 'd>(page: &'s Schema<'d>) -> Vec<PageField<'s, 'd>> {
     fields
 }
 
-fn paging_style<'d>(spec: Spec<'d>, list: &Operation<'d>, fields: &[PageField<'_, 'd>]) -> Option<Json> {
+fn paging_style<'d>(document: &'d Document, list: &Operation<'d>, fields: &[PageField<'_, 'd>]) -> Option<Json> {
     // Paging parameters can be in the query or in the request body.
-    let body = Schema::read(spec, list.body);
+    let body = Schema::read(document, list.body);
     let parameters: Vec<_> = list
         .parameters
         .iter()
         .filter(|parameter| parameter.location == "query")
-        .map(|parameter| (parameter.name, Schema::read(spec, parameter.schema)))
+        .map(|parameter| (parameter.name, Schema::read(document, parameter.schema)))
         .chain(body.fields().iter().map(|field| (field.name, field.schema.clone())))
         .collect();
 

@@ -21,12 +21,11 @@ use self::listing::Listing;
 pub(crate) use self::request::Request;
 pub(crate) use self::secrets::revise_secrets;
 use crate::discovery::Operations;
-use crate::edition::Spec;
 use crate::names::fold;
 use crate::note::{Note, Topic};
 use crate::operation::{Operation, placeholders, with_placeholders};
 use crate::schema::Kind;
-use crate::{Edition, SETTINGS_FILE};
+use crate::{Document, SETTINGS_FILE};
 
 /// The fields by which a data source can look an object up, the best first.
 const LOOKUP_FIELDS: [&str; 4] = ["name", "slug", "username", "login"];
@@ -34,8 +33,6 @@ const LOOKUP_FIELDS: [&str; 4] = ["name", "slug", "username", "login"];
 pub(crate) struct Resource<'d> {
     /// The file name, without its extension.
     pub name: String,
-    /// The edition whose rules derived the resource.
-    pub edition: Edition,
     pub description: &'d str,
     pub operations: Operations<'d>,
     pub identity: Identity<'d>,
@@ -57,10 +54,6 @@ pub(crate) struct Resource<'d> {
     pub batch_field: Option<&'d str>,
     /// Whether the update accepts fields that are not props.
     pub has_unmanaged_fields: bool,
-    /// Whether editing a prop that the update does not accept replaces the object.
-    pub replaces_on_change: bool,
-    /// Whether the script sets the option `omitUnchanged`.
-    pub omits_unchanged: bool,
     /// Notes for the author about anything that the generator omitted or guessed.
     pub notes: Vec<Note>,
     /// Warnings about the resource's entry in the settings.
@@ -83,19 +76,18 @@ pub(crate) enum Reading {
 impl<'d> Resource<'d> {
     /// Derives a resource from its operations. Fails with the reason if no working script can be generated.
     pub(crate) fn new(
-        spec: Spec<'d>,
+        document: &'d Document,
         name: &str,
         mut operations: Operations<'d>,
         id_field: Option<&'d str>,
         excluded: &[String],
     ) -> Result<Self, String> {
         // Fail early if a script cannot send the create request.
-        let document = spec.document;
         operations.create.fixed_query(document)?;
 
         let mut notes = Vec::new();
         if let Some(read) = operations.read
-            && shows_only_existence(spec, &operations, read)
+            && shows_only_existence(&operations, read)
             && !Request::is_bare_get(document, read, operations.path)
         {
             let text =
@@ -104,21 +96,19 @@ impl<'d> Resource<'d> {
             operations.read = None;
         }
 
-        let listing = choose_listing(spec, &operations, id_field, &mut notes);
+        let listing = choose_listing(document, &operations, id_field, &mut notes);
         if listing.is_none() {
             operations.list = None;
         }
 
-        let reading = choose_reading(spec, &operations, &mut notes)?;
-        let bodies = Bodies::read(spec, &operations, reading, listing.as_ref())?;
-        let mut identity = Identity::new(spec, &operations, &bodies, id_field)?;
-        let mut props = attributes::props(spec, &mut identity, &bodies, excluded, &mut notes)?;
-        let mut outputs = attributes::outputs(spec, &mut identity, &bodies, &props, excluded, &mut notes);
-        attributes::mark_secrets(spec, name, &bodies, &mut props, &mut outputs);
-        if spec.is_v3() {
-            notes.extend(attributes::omitted_query_parameters(spec, &operations, &props));
-            notes.extend(note_other_update(&operations));
-        }
+        let reading = choose_reading(&operations, &mut notes);
+        let bodies = Bodies::read(document, &operations, reading, listing.as_ref())?;
+        let mut identity = Identity::new(document, &operations, &bodies, id_field)?;
+        let mut props = attributes::props(&mut identity, &bodies, excluded, &mut notes)?;
+        let mut outputs = attributes::outputs(&mut identity, &bodies, &props, excluded, &mut notes);
+        attributes::mark_secrets(name, &bodies, &mut props, &mut outputs);
+        notes.extend(attributes::omitted_query_parameters(document, &operations, &props));
+        notes.extend(note_other_update(&operations));
 
         // A request to the object's path takes all path parameters. A request to the collection takes only the parents.
         let mut request = |operation, names: &[String]| Request::new(document, operation, names, &mut notes);
@@ -146,10 +136,9 @@ impl<'d> Resource<'d> {
         let has_unmanaged_fields =
             bodies.update.fields().iter().any(|field| !field.schema.is("readOnly") && !is_managed(field.name));
 
-        let searchable = listing.as_ref().filter(|_| spec.is_v3() && bodies.is_readable);
+        let searchable = listing.as_ref().filter(|_| bodies.is_readable);
         Ok(Self {
             name: name.to_owned(),
-            edition: spec.edition,
             description: bodies.object.text("description"),
             wrapper: bodies.response_wrapper,
             lookup: searchable.and_then(|listing| find_lookup(listing, &identity, &props)),
@@ -167,8 +156,6 @@ impl<'d> Resource<'d> {
             delete,
             list,
             has_unmanaged_fields,
-            replaces_on_change: false,
-            omits_unchanged: false,
             notes,
         })
     }
@@ -213,7 +200,7 @@ impl<'d> Resource<'d> {
 
 /// Analyzes the list operation, and rejects it if its items cannot be matched with objects.
 fn choose_listing<'d>(
-    spec: Spec<'d>,
+    document: &'d Document,
     operations: &Operations<'d>,
     id_field: Option<&str>,
     notes: &mut Vec<Note>,
@@ -221,7 +208,7 @@ fn choose_listing<'d>(
     let mut omit =
         |reason: &str| notes.push(Note::new(Topic::OmittedStep, "list", format!("has no `list`, because {reason}")));
 
-    let Some(listing) = operations.list.and_then(|list| listing::analyze(spec, list)) else {
+    let Some(listing) = operations.list.and_then(|list| listing::analyze(document, list)) else {
         if operations.has_own_id() {
             omit("no operation returns its collection");
         }
@@ -234,7 +221,7 @@ fn choose_listing<'d>(
     let parameter = placeholders(operations.path).pop().unwrap_or_default();
     let is_certain =
         id_field.is_some() || listing.item.is_scalar() || id_field::scalar_field(&listing.item, parameter).is_some();
-    if spec.is_v3() && needs_certain_field && !is_certain {
+    if needs_certain_field && !is_certain {
         omit(&format!("no field of an item is named `{parameter}`; set `id` in {SETTINGS_FILE}"));
         return None;
     }
@@ -251,25 +238,24 @@ fn note_other_update(operations: &Operations<'_>) -> Option<Note> {
 }
 
 /// Whether only the status of a read has a meaning.
-fn shows_only_existence(spec: Spec<'_>, operations: &Operations<'_>, read: &Operation<'_>) -> bool {
+fn shows_only_existence(operations: &Operations<'_>, read: &Operation<'_>) -> bool {
     let is_undocumented_membership = read.response.is_null() && operations.is_membership();
-    spec.is_v3() && (read.returns_nothing() || is_undocumented_membership)
+    read.returns_nothing() || is_undocumented_membership
 }
 
-fn choose_reading(spec: Spec<'_>, operations: &Operations<'_>, notes: &mut Vec<Note>) -> Result<Reading, String> {
+fn choose_reading(operations: &Operations<'_>, notes: &mut Vec<Note>) -> Reading {
     let reading = match operations.read {
-        Some(read) if shows_only_existence(spec, operations, read) => Reading::Existence,
+        Some(read) if shows_only_existence(operations, read) => Reading::Existence,
         Some(_) => Reading::Object,
         None if operations.list.is_some() => Reading::Collection,
-        None if spec.is_v3() => Reading::Never,
-        None => return Err(format!("found no operation that returns or lists {}", operations.path)),
+        None => Reading::Never,
     };
 
     if reading == Reading::Never {
         let text = "has no `read`, so it detects no drift, has no import, and cannot tell if its object exists";
         notes.push(Note::new(Topic::OmittedStep, "read", text));
     }
-    Ok(reading)
+    reading
 }
 
 /// Finds a name that the user chooses and the listing shows, for an object that its path identifies in another way.

@@ -1,5 +1,4 @@
-//! The rules of the setting `nestedSecrets`: the guesses about top-level fields apply at any depth, and an output that
-//! only the create returns is sensitive.
+//! Applies the guesses about secrets at any depth, and hides each output that only the create returns.
 
 use super::Resource;
 use super::attributes::{is_content, is_free_string};
@@ -8,13 +7,12 @@ use crate::schema::Field;
 
 impl Resource<'_> {
     pub(crate) fn hide_nested_secrets(&mut self) {
-        let edition = self.edition;
         let is_readable = self.has_data_source();
         let holds_credential = is_credential(&self.name);
         let holds_variable = is_variable(&self.name);
         let generates_key = self.name == "key";
 
-        let is_text = |field: &Field<'_>| is_free_string(edition, field.name, field.schema.innermost());
+        let is_text = |field: &Field<'_>| is_free_string(field.name, field.schema.innermost());
         let is_secret_value = |field: &Field<'_>| {
             let is_described =
                 ["description", "title"].iter().any(|text| describes_secret(field.name, field.schema.text(text)));

@@ -1,4 +1,4 @@
-//! The rules of the setting `revisedSecrets`: a name that the user chooses is public, and a variable's value is not.
+//! Corrects the guesses about secrets: a name that the user chooses is public, and a variable's value is not.
 
 use std::collections::HashMap;
 
@@ -25,17 +25,7 @@ pub(crate) fn revise_secrets(resources: &mut [Resource<'_>]) {
     }
 }
 
-impl<'d> Resource<'d> {
-    /// The value of a variable that plans would show in plaintext, if any.
-    pub(crate) fn exposed_value(&self) -> Option<&Attribute<'d>> {
-        let value = self.attributes().find(|attribute| attribute.is_value() && !attribute.is_sensitive());
-        value.filter(|_| self.holds_secret_value())
-    }
-
-    fn holds_secret_value(&self) -> bool {
-        is_variable(&self.name) || is_credential(&self.name)
-    }
-
+impl Resource<'_> {
     /// Whether the user chooses the last part of the ID, in a field that is not itself a credential such as `token`.
     fn has_chosen_name(&self) -> bool {
         let Some(part) = self.identity.own_part().filter(|part| !part.is_chosen_by_server) else { return false };
@@ -86,7 +76,7 @@ impl<'d> Resource<'d> {
     }
 
     fn hide_values(&mut self) {
-        let holds_secret_value = self.holds_secret_value();
+        let holds_secret_value = is_variable(&self.name) || is_credential(&self.name);
 
         for attribute in self.props.iter_mut().chain(&mut self.outputs) {
             attribute.is_secret |= holds_secret_value && attribute.is_value();

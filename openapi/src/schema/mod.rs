@@ -16,18 +16,16 @@ pub(crate) use self::fields::{Field, Fields, Variants};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Schema<'d> {
     pub kind: Kind<'d>,
-    /// Whether the value can be `null`. Never set in edition 2.
+    /// Whether the value can be `null`.
     pub is_nullable: bool,
-    /// For a discriminator's field, the value that selects the first variant. Never set in edition 2.
+    /// For a discriminator's field, the value that selects the first variant.
     pub selector: Option<&'d str>,
-    /// Whether the value is secret whatever its name and type. Never set in edition 2, which knows fewer keywords.
+    /// Whether the value is secret whatever its name and type.
     is_secret: bool,
-    /// Whether the context shows that the value can be a secret, as that of a variable can. Never set in edition 2.
+    /// Whether the context shows that the value can be a secret, as that of a variable can.
     is_secret_value: bool,
     /// Whether the value is a name that the user chooses, which is never guessed to be secret.
     is_name: bool,
-    /// Whether edition 3 has read the schema. It guesses secrets by more signs.
-    is_v3: bool,
     /// Whether `sources` has the schemas of several variants.
     is_union: bool,
     /// The schema objects that describe the value, the most specific first.
@@ -146,7 +144,6 @@ impl<'d> Schema<'d> {
         self.is_nullable |= other.is_nullable;
         self.is_secret |= other.is_secret;
         self.is_secret_value |= other.is_secret_value;
-        self.is_v3 |= other.is_v3;
         self.is_union |= other.is_union;
         self.selector = self.selector.or(other.selector);
         self.sources.extend(other.sources);

@@ -6,8 +6,8 @@ use std::collections::HashSet;
 use serde_json::Value as Json;
 
 use super::{Field, Fields, Kind, Schema, Variants, distinct};
+use crate::Document;
 use crate::document::{elements, entries};
-use crate::edition::Spec;
 use crate::operation::Parameter;
 
 /// How many objects and collections may be nested.
@@ -21,11 +21,11 @@ const MAX_STACK: usize = 48;
 
 impl<'d> Schema<'d> {
     /// Reads a schema as deeply as the size limit allows.
-    pub(crate) fn read(spec: Spec<'d>, source: &'d Json) -> Self {
+    pub(crate) fn read(document: &'d Document, source: &'d Json) -> Self {
         // Read at increasing depths, and keep the deepest result that fits within `MAX_SCHEMAS`.
         let mut deepest = Self::default();
         for depth in [1, 2, 3, MAX_DEPTH] {
-            let mut reader = Reader::new(spec);
+            let mut reader = Reader::new(document);
             let schema = reader.read(source, depth);
 
             // The first pass has no earlier result to fall back to, so keep it even if it reaches the limit.
@@ -43,11 +43,11 @@ impl<'d> Schema<'d> {
     }
 
     /// Reads parameters as the fields of one object.
-    pub(crate) fn of_parameters<'p>(spec: Spec<'d>, parameters: impl Iterator<Item = &'p Parameter<'d>>) -> Self
+    pub(crate) fn of_parameters<'p>(document: &'d Document, parameters: impl Iterator<Item = &'p Parameter<'d>>) -> Self
     where
         'd: 'p,
     {
-        let mut reader = Reader::new(spec);
+        let mut reader = Reader::new(document);
 
         let mut fields = Fields::default();
         for parameter in parameters {
@@ -63,7 +63,7 @@ impl<'d> Schema<'d> {
 }
 
 struct Reader<'d> {
-    spec: Spec<'d>,
+    document: &'d Document,
     /// The schemas that are being read, each with its depth. Those with the same depth describe the same value.
     stack: Vec<(&'d Json, usize)>,
     remaining: usize,
@@ -74,8 +74,8 @@ struct Reader<'d> {
 }
 
 impl<'d> Reader<'d> {
-    fn new(spec: Spec<'d>) -> Self {
-        Self { spec, stack: Vec::new(), remaining: MAX_SCHEMAS, seen: HashSet::new(), is_cut: false }
+    fn new(document: &'d Document) -> Self {
+        Self { document, stack: Vec::new(), remaining: MAX_SCHEMAS, seen: HashSet::new(), is_cut: false }
     }
 
     fn read(&mut self, source: &'d Json, depth: usize) -> Schema<'d> {
@@ -90,7 +90,7 @@ impl<'d> Reader<'d> {
         // A value must match the schema's own keywords, its `$ref` target and every `allOf` entry.
         let mut schema = Schema { sources: vec![source], ..Schema::of(self.own_kind(source, depth)) };
         if let Some(reference) = source["$ref"].as_str() {
-            schema = schema.intersect(match self.spec.document.target(reference) {
+            schema = schema.intersect(match self.document.target(reference) {
                 Json::Null => Schema::of(Kind::Truncated),
                 target => self.read(target, depth),
             });
@@ -106,7 +106,7 @@ impl<'d> Reader<'d> {
             .reduce(Schema::unite);
         if let Some(union) = union {
             schema = schema.intersect(union);
-        } else if self.spec.is_v3() {
+        } else {
             schema = self.add_subtypes(schema, source, depth);
         }
 
@@ -124,13 +124,8 @@ impl<'d> Reader<'d> {
         self.annotate(schema, source)
     }
 
-    /// Records the properties of a value that only edition 3 reads.
+    /// Records whether a value is nullable or secret, and the value of its discriminator.
     fn annotate(&self, mut schema: Schema<'d>, source: &'d Json) -> Schema<'d> {
-        if !self.spec.is_v3() {
-            return schema;
-        }
-
-        schema.is_v3 = true;
         schema.is_nullable |= allows_null(source);
         schema.is_secret |= schema.is_marked_secret();
         schema.mark_secret_values();
@@ -149,7 +144,7 @@ impl<'d> Reader<'d> {
 
     /// The value of the discriminator for the variant that is being read, or else for the first one.
     fn first_selector(&self, source: &'d Json) -> Option<&'d str> {
-        let document = self.spec.document;
+        let document = self.document;
         let subtypes = document.subtypes(source);
 
         let first_branch = branches(source).next().map(|branch| document.resolve(branch));
@@ -169,7 +164,7 @@ impl<'d> Reader<'d> {
 
     /// Adds the fields of the subtypes that a discriminator selects, as if the schema listed them in `oneOf`.
     fn add_subtypes(&mut self, base: Schema<'d>, source: &'d Json, depth: usize) -> Schema<'d> {
-        let subtypes = self.spec.document.subtypes(source);
+        let subtypes = self.document.subtypes(source);
 
         // A subtype that extends this base does not get the fields of the other subtypes.
         let is_open = |subtype: &Json| self.stack.iter().any(|open| std::ptr::eq(open.0, subtype) && open.1 == depth);
@@ -204,7 +199,7 @@ impl<'d> Reader<'d> {
     /// Returns the type that `source` declares directly, ignoring `$ref`, `allOf`, `anyOf` and `oneOf`.
     fn own_kind(&mut self, source: &'d Json, depth: usize) -> Kind<'d> {
         match type_name(source) {
-            "string" => self.string_kind(source),
+            "string" => string_kind(source),
             "integer" => Kind::Integer,
             "number" => Kind::Number,
             "boolean" => Kind::Boolean,
@@ -218,29 +213,11 @@ impl<'d> Reader<'d> {
         }
     }
 
-    fn string_kind(&self, source: &'d Json) -> Kind<'d> {
-        let mut members = Vec::new();
-        for member in elements(&source["enum"]).iter().chain(source.get("const")) {
-            match member {
-                Json::String(text) => members.push(Cow::from(text)),
-                Json::Null => {}
-                _ if !self.spec.is_v3() => {}
-                // Without `type: string`, the members really have several types.
-                _ if source.get("type").is_none() => return Kind::Any,
-                // YAML reads an unquoted `1.10` as 1.1, so the spelling of a decimal is lost.
-                Json::Number(number) if number.is_f64() => return Kind::String,
-                unquoted => members.push(Cow::from(unquoted.to_string())),
-            }
-        }
-
-        if members.is_empty() { Kind::String } else { Kind::Enum(distinct(members)) }
-    }
-
     fn object_kind(&mut self, source: &'d Json, depth: usize) -> Kind<'d> {
         // The limit is for the repetition that references cause, so each top-level field raises it once.
         let properties = &source["properties"];
         let is_top_level = self.stack.first().is_some_and(|(_, top)| *top == depth + 1);
-        if self.spec.is_v3() && is_top_level && self.seen.insert(std::ptr::from_ref(source)) {
+        if is_top_level && self.seen.insert(std::ptr::from_ref(source)) {
             self.remaining += SCHEMAS_PER_FIELD * entries(properties).count();
         }
 
@@ -255,6 +232,23 @@ impl<'d> Reader<'d> {
         }
         Kind::Object(fields)
     }
+}
+
+fn string_kind(source: &Json) -> Kind<'_> {
+    let mut members = Vec::new();
+    for member in elements(&source["enum"]).iter().chain(source.get("const")) {
+        match member {
+            Json::String(text) => members.push(Cow::from(text)),
+            Json::Null => {}
+            // Without `type: string`, the members really have several types.
+            _ if source.get("type").is_none() => return Kind::Any,
+            // YAML reads an unquoted `1.10` as 1.1, so the spelling of a decimal is lost.
+            Json::Number(number) if number.is_f64() => return Kind::String,
+            unquoted => members.push(Cow::from(unquoted.to_string())),
+        }
+    }
+
+    if members.is_empty() { Kind::String } else { Kind::Enum(distinct(members)) }
 }
 
 fn branches(source: &Json) -> impl Iterator<Item = &Json> {

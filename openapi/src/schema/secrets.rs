@@ -4,7 +4,7 @@ use serde_json::Value as Json;
 
 use super::{Field, Kind, Schema};
 use crate::document::{elements, entries};
-use crate::names::{is_credential, is_credential_v3};
+use crate::names::{is_credential, is_credential_field};
 
 const SECRECY_KEYWORDS: [&str; 3] = ["x-sensitive", "x-secret", "x-ms-secret"];
 const SECRECY_PHRASES: [&str; 5] = ["as sensitive", "is sensitive", "kept secret", "it secret", "confidential"];
@@ -61,12 +61,13 @@ impl Field<'_> {
     /// Whether the value is likely to be a credential, or is untyped and may contain one.
     pub(crate) fn is_sensitive(&self) -> bool {
         let schema = self.schema.element().unwrap_or(&self.schema);
-        let is_v3 = self.schema.is_v3;
-        let is_credential = if is_v3 { is_credential_v3 } else { is_credential };
+
+        // A part of an ID can lack a schema of its own.
+        let is_credential = if self.schema.sources.is_empty() { is_credential } else { is_credential_field };
 
         // A flag such as `allow_credentials` holds no credential.
         let inner_fields = schema.sources.iter().flat_map(|source| entries(&source["properties"]));
-        let mut inner_fields = inner_fields.filter(|(_, inner)| !is_v3 || inner["type"] != "boolean");
+        let mut inner_fields = inner_fields.filter(|(_, inner)| inner["type"] != "boolean");
 
         match schema.kind {
             _ if self.schema.is_secret => true,
@@ -77,7 +78,7 @@ impl Field<'_> {
             Kind::String if SECRECY_PHRASES.iter().any(|phrase| self.schema.text("description").contains(phrase)) => {
                 true
             }
-            Kind::String if is_v3 && schema.shows_url_password() => true,
+            Kind::String if schema.shows_url_password() => true,
             _ => is_credential(self.name) || schema.text("format") == "password" || schema.is("x-sensitive"),
         }
     }

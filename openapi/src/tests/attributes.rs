@@ -1,4 +1,4 @@
-//! The props and outputs that edition 3 derives from a schema.
+//! The props and outputs that the generator derives from a schema.
 
 use super::*;
 
@@ -332,7 +332,7 @@ async fn marked_secret_is_never_the_id() {
     let message = project.generate(&document).await.unwrap_err().to_string();
     assert!(message.contains("`key`, which the document marks as secret"), "{message}");
 
-    project.write(SETTINGS_FILE, json!({ "resources": { "key": { "path": "/keys/{key}", "id": "id" } } }));
+    project.write(SETTINGS_FILE, json!({ "format": 2, "resources": { "key": { "path": "/keys/{key}", "id": "id" } } }));
     project.generate(&document).await.unwrap();
     project.assert_contains("key.ts", &["/keys/{keyId}", r#"key: z.string().optional().meta({ "x-sensitive""#]);
 }
@@ -352,7 +352,7 @@ async fn suspicious_id_stays_with_a_warning() {
 async fn reports_settings_that_match_nothing() {
     let project = Project::new();
     let pet = json!({ "path": "/pets/{id}", "id": "uuid", "exclude": ["isAdmin", "age"] });
-    project.write(SETTINGS_FILE, json!({ "include": ["toy*"], "resources": { "pet": pet } }));
+    project.write(SETTINGS_FILE, json!({ "format": 2, "include": ["toy*"], "resources": { "pet": pet } }));
 
     let generated = project.prepare(pets(json!({ "is_admin": {}, "age": {} }))).await.unwrap();
     assert_has_lines(

@@ -1,8 +1,8 @@
 mod attributes;
-mod editions;
 mod examples;
+mod format;
 mod requests;
-mod settings;
+mod secrets;
 
 use std::fs;
 
@@ -43,7 +43,7 @@ impl Project {
         self.write("document.yaml", document);
 
         let document = Document::load(dir.join("document.yaml").to_str().unwrap(), false).await?;
-        generate("demo", &document, Edition::of_package(dir)?, Settings::read(dir)?, &[])
+        generate("demo", &document, Settings::read(dir)?, &[])
     }
 
     async fn generate(&self, document: impl ToString) -> Result<Vec<(String, Change)>, Error> {
@@ -174,7 +174,7 @@ async fn finds_each_kind_of_create() {
 
     project.write(
         SETTINGS_FILE,
-        json!({ "resources": { "booking": { "path": "/visits/{id}", "create": "POST /book" } } }),
+        json!({ "format": 2, "resources": { "booking": { "path": "/visits/{id}", "create": "POST /book" } } }),
     );
     project.generate(&document).await.unwrap();
     project.assert_contains("booking.ts", &[r#"collection: "/book""#]);

@@ -1,4 +1,4 @@
-//! The resources and requests that edition 3 derives from operations.
+//! The resources and requests that the generator derives from operations.
 
 use super::*;
 
@@ -109,7 +109,7 @@ async fn finds_singletons_but_not_collections() {
         "config": { "path": "/config", "delete": false },
         "pet_profile": { "path": "/pets/{id}/profile", "delete": false },
     });
-    project.write(SETTINGS_FILE, json!({ "resources": resources }));
+    project.write(SETTINGS_FILE, json!({ "format": 2, "resources": resources }));
     project.generate(&document).await.unwrap();
     project.assert_contains("pet_profile.ts", &["overwrite: true"]);
     project.assert_contains("pet_setting.ts", &["overwrite: false"]);
@@ -161,7 +161,7 @@ async fn existence_check_needs_a_plain_get() {
 
     let project = Project::new();
     let vet = json!({ "path": "/pets/{id}/vets/{vet}", "read": "GET /pets/{id}/vets/{vet}/check" });
-    project.write(SETTINGS_FILE, json!({ "resources": { "pet_vet": vet } }));
+    project.write(SETTINGS_FILE, json!({ "format": 2, "resources": { "pet_vet": vet } }));
     project.generate(document).await.unwrap();
 
     project.assert_contains("pet_fan.ts", &["read: false"]);
@@ -179,7 +179,7 @@ async fn put_of_all_members_is_no_membership() {
     let project = Project::from(&document).await;
     assert!(!project.has("pet_tag.ts"));
 
-    project.write(SETTINGS_FILE, json!({ "resources": { "pet_tag": { "path": "/pets/{id}/tags" } } }));
+    project.write(SETTINGS_FILE, json!({ "format": 2, "resources": { "pet_tag": { "path": "/pets/{id}/tags" } } }));
     assert_has_lines(&project.prepare(document).await.unwrap().warnings, &["may replace all of them"]);
 }
 
@@ -191,7 +191,7 @@ async fn membership_without_a_path_has_no_listing() {
 
     let project = Project::new();
     let tag = json!({ "path": "/pets/{id}/tags", "list": "GET /pets/{id}/tags", "id": "name" });
-    project.write(SETTINGS_FILE, json!({ "resources": { "pet_tag": tag } }));
+    project.write(SETTINGS_FILE, json!({ "format": 2, "resources": { "pet_tag": tag } }));
     project.generate(document).await.unwrap();
 
     // The library only passes the props to a delete if there is no read.
@@ -244,8 +244,15 @@ async fn reports_another_possible_update() {
     assert_has_lines(&project.prepare(&document).await.unwrap().summary, &["instead: pet.update"]);
 
     let pet = json!({ "path": "/pets/{petId}", "update": "PATCH /pets/{petId}" });
-    project.write(SETTINGS_FILE, json!({ "resources": { "pet": pet } }));
+    project.write(SETTINGS_FILE, json!({ "format": 2, "resources": { "pet": pet } }));
     assert_eq!(project.prepare(document).await.unwrap().summary, ["Omitted steps: pet.list"]);
+}
+
+#[tokio::test]
+async fn parent_prop_singularizes_product_names() {
+    let document = named_pets().to_string().replace("/pets", "/redis/{id}/users");
+
+    Project::from(document).await.assert_contains("redis_user.ts", &["/redis/{rediId}/users/"]);
 }
 
 #[tokio::test]
@@ -333,7 +340,7 @@ async fn skips_create_that_returns_a_scalar() {
     let message = project.generate(&document).await.unwrap_err().to_string();
     assert!(message.contains("POST /pets returns a single value"), "{message}");
 
-    project.write(SETTINGS_FILE, json!({ "resources": { "pet": { "path": "/pets/{petId}" } } }));
+    project.write(SETTINGS_FILE, json!({ "format": 2, "resources": { "pet": { "path": "/pets/{petId}" } } }));
     project.generate(&document).await.unwrap();
     assert!(project.has("pet.ts"));
 }

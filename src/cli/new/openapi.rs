@@ -6,7 +6,7 @@ use clap::Args;
 use denobridge_deno::Deno;
 use denobridge_deno::program::DenoSearch;
 use denobridge_openapi::{
-    Change, Document, Edition, Generated, SKIPPED_FILE, Settings, format_scripts, generate, update_package,
+    Change, Document, Generated, SKIPPED_FILE, Settings, format_scripts, generate, update_package,
 };
 use denobridge_process::shell;
 
@@ -37,9 +37,9 @@ pub(super) async fn create(
     package::parse_type_prefix(name)?;
     let dir = parent.join(name);
 
+    let settings = Settings::read(&dir)?;
     let document = Document::load(location, arguments.allow_remote_refs).await?;
-    let edition = Edition::of_package(&dir)?;
-    let mut generated = generate(name, &document, edition, Settings::read(&dir)?, &arguments.include)?;
+    let mut generated = generate(name, &document, settings, &arguments.include)?;
     drop(document);
 
     let deno = Deno::from(DenoSearch::from_environment()).locate().await.map_err(Box::new)?;
@@ -88,13 +88,6 @@ fn next_steps(dir: &Path, generated: &Generated) -> String {
     );
     for line in &generated.summary {
         text += &format!("{line}\n");
-    }
-
-    if !generated.upgrade.is_empty() {
-        text += &format!(
-            "\nThe package keeps its edition. With `\"edition\": 3` in denobridge.json, this command would change:\n\n    {}\n",
-            generated.upgrade.join("\n    "),
-        );
     }
 
     text + &format!(

@@ -1,7 +1,6 @@
 //! Writes the first example values for `denobridge check`.
 
 mod collections;
-mod edition2;
 mod questions;
 mod sampler;
 
@@ -12,8 +11,7 @@ use serde_json::{Map, Value as Json, json};
 use self::collections::{Collections, split_name};
 use self::questions::{Cause, Questions, ask_for_object, asks};
 use self::sampler::Sampler;
-use crate::Edition;
-use crate::edition::Spec;
+use crate::Document;
 use crate::names::{fold, last_word, singular};
 use crate::operation::{Operation, path_key};
 use crate::resource::{Attribute, Reading, Resource, Writes};
@@ -25,7 +23,7 @@ const FREE_TEXT: [&str; 10] =
 
 /// The resources that examples can use as parents.
 pub(crate) struct Examples<'r, 'd> {
-    spec: Spec<'d>,
+    document: &'d Document,
     by_path: HashMap<String, &'r Resource<'d>>,
     by_name: HashMap<String, &'r Resource<'d>>,
     collections: Collections<'r, 'd>,
@@ -34,9 +32,9 @@ pub(crate) struct Examples<'r, 'd> {
 }
 
 impl<'r, 'd> Examples<'r, 'd> {
-    pub(crate) fn new(spec: Spec<'d>, operations: &[Operation<'d>], resources: &'r [Resource<'d>]) -> Self {
+    pub(crate) fn new(document: &'d Document, operations: &[Operation<'d>], resources: &'r [Resource<'d>]) -> Self {
         let mut examples = Self {
-            spec,
+            document,
             by_path: resources.iter().map(|resource| (path_key(resource.operations.path), resource)).collect(),
             by_name: resources.iter().map(|resource| (fold(&resource.name), resource)).collect(),
             collections: Collections::new(operations, resources),
@@ -70,7 +68,7 @@ impl<'r, 'd> Examples<'r, 'd> {
     pub(super) fn of_prop(&self, resource: &Resource<'d>, prop: &Attribute<'d>) -> Vec<Json> {
         // The check derives booleans and enum members itself, and only creates the first variant of a union.
         let is_derived = matches!(prop.field.schema.kind, Kind::Boolean | Kind::Enum(_));
-        if !self.spec.is_v3() || is_in_example(prop, 2) || prop.field.variants != Variants::All || is_derived {
+        if is_in_example(prop, 2) || prop.field.variants != Variants::All || is_derived {
             return Vec::new();
         }
 
@@ -94,10 +92,6 @@ impl<'r, 'd> Examples<'r, 'd> {
 
     fn question_cause(&self, resource: &Resource<'d>, prop: &Attribute<'d>) -> Option<Cause> {
         let index = parent_index(resource, prop);
-        if !self.spec.is_v3() {
-            return self.parent(resource, index?).is_none().then_some(Cause::Parent);
-        }
-
         let value = prop.field.is_in_example().then(|| self.value(resource, prop, 1)).filter(asks)?;
         let needs_object = [&prop.name, prop.field.name].into_iter().any(|name| value == ask_for_object(name));
         Some(match index {
@@ -114,16 +108,12 @@ impl<'r, 'd> Examples<'r, 'd> {
         let sampler = Sampler::new(self, resource, &noun, text_variant);
 
         if let Some(index) = parent_index(resource, prop) {
-            return self.parent(resource, index).unwrap_or_else(|| match self.spec.edition {
-                Edition::V2 => edition2::unknown_parent(prop),
-                Edition::V3 => sampler.path_parameter(&prop.name, &self.parameter_schema(resource, prop)),
-            });
+            return self
+                .parent(resource, index)
+                .unwrap_or_else(|| sampler.path_parameter(&prop.name, &self.parameter_schema(resource, prop)));
         }
         if let Some(reference) = self.referenced_id(resource, prop) {
             return reference;
-        }
-        if !self.spec.is_v3() {
-            return edition2::value(prop, &invented_text(&noun, text_variant), variant);
         }
         if !prop.is_id_part {
             return sampler.required(prop.field.name, &prop.field.schema, prop.is_sensitive());
@@ -148,7 +138,7 @@ impl<'r, 'd> Examples<'r, 'd> {
         let part = resource.identity.parts.iter().find(|part| part.name == prop.name);
         let parameter = part.and_then(|part| resource.operations.create.parameter("path", part.parameter));
 
-        let declared = parameter.map(|parameter| Schema::read(self.spec, parameter.schema));
+        let declared = parameter.map(|parameter| Schema::read(self.document, parameter.schema));
         declared.filter(Schema::is_scalar).unwrap_or_else(|| prop.field.schema.clone())
     }
 

@@ -1,12 +1,6 @@
-//! The settings that a new package gets, and that a released one must opt in to.
+//! The guesses about secrets.
 
 use super::*;
-
-/// The settings that version 0.4.0 wrote for [`variables`]. Never update them.
-const RELEASED_SETTINGS: &str = include_str!("variables.generator.json");
-
-const PLAIN_KEY: &str = "key: z.string(),";
-const SECRET_KEY: &str = r#"key: z.string().meta({ "x-sensitive": true })"#;
 
 /// A document whose objects have a `value`, and are identified by the field `key` that the user chooses.
 fn variables(value: &Json) -> String {
@@ -16,7 +10,7 @@ fn variables(value: &Json) -> String {
     document.to_string().replace("/pets", "/variables").replace("{petId}", "{variable_key}")
 }
 
-/// Returns the fields that a new package guesses to be secret.
+/// Returns the fields that the generator guesses to be secret.
 async fn guesses(document: impl ToString) -> String {
     let summary = Project::new().prepare(document).await.unwrap().summary;
     let list = summary.iter().find_map(|line| line.split_once("by a guess: "));
@@ -25,38 +19,15 @@ async fn guesses(document: impl ToString) -> String {
 }
 
 #[tokio::test]
-async fn new_package_stores_both_settings() {
+async fn key_of_a_variable_is_public_and_replaces() {
     let document = variables(&json!({}));
-    let project = Project::new();
-    project.write(SETTINGS_FILE, RELEASED_SETTINGS);
-    project.generate(&document).await.unwrap();
+    let project = Project::from(&document).await;
 
-    project.assert_contains("variable.ts", &[r#"replaceOnChange: ["key"]"#, PLAIN_KEY]);
+    project.assert_contains("variable.ts", &[r#"replaceOnChange: ["key"]"#, "key: z.string(),"]);
     project.assert_lacks("variable.ts", &["createOnly"]);
-    assert_eq!(project.generate(&document).await.unwrap(), []);
 
     let warnings = project.prepare(&document).await.unwrap().warnings;
     assert!(warnings.iter().all(|warning| !warning.contains("secret")), "{warnings:?}");
-}
-
-#[tokio::test]
-async fn released_package_must_opt_in() {
-    let document = variables(&json!({}));
-    let project = Project::from(&document).await;
-    project.write(SETTINGS_FILE, RELEASED_SETTINGS);
-    project.generate(&document).await.unwrap();
-
-    assert_eq!(project.read(SETTINGS_FILE), RELEASED_SETTINGS);
-    project.assert_contains("variable.ts", &[r#"createOnly: ["key"]"#, SECRET_KEY, "value: z.unknown(),"]);
-    assert_has_lines(&project.prepare(&document).await.unwrap().warnings, &["variable.value; set `revisedSecrets`"]);
-
-    project.write(SETTINGS_FILE, RELEASED_SETTINGS.replacen('{', r#"{ "replaceOnChange": true,"#, 1));
-    project.generate(&document).await.unwrap();
-    project.assert_contains("variable.ts", &[r#"replaceOnChange: ["key"]"#, SECRET_KEY]);
-
-    project.write(SETTINGS_FILE, RELEASED_SETTINGS.replacen('{', r#"{ "revisedSecrets": false,"#, 1));
-    let warnings = project.prepare(&document).await.unwrap().warnings;
-    assert!(warnings.iter().all(|warning| !warning.contains("may be secret, but")), "{warnings:?}");
 }
 
 #[tokio::test]
@@ -103,22 +74,10 @@ async fn name_of_a_parent_is_no_secret() {
     Project::from(document).await.assert_lacks("variable_note.ts", &["x-sensitive"]);
 }
 
-/// Returns the script of the only resource, in a new package and in a released one.
-async fn new_and_released(document: impl ToString, file: &str) -> [String; 2] {
-    let document = document.to_string();
-    let project = Project::from(&document).await;
-    let new = project.read(file);
-
-    project.write(SETTINGS_FILE, r#"{ "replaceOnChange": true, "revisedSecrets": true }"#);
-    project.generate(&document).await.unwrap();
-    [new, project.read(file)]
-}
-
 #[tokio::test]
-async fn only_new_packages_omit_optional_unreadable_props() {
+async fn patch_omits_optional_unreadable_props() {
     let mut document = pets(json!({ "password": { "type": "string", "writeOnly": true } }));
-    let scripts = new_and_released(&document, "pet.ts").await;
-    assert_eq!(scripts.map(|script| script.contains("omitUnchanged: true")), [true, false]);
+    Project::from(&document).await.assert_contains("pet.ts", &["omitUnchanged: true"]);
 
     document["components"]["schemas"]["Pet"]["required"] = json!(["password"]);
     Project::from(document).await.assert_lacks("pet.ts", &["omitUnchanged"]);
@@ -126,13 +85,13 @@ async fn only_new_packages_omit_optional_unreadable_props() {
 }
 
 #[tokio::test]
-async fn only_new_packages_hide_nested_credentials() {
+async fn hides_nested_credentials() {
     let text = json!({ "type": "string" });
     let body = json!({ "readOnly": true, "properties": { "key": text, "description": text } });
     let document = pets(json!({ "name": text, "body": body })).to_string();
 
-    let scripts = new_and_released(document.replace("/pets", "/api_keys"), "api_key.ts").await;
-    assert_eq!(scripts.map(|script| script.matches("x-sensitive").count()), [1, 0]);
+    let project = Project::from(document.replace("/pets", "/api_keys")).await;
+    assert_eq!(project.read("api_key.ts").matches("x-sensitive").count(), 1);
     assert_eq!(guesses(document).await, "");
 }
 

@@ -29,7 +29,7 @@ import {
 const RESTORE_HINT =
   `hint: restore the previous value. To delete the object and create a new one, ${REPLACE_ADVICE}`;
 const OPT_IN_HINT =
-  "hint: to plan a replacement instead, the package's author can list the prop in `replaceOnChange`, or enable that setting in generator.json";
+  "hint: to plan a replacement instead, the package's author can list the prop in `replaceOnChange`";
 
 /**
  * Warns about each changed `createOnly` prop, unless the object is replaced

@@ -14,7 +14,7 @@ use denobridge_process::files::{without_dots, write_if_changed};
 
 /// The name that scripts import.
 pub const PACKAGE_NAME: &str = "@denobridge/script-sdk";
-/// The directory that holds a project's vendored copy of the library.
+/// The directory that holds a project's copy of the library.
 pub const VENDOR_DIR: &str = "denobridge-sdk";
 /// The module that declares the type of the provider's configuration.
 pub const CONFIG_MODULE: &str = "src/config.ts";

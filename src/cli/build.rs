@@ -132,6 +132,8 @@ impl FromStr for PlatformSelection {
 
 /// Builds the release and lists the generated files.
 pub(super) async fn run(arguments: BuildArgs) -> ExitCode {
+    super::library_copy::warn_about_edits(&arguments.package.path);
+
     let options = arguments.into_options();
     let call = Call::new().with_log(Arc::new(StderrLogger));
 

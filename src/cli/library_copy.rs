@@ -4,12 +4,13 @@ use std::collections::BTreeMap;
 use std::path::{Component, Path, PathBuf};
 use std::{fs, io};
 
-use denobridge_core::hinted::Hinted;
-use denobridge_deno::imports::library_copy::{GITIGNORE, checksum, gitignore, is_ignored, is_vendored, parse_listing};
+use denobridge_deno::imports::library_copy::{
+    GITIGNORE, checksum, edited_module, gitignore, is_committed, parse_listing, take_nearest_edit_warning,
+};
 use denobridge_deno::library::{self, CONFIG_MODULE, VENDOR_DIR};
 use denobridge_process::files::{relative, write_if_changed};
-use denobridge_process::shell;
 
+use super::build::print_warning;
 use crate::script_package::folder::manifest_schema;
 
 /// The JSON Schema to which the `$schema` of a new package's manifest refers.
@@ -33,21 +34,31 @@ impl LibraryCopy {
         Self { dir: parent.join(VENDOR_DIR), files }
     }
 
-    /// Returns `true` if denobridge may update the copy without being asked to, because no script runs with it.
+    /// Returns `true` if denobridge may update the copy without being asked to.
     pub(super) fn is_replaceable(&self) -> bool {
-        !is_vendored(&self.dir)
+        !is_committed(&self.dir) && !self.is_edited()
     }
 
-    /// Brings the copy up to date, and returns whether that changed it. A committed copy does not become ignored.
+    pub(super) fn is_edited(&self) -> bool {
+        edited_module(&self.dir).is_some()
+    }
+
+    /// Returns `true` if the copy has the modules of the embedded library.
+    pub(super) fn is_current(&self) -> bool {
+        self.differing_files().all(|path| path.ends_with(CONFIG_MODULE) || path.ends_with(MANIFEST_SCHEMA))
+    }
+
+    /// Brings an unedited copy up to date, and returns whether that changed it. A committed copy does not become
+    /// ignored.
     pub(super) fn write(&self) -> io::Result<bool> {
-        if self.differing_files().next().is_none() {
+        if self.differing_files().next().is_none() || self.is_edited() {
             return Ok(false);
         }
 
         self.remove_obsolete_files();
 
         // An interrupted update must look neither committed nor edited.
-        let is_for_editors = is_ignored(&self.dir) || self.is_replaceable();
+        let is_for_editors = !is_committed(&self.dir);
         if is_for_editors {
             write_if_changed(&self.dir.join(GITIGNORE), gitignore(&BTreeMap::new()).as_bytes())?;
         }
@@ -60,26 +71,6 @@ impl LibraryCopy {
             write_if_changed(&self.dir.join(GITIGNORE), gitignore(&self.files).as_bytes())?;
         }
         Ok(true)
-    }
-
-    /// Returns a warning if scripts run with the copy, and it differs from the embedded library.
-    pub(super) fn warning(&self) -> Option<Hinted> {
-        // The generated files have no effect at run time.
-        let is_generated = |path: &PathBuf| path.ends_with(CONFIG_MODULE) || path.ends_with(MANIFEST_SCHEMA);
-        if self.is_replaceable() || self.differing_files().all(is_generated) {
-            return None;
-        }
-
-        let message = format!(
-            "{} is an outdated or edited copy of the script library, and scripts run with it",
-            display(&self.dir)
-        );
-        let hint = format!(
-            "to use denobridge's own library, delete the folder, also from version control. Then `denobridge dev` or \
-             `denobridge new sdk --dir {}` writes a copy for editors, which Git ignores",
-            shell::quote(&display(self.dir.parent()?))
-        );
-        Some(Hinted::new(message).or_hint(hint))
     }
 
     /// Removes the unedited files that another version wrote for editors. A file that remains is only unused.
@@ -105,6 +96,13 @@ impl LibraryCopy {
             let is_equal = fs::read(self.dir.join(path)).is_ok_and(|content| checksum(&content) == checksum(source));
             (!is_equal).then_some(path)
         })
+    }
+}
+
+/// Warns if the package or script at `path` has a copy with edits, which have no effect.
+pub(super) fn warn_about_edits(path: &Path) {
+    if let Some(warning) = take_nearest_edit_warning(path) {
+        print_warning(warning);
     }
 }
 

@@ -1,28 +1,32 @@
-//! Decides whether a script runs with its project's copy of the library, or with the embedded one.
+//! A project's copy of the library, which serves editors and `deno test`.
 //!
-//! An unedited copy that Git ignores serves only editors and `deno test`. A fresh clone lacks it, so imports of that copy,
-//! and of a missing one, resolve to the embedded library. Any other copy is vendored, and scripts run with it.
+//! Imports of a copy, or of a missing one, resolve to the embedded library. The exception is a stored package, which its
+//! user cannot edit: a release, the unpacked scripts of an SDK, or a checkout from Git. It runs the copy that it has.
 
-use std::collections::BTreeMap;
-use std::fs;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::time::{Duration, SystemTime};
+use std::{fs, io};
 
-use denobridge_process::files::write_if_changed;
+use denobridge_core::hinted::Hinted;
+use denobridge_process::files::without_dots;
 use parking_lot::Mutex;
 use reqwest::Url;
 use sha2::{Digest as _, Sha256};
 
-use crate::install::cache_folder;
-use crate::library::{self, ALL_EXPORTS, VENDOR_DIR};
+use crate::library::{self, ALL_EXPORTS, CONFIG_MODULE, VENDOR_DIR};
+use crate::release::{ReleaseDir, list_files};
 
 /// The file that keeps a copy for editors out of Git. Its comments list the checksums that detect an edit.
 pub const GITIGNORE: &str = ".gitignore";
 
 const GITIGNORE_HEADER: &str = "# This copy serves editors and `deno test`. Scripts run with denobridge's own library.";
 
-/// The coarsest resolution of file times, which is that of FAT.
-const TIMESTAMP_RESOLUTION: Duration = Duration::from_secs(2);
+/// The file that marks the packages below its folder as stored.
+const STORED_MARKER: &str = ".denobridge-stored";
+
+/// The start of the checksum of every module that a release has had, one on each line. A copy without [`GITIGNORE`]
+/// lists no checksums, so only these distinguish an older copy from an edited one.
+const RELEASED_MODULES: &str = include_str!("released_modules.txt");
 
 /// Returns the content of [`GITIGNORE`] for a copy with these files, which have relative paths.
 pub fn gitignore(files: &BTreeMap<PathBuf, Vec<u8>>) -> String {
@@ -38,68 +42,97 @@ pub fn is_ignored(dir: &Path) -> bool {
     fs::read_to_string(dir.join(GITIGNORE)).is_ok_and(|text| text.starts_with(GITIGNORE_HEADER))
 }
 
-/// Returns `true` if `dir` holds a copy that scripts run with.
-pub fn is_vendored(dir: &Path) -> bool {
-    if !is_ignored(dir) {
-        return dir.join("src").exists() || ALL_EXPORTS.iter().any(|export| dir.join(export.file).exists());
-    }
+/// Returns `true` if `dir` holds a copy that is part of the project, because it lacks [`GITIGNORE`].
+pub fn is_committed(dir: &Path) -> bool {
+    !is_ignored(dir) && (dir.join("src").exists() || ALL_EXPORTS.iter().any(|export| dir.join(export.file).exists()))
+}
 
+/// Makes the packages below the temporary folder `dir` run their own copies.
+pub fn mark_stored(dir: &Path) -> io::Result<()> {
+    fs::write(dir.join(STORED_MARKER), "")
+}
+
+/// Returns `true` if `path` is part of a package that its user cannot edit.
+pub fn is_stored(path: &Path) -> bool {
+    ReleaseDir::containing(path).is_some() || path.ancestors().any(|dir| dir.join(STORED_MARKER).exists())
+}
+
+/// Returns the relative path of a module that the user has edited in the copy in `dir`, or added to a committed one.
+pub fn edited_module(dir: &Path) -> Option<PathBuf> {
+    let suspects = if is_ignored(dir) { changed_files(dir) } else { module_files(dir) };
+    let mut modules = suspects.into_iter().filter(|path| {
+        // The config module is generated for each package.
+        path.extension().is_some_and(|extension| extension == "ts") && path != Path::new(CONFIG_MODULE)
+    });
+
+    let current: BTreeMap<_, _> = library::files().into_iter().collect();
+    modules.find(|path| {
+        let Ok(content) = fs::read(dir.join(path)) else { return false };
+        let actual = checksum(&content);
+
+        let is_released = RELEASED_MODULES.lines().any(|start| actual.starts_with(start));
+        !is_released && current.get(path).is_none_or(|source| checksum(source) != actual)
+    })
+}
+
+/// Returns the files that differ from their checksums in [`GITIGNORE`].
+fn changed_files(dir: &Path) -> Vec<PathBuf> {
     let listing = fs::read_to_string(dir.join(GITIGNORE)).unwrap_or_default();
-    let entries = parse_listing(&listing);
-
-    let marker = unedited_marker(dir, &entries);
-    if marker.as_deref().is_some_and(Path::exists) {
-        return false;
-    }
-
-    let is_edited =
+    let is_changed =
         |(expected, name): &(&str, &str)| fs::read(dir.join(name)).is_ok_and(|content| checksum(&content) != *expected);
-    if entries.iter().any(is_edited) {
-        return true;
+
+    parse_listing(&listing).into_iter().filter(is_changed).map(|(_, name)| name.into()).collect()
+}
+
+/// Returns the entry points, and the files in `src`.
+fn module_files(dir: &Path) -> Vec<PathBuf> {
+    let sources = list_files(&dir.join("src")).unwrap_or_default();
+    let sources = sources.iter().map(|path| Path::new("src").join(path));
+
+    ALL_EXPORTS.iter().map(|export| PathBuf::from(export.file)).chain(sources).collect()
+}
+
+/// Returns the copy in the folder or beside the script at `path`, or else the nearest one above it.
+pub fn nearest(path: &Path) -> Option<PathBuf> {
+    let path = without_dots(&std::path::absolute(path).ok().filter(|path| path.exists())?);
+    path.ancestors().map(|dir| dir.join(VENDOR_DIR)).find(|copy| copy.is_dir())
+}
+
+/// Returns a warning if the copy in `dir` has edits that scripts do not run with.
+pub fn edit_warning(dir: &Path) -> Option<Hinted> {
+    if is_stored(dir) {
+        return None;
     }
 
-    // Without the marker, the next process reads the files again.
-    if let Some(marker) = marker {
-        let _ = write_if_changed(&marker, b"");
+    let message = format!(
+        "the edits in {} are ignored, because scripts run with denobridge's built-in library",
+        dir.join(edited_module(dir)?).display()
+    );
+    let hint = format!(
+        "move the edits that you need into your own modules, then delete {VENDOR_DIR}, also from version control"
+    );
+    Some(Hinted::new(message).or_hint(hint))
+}
+
+/// Like [`edit_warning`], but a process checks and reports each copy only once.
+pub fn take_edit_warning(dir: &Path) -> Option<Hinted> {
+    static CHECKED: Mutex<BTreeSet<PathBuf>> = Mutex::new(BTreeSet::new());
+
+    let real_path = dir.canonicalize().ok()?;
+    if !CHECKED.lock().insert(real_path) {
+        return None;
     }
-    false
+    edit_warning(dir)
+}
+
+/// Like [`take_edit_warning`], for the copy that is [`nearest`] to a package or a script.
+pub fn take_nearest_edit_warning(path: &Path) -> Option<Hinted> {
+    take_edit_warning(&nearest(path)?)
 }
 
 /// Returns the checksum and the relative path of each file in the content of [`GITIGNORE`].
 pub fn parse_listing(listing: &str) -> Vec<(&str, &str)> {
     listing.lines().filter_map(|line| line.strip_prefix("# ")?.split_once("  ")).collect()
-}
-
-/// Returns the path of the file that marks this version of a copy as unedited, so that its files need not be read.
-///
-/// Returns `None` if a file is so new that another edit could leave its metadata unchanged.
-fn unedited_marker(dir: &Path, entries: &[(&str, &str)]) -> Option<PathBuf> {
-    let mut digest = Sha256::new().chain_update(dir.as_os_str().as_encoded_bytes());
-
-    for (expected, name) in entries {
-        let metadata = dir.join(name).metadata().ok()?;
-        let changed = change_time(&metadata)?;
-        if changed.elapsed().ok()? < TIMESTAMP_RESOLUTION {
-            return None;
-        }
-
-        digest.update(format!("{expected} {name} {} {changed:?}\n", metadata.len()));
-    }
-
-    Some(cache_folder()?.join("unedited-copies").join(hex::encode(&digest.finalize()[..16])))
-}
-
-/// Returns when a file last changed. On Unix, a tool that restores the modification time cannot hide the change.
-fn change_time(metadata: &fs::Metadata) -> Option<SystemTime> {
-    #[cfg(unix)]
-    {
-        use std::os::unix::fs::MetadataExt;
-
-        let since_epoch = Duration::new(metadata.ctime().try_into().ok()?, metadata.ctime_nsec().try_into().ok()?);
-        SystemTime::UNIX_EPOCH.checked_add(since_epoch)
-    }
-    #[cfg(not(unix))]
-    metadata.modified().ok()
 }
 
 /// Returns the checksum of a module. Ignores carriage returns, which Git can add on checkout.
@@ -111,7 +144,8 @@ pub fn checksum(content: &[u8]) -> String {
 pub(super) fn is_replaced(dir: &Path) -> bool {
     static DECISIONS: Mutex<BTreeMap<PathBuf, bool>> = Mutex::new(BTreeMap::new());
 
-    *DECISIONS.lock().entry(dir.to_owned()).or_insert_with(|| !is_vendored(dir))
+    let runs = || is_stored(dir) && (is_committed(dir) || !changed_files(dir).is_empty());
+    *DECISIONS.lock().entry(dir.to_owned()).or_insert_with(|| !runs())
 }
 
 /// Returns `true` if `path` is part of a copy that the embedded library replaces.
@@ -123,14 +157,17 @@ pub fn is_in_replaced_copy(path: &Path) -> bool {
 pub(super) fn split(url: &str) -> Option<(PathBuf, &str)> {
     let (parent, module) = url.rsplit_once(&format!("/{VENDOR_DIR}/"))?;
 
-    let is_library_module = ALL_EXPORTS.iter().any(|export| export.file == module)
-        || module.strip_prefix("src/").is_some_and(|path| denobridge_script_sdk::SOURCES.contains(path));
-    if !url.starts_with("file:") || !is_library_module {
+    if !url.starts_with("file:") {
         return None;
     }
+    let dir = Url::parse(&format!("{parent}/{VENDOR_DIR}")).ok()?.to_file_path().ok()?;
 
-    let dir = Url::parse(&format!("{parent}/{VENDOR_DIR}")).ok()?;
-    Some((dir.to_file_path().ok()?, module))
+    // A module that only another version has must fail to load, or it would run with the rest of the copy.
+    let is_source = |path: &str| denobridge_script_sdk::SOURCES.contains(path) || is_replaced(&dir);
+    let is_library_module =
+        ALL_EXPORTS.iter().any(|export| export.file == module) || module.strip_prefix("src/").is_some_and(is_source);
+
+    is_library_module.then_some((dir, module))
 }
 
 /// Returns the module of the embedded library that replaces the target of an import, if any.

@@ -1,13 +1,12 @@
 //! The Deno flags that a script needs to resolve its imports.
 //!
 //! Most scripts need none. There are two exceptions:
-//! - A script imports the embedded [`library`] by name, or through a copy for editors. Deno accepts only one import
+//! - A script imports the embedded [`library`] by name, or through a project's copy. Deno accepts only one import
 //!   map, so it gets a copy of the project's map with the library added.
 //! - A script inside a Node.js project imports an `npm:` package that the project has not installed. Deno would look only
 //!   in `node_modules`, so a flag selects its global cache.
 
 mod import_map;
-#[doc(hidden)]
 pub mod library_copy;
 mod local_modules;
 mod lock_file;
@@ -115,7 +114,6 @@ impl ScriptImports {
     }
 
     /// Returns the folders of the library's copies that the scripts import, including missing ones.
-    #[doc(hidden)]
     pub fn library_copies(&self) -> impl Iterator<Item = &Path> {
         self.scan.copies.iter().map(PathBuf::as_path)
     }

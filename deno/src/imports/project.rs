@@ -109,7 +109,6 @@ impl Project {
     }
 
     /// Explains Deno's "Unexpected token on line 1 column 1" for a configuration file that looks valid in an editor.
-    #[doc(hidden)]
     pub fn encoding_error(&self) -> Option<Hinted> {
         let file = self.config_with_bom()?;
         let problem = format!("Deno cannot read {} because it starts with a byte order mark", file.display());

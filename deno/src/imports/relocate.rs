@@ -30,7 +30,6 @@ pub struct ResolvedImport<'a> {
 
 impl ResolvedImport<'_> {
     /// Returns the folder of the imported package, if it is in `node_modules`.
-    #[doc(hidden)]
     pub fn installed_dir(&self) -> Option<PathBuf> {
         if !self.is_installed {
             return None;

@@ -60,7 +60,7 @@ impl ImportScan {
         let mut seen = BTreeSet::new();
 
         while let Some(module) = pending.pop() {
-            // Skip the vendored copy of the library, and visit each module once because imports can form cycles.
+            // Skip a copy of the library, and visit each module once because imports can form cycles.
             if module.path().contains(&vendor_dir) || !seen.insert(module.clone()) {
                 continue;
             }

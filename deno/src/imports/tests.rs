@@ -103,17 +103,20 @@ fn workspace_maps_still_apply() {
 }
 
 #[test]
-fn vendored_sdk_takes_precedence() {
+fn stored_package_runs_its_copy() {
     let config = r#"{ "imports": { "@denobridge/script-sdk": "./denobridge-sdk/mod.ts" } }"#;
     let files =
         [("deno.json", config), ("denobridge-sdk/mod.ts", ""), (SCRIPT_PATH, "import '@denobridge/script-sdk';")];
+    assert!(!import_flags(&files).unwrap().is_empty());
 
-    assert!(import_flags(&files).unwrap().is_empty());
+    let (folder, script) = create_project(&files);
+    library_copy::mark_stored(folder.path()).unwrap();
+    assert!(ScriptImports::for_script(&ConfigurationFile::Discovered, &script).flags().unwrap().is_empty());
 }
 
 #[needs(deno)]
 #[test]
-fn embedded_library_replaces_ignored_and_missing_copies() {
+fn embedded_library_replaces_every_copy() {
     let config =
         r#"{ "imports": { "@denobridge/script-sdk": "./denobridge-sdk/mod.ts", "sdk/": "./denobridge-sdk/" } }"#;
     let script = "import { resource as byName } from '@denobridge/script-sdk';
@@ -128,11 +131,9 @@ fn embedded_library_replaces_ignored_and_missing_copies() {
     let copy = [("denobridge-sdk/.gitignore", gitignore.as_str()), ("denobridge-sdk/mod.ts", "throw 1;")];
     assert_runs(&[clone, copy].concat());
 
-    let edited = [
-        ("denobridge-sdk/mod.ts", "export const mine = 1;"),
-        (SCRIPT_PATH, "import { mine } from 'sdk/mod.ts'; mine;"),
-    ];
-    assert_runs(&[clone, copy, edited].concat());
+    let edited = ("denobridge-sdk/mod.ts", "throw 2;");
+    assert_runs(&[&clone[..], &copy, &[edited]].concat());
+    assert_runs(&[&clone[..], &[edited]].concat());
 }
 
 #[test]

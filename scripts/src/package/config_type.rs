@@ -9,6 +9,7 @@ use serde_json::Value as Json;
 use super::ProviderError;
 use super::folder::{MANIFEST, Manifest};
 use super::schema::{Property, SchemaLocation, Shape, read_object};
+use denobridge_deno::imports::library_copy;
 use denobridge_deno::library;
 
 const HEADER: &str = "// Generated from denobridge.json by `denobridge new sdk`. Do not edit.";
@@ -36,8 +37,10 @@ pub(super) fn outdated_warning(dir: &Path) -> Option<String> {
     let path = dir.join(library::VENDOR_DIR).join(library::CONFIG_MODULE);
     let stored = std::fs::read_to_string(path).ok().filter(|text| text.starts_with(HEADER))?;
 
-    // Up to 0.7.0, `sensitive` was optional if all secrets were. That type is still correct.
-    let stored = stored.replace("\n  sensitive?: ", "\n  sensitive: ");
+    // The user of a stored package cannot update its copy.
+    if library_copy::is_stored(dir) {
+        return None;
+    }
 
     // An invalid manifest is reported when the package is loaded.
     let manifest = Manifest::of_folder(dir).ok()?;
@@ -129,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn accepts_earlier_optional_sensitive_type() {
+    fn reports_outdated_type_unless_stored() {
         let dir = tempfile::tempdir().unwrap();
         let manifest = json!({ "config": { "properties": { "token": { "type": "string", "x-sensitive": true } } } });
         fs::write(dir.path().join(MANIFEST), manifest.to_string()).unwrap();
@@ -140,11 +143,13 @@ mod tests {
         let path = dir.path().join(library::VENDOR_DIR).join(library::CONFIG_MODULE);
         fs::create_dir_all(path.parent().unwrap()).unwrap();
 
-        let earlier = current.replace("sensitive:", "sensitive?:");
-        fs::write(&path, &earlier).unwrap();
+        fs::write(&path, &current).unwrap();
         assert_eq!(outdated_warning(dir.path()), None);
 
-        fs::write(&path, earlier.replace("token", "password")).unwrap();
+        fs::write(&path, current.replace("token", "password")).unwrap();
         assert!(outdated_warning(dir.path()).is_some());
+
+        library_copy::mark_stored(dir.path()).unwrap();
+        assert_eq!(outdated_warning(dir.path()), None);
     }
 }

@@ -12,6 +12,7 @@ use denobridge_core::hinted::Hinted;
 use denobridge_core::provider::{self as messages, Layer, Layered};
 use denobridge_core::schema::SchemaCatalog;
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, Provider};
+use denobridge_deno::imports::library_copy::take_nearest_edit_warning;
 use denobridge_sdk_gen::ComponentKind;
 
 use super::folder::SkippedFiles;
@@ -68,9 +69,13 @@ pub fn guarded_provider(
         package.scripts.push(placeholder);
     }
 
+    let skip_warnings = skipped.iter().map(|(file, reason)| Diagnostic::warning(format!("Skipping {file}"), reason));
+    let edit_warning = package.scripts.first().and_then(|script| take_nearest_edit_warning(script.location.as_ref()));
+    let edit_warning = edit_warning.map(|warning| Diagnostic::warning("Edited script library", warning.spaced()));
+    let warnings = skip_warnings.chain(edit_warning).collect();
+
     let inner = on_demand_provider(package, GenericOptions { runtime, deno: None })?;
-    let warnings = skipped.iter().map(|(file, reason)| Diagnostic::warning(format!("Skipping {file}"), reason));
-    Ok(Arc::new(Layered(Guard { inner, errors, warnings: warnings.collect() })))
+    Ok(Arc::new(Layered(Guard { inner, errors, warnings })))
 }
 
 fn unavailable_error(type_name: &str, file: &str, skipped: &SkippedFiles) -> Diagnostic {

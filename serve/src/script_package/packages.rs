@@ -24,6 +24,7 @@ use denobridge_core::hinted::Hinted;
 use denobridge_core::provider::schema_of;
 use denobridge_core::url::redact_urls;
 use denobridge_core::{Call, Provider};
+use denobridge_deno::imports::library_copy::take_nearest_edit_warning;
 use denobridge_hosts::tool::Tool;
 use denobridge_process::shell;
 use denobridge_pulumi::{Conventions, PackageError, PackageOptions, SdkContext, ServedPackage};
@@ -260,6 +261,9 @@ impl ScriptPackages {
 
         if is_local(location) {
             let path = local(location, &self.environment);
+            if let Some(warning) = path.as_deref().ok().and_then(take_nearest_edit_warning) {
+                call.log(LogLevel::Warn, LOG_MODULE, &warning.to_string());
+            }
 
             // A new SDK has no metadata yet, and requires every script to load.
             let Some(metadata) = metadata else {

@@ -58,6 +58,7 @@ pub(super) async fn run(arguments: &CheckArgs) -> ExitCode {
     let printer = Arc::new(printer);
 
     denobridge_deno::imports::preserve_lock_files();
+    super::library_copy::warn_about_edits(&arguments.package);
 
     let recorder = arguments.list_permissions.then(|| permission_list::new_recorder(&arguments.allow));
     let runtime = Runtime::with_dev_tools(DevTools { recorder, inspector: None });

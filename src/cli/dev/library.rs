@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use denobridge_core::hinted::Hinted;
 use denobridge_deno::command::{ConfigurationFile, Location};
 use denobridge_deno::imports::ScriptImports;
+use denobridge_deno::imports::library_copy::take_edit_warning;
 use denobridge_deno::library::PACKAGE_NAME;
 use denobridge_process::files::without_dots;
 use denobridge_process::shell;
@@ -38,7 +39,7 @@ impl LibraryUse {
         Some(Self { root, imports })
     }
 
-    /// Updates or restores each copy that the scripts import, unless it is vendored or edited. Returns the reports.
+    /// Updates or restores each copy that the scripts import, unless it is committed or edited. Returns the reports.
     pub(super) fn refresh(&self) -> Vec<Result<String, Hinted>> {
         let mut parents: Vec<&Path> = self.imports.library_copies().filter_map(Path::parent).collect();
         if node_link::exists(&self.root) && !parents.contains(&self.root.as_path()) {
@@ -49,7 +50,7 @@ impl LibraryUse {
     }
 
     fn refresh_copy(&self, copy: &LibraryCopy) -> Result<String, Hinted> {
-        if let Some(warning) = copy.warning() {
+        if let Some(warning) = take_edit_warning(&copy.dir) {
             return Err(warning);
         }
 
@@ -84,8 +85,8 @@ impl LibraryUse {
 
         if copy.is_replaceable() {
             write(copy)?;
-        } else if copy.warning().is_some() {
-            return Err(format!("{} is outdated or modified", display(&copy.dir)));
+        } else if !copy.is_current() {
+            return Err(format!("{} differs from the built-in library", display(&copy.dir)));
         }
 
         map.save()?;

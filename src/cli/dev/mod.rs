@@ -105,7 +105,8 @@ async fn set_up(arguments: DevArgs) -> Result<(), DevError> {
         None => Projects::detect(&system, &package.path, has_terraform_option),
     };
 
-    // An outdated copy can explain why the package fails to load. A first copy waits until the package has proved valid.
+    // Ignored edits can explain why the package fails to load. A first copy waits until the package has proved valid.
+    super::library_copy::warn_about_edits(&package.path);
     let library = if no_library { None } else { LibraryUse::scan(&package.path) };
     library.iter().flat_map(LibraryUse::refresh).for_each(print_or_warn);
 

@@ -6,6 +6,7 @@ use std::process::Command;
 
 use denobridge_core::Call;
 use denobridge_core::hinted::Hinted;
+use denobridge_deno::imports::library_copy;
 use denobridge_packager::PackageOptions;
 use denobridge_process::shell::Shell;
 use denobridge_scripts::generic::PROVIDER_NAME;
@@ -64,7 +65,7 @@ pub(super) async fn set_up(
         } else {
             // Keep the version that the project requires, so that it still works for colleagues who have not upgraded.
             let log = add_package(&pulumi, &project, entry, entry.version.as_ref().unwrap_or(&current))?;
-            print_report(&without_repeated_messages(&log, &package));
+            print_report(&without_repeated_messages(&log, &package, &options.path));
 
             if let Some(record) = record {
                 record.save();
@@ -122,9 +123,12 @@ fn add_package(pulumi: &Path, project: &Project, entry: &Entry, version: &Versio
 }
 
 /// Removes the plugin's messages that `denobridge dev` prints itself.
-fn without_repeated_messages(log: &str, package: &ScriptPackage) -> String {
+fn without_repeated_messages(log: &str, package: &ScriptPackage, path: &Path) -> String {
     let mut messages = schema_warnings(package);
     messages.extend(told_permissions(package));
+
+    let edit_warning = library_copy::nearest(path).and_then(|copy| library_copy::edit_warning(&copy));
+    messages.extend(edit_warning.map(String::from));
 
     let mut log = log.to_owned();
     for message in messages {

@@ -1,5 +1,6 @@
 //! Reports the executables and libraries that the project in the working folder runs.
 
+use denobridge_deno::imports::library_copy::edit_warning;
 use denobridge_deno::library::VENDOR_DIR;
 use denobridge_scripts::generic::PROVIDER_NAME;
 
@@ -10,7 +11,6 @@ use crate::cli::hosts::{
     BinaryKind, HostError, PluginStatus, ResolvedPlugin, SystemEnv, Tool, file_name, pulumi, pulumi_project,
     required_plugins, sorted_entries, terraform,
 };
-use crate::cli::library_copy::LibraryCopy;
 use crate::identity::{LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST};
 use crate::script_package::DevPackage;
 use crate::script_package::folder::is_absent;
@@ -56,14 +56,13 @@ pub(super) fn check_dev_packages(system: &SystemEnv) -> Vec<CheckResult> {
     findings
 }
 
-/// Returns a result for each outdated or edited copy of the script library in the checkout.
+/// Returns a result for each edited copy of the script library in the checkout.
 pub(super) fn check_library_copies(checkout: &Checkout) -> Vec<CheckResult> {
-    let parents = checkout.dirs.iter().filter(|dir| dir.ends_with(VENDOR_DIR)).filter_map(|dir| dir.parent());
-
-    // An unpacked release, `NAME.denobridge`, has its own copy.
-    parents
-        .filter(|parent| parent.extension() != Some("denobridge".as_ref()))
-        .filter_map(|parent| LibraryCopy::new(parent, None).warning())
+    checkout
+        .dirs
+        .iter()
+        .filter(|dir| dir.ends_with(VENDOR_DIR))
+        .filter_map(|dir| edit_warning(dir))
         .map(|warning| CheckResult {
             hint: warning.hint,
             ..CheckResult::new(CheckStatus::Limited, "Script library", warning.message)

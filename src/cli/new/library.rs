@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use denobridge_deno::command::{ConfigurationFile, Location};
+use denobridge_deno::imports::library_copy::edit_warning;
 use denobridge_deno::imports::{ScriptImports, relative_url};
 use denobridge_deno::library::{self, ALL_EXPORTS, PACKAGE_NAME, VENDOR_DIR};
 use denobridge_process::files::{without_dots, write_if_changed};
@@ -18,7 +19,8 @@ use crate::cli::format_warning;
 use crate::cli::library_copy::LibraryCopy;
 use crate::script_package::folder::Manifest;
 
-/// `denobridge new sdk`: brings the copy in `dir` and the import map up to date. Returns the report.
+/// `denobridge new sdk`: brings the copy in `dir` and the import map up to date. An edited copy is kept.
+/// Returns the report.
 pub(super) fn update(dir: &Path) -> Result<String, NewError> {
     let copy = LibraryCopy::new(dir, config_module(dir)?);
     let mut report = write(&copy)?;
@@ -30,15 +32,15 @@ pub(super) fn update(dir: &Path) -> Result<String, NewError> {
     Ok(report)
 }
 
-/// Copies the library to `dir` and returns the report. A vendored or edited copy is kept.
+/// Copies the library to `dir` and returns the report. A committed or edited copy is kept.
 pub(super) fn write_if_missing(dir: &Path) -> Result<String, NewError> {
     // An invalid manifest must not prevent adding a script; it only leaves the config untyped.
     let copy = LibraryCopy::new(dir, config_module(dir).unwrap_or_default());
-    if copy.is_replaceable() {
-        return write(&copy);
-    }
+    if copy.is_replaceable() { write(&copy) } else { Ok(edit_report(&copy)) }
+}
 
-    Ok(copy.warning().as_ref().map(format_warning).unwrap_or_default())
+fn edit_report(copy: &LibraryCopy) -> String {
+    edit_warning(&copy.dir).as_ref().map(format_warning).unwrap_or_default()
 }
 
 pub(in crate::cli) fn config_module(dir: &Path) -> Result<Option<String>, NewError> {
@@ -49,7 +51,7 @@ pub(in crate::cli) fn config_module(dir: &Path) -> Result<Option<String>, NewErr
 fn write(copy: &LibraryCopy) -> Result<String, NewError> {
     let is_changed = copy.write().map_err(write_error(&copy.dir))?;
     if !is_changed {
-        return Ok(String::new());
+        return Ok(edit_report(copy));
     }
 
     Ok(format!("wrote {} (the script library)\n", copy.dir.display()))

@@ -59,7 +59,7 @@ enum NewCommand {
     Action(ScriptArgs),
     /// Create a provider function script and its test.
     Function(ScriptArgs),
-    /// Create or update the copy of the script library in denobridge-sdk/, which editors and `deno test` use.
+    /// Create or update the copy of the script library in denobridge-sdk/, which editors and `deno test` use. Keeps an edited copy.
     Sdk,
 }
 

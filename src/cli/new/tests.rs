@@ -122,11 +122,11 @@ fn invalid_names_are_rejected() {
 }
 
 #[test]
-fn updates_outdated_library_only_on_request() {
-    let dir = temp_project(&[("denobridge-sdk/src/components/zod.ts", "older")]);
-    let module = || fs::read_to_string(dir.path().join("denobridge-sdk/src/components/zod.ts")).unwrap();
-    assert!(new(dir.path(), &["action", "one"]).unwrap().contains("is an outdated or edited copy"));
-    assert_eq!(module(), "older");
+fn updates_committed_library_only_on_request() {
+    let dir = temp_project(&[("denobridge-sdk/mod.ts", include_str!("../../../script-sdk/mod.ts"))]);
+    let module = || fs::read_to_string(dir.path().join("denobridge-sdk/src/components/zod.ts")).unwrap_or_default();
+    assert!(!new(dir.path(), &["action", "one"]).unwrap().contains("warning"));
+    assert_eq!(module(), "");
     new(dir.path(), &["sdk"]).unwrap();
     assert!(module().contains("ZodResourceProvider"));
     assert!(new(dir.path(), &["sdk"]).unwrap().ends_with("is up to date\n"));
@@ -137,19 +137,19 @@ fn updates_outdated_library_only_on_request() {
 fn removes_only_unedited_obsolete_modules() {
     let dir = temp_project(&[
         ("denobridge-sdk/src/moved.ts", "older"),
-        ("denobridge-sdk/src/edited.ts", "mine"),
+        ("denobridge-sdk/edited.json", "mine"),
         ("denobridge-sdk/src/added.ts", "older"),
         ("outside.ts", "older"),
     ]);
     let library = dir.path().join("denobridge-sdk");
-    let written = ["src/moved.ts", "src/edited.ts", "../outside.ts"].map(|name| (name.into(), b"older".to_vec()));
+    let written = ["src/moved.ts", "edited.json", "../outside.ts"].map(|name| (name.into(), b"older".to_vec()));
     let listing = denobridge_deno::imports::library_copy::gitignore(&written.into());
     fs::write(library.join(".gitignore"), listing).unwrap();
 
     new(dir.path(), &["sdk"]).unwrap();
 
     assert!(!library.join("src/moved.ts").exists());
-    for name in ["src/edited.ts", "src/added.ts", "../outside.ts"] {
+    for name in ["edited.json", "src/added.ts", "../outside.ts"] {
         assert!(library.join(name).exists(), "{name}");
     }
 }

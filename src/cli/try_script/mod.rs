@@ -77,6 +77,7 @@ pub(super) async fn run(arguments: &TryArgs) -> ExitCode {
     }
     printer.redactor().hide_credentials(&arguments.script);
     let printer = Arc::new(printer);
+    super::library_copy::warn_about_edits(arguments.script.as_ref());
 
     let runtime = Runtime::with_dev_tools(arguments.dev_tools());
     let interrupts = InterruptHandler::default();

@@ -6,7 +6,7 @@ use crate::dependencies::{DependencyGrants, DependencyQuery};
 use crate::dev_tools::DevTools;
 use crate::error::ScriptErrorKind;
 use crate::http::Transport;
-use crate::imports::ScriptImports;
+use crate::imports::{ScriptImports, library_copy};
 use crate::install::cache_folder;
 use crate::log::{LogLevel, LogSink};
 use crate::permission::PermissionRule;
@@ -96,7 +96,7 @@ impl ScriptEntry {
         let sandbox = Sandbox::new(&program, mode, &self.spec.permissions, variable).await;
 
         let CommandLine { mut arguments, environment, dependency_grants } = self
-            .command_line(mode, &program, &sandbox.permissions)
+            .command_line(mode, &program, &sandbox.permissions, log)
             .await
             .map_err(|error| ScriptErrorKind::UnusablePath { reason: error.to_string() })?;
         let mut environment = [environment, sandbox.environment].concat();
@@ -168,7 +168,13 @@ impl ScriptEntry {
     }
 
     /// Returns the arguments and additional environment variables for starting Deno.
-    async fn command_line(&self, mode: RunMode, deno: &Path, permissions: &Permissions) -> io::Result<CommandLine> {
+    async fn command_line(
+        &self,
+        mode: RunMode,
+        deno: &Path,
+        permissions: &Permissions,
+        log: &Arc<dyn LogSink>,
+    ) -> io::Result<CommandLine> {
         let Self { location, configuration, working_dir, .. } = self;
 
         let scripts = self.group.as_ref().map_or(std::slice::from_ref(location), |group| &group.scripts);
@@ -181,7 +187,12 @@ impl ScriptEntry {
         } else {
             let configuration = configuration.in_mode(mode, location);
             let dir = location.file().and_then(Path::parent);
-            let flags = ScriptImports::new(&configuration, dir, scripts).flags()?;
+            let imports = ScriptImports::new(&configuration, dir, scripts);
+            for warning in imports.library_copies().filter_map(library_copy::take_edit_warning) {
+                log.log(LogLevel::Warning, &self.spec.script, &warning.to_string());
+            }
+
+            let flags = imports.flags()?;
             (configuration, flags, Vec::new())
         };
         environment.extend_from_slice(&self.spec.environment);

@@ -122,8 +122,9 @@ function handleUnsetVariable(name: string): void {
   const { stack } = new Error();
 
   // The script library calls a default function to find out whether it is a
-  // constant such as `() => []`. An exception shows that it is not. A vendored
-  // library from before 0.6.0 does not declare that call.
+  // constant such as `() => []`. An exception shows that it is not. A package
+  // from Git or a URL can have a library from before 0.6.0, which does not
+  // declare that call.
   const isProbing = Reflect.get(globalThis, PROBING_DEFAULT) ??
     String(stack).includes("at hasFunctionDefault (");
   if (isProbing) {

@@ -157,7 +157,7 @@ impl FileCollector {
         let path = without_dots(path);
         let is_new = self.hashes.len() <= MAX_FILES && self.seen.insert(path.clone());
 
-        // Scripts do not run a copy of the library that only serves editors.
+        // Only a stored package runs its copy of the library.
         if is_new && path.is_file() && !is_in_replaced_copy(&path) {
             self.hashes.insert(path.clone(), None);
             self.pending.push(path);
@@ -391,14 +391,15 @@ mod tests {
 
     #[test]
     fn reads_only_a_library_copy_that_runs() {
-        let reachable_files = |content: &str| {
+        let reachable_files = |is_stored: bool| {
             let temp = tempfile::tempdir().unwrap();
             let copy = temp.path().join(library::VENDOR_DIR);
-            let original = BTreeMap::from([(PathBuf::from("mod.ts"), b"original".to_vec())]);
+            if is_stored {
+                denobridge_deno::imports::library_copy::mark_stored(temp.path()).unwrap();
+            }
 
             fs::create_dir(&copy).unwrap();
-            fs::write(copy.join(".gitignore"), denobridge_deno::imports::library_copy::gitignore(&original)).unwrap();
-            fs::write(copy.join("mod.ts"), content).unwrap();
+            fs::write(copy.join("mod.ts"), "edited").unwrap();
             fs::write(temp.path().join("a.ts"), "import './denobridge-sdk/mod.ts';").unwrap();
 
             let mut files = FileCollector::default();
@@ -406,8 +407,8 @@ mod tests {
             files.into_reachable_digests().unwrap().len()
         };
 
-        assert_eq!(reachable_files("original"), 1);
-        assert_eq!(reachable_files("edited"), 2);
+        assert_eq!(reachable_files(false), 1);
+        assert_eq!(reachable_files(true), 2);
     }
 
     #[test]

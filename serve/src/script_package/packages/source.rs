@@ -6,6 +6,7 @@ use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
 use denobridge_core::hinted::Hinted;
 use denobridge_core::url::redact_urls;
+use denobridge_deno::imports::library_copy;
 use denobridge_deno::install::{CACHE_VARIABLE, cache_folder};
 use denobridge_deno::release::{CONFIG_FILE, create_private_dir};
 use denobridge_hosts::pulumi_project::ProjectFile;
@@ -104,6 +105,7 @@ async fn load_repository(call: &Call, specifier: &str, options: &LoadOptions) ->
     let checkout = temporary.path().join(if name.is_empty() { "package" } else { &name });
     // Deno searches parent folders for a configuration. An empty one stops it before the shared temporary folder.
     std::fs::write(temporary.path().join(CONFIG_FILE), "{}").map_err(|error| error.to_string())?;
+    library_copy::mark_stored(temporary.path()).map_err(|error| error.to_string())?;
     std::fs::create_dir(&checkout).map_err(|error| error.to_string())?;
 
     let commit = source

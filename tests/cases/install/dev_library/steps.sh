@@ -47,6 +47,7 @@ dev ./infra
 doctor
 rm infra/deno.json
 dev ./infra
+denobridge new sdk --dir infra | grep -c '^warning: the edits'
 tail -n 1 infra/denobridge-sdk/mod.ts
 
 step "a shared import map gets a scope"

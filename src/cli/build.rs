@@ -33,7 +33,7 @@ pub(super) struct PackageArgs {
     #[arg(long, value_name = "ADDRESS")]
     address: Option<String>,
     /// Request a permission in addition to those in denobridge.json. May be repeated.
-    #[arg(long, alias = "allow", value_name = "PERMISSION")]
+    #[arg(long, value_name = "PERMISSION")]
     request: Vec<String>,
 }
 

@@ -237,18 +237,17 @@ mod tests {
     }
 
     #[test]
-    fn released_spellings_parse_as_their_replacements() {
-        for (line, released, current) in [
+    fn rejects_removed_spellings() {
+        for (line, removed, current) in [
             ("build . FLAG env", "--allow", "--request"),
             ("dev . FLAG env", "--allow", "--request"),
             ("import aws FLAG tofu", "--to", "--tool"),
             ("import aws --tool pulumi FLAG region=a", "--config", "--setting"),
+            ("check . FLAG", "--allow-all", "--allow-requested"),
         ] {
-            let parse = |flag| {
-                let line = format!("denobridge {}", line.replace("FLAG", flag));
-                format!("{:?}", Cli::try_parse_from(line.split(' ')).unwrap())
-            };
-            assert_eq!(parse(released), parse(current));
+            let parses =
+                |flag| Cli::try_parse_from(format!("denobridge {}", line.replace("FLAG", flag)).split(' ')).is_ok();
+            assert!(!parses(removed) && parses(current), "{line}");
         }
     }
 

@@ -190,7 +190,7 @@ def import_existing_note(workspace: Workspace) -> None:
         (project.dir / "notes" / name).write_text(text, encoding="utf-8")
 
     permissions = 'permissions={"allow": ["read", "write"]}'
-    project.run("denobridge", "import", ADDRESS, "--to", "opentofu", "--config", permissions, "--write")
+    project.run("denobridge", "import", ADDRESS, "--tool", "opentofu", "--setting", permissions, "--write")
 
     project.run("tofu", "init")
     project.run("tofu", "apply", "-auto-approve", prints="1 imported, 0 added, 0 changed, 0 destroyed")

@@ -25,9 +25,6 @@ const CONTENTS: &str = "SUMMARY.md";
 /// The upgrade steps of each release, which the site and the archives include.
 pub(crate) const UPGRADING: &str = "UPGRADING.md";
 
-/// A page that only links to its specification, because released executables print its path. The site redirects it.
-const STUB: &str = "docs/reference/integration-protocol.md";
-
 /// The stylesheet and the scripts that [`BOOK_SETTINGS`] names.
 const ASSETS: [(&str, &str); 3] = [
     ("site.css", include_str!("docs/site.css")),
@@ -55,7 +52,6 @@ input-404 = ""
 no-section-label = true
 smart-punctuation = false
 playground.runnable = false
-redirect."/reference/integration-protocol.html" = "../integrations/spec/protocol.html"
 search.use-boolean-and = true
 "#;
 
@@ -127,7 +123,7 @@ fn copy_pages(project: &Project, destination: &Path, repository: Option<&Reposit
     shown.extend(specifications(project)?);
     shown.insert(UPGRADING.to_owned());
 
-    for path in shown.iter().filter(|path| *path != STUB) {
+    for path in &shown {
         let file = project.path(path);
         let copy = destination.join(pages::site_path(path));
         fs::create_dir_all(copy.parent().unwrap_or(destination))?;
@@ -187,7 +183,7 @@ fn ensure_pages_listed(docs: &Path) -> Result<()> {
     let listed: BTreeSet<_> = pages::links(&contents).iter().map(|link| docs.join(&link.target)).collect();
 
     let mut unlisted = files::find(docs, &|name| name.ends_with(".md"))?;
-    unlisted.retain(|page| !listed.contains(page) && !page.ends_with(STUB));
+    unlisted.retain(|page| !listed.contains(page));
 
     ensure!(unlisted.is_empty(), "docs/{CONTENTS} does not link to these pages: {unlisted:?}");
     Ok(())
@@ -221,19 +217,5 @@ mod tests {
         assert!(contents.starts_with("- [A](a.md)\n  - [B](b.md)\n\n---\n"), "{contents}");
         assert!(contents.contains("(specifications.md)\n  - [C](c.md)\n"), "{contents}");
         assert!(contents.ends_with("(UPGRADING.md)\n\n[All pages](SUMMARY.md)\n"), "{contents}");
-    }
-
-    /// Covers every release since 0.2.0. Version 0.1.0 printed paths below `docs/integrations`, which 0.2.0 removed.
-    #[test]
-    fn paths_printed_by_releases_exist() {
-        let printed = [
-            "docs/guides/enforce-a-policy.md",
-            "docs/reference/integration-protocol.md",
-            "docs/reference/integration-protocol.schema.json",
-        ];
-
-        for path in printed {
-            assert!(Project::locate().path(path).is_file(), "a released executable prints {path}");
-        }
     }
 }

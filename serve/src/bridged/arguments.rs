@@ -20,9 +20,6 @@ use super::{PackageRequest, PackageSettings, ProviderSpec};
 use crate::git::GitSource;
 use crate::lifecycle_flags::{LifecycleFlags, OrderArg};
 
-/// The spelling of `--request` in a project file. The project may pin a plugin version that knows only this one.
-pub const STORED_REQUEST_FLAG: &str = "--allow";
-
 /// If set to `1` or `true`, the help also lists the options for generating documentation.
 const DEV_MODE_ENV: &str = "PULUMI_DEV";
 
@@ -86,6 +83,7 @@ struct AddArgs {
     #[arg(long, visible_alias = "name", value_name = "NAME")]
     provider_name: Option<String>,
     /// Request a script permission in addition to those in denobridge.json, such as read=/srv. May be repeated.
+    // Projects have stored `--allow`, and `pulumi install` passes it again.
     #[arg(long, alias = "allow", value_name = "PERMISSION")]
     request: Vec<String>,
     /// Copy local scripts into the SDK, so that it works in other projects. This is the default outside a Pulumi program.

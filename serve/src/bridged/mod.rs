@@ -40,9 +40,9 @@ use crate::lifecycle_flags::LifecycleFlags;
 
 pub use crate::identity::PluginIdentity;
 pub use any_provider::AnyProvider;
-pub(crate) use arguments::{AddRequest, ProviderRequest, ScriptFlags};
 #[doc(hidden)]
-pub use arguments::{STORED_REQUEST_FLAG, command as parameters_command};
+pub use arguments::command as parameters_command;
+pub(crate) use arguments::{AddRequest, ProviderRequest, ScriptFlags};
 pub use recorded_package::RecordedPackage;
 pub(crate) use resolve::stored_path;
 pub(crate) use start::{WatchedSpawner, start_timeout};

@@ -52,7 +52,7 @@ pub(crate) struct CheckArgs {
     #[arg(long)]
     allow_requested: bool,
     /// Grant every permission, requested or not, for a run with --list-permissions
-    #[arg(long)]
+    #[arg(long, requires = "list_permissions")]
     allow_all: bool,
     /// Print the permissions that the run used, ready for denobridge.json; requires --allow-all
     #[arg(long, requires = "allow_all", conflicts_with_all = ["deny", "allow_requested"])]
@@ -72,8 +72,7 @@ pub(crate) struct CheckArgs {
 }
 
 impl CheckArgs {
-    /// Returns `true` if the package's requests are granted. Without `--list-permissions`, `--allow-all` is the released
-    /// spelling of `--allow-requested`.
+    /// Returns `true` if the package's requests are granted.
     pub(super) fn allows_requested(&self) -> bool {
         self.allow_requested || self.allow_all
     }
@@ -89,22 +88,5 @@ impl CheckArgs {
         }
 
         Ok(examples)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use clap::Parser as _;
-
-    use crate::cli::{Cli, Command};
-
-    #[test]
-    fn allow_all_alone_grants_only_requests() {
-        for flag in ["--allow-all", "--allow-requested"] {
-            let command = Cli::try_parse_from(["denobridge", "check", ".", flag]).unwrap().command;
-            let Command::Check(arguments) = command else { unreachable!() };
-
-            assert!(arguments.allows_requested() && !arguments.list_permissions, "{flag}");
-        }
     }
 }

@@ -12,7 +12,7 @@ use denobridge_scripts::generic::PROVIDER_NAME;
 use denobridge_scripts::package::location::{is_local, local};
 use semver::Version;
 
-use crate::bridged::{STORED_REQUEST_FLAG, parameters_command};
+use crate::bridged::parameters_command;
 use crate::cli::hosts::pulumi_project::{DeclaredPackage, Project};
 use crate::cli::hosts::{SystemEnv, terraform_env};
 use crate::script_package::ScriptParameter;
@@ -133,7 +133,7 @@ impl Entry {
         for permission in permissions {
             if !self.allow.contains(permission) {
                 self.allow.push(permission.clone());
-                self.arguments.extend([STORED_REQUEST_FLAG.to_owned(), permission.clone()]);
+                self.arguments.extend(["--request".to_owned(), permission.clone()]);
                 self.is_recorded = false;
             }
         }

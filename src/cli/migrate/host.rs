@@ -12,7 +12,7 @@ use denobridge_scripts::generic::{PROVIDER_NAME, Runtime};
 use parking_lot::Mutex;
 
 use super::list_log::ListLog;
-use crate::bridged::{Bridge, PluginIdentity, STORED_REQUEST_FLAG};
+use crate::bridged::{Bridge, PluginIdentity};
 use crate::cli::dev;
 use crate::cli::hosts::lock_file::LockFile;
 use crate::cli::hosts::terraform::{data_dir, package_dir};
@@ -79,7 +79,7 @@ impl Host for MigrationHost {
         let DevPackage { source, allow, .. } = package;
         let mut arguments = vec![source.display().to_string()];
         for permission in allow {
-            arguments.extend([STORED_REQUEST_FLAG.to_owned(), permission]);
+            arguments.extend(["--request".to_owned(), permission]);
         }
         Ok(Some(arguments))
     }

@@ -27,13 +27,13 @@ pub(in crate::cli) struct ImportArgs {
     #[arg(id = "provider_version", value_name = "VERSION")]
     version: Option<String>,
     /// The tool to generate code for.
-    #[arg(long, alias = "to", value_name = "TOOL", value_parser = tool_parser(&Tool::ALL))]
+    #[arg(long, value_name = "TOOL", value_parser = tool_parser(&Tool::ALL))]
     tool: Tool,
     /// The folder of the project, which need not exist. An existing project supplies the provider's version and settings.
     #[arg(long, value_name = "FOLDER", default_value = ".")]
     dir: PathBuf,
     /// A provider setting, which overrides the project's. Values other than strings are JSON. May be repeated.
-    #[arg(long, alias = "config", value_name = "SETTING=VALUE")]
+    #[arg(long, value_name = "SETTING=VALUE")]
     setting: Vec<String>,
     /// Generate the code. Without this option, the command only shows what it found.
     #[arg(long)]

@@ -17,7 +17,7 @@ class Importer:
         self.target = target
         self.folder = folder
         self.is_pulumi = target in _PROGRAMS
-        self.command = ["import", provider, f"--dir={folder}", f"--to={'pulumi' if self.is_pulumi else target}"]
+        self.command = ["import", provider, f"--dir={folder}", f"--tool={'pulumi' if self.is_pulumi else target}"]
         if not self.is_pulumi:
             tools.executable = target
 

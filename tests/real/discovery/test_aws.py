@@ -15,7 +15,7 @@ from discovery.importer import Importer, type_statuses, with_status
 from harness.sandbox import TIMEOUT_SECONDS, denobridge_binary
 from harness.servers.moto import Moto
 
-SETTINGS = ["--config=s3_use_path_style=true", "--config=skip_metadata_api_check=true", "--config=max_retries=1"]
+SETTINGS = ["--setting=s3_use_path_style=true", "--setting=skip_metadata_api_check=true", "--setting=max_retries=1"]
 ALL_TYPES = f"--type={','.join(aws_account.TYPES)}"
 PROVIDER = """provider "aws" {
   skip_metadata_api_check = true
@@ -55,7 +55,7 @@ class RequestHook:
 
 
 def start_import(tools, *flags):
-    command = [denobridge_binary(), "import", "aws", "--to=terraform", "--dir=project", *SETTINGS, *flags]
+    command = [denobridge_binary(), "import", "aws", "--tool=terraform", "--dir=project", *SETTINGS, *flags]
     pipes = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
 
     # Under `nohup`, the command would inherit an ignored SIGHUP.
@@ -151,7 +151,7 @@ def test_existing_project_keeps_its_files_and_names(tools, ids):
     tools.write("project/imported.tf", PROVIDER + own)
     tools.terraform("project", "init")
     importer = Importer(tools, "aws")
-    assert "--setting region differs" in importer.run("--config=region=eu-west-1", "--type=aws_iam_user")
+    assert "--setting region differs" in importer.run("--setting=region=eu-west-1", "--type=aws_iam_user")
     assert "1 to import, 1 already managed" in importer.write("--type=aws_vpc,aws_iam_user")
     assert importer.code() == PROVIDER + own
     added = tools.read("project/imported_2.tf")
@@ -184,7 +184,7 @@ def test_failed_type_is_not_empty(tools):
     # The first request is for the account's ID, and the second is the first list.
     tools.workspace.gate = RequestHook(lambda count: count != 2)
     types = "--type=aws_iam_role,aws_iam_role_policy,aws_iam_role_policy_attachment,aws_vpc"
-    with start_import(tools, types, "--parallel=1", "--json", "--config=skip_credentials_validation=true") as process:
+    with start_import(tools, types, "--parallel=1", "--json", "--setting=skip_credentials_validation=true") as process:
         report = json.loads(process.communicate(timeout=TIMEOUT_SECONDS)[0])
     assert type_statuses(report) == {
         "aws_iam_role": "failed",
@@ -207,7 +207,7 @@ def test_explicit_parent_and_timeout(tools):
     # The first list gets no response until the scan has ended.
     ended = threading.Event()
     tools.workspace.gate = RequestHook(lambda count: ended.wait(TIMEOUT_SECONDS) if count == 2 else None)
-    flags = ["--type=aws_iam_user,aws_vpc", "--parallel=1", "--timeout=10", "--config=skip_credentials_validation=true"]
+    flags = ["--type=aws_iam_user,aws_vpc", "--parallel=1", "--timeout=10", "--setting=skip_credentials_validation=true"]
     with start_import(tools, *flags) as process:
         output, _ = process.communicate(timeout=TIMEOUT_SECONDS)
     ended.set()

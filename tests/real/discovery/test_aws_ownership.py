@@ -7,7 +7,7 @@ import pytest
 from discovery.importer import Importer, with_status
 from harness.servers.moto import Moto
 
-SETTINGS = ["--config=skip_metadata_api_check=true", "--config=max_retries=1"]
+SETTINGS = ["--setting=skip_metadata_api_check=true", "--setting=max_retries=1"]
 TRUST = {
     "Version": "2012-10-17",
     "Statement": [{"Effect": "Allow", "Action": "sts:AssumeRole", "Principal": {"Service": "ec2.amazonaws.com"}}],

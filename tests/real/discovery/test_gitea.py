@@ -36,7 +36,7 @@ def test_code_plans_no_change(tools_for, gitea, target):
     (tools.root / "project/terraform.d/plugins").mkdir(parents=True)
     url = tools.workspace.enter_context(gitea.relay_url(lambda is_write, *_: not is_write))
     settings = {"url": url, "username": USERNAME, "password": PASSWORD, "permissions": '{"all": true}'}
-    flags = [f"--config={name}={value}" for name, value in settings.items()]
+    flags = [f"--setting={name}={value}" for name, value in settings.items()]
     importer = Importer(tools, "./gitea", target)
     assert type_statuses(importer.scan(*flags))["gitea_access_token"] == "not-searched"
 

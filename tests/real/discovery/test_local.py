@@ -39,7 +39,7 @@ def test_rust_provider_runs_in_the_project(tools_for):
         )
     importer = Importer(tools, "example.com/demo/sqlite")
     assert "pass --setting file=VALUE" in importer.run(succeeds=False)
-    assert "1 to import" in importer.write("--config=file=../app.db", "--type=sqlite_row", "--list-arg=*.table=users")
+    assert "1 to import" in importer.write("--setting=file=../app.db", "--type=sqlite_row", "--list-arg=*.table=users")
     assert importer.changes() == {}
 
 
@@ -56,7 +56,7 @@ def test_refuses_import_block_with_unknown_target(tools_for):
 def test_flag_errors_state_the_expected_format(tools_for):
     importer = Importer(tools_for("random_id"), "random")
     for flag, expected in [
-        ("--config=Hidden", "--setting must have the format SETTING=VALUE"),
+        ("--setting=Hidden", "--setting must have the format SETTING=VALUE"),
         ("--list-arg=Hidden", "TYPE.ARGUMENT=VALUE"),
         ("--parent=Hidden", "TYPE.ARGUMENT=TYPE.ATTRIBUTE"),
     ]:

@@ -6,7 +6,7 @@ from discovery.importer import Importer
 from harness.servers.vault import Vault
 
 SECRET = "hidden-database-password"
-SETTINGS = ["--config=skip_child_token=true"]
+SETTINGS = ["--setting=skip_child_token=true"]
 IDS = """
 # The line of the mount has a name.
 vault_mount.store apps
@@ -70,7 +70,7 @@ def test_existing_program_must_declare_new_resources(tools):
         ([], "no type could be searched"),
         (["--type=vault_mont"], "did you mean vault_mount?"),
         (["--ids=bad.txt"], "line 2 has the unknown resource type vault_polcy"),
-        (["--ids=ids.txt", "--config=adress=hidden"], "the provider has no setting `adress`"),
+        (["--ids=ids.txt", "--setting=adress=hidden"], "the provider has no setting `adress`"),
         (["--ids=ids.txt", "--list-arg=vault_mount.path=a"], "is not a list argument"),
         (["--ids=ids.txt", "--state=bad.txt"], "it is not a state"),
         (["--ids=ids.txt", "--stack=dev"], "--stack needs --tool pulumi"),

@@ -115,7 +115,7 @@ def test_overridden_setting_is_verified(vault_tools, production):
     create_project(vault_tools)
     vault_tools.pulumi("pu", "config", "set", "vault:address", production)
     importer = Importer(vault_tools, "vault", "yaml", "pu")
-    flags = ("--ids=ids", "--write", f"--config=address={vault_tools.workspace.env['VAULT_ADDR']}")
+    flags = ("--ids=ids", "--write", f"--setting=address={vault_tools.workspace.env['VAULT_ADDR']}")
 
     assert "applies only to this command" in importer.run(*flags, succeeds=False)
     merge_offered_code(vault_tools)

@@ -1,6 +1,5 @@
 //! Recovers the options of an existing Pulumi SDK, so that `denobridge dev` can regenerate it.
 
-use crate::bridged::STORED_REQUEST_FLAG;
 use crate::script_package::ScriptParameter;
 
 impl ScriptParameter {
@@ -12,7 +11,7 @@ impl ScriptParameter {
         let mut arguments = vec![self.script.clone()];
 
         for permission in &metadata.allow {
-            arguments.extend([STORED_REQUEST_FLAG.to_owned(), permission.clone()]);
+            arguments.extend(["--request".to_owned(), permission.clone()]);
         }
         if metadata.embedded().is_some() {
             arguments.push("--embed-scripts".to_owned());

@@ -43,7 +43,7 @@ parameter_of sdks | pick '[it["denobridge"][key] for key in ("allow", "plainResu
 step "the package moves, and requests another permission"
 mkdir lib
 mv notes lib
-quiet denobridge dev ./lib/notes --allow env=A --allow env=B
+quiet denobridge dev ./lib/notes --request env=A --request env=B
 entry
 
 step "an SDK without an entry also keeps its options"

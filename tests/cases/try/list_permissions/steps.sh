@@ -31,7 +31,7 @@ step "the author must allow the run"
 try --list-permissions > /dev/null 2>&1 && fail "try ran"
 check --list-permissions --allow-requested > /dev/null 2>&1 && fail "check ran"
 check --list-permissions --allow-all --deny net > /dev/null 2>&1 && fail "check ignored --deny"
-check --allow-all > output 2>&1 && fail "--allow-all granted more than the requests"
+check --allow-all > /dev/null 2>&1 && fail "check accepted --allow-all without --list-permissions"
 same "$(ls jobs)" ""
 
 step "check lists enough for the manifest"

@@ -1,8 +1,9 @@
 """Adds the working tree and its binary as a release: `cargo xtask released --add TAG`."""
 
-import gzip
+import hashlib
 import io
 import os
+import re
 import shutil
 import subprocess
 import sys
@@ -10,11 +11,16 @@ import tarfile
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
-from interfaces import INTERFACES
-from sandbox import HERE, LIBRARY, RELEASES, REPOSITORY, ROOT, Sandbox
+import manual
+from sandbox import HERE, LIBRARY, ORDER, RELEASES, REPOSITORY, ROOT, Sandbox
 from scenarios import SCENARIOS
 
 SOURCES = ["examples", "script-sdk", "tests/scripts/record.ts", "tests/scripts/rpc.ts", "tests/support/parrot.py"]
+
+# denobridge reads these checksums to distinguish an older copy of the script library from an edited one.
+RELEASED_MODULES = REPOSITORY / "deno/src/imports/released_modules.txt"
+MODULE_PATH = re.compile(r"script-sdk/(src/.*|[^/]*)\.ts")
+CHECKSUM_LENGTH = 12
 
 
 def portable(content: bytes, box: Sandbox) -> bytes:
@@ -47,18 +53,28 @@ def archive_work(box: Sandbox, destination: Path) -> None:
     destination.write_bytes(buffer.getvalue())
 
 
-def store_sources(release: Path, revision: str) -> None:
-    command = ["git", "archive", "--format=tar.gz", revision, *SOURCES]
-    (release / "sources.tar.gz").write_bytes(subprocess.check_output(command, cwd=REPOSITORY))
+def store_files(destination: Path, revision: str, paths: list[str]) -> None:
+    command = ["git", "archive", "--format=tar.gz", revision, *paths]
+    destination.write_bytes(subprocess.check_output(command, cwd=REPOSITORY))
 
 
-def store_interface(release: Path, name: str) -> None:
-    # Hidden items are shared between crates, and are not part of the release.
-    os.environ["RUSTDOC_JSON_VISIBLE_ONLY"] = "1"
-    with TemporaryDirectory() as root:
-        box = Sandbox(Path(root), release)
-        text = "".join(f"{fact}\n" for fact in sorted(set(INTERFACES[name](box))))
-        (release / f"{name}.txt.gz").write_bytes(gzip.compress(portable(text.encode(), box), mtime=0))
+def store_manual(release: Path, revision: str) -> None:
+    """Replaces the manual of the previous release, because only the last one is tested."""
+    for earlier in RELEASES.glob("*/manual.tar.gz"):
+        earlier.unlink()
+    store_files(release / "manual.tar.gz", revision, manual.FILES)
+
+
+def add_module_checksums(release: Path) -> None:
+    checksums = set(RELEASED_MODULES.read_text().split())
+
+    with tarfile.open(release / "sources.tar.gz") as archive:
+        for name in filter(MODULE_PATH.fullmatch, archive.getnames()):
+            if module := archive.extractfile(name):
+                content = module.read().replace(b"\r", b"")
+                checksums.add(hashlib.sha256(content).hexdigest()[:CHECKSUM_LENGTH])
+
+    RELEASED_MODULES.write_text("".join(f"{checksum}\n" for checksum in sorted(checksums)))
 
 
 def store_scenario(release: Path, name: str) -> None:
@@ -74,13 +90,15 @@ def main(revision: str) -> None:
     release = RELEASES / revision
     release.mkdir(parents=True, exist_ok=True)
     if not (release / "sources.tar.gz").exists():
-        store_sources(release, revision)
+        store_files(release / "sources.tar.gz", revision, SOURCES)
+    add_module_checksums(release)
+
+    if revision not in ORDER[:-1] and not (release / "manual.tar.gz").exists():
+        store_manual(release, revision)
+
     for name in SCENARIOS:
         if not (release / f"{name}.tar.gz").exists():
             store_scenario(release, name)
-    for name in INTERFACES:
-        if not (release / f"{name}.txt.gz").exists():
-            store_interface(release, name)
 
 
 if __name__ == "__main__":

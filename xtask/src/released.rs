@@ -12,10 +12,10 @@ use crate::tools::{self, Tool, ToolPaths};
 /// Selects checks, or adds a release.
 #[derive(Args)]
 pub(crate) struct Options {
-    /// Store the interfaces and data of this release, which must be checked out.
+    /// Store the manual and the data of this release, which must be checked out.
     #[arg(long, value_name = "TAG", conflicts_with = "pytest")]
     add: Option<String>,
-    /// Arguments for pytest, such as `-k rust`.
+    /// Arguments for pytest, such as `-k manual`.
     #[arg(trailing_var_arg = true, allow_hyphen_values = true)]
     pytest: Vec<String>,
 }
@@ -37,16 +37,6 @@ pub(crate) fn test_command(project: &Project, tools: &ToolPaths) -> Result<Comma
     let mut pytest = python_command(project, tools)?;
     pytest.args(["-m", "pytest", "--durations=10"]);
     Ok(pytest)
-}
-
-/// The command that fails if rustdoc warns. It stores rustdoc's output, which the check of the Rust API then reuses.
-pub(crate) fn rustdoc_lint_command(project: &Project) -> Command {
-    let mut cargo = project.cargo();
-    cargo.args(["test", "--workspace", "--doc", "--no-fail-fast"]);
-    cargo.env("RUSTDOC", project.path("tests/released/rustdoc_json.py"));
-    cargo.env("RUSTDOC_JSON_CACHE", project.path("target/rustdoc-json"));
-    cargo.env("RUSTDOC_JSON_LINT", "1");
-    cargo
 }
 
 fn python_command(project: &Project, tools: &ToolPaths) -> Result<Command> {

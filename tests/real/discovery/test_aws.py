@@ -207,7 +207,12 @@ def test_explicit_parent_and_timeout(tools):
     # The first list gets no response until the scan has ended.
     ended = threading.Event()
     tools.workspace.gate = RequestHook(lambda count: ended.wait(TIMEOUT_SECONDS) if count == 2 else None)
-    flags = ["--type=aws_iam_user,aws_vpc", "--parallel=1", "--timeout=10", "--setting=skip_credentials_validation=true"]
+    flags = [
+        "--type=aws_iam_user,aws_vpc",
+        "--parallel=1",
+        "--timeout=10",
+        "--setting=skip_credentials_validation=true",
+    ]
     with start_import(tools, *flags) as process:
         output, _ = process.communicate(timeout=TIMEOUT_SECONDS)
     ended.set()

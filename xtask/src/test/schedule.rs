@@ -140,7 +140,9 @@ impl Schedule<'_> {
 
     fn add_docs(&mut self) {
         if self.options.runs_linters() {
-            self.add_serial("rustdoc", released::rustdoc_lint_command(self.project));
+            let mut rustdoc = self.project.cargo();
+            rustdoc.args(["doc", "--workspace", "--no-deps"]).env("RUSTDOCFLAGS", "--deny=warnings");
+            self.jobs.push(Job::new("rustdoc", rustdoc, Load::AllCores, LONG_SUITE_TIMEOUT));
         }
 
         let mut doctests = self.project.cargo();

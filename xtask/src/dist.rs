@@ -145,7 +145,8 @@ fn collect_extra_files(project: &Project, binaries: &[Target]) -> Result<ExtraFi
         None => project.build_binary(Profile::Dev)?,
     };
 
-    let mut manual = Vec::from(["README.md", "CHANGELOG.md", docs::UPGRADING].map(|name| project_file(project, name)));
+    let mut manual =
+        Vec::from(["README.md", "CHANGELOG.md", "docs/upgrade.md"].map(|name| project_file(project, name)));
     manual.extend(docs::specifications(project)?.iter().map(|path| project_file(project, path)));
 
     for (shell, file) in COMPLETIONS {

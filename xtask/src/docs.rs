@@ -22,9 +22,6 @@ use crate::{files, links, process};
 
 const CONTENTS: &str = "SUMMARY.md";
 
-/// The upgrade steps of each release, which the site and the archives include.
-pub(crate) const UPGRADING: &str = "UPGRADING.md";
-
 /// The stylesheet and the scripts that [`BOOK_SETTINGS`] names.
 const ASSETS: [(&str, &str); 3] = [
     ("site.css", include_str!("docs/site.css")),
@@ -121,7 +118,6 @@ fn write_book(project: &Project, book: &Path, repository: Option<&Repository>) -
 fn copy_pages(project: &Project, destination: &Path, repository: Option<&Repository>) -> Result<()> {
     let mut shown = pages::files_below(project, &project.path("docs"))?;
     shown.extend(specifications(project)?);
-    shown.insert(UPGRADING.to_owned());
 
     for path in &shown {
         let file = project.path(path);
@@ -166,8 +162,8 @@ fn add_last_part(contents: &str, specification_links: &[String]) -> Result<Strin
 - [Script library API](api/script-library.md)
 - [Rust framework API](api/rust-framework.md)
 - [Specifications](specifications.md)
-{}- [Upgrade notes]({UPGRADING})",
-        nested.concat()
+{}",
+        nested.concat().trim_end()
     );
 
     let mut lines: Vec<_> = contents.lines().collect();
@@ -216,6 +212,6 @@ mod tests {
 
         assert!(contents.starts_with("- [A](a.md)\n  - [B](b.md)\n\n---\n"), "{contents}");
         assert!(contents.contains("(specifications.md)\n  - [C](c.md)\n"), "{contents}");
-        assert!(contents.ends_with("(UPGRADING.md)\n\n[All pages](SUMMARY.md)\n"), "{contents}");
+        assert!(contents.ends_with("(c.md)\n\n[All pages](SUMMARY.md)\n"), "{contents}");
     }
 }

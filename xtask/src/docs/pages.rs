@@ -119,7 +119,7 @@ mod tests {
     fn links_manual_and_specifications() {
         assert_eq!(adapt("[c](../../core/spec/c.md#x)", "docs/guides/b.md", None), "[c](../core/spec/c.md#x)");
         assert_eq!(adapt("[a](../../docs/a.md#x)", "core/spec/c.md", None), "[a](../../a.md#x)");
-        assert_eq!(adapt("[b](docs/guides/b.md)", "UPGRADING.md", None), "[b](guides/b.md)");
+        assert_eq!(adapt("[b](docs/guides/b.md)", "CHANGELOG.md", None), "[b](guides/b.md)");
     }
 
     #[test]

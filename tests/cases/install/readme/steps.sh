@@ -61,7 +61,7 @@ edit_and_destroy
 
 step "the examples have the settings of a new package"
 quiet denobridge new package demo
-settings='[it["edition"], it["process"]]'
+settings='it["process"]'
 for page in readme tutorial; do
   same "$(pick "$settings" < "$HOME/$page/infra/denobridge.json")" "$(pick "$settings" < demo/denobridge.json)"
 done

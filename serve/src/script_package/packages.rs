@@ -97,6 +97,10 @@ impl ScriptPackages {
         request: &ScriptsRequest,
         flags: ScriptFlags,
     ) -> Result<ServedPackage, PackageError> {
+        if let Some(warning) = self.library_edit_warning(&request.location) {
+            call.log(LogLevel::Warn, LOG_MODULE, &warning);
+        }
+
         let options =
             LoadOptions { name: request.name.clone(), allow: request.allow.clone(), ..LoadOptions::default() };
         let NewPackage { loaded, location, pin, embedded } =
@@ -150,7 +154,10 @@ impl ScriptPackages {
         let mut warnings = Vec::new();
         let loaded = match metadata.embedded() {
             Some(scripts) => self.load_embedded(call, scripts, &script, &metadata.name, &mut warnings).await,
-            None => self.load_referenced(call, &script, &metadata, &command).await,
+            None => {
+                warnings.extend(self.library_edit_warning(&script));
+                self.load_referenced(call, &script, &metadata, &command).await
+            }
         };
         let PinnedPackage { mut opened, skipped, .. } =
             loaded.map_err(|error| PackageError::Unavailable(error.to_string()))?;
@@ -175,6 +182,12 @@ impl ScriptPackages {
 
         served.provider = sdk_warnings::defer(served.provider, call, warnings);
         Ok(served)
+    }
+
+    /// Returns a warning if the package at `location` is local, and has a copy of the library with ignored edits.
+    fn library_edit_warning(&self, location: &str) -> Option<String> {
+        let path = local(location, &self.environment).ok().filter(|_| is_local(location))?;
+        take_nearest_edit_warning(&path).map(String::from)
     }
 
     /// Returns the command that regenerates the SDK.
@@ -261,9 +274,6 @@ impl ScriptPackages {
 
         if is_local(location) {
             let path = local(location, &self.environment);
-            if let Some(warning) = path.as_deref().ok().and_then(take_nearest_edit_warning) {
-                call.log(LogLevel::Warn, LOG_MODULE, &warning.to_string());
-            }
 
             // A new SDK has no metadata yet, and requires every script to load.
             let Some(metadata) = metadata else {

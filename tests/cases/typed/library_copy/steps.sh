@@ -13,11 +13,12 @@ import * as library from "@denobridge/script-sdk";
 
 const one = (name: string) => ({ type: "object", properties: { [name]: { type: "string" } } } as const);
 const report = "isMine" in library ? "copy" : "built-in";
+let isDeleted = false;
 
 new library.ResourceProvider({
   create: () => ({ id: String(Deno.pid), state: { report } }),
-  read: (_id, props) => ({ props, state: { report } }),
-  delete: () => {},
+  read: (_id, props) => isDeleted ? { exists: false } : { props, state: { report } },
+  delete: () => void (isDeleted = true),
 }, { schema: { props: { ...one("name"), examples: [{ name: "one" }] }, state: one("report") } });
 END
 quiet denobridge new sdk --dir demo
@@ -47,9 +48,12 @@ warnings() {
   tr -s '\n ' ' ' < "$SANDBOX/log" | grep -o 'the edits in [^ ]* are ignored' | wc -l
 }
 
+# Pulumi also prints each message in its progress lines.
+diagnostics() { pu "$@" 2>&1 | sed -n '/^Diagnostics:/,$p'; }
+
 # deploy LIBRARY WARNINGS: deploys with Pulumi, and checks the library that ran.
 deploy() {
-  same "$(warnings pu up --yes --skip-preview)" "$2" "pulumi up"
+  same "$(warnings diagnostics up --yes --skip-preview)" "$2" "pulumi up"
   same "$(pulumi stack output report)" "$1"
   quiet pu destroy --yes --skip-preview
 }

@@ -99,7 +99,7 @@ grep -A1 '^warning: the edits' "$SANDBOX/log"
 rm demo/denobridge-sdk/.gitignore
 
 step "scripts that are embedded from the folder"
-same "$(warnings pu package add denobridge -- ./demo --embed-scripts)" 1
+same "$(warnings pulumi --non-interactive package add denobridge -- ./demo --embed-scripts)" 1
 deploy built-in 0
 
 step "the same package from Git, also when it is added again"

@@ -5,9 +5,10 @@ mod name_service;
 
 use std::process::ExitCode;
 
-use denobridge::role::Role;
-use denobridge::{children, cli};
+use denobridge::cli;
+use denobridge_process::children;
 use denobridge_serve::entry;
+use denobridge_serve::role::Role;
 
 fn main() -> ExitCode {
     // This executable also serves as the watcher of child processes. Handle that role before any other setup.

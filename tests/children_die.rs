@@ -19,7 +19,7 @@ mod trial;
 fn main() {
     use libtest_mimic::{Arguments, Completion};
 
-    denobridge::children::run_if_asked();
+    denobridge_process::children::run_if_asked();
 
     let words: Vec<String> = std::env::args().skip(1).collect();
     if let [role, stage, script] = words.as_slice()
@@ -39,13 +39,13 @@ fn main() {
 
 #[cfg(target_os = "linux")]
 mod linux {
-    use denobridge::children::Watcher;
-    use denobridge::deno::{CallOptions, Permissions, Pool, PoolOptions, ScriptSpec};
-    use denobridge::integrations::ProcessLauncher;
     use denobridge_core::Call;
+    use denobridge_deno::{CallOptions, Permissions, Pool, PoolOptions, ScriptSpec};
     use denobridge_integrations::Hook;
     use denobridge_integrations::configuration::Configuration;
     use denobridge_integrations::process::{Client, Limits};
+    use denobridge_process::children::Watcher;
+    use denobridge_serve::integrations::ProcessLauncher;
     use denobridge_test_support::deno;
     use rustix::process::{Pid, Signal, kill_process, kill_process_group};
     use serde_json::json;
@@ -111,7 +111,7 @@ wait
         command.args(["-c", "sleep 600 & setsid sleep 600 & wait"]);
         unsafe { command.pre_exec(move || Ok(kill_process(owner, Signal::STOP)?)) };
 
-        denobridge::children::spawn(command, Watcher::shared()).await.unwrap();
+        denobridge_process::children::spawn(command, Watcher::shared()).await.unwrap();
         panic!("the owner was not stopped");
     }
 

@@ -5,10 +5,6 @@ use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
 
-// Aliases for the names used by earlier releases.
-#[doc(hidden)]
-pub use self::RunMode as Mode;
-
 /// A script's permissions. Each entry is a Deno permission without dashes, such as `read` or `net=example.com:443`.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Hash)]
 pub struct Permissions {

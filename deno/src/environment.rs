@@ -5,10 +5,6 @@ use std::env;
 use std::ffi::{OsStr, OsString};
 use std::process::Command;
 
-// Aliases for the names used by earlier releases.
-#[doc(hidden)]
-pub use self::InheritedEnv as Inherited;
-
 /// The environment variables that a script's process inherits.
 ///
 /// A script needs the `env` permission to read them, but its subprocesses inherit them all.

@@ -20,10 +20,6 @@ use std::path::PathBuf;
 use std::process::ExitStatus;
 use std::time::Duration;
 
-// Aliases for the names used by earlier releases.
-#[doc(hidden)]
-pub use self::{PartialResponse as Begun, ProcessExit as Exit, RecentOutput as Output};
-
 const RELATIVE_PROGRAM_NOTE: &str = "\n\nIf the command sets `cwd`, the permission must include that directory, as in \
                                      \"run=tools/deploy.sh\" for \"./deploy.sh\" in \"tools\".";
 

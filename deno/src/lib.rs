@@ -77,10 +77,3 @@ pub use process::{CallOptions, ProgressSink};
 pub use program::{Deno, DenoSearch};
 pub use provider_config::Configuration;
 pub use version::VersionRequest;
-
-// Aliases for the names used by earlier releases.
-#[doc(hidden)]
-pub use self::{
-    DenoSearch as Search, InheritedEnv as Inherited, NoopLogSink as NoLog, RemoteServer as Remote,
-    VersionRequest as VersionWish,
-};

@@ -1,9 +1,5 @@
 //! Log levels and sinks for script output and process events.
 
-// Aliases for the names used by earlier releases.
-#[doc(hidden)]
-pub use self::NoopLogSink as NoLog;
-
 /// The severity of a log line.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum LogLevel {

@@ -28,10 +28,6 @@ pub use rule::PermissionRule;
 #[doc(hidden)]
 pub use temp_dir::TEMP_PLACEHOLDER;
 
-// Aliases for the names used by earlier releases.
-#[doc(hidden)]
-pub use self::PermissionDenial as Denied;
-
 /// A permission error from Deno.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PermissionDenial {

@@ -11,10 +11,6 @@ use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::OnceCell;
 
-// Aliases for the names used by earlier releases.
-#[doc(hidden)]
-pub use self::DenoSearch as Search;
-
 /// A lazily located Deno executable. Clones share the result.
 #[derive(Debug, Clone)]
 pub struct Deno(Arc<DenoInner>);

@@ -11,10 +11,6 @@ use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::time::Duration;
 
-// Aliases for the names used by earlier releases.
-#[doc(hidden)]
-pub use self::VersionRequest as VersionWish;
-
 /// The oldest Deno that scripts run on.
 pub const MINIMUM: Version = Version::new(2, 0, 0);
 /// The first Deno with `--preload`.

@@ -20,7 +20,3 @@ pub use client::{Client, USER_AGENT};
 pub use downloader::{Document, Downloader, Limits};
 pub use error::{FetchError, FetchErrorKind, causes};
 pub use trust::{INVALID_CERTIFICATE, certificate_hint, custom_certificates};
-
-// Aliases for the names used by earlier releases.
-#[doc(hidden)]
-pub use self::{FetchErrorKind as Failure, OriginTokens as Access};

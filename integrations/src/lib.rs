@@ -46,10 +46,3 @@ pub use layer::HookLayer;
 pub use recording::RunSecrets;
 #[doc(hidden)]
 pub use saved_plan::{OpenSchemaEntry, SchemaEntry, SchemaQuery, SchemaSections};
-
-// Aliases for the names that earlier releases exported.
-#[doc(hidden)]
-pub use self::{
-    HookLayer as Integrated, HookSubject as Subject, HookTiming as Moment, RemoteEngineOptions as WithinOptions,
-    run_state as run, supervisor as wrapper,
-};

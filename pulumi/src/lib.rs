@@ -64,7 +64,3 @@ pub use recording::Player;
 pub use sdk_context::SdkContext;
 pub use server::{Options, PulumiServer, ServeError, StopReason, serve_packages};
 pub use translate::similar;
-
-// Aliases for names that earlier releases exported.
-#[doc(hidden)]
-pub use self::{StaticPackage as OwnPackage, StopReason as Ending};

@@ -19,10 +19,6 @@ use crate::package::PackageSource;
 use crate::proto::pulumirpc::resource_provider_server::ResourceProviderServer;
 use crate::service::Service;
 
-// Aliases for names that earlier releases exported.
-#[doc(hidden)]
-pub use self::StopReason as Ending;
-
 /// The maximum message size in both directions, which matches the engine's.
 pub const MAX_MESSAGE_BYTES: usize = 400 << 20;
 

@@ -41,7 +41,3 @@ pub use signature::KeyError;
 pub use stamp::FileStamp;
 pub use verification::{ALLOW_SHA1, ENFORCE_EXPIRATION, ENFORCE_VALIDATION, VerificationError};
 pub use version::parse_version;
-
-// Aliases for the names used by earlier releases.
-#[doc(hidden)]
-pub use self::Checksum as Sum;

@@ -8,7 +8,3 @@ pub mod contracts;
 pub mod generic;
 mod lifecycle;
 pub mod package;
-
-// Names from earlier releases, kept for compatibility.
-#[doc(hidden)]
-pub use self::{generic as scripted, package as typed};

@@ -41,7 +41,3 @@ pub use options::{BasePlugin, PackageOptions, Refinements, SdkNames};
 pub use package::{Collection, ElementStyle, ElementType, Package, PackageSchema, generate, generate_refined};
 pub use path::{PropertyPath, PropertyPathError, PropertyStep};
 pub use translate::TranslateError;
-
-// Re-exported for compatibility with earlier releases.
-#[doc(hidden)]
-pub use self::{FieldSource as Source, ReturnKind as Returns};

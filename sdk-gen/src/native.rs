@@ -18,10 +18,6 @@ use denobridge_core::schema::SchemaKind;
 use crate::case::{camel_case, pascal_case};
 use crate::languages;
 
-// Re-exported for compatibility with earlier releases.
-#[doc(hidden)]
-pub use self::PropertyScope as Level;
-
 /// The input that reruns an action when it changes. It is not sent to the provider.
 pub const TRIGGERS: &str = "triggers";
 

@@ -22,10 +22,6 @@ use crate::script_package::{ScriptPackages, ScriptParameter};
 
 pub use crate::identity::VERSION;
 
-// Names from earlier releases, kept for compatibility.
-#[doc(hidden)]
-pub use self::BasePackage as Unparameterized;
-
 /// The package that the plugin serves without parameters.
 pub enum BasePackage {
     /// The generic package, which runs any script by path.

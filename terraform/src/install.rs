@@ -19,10 +19,6 @@ use denobridge_core::hcl;
 use denobridge_core::hinted::HintLine;
 use thiserror::Error;
 
-// Keep the names from earlier releases available.
-#[doc(hidden)]
-pub use self::InstallOutcome as Installed;
-
 /// The first line of a generated file. It identifies existing files, so it must not change.
 const FILE_HEADER: &str =
     "# Written by a provider that was built here. Delete this file to use released providers again.\n";

@@ -37,16 +37,3 @@ pub use serve::{
     FAREWELL_LIMIT, InjectedStatuses, Protocol, ServeError, ServeOptions, WireStatus, refuse_direct_start, serve,
     serve_debug, started_by_host,
 };
-
-// Keep the names from earlier releases available.
-#[doc(hidden)]
-pub use tap::{TapError, TapOptions, tap};
-
-// Keep the names from earlier releases available.
-#[doc(hidden)]
-pub use self::{ExternalProvider as ForeignProvider, InjectedStatuses as Statuses};
-
-#[doc(hidden)]
-pub mod tap {
-    pub use crate::proxy::{Observer, ProxyError as TapError, ProxyOptions as TapOptions, proxy as tap};
-}

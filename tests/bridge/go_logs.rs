@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use base64::Engine as _;
-use denobridge::bridged::{PluginIdentity, RecordedPackage};
-use denobridge::recording::{self, CallOutcome, Outcome, RecordingFile};
 use denobridge_core::Call;
 use denobridge_core::recording::Recorder;
 use denobridge_pulumi::{Options, PackageError, PackageSource, Parameter, Player, ServedPackage};
+use denobridge_serve::bridged::{PluginIdentity, RecordedPackage};
+use denobridge_serve::recording::{self, CallOutcome, Outcome, RecordingFile};
 use denobridge_terraform::recording::{Tape, go_log, replay};
 use serde_json::{Value as Json, json};
 

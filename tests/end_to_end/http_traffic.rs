@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Context as _, Result, bail};
-use denobridge::contracts::Contract;
+use denobridge_scripts::contracts::Contract;
 use serde_json::Value as Json;
 
 use crate::rpc_traffic::find_schema_violation;

@@ -6,7 +6,7 @@ use std::process::{Command, Stdio};
 use std::{env, fs};
 
 use anyhow::{Context as _, Result, ensure};
-use denobridge::plugins::GO_PLUGIN_NAMES;
+use denobridge_serve::plugins::GO_PLUGIN_NAMES;
 use denobridge_test_support::{Need, Needs, find_tool, link_executable, project_root};
 use parking_lot::Mutex;
 use tempfile::TempDir;

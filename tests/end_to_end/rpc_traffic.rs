@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use anyhow::{Context as _, Result, bail};
-use denobridge::contracts::Contract;
+use denobridge_scripts::contracts::Contract;
 use serde_json::{Map, Value as Json, json};
 
 /// The module of the log lines with traffic.

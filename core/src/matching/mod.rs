@@ -24,7 +24,3 @@ pub use features::{Features, Position};
 pub(crate) use groups::{MatchGroup, group_by_features};
 pub use path_set::PathSet;
 pub use similarity::SimilarityIndex;
-
-// Keep the names from earlier releases available.
-#[doc(hidden)]
-pub use self::SimilarityIndex as Lookalikes;

@@ -21,10 +21,6 @@ use crate::CallError;
 use crate::cty::Value;
 pub use crate::mask::carry_marks;
 
-// Keep the names from earlier releases available.
-#[doc(hidden)]
-pub use self::{CallProtocol as Side, CallStart as Begun};
-
 /// The format version. Readers reject unsupported versions.
 pub const FORMAT: u64 = 1;
 

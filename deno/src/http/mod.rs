@@ -14,10 +14,6 @@ use std::fmt;
 
 pub(crate) use client::{Endpoint, HealthStatus};
 
-// Aliases for the names used by earlier releases.
-#[doc(hidden)]
-pub use self::RemoteServer as Remote;
-
 /// The transport used to call a script.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Hash)]
 pub enum Transport {

@@ -30,10 +30,6 @@ pub(crate) use fallback::{fallback_cache, is_writable};
 pub use installer::Installer;
 pub use platform::{CACHE_VARIABLE, cache_folder, cache_folder_of};
 
-// Aliases for the names used by earlier releases.
-#[doc(hidden)]
-pub use self::{ReleaseSource as Source, VersionGuard as InUse};
-
 /// Where releases come from.
 #[derive(Debug, Clone, PartialEq, Eq, Hash)]
 pub enum ReleaseSource {

@@ -34,13 +34,6 @@ pub use self::error::{ConfigurationError, ConfigurationErrorKind, ConfigurationE
 pub(crate) use self::inclusions::{BlindSpotMode, Inclusion, Inclusions};
 pub(crate) use self::scope::matches_provider as names_provider;
 
-// Aliases for the names that earlier releases exported.
-#[doc(hidden)]
-pub use self::{
-    AmbiguousConfigError as SeveralFiles, ConfigSearch as Search, ConfigurationErrorKind as Fault,
-    DynamicMode as Dynamic, InvalidDuration as BadDuration, ValueMode as Values,
-};
-
 /// The default timeout for each hook call.
 pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);
 

@@ -24,7 +24,3 @@ pub use launcher::Launcher;
 pub use limits::Limits;
 pub use sanitize::lines;
 pub(crate) use sanitize::{all_redacted_lines, redacted_line, redacted_lines};
-
-// Aliases for the names that earlier releases exported.
-#[doc(hidden)]
-pub use self::LaunchedProcess as Launched;

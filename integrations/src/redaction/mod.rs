@@ -52,10 +52,6 @@ pub(crate) use state_secrets::StateMarks;
 pub(crate) use store::SecretEntry;
 pub use store::{MAXIMUM_BYTES, MAXIMUM_SECRETS};
 
-// Aliases for the names that earlier releases exported.
-#[doc(hidden)]
-pub use self::KnownSecrets as Known;
-
 /// An integration's visibility settings. Equal views produce identical events.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct View<'a> {

@@ -27,10 +27,6 @@ pub use host::HostProcess;
 pub use location::RunLocation;
 pub(crate) use previewed_steps::PreviewedSteps;
 
-// Aliases for the names that earlier releases exported.
-#[doc(hidden)]
-pub use self::{PendingVerdict as Unanswered, RunLocation as Place};
-
 /// The environment variable in which `denobridge run` passes the run directory.
 pub const RUN_VARIABLE: &str = "DENOBRIDGE_RUN";
 

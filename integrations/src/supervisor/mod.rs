@@ -26,10 +26,3 @@ pub use remote::PATIENCE;
 pub(crate) use remote::RemoteEngine;
 pub(crate) use review::{PlanOrigin, Purpose, check_plans};
 pub use server::{OutputSource, ReportFn, Supervisor, SupervisorOptions};
-
-// Aliases for the names that earlier releases exported.
-#[doc(hidden)]
-pub use self::{
-    OutputSource as Source, ReportFn as Tell, ReportedAddress as Located, Supervisor as Wrapper,
-    SupervisorOptions as WrapperOptions,
-};

@@ -26,10 +26,6 @@ pub use tail::OutputTail;
 pub use tasks::attach_reader;
 pub use tasks::{LaunchedProcess, ProcessGroup, attach};
 
-// Aliases for the names that earlier releases exported.
-#[doc(hidden)]
-pub use self::{CallTable as Calls, LaunchedProcess as Launched, OutputTail as Tail, Segment as Piece};
-
 /// The protocol-specific part of a session.
 pub trait Protocol: Send + Sync + Sized + 'static {
     /// The response to a call.

@@ -19,10 +19,6 @@ use super::{
 };
 use crate::proto::Struct;
 
-// Aliases for names that earlier releases exported.
-#[doc(hidden)]
-pub use self::WireErrorKind as WireProblem;
-
 /// The key that identifies a special object.
 pub const SIGNATURE_KEY: &str = "4dabf18193072939515e22adb298388d";
 

@@ -33,12 +33,6 @@ use crate::Conventions;
 use crate::property_value::{PropertyMap, PropertyValue, wire};
 use crate::translate::{TranslateError, outputs};
 
-// Aliases for names that earlier releases exported.
-#[doc(hidden)]
-pub use self::{
-    DecodedState as Stored, EncodedState as Written, StateMetadata as Kept, StoredIdentity as KeptIdentity,
-};
-
 /// The output that holds the schema version, private data and format-specific fields as a JSON string. The engine hides
 /// names with two leading underscores.
 pub const META: &str = "__meta";

@@ -28,10 +28,6 @@ use thiserror::Error;
 
 use crate::property_value::ErrorPath;
 
-// Aliases for names that earlier releases exported.
-#[doc(hidden)]
-pub use self::TranslateErrorKind as TranslateProblem;
-
 /// An error converting a property value to its schema type.
 #[derive(Clone, Debug, Error, PartialEq, Eq)]
 #[error("{problem}")]

@@ -44,10 +44,6 @@ pub use resource::ScriptResource;
 // A package's provider has the same settings.
 pub(crate) use schema::{permission_attributes as permissions_schema, provider as provider_schema};
 
-// Names from earlier releases, kept for compatibility.
-#[doc(hidden)]
-pub use self::GenericOptions as ScriptedOptions;
-
 /// The provider's name, which prefixes all its type names.
 pub const PROVIDER_NAME: &str = denobridge_core::well_known::PLUGIN_NAME;
 /// Terraform's name of the resource, and of the list resource that finds its objects.

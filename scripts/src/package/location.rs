@@ -4,10 +4,6 @@ use std::path::PathBuf;
 
 use denobridge_registry::{Environment, local_candidates};
 
-// Names from earlier releases, kept for compatibility.
-#[doc(hidden)]
-pub use self::ScriptsRequest as WantedScripts;
-
 /// A script package requested on the command line.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ScriptsRequest {

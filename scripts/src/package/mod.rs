@@ -64,13 +64,6 @@ pub use provider::{component_names, provider, type_prefix};
 #[doc(hidden)]
 pub use rules::{is_equal_by_rule, keyword_warnings, schema_warnings, schema_warnings_under};
 
-// Names from earlier releases, kept for compatibility.
-#[doc(hidden)]
-pub use self::{
-    CollectedScript as Collected, ProviderError as TypedError, SchemaErrorKind as SchemaFault,
-    ScriptsRequest as WantedScripts,
-};
-
 /// Returns the deprecation message, which may be empty, or `None` if the item is not deprecated.
 fn deprecation_message(deprecation: Option<&Deprecation>) -> Option<String> {
     match deprecation? {

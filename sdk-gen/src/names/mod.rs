@@ -21,10 +21,6 @@ pub use package::PackageNames;
 
 use crate::native::ComponentKind;
 
-// Re-exported for compatibility with earlier releases.
-#[doc(hidden)]
-pub use self::{FieldSource as Source, ReturnKind as Returns};
-
 /// The names of one component.
 #[derive(Clone, Debug, PartialEq)]
 pub struct ComponentNames {

@@ -7,7 +7,3 @@ mod read;
 pub use crate::recorder::{DEFAULT_MAX_BYTES, MAX_BYTES, RECORD, RecordError, from_environment, recorded, recorder};
 pub use play::{CallOutcome, Outcome, play, play_log};
 pub use read::{EngineCall, Process, ReadError, RecordingFile, read};
-
-// Names from earlier releases, kept for compatibility.
-#[doc(hidden)]
-pub use self::{EngineCall as DoorCall, RecordingFile as Contents};

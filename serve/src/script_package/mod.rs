@@ -25,10 +25,3 @@ pub use parameter::ScriptParameter;
 pub use recorded::RecordedScripts;
 pub use release::Release;
 pub(crate) use release::ReleaseSource;
-
-// Names from earlier releases, kept for compatibility.
-#[doc(hidden)]
-pub use self::{
-    CollectedScript as Collected, ProviderError as TypedError, SchemaErrorKind as SchemaFault,
-    ScriptsRequest as WantedScripts,
-};

@@ -26,10 +26,6 @@ use crate::layers::{Layers, LayersError};
 use crate::sidecar::{FORMAT_VERSION, Sidecar, SidecarError};
 use observer::LayerObserver;
 
-// Names from earlier releases, kept for compatibility.
-#[doc(hidden)]
-pub use self::WrappedProvider as Wrapped;
-
 /// A provider that denobridge proxies.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WrappedProvider {

@@ -33,10 +33,6 @@ use output::OutputCollector;
 pub(crate) use process::ProviderProcess;
 pub use reattach::{Reattach, ReattachError, parse_reattach};
 
-// Keep the names from earlier releases available.
-#[doc(hidden)]
-pub use self::SpawnedProcess as Started;
-
 /// Validates a handshake line. Exposed for fuzzing.
 #[doc(hidden)]
 pub fn check_handshake(line: &str) -> Result<(), String> {

@@ -20,7 +20,3 @@ pub use tape::{RecordedCall, RecordedResponse, Tape, UnmatchedRequest, recorded_
 
 #[cfg(test)]
 mod tests;
-
-// Keep the names from earlier releases available.
-#[doc(hidden)]
-pub use self::{RecordedResponse as Answer, UnmatchedRequest as Unknown};

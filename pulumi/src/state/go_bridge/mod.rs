@@ -33,10 +33,6 @@ use super::{DecodedState, META, StateError, StateMetadata, is_meta_secret, parse
 use crate::property_value::{PropertyMap, PropertyValue, wire};
 use crate::translate::inputs;
 
-// Aliases for names that earlier releases exported.
-#[doc(hidden)]
-pub use self::DeltaErrorKind as DeltaProblem;
-
 /// The output that holds the raw state delta.
 pub const DELTA: &str = "__pulumi_raw_state_delta";
 

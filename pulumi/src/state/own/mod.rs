@@ -28,10 +28,6 @@ use super::{DecodedState, META, StateError, StateMetadata, StoredIdentity, parse
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::translate::inputs;
 
-// Aliases for names that earlier releases exported.
-#[doc(hidden)]
-pub use self::ValueMetadata as Facts;
-
 /// The output that holds metadata about secret values.
 pub const SENSITIVE_META: &str = "__sensitive_meta";
 

@@ -51,10 +51,6 @@ use super::edition::Edition;
 use super::process_mode::ProcessMode;
 use super::sdk::DeclaredSdkNames;
 
-// Names from earlier releases, kept for compatibility.
-#[doc(hidden)]
-pub use self::{LoadOptions as Wishes, LoadedPackage as Opened};
-
 /// The module name in log lines.
 const LOG_MODULE: &str = "package";
 

@@ -18,10 +18,6 @@ use crate::erased::{
     ErasedResource, ErasedStateStore,
 };
 
-// Aliases kept for backwards compatibility.
-#[doc(hidden)]
-pub use self::RegisterOutcome as Registered;
-
 macro_rules! kinds {
     ($($(#[$doc:meta])* $kind:ident($component:ident) $name:literal;)*) => {
         /// The kinds of components.

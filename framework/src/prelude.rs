@@ -17,13 +17,3 @@ pub use crate::typed::{
     RenewRequest, Resource, StateStore, UpdateRequest, Upgrades,
 };
 pub use crate::validators;
-
-// Aliases kept for backwards compatibility.
-#[doc(hidden)]
-pub use crate::{
-    explained,
-    typed::{
-        Asked, Change, Closing, Configuration, Find, Invocation, Opening, Planned, Planning, Removed, Renewing, Search,
-        Sought, Stored,
-    },
-};

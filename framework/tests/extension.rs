@@ -44,7 +44,7 @@ struct SwitchDataSource<S>(Arc<S>);
 impl<S: Switch> DataSource for SwitchDataSource<S> {
     type Model = SwitchState;
 
-    async fn read(&self, _: &Context, _: Asked<'_, SwitchState>) -> Result<SwitchState, Failure> {
+    async fn read(&self, _: &Context, _: ConfigRequest<'_, SwitchState>) -> Result<SwitchState, Failure> {
         Ok(SwitchState { on: self.0.is_on().into() })
     }
 }
@@ -57,7 +57,7 @@ struct SwitchAction<S>(Arc<S>);
 impl<S: Switch> Action for SwitchAction<S> {
     type Config = EmptyConfig;
 
-    async fn invoke(&self, _: &Context, _: Invocation<'_, EmptyConfig>) -> Result<(), Failure> {
+    async fn invoke(&self, _: &Context, _: InvokeRequest<'_, EmptyConfig>) -> Result<(), Failure> {
         self.0.toggle();
         Ok(())
     }

@@ -22,19 +22,19 @@ struct EmptyResource;
 impl Resource for EmptyResource {
     type Model = EmptyModel;
 
-    async fn create(&self, _: &Context, plan: Planned<'_, Self>) -> Outcome<EmptyModel> {
-        Ok(plan.state)
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<EmptyModel> {
+        Ok(request.plan)
     }
 
-    async fn read(&self, _: &Context, request: Stored<'_, Self>) -> Result<Option<EmptyModel>, Failure> {
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<EmptyModel>, Failure> {
         Ok(Some(request.state))
     }
 
-    async fn update(&self, _: &Context, change: Change<'_, Self>) -> Outcome<EmptyModel> {
-        Ok(change.state)
+    async fn update(&self, _: &Context, request: UpdateRequest<'_, Self>) -> Outcome<EmptyModel> {
+        Ok(request.plan)
     }
 
-    async fn delete(&self, _: &Context, _: Removed<'_, Self>) -> Result<(), Failure> {
+    async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
         Ok(())
     }
 }
@@ -80,20 +80,20 @@ struct ThingResource;
 impl Resource for ThingResource {
     type Model = ThingModel;
 
-    async fn create(&self, _: &Context, plan: Planned<'_, Self>) -> Outcome<ThingModel> {
-        let id = plan.state.name.need("name")?.clone();
-        Ok(ThingModel { id: id.into(), ..plan.state })
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<ThingModel> {
+        let id = request.plan.name.require()?.clone();
+        Ok(ThingModel { id: id.into(), ..request.plan })
     }
 
-    async fn read(&self, _: &Context, request: Stored<'_, Self>) -> Result<Option<ThingModel>, Failure> {
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<ThingModel>, Failure> {
         Ok(Some(request.state))
     }
 
-    async fn update(&self, _: &Context, change: Change<'_, Self>) -> Outcome<ThingModel> {
-        Ok(change.state)
+    async fn update(&self, _: &Context, request: UpdateRequest<'_, Self>) -> Outcome<ThingModel> {
+        Ok(request.plan)
     }
 
-    async fn delete(&self, _: &Context, _: Removed<'_, Self>) -> Result<(), Failure> {
+    async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
         Ok(())
     }
 }

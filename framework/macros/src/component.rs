@@ -5,7 +5,6 @@ use quote::{format_ident, quote};
 use syn::{Error, ImplItem, ItemImpl, Result, parse_quote};
 
 use crate::arguments::ComponentArgs;
-use crate::request;
 
 /// A component kind that is defined by a trait `impl`.
 pub(crate) struct ComponentSpec {
@@ -39,10 +38,6 @@ pub(crate) fn expand(kind: &ComponentSpec, arguments: &ComponentArgs, mut item: 
         return Err(Error::new_spanned(&item.self_ty, message));
     }
 
-    if kind.trait_name == "Resource" {
-        request::check_signatures(&item)?;
-        request::adapt_request_types(&mut item);
-    }
     add_default_items(kind, &mut item);
 
     let marker = expand_marker(kind, arguments, &item)?;

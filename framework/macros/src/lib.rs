@@ -7,7 +7,6 @@ mod flatten;
 mod function;
 mod model;
 mod options;
-mod request;
 mod rules;
 mod string_enum;
 

@@ -45,15 +45,15 @@ mod all_kinds {
         type Model = Thing;
         type Identity = ThingIdentity;
 
-        async fn create(&self, _: &Context, plan: Planned<'_, Self>) -> Outcome<Thing> {
-            Ok(plan.state)
+        async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Thing> {
+            Ok(request.plan)
         }
 
-        async fn read(&self, _: &Context, request: Stored<'_, Self>) -> Result<Option<Thing>, Failure> {
+        async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Thing>, Failure> {
             Ok(Some(request.state))
         }
 
-        async fn delete(&self, _: &Context, _: Removed<'_, Self>) -> Result<(), Failure> {
+        async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
             Ok(())
         }
     }
@@ -62,7 +62,7 @@ mod all_kinds {
     impl DataSource for ThingComponent {
         type Model = Thing;
 
-        async fn read(&self, _: &Context, request: Asked<'_, Thing>) -> Result<Thing, Failure> {
+        async fn read(&self, _: &Context, request: ConfigRequest<'_, Thing>) -> Result<Thing, Failure> {
             Ok(request.config)
         }
     }
@@ -71,7 +71,7 @@ mod all_kinds {
     impl EphemeralResource for ThingComponent {
         type Model = Thing;
 
-        async fn open(&self, _: &Context, opening: Opening<'_, Self>) -> Result<Thing, Failure> {
+        async fn open(&self, _: &Context, opening: OpenRequest<'_, Self>) -> Result<Thing, Failure> {
             Ok(opening.config)
         }
     }
@@ -86,7 +86,7 @@ mod all_kinds {
     impl Action for ThingComponent {
         type Config = LocationConfig;
 
-        async fn invoke(&self, _: &Context, _: Invocation<'_, LocationConfig>) -> Result<(), Failure> {
+        async fn invoke(&self, _: &Context, _: InvokeRequest<'_, LocationConfig>) -> Result<(), Failure> {
             Ok(())
         }
     }
@@ -96,7 +96,7 @@ mod all_kinds {
         type Config = LocationConfig;
         type Resource = Self;
 
-        async fn list(&self, _: &Context, _: Search<'_, LocationConfig, Self>) -> Result<(), Failure> {
+        async fn list(&self, _: &Context, _: ListRequest<'_, LocationConfig, Self>) -> Result<(), Failure> {
             Ok(())
         }
     }
@@ -112,7 +112,7 @@ mod all_kinds {
     impl StateStore for StubStateStore {
         type Config = LocationConfig;
 
-        async fn configure(_: &Context, _: Asked<'_, LocationConfig>) -> Result<Self, Failure> {
+        async fn configure(_: &Context, _: ConfigRequest<'_, LocationConfig>) -> Result<Self, Failure> {
             Ok(Self)
         }
 

@@ -45,10 +45,6 @@ pub use self::kind::PageKind;
 pub use self::output_dir::{check, write};
 pub use self::sources::Sources;
 
-// Aliases kept for backwards compatibility.
-#[doc(hidden)]
-pub use self::GeneratedDocs as Generated;
-
 /// The registry requires pages to be smaller than this many bytes.
 const MAX_PAGE_BYTES: usize = 500_000;
 

@@ -26,9 +26,3 @@ pub use resource::{
 };
 pub use state_store::ErasedStateStore;
 pub use upgrades::{StateUpgrades, UpgradeStep};
-
-// Aliases kept for backwards compatibility.
-#[doc(hidden)]
-pub use self::{
-    ListItem as Listed, ListSink as Found, OpenResult as Opened, ReadResult as DataRead, RenewResult as Renewed,
-};

@@ -100,10 +100,6 @@ pub use resource::{ConvergeResult, ResourceHost};
 pub use state::{ResourceState, StateError, StoredState};
 pub use state_store::{OpenStateStore, StateStoreHost};
 
-// Aliases kept for backwards compatibility.
-#[doc(hidden)]
-pub use self::{ConvergeResult as Converged, MoveOrigin as MovedFrom, NoopObserver as Silent};
-
 /// Options for [`Host::start`].
 #[derive(Clone)]
 pub struct HostOptions {

@@ -67,16 +67,6 @@ impl<T> Tf<T> {
         })
     }
 
-    #[doc(hidden)]
-    pub fn need(&self, attribute: &str) -> Result<&T, ModelError> {
-        let problem = match self {
-            Self::Known(value) => return Ok(value),
-            Self::Null => ModelProblem::Null,
-            Self::Unknown(_) => ModelProblem::Unknown,
-        };
-        Err(ModelError::new(problem).within(denobridge_core::cty::PathStep::Attribute(attribute.into())))
-    }
-
     /// Returns whether the value is null.
     #[must_use]
     pub fn is_null(&self) -> bool {

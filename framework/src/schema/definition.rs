@@ -121,23 +121,11 @@ impl AttributeDefinition {
         self
     }
 
-    #[doc(hidden)]
-    #[must_use]
-    pub fn replace(self) -> Self {
-        self.requires_replace()
-    }
-
     /// Plans the prior value instead of an unknown value.
     #[must_use]
     pub fn use_state_for_unknown(mut self) -> Self {
         self.keep = true;
         self
-    }
-
-    #[doc(hidden)]
-    #[must_use]
-    pub fn keep(self) -> Self {
-        self.use_state_for_unknown()
     }
 
     /// Sets a plain-text description.

@@ -43,9 +43,5 @@ pub use lint::{LintFinding, LintKind, lint};
 pub(crate) use options::{ModelUsage, check_options};
 pub use value::check_value;
 
-// Aliases kept for backwards compatibility.
-#[doc(hidden)]
-pub use self::{LintFinding as SchemaAdvice, LintKind as Advice, SchemaProblemKind as SchemaFault};
-
 #[cfg(test)]
 mod tests;

@@ -55,8 +55,8 @@ struct Disk {
 fn schema_from_constructors() -> Schema {
     let port = || integer("port").required();
     resource([
-        string("id").computed().keep().markdown("Its id."),
-        string("name").required().replace().markdown("What people call it."),
+        string("id").computed().use_state_for_unknown().markdown("Its id."),
+        string("name").required().requires_replace().markdown("What people call it."),
         integer("count_of").default(1).describe("How many."),
         string("password").write_only().sensitive(),
         string("size").one_of(["small", "large"]).deprecated("Use count_of."),
@@ -161,7 +161,7 @@ fn resolves_flags_and_rejects_conflicts() {
         (string("a").write_only().default("x"), "o", vec![WriteOnlyDefault]),
         (string("a").write_only().computed(), "c", vec![WriteOnlyComputed]),
         (string("a").default(1), "oc", vec![DefaultType { wanted: Type::String, found: Type::Number }]),
-        (string("a").keep(), "o", vec![KeepsWithoutComputed]),
+        (string("a").use_state_for_unknown(), "o", vec![KeepsWithoutComputed]),
     ];
     for (definition, expected, errors) in table {
         let schema = resource([definition.clone()]).build();

@@ -78,12 +78,6 @@ impl Failure {
         Incomplete { state: Some(state), failure: self }
     }
 
-    #[doc(hidden)]
-    #[must_use]
-    pub fn leaving<M>(self, state: M) -> Incomplete<M> {
-        self.with_partial_state(state)
-    }
-
     /// Returns the diagnostics. The server fills in empty summaries from the operation.
     #[must_use]
     pub fn into_diagnostics(self) -> Diagnostics {

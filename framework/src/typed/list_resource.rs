@@ -58,28 +58,26 @@ pub struct ListRequest<'r, M, R> {
     pub include_object: bool,
     /// The maximum number of results.
     pub limit: i64,
-    #[doc(hidden)]
-    pub finds: ListResults<'r, R>,
     /// Append warnings here to show them without failing the operation.
     pub warnings: &'r mut Diagnostics,
+    results: ListResults<'r, R>,
 }
 
 impl<M, R: Resource> ListRequest<'_, M, R> {
     /// Sends one result, waiting for buffer space. Returns `false` if the listing should stop.
     pub fn push(&self, result: ListResult<R>) -> impl Future<Output = bool> + Send {
-        self.finds.push(result)
+        self.results.push(result)
     }
 }
 
 /// A sink for list results.
-pub struct ListResults<'r, R> {
+struct ListResults<'r, R> {
     sink: &'r erased::ListSink,
     marker: std::marker::PhantomData<fn() -> R>,
 }
 
 impl<R: Resource> ListResults<'_, R> {
-    /// Sends one result, waiting for buffer space. Returns `false` if the listing should stop.
-    pub async fn push(&self, result: ListResult<R>) -> bool {
+    async fn push(&self, result: ListResult<R>) -> bool {
         let ListResult { identity, display_name, object, warnings } = result;
         let object = object.map(|object| object.to_value());
         let identity = identity.to_identity();
@@ -146,7 +144,7 @@ impl<L: ListResource> ErasedListResource for Adapter<L> {
             config,
             include_object: query.include_object,
             limit: query.limit,
-            finds: ListResults { sink, marker: std::marker::PhantomData },
+            results: ListResults { sink, marker: std::marker::PhantomData },
             warnings: &mut diagnostics,
         };
         let result = self.0.list(context, request).await;

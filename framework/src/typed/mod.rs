@@ -66,27 +66,13 @@ pub use ephemeral_resource::{CloseRequest, EphemeralResource, OpenRequest, Renew
 pub use failure::{Failure, Incomplete, Outcome};
 pub use function::{Function, FunctionFailure};
 pub use identity::Identity;
-pub use list_resource::{ListRequest, ListResource, ListResult, ListResults};
+pub use list_resource::{ListRequest, ListResource, ListResult};
 pub use private::Private;
 pub use resource::{
     CreateRequest, DeleteRequest, ImportByIdentityRequest, ImportRequest, ModifyPlanRequest, Moved, Moves, ReadRequest,
     Resource, UpdateRequest, Upgrades,
 };
 pub use state_store::StateStore;
-
-// Aliases kept for backwards compatibility.
-#[doc(hidden)]
-pub use self::{
-    CloseRequest as Closing, ConfigRequest as Asked, ConfigureRequest as Configuration, DeleteRequest as Removed,
-    InvokeRequest as Invocation, ListRequest as Search, ListResult as Find, ListResults as Finds,
-    ModifyPlanRequest as Planning, OpenRequest as Opening, ReadRequest as Stored, RenewRequest as Renewing,
-    resource::compat::{Change, Planned, Sought},
-};
-
-// Only an `impl` without `#[resource]` makes the compiler print this type. It picks the first name in the alphabet, so
-// the error reads "expected `MissingResourceAttribute`, found `CreateRequest`".
-#[doc(hidden)]
-pub use resource::compat::Planned as MissingResourceAttribute;
 
 #[cfg(test)]
 mod tests;

@@ -30,20 +30,20 @@ impl Resource for ThingResource {
     type Model = Thing;
     type Private = u32;
 
-    async fn create(&self, _: &Context, plan: Planned<'_, Self>) -> Outcome<Thing> {
-        *plan.private += 1;
-        let thing = Thing { id: "id-1".into(), ..plan.state };
-        if thing.name.need("name")? == "half" {
-            return Err(Failure::new("Half made", "The rest is missing.").leaving(thing));
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Thing> {
+        *request.private += 1;
+        let thing = Thing { id: "id-1".into(), ..request.plan };
+        if thing.name.require()? == "half" {
+            return Err(Failure::new("Half made", "The rest is missing.").with_partial_state(thing));
         }
         Ok(thing)
     }
 
-    async fn read(&self, _: &Context, request: Stored<'_, Self>) -> Result<Option<Thing>, Failure> {
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Thing>, Failure> {
         Ok(Some(Thing { name: format!("made {} times", request.private).into(), ..request.state }))
     }
 
-    async fn delete(&self, _: &Context, _: Removed<'_, Self>) -> Result<(), Failure> {
+    async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
         Ok(())
     }
 }
@@ -106,15 +106,15 @@ impl Resource for CustomSchemaResource {
         self.0.clone()
     }
 
-    async fn create(&self, _: &Context, plan: Planned<'_, Self>) -> Outcome<Thing> {
-        Ok(plan.state)
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Thing> {
+        Ok(request.plan)
     }
 
-    async fn read(&self, _: &Context, request: Stored<'_, Self>) -> Result<Option<Thing>, Failure> {
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Thing>, Failure> {
         Ok(Some(request.state))
     }
 
-    async fn delete(&self, _: &Context, _: Removed<'_, Self>) -> Result<(), Failure> {
+    async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
         Ok(())
     }
 }

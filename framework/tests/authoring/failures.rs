@@ -35,7 +35,7 @@ async fn run_job(job: Job) -> Outcome<Job> {
     Ok(Job { id: "1".into(), ..job })
 }
 
-/// Implements the trait without `#[resource]`, and with the released names.
+/// Implements the trait without `#[resource]`.
 struct JobResource<I>(std::marker::PhantomData<I>);
 
 impl<I: Identity> Resource for JobResource<I> {
@@ -43,19 +43,19 @@ impl<I: Identity> Resource for JobResource<I> {
     type Private = ();
     type Identity = I;
 
-    async fn create(&self, _: &Context, plan: Planned<'_, Self>) -> Outcome<Job> {
-        run_job(plan.state).await
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Job> {
+        run_job(request.plan).await
     }
 
-    async fn read(&self, _: &Context, request: Stored<'_, Self>) -> Result<Option<Job>, Failure> {
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Job>, Failure> {
         Ok(Some(request.state))
     }
 
-    async fn update(&self, _: &Context, change: Change<'_, Self>) -> Outcome<Job> {
-        run_job(change.state).await
+    async fn update(&self, _: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Job> {
+        run_job(request.plan).await
     }
 
-    async fn delete(&self, _: &Context, _: Removed<'_, Self>) -> Result<(), Failure> {
+    async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
         Ok(())
     }
 }

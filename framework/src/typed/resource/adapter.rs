@@ -10,7 +10,9 @@ use denobridge_core::schema::{IdentitySchema, Schema};
 use super::defaults::{self, decode_stored_model};
 use super::planning::{ModifyPlanRequest, explain_unknown_value};
 use super::upgrades::Moved;
-use super::{Change, DeleteRequest, Planned, ReadRequest, Resource, Sought};
+use super::{
+    CreateRequest, DeleteRequest, ImportByIdentityRequest, ImportRequest, ReadRequest, Resource, UpdateRequest,
+};
 use crate::context::Context;
 use crate::erased::{
     Create, Delete, ErasedResource, Import, ImportIdentity, ImportTarget, Move, MoveSource, Outcome, Read,
@@ -122,7 +124,7 @@ impl<R: Resource> ErasedResource for Adapter<R> {
         let mut private = R::Private::default();
         let mut warnings = Diagnostics::new();
 
-        let import = Sought { by: id, private: &mut private, warnings: &mut warnings };
+        let import = ImportRequest { id: id.to_owned(), private: &mut private, warnings: &mut warnings };
         let result = self.0.import(context, import).await;
         finish_operation::<R>(context, result.map_err(Into::into), warnings, &private, request.private)
     }
@@ -153,7 +155,7 @@ impl<R: Resource> ErasedResource for Adapter<R> {
         let mut private = R::Private::default();
         let mut warnings = Diagnostics::new();
 
-        let import = Sought { by: identity, private: &mut private, warnings: &mut warnings };
+        let import = ImportByIdentityRequest { identity, private: &mut private, warnings: &mut warnings };
         let result = self.0.import_by_identity(context, import).await;
         finish_operation::<R>(context, result.map_err(Into::into), warnings, &private, request.private)
     }
@@ -229,8 +231,8 @@ impl<R: Resource> Adapter<R> {
 
         let mut private = StoreOnDrop { value: private, data: request.private };
         let mut warnings = Diagnostics::new();
-        let plan = Planned { state, config, private: &mut private.value, warnings: &mut warnings };
-        let result = self.0.create(context, plan).await;
+        let create = CreateRequest { plan: state, config, private: &mut private.value, warnings: &mut warnings };
+        let result = self.0.create(context, create).await;
 
         if result.as_ref().is_err_and(|incomplete| incomplete.state.is_some()) {
             private.data.mark_failed_create(R::UPDATES);
@@ -247,8 +249,8 @@ impl<R: Resource> Adapter<R> {
         let config = decode_model("configuration", &request.config)?;
 
         let mut warnings = Diagnostics::new();
-        let change = Change { prior, state, config, private: &mut private, warnings: &mut warnings };
-        let result = self.0.update(context, change).await;
+        let update = UpdateRequest { prior, plan: state, config, private: &mut private, warnings: &mut warnings };
+        let result = self.0.update(context, update).await;
 
         let outcome = finish_operation::<R>(context, result, warnings, &private, request.private);
         let mut outcome = restore_precision(&exact, outcome);

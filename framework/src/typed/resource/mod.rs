@@ -1,7 +1,6 @@
 //! Typed managed resources.
 
 mod adapter;
-pub(super) mod compat;
 mod defaults;
 mod planning;
 mod requests;
@@ -21,7 +20,6 @@ use crate::model::Model;
 use crate::plan::PlanModifier;
 
 pub(super) use adapter::Adapter;
-use compat::{Change, Planned, Sought};
 pub use planning::ModifyPlanRequest;
 pub use requests::{CreateRequest, DeleteRequest, ImportByIdentityRequest, ImportRequest, ReadRequest, UpdateRequest};
 pub use upgrades::{Moved, Moves, Upgrades};
@@ -31,10 +29,6 @@ pub use upgrades::{Moved, Moves, Upgrades};
 /// Add `#[resource]` to the `impl`. It sets [`Resource::UPDATES`] and [`Resource::GENERATES_CONFIG`], and defaults
 /// [`Resource::Private`] and [`Resource::Identity`] to `()`. Register the resource with
 /// [`crate::ProviderBuilder::add_resource`].
-///
-/// In a `#[resource]`, declare the requests of `create`, `update`, `import` and `import_by_identity` as
-/// [`CreateRequest`], [`UpdateRequest`], [`ImportRequest`] and [`ImportByIdentityRequest`]. The attribute converts them
-/// from the types in the signatures below.
 ///
 /// # Lifecycle
 ///
@@ -152,7 +146,7 @@ pub trait Resource: Sized + Send + Sync + 'static {
     fn create(
         &self,
         context: &Context,
-        request: Planned<'_, Self>,
+        request: CreateRequest<'_, Self>,
     ) -> impl Future<Output = Outcome<Self::Model>> + Send;
 
     /// Refreshes the state before planning and after import.
@@ -179,7 +173,7 @@ pub trait Resource: Sized + Send + Sync + 'static {
     fn update(
         &self,
         context: &Context,
-        request: Change<'_, Self>,
+        request: UpdateRequest<'_, Self>,
     ) -> impl Future<Output = Outcome<Self::Model>> + Send {
         let _ = request;
         let reason = format!(
@@ -210,15 +204,17 @@ pub trait Resource: Sized + Send + Sync + 'static {
     fn import(
         &self,
         context: &Context,
-        request: Sought<'_, Self, &str>,
+        request: ImportRequest<'_, Self>,
     ) -> impl Future<Output = Result<Self::Model, Failure>> + Send {
         async move {
-            let Sought { by: id, private, warnings } = request;
+            let ImportRequest { id, private, warnings } = request;
             let schema = self.schema();
 
-            match defaults::identity_from_id::<Self>(&schema, id)? {
-                Some(by) => self.import_by_identity(context, Sought { by, private, warnings }).await,
-                None => defaults::state_from_id(&schema, context.type_name(), id),
+            match defaults::identity_from_id::<Self>(&schema, &id)? {
+                Some(identity) => {
+                    self.import_by_identity(context, ImportByIdentityRequest { identity, private, warnings }).await
+                }
+                None => defaults::state_from_id(&schema, context.type_name(), &id),
             }
         }
     }
@@ -232,9 +228,10 @@ pub trait Resource: Sized + Send + Sync + 'static {
     fn import_by_identity(
         &self,
         context: &Context,
-        request: Sought<'_, Self, Self::Identity>,
+        request: ImportByIdentityRequest<'_, Self>,
     ) -> impl Future<Output = Result<Self::Model, Failure>> + Send {
-        let imported = defaults::state_from_identity(&self.schema(), context.type_name(), &request.by.to_identity());
+        let imported =
+            defaults::state_from_identity(&self.schema(), context.type_name(), &request.identity.to_identity());
         async { imported }
     }
 

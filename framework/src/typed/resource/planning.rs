@@ -53,11 +53,6 @@ impl<'p, M: Model> ModifyPlanRequest<'p, M> {
         decode_optional(self.edit.planned())
     }
 
-    #[doc(hidden)]
-    pub fn state(&self) -> Result<Option<M>, ModelError> {
-        self.plan()
-    }
-
     /// Returns one attribute of the planned state, even if the model cannot represent an unknown value in another one.
     /// The result is null for a delete.
     ///
@@ -131,11 +126,6 @@ impl<'p, M: Model> ModifyPlanRequest<'p, M> {
     /// write-only.
     pub fn require_replace(&mut self, path: Path) {
         self.edit.require_replace(path);
-    }
-
-    #[doc(hidden)]
-    pub fn replace(&mut self, path: Path) {
-        self.require_replace(path);
     }
 
     /// Returns the underlying untyped plan.

@@ -3,7 +3,6 @@
 use denobridge_core::Diagnostics;
 
 use super::Resource;
-use super::compat::{Change, Planned, Sought};
 
 /// The request for [`Resource::create`].
 #[non_exhaustive]
@@ -43,6 +42,12 @@ pub struct UpdateRequest<'r, R: Resource> {
     pub warnings: &'r mut Diagnostics,
 }
 
+impl<'r, R: Resource> From<UpdateRequest<'r, R>> for CreateRequest<'r, R> {
+    fn from(UpdateRequest { plan, config, private, warnings, .. }: UpdateRequest<'r, R>) -> Self {
+        Self { plan, config, private, warnings }
+    }
+}
+
 /// The request for [`Resource::delete`].
 pub struct DeleteRequest<'r, R: Resource> {
     /// The prior state.
@@ -73,46 +78,4 @@ pub struct ImportByIdentityRequest<'r, R: Resource> {
     pub private: &'r mut R::Private,
     /// Append warnings here to show them without failing the operation.
     pub warnings: &'r mut Diagnostics,
-}
-
-#[doc(hidden)]
-impl<'r, R: Resource> From<Planned<'r, R>> for CreateRequest<'r, R> {
-    fn from(Planned { state, config, private, warnings }: Planned<'r, R>) -> Self {
-        Self { plan: state, config, private, warnings }
-    }
-}
-
-#[doc(hidden)]
-impl<'r, R: Resource> From<CreateRequest<'r, R>> for Planned<'r, R> {
-    fn from(CreateRequest { plan, config, private, warnings }: CreateRequest<'r, R>) -> Self {
-        Self { state: plan, config, private, warnings }
-    }
-}
-
-#[doc(hidden)]
-impl<'r, R: Resource> From<Change<'r, R>> for UpdateRequest<'r, R> {
-    fn from(Change { prior, state, config, private, warnings }: Change<'r, R>) -> Self {
-        Self { prior, plan: state, config, private, warnings }
-    }
-}
-
-#[doc(hidden)]
-impl<'r, R: Resource> From<UpdateRequest<'r, R>> for Planned<'r, R> {
-    fn from(UpdateRequest { plan, config, private, warnings, .. }: UpdateRequest<'r, R>) -> Self {
-        Self { state: plan, config, private, warnings }
-    }
-}
-
-#[doc(hidden)]
-impl<'r, R: Resource> From<Sought<'r, R, &str>> for ImportRequest<'r, R> {
-    fn from(Sought { by, private, warnings }: Sought<'r, R, &str>) -> Self {
-        Self { id: by.to_owned(), private, warnings }
-    }
-}
-
-#[doc(hidden)]
-impl<'r, R: Resource> From<Sought<'r, R, R::Identity>> for ImportByIdentityRequest<'r, R> {
-    fn from(Sought { by, private, warnings }: Sought<'r, R, R::Identity>) -> Self {
-        Self { identity: by, private, warnings }
-    }
 }

@@ -94,7 +94,7 @@ impl DataSource for UserDataSource {
         (config.name == "later").then_some(Deferred::AbsentPrerequisite)
     }
 
-    async fn read(&self, context: &Context, request: Asked<'_, User>) -> Result<User, Failure> {
+    async fn read(&self, context: &Context, request: ConfigRequest<'_, User>) -> Result<User, Failure> {
         run_handler(&request.config.name, request.warnings)?;
         let data = context.data::<ProviderData>()?;
         let home = data.endpoint.clone().unwrap_or_default() + "/" + &request.config.name;
@@ -118,7 +118,7 @@ impl EphemeralResource for LoginResource {
         (config.name == "later").then_some(Deferred::ProviderConfigUnknown)
     }
 
-    async fn open(&self, _: &Context, opening: Opening<'_, Self>) -> Result<User, Failure> {
+    async fn open(&self, _: &Context, opening: OpenRequest<'_, Self>) -> Result<User, Failure> {
         run_handler(&opening.config.name, opening.warnings)?;
         if opening.config.name != "short" {
             *opening.renew_at = Some(SystemTime::UNIX_EPOCH + Duration::from_secs(60));
@@ -127,7 +127,7 @@ impl EphemeralResource for LoginResource {
         Ok(User { home: "/".into(), ..opening.config })
     }
 
-    async fn renew(&self, _: &Context, renewing: Renewing<'_, Self>) -> Result<(), Failure> {
+    async fn renew(&self, _: &Context, renewing: RenewRequest<'_, Self>) -> Result<(), Failure> {
         *renewing.private += 1;
         match *renewing.private {
             11 => *renewing.renew_at = Some(SystemTime::UNIX_EPOCH + Duration::from_secs(120)),
@@ -137,7 +137,7 @@ impl EphemeralResource for LoginResource {
         Ok(())
     }
 
-    async fn close(&self, _: &Context, closing: Closing<'_, Self>) -> Result<(), Failure> {
+    async fn close(&self, _: &Context, closing: CloseRequest<'_, Self>) -> Result<(), Failure> {
         closing.warnings.push(Diagnostic::warning(format!("Renewed {} times", *closing.private - 10), ""));
         Ok(())
     }
@@ -162,7 +162,7 @@ impl Action for GreetingAction {
         config.name == "later"
     }
 
-    async fn plan(&self, _: &Context, request: Asked<'_, GreetingConfig>) -> Result<(), Failure> {
+    async fn plan(&self, _: &Context, request: ConfigRequest<'_, GreetingConfig>) -> Result<(), Failure> {
         if request.config.name == "nobody" {
             return Err(Failure::new("Nobody is there", "Invite somebody."));
         }
@@ -170,7 +170,7 @@ impl Action for GreetingAction {
         Ok(())
     }
 
-    async fn invoke(&self, _: &Context, run: Invocation<'_, GreetingConfig>) -> Result<(), Failure> {
+    async fn invoke(&self, _: &Context, run: InvokeRequest<'_, GreetingConfig>) -> Result<(), Failure> {
         run.progress.report("hello");
         run.progress.report(run.config.name.clone());
         run_handler(&run.config.name, run.warnings)
@@ -191,15 +191,15 @@ impl Resource for HomeResource {
     type Model = User;
     type Identity = HomeIdentity;
 
-    async fn create(&self, _: &Context, plan: Planned<'_, Self>) -> super::super::Outcome<User> {
-        Ok(User { home: "/new".into(), ..plan.state })
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> super::super::Outcome<User> {
+        Ok(User { home: "/new".into(), ..request.plan })
     }
 
-    async fn read(&self, _: &Context, request: Stored<'_, Self>) -> Result<Option<User>, Failure> {
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<User>, Failure> {
         Ok(Some(request.state))
     }
 
-    async fn delete(&self, _: &Context, _: Removed<'_, Self>) -> Result<(), Failure> {
+    async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
         Ok(())
     }
 }
@@ -212,13 +212,13 @@ impl ListResource for HomeResource {
         validate_name(&config.name)
     }
 
-    async fn list(&self, _: &Context, search: Search<'_, GreetingConfig, HomeResource>) -> Result<(), Failure> {
+    async fn list(&self, _: &Context, search: ListRequest<'_, GreetingConfig, HomeResource>) -> Result<(), Failure> {
         for number in 0..4 {
             let name = format!("{}{number} of {}", search.config.name, search.limit);
-            let result = Find::new(HomeIdentity { name: name.clone().into() }, format!("home {number}"));
+            let result = ListResult::new(HomeIdentity { name: name.clone().into() }, format!("home {number}"));
             let home = User { name, home: "/".into() };
             let result = if search.include_object { result.with_object(home) } else { result };
-            if !search.finds.push(result).await {
+            if !search.push(result).await {
                 return Ok(());
             }
         }
@@ -239,7 +239,7 @@ impl StateStore for MemoryStore {
         validate_name(&config.name)
     }
 
-    async fn configure(_: &Context, request: Asked<'_, GreetingConfig>) -> Result<Self, Failure> {
+    async fn configure(_: &Context, request: ConfigRequest<'_, GreetingConfig>) -> Result<Self, Failure> {
         run_handler(&request.config.name, request.warnings)?;
         Ok(Self { states: Mutex::default(), locks: Mutex::default() })
     }
@@ -286,7 +286,7 @@ impl StateStore for MemoryStore {
 
 fn provider() -> impl Provider {
     ProviderBuilder::new("test")
-        .configured_by(|given: Configuration<ProviderSettings>| async move {
+        .configured_by(|given: ConfigureRequest<ProviderSettings>| async move {
             let settings = given.settings::<RemoteCapability>()?;
             let endpoint = settings.endpoint.map(|endpoint| endpoint + &given.config.prefix.unwrap_or_default());
             Ok(ProviderData { endpoint })

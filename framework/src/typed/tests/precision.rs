@@ -49,8 +49,8 @@ impl Resource for PriceResource {
         Upgrades::default().step(1, |old: Price| Ok(old))
     }
 
-    async fn modify_plan(&self, _: &Context, plan: &mut Planning<'_, Price>) -> Result<(), Failure> {
-        if let Some(price) = plan.state()?
+    async fn modify_plan(&self, _: &Context, plan: &mut ModifyPlanRequest<'_, Price>) -> Result<(), Failure> {
+        if let Some(price) = plan.plan()?
             && price.rates.is_some()
         {
             plan.set("rates", fill_computed(price).rates)?;
@@ -58,19 +58,19 @@ impl Resource for PriceResource {
         Ok(())
     }
 
-    async fn create(&self, _: &Context, plan: Planned<'_, Self>) -> Outcome<Price> {
-        Ok(fill_computed(plan.state))
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Price> {
+        Ok(fill_computed(request.plan))
     }
 
-    async fn read(&self, _: &Context, request: Stored<'_, Self>) -> Result<Option<Price>, Failure> {
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Price>, Failure> {
         Ok(Some(request.state))
     }
 
-    async fn update(&self, _: &Context, change: Change<'_, Self>) -> Outcome<Price> {
-        Ok(fill_computed(change.state))
+    async fn update(&self, _: &Context, request: UpdateRequest<'_, Self>) -> Outcome<Price> {
+        Ok(fill_computed(request.plan))
     }
 
-    async fn delete(&self, _: &Context, _: Removed<'_, Self>) -> Result<(), Failure> {
+    async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
         Ok(())
     }
 }
@@ -81,7 +81,7 @@ struct QuoteResource;
 impl EphemeralResource for QuoteResource {
     type Model = Price;
 
-    async fn open(&self, _: &Context, opening: Opening<'_, Self>) -> Result<Price, Failure> {
+    async fn open(&self, _: &Context, opening: OpenRequest<'_, Self>) -> Result<Price, Failure> {
         Ok(fill_computed(opening.config))
     }
 }

@@ -71,11 +71,11 @@ impl Resource for DiskResource {
         Moves::default().from_model(MoveSource::of_type("old_disk"), |old| Ok(upgrade_v1(old)))
     }
 
-    async fn create(&self, _: &Context, plan: Planned<'_, Self>) -> Outcome<Disk> {
-        Ok(Disk { id: "d-1".into(), ..plan.state })
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Disk> {
+        Ok(Disk { id: "d-1".into(), ..request.plan })
     }
 
-    async fn read(&self, context: &Context, request: Stored<'_, Self>) -> Result<Option<Disk>, Failure> {
+    async fn read(&self, context: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Disk>, Failure> {
         // What was imported knows its identity and no more.
         let region = if request.state.region.is_null() { "eu".into() } else { request.state.region };
         let known = context.identity().and_then(|identity| identity.attribute("id")).cloned();
@@ -86,7 +86,7 @@ impl Resource for DiskResource {
         Ok(Some(Disk { region, sizes, ..request.state }))
     }
 
-    async fn delete(&self, _: &Context, _: Removed<'_, Self>) -> Result<(), Failure> {
+    async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
         Ok(())
     }
 }
@@ -217,15 +217,15 @@ impl Resource for LabelResource {
     const VERSION: i64 = 1;
     const IDENTITY_VERSION: i64 = 3;
 
-    async fn create(&self, _: &Context, plan: Planned<'_, Self>) -> Outcome<Label> {
-        Ok(Label { id: "l-1".into(), ..plan.state })
+    async fn create(&self, _: &Context, request: CreateRequest<'_, Self>) -> Outcome<Label> {
+        Ok(Label { id: "l-1".into(), ..request.plan })
     }
 
-    async fn read(&self, _: &Context, request: Stored<'_, Self>) -> Result<Option<Label>, Failure> {
+    async fn read(&self, _: &Context, request: ReadRequest<'_, Self>) -> Result<Option<Label>, Failure> {
         Ok(Some(request.state))
     }
 
-    async fn delete(&self, _: &Context, _: Removed<'_, Self>) -> Result<(), Failure> {
+    async fn delete(&self, _: &Context, _: DeleteRequest<'_, Self>) -> Result<(), Failure> {
         Ok(())
     }
 
@@ -240,7 +240,7 @@ impl Resource for LabelResource {
     }
 
     async fn generate_config(&self, _: &Context, state: Label) -> Result<Label, Failure> {
-        match state.text.need("text")?.as_str() {
+        match state.text.require()?.as_str() {
             "secret" => Err(Failure::new("Not to be written", "It is a secret.")),
             // White is what a label is without a colour.
             _ if state.colour.known().is_some_and(|colour| colour == "white") => {

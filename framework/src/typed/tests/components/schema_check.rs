@@ -20,7 +20,7 @@ impl DataSource for MismatchedComponent {
         mismatched_schema()
     }
 
-    async fn read(&self, _: &Context, request: Asked<'_, User>) -> Result<User, Failure> {
+    async fn read(&self, _: &Context, request: ConfigRequest<'_, User>) -> Result<User, Failure> {
         Ok(request.config)
     }
 }
@@ -33,7 +33,7 @@ impl EphemeralResource for MismatchedComponent {
         mismatched_schema()
     }
 
-    async fn open(&self, _: &Context, opening: Opening<'_, Self>) -> Result<User, Failure> {
+    async fn open(&self, _: &Context, opening: OpenRequest<'_, Self>) -> Result<User, Failure> {
         Ok(opening.config)
     }
 }
@@ -45,7 +45,7 @@ impl Action for MismatchedComponent {
         mismatched_schema()
     }
 
-    async fn invoke(&self, _: &Context, _: Invocation<'_, User>) -> Result<(), Failure> {
+    async fn invoke(&self, _: &Context, _: InvokeRequest<'_, User>) -> Result<(), Failure> {
         Ok(())
     }
 }
@@ -58,7 +58,7 @@ impl ListResource for MismatchedComponent {
         mismatched_schema()
     }
 
-    async fn list(&self, _: &Context, _: Search<'_, User, HomeResource>) -> Result<(), Failure> {
+    async fn list(&self, _: &Context, _: ListRequest<'_, User, HomeResource>) -> Result<(), Failure> {
         Ok(())
     }
 }
@@ -70,7 +70,7 @@ impl StateStore for MismatchedComponent {
         mismatched_schema()
     }
 
-    async fn configure(_: &Context, _: Asked<'_, Thing>) -> Result<Self, Failure> {
+    async fn configure(_: &Context, _: ConfigRequest<'_, Thing>) -> Result<Self, Failure> {
         Ok(Self)
     }
 

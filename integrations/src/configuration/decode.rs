@@ -12,8 +12,8 @@ use serde_json::{Map, Value as Json};
 use super::document::{Table, TableEntry, Value, ValueKind};
 use super::error::{ConfigurationErrorKind, ErrorCollector};
 use super::{
-    BlindSpotMode, ConfigurationFile, DEFAULT_GIVE_UP_AFTER, DEFAULT_TIMEOUT, DynamicMode, FailMode, Inclusion,
-    Inclusions, Integration, MAXIMUM_TIMEOUT, Program, ValueMode, duration, permissions, scope,
+    BlindSpotMode, Configuration, DEFAULT_GIVE_UP_AFTER, DEFAULT_TIMEOUT, DynamicMode, FailMode, Inclusion,
+    Integration, MAXIMUM_TIMEOUT, Program, ValueMode, duration, permissions, scope,
 };
 use crate::Hook;
 
@@ -47,17 +47,16 @@ const REPORT_KEYS: &[&str] = &["directory", "values"];
 const SCOPE_KEYS: &[&str] = &["providers"];
 
 /// Decodes a parsed configuration file. Relative paths resolve against `dir`.
-pub(super) fn decode(table: &Table, dir: &Path, errors: &mut ErrorCollector) -> ConfigurationFile {
-    let mut file = ConfigurationFile::default();
+pub(super) fn decode(table: &Table, dir: &Path, errors: &mut ErrorCollector) -> Configuration {
+    let mut file = Configuration::default();
     let mut names: BTreeMap<String, usize> = BTreeMap::new();
 
     for entry in &table.entries {
         match entry.key.as_str() {
             "integration" => {
                 for value in expect_list(entry, "integration", errors) {
-                    if let Some(integration) = decode_integration(value, dir, &mut names, &mut file.inclusions, errors)
-                    {
-                        file.configuration.integrations.push(Arc::new(integration));
+                    if let Some(integration) = decode_integration(value, dir, &mut names, errors) {
+                        file.integrations.push(Arc::new(integration));
                     }
                 }
             }
@@ -70,11 +69,11 @@ pub(super) fn decode(table: &Table, dir: &Path, errors: &mut ErrorCollector) -> 
 }
 
 /// Decodes `report`, which is either a directory or a table.
-fn decode_report(entry: &TableEntry, base: &Path, file: &mut ConfigurationFile, errors: &mut ErrorCollector) {
+fn decode_report(entry: &TableEntry, base: &Path, file: &mut Configuration, errors: &mut ErrorCollector) {
     let table = match &entry.value.kind {
         ValueKind::Table(table) => table,
         ValueKind::String(dir) => {
-            file.configuration.report = Some(base.join(dir));
+            file.report = Some(base.join(dir));
             return;
         }
         _ => return errors.add_type_mismatch(entry.line, "report", "a directory or a table", &entry.value),
@@ -84,11 +83,11 @@ fn decode_report(entry: &TableEntry, base: &Path, file: &mut ConfigurationFile, 
         let label = format!("report.{}", setting.key);
         match setting.key.as_str() {
             "directory" => {
-                file.configuration.report = expect_string(setting, &label, errors).map(|path| base.join(path));
+                file.report = expect_string(setting, &label, errors).map(|path| base.join(path));
             }
             "values" => {
                 let choices = &[("none", ValueMode::None), ("redacted", ValueMode::Redacted)];
-                file.report.values = Some(decode_choice(setting, label, choices, &["none", "redacted"], errors));
+                file.report_values = Some(decode_choice(setting, label, choices, &["none", "redacted"], errors));
             }
             _ => report_unknown_key(setting, "report", REPORT_KEYS, errors),
         }
@@ -111,7 +110,6 @@ fn decode_integration(
     value: &Value,
     dir: &Path,
     names: &mut BTreeMap<String, usize>,
-    inclusions: &mut Inclusions,
     errors: &mut ErrorCollector,
 ) -> Option<Integration> {
     let ValueKind::Table(table) = &value.kind else {
@@ -135,7 +133,7 @@ fn decode_integration(
         Some(name) => format!("integration {name:?}"),
         None => "this integration".to_owned(),
     };
-    let mut decoder = Decoder { subject: label, inclusions, errors };
+    let mut decoder = Decoder { subject: label, errors };
 
     // Decode the fields even if the name is invalid, to report all errors at once. The empty command is a placeholder.
     let mut integration = Integration::new(name.unwrap_or_default(), Program::Command(Vec::new()), dir);
@@ -145,8 +143,7 @@ fn decode_integration(
     integration.program = decoder.decode_program(table, line)?;
 
     // A repeated plan has the values that were unknown, so a strict policy can check them instead of blocking.
-    let is_strict =
-        integration.fail_mode == FailMode::Hard && inclusions.blind_spots(&integration.name) != BlindSpotMode::Warn;
+    let is_strict = integration.fail_mode == FailMode::Hard && integration.blind_spots != BlindSpotMode::Warn;
     if is_strict && !table.entries.iter().any(|entry| entry.key == "replan_events") {
         integration.replan_events = true;
     }
@@ -177,7 +174,6 @@ fn decode_name<'t>(table: &'t Table, line: usize, errors: &mut ErrorCollector) -
 struct Decoder<'f> {
     /// The integration's name in error messages.
     subject: String,
-    inclusions: &'f mut Inclusions,
     errors: &'f mut ErrorCollector,
 }
 
@@ -210,8 +206,7 @@ impl Decoder<'_> {
                     ("undecided-unless-unset", BlindSpotMode::UndecidedUnlessUnset),
                 ];
                 let names = &["warn", "undecided", "undecided-unless-unset"];
-                let mode = decode_choice(entry, label, choices, names, self.errors);
-                self.inclusions.settings_mut(&integration.name).blind_spots = mode;
+                integration.blind_spots = decode_choice(entry, label, choices, names, self.errors);
             }
             "values" => {
                 let choices =
@@ -226,19 +221,15 @@ impl Decoder<'_> {
             "env" => integration.environment.set = self.decode_variables(entry, &label),
             "inherit_env" => integration.environment.only = expect_strings(entry, &label, self.errors),
             "attributes" => integration.attributes = expect_strings(entry, &label, self.errors),
-            "include" => self.decode_inclusions(entry, &label, &integration.name),
-            "pulumi_names" => {
-                if self.decode_bool(entry, &label) {
-                    self.inclusions.settings_mut(&integration.name).pulumi_names = true;
-                }
-            }
+            "include" => self.decode_inclusions(entry, &label, integration),
+            "pulumi_names" => integration.pulumi_names = self.decode_bool(entry, &label),
             "replan_events" => integration.replan_events = self.decode_bool(entry, &label),
             "settings" => integration.settings = self.decode_settings(entry, &label),
             _ => report_unknown_key(entry, &self.subject, INTEGRATION_KEYS, self.errors),
         }
     }
 
-    fn decode_inclusions(&mut self, entry: &TableEntry, label: &str, integration: &Arc<str>) {
+    fn decode_inclusions(&mut self, entry: &TableEntry, label: &str, integration: &mut Integration) {
         for name in expect_strings(entry, label, self.errors).unwrap_or_default() {
             let Some(inclusion) = Inclusion::parse(&name) else {
                 let error = ConfigurationErrorKind::BadChoice {
@@ -250,7 +241,7 @@ impl Decoder<'_> {
                 continue;
             };
 
-            self.inclusions.settings_mut(integration).include.insert(inclusion);
+            integration.include.insert(inclusion);
         }
     }
 

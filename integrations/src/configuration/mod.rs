@@ -31,7 +31,7 @@ use crate::Hook;
 pub use self::discovery::{AmbiguousConfigError, ConfigSearch, Discovery, GATE, VARIABLE};
 pub use self::duration::InvalidDuration;
 pub use self::error::{ConfigurationError, ConfigurationErrorKind, ConfigurationErrors};
-pub(crate) use self::inclusions::{BlindSpotMode, Inclusion, Inclusions};
+pub use self::inclusions::{BlindSpotMode, Inclusion};
 pub(crate) use self::scope::matches_provider as names_provider;
 
 /// The default timeout for each hook call.
@@ -50,47 +50,13 @@ pub struct Configuration {
     pub integrations: Vec<Arc<Integration>>,
     /// The report directory, if any. A relative path is resolved against the configuration file's directory.
     pub report: Option<PathBuf>,
+    /// Overrides the limits that the report inherits from the integrations. Never [`ValueMode::Full`].
+    pub report_values: Option<ValueMode>,
+    /// The warning for a file that has no effect.
+    pub empty_warning: Option<String>,
 }
 
 impl Configuration {
-    /// Reads a file in the format that its extension indicates.
-    ///
-    /// # Errors
-    /// Returns an error if the file is unreadable or invalid. The error lists every problem.
-    pub fn read(path: &Path) -> Result<Self, ConfigurationErrors> {
-        ConfigurationFile::read(path).map(|file| file.configuration)
-    }
-
-    /// Parses the text of a file.
-    ///
-    /// # Errors
-    /// As for [`read`](Self::read).
-    pub fn parse(path: &Path, text: &str) -> Result<Self, ConfigurationErrors> {
-        ConfigurationFile::parse(path, text).map(|file| file.configuration)
-    }
-}
-
-/// The report's settings, apart from its directory.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct ReportOptions {
-    /// Overrides the limits inherited from the integrations. Never [`ValueMode::Full`].
-    pub(crate) values: Option<ValueMode>,
-}
-
-/// A [`Configuration`] together with the report's settings.
-#[derive(Clone, Debug, Default, PartialEq)]
-#[non_exhaustive]
-pub struct ConfigurationFile {
-    /// The integrations and the report directory.
-    pub configuration: Configuration,
-    /// The report's other settings.
-    pub report: ReportOptions,
-    pub(crate) inclusions: Inclusions,
-    /// The warning for a file that has no effect.
-    pub(crate) empty_warning: Option<String>,
-}
-
-impl ConfigurationFile {
     /// Reads a file in the syntax that its extension indicates.
     ///
     /// # Errors
@@ -129,10 +95,19 @@ impl ConfigurationFile {
         };
 
         // A file that only enables the report is useful without integrations.
-        if file.configuration.integrations.is_empty() && file.configuration.report.is_none() {
+        if file.integrations.is_empty() && file.report.is_none() {
             file.empty_warning = Some(format!("{} declares no integrations, so no policy is enforced", path.display()));
         }
         errors.into_result(path, file)
+    }
+
+    /// Returns `true` if any integration requests `inclusion`.
+    pub(crate) fn includes(&self, inclusion: Inclusion) -> bool {
+        self.integrations.iter().any(|integration| integration.includes(inclusion))
+    }
+
+    pub(crate) fn needs_unset_arguments(&self) -> bool {
+        self.integrations.iter().any(|integration| integration.blind_spots == BlindSpotMode::UndecidedUnlessUnset)
     }
 }
 
@@ -167,6 +142,12 @@ pub struct Integration {
     pub replan_events: bool,
     /// Custom settings, sent with `initialize`.
     pub settings: Map<String, Json>,
+    /// The additional data that the integration receives from a checked plan.
+    pub include: BTreeSet<Inclusion>,
+    /// The effect of an unknown or redacted value that a check needed.
+    pub blind_spots: BlindSpotMode,
+    /// Whether the integration recognizes Pulumi's type tokens.
+    pub pulumi_names: bool,
 }
 
 impl Integration {
@@ -188,7 +169,14 @@ impl Integration {
             dynamic: DynamicMode::default(),
             replan_events: false,
             settings: Map::new(),
+            include: BTreeSet::new(),
+            blind_spots: BlindSpotMode::default(),
+            pulumi_names: false,
         }
+    }
+
+    pub(crate) fn includes(&self, inclusion: Inclusion) -> bool {
+        self.include.contains(&inclusion)
     }
 }
 

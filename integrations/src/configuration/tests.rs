@@ -385,9 +385,9 @@ fn parses_report_table_in_every_syntax() {
         ("/p/i.hcl", "report {\n directory = \"out\"\n values = \"none\"\n}"),
         ("/p/i.hcl", r#"report = { directory = "out", values = "none" }"#),
     ] {
-        let file = ConfigurationFile::parse(Path::new(path), text).unwrap();
-        assert!(file.configuration.report.unwrap().ends_with("p/out"), "{text}");
-        assert_eq!(file.report.values, Some(ValueMode::None), "{text}");
+        let file = Configuration::parse(Path::new(path), text).unwrap();
+        assert!(file.report.unwrap().ends_with("p/out"), "{text}");
+        assert_eq!(file.report_values, Some(ValueMode::None), "{text}");
     }
 }
 
@@ -399,7 +399,7 @@ fn invalid_report_settings_are_rejected() {
         ("report = { directory = 'out', values = 'full' }", "report.values"),
         ("report = { directory = 'out', value = 'none' }", "unknown key \"value\" in report"),
     ] {
-        let error = ConfigurationFile::parse(Path::new("i.toml"), text).unwrap_err().to_string();
+        let error = Configuration::parse(Path::new("i.toml"), text).unwrap_err().to_string();
         assert!(error.contains(expected), "{error}");
     }
 }
@@ -408,9 +408,9 @@ fn invalid_report_settings_are_rejected() {
 fn undecided_blind_spots_enable_replan_events() {
     let replans = |settings: &str| {
         let text = format!("[[integration]]\nname = 'a'\ncommand = ['a']\nfail_mode = 'hard'\n{settings}");
-        let file = super::ConfigurationFile::parse(Path::new("integrations.toml"), &text).unwrap();
-        let is_strict = file.inclusions.blind_spots("a") != super::BlindSpotMode::Warn;
-        (is_strict, file.configuration.integrations[0].replan_events)
+        let file = super::Configuration::parse(Path::new("integrations.toml"), &text).unwrap();
+        let is_strict = file.integrations[0].blind_spots != super::BlindSpotMode::Warn;
+        (is_strict, file.integrations[0].replan_events)
     };
 
     assert_eq!(replans("blind_spots = 'warn'"), (false, false));

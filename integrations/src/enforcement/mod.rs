@@ -26,7 +26,7 @@ use rand::Rng as _;
 use thiserror::Error;
 
 use crate::ci_commands;
-use crate::configuration::{Configuration, ConfigurationErrors, ConfigurationFile, FailMode, Inclusion};
+use crate::configuration::{Configuration, ConfigurationErrors, FailMode, Inclusion};
 use crate::engine::{CheckOptions, EngineOptions, StageNotes};
 use crate::review::{Observer, Review};
 use crate::run_state::{HostProcess, RunFolder};
@@ -159,7 +159,7 @@ async fn run_command(
     let words: Vec<String> = options.command.iter().map(|word| word.to_string_lossy().into_owned()).collect();
 
     let file = find_config(options.integrations.as_deref(), &words)?;
-    let ConfigurationFile { configuration, report, inclusions, empty_warning } = ConfigurationFile::read(&file)?;
+    let mut configuration = Configuration::read(&file)?;
     if let Some(observer) = observer {
         observer.set_configuration(&file);
     }
@@ -168,7 +168,7 @@ async fn run_command(
     if let Some(warning) = override_warning(options.integrations.as_deref()) {
         report_warning(&warning);
     }
-    if let Some(summary) = empty_warning {
+    if let Some(summary) = configuration.empty_warning.take() {
         let hint = HintLine("declare an integration, or pass another file with `--integrations`");
         report_warning(&Diagnostic::warning(summary, hint.to_string()));
     }
@@ -179,8 +179,8 @@ async fn run_command(
         enforces: configuration.integrations.iter().any(|integration| integration.fail_mode == FailMode::Hard),
         allows_unchecked: options.allow_unchecked,
         allows_update_plan: !options.allow_unchecked && !options.no_update_plan,
-        includes_plan: inclusions.any_has(Inclusion::Plan),
-        includes_provider_settings: inclusions.any_has(Inclusion::ProviderSettings),
+        includes_plan: configuration.includes(Inclusion::Plan),
+        includes_provider_settings: configuration.includes(Inclusion::ProviderSettings),
     };
 
     let pipe = if discovery::emits_json_events(&words) { Pipe::new().map_err(RunError::Pipe)? } else { None };
@@ -195,13 +195,10 @@ async fn run_command(
         token: format!("{:032x}", rand::rng().random::<u128>()),
         tell: diagnostic_reporter(observer.cloned()),
         stream: pipe.as_ref().map(Pipe::source),
+        checks: CheckOptions { observer: observer.cloned(), notes: Some(Arc::new(notes)), findings: None },
     };
-    let notes = Some(Arc::new(notes));
-    let checks = CheckOptions { inclusions, observer: observer.cloned(), notes, ..CheckOptions::default() };
-    let supervisor = Supervisor::start_with_checks(supervisor_options, report, checks)
-        .await
-        .inspect_err(|_| dir.remove())
-        .map_err(RunError::Folder)?;
+    let supervisor =
+        Supervisor::start(supervisor_options).await.inspect_err(|_| dir.remove()).map_err(RunError::Folder)?;
 
     let runner = CommandRunner {
         policy: &policy,

@@ -12,9 +12,9 @@ use super::inferred_variables::{self, InferredVariables};
 use super::unset_arguments::UnsetArguments;
 use super::{HookCall, Recheck};
 use crate::Hook;
-use crate::configuration::{BlindSpotMode, DynamicMode, FailMode, Inclusions, Integration, ValueMode};
+use crate::configuration::{BlindSpotMode, DynamicMode, FailMode, Integration, ValueMode};
 use crate::process::redacted_line;
-use crate::protocol::{Action, HookResponse, HostKind, RequestedAction, Status};
+use crate::protocol::{Action, HookResult, HostKind, RequestedAction, Status};
 use crate::redaction::KnownSecrets;
 use crate::saved_plan::DeletionOrder;
 
@@ -275,8 +275,8 @@ struct WarningKey {
 }
 
 /// Decides which blind spots to report, and their effect.
+#[derive(Default)]
 pub(super) struct BlindSpots {
-    settings: Inclusions,
     warned: Mutex<HashSet<WarningKey>>,
     shown_hints: Mutex<HashSet<String>>,
     /// The inferred variables that each integration has received.
@@ -284,44 +284,40 @@ pub(super) struct BlindSpots {
 }
 
 impl BlindSpots {
-    pub(super) fn new(settings: Inclusions) -> Self {
-        Self { settings, warned: Mutex::default(), shown_hints: Mutex::default(), received: Mutex::default() }
-    }
-
     /// Returns the blind spots of a response to the event `payload`. Each warning is returned only once.
     pub(super) fn assess(
         &self,
         call: &HookCall<'_>,
         integration: &Integration,
-        response: &HookResponse,
+        response: &HookResult,
         payload: &str,
         known: &KnownSecrets,
     ) -> Vec<BlindSpot> {
-        if response.blind_spots.is_empty() && call.context.plan.is_none() {
+        let paths = response.blind_spots.as_deref().unwrap_or_default();
+        if paths.is_empty() && call.context.plan.is_none() {
             return Vec::new();
         }
 
         let hidden = HiddenPaths::of_event(payload);
         let received = self.add_received(integration, &hidden.inferred);
 
-        let result = &response.result;
         let assessment = Assessment {
             call,
             integration,
-            mode: self.settings.blind_spots(&integration.name),
-            has_denied: result.status == Status::Fail || result.action == Some(RequestedAction::Halt),
+            mode: integration.blind_spots,
+            has_denied: response.status == Status::Fail || response.action == Some(RequestedAction::Halt),
             hidden,
             received,
             known,
         };
 
         // The limit must not drop the only blind spot that blocks the operation.
-        let mut spots: Vec<_> = response.blind_spots.iter().filter_map(|path| assessment.assess_read(path)).collect();
+        let mut spots: Vec<_> = paths.iter().filter_map(|path| assessment.assess_read(path)).collect();
         spots.sort_by_key(|spot| !spot.is_undecided());
         spots.truncate(MAX_REPORTED);
 
         // A policy that passes the document to another program reports no reads.
-        if !response.blind_spots.iter().any(|path| is_literal(path)) {
+        if !paths.iter().any(|path| is_literal(path)) {
             spots.extend(assessment.hidden.literals_warning());
         }
 
@@ -461,21 +457,22 @@ mod tests {
         Integration { fail_mode, ..Integration::new("policy", Program::Command(Vec::new()), "") }
     }
 
-    fn strict() -> BlindSpots {
+    /// The state of one engine, and the mode of its integration.
+    type Spots = (BlindSpots, BlindSpotMode);
+
+    fn strict() -> Spots {
         with_mode(BlindSpotMode::Undecided)
     }
 
-    fn with_mode(mode: BlindSpotMode) -> BlindSpots {
-        let mut settings = Inclusions::default();
-        settings.settings_mut("policy").blind_spots = mode;
-        BlindSpots::new(settings)
+    fn with_mode(mode: BlindSpotMode) -> Spots {
+        (BlindSpots::default(), mode)
     }
 
     /// Assesses a response to an event in which `acl` is unknown, `zone` is unset and `key` is redacted.
     ///
     /// The plan of `plan-stage-complete` lacks the sensitive variable `tokens` and the inferred variable `stage`.
     fn assess(
-        spots: &BlindSpots,
+        (spots, mode): &Spots,
         integration: &Integration,
         (hook, recheck): (Hook, Option<Recheck>),
         status: &str,
@@ -515,8 +512,9 @@ mod tests {
         let reads: Vec<_> = paths.split(' ').collect();
 
         let response = json!({ "status": status, "blind_spots": reads });
-        let response = HookResponse::from_json(&response).unwrap();
-        spots.assess(&call, integration, &response, &event.to_string(), &KnownSecrets::default())
+        let response = serde_json::from_value(response).unwrap();
+        let integration = Integration { blind_spots: *mode, ..integration.clone() };
+        spots.assess(&call, &integration, &response, &event.to_string(), &KnownSecrets::default())
     }
 
     #[test]

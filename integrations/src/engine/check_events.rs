@@ -8,7 +8,7 @@ use serde_json::{Value as Json, json};
 
 use super::CallContext;
 use super::blind_spots::HiddenPaths;
-use crate::configuration::{ConfigurationFile, Inclusion, Inclusions, Integration, ValueMode};
+use crate::configuration::{Configuration, Inclusion, Integration, ValueMode};
 use crate::protocol::HostKind;
 use crate::redaction::{self, KnownSecrets, View};
 use crate::saved_plan::SavedPlan;
@@ -24,7 +24,6 @@ const SAMPLE_SECRET: &str = "password";
 /// Adapts sample and recorded events to the settings of each integration.
 #[doc(hidden)]
 pub struct CheckEvents {
-    inclusions: Inclusions,
     plan: SavedPlan,
     known: KnownSecrets,
 }
@@ -32,22 +31,22 @@ pub struct CheckEvents {
 impl CheckEvents {
     /// # Errors
     /// Returns an error if the built-in sample plan is invalid.
-    pub fn new(file: &ConfigurationFile) -> Result<Self, String> {
+    pub fn new(configuration: &Configuration) -> Result<Self, String> {
         let document: Json = serde_json::from_str(SAMPLE_PLAN).map_err(|error| error.to_string())?;
         let parsed = Plan::deserialize(&document).map_err(|error| error.to_string())?;
 
-        let unit = Unit::locate(HostKind::Terraform, Path::new("."), &file.configuration);
+        let unit = Unit::locate(HostKind::Terraform, Path::new("."), configuration);
         let plan = SavedPlan { unit, document, ..SavedPlan::decode_without_schemas(&parsed)? };
 
         let known = KnownSecrets::default();
         plan.register_secrets(&known);
-        Ok(Self { inclusions: file.inclusions.clone(), plan, known })
+        Ok(Self { plan, known })
     }
 
     /// Returns `true` if a run adds the plan document to this call.
     #[must_use]
     pub fn includes_plan(&self, integration: &Integration, hook: Hook) -> bool {
-        hook == Hook::PlanStageComplete && self.inclusions.has(&integration.name, Inclusion::Plan)
+        hook == Hook::PlanStageComplete && integration.includes(Inclusion::Plan)
     }
 
     /// Returns the lines of the warning that a run prints if it withholds literals from the event `payload`.
@@ -89,7 +88,7 @@ impl CheckEvents {
 
     fn apply_settings(&self, integration: &Integration, context: CallContext<'_>, mut event: Json) -> Json {
         redaction::restrict_event(&mut event, &View::from(integration));
-        context.with_inclusions(integration, &self.inclusions, &self.known, || event.clone()).unwrap_or(event)
+        context.with_inclusions(integration, &self.known, || event.clone()).unwrap_or(event)
     }
 
     fn sample_changes(&self) -> Json {

@@ -1,13 +1,13 @@
 //! Extends events with fields that come from a saved plan or the working directory.
 //!
-//! The fields are added to the JSON, because new fields in the released event types would break struct literals.
+//! The fields are added to the JSON, because the code that builds an event knows neither the plan nor the recipient.
 
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
 use super::inferred_variables;
 use super::unset_arguments::UnsetArguments;
-use crate::configuration::{Inclusion, Inclusions, Integration};
+use crate::configuration::{Inclusion, Integration};
 use crate::redaction::{self, KnownSecrets, View};
 use crate::saved_plan::{InstanceChange, ProviderSettings, SavedPlan};
 use crate::unit::Unit;
@@ -71,11 +71,10 @@ impl CallContext<'_> {
     pub(super) fn with_inclusions(
         &self,
         integration: &Integration,
-        inclusions: &Inclusions,
         known: &KnownSecrets,
         event: impl FnOnce() -> Json,
     ) -> Option<Json> {
-        let includes_settings = inclusions.has(&integration.name, Inclusion::ProviderSettings);
+        let includes_settings = integration.includes(Inclusion::ProviderSettings);
 
         // The caller sets `plan` only for recipients with `include = ["plan"]`.
         if let Some(plan) = self.plan {

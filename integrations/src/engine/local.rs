@@ -73,7 +73,7 @@ impl LocalEngine {
 
         Self {
             configuration,
-            blind_spots: BlindSpots::new(checks.inclusions.clone()),
+            blind_spots: BlindSpots::default(),
             lines: ResponseFormatter::new(checks.findings.is_some()),
             checks,
             launcher,
@@ -171,14 +171,13 @@ impl LocalEngine {
         // Call the subscribers concurrently. After an interrupt, wait for them only until the grace period expires.
         let calls = subscribers.iter().map(|(client, payload)| async {
             let started = Instant::now();
-            let response = client.request(call.hook, payload).await;
+            let result = client.call(call.hook, payload).await;
 
             let known = call.secrets.unwrap_or(&self.known);
-            let blind_spots = match &response {
+            let blind_spots = match &result {
                 Ok(response) => self.blind_spots.assess(call, client.integration(), response, payload, known),
                 Err(_) => BlindSpots::explain_failure(call, payload),
             };
-            let result = response.map(|response| response.result);
 
             // A denial must not release the gate until it has been saved.
             let is_denied = response_effect(client.integration(), position, &result) == ResponseEffect::ApplyDenied;
@@ -305,9 +304,9 @@ impl LocalEngine {
         let known = call.secrets.unwrap_or(&self.known);
 
         let event = || (cache.params)(&view);
-        let mut extended = call.context.with_inclusions(integration, &self.checks.inclusions, known, event);
+        let mut extended = call.context.with_inclusions(integration, known, event);
 
-        let wants_causes = self.checks.inclusions.blind_spots(&integration.name) == BlindSpotMode::UndecidedUnlessUnset;
+        let wants_causes = integration.blind_spots == BlindSpotMode::UndecidedUnlessUnset;
         if let Some(unset) = call.context.unset.filter(|_| wants_causes && call.type_name.is_some()) {
             let event = extended.get_or_insert_with(event);
             event["unknown_causes"] = unset.causes(event);

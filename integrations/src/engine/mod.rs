@@ -28,9 +28,7 @@ use denobridge_core::{Call, Diagnostic, Diagnostics};
 use serde::Serialize;
 use tokio_util::sync::CancellationToken;
 
-use crate::configuration::{
-    Configuration, ConfigurationFile, FailMode, Inclusions, Integration, ReportOptions, VARIABLE, ValueMode,
-};
+use crate::configuration::{Configuration, FailMode, Integration, VARIABLE, ValueMode};
 use crate::process::{Launcher, Limits};
 use crate::protocol::{Action, Host, HostKind, Run, ShutdownReason, StageEvent};
 use crate::redaction::{KnownSecrets, View};
@@ -80,22 +78,18 @@ pub struct RemoteEngineOptions {
 
 /// The settings of an engine that checks finished plans.
 #[derive(Clone, Default)]
-pub(crate) struct CheckOptions {
-    pub(crate) inclusions: Inclusions,
+pub struct CheckOptions {
     /// Receives the integrations' responses, in place of diagnostics.
     pub(crate) findings: Option<Arc<Findings>>,
     /// Receives the integrations' responses, in addition to diagnostics.
     pub(crate) observer: Option<Arc<Observer>>,
     /// Receives the messages of passing stage hooks, in place of the log.
     pub(crate) notes: Option<Arc<StageNotes>>,
-    /// The warning that a provider returns for a configuration file that has no effect.
-    pub(crate) empty_warning: Option<String>,
 }
 
 /// The integrations of one provider process, or of a whole run.
 pub struct Engine {
     configuration: Arc<Configuration>,
-    inclusions: Inclusions,
     report_limits: ValueLimits,
     run: RunFolder,
     known: KnownSecrets,
@@ -205,40 +199,27 @@ pub struct Outcome {
 }
 
 impl Engine {
-    /// Creates an engine that starts its integrations on first use.
+    /// Creates the engine of a provider process. It starts its integrations on first use.
     #[must_use]
-    pub fn new(options: EngineOptions) -> Arc<Self> {
-        Self::with_report(options, ReportOptions::default())
+    pub fn new(mut options: EngineOptions) -> Arc<Self> {
+        // Only a checked plan has the data that `include` requests.
+        for integration in &mut options.configuration.integrations {
+            Arc::make_mut(integration).include.clear();
+        }
+        Self::for_checks(options, CheckOptions::default())
     }
 
-    /// Like [`new`](Self::new), with explicit report settings.
-    #[must_use]
-    pub fn with_report(options: EngineOptions, report: ReportOptions) -> Arc<Self> {
-        Self::for_checks(options, report, CheckOptions::default())
-    }
-
-    /// Like [`new`](Self::new), with the settings of `file` that [`Configuration`] has no field for.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_file_settings(options: EngineOptions, file: ConfigurationFile) -> Arc<Self> {
-        let inclusions = file.inclusions.without_plan_data();
-        let checks = CheckOptions { inclusions, empty_warning: file.empty_warning, ..CheckOptions::default() };
-        Self::for_checks(options, file.report, checks)
-    }
-
-    pub(crate) fn for_checks(options: EngineOptions, report: ReportOptions, checks: CheckOptions) -> Arc<Self> {
+    pub(crate) fn for_checks(options: EngineOptions, checks: CheckOptions) -> Arc<Self> {
         let run = options.run.clone();
         let known = KnownSecrets::default();
         let interruption = CancellationToken::new();
         let configuration = Arc::new(options.configuration.clone());
-        let inclusions = checks.inclusions.clone();
         let schema_cache = options.launcher.schema_cache();
         let local = LocalEngine::new(options, checks, Arc::clone(&configuration), known.clone(), interruption.clone());
 
         Arc::new(Self {
-            report_limits: ValueLimits::new(report, &configuration.integrations),
+            report_limits: ValueLimits::new(&configuration),
             configuration,
-            inclusions,
             run,
             known,
             interruption,
@@ -252,21 +233,14 @@ impl Engine {
     /// Creates an engine that forwards requests to `denobridge run` at `endpoint`.
     #[must_use]
     pub fn within(endpoint: Endpoint, options: RemoteEngineOptions) -> Arc<Self> {
-        Self::within_with_report(endpoint, options, ReportOptions::default())
-    }
-
-    /// Like [`within`](Self::within), with explicit report settings.
-    #[must_use]
-    pub fn within_with_report(endpoint: Endpoint, options: RemoteEngineOptions, report: ReportOptions) -> Arc<Self> {
         let RemoteEngineOptions { configuration, run, host, kind, patience } = options;
         let configuration = Arc::new(configuration);
         let known = KnownSecrets::default();
         let remote = RemoteEngine::new(endpoint, Arc::clone(&configuration), known.clone(), &host, kind, patience);
-        let report_limits = ValueLimits::new(report, &configuration.integrations);
+        let report_limits = ValueLimits::new(&configuration);
 
         Arc::new(Self {
             configuration,
-            inclusions: Inclusions::default(),
             report_limits,
             run,
             known,
@@ -307,10 +281,6 @@ impl Engine {
         self.schema_cache
     }
 
-    pub(crate) fn inclusions(&self) -> &Inclusions {
-        &self.inclusions
-    }
-
     /// Returns `true` if a hard integration would receive `hook` for `action`. Starts the integrations if necessary.
     pub(crate) async fn enforces(&self, hook: Hook, action: Option<Action>) -> bool {
         let Dispatcher::Local(local) = &self.dispatcher else { return true };
@@ -319,8 +289,8 @@ impl Engine {
 
     /// Returns a warning if the configuration file has no effect. Only one provider process of a run receives it.
     pub(crate) fn take_empty_warning(&self) -> Option<Diagnostic> {
-        let Dispatcher::Local(local) = &self.dispatcher else { return None };
-        let summary = local.checks.empty_warning.as_deref()?;
+        let Dispatcher::Local(_) = &self.dispatcher else { return None };
+        let summary = self.configuration.empty_warning.as_deref()?;
         if !self.run.claim_warning("empty-configuration") {
             return None;
         }

@@ -48,7 +48,7 @@ impl Engine {
     }
 
     fn expects_terraform_names(&self, integration: &Integration, package: &str) -> bool {
-        if !integration.is_for(package) || self.inclusions.accepts_pulumi_names(&integration.name) {
+        if !integration.is_for(package) || integration.pulumi_names {
             return false;
         }
 

@@ -10,6 +10,7 @@ use denobridge_core::url::redact_urls;
 use denobridge_process::rpc::Line;
 use futures::future::{BoxFuture, FutureExt, Shared};
 use parking_lot::Mutex;
+use serde::Deserialize as _;
 use serde_json::Value as Json;
 use tokio::sync::Semaphore;
 use tokio::task::AbortHandle;
@@ -24,7 +25,7 @@ use super::session::{Session, SessionError};
 use super::subscription::{self, HookSet, Subscription};
 use crate::Hook;
 use crate::configuration::{FailMode, Integration};
-use crate::protocol::{Action, HookResponse, HookResult, Initialize, ShutdownReason, Status};
+use crate::protocol::{Action, HookResult, Initialize, ShutdownReason, Status};
 use crate::redaction::KnownSecrets;
 
 /// A client for one integration.
@@ -236,11 +237,6 @@ impl Client {
     /// # Errors
     /// Returns an error if the integration returns no valid result. See [`Failure`].
     pub async fn call(&self, hook: Hook, params: &Arc<str>) -> Result<HookResult, Failure> {
-        self.request(hook, params).await.map(|response| response.result)
-    }
-
-    /// Like [`call`](Self::call), but returns the whole response.
-    pub(crate) async fn request(&self, hook: Hook, params: &Arc<str>) -> Result<HookResponse, Failure> {
         let method = hook.method();
         let max_bytes = self.setup.limits.line;
 
@@ -267,7 +263,7 @@ impl Client {
             match reply {
                 Ok(Ok(result)) => return parse_hook_response(method, &result, known),
                 Ok(Err(error)) if error.code == METHOD_NOT_FOUND && self.drop_hook(hook) => {
-                    return Ok(HookResponse { result: default_hook_result(), blind_spots: Vec::new() });
+                    return Ok(default_hook_result());
                 }
                 Ok(Err(error)) => return Err(Failure::Error { method, error: error.describe(known).into() }),
                 Err(SessionError::TimedOut) => return Err(Failure::Timeout { method, limit: timeout }),
@@ -518,8 +514,8 @@ impl LaunchSettings {
     }
 }
 
-fn parse_hook_response(method: &str, response: &Json, known: &KnownSecrets) -> Result<HookResponse, Failure> {
-    HookResponse::from_json(response).map_err(|error| {
+fn parse_hook_response(method: &str, response: &Json, known: &KnownSecrets) -> Result<HookResult, Failure> {
+    HookResult::deserialize(response).map_err(|error| {
         let reason = excerpt(error.to_string().as_bytes(), known);
         Failure::Protocol { what: format!("invalid response to `{method}`: {reason}").into() }
     })
@@ -527,5 +523,5 @@ fn parse_hook_response(method: &str, response: &Json, known: &KnownSecrets) -> R
 
 /// Returns the result for an unimplemented hook.
 fn default_hook_result() -> HookResult {
-    HookResult { status: Status::Pass, message: None, messages: None, metadata: None, action: None }
+    HookResult { status: Status::Pass, message: None, messages: None, metadata: None, action: None, blind_spots: None }
 }

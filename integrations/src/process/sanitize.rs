@@ -127,7 +127,14 @@ mod tests {
 
     fn hook_result(message: Option<&str>, messages: &[&str]) -> HookResult {
         let messages = (!messages.is_empty()).then(|| messages.iter().map(|text| (*text).to_owned()).collect());
-        HookResult { status: Status::Warn, message: message.map(str::to_owned), messages, metadata: None, action: None }
+        HookResult {
+            status: Status::Warn,
+            message: message.map(str::to_owned),
+            messages,
+            metadata: None,
+            action: None,
+            blind_spots: None,
+        }
     }
 
     #[test]

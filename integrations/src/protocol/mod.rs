@@ -15,7 +15,6 @@ pub use event::{
     InstanceEvent, Operation, Phase, PlannedChange, Provider, Resource, Run, Shutdown, ShutdownReason, Stage,
     StageEvent, State,
 };
-pub(crate) use response::HookResponse;
 pub use response::{Filter, HookResult, Initialized, LogMessage, RequestedAction, Status};
 pub use samples::samples;
 pub use schema::schema;

@@ -51,22 +51,9 @@ pub struct HookResult {
     /// An action for denobridge to take.
     #[serde(default)]
     pub action: Option<RequestedAction>,
-}
-
-/// A [`HookResult`] with the fields that were added later, which would break literals of that struct.
-#[derive(Debug)]
-pub(crate) struct HookResponse {
-    pub(crate) result: HookResult,
-    /// The paths of the unknown or redacted values that the check needed.
-    pub(crate) blind_spots: Vec<String>,
-}
-
-impl HookResponse {
-    pub(crate) fn from_json(response: &Json) -> serde_json::Result<Self> {
-        let result = HookResult::deserialize(response)?;
-        let blind_spots: Option<_> = Deserialize::deserialize(&response["blind_spots"])?;
-        Ok(Self { result, blind_spots: blind_spots.unwrap_or_default() })
-    }
+    /// The unknown or redacted values that the check needed, such as `planned_state.tags`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub blind_spots: Option<Vec<String>>,
 }
 
 /// The result of an integration's check.

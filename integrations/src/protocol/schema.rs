@@ -54,11 +54,6 @@ pub fn schema() -> Json {
     definitions.extend(incoming.take_definitions(true));
     definitions.extend(outgoing.take_definitions(true));
     add_context_fields(&mut definitions);
-    definitions["HookResult"]["properties"]["blind_spots"] = json!({
-        "description": "The unknown or redacted values that the check needed, such as `planned_state.tags`.",
-        "type": ["array", "null"],
-        "items": { "type": "string" },
-    });
     definitions.sort_keys();
 
     json!({

@@ -1,8 +1,6 @@
 //! Limits the resource values that a report may contain.
 
-use std::sync::Arc;
-
-use crate::configuration::{DynamicMode, Integration, ReportOptions, ValueMode};
+use crate::configuration::{Configuration, DynamicMode, ValueMode};
 use crate::redaction::View;
 
 /// The limits from the report's `values` setting or, if that is unset, the strictest limits of all integrations.
@@ -17,8 +15,9 @@ pub(crate) struct ValueLimits {
 }
 
 impl ValueLimits {
-    pub(crate) fn new(options: ReportOptions, integrations: &[Arc<Integration>]) -> Self {
-        if let Some(values) = options.values {
+    pub(crate) fn new(configuration: &Configuration) -> Self {
+        let integrations = &configuration.integrations;
+        if let Some(values) = configuration.report_values {
             return Self { values, ..Self::default() };
         }
 
@@ -59,15 +58,14 @@ fn is_within(path: &str, parent: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::configuration::ConfigurationFile;
 
     fn limits(report: &str, integrations: &[&str]) -> ValueLimits {
         let mut text = format!("[report]\ndirectory = 'reports'\n{report}\n");
         for (index, settings) in integrations.iter().enumerate() {
             text += &format!("[[integration]]\nname = 'i{index}'\ncommand = ['policy']\n{settings}\n");
         }
-        let file = ConfigurationFile::parse("integrations.toml".as_ref(), &text).unwrap();
-        ValueLimits::new(file.report, &file.configuration.integrations)
+        let file = Configuration::parse("integrations.toml".as_ref(), &text).unwrap();
+        ValueLimits::new(&file)
     }
 
     #[test]

@@ -135,7 +135,7 @@ impl PlanReader<'_> {
             }
         };
 
-        if self.engine.inclusions().any_has(Inclusion::Plan) {
+        if self.engine.configuration().includes(Inclusion::Plan) {
             input.plan.document = parse(text)?;
         }
         Ok(input)
@@ -155,7 +155,7 @@ impl PlanReader<'_> {
             }
         }
 
-        if self.engine.inclusions().needs_unset_arguments() {
+        if self.engine.configuration().needs_unset_arguments() {
             for program in self.tools().into_iter().filter_map(|name| which::which(name).ok()) {
                 let command = PlanCommand::for_file(program, dir, path);
                 if command.find_unset_arguments(&mut plan, json, self.engine.schema_cache()).await {
@@ -196,7 +196,7 @@ impl PlanReader<'_> {
             };
 
             let command = PlanCommand::for_file(program, working_dir, &path);
-            match command.read(self.engine.inclusions(), self.engine.schema_cache()).await {
+            match command.read(self.engine.configuration(), self.engine.schema_cache()).await {
                 Ok(plan) => return Ok(self.terraform_input(plan, command.program_name(), dir)),
                 Err(reason) => failures.push(reason),
             }

@@ -17,7 +17,7 @@ use denobridge_process::signals::Signals;
 use serde::Serialize;
 
 use crate::Hook;
-use crate::configuration::{ConfigurationFile, FailMode};
+use crate::configuration::{Configuration, FailMode};
 use crate::enforcement::{EngineFactory, find_config, override_warning};
 use crate::engine::{CheckOptions, Engine};
 use crate::protocol::{Action, ShutdownReason};
@@ -138,7 +138,7 @@ async fn run(
     findings: &Arc<Findings>,
 ) -> Result<Vec<ReviewedPlan>, Box<dyn std::error::Error>> {
     let file = find_config(options.integrations.as_deref(), &[])?;
-    let ConfigurationFile { configuration, report, inclusions, .. } = ConfigurationFile::read(&file)?;
+    let configuration = Configuration::read(&file)?;
     if configuration.integrations.is_empty() {
         return Err(format!("{} declares no integrations", file.display()).into());
     }
@@ -149,8 +149,8 @@ async fn run(
     let mut signals = Signals::interrupts_and_termination()?;
     let dir = RunFolder::begin(&HostProcess::this_process())
         .map_err(|error| format!("failed to create a temporary directory: {error}"))?;
-    let checks = CheckOptions { inclusions, findings: Some(Arc::clone(findings)), ..CheckOptions::default() };
-    let engine = Engine::for_checks(engine_options(configuration, dir.clone()), report, checks);
+    let checks = CheckOptions { findings: Some(Arc::clone(findings)), ..CheckOptions::default() };
+    let engine = Engine::for_checks(engine_options(configuration, dir.clone()), checks);
 
     let reader = PlanReader { options, packages, engine: &engine, findings };
     let result = tokio::select! {

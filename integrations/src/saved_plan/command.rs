@@ -15,7 +15,7 @@ use super::arguments::{PlanArgs, PlanUsage};
 use super::schemas::ProviderSchemas;
 use super::unset::Sources;
 use super::{OpenSchemaEntry, SavedPlan, SchemaEntry, SchemaQuery};
-use crate::configuration::{Inclusion, Inclusions, VARIABLE};
+use crate::configuration::{Configuration, Inclusion, VARIABLE};
 use crate::enforcement::CiWrapper;
 use crate::protocol::HostKind;
 use crate::run_state::{COMMAND_ENV_VAR, RUN_VARIABLE, RunLocation};
@@ -162,10 +162,10 @@ impl PlanCommand {
         self.dir.join(self.arguments.chdir.as_deref().unwrap_or_default())
     }
 
-    /// Reads the plan file with `show -json`, along with the data that `inclusions` require.
+    /// Reads the plan file with `show -json`, along with the data that the integrations require.
     pub(crate) async fn read(
         &self,
-        inclusions: &Inclusions,
+        configuration: &Configuration,
         cache: Option<OpenSchemaEntry>,
     ) -> Result<SavedPlan, String> {
         let entry = cache.and_then(|open| open(self.schema_query()?));
@@ -184,10 +184,10 @@ impl PlanCommand {
 
         let mut plan = SavedPlan::decode(&parsed, &schemas)?;
         plan.needs_variables |= document.needs_variables;
-        if inclusions.any_has(Inclusion::Plan) {
+        if configuration.includes(Inclusion::Plan) {
             plan.document = document.parse()?;
         }
-        if inclusions.needs_unset_arguments() {
+        if configuration.needs_unset_arguments() {
             let sources = Sources::from_archive(&self.argument_path()).unwrap_or_else(|| self.read_sources());
             plan.find_unset_arguments(&parsed, &schemas, &sources);
         }

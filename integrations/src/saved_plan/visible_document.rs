@@ -471,13 +471,13 @@ fn text(json: &Json) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::configuration::{ConfigurationFile, Program};
+    use crate::configuration::{Configuration, Program};
 
     fn filter(document: Json) -> VisibleDocument {
         let text = "[[integration]]\nname = 'policy'\ncommand = ['policy']";
-        let file = ConfigurationFile::parse("integrations.toml".as_ref(), text).unwrap();
+        let file = Configuration::parse("integrations.toml".as_ref(), text).unwrap();
         let plan = SavedPlan { document, ..SavedPlan::default() };
-        plan.visible_document(&file.configuration.integrations[0], false, &KnownSecrets::default())
+        plan.visible_document(&file.integrations[0], false, &KnownSecrets::default())
     }
 
     #[test]

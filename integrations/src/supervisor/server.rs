@@ -2,15 +2,13 @@
 
 use std::collections::{BTreeMap, HashMap};
 use std::io;
-use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use denobridge_core::Diagnostic;
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_core::hinted::Hinted;
-use denobridge_hosts::tool::is_terraform;
 use parking_lot::Mutex;
 use tokio::io::AsyncWriteExt as _;
 use tokio::sync::{mpsc, watch};
@@ -20,19 +18,17 @@ use super::command;
 use super::dispatch::dispatch_event;
 use super::endpoint::{BoxedReader, BoxedWriter, Listener};
 use super::json_output::{ReportedAddress, Stream};
-use super::review::{DEFAULT_COMMAND, PlanReviewer};
+use super::review::PlanReviewer;
 use super::stages::{Peer, StageTracker};
 use super::wire::{
     ClientMessage, HANDSHAKE_TIMEOUT, HEARTBEAT_INTERVAL, HookRequest, HookResponse, MAX_LINE_BYTES, PROTOCOL_VERSION,
     PolicySettings, ProviderHello, ServerMessage, StageRequest, encode_line, secret_batches,
 };
-use crate::configuration::ReportOptions;
 use crate::engine::{CallContext, CheckOptions, Engine, EngineOptions, Outcome, Recheck};
 use crate::hooks::denial_error;
 use crate::process::{Framing, Segment};
 use crate::protocol::{Action, ShutdownReason};
 use crate::run_state::{CommandDir, infer_operation};
-use crate::saved_plan::{Invocation, PlanCommand, PlanUsage};
 use crate::{Hook, HookTiming};
 
 /// How long to wait for providers to disconnect after the command exits.
@@ -56,6 +52,8 @@ pub struct SupervisorOptions {
     pub tell: ReportFn,
     /// Terraform's JSON output, if available.
     pub stream: Option<OutputSource>,
+    /// The receivers of the integrations' responses.
+    pub checks: CheckOptions,
 }
 
 /// The server that runs the integrations for a whole command.
@@ -63,8 +61,6 @@ pub struct Supervisor {
     shared: Arc<ServerState>,
     tasks: Vec<JoinHandle<()>>,
     report: ReportFn,
-    /// The command that was passed to [`Self::admit_command`].
-    plan_command: OnceLock<PlanCommand>,
 }
 
 /// The other end of a connection.
@@ -99,27 +95,11 @@ impl Supervisor {
     /// # Errors
     /// Returns an error if the socket cannot be created.
     pub async fn start(options: SupervisorOptions) -> io::Result<Self> {
-        Self::start_with_report(options, ReportOptions::default()).await
-    }
-
-    /// Like [`start`](Self::start), with explicit report settings.
-    ///
-    /// # Errors
-    /// Returns an error if the socket cannot be created.
-    pub async fn start_with_report(options: SupervisorOptions, report: ReportOptions) -> io::Result<Self> {
-        Self::start_with_checks(options, report, CheckOptions::default()).await
-    }
-
-    pub(crate) async fn start_with_checks(
-        options: SupervisorOptions,
-        report: ReportOptions,
-        checks: CheckOptions,
-    ) -> io::Result<Self> {
-        let SupervisorOptions { engine, arguments, token, tell: reporter, stream } = options;
+        let SupervisorOptions { engine, arguments, token, tell: reporter, stream, checks } = options;
         let listener = Listener::bind(&engine.run, &token).await?;
 
         let configuration = engine.configuration.clone();
-        let engine = Engine::for_checks(engine, report, checks);
+        let engine = Engine::for_checks(engine, checks);
         let output = stream.as_ref().map(|(stream, _)| Arc::clone(stream));
         let operation = Arc::new(StageTracker::new(
             Arc::clone(&engine),
@@ -157,36 +137,7 @@ impl Supervisor {
             }));
         }
 
-        Ok(Self { shared, tasks, report: reporter, plan_command: OnceLock::new() })
-    }
-
-    /// Returns `true` if the command may start. If the command applies a saved plan, integrations check that plan now.
-    /// Call this before starting the command.
-    ///
-    /// If the command writes a saved plan, its plan events are deferred until [`Self::command_succeeded`].
-    pub async fn admit_command(&self, program: &Path, arguments: &[String]) -> bool {
-        let invocation = Invocation::from(&*std::process::Command::new(program).args(arguments));
-        let Some(command) = PlanCommand::from_invocation(invocation) else { return true };
-        if !is_terraform(program) {
-            return true;
-        }
-
-        let reviews = &self.shared.reviews;
-        let host = DEFAULT_COMMAND.into();
-        let command = self.plan_command.get_or_init(|| command);
-        reviews.begin_command(&host).await;
-
-        match command.usage() {
-            PlanUsage::Writes => true,
-            PlanUsage::Applies => reviews.check_plan_file(&host, command, None).await.is_accepted,
-        }
-    }
-
-    /// Checks the saved plan that the command has written, if any. [`Self::finish`] reports a refusal.
-    pub async fn command_succeeded(&self) {
-        if let Some(command) = self.plan_command.get().filter(|command| command.usage() == PlanUsage::Writes) {
-            self.shared.reviews.check_plan_file(&DEFAULT_COMMAND.into(), command, None).await;
-        }
+        Ok(Self { shared, tasks, report: reporter })
     }
 
     /// Records that the command was refused or could not run, which explains why no provider connected.

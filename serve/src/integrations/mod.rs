@@ -12,7 +12,7 @@ use std::time::Duration;
 use denobridge_core::Provider;
 use denobridge_core::provider::Layered;
 use denobridge_core::recording::Recorder;
-use denobridge_integrations::configuration::{ConfigSearch, Configuration, ConfigurationFile, Discovery};
+use denobridge_integrations::configuration::{ConfigSearch, Configuration, Discovery};
 use denobridge_integrations::process::Limits;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
 use denobridge_integrations::run_state::{HostProcess, RunFolder};
@@ -88,8 +88,7 @@ impl Integrations {
         let host = HostProcess::of_process();
 
         let load_engine = |file: PathBuf| -> Result<_, String> {
-            let file = ConfigurationFile::read(&file).map_err(|errors| errors.to_string())?;
-            let configuration = file.configuration.clone();
+            let configuration = Configuration::read(&file).map_err(|errors| errors.to_string())?;
             let run =
                 RunFolder::of_process(&host).map_err(|error| format!("failed to set up the run directory: {error}"))?;
 
@@ -97,12 +96,12 @@ impl Integrations {
             let endpoint = Endpoint::of(&run)
                 .map_err(|error| format!("failed to read the address of `denobridge run`: {error}"))?;
             let Some(endpoint) = endpoint else {
-                return Ok(Engine::with_file_settings(engine_options(configuration, run), file));
+                return Ok(Engine::new(engine_options(configuration, run)));
             };
 
             let timeout = parse_heartbeat_timeout(std::env::var(PATIENCE).ok().as_deref())?;
             let options = RemoteEngineOptions { configuration, run, host: host.clone(), kind, patience: timeout };
-            Ok(Engine::within_with_report(endpoint, options, file.report))
+            Ok(Engine::within(endpoint, options))
         };
 
         let engine = file.and_then(load_engine).map_err(Into::into);

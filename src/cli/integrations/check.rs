@@ -6,8 +6,7 @@ use std::sync::Arc;
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_core::hinted::{Hint, Hinted};
 use denobridge_integrations::configuration::{
-    AmbiguousConfigError, ConfigSearch, Configuration, ConfigurationErrors, ConfigurationFile, Discovery, GATE,
-    Integration, VARIABLE,
+    AmbiguousConfigError, ConfigSearch, Configuration, ConfigurationErrors, Discovery, GATE, Integration, VARIABLE,
 };
 use denobridge_integrations::process::{self, Client, Limits};
 use denobridge_integrations::protocol::{Host, Initialize, PROTOCOL_VERSION, ShutdownReason};
@@ -64,11 +63,10 @@ pub(super) async fn run(arguments: &CheckArgs) -> Result<bool, CheckError> {
         Some(file) => file.clone(),
         None => find_config(arguments.no_start)?,
     };
-    let contents = ConfigurationFile::read(&file)?;
-    let configuration = &contents.configuration;
+    let configuration = Configuration::read(&file)?;
     println!("{}: {}", file.display(), display::format_count(configuration.integrations.len()));
 
-    let selected = select_integrations(configuration, &arguments.only)?;
+    let selected = select_integrations(&configuration, &arguments.only)?;
 
     // `--no-start` only validates and prints the configuration, so no integration can fail to respond.
     if arguments.no_start {
@@ -82,7 +80,7 @@ pub(super) async fn run(arguments: &CheckArgs) -> Result<bool, CheckError> {
         Some(path) => EventSet::read(path)?,
         None => EventSet::samples(),
     };
-    let adapter = CheckEvents::new(&contents).map_err(CheckError::SamplePlan)?;
+    let adapter = CheckEvents::new(&configuration).map_err(CheckError::SamplePlan)?;
 
     let mut succeeded = true;
     for integration in selected {

@@ -65,7 +65,7 @@ fn group_recipients(engine: &Engine, plans: &[&SavedPlan], recipients: &NameSet)
 
         let audience = Audience {
             providers: providers().filter(|provider| integration.is_for(provider)).collect(),
-            includes_plan: engine.inclusions().has(&integration.name, Inclusion::Plan),
+            includes_plan: integration.includes(Inclusion::Plan),
         };
         groups.entry(audience).or_default().insert(Arc::clone(&integration.name));
     }

@@ -39,9 +39,6 @@ pub(crate) use offline::check_plans;
 use replay::PlanReplay;
 pub(crate) use replay::{PlanOrigin, Purpose};
 
-/// The name of a command that has no directory of its own. All providers belong to such a command.
-pub(super) const DEFAULT_COMMAND: &str = "command";
-
 /// The checked commands of one run.
 pub(super) struct PlanReviewer {
     engine: Arc<Engine>,
@@ -117,9 +114,7 @@ impl PlanReviewer {
     /// Older providers send no `command_name`. They are assigned to the running command if there is exactly one.
     pub(super) fn resolve_host(&self, command_name: Option<Arc<str>>) -> Option<Arc<str>> {
         let commands = self.commands.lock();
-        if let Some(name) = command_name
-            && !commands.contains_key(DEFAULT_COMMAND)
-        {
+        if let Some(name) = command_name {
             return commands.contains_key(&name).then_some(name);
         }
 
@@ -395,7 +390,7 @@ impl PlanReviewer {
         let read = async {
             command.copy_original().await?;
             let contents = command.contents().await;
-            let plan = command.read(self.engine.inclusions(), self.engine.schema_cache()).await?;
+            let plan = command.read(self.engine.configuration(), self.engine.schema_cache()).await?;
             Ok::<_, String>((plan, contents))
         };
 

@@ -73,7 +73,7 @@ async fn send_totals(engine: &Engine, replays: &[PlanReplay<'_>], includes_plan:
         .integrations
         .iter()
         .filter(|integration| plans.iter().any(|plan| plan.is_in_scope(integration)))
-        .filter(|integration| engine.inclusions().has(&integration.name, Inclusion::Plan) == includes_plan)
+        .filter(|integration| integration.includes(Inclusion::Plan) == includes_plan)
         .map(|integration| Arc::clone(&integration.name))
         .collect();
     if recipients.is_empty() {

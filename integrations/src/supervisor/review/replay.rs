@@ -341,7 +341,7 @@ impl<'a> PlanReplay<'a> {
     }
 
     fn includes(&self, integration: &Integration, inclusion: Inclusion) -> bool {
-        self.engine.inclusions().has(&integration.name, inclusion)
+        integration.includes(inclusion)
     }
 
     pub(super) fn stage_event(&self) -> StageEvent {

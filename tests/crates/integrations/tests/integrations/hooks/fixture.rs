@@ -162,6 +162,7 @@ pub(super) fn engine_options(fakes: &[&FakeIntegration], dir: &tempfile::TempDir
         configuration: Configuration {
             integrations: fakes.iter().map(|fake| Arc::new(fake.integration.clone())).collect(),
             report: Some(dir.path().join("report")),
+            ..Configuration::default()
         },
         launcher: Arc::new(TestLauncher),
         limits: fakes.first().map_or_else(Limits::default, |fake| fake.limits.clone()),

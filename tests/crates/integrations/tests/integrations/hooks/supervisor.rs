@@ -43,6 +43,7 @@ impl<'f> SupervisedRun<'f> {
             token: "word".into(),
             tell: Arc::new(move |diagnostic| reported.lock().unwrap().push(diagnostic.clone())),
             stream: stream.map(|stream| (stream, Arc::new(|| {}) as _)),
+            checks: Default::default(),
         });
         Self { fakes: fakes.to_vec(), dir, wrapper: wrapper.await.unwrap(), diagnostics }
     }

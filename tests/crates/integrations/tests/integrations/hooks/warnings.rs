@@ -4,7 +4,7 @@ use std::fs;
 use std::sync::Arc;
 
 use denobridge_core::call::PulumiMethod;
-use denobridge_integrations::configuration::ConfigurationFile;
+use denobridge_integrations::configuration::Configuration;
 use denobridge_integrations::protocol::HostKind;
 use denobridge_integrations::{Engine, EngineOptions};
 use serde_json::json;
@@ -26,9 +26,9 @@ async fn empty_configuration_warns_once_per_run() {
         let mut messages = Vec::new();
 
         for applies in [false, true] {
-            let file = ConfigurationFile::parse(&dir.path().join("policy.toml"), text).unwrap();
-            let options = EngineOptions { configuration: file.configuration.clone(), ..engine_options(&[], &dir) };
-            let engine = Engine::with_file_settings(options, file);
+            let configuration = Configuration::parse(&dir.path().join("policy.toml"), text).unwrap();
+            let options = EngineOptions { configuration, ..engine_options(&[], &dir) };
+            let engine = Engine::new(options);
 
             let store = StubProvider::default();
             let process = Fixture::with_engine(engine, PROVIDER_ADDRESS, store, Arc::clone(&dir), HostKind::Terraform);

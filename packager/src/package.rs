@@ -7,6 +7,7 @@ use denobridge_core::Call;
 use denobridge_core::hinted::Hinted;
 use denobridge_core::provider::schema_of;
 use denobridge_core::schema::ProviderSchema;
+use denobridge_hosts::tool::Tool;
 use denobridge_scripts::generic::{GenericOptions, Runtime};
 use denobridge_scripts::package::facts::{Facts, Verification};
 use denobridge_scripts::package::schema_warnings;
@@ -45,7 +46,7 @@ pub async fn load_package(
     let load_options = LoadOptions { allow: options.allow.clone(), ..LoadOptions::default() };
     let mut opened = folder::open(call, &options.path, &load_options, &collector).await?;
 
-    for warning in schema_warnings(&opened.package) {
+    for warning in schema_warnings(&opened.package, Tool::Terraform) {
         warn(Hinted::new(warning));
     }
     warn_about_unverified(&opened, warn);

@@ -1,11 +1,10 @@
 //! Request and response types of the JSON-RPC contract. They only generate schemas: at run time, user values are
 //! converted field by field.
 //!
-//! These types are public, so they cannot gain fields. The OpenRPC documents take the params of script methods from the
-//! private types that denobridge sends.
+//! The OpenRPC documents take the params of script methods from the types that denobridge sends.
 
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
-use serde_json::{Value, json};
+use serde_json::Value;
 use std::borrow::Cow;
 
 /// A free-form object.
@@ -87,63 +86,17 @@ pub struct Ignored(pub Value);
 
 /// The host's capabilities.
 #[derive(JsonSchema)]
-#[schemars(rename_all = "camelCase", transform = add_channel)]
+#[schemars(rename_all = "camelCase")]
 pub struct HealthParams {
     /// Whether stderr lines may start with a log level: `<3>` (error), `<4>` (warning), `<6>` (info) or `<7>` (debug).
     pub log_levels: Option<bool>,
-}
-
-/// Adds properties to the schema of a released struct, which cannot gain fields.
-fn add_properties(schema: &mut Schema, properties: Value) {
-    if let Some(Value::Object(existing)) = schema.get_mut("properties")
-        && let Value::Object(properties) = properties
-    {
-        existing.extend(properties);
-    }
-}
-
-fn add_channel(schema: &mut Schema) {
-    let properties = json!({
-        "channel": {
-            "description": "Whether the process has a separate channel for the protocol.",
-            "type": ["boolean", "null"],
-        },
-    });
-    add_properties(schema, properties);
-}
-
-fn add_lifecycle(schema: &mut Schema) {
-    let properties = json!({
-        "missingMethods": {
-            "description": "The methods that a resource omits. denobridge does not call them.",
-            "type": ["array", "null"],
-            "items": { "enum": ["read", "update", "delete"] },
-        },
-        "alwaysPlan": {
-            "description": "Whether to call `modifyPlan` even if the configuration is unchanged.",
-            "type": ["boolean", "null"],
-        },
-        "find": {
-            "description": "Whether to call `find` before each create, or with `\"adopt\"` only to adopt an object.",
-            "enum": [true, false, "adopt", null],
-        },
-    });
-    add_properties(schema, properties);
-}
-
-fn add_requires_update(schema: &mut Schema) {
-    let properties = json!({
-        "requiresUpdate": {
-            "description": "With `alwaysPlan`: whether to update the object although no prop changed.",
-            "type": ["boolean", "null"],
-        },
-    });
-    add_properties(schema, properties);
+    /// Whether the process has a separate channel for the protocol.
+    pub channel: Option<bool>,
 }
 
 /// The response to `health`.
 #[derive(JsonSchema)]
-#[schemars(transform = add_lifecycle)]
+#[schemars(rename_all = "camelCase")]
 pub struct Health {
     /// Must be `true`.
     #[schemars(extend("const" = true))]
@@ -156,6 +109,14 @@ pub struct Health {
     pub configure: Option<bool>,
     /// Whether to send cancellation notifications.
     pub cancel: Option<bool>,
+    /// The methods that a resource omits. denobridge does not call them.
+    #[schemars(extend("items" = { "enum": ["read", "update", "delete"] }))]
+    pub missing_methods: Option<Vec<String>>,
+    /// Whether to call `modifyPlan` even if the configuration is unchanged.
+    pub always_plan: Option<bool>,
+    /// Whether to call `find` before each create, or with `"adopt"` only to adopt an object.
+    #[schemars(extend("enum" = [true, false, "adopt", null]))]
+    pub find: Option<Value>,
 }
 
 /// The provider configuration for scripts.
@@ -342,7 +303,7 @@ pub struct ModifyPlanParams {
 
 /// Modifications to the plan. `noChanges`, then `requiresReplacement`, take precedence. Diagnostics always apply.
 #[derive(JsonSchema)]
-#[schemars(rename_all = "camelCase", transform = add_requires_update)]
+#[schemars(rename_all = "camelCase")]
 pub struct PlanChanges {
     /// Whether to leave the plan unmodified.
     pub no_changes: Option<bool>,
@@ -354,6 +315,8 @@ pub struct PlanChanges {
     pub planned_state: Option<Value>,
     /// Errors and warnings.
     pub diagnostics: Option<Vec<Diagnostic>>,
+    /// With `alwaysPlan`: whether to update the object although no prop changed.
+    pub requires_update: Option<bool>,
 }
 
 /// A request to list objects.

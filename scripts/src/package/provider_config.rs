@@ -197,7 +197,7 @@ impl ProviderConfig {
         }
 
         // Terraform shows only the first of several warnings with the same summary.
-        let warnings = super::schema_warnings_under(&self.package, runtime.tool());
+        let warnings = super::schema_warnings(&self.package, runtime.tool());
         if !warnings.is_empty() {
             diagnostics.push(Diagnostic::warning("Ignored keyword or option", warnings.join("\n\n")));
         }

@@ -21,7 +21,7 @@ use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
 use super::collect::Collector;
-use super::folder::{FolderError, LoadOptions, LoadedPackage, MANIFEST, ManifestFile, PackageBuilder, is_glob};
+use super::folder::{FolderError, LoadOptions, LoadedPackage, MANIFEST, Manifest, PackageBuilder, is_glob};
 use denobridge_deno::Deno;
 use denobridge_deno::certificates::share_trust;
 use denobridge_deno::command::{ConfigurationFile, Location};
@@ -63,7 +63,7 @@ pub struct RemoteLoader<'a> {
 
 /// A resolved URL, before any code is loaded.
 struct ResolvedPackage {
-    file: ManifestFile,
+    manifest: Manifest,
     /// The manifest's digest, if there is a manifest.
     digest: Option<String>,
     /// The fallback for the package name.
@@ -114,10 +114,7 @@ impl RemoteLoader<'_> {
         let explicit = resolved.scripts.iter().map(|(file, _)| file.clone()).collect();
         let builder = PackageBuilder {
             location: url,
-            manifest: resolved.file.manifest,
-            edition: resolved.file.edition,
-            process: resolved.file.process,
-            sdk_names: resolved.file.sdk_names,
+            manifest: resolved.manifest,
             stem: &resolved.stem,
             locations: resolved.scripts.into_iter().collect(),
             config_file: Some(config_file.display().to_string()),
@@ -189,18 +186,18 @@ async fn resolve_url(url: &str) -> Result<ResolvedPackage, FolderError> {
         // becomes `bucket`.
         let stem = file_name.split(['@', '.']).next().unwrap_or_default().to_owned();
         let scripts = vec![(file_name, url.to_owned())];
-        return Ok(ResolvedPackage { file: ManifestFile::default(), digest: None, stem, scripts });
+        return Ok(ResolvedPackage { manifest: Manifest::default(), digest: None, stem, scripts });
     }
 
     let bytes = fetch_manifest(&parsed).await.map_err(|reason| remote_error(url, &reason))?;
     let digest = Some(sha256_hex(&bytes));
     let text = user_file::decode(bytes).map_err(|error| remote_error(url, &error.to_string()))?;
-    let file = ManifestFile::parse(url, &text)?;
+    let manifest = Manifest::parse(url, &text)?;
 
     let scripts_error =
         |problem| FolderError::Manifest { place: url.to_owned(), member: Some("scripts".to_owned()), problem };
     let mut scripts = Vec::new();
-    for name in file.manifest.scripts.as_deref().unwrap_or_default() {
+    for name in manifest.scripts.as_deref().unwrap_or_default() {
         let relative = name.strip_prefix("./").unwrap_or(name);
         let is_inside =
             !relative.starts_with('/') && !relative.split('/').any(|part| part == "..") && !relative.contains("://");
@@ -225,7 +222,7 @@ async fn resolve_url(url: &str) -> Result<ResolvedPackage, FolderError> {
 
     // By default, the package is named after the directory that contains the manifest.
     let stem = path.rsplit('/').nth(1).unwrap_or_default().to_owned();
-    Ok(ResolvedPackage { file, digest, stem, scripts })
+    Ok(ResolvedPackage { manifest, digest, stem, scripts })
 }
 
 async fn fetch_manifest(url: &Url) -> Result<Vec<u8>, String> {

@@ -78,17 +78,9 @@ impl SdkTarget {
 }
 
 /// Generates the package. `schema` is the schema of the package's provider, so the scripts are known to be valid.
+///
+/// Properties whose names are invalid in `language` are renamed.
 pub fn generate(
-    package: &ScriptPackage,
-    schema: &ProviderSchema,
-    options: &PackageOptions,
-    target: SdkTarget,
-) -> Result<Package, SchemaError> {
-    generate_for_language(package, schema, options, target, None)
-}
-
-/// Like [`generate`], but also renames the properties whose names are invalid in `language`.
-pub fn generate_for_language(
     package: &ScriptPackage,
     schema: &ProviderSchema,
     options: &PackageOptions,

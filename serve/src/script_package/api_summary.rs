@@ -75,7 +75,7 @@ impl ApiSummary {
         let schema = schema_of(&Call::new(), &*provider).await.map_err(|error| error.to_string())?;
 
         let options = sdk::package_options(package, &Manifest::default()).map_err(|error| error.to_string())?;
-        let generated = sdk::generate(package, &schema, &options, SdkTarget::Standard);
+        let generated = sdk::generate(package, &schema, &options, SdkTarget::Standard, None);
         Ok(Self::from_schema(&generated.map_err(|error| error.to_string())?.schema.to_value()))
     }
 

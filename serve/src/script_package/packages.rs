@@ -33,7 +33,7 @@ use denobridge_scripts::generic::{GenericOptions, Runtime};
 use denobridge_scripts::package::location::{ScriptsRequest, is_local, local};
 use denobridge_scripts::package::remote::{PackagePin, RemoteLoader};
 use denobridge_scripts::package::sdk::{self, SdkTarget, package_options};
-use denobridge_scripts::package::{former_names, schema_warnings_under};
+use denobridge_scripts::package::{former_names, schema_warnings};
 use denobridge_sdk_gen::{BasePlugin, SdkLanguage};
 
 use self::source::NewPackage;
@@ -109,7 +109,7 @@ impl ScriptPackages {
                 .map_err(|error| PackageError::Unavailable(error.to_string()))?;
 
         self.plugin.ensure_distinct_name(&loaded.package.name)?;
-        for warning in schema_warnings_under(&loaded.package, Tool::Pulumi) {
+        for warning in schema_warnings(&loaded.package, Tool::Pulumi) {
             call.log(LogLevel::Warn, LOG_MODULE, &warning);
         }
         if let Some(permissions) = told_permissions(&loaded.package) {
@@ -367,7 +367,7 @@ impl PackageInstance {
         target: SdkTarget,
         language: Option<SdkLanguage>,
     ) -> Result<denobridge_sdk_gen::Package, PackageError> {
-        sdk::generate_for_language(&self.package, &self.schema, options, target, language)
+        sdk::generate(&self.package, &self.schema, options, target, language)
             .map_err(|error| generation_error(&self.package, &error))
     }
 

@@ -71,7 +71,8 @@ impl Release {
     #[doc(hidden)]
     pub fn pulumi_package(&self, schema: &ProviderSchema) -> Result<Package, String> {
         let options = self.package_options().map_err(|error| error.to_string())?;
-        sdk::generate(&self.package, schema, &options, sdk::SdkTarget::Portable).map_err(|error| error.to_string())
+        sdk::generate(&self.package, schema, &options, sdk::SdkTarget::Portable, None)
+            .map_err(|error| error.to_string())
     }
 
     /// Returns the options for generating the Pulumi schema.

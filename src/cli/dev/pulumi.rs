@@ -124,7 +124,7 @@ fn add_package(pulumi: &Path, project: &Project, entry: &Entry, version: &Versio
 
 /// Removes the plugin's messages that `denobridge dev` prints itself.
 fn without_repeated_messages(log: &str, package: &ScriptPackage, path: &Path) -> String {
-    let mut messages = schema_warnings(package);
+    let mut messages = schema_warnings(package, Tool::Terraform);
     messages.extend(told_permissions(package));
 
     let edit_warning = library_copy::nearest(path).and_then(|copy| library_copy::edit_warning(&copy));

@@ -13,8 +13,8 @@ use crate::package::edition::Edition;
 /// missing from the folder `copy`, which holds the files of `package`.
 pub async fn has_new_edition_or_script(call: &Call, path: &Path, package: &ScriptPackage, copy: &Path) -> bool {
     let Ok(dir) = PackageDir::discover(path, OnMissing::Skip) else { return false };
-    let is_upgraded = dir.edition == Edition::Current && package.keeps_declared_names();
-    if is_upgraded || !dir.process.is_stored_in(package) {
+    let is_upgraded = dir.manifest.edition == Edition::Current && package.keeps_declared_names();
+    if is_upgraded || !dir.manifest.process.is_stored_in(package) {
         return true;
     }
 

@@ -8,9 +8,6 @@ use denobridge_core::well_known::DEFAULT_VERSION;
 
 use super::{FolderError, LOG_MODULE, LoadOptions, LoadedPackage, Manifest, check_name, name_of};
 use crate::package::collect::{CollectedScript, Outcome};
-use crate::package::edition::Edition;
-use crate::package::process_mode::ProcessMode;
-use crate::package::sdk::DeclaredSdkNames;
 use crate::package::{Description, Kind, PackageScript, ScriptPackage};
 
 /// The inputs of a package other than its script schemas.
@@ -18,9 +15,6 @@ pub(crate) struct PackageBuilder<'a> {
     /// The package's location, for messages.
     pub location: &'a str,
     pub manifest: Manifest,
-    pub edition: Edition,
-    pub process: ProcessMode,
-    pub sdk_names: DeclaredSdkNames,
     /// The fallback for the package name.
     pub stem: &'a str,
     /// The absolute path or URL of each script, by its path in the package.
@@ -58,12 +52,12 @@ impl PackageBuilder<'_> {
             config_file: self.config_file,
             scripts,
         };
-        self.edition.apply(&mut package, options.is_stored)?;
-        self.process.store(&mut package);
+        self.manifest.edition.apply(&mut package, options.is_stored)?;
+        self.manifest.process.store(&mut package);
 
         // A project may add a package twice under different names, and those SDKs must not collide.
         if own_name.is_ok_and(|name| name == package.name) {
-            self.sdk_names.store(&mut package);
+            self.manifest.sdk.store(&mut package);
         }
 
         Ok(LoadedPackage { package, manifest: self.manifest })

@@ -9,7 +9,7 @@ use denobridge_core::hinted::Hinted;
 
 use super::data_entry::DataEntry;
 use super::listing::{Listing, file_name};
-use super::{FolderError, MANIFEST, ManifestFile, is_single_script, root};
+use super::{FolderError, MANIFEST, Manifest, is_single_script, root};
 
 /// The files of version control and file managers, which folders and patterns never select.
 const IGNORED_FILES: [&str; 5] = [".DS_Store", ".gitattributes", ".gitignore", ".gitkeep", ".keep"];
@@ -34,7 +34,7 @@ pub fn data_files(path: &Path) -> Result<BTreeSet<String>, FolderError> {
 
     let root = root(path);
     let root = root.canonicalize().map_err(unreadable(&root))?;
-    let (exclusions, entries) = ManifestFile::of_folder(&root)?.data.into_iter().partition(|entry| entry.is_exclusion);
+    let (exclusions, entries) = Manifest::of_folder(&root)?.data.into_iter().partition(|entry| entry.is_exclusion);
     let selection = Selection { root: &root, entries, exclusions };
 
     let mut files = BTreeSet::new();

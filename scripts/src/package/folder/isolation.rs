@@ -151,7 +151,7 @@ impl ScriptValidator<'_> {
         if self.host == Tool::Pulumi {
             let schema = schema_of(self.call, &*provider).await?;
             let options = package_options(&package, &Manifest::default()).map_err(|error| error.to_string())?;
-            generate(&package, &schema, &options, SdkTarget::Legacy).map_err(|error| error.to_string())?;
+            generate(&package, &schema, &options, SdkTarget::Legacy, None).map_err(|error| error.to_string())?;
         }
         Ok(())
     }

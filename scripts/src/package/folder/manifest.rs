@@ -26,128 +26,76 @@ pub const MANIFEST: &str = "denobridge.json";
 const WILDCARD_KEY: &str = "*";
 
 /// The contents of `denobridge.json`. All fields are optional.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(deny_unknown_fields)]
-pub struct Manifest {
-    /// The manifest's JSON Schema, for editors. denobridge ignores it.
-    #[serde(rename = "$schema", default, skip_serializing_if = "Option::is_none")]
-    pub schema: Option<String>,
-    /// The package name.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub name: Option<String>,
-    /// A semantic version without a `v` prefix.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub version: Option<String>,
-    /// A description in Markdown.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub description: Option<String>,
-    /// The home page URL.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub homepage: Option<String>,
-    /// The licence, as an SPDX expression.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub license: Option<String>,
-    /// The source repository URL.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub repository: Option<String>,
-    /// The publisher's name.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub publisher: Option<String>,
-    /// The paths or glob patterns of the scripts.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub scripts: Option<Vec<String>>,
-    /// JSON Schema of the provider settings that scripts receive.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub config: Option<Json>,
-    /// The requested permissions by file, or `*` for all files. Entries are Deno flags without `--allow-`.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub permissions: BTreeMap<String, Vec<String>>,
-}
-
-/// The full contents of `denobridge.json`.
 ///
-/// Later fields are kept outside [`Manifest`], because a new field there would break programs that construct the struct.
-#[derive(Default)]
-pub(crate) struct ManifestFile {
-    pub manifest: Manifest,
-    pub edition: Edition,
-    pub process: ProcessMode,
-    pub sdk_names: DeclaredSdkNames,
-    pub(super) data: Vec<DataEntry>,
-}
-
-/// The serialized fields of a [`ManifestFile`].
-///
-/// This avoids `#[serde(flatten)]`, whose errors omit the field and position.
-#[derive(Default, Deserialize, JsonSchema)]
+/// Releases and recordings store the serialized form. It omits the fields that loading moves into the package.
+#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schemars(title = "denobridge.json", description = "The manifest of a denobridge package.")]
-pub(super) struct Fields {
+pub struct Manifest {
     /// The manifest's JSON Schema, for editors.
-    #[serde(rename = "$schema")]
-    schema: Option<String>,
+    #[serde(rename = "$schema", skip_serializing_if = "Option::is_none")]
+    pub schema: Option<String>,
     /// Confirms that programs use the Terraform and Pulumi names of the fields inside dynamic values.
     #[schemars(schema_with = "edition::json_schema")]
-    edition: Edition,
+    #[serde(skip_serializing)]
+    pub(crate) edition: Edition,
     /// Whether the scripts share a process. The default is `isolated`.
-    process: ProcessMode,
+    #[serde(skip_serializing)]
+    pub(crate) process: ProcessMode,
     /// The package name: lowercase letters, digits and single dashes.
     #[schemars(pattern("^[a-z][a-z0-9]*(-[a-z0-9]+)*$"))]
-    name: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub name: Option<String>,
     /// A semantic version without a `v` prefix.
-    version: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub version: Option<String>,
     /// A description in Markdown.
-    description: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub description: Option<String>,
     /// The home page URL.
-    homepage: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub homepage: Option<String>,
     /// The licence, as an SPDX expression.
-    license: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub license: Option<String>,
     /// The source repository URL.
-    repository: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub repository: Option<String>,
     /// The publisher's name.
-    publisher: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub publisher: Option<String>,
     /// The paths or glob patterns of the scripts.
     #[schemars(length(min = 1))]
-    scripts: Option<Vec<String>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub scripts: Option<Vec<String>>,
     /// The files, folders or glob patterns that scripts read at run time. A leading `!` excludes files.
     #[schemars(with = "Vec<String>")]
-    data: Vec<DataEntry>,
+    #[serde(skip_serializing)]
+    pub(super) data: Vec<DataEntry>,
     /// The JSON Schema of the provider settings.
-    config: Option<Json>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub config: Option<Json>,
     /// The requested permissions by file, or `*` for all files. Entries are Deno flags without `--allow-`.
-    permissions: BTreeMap<String, Vec<String>>,
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub permissions: BTreeMap<String, Vec<String>>,
     /// The names of the Pulumi SDKs, by language.
-    sdk: DeclaredSdkNames,
+    #[serde(skip_serializing)]
+    pub(crate) sdk: DeclaredSdkNames,
 }
 
-impl From<Fields> for ManifestFile {
-    fn from(fields: Fields) -> Self {
-        let mut manifest = Manifest {
-            schema: fields.schema,
-            name: fields.name,
-            version: fields.version,
-            description: fields.description,
-            homepage: fields.homepage,
-            license: fields.license,
-            repository: fields.repository,
-            publisher: fields.publisher,
-            scripts: fields.scripts,
-            config: fields.config,
-            permissions: fields.permissions,
-        };
-
-        // Data files imply a request, which reaches releases and SDKs in the same way as the written ones.
-        for entry in fields.data.iter().filter(|entry| !entry.is_exclusion) {
-            manifest.permissions.entry(WILDCARD_KEY.to_owned()).or_default().push(entry.request());
-        }
-
-        Self { manifest, edition: fields.edition, process: fields.process, sdk_names: fields.sdk, data: fields.data }
+/// Compares the stored forms.
+impl PartialEq for Manifest {
+    fn eq(&self, other: &Self) -> bool {
+        serde_json::to_value(self).ok() == serde_json::to_value(other).ok()
     }
 }
 
-impl ManifestFile {
-    /// See [`Manifest::of_folder`].
-    pub(crate) fn of_folder(dir: &Path) -> Result<Self, FolderError> {
+impl Manifest {
+    /// Reads the manifest in `dir`. A missing file yields the default manifest.
+    ///
+    /// # Errors
+    /// The file is unreadable or invalid.
+    pub fn of_folder(dir: &Path) -> Result<Self, FolderError> {
         let file = dir.join(MANIFEST);
         match user_file::read_text(&file) {
             Ok(text) => Self::parse(&file.display().to_string(), &text),
@@ -156,8 +104,11 @@ impl ManifestFile {
         }
     }
 
-    /// See [`Manifest::parse`].
-    pub(crate) fn parse(location: &str, text: &str) -> Result<Self, FolderError> {
+    /// Parses a manifest. `location` is its path or URL, for messages.
+    ///
+    /// # Errors
+    /// The text is not a valid manifest.
+    pub fn parse(location: &str, text: &str) -> Result<Self, FolderError> {
         let invalid = |field: String, problem: String| FolderError::Manifest {
             place: location.to_owned(),
             // These are serde's paths for the root and for an unknown location.
@@ -174,37 +125,23 @@ impl ManifestFile {
         }
 
         let mut reader = serde_json::Deserializer::from_str(text);
-        let fields: Fields = serde_path_to_error::deserialize(&mut reader)
+        let mut manifest: Self = serde_path_to_error::deserialize(&mut reader)
             .map_err(|error| invalid(error.path().to_string(), error.inner().to_string()))?;
         reader.end().map_err(|error| invalid(String::new(), error.to_string()))?;
 
-        let file = Self::from(fields);
-        file.manifest.validate().map_err(|(field, problem)| invalid(field, problem))?;
+        // Data files imply a request, which reaches releases and SDKs in the same way as the written ones.
+        for entry in manifest.data.iter().filter(|entry| !entry.is_exclusion) {
+            manifest.permissions.entry(WILDCARD_KEY.to_owned()).or_default().push(entry.request());
+        }
 
-        if !file.data.is_empty() && is_url(location) {
+        manifest.validate().map_err(|(field, problem)| invalid(field, problem))?;
+
+        if !manifest.data.is_empty() && is_url(location) {
             let hint = "add the package from a Git repository or a local folder";
             let problem = Hinted::new("a package that is loaded from a URL cannot have data files").or_hint(hint);
             return Err(invalid("data".to_owned(), problem.to_string()));
         }
-        Ok(file)
-    }
-}
-
-impl Manifest {
-    /// Reads the manifest in `dir`. A missing file yields the default manifest.
-    ///
-    /// # Errors
-    /// The file is unreadable or invalid.
-    pub fn of_folder(dir: &Path) -> Result<Self, FolderError> {
-        Ok(ManifestFile::of_folder(dir)?.manifest)
-    }
-
-    /// Parses a manifest. `location` is its path or URL, for messages.
-    ///
-    /// # Errors
-    /// The text is not a valid manifest.
-    pub fn parse(location: &str, text: &str) -> Result<Self, FolderError> {
-        Ok(ManifestFile::parse(location, text)?.manifest)
+        Ok(manifest)
     }
 
     /// Validates field values. An error holds the field and the message.

@@ -3,7 +3,7 @@
 use schemars::generate::SchemaSettings;
 use serde_json::{Value as Json, json};
 
-use super::manifest::Fields;
+use super::manifest::Manifest;
 use crate::package::rules::ENVIRONMENT;
 
 /// Generates the schema from the type that parses the manifest.
@@ -12,12 +12,13 @@ pub fn manifest_schema() -> Json {
     // Editors support draft 7 best.
     let mut settings = SchemaSettings::draft07();
     settings.inline_subschemas = true;
-    let mut schema = settings.into_generator().into_root_schema_for::<Fields>().to_value();
+    let mut schema = settings.into_generator().into_root_schema_for::<Manifest>().to_value();
 
-    // Editors would suggest the `null` that stands for an omitted field.
+    // Editors would suggest the `null` that stands for an omitted field. `writeOnly` only concerns the stored form.
     for field in schema["properties"].as_object_mut().into_iter().flat_map(|fields| fields.values_mut()) {
         if let Some(keywords) = field.as_object_mut() {
             keywords.shift_remove("default");
+            keywords.shift_remove("writeOnly");
         }
     }
 

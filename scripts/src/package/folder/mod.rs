@@ -36,7 +36,6 @@ pub use isolation::{ScriptIndex, remove_invalid_scripts};
 pub use left_out::left_out_notice;
 #[doc(hidden)]
 pub use lenient::{SkippedFiles, open_lenient, open_unvalidated};
-pub(crate) use manifest::ManifestFile;
 pub use manifest::{MANIFEST, Manifest, check_name, name_of};
 #[doc(hidden)]
 pub use manifest_schema::manifest_schema;
@@ -48,8 +47,6 @@ use self::discovery::{OnMissing, ScriptCandidate};
 use super::ScriptPackage;
 use super::collect::{Collector, encoding_warnings};
 use super::edition::Edition;
-use super::process_mode::ProcessMode;
-use super::sdk::DeclaredSdkNames;
 
 /// The module name in log lines.
 const LOG_MODULE: &str = "package";
@@ -80,9 +77,6 @@ pub struct LoadedPackage {
 struct PackageDir {
     root: PathBuf,
     manifest: Manifest,
-    edition: Edition,
-    process: ProcessMode,
-    sdk_names: DeclaredSdkNames,
     /// The fallback for the package name.
     stem: String,
     candidates: Vec<ScriptCandidate>,
@@ -169,9 +163,6 @@ impl PackageDir {
         PackageBuilder {
             location,
             manifest: self.manifest.clone(),
-            edition: self.edition,
-            process: self.process,
-            sdk_names: self.sdk_names.clone(),
             stem: &self.stem,
             locations,
             // Deno discovers the configuration file from the script's directory.
@@ -191,23 +182,20 @@ impl PackageDir {
         let to_string = |name: Option<&std::ffi::OsStr>| name.unwrap_or_default().to_string_lossy().into_owned();
 
         if path.is_dir() {
-            let ManifestFile { manifest, edition, process, sdk_names, .. } = ManifestFile::of_folder(&path)?;
+            let manifest = Manifest::of_folder(&path)?;
             let candidates = discovery::find_candidates(&path, manifest.scripts.as_deref(), missing)?;
 
             // A path that ends in `..` has no file name until it is resolved.
             let resolved = path.canonicalize().unwrap_or_else(|_| path.clone());
             let stem = to_string(resolved.file_name());
-            return Ok(Self { stem, root: path, manifest, edition, process, sdk_names, candidates });
+            return Ok(Self { stem, root: path, manifest, candidates });
         }
 
         // A single script is a package without a manifest.
         Ok(Self {
             stem: to_string(path.file_stem()),
             root: root(&path),
-            manifest: Manifest::default(),
-            edition: Edition::SingleScript,
-            process: ProcessMode::default(),
-            sdk_names: DeclaredSdkNames::default(),
+            manifest: Manifest { edition: Edition::SingleScript, ..Manifest::default() },
             candidates: vec![ScriptCandidate { file: to_string(path.file_name()), is_named: true }],
         })
     }

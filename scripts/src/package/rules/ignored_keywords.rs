@@ -47,13 +47,9 @@ const MISSPELLINGS: [(&str, &[&str]); 16] = [
 ];
 
 /// Returns warnings about keywords that look like denobridge's but have no effect. Other tools' extensions are ignored.
-pub fn schema_warnings(package: &ScriptPackage) -> Vec<String> {
-    schema_warnings_under(package, Tool::Terraform)
-}
-
-/// Like [`schema_warnings`], without the warnings that do not concern `tool`.
-#[doc(hidden)]
-pub fn schema_warnings_under(package: &ScriptPackage, tool: Tool) -> Vec<String> {
+///
+/// Warnings that do not concern `tool` are omitted.
+pub fn schema_warnings(package: &ScriptPackage, tool: Tool) -> Vec<String> {
     let location = SchemaLocation::new("denobridge.json", "config");
     let mut warnings = check_schema(package.config.as_ref(), &location, Section::Settings, None);
     warnings.extend(secret_group_warnings("denobridge.json", "config", package.config.as_ref()));

@@ -41,7 +41,7 @@ pub(super) use defaults::{
 pub(super) use dropped_fields::{DropCause, DroppedField, find_dropped_fields};
 pub use equality::is_equal_by_rule;
 pub(super) use functions::FunctionCache;
-pub use ignored_keywords::{keyword_warnings, schema_warnings, schema_warnings_under};
+pub use ignored_keywords::{keyword_warnings, schema_warnings};
 pub(super) use kept::KeptRecord;
 pub(super) use keywords::{
     CONTENTS, CREATE_FIRST, CREATE_ONLY, ENVIRONMENT, RENAMED_FROM, RESET, UNREADABLE, parse_contents, parse_names,

@@ -28,7 +28,7 @@ async fn named_schema(description: Json, names: &DeclaredSdkNames, target: SdkTa
     let provider = provider(&package, GenericOptions { runtime: Runtime::default(), deno: None }).unwrap();
     let schema = schema_of(&Call::new(), &*provider).await.unwrap();
     let options = package_options(&package, &Manifest::default()).unwrap();
-    generate(&package, &schema, &options, target).unwrap().schema.to_value()
+    generate(&package, &schema, &options, target, None).unwrap().schema.to_value()
 }
 
 fn array(items: &Json) -> Json {

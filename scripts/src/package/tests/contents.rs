@@ -3,6 +3,7 @@
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::Action;
 use denobridge_framework::host::ResourceState;
+use denobridge_hosts::tool::Tool;
 use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
@@ -238,13 +239,13 @@ fn reports_invalid_declarations() {
     };
 
     let valid = with_prop("app", json!({ "type": "string", "x-contents": { "exclude": ["dist"] } }));
-    assert!(schema_warnings(&valid).is_empty());
+    assert!(schema_warnings(&valid, Tool::Terraform).is_empty());
 
     let misspelled = with_prop("app", json!({ "type": "string", "x-contents": { "ignore": ["dist"] } }));
-    assert!(schema_warnings(&misspelled)[0].contains("exclude"));
+    assert!(schema_warnings(&misspelled, Tool::Terraform)[0].contains("exclude"));
 
     let nested = with_prop("app", json!({ "items": { "type": "string", "x-contents": true } }));
-    assert!(schema_warnings(&nested)[0].contains("top-level"));
+    assert!(schema_warnings(&nested, Tool::Terraform)[0].contains("top-level"));
 }
 
 #[needs(deno)]

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use denobridge_framework::host::{Host, HostOptions};
+use denobridge_hosts::tool::Tool;
 use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
@@ -185,7 +186,7 @@ fn keywords_warn_once_everywhere_else() {
                 continue;
             }
 
-            let warnings = schema_warnings(&package_with(place, &keywords));
+            let warnings = schema_warnings(&package_with(place, &keywords), Tool::Terraform);
 
             let is_listed = contains(keyword.acts, place) || contains(keyword.quiet, place);
             if keyword.name == "x-sensitive" && place.0 == Section::Functions {
@@ -205,7 +206,7 @@ fn invalid_values_warn() {
         let (sections, positions) = keyword.acts[0];
         let package = package_with((sections[0], positions[0]), &json!({ keyword.name: [1] }));
 
-        assert_eq!(schema_warnings(&package).len(), 1, "{}", keyword.name);
+        assert_eq!(schema_warnings(&package, Tool::Terraform).len(), 1, "{}", keyword.name);
     }
 }
 
@@ -223,7 +224,7 @@ fn reused_schemas_stay_quiet() {
             ];
             let package = package(descriptions.map(|description| script("a.ts", "a.ts", &[], description)).into());
 
-            assert_eq!(schema_warnings(&package), [""; 0]);
+            assert_eq!(schema_warnings(&package, Tool::Terraform), [""; 0]);
         }
     }
 }
@@ -234,7 +235,7 @@ fn replaces_belongs_on_the_prop() {
     let state = schema_with(Position::Field, &json!({ "x-replaces": true }));
     let description = json!({ "kind": "resource", "props": props, "state": state });
 
-    let warnings = schema_warnings(&package(vec![script("a.ts", "a.ts", &[], description)]));
+    let warnings = schema_warnings(&package(vec![script("a.ts", "a.ts", &[], description)]), Tool::Terraform);
 
     assert!(warnings[0].contains("the prop with the same name"), "{warnings:?}");
 }
@@ -248,7 +249,7 @@ fn references_and_nullable_types_keep_their_position() {
 
     let package = package(vec![script("a.ts", "a.ts", &[], json!({ "kind": "resource", "props": props }))]);
 
-    assert_eq!(schema_warnings(&package), [""; 0]);
+    assert_eq!(schema_warnings(&package, Tool::Terraform), [""; 0]);
 }
 
 #[test]
@@ -262,14 +263,17 @@ fn mutual_references_warn_once() {
     props["$defs"]["Node7"]["x-env"] = json!("NODE");
     let package = package(vec![script("a.ts", "a.ts", &[], json!({ "kind": "action", "props": props }))]);
 
-    assert_eq!(schema_warnings(&package).len(), 1);
+    assert_eq!(schema_warnings(&package, Tool::Terraform).len(), 1);
 }
 
 #[test]
 fn implied_equality_stays_quiet() {
     let keywords = json!({ "x-equality": { "function": "trim" } });
 
-    assert_eq!(schema_warnings(&package_with((Section::WriteOnly, Position::Field), &keywords)), [""; 0]);
+    assert_eq!(
+        schema_warnings(&package_with((Section::WriteOnly, Position::Field), &keywords), Tool::Terraform),
+        [""; 0]
+    );
 }
 
 #[test]

@@ -3,6 +3,7 @@
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::Action;
 use denobridge_framework::host::ResourceState;
+use denobridge_hosts::tool::Tool;
 use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
@@ -206,7 +207,7 @@ fn suggests_fixes_only_for_misspelt_keywords() {
         "disks": array(union(json!({ "x-replace": true, "x-stable": "yes", "x-equality": ["json", "set"] }))),
     }));
     let package = package(vec![script("vm.ts", "vm.ts", &[], json!({ "kind": "resource", "props": props }))]);
-    insta::assert_snapshot!(schema_warnings(&package).join("\n"), @r#"
+    insta::assert_snapshot!(schema_warnings(&package, Tool::Terraform).join("\n"), @r#"
     vm.ts: `x-secret` on `props.secret` has no effect.
     hint: did you mean `x-sensitive`?
     vm.ts: `x-replace` on `props.disks[]` has no effect.
@@ -223,7 +224,7 @@ fn warns_that_write_only_keywords_hide_nothing() {
     let warnings = |group: &str, field: Json| {
         let mut description = json!({ "kind": "resource" });
         description[group] = object(json!({ "password": field }));
-        schema_warnings(&package(vec![script("user.ts", "user.ts", &[], description)]))
+        schema_warnings(&package(vec![script("user.ts", "user.ts", &[], description)]), Tool::Terraform)
     };
 
     for keyword in ["writeOnly", "x-write-only"] {

@@ -3,6 +3,7 @@
 use denobridge_core::cty::Marks;
 use denobridge_core::provider::CallFunctionRequest;
 use denobridge_core::schema::{Attribute, AttributeType};
+use denobridge_hosts::tool::Tool;
 use denobridge_test_macros::needs;
 
 use super::*;
@@ -149,7 +150,7 @@ async fn functions_hide_marked_arguments_and_results() {
     let description = json!({ "kind": "function", "functions": functions });
     let package = package(vec![script("keys.ts", path.to_str().unwrap(), &[], description)]);
 
-    let warnings = crate::package::schema_warnings(&package);
+    let warnings = crate::package::schema_warnings(&package, Tool::Terraform);
     assert_eq!(warnings.len(), 1, "{warnings:?}");
     assert!(warnings[0].contains("`functions.derive`"));
 

@@ -2,6 +2,7 @@
 
 use denobridge_core::planning::Action;
 use denobridge_framework::host::{MoveOrigin, ResourceState, StoredState};
+use denobridge_hosts::tool::Tool;
 use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
@@ -232,9 +233,9 @@ fn former_type_name_must_be_free() {
 
     let free = package(vec![resource("channel.ts", json!("Topic"))]);
     assert_eq!(former_names::resource_types(&free)["Topic"], "infra_channel");
-    assert!(schema_warnings(&free).is_empty());
+    assert!(schema_warnings(&free, Tool::Terraform).is_empty());
 
     let taken = package(vec![resource("channel.ts", json!(["Topic"])), resource("topic.ts", Json::Null)]);
     assert!(former_names::resource_types(&taken).is_empty());
-    assert!(schema_warnings(&taken)[0].contains("topic.ts uses it too"));
+    assert!(schema_warnings(&taken, Tool::Terraform)[0].contains("topic.ts uses it too"));
 }

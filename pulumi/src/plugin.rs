@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use denobridge_core::hinted::Hinted;
 use denobridge_core::provider::GetProviderSchemaRequest;
 use denobridge_core::{Call, Provider};
-use denobridge_sdk_gen::{PackageOptions, Refinements, SdkNames, generate_refined};
+use denobridge_sdk_gen::{PackageOptions, Refinements, SdkNames, generate};
 
 use crate::conventions::Conventions;
 use crate::invocation::Invocation;
@@ -171,8 +171,7 @@ impl StaticPackage {
         let mut refinements = self.refinements.clone();
         refinements.guarantees = self.uses_guarantees.then(|| provider.value_guarantees());
 
-        let package =
-            generate_refined(&response.schema, &self.options, &refinements).map_err(|error| unavailable(&error))?;
+        let package = generate(&response.schema, &self.options, &refinements).map_err(|error| unavailable(&error))?;
         Ok(ServedPackage {
             provider,
             package,

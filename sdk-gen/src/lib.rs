@@ -24,9 +24,8 @@ pub mod spelling;
 mod translate;
 
 pub use bridged::{
-    BridgedOptions, ExtraBridgedOptions, Repair, Repairs, catalog_mapped_provider, catalog_mapping, generate_bridged,
-    generate_bridged_lazily, generate_bridged_with, mapped_provider, mapping, mapping_with_functions,
-    needs_identifier_repair, unparameterized,
+    BridgedOptions, Repair, Repairs, catalog_mapped_provider, catalog_mapping, generate_bridged,
+    generate_bridged_lazily, needs_identifier_repair, unparameterized,
 };
 #[doc(hidden)]
 pub use bridged::{ProviderDocs, matches_filter};
@@ -38,6 +37,6 @@ pub use languages::{AdaptedSchema, SdkLanguage, adapt_schema};
 pub use names::{ComponentNames, Field, FieldSource, ObjectNames, PackageNames, ResourceId, ReturnKind, Shape};
 pub use native::ComponentKind;
 pub use options::{BasePlugin, PackageOptions, Refinements, SdkNames};
-pub use package::{Collection, ElementStyle, ElementType, Package, PackageSchema, generate, generate_refined};
+pub use package::{Collection, ElementStyle, ElementType, Package, PackageSchema, generate};
 pub use path::{PropertyPath, PropertyPathError, PropertyStep};
 pub use translate::TranslateError;

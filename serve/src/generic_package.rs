@@ -6,7 +6,7 @@ use denobridge_pulumi::{ComponentKind, FormerType, PackageOptions, Plugin, plugi
 use denobridge_scripts::generic::{
     ACTION, DATA_SOURCE, EPHEMERAL_RESOURCE, FUNCTION, PROVIDER_NAME, RESOURCE, ScriptResource,
 };
-use denobridge_sdk_gen::generate;
+use denobridge_sdk_gen::{Refinements, generate};
 
 use crate::identity::{TERRAFORM_ADDRESS, VERSION};
 
@@ -46,7 +46,8 @@ pub(crate) fn generic_resource_type() -> Option<FormerType> {
 
     let resources = [(RESOURCE.into(), ScriptResource.schema())].into();
     // Generation cannot fail for a subset of the generic provider's schema.
-    let package = generate(&ProviderSchema { resources, ..ProviderSchema::default() }, &options).ok()?;
+    let package =
+        generate(&ProviderSchema { resources, ..ProviderSchema::default() }, &options, &Refinements::default()).ok()?;
 
     let names = package.names.components().next().cloned()?;
     Some(FormerType { provider_address: TERRAFORM_ADDRESS.to_owned(), names })

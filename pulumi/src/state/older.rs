@@ -10,7 +10,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use denobridge_core::cty::{Type, json};
 use denobridge_core::schema::{ProviderSchema, Schema};
-use denobridge_sdk_gen::{Field, ObjectNames, PackageOptions, Shape, generate};
+use denobridge_sdk_gen::{Field, ObjectNames, PackageOptions, Refinements, Shape, generate};
 use serde_json::{Map, Value as Json};
 
 use super::names::{infer_terraform_name, is_camel_case, possible_terraform_names};
@@ -102,7 +102,7 @@ pub(crate) fn decode_with_schema(outputs: &PropertyMap, schema: &Schema) -> Opti
 fn names_of(schema: &Schema) -> Option<Arc<ObjectNames>> {
     let provider = ProviderSchema { resources: [("old_state".into(), schema.clone())].into(), ..Default::default() };
     let options = PackageOptions { name: "old".to_owned(), version: "0.0.0".to_owned(), ..Default::default() };
-    let package = generate(&provider, &options).ok()?;
+    let package = generate(&provider, &options, &Refinements::default()).ok()?;
 
     Some(Arc::clone(&package.names.resource("old:index:State")?.fields))
 }

@@ -68,7 +68,7 @@ mod tests {
     use denobridge_core::cty::{Marks, Type, Value};
     use denobridge_core::schema::{Annotations, Attribute, Block, Nesting, ProviderSchema, Schema};
     use denobridge_sdk_gen::names::DeclaredObject;
-    use denobridge_sdk_gen::{ComponentKind, PackageOptions, Refinements, generate_refined};
+    use denobridge_sdk_gen::{ComponentKind, PackageOptions, Refinements, generate};
 
     use super::*;
     use crate::naming::python_names;
@@ -103,7 +103,7 @@ mod tests {
         let schema = ProviderSchema { resources, ..ProviderSchema::default() };
         let options = PackageOptions { name: "p".to_owned(), version: "1.0.0".to_owned(), ..PackageOptions::default() };
 
-        let package = generate_refined(&schema, &options, &refinements).unwrap();
+        let package = generate(&schema, &options, &refinements).unwrap();
         Arc::clone(&package.names.resource("p:index:R").unwrap().fields)
     }
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use denobridge_core::cty::{Marks, Number, Type, Value, ValueKind};
 use denobridge_core::schema::{Attribute, Block, NestedBlock, Nesting, ProviderSchema, Schema};
-use denobridge_sdk_gen::{ObjectNames, PackageOptions, generate};
+use denobridge_sdk_gen::{ObjectNames, PackageOptions, Refinements, generate};
 use proptest::prelude::*;
 
 use super::{align, inputs, outputs};
@@ -23,7 +23,7 @@ pub(crate) fn object_names(block: Block) -> Arc<ObjectNames> {
         ..ProviderSchema::default()
     };
     let options = PackageOptions { name: "p".to_owned(), version: "1.0.0".to_owned(), ..PackageOptions::default() };
-    let package = generate(&schema, &options).expect("a package");
+    let package = generate(&schema, &options, &Refinements::default()).expect("a package");
     Arc::clone(&package.names.resource("p:index:R").expect("the resource").fields)
 }
 

@@ -7,9 +7,7 @@ use denobridge_core::schema::ProviderSchema;
 use denobridge_hosts::pulumi_project::{self, ProjectFile};
 use denobridge_process::shell::Shell;
 use denobridge_registry::Environment;
-use denobridge_sdk_gen::{
-    Collection, ElementStyle, Package, PackageOptions, Refinements, SchemaError, SdkLanguage, generate_refined,
-};
+use denobridge_sdk_gen::{Collection, ElementStyle, Package, PackageOptions, Refinements, SchemaError, SdkLanguage};
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
@@ -138,7 +136,7 @@ pub fn generate(
         add_declared_objects(package, prefix, &mut refinements);
     }
 
-    generate_refined(schema, options, &refinements)
+    denobridge_sdk_gen::generate(schema, options, &refinements)
 }
 
 /// Adds the object types that Terraform cannot express.

@@ -8,7 +8,7 @@ use rustc_hash::FxHashMap;
 
 use super::fields::TableBuilder;
 use super::naming::{ROOT_MODULE, component_token};
-use super::{BridgedOptions, ExtraBridgedOptions, Repair, extra_kinds, services, tokens};
+use super::{BridgedOptions, Repair, extra_kinds, services, tokens};
 use crate::error::{GenerateError, SchemaError, skip_invalid};
 use crate::languages::SdkLanguage;
 use crate::languages::component_names::{self, ComponentUsage};
@@ -19,7 +19,6 @@ use crate::native::{ComponentKind, PropertyScope};
 pub(super) struct ComponentRegistry {
     pub(super) catalog: SchemaCatalog,
     pub(super) options: BridgedOptions,
-    pub(super) refinements: ExtraBridgedOptions,
     pub(super) provider: Arc<ObjectNames>,
     /// Resources, data sources, functions, then the [new kinds](kinds). Each kind is sorted by type name.
     pub(super) all: Vec<Component>,
@@ -47,11 +46,7 @@ pub(super) struct Component {
 
 impl ComponentRegistry {
     /// Assigns tokens without decoding any component's schema.
-    pub(super) fn new(
-        catalog: SchemaCatalog,
-        options: BridgedOptions,
-        refinements: ExtraBridgedOptions,
-    ) -> Result<Self, SchemaError> {
+    pub(super) fn new(catalog: SchemaCatalog, options: BridgedOptions) -> Result<Self, SchemaError> {
         // The Go bridge only has resources, data sources and functions. The `NewKinds` repair adds the other kinds.
         let tokens = tokens::assign_tokens(&catalog, &options)?;
         let new_kinds =
@@ -67,8 +62,8 @@ impl ComponentRegistry {
         for (kind, names) in go_bridge_kinds.into_iter().chain(new_kinds.into_iter().flatten()) {
             all.extend(names.into_iter().map(|(type_name, name)| {
                 // A component in a service's module keeps its token from the root module as an alias.
-                let alias = refinements.modules.then(|| to_token(ROOT_MODULE, &name));
-                let (module, name) = if refinements.modules {
+                let alias = options.modules.then(|| to_token(ROOT_MODULE, &name));
+                let (module, name) = if options.modules {
                     services::module_and_name(kind, &type_name)
                 } else {
                     (ROOT_MODULE.to_owned(), name)
@@ -79,21 +74,20 @@ impl ComponentRegistry {
             }));
         }
 
-        if refinements.modules {
+        if options.modules {
             services::ensure_unique_tokens(&all)?;
         }
 
         let prefix = tokens.prefix;
         let renamed = AtomicBool::new(false);
-        let provider = TableBuilder::new(&options, refinements.language, &prefix, &renamed).root_table(
+        let provider = TableBuilder::new(&options, options.language, &prefix, &renamed).root_table(
             &catalog.provider().block,
             "provider configuration",
             PropertyScope::Provider,
         )?;
 
-        let mut registry =
-            Self { catalog, options, refinements, provider, all, equivalents: OnceLock::new(), prefix, renamed };
-        if let Some(language) = registry.refinements.language
+        let mut registry = Self { catalog, options, provider, all, equivalents: OnceLock::new(), prefix, renamed };
+        if let Some(language) = registry.options.language
             && registry.options.repairs.has_identifiers()
         {
             registry.rename_unusable_components(language);
@@ -206,7 +200,7 @@ impl ComponentRegistry {
     }
 
     pub(super) fn table_builder(&self) -> TableBuilder<'_> {
-        TableBuilder::new(&self.options, self.refinements.language, &self.prefix, &self.renamed)
+        TableBuilder::new(&self.options, self.options.language, &self.prefix, &self.renamed)
     }
 
     fn build_names(&self, component: &Component, block: &Block) -> Result<ComponentNames, GenerateError> {

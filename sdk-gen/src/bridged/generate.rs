@@ -33,7 +33,7 @@ pub(super) fn package_schema(
     };
 
     let mut spec = package::package_spec(options)?;
-    spec.plugin_download_url = components.refinements.plugin_download_url.clone().unwrap_or_default();
+    spec.plugin_download_url = components.options.plugin_download_url.clone().unwrap_or_default();
     let mut document = SchemaBuilder::new(context);
 
     let settings = &components.catalog.provider().block;
@@ -58,12 +58,12 @@ pub(super) fn package_schema(
         }
 
         // These steps would change the existing SDKs of packages without service modules.
-        if components.refinements.modules {
+        if components.options.modules {
             module = adapt_for_service(module, component);
             document.deduplicate(&mut module)?;
         }
 
-        if let Some(docs) = &components.refinements.docs {
+        if let Some(docs) = &components.options.docs {
             pages::add_descriptions(&mut module, component, docs, &references);
         }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use denobridge_core::cty::{Type, type_json};
-use denobridge_core::schema::{FunctionParameter, FunctionSignature, ProviderSchema, SchemaCatalog, SchemaKind};
+use denobridge_core::schema::{FunctionParameter, FunctionSignature, SchemaCatalog, SchemaKind};
 use serde_json::{Map, Value, json};
 
 use super::naming::property_name;
@@ -26,19 +26,12 @@ mod type_code {
 
 /// The provider's name in Terraform configurations: its resource prefix, which can differ from the package name.
 #[must_use]
-pub fn mapped_provider(schema: &ProviderSchema, names: &PackageNames) -> String {
-    common_first_word(schema.resources.keys()).unwrap_or_else(|| names.package.to_string())
-}
-
-/// Like [`mapped_provider`], without decoding any schema.
-#[must_use]
 pub fn catalog_mapped_provider(catalog: &SchemaCatalog, names: &PackageNames) -> String {
     common_first_word(catalog.names(SchemaKind::Resource)).unwrap_or_else(|| names.package.to_string())
 }
 
-/// Returns the package's name mapping without its functions. See [`mapping_with_functions`].
-#[must_use]
-pub fn mapping(names: &PackageNames, version: &str) -> Value {
+/// Returns the package's name mapping without its functions.
+fn component_mapping(names: &PackageNames, version: &str) -> Value {
     let mut resources = Map::new();
     let mut resource_schemas = Map::new();
     let mut data_sources = Map::new();
@@ -73,13 +66,7 @@ pub fn mapping(names: &PackageNames, version: &str) -> Value {
     })
 }
 
-/// The complete response to `GetMapping`: [`mapping`] plus the tokens and signatures of the package's functions.
-#[must_use]
-pub fn mapping_with_functions(schema: &ProviderSchema, names: &PackageNames, version: &str) -> Value {
-    build_mapping(&schema.functions, names, version)
-}
-
-/// Like [`mapping_with_functions`], for a package that may be [lazy](crate::generate_bridged_lazily).
+/// The response to `GetMapping`: the names of the package's components, and the signatures of its functions.
 ///
 /// # Errors
 /// A component's schema cannot be read or represented in Pulumi.
@@ -101,7 +88,7 @@ fn build_mapping(functions: &BTreeMap<Arc<str>, FunctionSignature>, names: &Pack
     }
 
     // The tokens belong at the top level of the mapping, and the signatures under `provider`.
-    let mut mapping = mapping(names, version);
+    let mut mapping = component_mapping(names, version);
     for (pointer, functions) in [("", tokens), ("/provider", signatures)] {
         if !functions.is_empty()
             && let Some(Value::Object(parent)) = mapping.pointer_mut(pointer)

@@ -17,7 +17,7 @@
 //! | Rewrite descriptions | [`markdown`], [`references`] |
 //! | Add the provider's documentation | [`pages`] |
 //! | Merge components into the package schema | [`generate`], [`document`], [`dedup`], [`collisions`], [`template`] |
-//! | Serve `pulumi convert` | [`mod@mapping`] |
+//! | Serve `pulumi convert` | [`mapping`] |
 
 mod collisions;
 mod components;
@@ -51,7 +51,7 @@ use denobridge_core::schema::{ProviderSchema, SchemaCatalog};
 
 use self::components::ComponentRegistry;
 pub use self::filter::matches_filter;
-pub use self::mapping::{catalog_mapped_provider, catalog_mapping, mapped_provider, mapping, mapping_with_functions};
+pub use self::mapping::{catalog_mapped_provider, catalog_mapping};
 pub use self::package::unparameterized;
 pub use self::pages::ProviderDocs;
 pub use self::repairs::{Repair, Repairs};
@@ -81,6 +81,14 @@ pub struct BridgedOptions {
     pub parameterization: Option<BasePlugin>,
     /// The enabled improvements over the Go bridge.
     pub repairs: Repairs,
+    /// Groups the components into one module for each service, and shares identical nested types.
+    pub modules: bool,
+    /// The URL from which the engine downloads the base plugin.
+    pub plugin_download_url: Option<String>,
+    /// The pages that supply the descriptions that the provider's schema lacks.
+    pub docs: Option<Arc<ProviderDocs>>,
+    /// Extends the `identifiers` repair to the component and property names that are invalid in this language.
+    pub language: Option<SdkLanguage>,
 }
 
 impl BridgedOptions {
@@ -96,6 +104,10 @@ impl BridgedOptions {
             excludes: BTreeSet::new(),
             parameterization: None,
             repairs: Repairs::all(),
+            modules: false,
+            plugin_download_url: None,
+            docs: None,
+            language: None,
         }
     }
 
@@ -112,27 +124,12 @@ impl BridgedOptions {
     }
 }
 
-/// Options that the Go bridge does not have.
-#[doc(hidden)]
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct ExtraBridgedOptions {
-    /// Groups the components into one module for each service, and shares identical nested types.
-    pub modules: bool,
-    /// The URL from which the engine downloads the base plugin.
-    pub plugin_download_url: Option<String>,
-    /// The pages that supply the descriptions that the provider's schema lacks.
-    pub docs: Option<Arc<ProviderDocs>>,
-    /// Extends the `identifiers` repair to the component and property names that are invalid in this language.
-    pub language: Option<SdkLanguage>,
-}
-
 /// Generates the package for a bridged provider.
 ///
 /// # Errors
 /// The options are invalid, or Pulumi cannot represent a name or type. The latter is rare with all repairs enabled.
 pub fn generate_bridged(schema: &ProviderSchema, options: &BridgedOptions) -> Result<Package, SchemaError> {
-    let components = validate_components(schema.clone().into(), options, ExtraBridgedOptions::default())?;
+    let components = validate_components(schema.clone().into(), options)?;
     let names = components.build_all_names().map_err(|error| into_schema_error(error, options))?;
     let text = generate::package_schema(&components, None).map_err(|error| into_schema_error(error, options))?;
 
@@ -153,21 +150,7 @@ pub fn generate_bridged_lazily(
     options: &BridgedOptions,
     parameter_without_identifiers: Option<Vec<u8>>,
 ) -> Result<Package, SchemaError> {
-    generate_bridged_with(catalog, options, ExtraBridgedOptions::default(), parameter_without_identifiers)
-}
-
-/// Like [`generate_bridged_lazily`], with further options.
-///
-/// # Errors
-/// See [`generate_bridged_lazily`].
-#[doc(hidden)]
-pub fn generate_bridged_with(
-    catalog: &SchemaCatalog,
-    options: &BridgedOptions,
-    refinements: ExtraBridgedOptions,
-    parameter_without_identifiers: Option<Vec<u8>>,
-) -> Result<Package, SchemaError> {
-    let components = Arc::new(validate_components(catalog.clone(), options, refinements)?);
+    let components = Arc::new(validate_components(catalog.clone(), options)?);
 
     let listed = components.all.iter().map(|component| (component.kind, &component.type_name, &component.token));
     let provider = Arc::clone(&components.provider);
@@ -186,23 +169,19 @@ pub fn needs_identifier_repair(schema: &ProviderSchema, options: &BridgedOptions
     let repairs = options.repairs.clone().with_identifiers(true);
     let repaired = BridgedOptions { repairs, ..options.clone() };
 
-    let components = ComponentRegistry::new(schema.clone().into(), repaired, ExtraBridgedOptions::default())?;
+    let components = ComponentRegistry::new(schema.clone().into(), repaired)?;
     components.build_all_names().map_err(|error| into_schema_error(error, options))?;
     Ok(components.has_renamed_identifiers())
 }
 
 /// Lists the components and validates the options.
-fn validate_components(
-    catalog: SchemaCatalog,
-    options: &BridgedOptions,
-    refinements: ExtraBridgedOptions,
-) -> Result<ComponentRegistry, SchemaError> {
+fn validate_components(catalog: SchemaCatalog, options: &BridgedOptions) -> Result<ComponentRegistry, SchemaError> {
     let conflicts: Vec<_> = options.includes.intersection(&options.excludes).cloned().collect();
     if !conflicts.is_empty() {
         return Err(SchemaError::IncludedAndExcluded { tokens: conflicts.join(", ") });
     }
 
-    let components = ComponentRegistry::new(catalog, options.clone(), refinements)?;
+    let components = ComponentRegistry::new(catalog, options.clone())?;
 
     // Building the specification validates the package's name and version.
     package::package_spec(options)?;

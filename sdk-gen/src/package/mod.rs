@@ -48,15 +48,7 @@ pub struct Package {
 ///
 /// # Errors
 /// The options are invalid, or the schema has colliding or invalid names.
-pub fn generate(schema: &ProviderSchema, options: &PackageOptions) -> Result<Package, SchemaError> {
-    generate_refined(schema, options, &Refinements::default())
-}
-
-/// Like [`generate`], with [`Refinements`].
-///
-/// # Errors
-/// As for [`generate`].
-pub fn generate_refined(
+pub fn generate(
     schema: &ProviderSchema,
     options: &PackageOptions,
     refinements: &Refinements,

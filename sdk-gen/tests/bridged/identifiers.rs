@@ -5,7 +5,7 @@ use std::sync::Arc;
 use denobridge_core::cty::Type;
 use denobridge_core::schema::ProviderSchema;
 use denobridge_sdk_gen::{
-    BridgedOptions, ObjectNames, Repairs, generate_bridged, mapping_with_functions, needs_identifier_repair,
+    BridgedOptions, ObjectNames, Repairs, catalog_mapping, generate_bridged, needs_identifier_repair,
 };
 use serde_json::json;
 
@@ -94,7 +94,8 @@ fn resolves_old_names_except_map_keys() {
 fn mapping_includes_nested_repaired_names() {
     let schema = provider_schema();
     let mapping =
-        mapping_with_functions(&schema, &generate_bridged(&schema, &bridged_options()).unwrap().names, "1.0.0");
+        catalog_mapping(&schema.clone().into(), &generate_bridged(&schema, &bridged_options()).unwrap().names, "1.0.0")
+            .unwrap();
     for fields in ["/config", "/resources/odd_thing/fields", "/dataSources/odd_thing/fields"] {
         let fields = mapping.pointer(fields).unwrap();
         assert_eq!(fields["with-dash"], json!({"name": "withDash2"}));

@@ -6,8 +6,8 @@ use denobridge_core::cty::Type;
 use denobridge_core::provider::GetProviderSchemaResponse;
 use denobridge_core::schema::{CatalogError, ProviderSchema, Schema, SchemaCatalog, SchemaDecoder, SchemaKind};
 use denobridge_sdk_gen::{
-    BridgedOptions, ExtraBridgedOptions, GenerateError, Repairs, catalog_mapped_provider, catalog_mapping,
-    generate_bridged, generate_bridged_lazily, generate_bridged_with, mapping_with_functions,
+    BridgedOptions, GenerateError, Repairs, catalog_mapped_provider, catalog_mapping, generate_bridged,
+    generate_bridged_lazily,
 };
 use denobridge_test_fixtures::recorded;
 use denobridge_test_fixtures::unusual_names::{self, bridged_options, component_schema};
@@ -95,7 +95,7 @@ fn skips_invalid_type_unless_requested() {
     let valid = schema_with_resources(&["odd_a"], &Type::String);
     let expected = generate_bridged(&valid, &bridged_options()).unwrap();
     assert_eq!(package.schema.generate().unwrap(), expected.schema.text());
-    let mapping = mapping_with_functions(&valid, &expected.names, "1.0.0");
+    let mapping = catalog_mapping(&valid.into(), &expected.names, "1.0.0").unwrap();
     assert_eq!(catalog_mapping(&catalog, &package.names, "1.0.0"), Ok(mapping));
 }
 
@@ -132,9 +132,8 @@ fn parameter_reflects_renamed_identifiers() {
 
 #[test]
 fn schema_includes_download_url() {
-    let mut refinements = ExtraBridgedOptions::default();
-    refinements.plugin_download_url = Some("https://example.com/plugins".to_owned());
-    let package =
-        generate_bridged_with(&unusual_names::provider_schema().into(), &bridged_options(), refinements, None).unwrap();
+    let mut options = bridged_options();
+    options.plugin_download_url = Some("https://example.com/plugins".to_owned());
+    let package = generate_bridged_lazily(&unusual_names::provider_schema().into(), &options, None).unwrap();
     assert_eq!(package.schema.to_value()["pluginDownloadURL"], "https://example.com/plugins");
 }

@@ -2,7 +2,7 @@
 
 use denobridge_core::cty::Type;
 use denobridge_core::schema::{Attribute, Block, NestedBlock, Nesting, ProviderSchema, Schema};
-use denobridge_sdk_gen::{BridgedOptions, ExtraBridgedOptions, ProviderDocs, generate_bridged_with};
+use denobridge_sdk_gen::{BridgedOptions, ProviderDocs, generate_bridged_lazily};
 use serde_json::Value;
 
 const LEGACY_PATH: &str = "website/docs/r/gate.html.markdown";
@@ -38,12 +38,8 @@ fn generate(gate: Block, files: &[(&str, &str)], modules: bool) -> Value {
     let files = files.iter().map(|(path, text)| ((*path).to_owned(), (*text).to_owned()));
     let docs = ProviderDocs::new(files.collect(), Some("https://example.com/docs".to_owned()));
 
-    let mut extras = ExtraBridgedOptions::default();
-    extras.modules = modules;
-    extras.docs = Some(docs.into());
-
-    let options = BridgedOptions::new("acme", "1.0.0");
-    let package = generate_bridged_with(&provider(gate).into(), &options, extras, None).expect("a package");
+    let options = BridgedOptions { modules, docs: Some(docs.into()), ..BridgedOptions::new("acme", "1.0.0") };
+    let package = generate_bridged_lazily(&provider(gate).into(), &options, None).expect("a package");
     serde_json::from_str(package.schema.text()).expect("a valid schema")
 }
 

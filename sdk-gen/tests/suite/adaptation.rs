@@ -2,7 +2,7 @@
 
 use denobridge_core::cty::Type;
 use denobridge_core::schema::ProviderSchema;
-use denobridge_sdk_gen::{Refinements, SdkLanguage, adapt_schema, generate_refined};
+use denobridge_sdk_gen::{Refinements, SdkLanguage, adapt_schema, generate};
 use serde_json::{Value, json};
 
 use crate::support::{acme_options, acme_schema, optional, schema};
@@ -16,7 +16,7 @@ fn generate_for(provider: &ProviderSchema, language: SdkLanguage) -> Value {
     let mut refinements = Refinements::default();
     refinements.language = Some(language);
 
-    generate_refined(provider, &acme_options(), &refinements).unwrap().schema.to_value()
+    generate(provider, &acme_options(), &refinements).unwrap().schema.to_value()
 }
 
 fn with_resource_input(property: &Value) -> Value {

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use denobridge_core::cty::Type;
 use denobridge_core::schema::{Annotations, Attribute, Nesting, ProviderSchema};
-use denobridge_sdk_gen::{ComponentKind, generate};
+use denobridge_sdk_gen::{ComponentKind, Refinements, generate};
 
 use crate::support::{acme_options, acme_schema, block, computed, optional, schema};
 
 fn generate_error(schema: &ProviderSchema) -> String {
-    generate(schema, &acme_options()).unwrap_err().to_string()
+    generate(schema, &acme_options(), &Refinements::default()).unwrap_err().to_string()
 }
 
 fn named_attribute(name: &str, pulumi: Option<&str>, script: Option<&str>) -> Attribute {
@@ -76,7 +76,7 @@ fn explicit_name_resolves_collision() {
         vec![named_attribute("sha_256", Some("digest"), Some("digest")), optional("sha256", Type::String)],
         vec![],
     );
-    let package = generate(&schema, &acme_options()).unwrap();
+    let package = generate(&schema, &acme_options(), &Refinements::default()).unwrap();
     let fields = &package.names.resource("acme:index:Thing").unwrap().fields;
     assert_eq!(&*fields.by_pulumi("digest").unwrap().terraform, "sha_256");
     assert_eq!(&*fields.by_script("digest").unwrap().terraform, "sha_256");
@@ -144,7 +144,9 @@ fn rejects_invalid_resource_names() {
         assert_eq!(generate_error(&schema), expected);
         let mut options = acme_options();
         options.component_names.insert((ComponentKind::Resource, name.to_owned()), "Other".to_owned());
-        assert!(generate(&schema, &options).unwrap().names.resource("acme:index:Other").is_some());
+        assert!(
+            generate(&schema, &options, &Refinements::default()).unwrap().names.resource("acme:index:Other").is_some()
+        );
     }
 }
 

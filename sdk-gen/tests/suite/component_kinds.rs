@@ -7,7 +7,7 @@ use denobridge_core::schema::{
     Attribute, Description, FunctionParameter, FunctionSignature, IdentityAttribute, IdentitySchema, Nesting,
     ProviderSchema,
 };
-use denobridge_sdk_gen::{ComponentKind, Package, ReturnKind, generate};
+use denobridge_sdk_gen::{ComponentKind, Package, Refinements, ReturnKind, generate};
 use serde_json::{Value as Json, json};
 
 use crate::support::{acme_options, acme_schema, block, computed, optional, required, schema};
@@ -106,11 +106,11 @@ fn sample_functions() -> std::collections::BTreeMap<Arc<str>, FunctionSignature>
 }
 
 fn package() -> Package {
-    generate(&all_kinds_schema(), &acme_options()).unwrap()
+    generate(&all_kinds_schema(), &acme_options(), &Refinements::default()).unwrap()
 }
 
 fn generate_error(schema: &ProviderSchema) -> String {
-    generate(schema, &acme_options()).unwrap_err().to_string()
+    generate(schema, &acme_options(), &Refinements::default()).unwrap_err().to_string()
 }
 
 #[test]

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::schema::{Annotations, Attribute, Nesting, ProviderSchema};
-use denobridge_sdk_gen::{Refinements, SdkLanguage, adapt_schema, generate_refined};
+use denobridge_sdk_gen::{Refinements, SdkLanguage, adapt_schema, generate};
 use serde_json::{Value as Json, json};
 
 use crate::support::{acme_options, optional, schema};
@@ -28,7 +28,7 @@ fn package<const N: usize>(resources: [(&str, Attribute); N]) -> Json {
     let resources = resources.map(|(name, attribute)| (format!("acme_{name}").into(), schema(vec![attribute], vec![])));
     let provider = ProviderSchema { resources: resources.into(), ..ProviderSchema::default() };
 
-    generate_refined(&provider, &acme_options(), &Refinements::default()).unwrap().schema.to_value()
+    generate(&provider, &acme_options(), &Refinements::default()).unwrap().schema.to_value()
 }
 
 fn type_names(package: &Json) -> Vec<&str> {

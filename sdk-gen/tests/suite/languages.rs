@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use denobridge_core::cty::Type;
 use denobridge_core::schema::{Annotations, Attribute, Description, FunctionSignature, Nesting, ProviderSchema};
-use denobridge_sdk_gen::{ComponentKind, Package, generate};
+use denobridge_sdk_gen::{ComponentKind, Package, Refinements, generate};
 use serde_json::Value;
 
 use crate::support::{acme_options, acme_schema, optional, schema};
@@ -88,12 +88,14 @@ fn java_classes_are_unique_ignoring_case() {
 
 #[test]
 fn renames_dotnet_member_matching_class() {
-    let package = generate(&acme_schema(vec![optional("thing", Type::String)], vec![]), &acme_options()).unwrap();
+    let package =
+        generate(&acme_schema(vec![optional("thing", Type::String)], vec![]), &acme_options(), &Refinements::default())
+            .unwrap();
     let properties = &package.schema.to_value()["resources"]["acme:index:Thing"];
     assert_eq!(properties["properties"]["thing"]["language"]["csharp"]["name"], "ThingValue");
     assert_eq!(properties["inputProperties"]["thing"]["language"], Value::Null, "arguments are another class");
     let taken = vec![optional("thing", Type::String), optional("thing_value", Type::String)];
-    let package = generate(&acme_schema(taken, vec![]), &acme_options()).unwrap();
+    let package = generate(&acme_schema(taken, vec![]), &acme_options(), &Refinements::default()).unwrap();
     let properties = &package.schema.to_value()["resources"]["acme:index:Thing"]["properties"];
     assert_eq!(properties["thing"]["language"]["csharp"]["name"], "ThingValueValue");
 }
@@ -101,7 +103,7 @@ fn renames_dotnet_member_matching_class() {
 #[test]
 fn renames_reserved_resource_properties() {
     let names = ["constructor", "get", "get_provider", "id", "urn"].map(|name| optional(name, Type::String));
-    let package = generate(&acme_schema(names.into(), vec![]), &acme_options()).unwrap();
+    let package = generate(&acme_schema(names.into(), vec![]), &acme_options(), &Refinements::default()).unwrap();
     let fields = &package.names.resource("acme:index:Thing").unwrap().fields;
     let pairs: Vec<_> = fields.properties().map(|field| (&*field.terraform, &*field.pulumi, &*field.script)).collect();
     insta::assert_debug_snapshot!(pairs);
@@ -120,7 +122,7 @@ fn renames_python_reserved_names() {
         data_sources: [("acme_thing".into(), of(None))].into(),
         ..ProviderSchema::default()
     };
-    let schema = generate(&provider, &acme_options()).unwrap().schema.to_value();
+    let schema = generate(&provider, &acme_options(), &Refinements::default()).unwrap().schema.to_value();
     let renamed = |properties: &Value| -> Vec<String> {
         let all = properties.as_object().into_iter().flatten();
         all.filter_map(|(name, _)| name.strip_suffix("Value").map(str::to_owned)).collect()
@@ -155,8 +157,11 @@ fn widens_unions_unsupported_by_python() {
         |name: &str, attributes| Attribute { optional: true, ..Attribute::nested(name, Nesting::List, attributes) };
     let deep = nested("deep", vec![nested("deeper", attributes())]);
     let plain = nested("plain_part", vec![one_of("plain", &[Type::String, Type::Bool])]);
-    let package =
-        generate(&acme_schema(attributes().into_iter().chain([deep, plain]).collect(), vec![]), &acme_options());
+    let package = generate(
+        &acme_schema(attributes().into_iter().chain([deep, plain]).collect(), vec![]),
+        &acme_options(),
+        &Refinements::default(),
+    );
     let schema = package.unwrap().schema.to_value();
     let any = |property: &Value| property["$ref"] == "pulumi.json#/Any";
     let precise = |property: &Value| property["oneOf"].as_array().is_some_and(|types| types.len() == 2);
@@ -200,7 +205,7 @@ fn schema_with_components(resources: &[&str], functions: &[&str]) -> ProviderSch
 fn renames_reserved_component_names() {
     let functions = ["import", "provider", "delete", "list", "parse"];
     let schema = schema_with_components(&["provider", "config", "pulumi", "class"], &functions);
-    let package = generate(&schema, &acme_options()).unwrap();
+    let package = generate(&schema, &acme_options(), &Refinements::default()).unwrap();
     let mut names: Vec<_> =
         package.names.components().map(|names| format!("{} -> {}", names.type_name, names.token)).collect();
     names.sort();
@@ -210,7 +215,7 @@ fn renames_reserved_component_names() {
 
 #[test]
 fn rejects_helper_class_collisions() {
-    let refusal = |schema| generate(&schema, &acme_options()).unwrap_err().to_string();
+    let refusal = |schema| generate(&schema, &acme_options(), &Refinements::default()).unwrap_err().to_string();
     insta::assert_snapshot!(refusal(schema_with_components(&["bucket", "bucket_args"], &[])), @r#"
     the resource acme_bucket and the resource acme_bucket_args both map to the class "BucketArgs" in generated SDKs
     hint: rename one of them

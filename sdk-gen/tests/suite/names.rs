@@ -5,7 +5,8 @@ use std::sync::Arc;
 use denobridge_core::cty::{Path, PathStep, Type, Value};
 use denobridge_core::schema::{Attribute, Nesting, Schema};
 use denobridge_sdk_gen::{
-    ComponentKind, FieldSource, ObjectNames, PackageNames, PropertyPath, PropertyStep, ResourceId, Shape, generate,
+    ComponentKind, FieldSource, ObjectNames, PackageNames, PropertyPath, PropertyStep, Refinements, ResourceId, Shape,
+    generate,
 };
 use proptest::prelude::*;
 
@@ -18,13 +19,13 @@ const THING_TOKEN: &str = "acme:index:Thing";
 fn resource_names(thing: Schema) -> (Arc<ObjectNames>, ResourceId) {
     let mut provider = acme_schema(vec![], vec![]);
     provider.resources.insert("acme_thing".into(), thing);
-    let names = generate(&provider, &acme_options()).unwrap().names;
+    let names = generate(&provider, &acme_options(), &Refinements::default()).unwrap().names;
     let component = names.resource(THING_TOKEN).unwrap();
     (Arc::clone(&component.fields), component.id)
 }
 
 fn generic_names() -> Arc<PackageNames> {
-    generate(&generic_schema(), &generic_options()).unwrap().names
+    generate(&generic_schema(), &generic_options(), &Refinements::default()).unwrap().names
 }
 
 #[test]
@@ -83,7 +84,7 @@ fn reserved_names_depend_on_level() {
     let nested = Attribute { optional: true, ..Attribute::nested("inner", Nesting::Single, attributes()) };
     let mut provider = acme_schema([attributes(), vec![nested]].concat(), vec![]);
     provider.provider = schema(attributes(), vec![]);
-    let names = generate(&provider, &acme_options()).unwrap().names;
+    let names = generate(&provider, &acme_options(), &Refinements::default()).unwrap().names;
 
     let pulumi = |fields: &ObjectNames| {
         ["id", "pulumi", "urn", "version"].map(|name| fields.by_terraform(name).unwrap().pulumi.to_string())
@@ -207,7 +208,7 @@ proptest! {
     fn arbitrary_names_round_trip(names in attribute_names()) {
         let mut attributes: Vec<_> = names.iter().map(|name| optional(name, Type::String)).collect();
         attributes.push(optional("zz_types", nested_types(&names)));
-        let Ok(package) = generate(&acme_schema(attributes, vec![]), &acme_options()) else { return Ok(()) };
+        let Ok(package) = generate(&acme_schema(attributes, vec![]), &acme_options(), &Refinements::default()) else { return Ok(()) };
         let fields = &package.names.resource(THING_TOKEN).unwrap().fields;
         for name in &names {
             let field = fields.by_terraform(name).unwrap();

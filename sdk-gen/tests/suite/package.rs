@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use denobridge_core::cty::{Number, ObjectType, Type, Value};
 use denobridge_core::schema::{Annotations, Attribute, Block, Description, FunctionSignature, Nesting, ProviderSchema};
-use denobridge_sdk_gen::{ComponentKind, PackageOptions, SchemaError, generate};
+use denobridge_sdk_gen::{ComponentKind, PackageOptions, Refinements, SchemaError, generate};
 use serde_json::json;
 
 use crate::support::{acme_options, acme_schema, block, computed, generic_options, generic_schema, optional, required};
@@ -19,14 +19,14 @@ fn pretty_json(schema: &serde_json::Value) -> String {
 
 #[test]
 fn generates_generic_provider_schema() {
-    let package = generate(&generic_schema(), &generic_options()).unwrap();
+    let package = generate(&generic_schema(), &generic_options(), &Refinements::default()).unwrap();
     insta::assert_snapshot!(pretty_json(&package.schema.to_value()));
 }
 
 #[test]
 fn generation_is_deterministic() {
-    let first = generate(&generic_schema(), &generic_options()).unwrap().schema;
-    assert_eq!(first, generate(&generic_schema(), &generic_options()).unwrap().schema);
+    let first = generate(&generic_schema(), &generic_options(), &Refinements::default()).unwrap().schema;
+    assert_eq!(first, generate(&generic_schema(), &generic_options(), &Refinements::default()).unwrap().schema);
 }
 
 #[test]
@@ -51,7 +51,7 @@ fn inputs_declare_portable_defaults() {
         with("allowed", Type::String, Value::string("low"), one_of("low")),
         Attribute { sensitive: true, ..with("secret", Type::String, Value::string("x"), none()) },
     ];
-    let package = generate(&acme_schema(attributes, vec![]), &acme_options()).unwrap();
+    let package = generate(&acme_schema(attributes, vec![]), &acme_options(), &Refinements::default()).unwrap();
     let thing = &package.schema.to_value()["resources"]["acme:index:Thing"];
     let defaults = |properties: &serde_json::Value| -> serde_json::Value {
         let all = properties.as_object().into_iter().flatten();
@@ -78,7 +78,8 @@ fn wraps_primitive_results_when_enabled() {
         ..ProviderSchema::default()
     };
     let options = PackageOptions { primitive_results_in_objects: true, ..acme_options() };
-    let functions = generate(&schema, &options).unwrap().schema.to_value()["functions"].clone();
+    let functions =
+        generate(&schema, &options, &Refinements::default()).unwrap().schema.to_value()["functions"].clone();
     assert_eq!(functions["acme:index:label"]["outputs"]["properties"], json!({ "result": { "type": "string" } }));
     assert_eq!(functions["acme:index:labels"]["outputs"]["type"], "array");
     assert_eq!(functions["acme:index:any"]["outputs"]["properties"], json!(null));
@@ -118,7 +119,9 @@ fn generates_nested_blocks_and_types() {
             block("set_one", Nesting::Set, vec![optional("b", Type::Dynamic)]),
         ],
     );
-    insta::assert_snapshot!(pretty_json(&generate(&schema, &acme_options()).unwrap().schema.to_value()));
+    insta::assert_snapshot!(pretty_json(
+        &generate(&schema, &acme_options(), &Refinements::default()).unwrap().schema.to_value()
+    ));
 }
 
 #[test]
@@ -162,7 +165,9 @@ fn generates_annotations_and_provider_config() {
         ],
         ..Block::default()
     };
-    insta::assert_snapshot!(pretty_json(&generate(&schema, &acme_options()).unwrap().schema.to_value()));
+    insta::assert_snapshot!(pretty_json(
+        &generate(&schema, &acme_options(), &Refinements::default()).unwrap().schema.to_value()
+    ));
 }
 
 #[test]
@@ -170,7 +175,7 @@ fn escapes_shortcodes_in_descriptions() {
     let text = "See {{% ref #/resources/x %}}, {{%/ref %}} and {{% example %}}.\n";
     let schema =
         acme_schema(vec![Attribute { description: Description::from(text), ..optional("a", Type::String) }], vec![]);
-    let package = generate(&schema, &acme_options()).unwrap();
+    let package = generate(&schema, &acme_options(), &Refinements::default()).unwrap();
     assert_eq!(
         package.schema.to_value()["resources"]["acme:index:Thing"]["inputProperties"]["a"]["description"],
         json!("See {{ % ref #/resources/x %}}, {{ %/ref %}} and {{% example %}}.")
@@ -184,7 +189,9 @@ fn rejects_mismatched_enum_values() {
             optional("level", Type::Number),
             Annotations { enum_values: values, ..Annotations::default() },
         );
-        generate(&acme_schema(vec![attribute], vec![]), &acme_options()).unwrap_err().to_string()
+        generate(&acme_schema(vec![attribute], vec![]), &acme_options(), &Refinements::default())
+            .unwrap_err()
+            .to_string()
     };
     insta::assert_snapshot!(with_values(vec![Value::number(1), Value::string("2")]), @"resource acme_thing, level: invalid enum: value 2 is not a number");
     insta::assert_snapshot!(with_values(vec![Value::null(Type::Number)]), @"resource acme_thing, level: invalid enum: value 1 is null or unknown");
@@ -196,7 +203,7 @@ fn rejects_invalid_options() {
     let refused = |change: fn(&mut denobridge_sdk_gen::PackageOptions)| {
         let mut options = generic_options();
         change(&mut options);
-        generate(&generic_schema(), &options).unwrap_err()
+        generate(&generic_schema(), &options, &Refinements::default()).unwrap_err()
     };
     let error = refused(|options| options.name = "pulumi".to_owned());
     assert!(matches!(error, SchemaError::InvalidPackageName { .. }), "{error}");
@@ -212,7 +219,7 @@ fn rejects_invalid_options() {
 fn omits_excluded_kinds() {
     let mut options = generic_options();
     options.without = [ComponentKind::Resource].into();
-    let package = generate(&generic_schema(), &options).unwrap();
+    let package = generate(&generic_schema(), &options, &Refinements::default()).unwrap();
     assert_eq!(package.schema.to_value()["resources"], serde_json::Value::Null);
     assert_eq!(package.names.components().len(), 0);
 }

@@ -7,9 +7,7 @@ use denobridge_core::provider::catalog_of;
 use denobridge_core::recording::Recorder;
 use denobridge_core::{Call, Provider};
 use denobridge_pulumi::{Conventions, PackageError, ServedPackage};
-use denobridge_sdk_gen::{
-    BasePlugin, BridgedOptions, ExtraBridgedOptions, ProviderDocs, SchemaError, generate_bridged_with,
-};
+use denobridge_sdk_gen::{BasePlugin, BridgedOptions, ProviderDocs, SchemaError, generate_bridged_lazily};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -89,15 +87,15 @@ impl RecordedPackage {
         docs: Option<Arc<ProviderDocs>>,
     ) -> Result<ServedPackage, PackageError> {
         let catalog = catalog_of(call, &*provider).await.map_err(|reason| self.unavailable_error(&reason))?;
-        let options = self.bridged_options(plugin, view);
+        let options = BridgedOptions {
+            modules: view.modules,
+            language: view.language,
+            docs,
+            plugin_download_url: plugin.download_url(),
+            ..self.bridged_options(plugin, view)
+        };
 
-        let mut extra_options = ExtraBridgedOptions::default();
-        extra_options.modules = view.modules;
-        extra_options.language = view.language;
-        extra_options.docs = docs;
-        extra_options.plugin_download_url = plugin.download_url();
-
-        let result = generate_bridged_with(&catalog, &options, extra_options, parameter_without_identifiers);
+        let result = generate_bridged_lazily(&catalog, &options, parameter_without_identifiers);
         let package = result.map_err(|error| match error {
             SchemaError::InvalidPackageName { .. } => {
                 let hint = "choose another name with --provider-name";

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use denobridge_core::cty::{Marks, Type, Value};
 use denobridge_core::schema::{Attribute, Block, ProviderSchema, Schema};
-use denobridge_sdk_gen::{ObjectNames, PackageOptions, generate};
+use denobridge_sdk_gen::{ObjectNames, PackageOptions, Refinements, generate};
 
 use super::*;
 use crate::Conventions::Own;
@@ -25,7 +25,7 @@ fn object_names() -> ObjectNames {
         ..ProviderSchema::default()
     };
     let options = PackageOptions { name: "p".to_owned(), version: "1.0.0".to_owned(), ..PackageOptions::default() };
-    let package = generate(&schema, &options).expect("a package");
+    let package = generate(&schema, &options, &Refinements::default()).expect("a package");
     (*package.names.resource("p:index:R").expect("the resource").fields).clone()
 }
 

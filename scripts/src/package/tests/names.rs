@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use denobridge_core::schema::{Attribute, AttributeType};
-use denobridge_sdk_gen::{PackageOptions, generate};
+use denobridge_sdk_gen::{PackageOptions, Refinements, generate};
 use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
@@ -35,7 +35,10 @@ async fn pulumi_schema(package: &ScriptPackage) -> Json {
         component_names: component_names(package).unwrap(),
         ..PackageOptions::default()
     };
-    generate(host.schema(), &options).unwrap_or_else(|error| panic!("{error}")).schema.to_value()
+    generate(host.schema(), &options, &Refinements::default())
+        .unwrap_or_else(|error| panic!("{error}"))
+        .schema
+        .to_value()
 }
 
 fn keys(object: &Json) -> Vec<&str> {

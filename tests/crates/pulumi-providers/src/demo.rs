@@ -12,7 +12,7 @@ use denobridge_core::provider::*;
 use denobridge_core::schema::{Attribute, Block, NestedBlock, Nesting, ProviderSchema, Schema};
 use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, DynamicValue, Provider};
 use denobridge_pulumi::{Conventions, PackageError, PackageSource, Parameter, ServedPackage};
-use denobridge_sdk_gen::{PackageOptions, generate};
+use denobridge_sdk_gen::{PackageOptions, Refinements, generate};
 
 pub const RESOURCE_TOKEN: &str = "demo:index:Thing";
 
@@ -343,7 +343,8 @@ impl PackageSource for DemoSource {
             type_prefix: Some("demo".to_owned()),
             ..PackageOptions::default()
         };
-        let package = generate(&schema, &options).map_err(|error| PackageError::Unavailable(error.to_string()))?;
+        let package = generate(&schema, &options, &Refinements::default())
+            .map_err(|error| PackageError::Unavailable(error.to_string()))?;
         let provider: Arc<dyn Provider> = if self.reencoded {
             Arc::new(Layered(reencode::Reencode::new(Arc::clone(&self.demo) as _)))
         } else {

@@ -15,7 +15,6 @@ fn main() -> Result<(), Box<dyn Error>> {
     std::fs::write(std::path::Path::new(&dir).join("descriptors.bin"), descriptors.encode_to_vec())?;
 
     builder().build_transport(true).compile_fds(descriptors)?;
-    denobridge_proto::add_default_methods(dir.as_ref())?;
 
     // The analyzer has the same package, but stays out of the public API.
     let analyzer_dir = std::path::Path::new(&dir).join("analyzer");

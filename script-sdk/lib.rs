@@ -18,19 +18,15 @@ macro_rules! export {
     };
 }
 
-/// The original entry points. [`ALL_EXPORTS`] also has those that were added later.
-pub static EXPORTS: [Export; 5] = [
+/// The `exports` of `deno.json`.
+pub static EXPORTS: &[Export] = &[
     export!("", "mod.ts"),
     export!("/compat", "compat.ts"),
     export!("/integration", "integration.ts"),
     export!("/jsocket", "jsocket.ts"),
+    export!("/rest", "rest.ts"),
     export!("/testing", "testing.ts"),
 ];
-
-/// The `exports` of `deno.json`.
-#[doc(hidden)]
-pub static ALL_EXPORTS: &[&Export] =
-    &[&EXPORTS[0], &EXPORTS[1], &EXPORTS[2], &EXPORTS[3], &export!("/rest", "rest.ts"), &EXPORTS[4]];
 
 /// The modules that the entry points import.
 pub static SOURCES: Dir<'static> = include_dir!("$CARGO_MANIFEST_DIR/src");

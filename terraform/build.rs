@@ -32,8 +32,7 @@ fn main() -> Result<(), Box<dyn Error>> {
     let dir = std::env::var_os("OUT_DIR").ok_or("OUT_DIR is not set")?;
     std::fs::write(std::path::Path::new(&dir).join("descriptors.bin"), descriptors.encode_to_vec())?;
 
-    config.compile_fds(descriptors)?;
-    denobridge_proto::add_default_methods(dir.as_ref())
+    Ok(config.compile_fds(descriptors)?)
 }
 
 /// Returns the Rust path of a protocol 6 message. Nested messages are in a module named after their parent.

@@ -66,7 +66,7 @@ impl Hinted {
 
     /// Recovers the hint on the last line of `text`.
     ///
-    /// Use this only for text from a protocol or a released type that has no field for a hint.
+    /// Use this only for text from a protocol or a type that has no field for a hint.
     #[must_use]
     pub fn from_rendered(text: &str) -> Self {
         let (message, last_line) = text.rsplit_once('\n').unwrap_or(("", text));
@@ -145,7 +145,7 @@ impl PartialEq for Hinted {
 
 impl Eq for Hinted {}
 
-// Released error types contain a `Hinted` and must stay unwind safe. The source is only ever read.
+// Public error types contain a `Hinted` and must stay unwind safe. The source is only ever read.
 impl UnwindSafe for Hinted {}
 impl RefUnwindSafe for Hinted {}
 

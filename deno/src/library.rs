@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
 use denobridge_script_sdk::SOURCES;
-pub use denobridge_script_sdk::{ALL_EXPORTS, EXPORTS, Export};
+pub use denobridge_script_sdk::{EXPORTS, Export};
 use include_dir::DirEntry;
 use sha2::{Digest as _, Sha256};
 
@@ -27,7 +27,7 @@ pub static DIGEST: LazyLock<String> = LazyLock::new(|| {
 
 /// Returns every module, with its path relative to the library's folder.
 pub fn files() -> Vec<(PathBuf, &'static [u8])> {
-    let mut files: Vec<_> = ALL_EXPORTS.iter().map(|export| (PathBuf::from(export.file), export.source)).collect();
+    let mut files: Vec<_> = EXPORTS.iter().map(|export| (PathBuf::from(export.file), export.source)).collect();
 
     let mut pending: Vec<_> = SOURCES.entries().iter().collect();
     while let Some(entry) = pending.pop() {
@@ -79,7 +79,7 @@ pub fn module_for_specifier(specifier: &str) -> Option<&str> {
         return None;
     }
 
-    match ALL_EXPORTS.iter().find(|export| export.subpath == subpath) {
+    match EXPORTS.iter().find(|export| export.subpath == subpath) {
         Some(export) => Some(export.file),
         None => Some(subpath.trim_start_matches('/')),
     }
@@ -95,7 +95,7 @@ mod tests {
     fn exports_match_manifest() {
         let manifest: Json = serde_json::from_str(include_str!("../../script-sdk/deno.json")).unwrap();
         let exports =
-            ALL_EXPORTS.iter().map(|export| (format!(".{}", export.subpath), json!(format!("./{}", export.file))));
+            EXPORTS.iter().map(|export| (format!(".{}", export.subpath), json!(format!("./{}", export.file))));
         assert_eq!(manifest["exports"], exports.collect::<Json>());
     }
 

@@ -201,7 +201,7 @@ pub(crate) fn rejection_reason(error: &(dyn std::error::Error + 'static)) -> Opt
 /// Suggests a fix for the reason in a [`FetchErrorKind::Certificate`](crate::FetchErrorKind::Certificate). Returns
 /// `None` if the issuer is unknown, which `SSL_CERT_FILE` can fix.
 ///
-/// This inspects the text because the released error variants store the reason only as a string.
+/// This inspects the text because the errors that pass the reason on store it as a string.
 #[doc(hidden)]
 #[must_use]
 pub fn certificate_hint(reason: &str) -> Option<&'static str> {

@@ -52,8 +52,8 @@ use thiserror::Error;
 #[doc(hidden)]
 pub use import::{ImportOptions, import};
 pub use terraform::Flavor;
-pub use to_pulumi::{to_pulumi, to_pulumi_with};
-pub use to_terraform::{to_terraform, to_terraform_with};
+pub use to_pulumi::to_pulumi;
+pub use to_terraform::to_terraform;
 
 /// The settings of a migration. All paths are absolute.
 #[derive(Clone, Debug)]

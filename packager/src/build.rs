@@ -123,7 +123,7 @@ async fn write_release(call: &Call, options: &BuildOptions, warn: WarningHandler
     let platform_files = |target: &Target| bundle.as_ref().map(|bundle| bundle.entries(target)).unwrap_or_default();
     let packager = Packager { name, version, targets: &targets, files: &entries };
     let terraform_files =
-        packager.terraform_with(&options.out.join("terraform"), options.sign.as_deref(), &platform_files)?;
+        packager.terraform(&options.out.join("terraform"), options.sign.as_deref(), &platform_files)?;
     let mut created = terraform_files.clone();
 
     let pages = pages::generate(&opened.package, &schema)?;
@@ -134,7 +134,7 @@ async fn write_release(call: &Call, options: &BuildOptions, warn: WarningHandler
         // Use the package's real version, because Pulumi, unlike Terraform, can install version 0.0.0.
         let packager = Packager { version: &opened.package.version, ..packager };
         let schema = package.schema.to_value();
-        created.extend(packager.pulumi_with(&options.out.join("pulumi"), Some(&schema), &platform_files)?);
+        created.extend(packager.pulumi(&options.out.join("pulumi"), Some(&schema), &platform_files)?);
     }
 
     for mirror in &mirrors {

@@ -157,7 +157,7 @@ mod tests {
         let targets = ["linux_amd64", "windows_arm64"]
             .map(|platform| format!("{platform}={}", path("program").display()).parse().unwrap());
         let packager = denobridge_release::Packager { name: "infra", version: "1.2.0", targets: &targets, files: &[] };
-        let created = packager.terraform(&path("terraform"), None).unwrap();
+        let created = packager.terraform(&path("terraform"), None, &|_| Vec::new()).unwrap();
         // Without the executable, the archives cannot be rebuilt.
         std::fs::remove_file(path("program")).unwrap();
         for _ in 0..2 {

@@ -79,10 +79,10 @@ async fn write_release(plugin: &Plugin, provider: Arc<dyn Provider>, arguments: 
     }
 
     let packager = Packager { name, version: &plugin.version, targets, files: &license_entries(root)? };
-    let mut files = packager.terraform(&out.join("terraform"), sign.as_deref())?;
+    let mut files = packager.terraform(&out.join("terraform"), sign.as_deref(), &|_| Vec::new())?;
     let archives: Vec<PathBuf> =
         files.iter().filter(|file| file.extension() == Some("zip".as_ref())).cloned().collect();
-    files.extend(packager.pulumi(&out.join("pulumi"), Some(&package.schema.to_value()))?);
+    files.extend(packager.pulumi(&out.join("pulumi"), Some(&package.schema.to_value()), &|_| Vec::new())?);
 
     documentation::write(out, &docs.pages)?;
     files.push(out.join("docs"));

@@ -20,14 +20,3 @@ fn analyzer_is_subset_of_recorded_descriptors() {
         assert!(recorded.lines().any(|line| line == fact), "{fact}");
     }
 }
-
-#[tokio::test]
-async fn omitted_methods_return_unimplemented() {
-    use denobridge_pulumi::proto::pulumirpc::engine_server::Engine;
-
-    struct Empty;
-    impl Engine for Empty {}
-
-    let status = Empty.log(tonic::Request::new(Default::default())).await.unwrap_err();
-    assert_eq!(status.code(), tonic::Code::Unimplemented);
-}

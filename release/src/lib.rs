@@ -75,21 +75,11 @@ pub struct Packager<'a> {
 }
 
 impl Packager<'_> {
-    /// Writes a zip for each platform, the registry manifest and their checksums.
+    /// Writes a zip for each platform, the registry manifest and their checksums. `extra` adds files to a zip.
     ///
     /// The `sign` command receives the checksum file as its last argument and must write `FILE.sig`.
     /// Quotes in the command group words into one argument.
-    pub fn terraform(&self, dir: &Path, sign: Option<&str>) -> Result<Vec<PathBuf>, Error> {
-        self.terraform_with(dir, sign, &|_| Vec::new())
-    }
-
-    /// Like [`terraform`](Self::terraform), with additional files for each platform.
-    pub fn terraform_with(
-        &self,
-        dir: &Path,
-        sign: Option<&str>,
-        extra: &PlatformFiles<'_>,
-    ) -> Result<Vec<PathBuf>, Error> {
+    pub fn terraform(&self, dir: &Path, sign: Option<&str>, extra: &PlatformFiles<'_>) -> Result<Vec<PathBuf>, Error> {
         let signer = sign.map(SignCommand::parse).transpose()?;
         let Self { name, version, .. } = self;
         let release_file = |suffix: &str| dir.join(format!("terraform-provider-{name}_{version}_{suffix}"));
@@ -115,13 +105,9 @@ impl Packager<'_> {
         Ok(files)
     }
 
-    /// Writes a plugin tarball for each platform, the package schema if given, and their checksums.
-    pub fn pulumi(&self, dir: &Path, schema: Option<&serde_json::Value>) -> Result<Vec<PathBuf>, Error> {
-        self.pulumi_with(dir, schema, &|_| Vec::new())
-    }
-
-    /// Like [`pulumi`](Self::pulumi), with additional files for each platform.
-    pub fn pulumi_with(
+    /// Writes a plugin tarball for each platform, the package schema if given, and their checksums. `extra` adds files
+    /// to a tarball.
+    pub fn pulumi(
         &self,
         dir: &Path,
         schema: Option<&serde_json::Value>,

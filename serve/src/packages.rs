@@ -83,9 +83,7 @@ impl Packages {
 
         match (self.bridge.parse_request(self.scripts.is_some(), &words)?, &self.scripts) {
             (AddRequest::Provider(request), _) => self.bridge.package_from_arguments(call, *request).await,
-            (AddRequest::Scripts(request, flags), Some(scripts)) => {
-                scripts.resolve_with_flags(call, &request, flags).await
-            }
+            (AddRequest::Scripts(request, flags), Some(scripts)) => scripts.by_arguments(call, &request, flags).await,
             (AddRequest::Scripts(..), None) => {
                 Err(PackageError::InvalidParameter("this plugin does not support script packages".to_owned()))
             }

@@ -151,17 +151,11 @@ pub async fn serve_terraform() -> Result<(), PluginError> {
     Ok(result?)
 }
 
-/// Serves the provider in debug mode until interrupted.
+/// Serves the provider in debug mode until interrupted. `source` overrides the address that projects require.
 ///
 /// # Errors
 /// Fails if the server cannot listen.
-pub async fn serve_terraform_debug() -> Result<(), PluginError> {
-    serve_terraform_debug_at(None).await
-}
-
-/// Like [`serve_terraform_debug`], for projects that require the provider under the address `source`.
-#[doc(hidden)]
-pub async fn serve_terraform_debug_at(source: Option<String>) -> Result<(), PluginError> {
+pub async fn serve_terraform_debug(source: Option<String>) -> Result<(), PluginError> {
     let runtime = plugin_runtime(HostKind::Terraform);
     let layers = Layers::of_process(HostKind::Terraform, None)?;
     let (provider, address) = terraform_provider(runtime.clone(), &layers).await?;

@@ -19,6 +19,6 @@ pub(super) struct ServeArgs {
 
 /// Serves until interrupted.
 pub(super) async fn run(ServeArgs { debug: _, address }: ServeArgs) -> ExitCode {
-    let result = plugins::serve_terraform_debug_at(address).await;
+    let result = plugins::serve_terraform_debug(address).await;
     super::print_result(result.map(|()| String::new()).map_err(|error| error.to_string()))
 }

@@ -160,8 +160,8 @@ fn collect_extra_files(project: &Project, binaries: &[Target]) -> Result<ExtraFi
 /// Writes the archives and their checksums, and returns them in order.
 fn write_artifacts(out: &Path, binaries: &[Target], extras: &ExtraFiles, sign: Option<&str>) -> Result<Vec<PathBuf>> {
     let plugins = Packager { name: "denobridge", version: VERSION, targets: binaries, files: &extras.licences };
-    let mut files = plugins.terraform(&out.join("terraform"), sign)?;
-    files.extend(plugins.pulumi(&out.join("pulumi"), None)?);
+    let mut files = plugins.terraform(&out.join("terraform"), sign, &|_| Vec::new())?;
+    files.extend(plugins.pulumi(&out.join("pulumi"), None, &|_| Vec::new())?);
 
     let cli_files = [extras.licences.as_slice(), &extras.manual].concat();
     let packager = Packager { files: &cli_files, ..plugins };

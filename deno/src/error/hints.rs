@@ -150,8 +150,7 @@ fn with_stored_permissions_note(fix: String, method: Option<&str>) -> String {
 
 /// Returns the suggested fix for a failed connection to a remote server.
 ///
-/// This matches on the error text because the public [`ScriptErrorKind::Unreachable`] stores its cause only as a
-/// string.
+/// This matches on the error text because [`ScriptErrorKind::Unreachable`] stores its cause only as a string.
 fn unreachable_server_hint(reason: &str) -> String {
     if !reason.contains("certificate") {
         return "Check `path`, the provider's `remote.url`, and your proxy settings (HTTPS_PROXY and NO_PROXY)."

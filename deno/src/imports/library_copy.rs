@@ -13,7 +13,7 @@ use parking_lot::Mutex;
 use reqwest::Url;
 use sha2::{Digest as _, Sha256};
 
-use crate::library::{self, ALL_EXPORTS, CONFIG_MODULE, VENDOR_DIR};
+use crate::library::{self, CONFIG_MODULE, EXPORTS, VENDOR_DIR};
 use crate::release::{ReleaseDir, list_files};
 
 /// The file that keeps a copy for editors out of Git. Its comments list the checksums that detect an edit.
@@ -44,7 +44,7 @@ pub fn is_ignored(dir: &Path) -> bool {
 
 /// Returns `true` if `dir` holds a copy that is part of the project, because it lacks [`GITIGNORE`].
 pub fn is_committed(dir: &Path) -> bool {
-    !is_ignored(dir) && (dir.join("src").exists() || ALL_EXPORTS.iter().any(|export| dir.join(export.file).exists()))
+    !is_ignored(dir) && (dir.join("src").exists() || EXPORTS.iter().any(|export| dir.join(export.file).exists()))
 }
 
 /// Makes the packages below the temporary folder `dir` run their own copies.
@@ -89,7 +89,7 @@ fn module_files(dir: &Path) -> Vec<PathBuf> {
     let sources = list_files(&dir.join("src")).unwrap_or_default();
     let sources = sources.iter().map(|path| Path::new("src").join(path));
 
-    ALL_EXPORTS.iter().map(|export| PathBuf::from(export.file)).chain(sources).collect()
+    EXPORTS.iter().map(|export| PathBuf::from(export.file)).chain(sources).collect()
 }
 
 /// Returns the copy in the folder or beside the script at `path`, or else the nearest one above it.
@@ -165,7 +165,7 @@ pub(super) fn split(url: &str) -> Option<(PathBuf, &str)> {
     // A module that only another version has must fail to load, or it would run with the rest of the copy.
     let is_source = |path: &str| denobridge_script_sdk::SOURCES.contains(path) || is_replaced(&dir);
     let is_library_module =
-        ALL_EXPORTS.iter().any(|export| export.file == module) || module.strip_prefix("src/").is_some_and(is_source);
+        EXPORTS.iter().any(|export| export.file == module) || module.strip_prefix("src/").is_some_and(is_source);
 
     is_library_module.then_some((dir, module))
 }

@@ -34,7 +34,7 @@ pub use self::project::Project;
 pub use self::relocate::{ModuleRelocator, ResolvedImport};
 use self::scan::ImportScan;
 use super::command::{self, ConfigurationFile, Location, Permissions, RunMode};
-use super::library::{self, ALL_EXPORTS, PACKAGE_NAME};
+use super::library::{self, EXPORTS, PACKAGE_NAME};
 use denobridge_core::hinted::Hinted;
 use denobridge_process::files::write_if_changed;
 
@@ -184,7 +184,7 @@ impl ScriptImports {
         // Map the common spellings of the library's name, for modules that could not be scanned.
         let jsr_names = SDK_VERSION_REQS.iter().map(|version| format!("jsr:{PACKAGE_NAME}{version}"));
         for name in jsr_names.chain([PACKAGE_NAME.to_owned()]) {
-            for export in ALL_EXPORTS {
+            for export in EXPORTS {
                 map.insert_default(format!("{name}{}", export.subpath), module_url(export.file));
             }
         }

@@ -63,16 +63,7 @@ use crate::{Error, Host, Options, Overrides, Result};
 ///
 /// # Errors
 /// A tool fails, or [`Options::write`] is set and the migration is not safe.
-pub async fn to_pulumi(host: &dyn Host, options: &Options, language: &str) -> Result<()> {
-    to_pulumi_with(host, options, language, &Overrides::default()).await
-}
-
-/// Like [`to_pulumi()`], but applies the user's `overrides`.
-///
-/// # Errors
-/// See [`to_pulumi()`].
-#[doc(hidden)]
-pub async fn to_pulumi_with(host: &dyn Host, options: &Options, language: &str, overrides: &Overrides) -> Result<()> {
+pub async fn to_pulumi(host: &dyn Host, options: &Options, language: &str, overrides: &Overrides) -> Result<()> {
     let mut console = Console::new();
     let mut exclusions = Exclusions::default();
 

@@ -28,16 +28,7 @@ use crate::{Error, Host, Options, Overrides, Result};
 ///
 /// # Errors
 /// A tool fails, or [`Options::write`] is set and the migration is not safe.
-pub async fn to_terraform(host: &dyn Host, options: &Options) -> Result<()> {
-    to_terraform_with(host, options, &Overrides::default()).await
-}
-
-/// Like [`to_terraform()`], but applies the user's `overrides`.
-///
-/// # Errors
-/// See [`to_terraform()`].
-#[doc(hidden)]
-pub async fn to_terraform_with(host: &dyn Host, options: &Options, overrides: &Overrides) -> Result<()> {
+pub async fn to_terraform(host: &dyn Host, options: &Options, overrides: &Overrides) -> Result<()> {
     let mut console = Console::new();
     let mut exclusions = Exclusions::default();
 

@@ -11,9 +11,10 @@ mod tail;
 mod tasks;
 
 use std::process::ExitStatus;
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::OnceLock;
 use std::time::Duration;
 
+use parking_lot::{Mutex, MutexGuard};
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout, timeout_at};
 use tokio_util::sync::CancellationToken;
@@ -86,8 +87,7 @@ impl<P: Protocol> Default for Session<P> {
 impl<P: Protocol> Session<P> {
     /// Locks the pending calls.
     pub fn calls(&self) -> MutexGuard<'_, PendingCalls<P>> {
-        // This uses the `std` mutex because its guard is part of the released API.
-        self.calls.lock().unwrap_or_else(PoisonError::into_inner)
+        self.calls.lock()
     }
 
     /// Waits until the process is reaped and its pending calls have failed.

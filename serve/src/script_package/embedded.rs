@@ -199,7 +199,7 @@ fn has_edited_file(name: &str, unpacked: &Path, dir: &Path) -> bool {
 /// Returns the folders that hold an unmodified copy of the script library, or of a part of it.
 fn library_copies(files: &Files) -> Vec<PathBuf> {
     let library: BTreeMap<_, _> = library::files().into_iter().collect();
-    let is_entry_point = |path: &&PathBuf| library::ALL_EXPORTS.iter().any(|export| path.ends_with(export.file));
+    let is_entry_point = |path: &&PathBuf| library::EXPORTS.iter().any(|export| path.ends_with(export.file));
 
     let is_copy = |dir: &&Path| {
         let mut modules = files.iter().filter_map(|(path, content)| Some((path.strip_prefix(dir).ok()?, content)));

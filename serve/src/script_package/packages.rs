@@ -86,12 +86,7 @@ impl ScriptPackages {
     ///
     /// # Errors
     /// Fails if the package is missing or invalid.
-    pub async fn by_arguments(&self, call: &Call, request: &ScriptsRequest) -> Result<ServedPackage, PackageError> {
-        self.resolve_with_flags(call, request, ScriptFlags::default()).await
-    }
-
-    /// Like [`Self::by_arguments`], with further options.
-    pub(crate) async fn resolve_with_flags(
+    pub(crate) async fn by_arguments(
         &self,
         call: &Call,
         request: &ScriptsRequest,

@@ -8,7 +8,7 @@ use std::os::windows::fs::symlink_dir;
 use std::path::{Path, PathBuf};
 
 use denobridge_deno::imports::ScriptImports;
-use denobridge_deno::library::{ALL_EXPORTS, PACKAGE_NAME, VENDOR_DIR};
+use denobridge_deno::library::{EXPORTS, PACKAGE_NAME, VENDOR_DIR};
 use denobridge_process::files::write_if_changed;
 use serde_json::{Value as Json, json};
 
@@ -33,7 +33,7 @@ pub(super) fn exists(dir: &Path) -> bool {
 /// Links the copy of the package in `dir`. Returns the folder that received the link, unless the link existed.
 pub(super) fn write(dir: &Path) -> io::Result<Option<PathBuf>> {
     let exports: Json =
-        ALL_EXPORTS.iter().map(|export| (format!(".{}", export.subpath), format!("./{}", export.file))).collect();
+        EXPORTS.iter().map(|export| (format!(".{}", export.subpath), format!("./{}", export.file))).collect();
 
     // TypeScript's `node10` resolution, which Pulumi's templates select, reads `types` instead of `exports`.
     let manifest = json!({ "name": PACKAGE_NAME, "type": "module", "types": "./mod.ts", "exports": exports });

@@ -159,13 +159,13 @@ async fn migrate(direction: Direction, plugins: &MigrationHost) -> Result<(), Er
             }
 
             let options = common.into_options(&system, from, to);
-            denobridge_migrate::to_pulumi_with(plugins, &options, &language, &overrides).await
+            denobridge_migrate::to_pulumi(plugins, &options, &language, &overrides).await
         }
         Direction::ToTerraform(common) => {
             let (from, to) = common.resolve_dirs(&system);
             let overrides = common.overrides(&system);
             let options = common.into_options(&system, to, from);
-            denobridge_migrate::to_terraform_with(plugins, &options, &overrides).await
+            denobridge_migrate::to_terraform(plugins, &options, &overrides).await
         }
     }
 }

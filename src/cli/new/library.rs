@@ -6,7 +6,7 @@ use std::{fs, io};
 use denobridge_deno::command::{ConfigurationFile, Location};
 use denobridge_deno::imports::library_copy::edit_warning;
 use denobridge_deno::imports::{ScriptImports, relative_url};
-use denobridge_deno::library::{self, ALL_EXPORTS, PACKAGE_NAME, VENDOR_DIR};
+use denobridge_deno::library::{self, EXPORTS, PACKAGE_NAME, VENDOR_DIR};
 use denobridge_process::files::{without_dots, write_if_changed};
 use denobridge_process::user_file;
 use denobridge_scripts::package::config_type;
@@ -102,7 +102,7 @@ pub(super) fn maps_specifier(imports: &ScriptImports, specifier: &str) -> bool {
 
 /// Maps each export of the library, and any other specifier with which the scripts import it, to `library_dir`.
 pub(in crate::cli) fn mapping_entries(imports: &ScriptImports, library_dir: &str) -> Vec<(String, String)> {
-    let exported = ALL_EXPORTS.iter().map(|export| (format!("{PACKAGE_NAME}{}", export.subpath), export.file));
+    let exported = EXPORTS.iter().map(|export| (format!("{PACKAGE_NAME}{}", export.subpath), export.file));
     let imported = imports.library_imports().map(|(specifier, file)| (specifier.to_owned(), file));
 
     exported.chain(imported).map(|(specifier, file)| (specifier, format!("{library_dir}/{file}"))).collect()

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use denobridge_deno::library::{ALL_EXPORTS, PACKAGE_NAME, VENDOR_DIR};
+use denobridge_deno::library::{EXPORTS, PACKAGE_NAME, VENDOR_DIR};
 use denobridge_process::shell;
 
 use super::{NewError, ensure_absent, library, usage, write_new_file};
@@ -59,7 +59,7 @@ impl Starter {
             if !has_zod {
                 text = text.replace("from \"zod\"", &format!("from \"{ZOD}\""));
             }
-            for export in ALL_EXPORTS.iter() {
+            for export in EXPORTS.iter() {
                 let import = if by_name {
                     format!("{PACKAGE_NAME}{}", export.subpath)
                 } else {

@@ -188,7 +188,7 @@ impl<'a> PlanReplay<'a> {
         // A resource that only leaves the state is sent just to the integrations that set `include = ["removals"]`.
         let removal_recipients;
         let recipients = if change.is_removal {
-            removal_recipients = self.select(change, |integration| self.includes(integration, Inclusion::Removals));
+            removal_recipients = self.select(change, |integration| integration.includes(Inclusion::Removals));
             Recipients::Named(&removal_recipients)
         } else {
             Recipients::ForProvider(&change.resource.provider)
@@ -312,7 +312,7 @@ impl<'a> PlanReplay<'a> {
     /// Returns `true` if the provider's own `pre-apply` event would come too late, or could lack facts from the plan.
     fn provider_event_falls_short(&self, integration: &Integration, action: Action, change: &InstanceChange) -> bool {
         // Only the plan has a resource's previous address and its provider's settings.
-        if change.previous.is_some() || self.includes(integration, Inclusion::ProviderSettings) {
+        if change.previous.is_some() || integration.includes(Inclusion::ProviderSettings) {
             return true;
         }
 
@@ -338,10 +338,6 @@ impl<'a> PlanReplay<'a> {
             .filter(|integration| integration.is_for(&change.resource.provider) && condition(integration))
             .map(|integration| Arc::clone(&integration.name))
             .collect()
-    }
-
-    fn includes(&self, integration: &Integration, inclusion: Inclusion) -> bool {
-        integration.includes(inclusion)
     }
 
     pub(super) fn stage_event(&self) -> StageEvent {

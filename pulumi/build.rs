@@ -16,7 +16,7 @@ fn main() -> Result<(), Box<dyn Error>> {
 
     builder().build_transport(true).compile_fds(descriptors)?;
 
-    // The analyzer has the same package, but stays out of the public API.
+    // The analyzer has the same package, so it needs its own folder.
     let analyzer_dir = std::path::Path::new(&dir).join("analyzer");
     std::fs::create_dir_all(&analyzer_dir)?;
     let analyzer = protox::compile(["pulumi/analyzer.proto"], [denobridge_proto::DIRECTORY])?;

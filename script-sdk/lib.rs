@@ -1,4 +1,6 @@
 //! Embeds the source files of the TypeScript library. A packaged crate cannot read files outside its own directory.
+//!
+//! This crate is internal: its API can change in any release.
 
 use include_dir::{Dir, include_dir};
 

@@ -1,6 +1,6 @@
 //! The types that all denobridge crates share: Terraform values ([`cty`]), schemas, diagnostics and the [`Provider`]
 //! trait. The protocol servers and `denobridge try` call that trait. Scripts, bridged providers and Rust providers
-//! implement it. [`planning`] has Terraform's planning logic, and [`mask`] redacts secrets.
+//! implement it. [`planning`] has Terraform's planning logic. Modules that this documentation hides are internal.
 //!
 //! This crate does no IO, uses no prost or tonic types, and must not panic on any input. Every decoder checks
 //! [`limits`] before it recurses or allocates.
@@ -21,14 +21,18 @@ pub mod hcl;
 #[doc(hidden)]
 pub mod hinted;
 pub mod limits;
+#[doc(hidden)]
 pub mod mask;
+#[doc(hidden)]
 pub mod matching;
 pub mod planning;
 pub mod provider;
+#[doc(hidden)]
 pub mod recording;
 pub mod schema;
 #[doc(hidden)]
 pub mod state_decoder;
+#[doc(hidden)]
 pub mod suggest;
 pub mod url;
 #[doc(hidden)]

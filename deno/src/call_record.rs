@@ -41,7 +41,6 @@ impl CallRecord {
     }
 
     /// Removes and returns Deno's error messages for the commands that it refused to start.
-    #[doc(hidden)]
     pub fn take_denied_commands(&self) -> Vec<String> {
         self.denied_commands.take()
     }

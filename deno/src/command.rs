@@ -146,7 +146,7 @@ impl ConfigurationFile {
 
     /// Resolves the configuration for `mode`. `deno serve` searches from the working directory, which may belong to
     /// another project, so denobridge searches from the script's directory as `deno run` does.
-    pub fn in_mode(&self, mode: RunMode, location: &Location) -> Self {
+    pub(crate) fn in_mode(&self, mode: RunMode, location: &Location) -> Self {
         if mode == RunMode::Run || *self != Self::Discovered {
             return self.clone();
         }

@@ -88,7 +88,6 @@ fn is_inherited(name: &OsStr, names: &[String]) -> bool {
 }
 
 /// Returns `true` if Deno itself needs the variable.
-#[doc(hidden)]
 pub fn is_required_by_deno(name: &OsStr) -> bool {
     let Some(name) = name.to_str() else { return false };
 

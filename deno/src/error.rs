@@ -273,7 +273,6 @@ pub struct RecentOutput {
 
 impl RecentOutput {
     /// Formats both streams for an error message. Empty if there was no output.
-    #[doc(hidden)]
     pub fn format_streams(&self) -> String {
         let stderr = strip_backtrace(&self.stderr);
 
@@ -315,7 +314,6 @@ impl ScriptError {
     }
 
     /// Returns `true` if the script gave up on a request of its own, after a cancellation or a lost connection.
-    #[doc(hidden)]
     pub fn is_unanswered(&self) -> bool {
         self.kind.is_unanswered()
     }

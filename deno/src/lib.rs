@@ -1,5 +1,7 @@
 //! Finds or installs Deno, runs scripts in pooled processes, and calls them over JSON-RPC or HTTP.
 //!
+//! This crate is internal: its API can change in any release.
+//!
 //! Start at [`Pool::call`], which takes a [`ScriptSpec`] and returns the JSON result or a user-facing [`ScriptError`].
 //!
 //! - [`pool`] reuses processes and decides when to start more.
@@ -17,48 +19,36 @@
 //! - Send `reportId` during `create`, so the object is stored even if the call fails.
 //! - Add `requestId` to `invokeProgress` and `reportId` to identify the call. Concurrent calls require it.
 
-#[doc(hidden)]
 pub mod call_record;
-#[doc(hidden)]
 pub mod certificates;
 pub mod command;
-#[doc(hidden)]
 pub mod dependencies;
-#[doc(hidden)]
 pub mod dev_tools;
 pub mod environment;
 pub mod error;
 pub mod find;
 mod frames;
 pub mod http;
-#[doc(hidden)]
 pub mod imports;
 pub mod install;
-#[doc(hidden)]
 pub mod library;
-#[doc(hidden)]
 pub mod lifecycle;
 pub mod limits;
 mod lock;
 pub mod log;
 pub mod message;
 mod node_options;
-#[doc(hidden)]
 pub mod object_id;
-#[doc(hidden)]
 pub mod packaged;
 pub mod permission;
 pub mod pool;
 pub mod process;
 pub mod program;
 mod provider_config;
-#[doc(hidden)]
 pub mod release;
-#[doc(hidden)]
 pub mod sandbox;
 mod script_log;
 mod stamp;
-#[doc(hidden)]
 pub mod stderr;
 pub mod version;
 
@@ -71,7 +61,7 @@ pub use error::{ScriptError, ScriptErrorKind};
 pub use find::{DenoSource, FindError};
 pub use http::{RemoteServer, Transport, UnknownTransport};
 pub use limits::Limits;
-pub use log::{LogLevel, LogSink, NoopLogSink};
+pub use log::{LogLevel, LogSink};
 pub use pool::{Pool, PoolOptions, ScriptSpec};
 pub use process::{CallOptions, ProgressSink};
 pub use program::{Deno, DenoSearch};

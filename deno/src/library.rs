@@ -4,8 +4,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
 
+pub use denobridge_script_sdk::EXPORTS;
 use denobridge_script_sdk::SOURCES;
-pub use denobridge_script_sdk::{EXPORTS, Export};
 use include_dir::DirEntry;
 use sha2::{Digest as _, Sha256};
 

@@ -59,7 +59,6 @@ pub trait LogSink: Send + Sync + 'static {
     fn log(&self, level: LogLevel, script: &str, message: &str);
 
     /// Logs the start or end of a process, which is not output of the script.
-    #[doc(hidden)]
     fn log_process_event(&self, level: LogLevel, script: &str, message: &str) {
         self.log(level, script, message);
     }
@@ -67,7 +66,7 @@ pub trait LogSink: Send + Sync + 'static {
 
 /// Drops every line.
 #[derive(Debug, Clone, Copy, Default)]
-pub struct NoopLogSink;
+pub(crate) struct NoopLogSink;
 
 impl LogSink for NoopLogSink {
     fn log(&self, _: LogLevel, _: &str, _: &str) {}

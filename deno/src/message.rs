@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 /// JSON-RPC's code for a method that does not exist.
 pub const METHOD_NOT_FOUND: i64 = -32601;
 /// JSON-RPC's code for an internal error, which libraries return for uncaught exceptions.
-pub const INTERNAL_ERROR: i64 = -32603;
+pub(crate) const INTERNAL_ERROR: i64 = -32603;
 
 /// The Language Server Protocol's code for a call that stopped because it was cancelled.
 pub(crate) const REQUEST_CANCELLED: i64 = -32800;
@@ -157,7 +157,6 @@ fn parse_rpc_error(error: Value) -> RpcError {
 }
 
 /// Returns the values that a script's response declares sensitive.
-#[doc(hidden)]
 pub fn response_secrets(result: &Value) -> Secrets {
     let mut secrets = Secrets::default();
     for pointer in ["/sensitiveState", "/sensitiveResult", "/state/sensitive", "/result/sensitive"] {

@@ -19,13 +19,9 @@ use crate::Permissions;
 use crate::dependencies::is_in_deno_cache;
 
 pub(crate) use denied_commands::DeniedCommands;
-#[doc(hidden)]
 pub use flags::DEFAULT_IMPORT_HOSTS;
-#[doc(hidden)]
 pub use implicit::HOME_VARIABLE;
-#[doc(hidden)]
 pub use rule::PermissionRule;
-#[doc(hidden)]
 pub use temp_dir::TEMP_PLACEHOLDER;
 
 /// A permission error from Deno.
@@ -40,7 +36,6 @@ pub struct PermissionDenial {
 impl PermissionDenial {
     /// Finds a refusal such as `NotCapable: Requires write access to "/a", run again with the --allow-write flag`
     /// (Deno 1 named the error `PermissionDenied`).
-    #[doc(hidden)]
     pub fn find(text: &str) -> Option<Self> {
         let mut rest = text;
         while let Some(index) = rest.find("Requires ") {

@@ -47,7 +47,6 @@ use std::time::Duration;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
-#[doc(hidden)]
 pub use entry::PinGuard;
 
 /// A script and its settings. Calls with equal specs share processes.
@@ -97,7 +96,6 @@ impl ScriptSpec {
     }
 
     /// Returns the variables that make Deno refuse every command of a script whose permissions list programs.
-    #[doc(hidden)]
     pub fn variables_blocking_commands(&self) -> Vec<String> {
         if self.is_remote() || !self.permissions.restricts_commands() {
             return Vec::new();
@@ -114,7 +112,6 @@ impl ScriptSpec {
     }
 
     /// Returns `true` if a server runs the script.
-    #[doc(hidden)]
     pub fn is_remote(&self) -> bool {
         self.remote.as_ref().is_some_and(|remote| remote.endpoint(&self.script).is_some())
     }
@@ -172,7 +169,6 @@ impl Pool {
     }
 
     /// Creates a pool with its own process limit, so that parallel tests do not stop each other's processes.
-    #[doc(hidden)]
     pub fn isolated(options: PoolOptions) -> Self {
         Self::with_budget(options, ProcessBudget::new(budget::DEFAULT_LIMIT))
     }
@@ -191,7 +187,6 @@ impl Pool {
     }
 
     /// Applies `tools` to the scripts of a new pool. Without an inspector in `tools`, the environment can request one.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_dev_tools(mut self, mut tools: DevTools) -> Self {
         let options = &mut self.shared.options;
@@ -219,7 +214,6 @@ impl Pool {
     }
 
     /// Like [`call`](Self::call), and fills in `record`.
-    #[doc(hidden)]
     pub async fn call_with_record(
         &self,
         spec: &ScriptSpec,
@@ -262,7 +256,6 @@ impl Pool {
     }
 
     /// Returns the methods and options that a resource script declares. Starts the script if necessary.
-    #[doc(hidden)]
     pub async fn lifecycle(&self, spec: &ScriptSpec, options: &CallOptions) -> Result<Lifecycle, ScriptError> {
         if spec.is_remote() {
             return Ok(Lifecycle::default());
@@ -283,7 +276,6 @@ impl Pool {
     /// Returns `true` if a script requests the provider's configuration. Starts the script if necessary.
     ///
     /// Returns `false` if the script fails before it can request the configuration. A later call reports that error.
-    #[doc(hidden)]
     pub async fn requests_configuration(&self, spec: &ScriptSpec) -> bool {
         if spec.is_remote() {
             return false;
@@ -299,7 +291,6 @@ impl Pool {
     /// Protects this script's processes from eviction at the process limit, and from [`Limits::idle`].
     ///
     /// Returns `None` if the script's path cannot be resolved. A later call to the script reports that error.
-    #[doc(hidden)]
     pub fn pin(&self, spec: &ScriptSpec) -> Option<PinGuard> {
         self.entry(spec).ok().map(|entry| entry.pin(self.may_share(spec)))
     }
@@ -372,13 +363,13 @@ impl Pool {
     }
 
     /// Returns the methods and options that any script of the pool has declared, without starting one.
-    #[doc(hidden)]
     pub fn declared_lifecycle(&self) -> Option<Lifecycle> {
         self.entries.lock().values().find_map(|entry| entry.declared_lifecycle())
     }
 
     /// Returns the number of running and starting processes.
-    pub fn process_count(&self) -> usize {
+    #[cfg(test)]
+    pub(crate) fn process_count(&self) -> usize {
         let entries = self.entries.lock();
         entries.values().chain(self.group_entries()).map(|entry| entry.process_count()).sum()
     }

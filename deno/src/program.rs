@@ -151,7 +151,6 @@ impl DenoSearch {
     /// Returns the version of the configured executable if that executable overrides a version request that excludes it.
     ///
     /// Returns `None` for an unusable executable, which [`Deno::locate`] reports.
-    #[doc(hidden)]
     pub async fn conflicting_version(&self) -> Option<Version> {
         if self.source.configured.is_none() || !matches!(self.version, VersionRequest::Matching(..)) {
             return None;

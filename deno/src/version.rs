@@ -12,11 +12,11 @@ use std::process::Stdio;
 use std::time::Duration;
 
 /// The oldest Deno that scripts run on.
-pub const MINIMUM: Version = Version::new(2, 0, 0);
+pub(crate) const MINIMUM: Version = Version::new(2, 0, 0);
 /// The first Deno with `--preload`.
 pub(crate) const PRELOAD_MINIMUM: Version = Version::new(2, 4, 0);
-/// The reason for [`MINIMUM`], as a clause for error messages.
-pub const MINIMUM_REASON: &str = "the script libraries use Deno 2 lock files and `jsr:` workspaces";
+/// The reason for `MINIMUM`, as a clause for error messages.
+pub(crate) const MINIMUM_REASON: &str = "the script libraries use Deno 2 lock files and `jsr:` workspaces";
 
 /// The timeout for `deno --version`.
 const VERSION_TIMEOUT: Duration = Duration::from_secs(10);
@@ -27,7 +27,7 @@ static KNOWN_VERSIONS: Mutex<BTreeMap<PathBuf, Version>> = Mutex::new(BTreeMap::
 /// The requested Deno version.
 #[derive(Debug, Clone, Default)]
 pub enum VersionRequest {
-    /// [`MINIMUM`] or newer.
+    /// `MINIMUM` or newer.
     #[default]
     Any,
     /// The newest release.
@@ -124,7 +124,6 @@ pub(crate) async fn cached_version(program: &Path) -> Result<Version, FindError>
 }
 
 /// Runs `--version` to verify that `program` is Deno, and returns its version.
-#[doc(hidden)]
 pub async fn query_version(program: &Path) -> Result<Version, FindError> {
     let not_deno = |reason: String| FindError::NotDeno { origin: None, path: program.to_owned(), reason };
 

@@ -1,5 +1,7 @@
 //! The HTTP client for providers, Deno releases, package manifests and remote scripts.
 //!
+//! This crate is internal: its API can change in any release.
+//!
 //! Every [`Client`] reads the proxy and certificate variables as Go programs such as Terraform do.
 //!
 //! A [`Downloader`] follows redirects itself, so that a token reaches only the origins in its [`OriginTokens`] and TLS is

@@ -21,7 +21,6 @@ use rustls_platform_verifier::Verifier;
 use crate::client::EnvLookup;
 
 /// The start of the reason in every [`FetchErrorKind::Certificate`](crate::FetchErrorKind::Certificate).
-#[doc(hidden)]
 pub const INVALID_CERTIFICATE: &str = "invalid peer certificate";
 
 const CERT_FILE_ENV_VAR: &str = "SSL_CERT_FILE";
@@ -134,7 +133,6 @@ impl TrustVerifier {
 /// Returns the certificates that downloads load from files, in PEM format, so that another program can trust them.
 ///
 /// Returns `None` if `SSL_CERT_FILE` and `SSL_CERT_DIR` are unset or name the system's own paths.
-#[doc(hidden)]
 pub fn custom_certificates(variable: &dyn Fn(&str) -> Option<OsString>) -> Option<String> {
     let is_default = |name, defaults: &[&str]| {
         variable(name).is_none_or(|path| defaults.iter().any(|default| path == *default) && Path::new(&path).exists())
@@ -202,7 +200,6 @@ pub(crate) fn rejection_reason(error: &(dyn std::error::Error + 'static)) -> Opt
 /// `None` if the issuer is unknown, which `SSL_CERT_FILE` can fix.
 ///
 /// This inspects the text because the errors that pass the reason on store it as a string.
-#[doc(hidden)]
 #[must_use]
 pub fn certificate_hint(reason: &str) -> Option<&'static str> {
     if reason.contains(denobridge_tls::UNKNOWN_ISSUER) {

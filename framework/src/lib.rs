@@ -37,31 +37,33 @@ pub mod erased;
 mod explained;
 pub mod host;
 pub mod hub;
+#[doc(hidden)]
 pub mod instances;
 pub mod model;
 mod panic_guard;
 mod panics;
 pub mod plan;
 pub mod prelude;
-pub mod private;
+mod private;
 pub mod provider;
 pub mod schema;
 mod server;
 mod stored_state;
 pub mod typed;
-pub mod validate;
+mod validate;
 pub mod validators;
 
 pub use blocking::blocking;
 pub use composite::Composite;
 pub use context::Context;
 pub use denobridge_core::call::LogLevel;
-pub use denobridge_core::mask;
+use denobridge_core::mask;
 pub use edition::Edition;
 pub use erased::{ErasedResource, Outcome};
 pub use explained::explained;
 pub use hub::Hub;
-pub use instances::Lifecycle;
+#[doc(inline)]
+pub use instances::{Instance, Lifecycle, Phase, Record};
 pub use plan::{PlanEdit, PlanKind, PlanModifier};
 pub use private::{PrivateData, PrivateDataError};
 pub use provider::{BuildError, ConfigureContext, ProviderBuilder, ProviderData};

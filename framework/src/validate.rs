@@ -7,7 +7,7 @@ use denobridge_core::{Diagnostic, Diagnostics};
 
 /// Returns all schema violations in a configuration.
 #[must_use]
-pub fn configuration(block: &Block, value: &Value) -> Diagnostics {
+pub(crate) fn configuration(block: &Block, value: &Value) -> Diagnostics {
     find_violations(block, value, true)
 }
 

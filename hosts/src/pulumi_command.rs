@@ -64,10 +64,15 @@ const SHORT_FLAGS: [(char, &str); 16] = [
 /// A subcommand that runs a deployment.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Subcommand {
+    /// `pulumi preview`.
     Preview,
+    /// `pulumi up`.
     Up,
+    /// `pulumi watch`.
     Watch,
+    /// `pulumi refresh`.
     Refresh,
+    /// `pulumi destroy`.
     Destroy,
 }
 
@@ -200,10 +205,12 @@ impl CommandLine {
         self.operands.iter().take(count).map(String::as_str)
     }
 
+    /// Returns `true` if the command destroys the stack's resources.
     pub fn is_destroy(&self) -> bool {
         self.subcommand() == Some(Subcommand::Destroy)
     }
 
+    /// Returns the folder in which the command runs.
     pub fn working_dir(&self) -> PathBuf {
         std::env::current_dir().unwrap_or_default().join(self.option("cwd").unwrap_or_default())
     }
@@ -222,6 +229,7 @@ impl CommandLine {
     }
 }
 
+/// Returns the name of the environment variable that sets `flag`.
 pub fn option_env_var(flag: &str) -> String {
     format!("PULUMI_OPTION_{}", flag.to_uppercase().replace('-', "_"))
 }

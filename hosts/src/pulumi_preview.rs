@@ -22,28 +22,38 @@ pub const RUN_STACK_ENV_VAR: &str = "DENOBRIDGE_RUN_STACK";
 #[derive(Clone, Debug, Deserialize)]
 #[serde(rename_all = "camelCase", bound(deserialize = "P: Default + Deserialize<'de>"))]
 pub struct Step<P = Option<Properties>> {
+    /// The operation, such as `create` or `same`.
     pub op: String,
+    /// The resource's URN.
     pub urn: String,
+    /// The reference to the resource's provider.
     pub provider: Option<String>,
+    /// The state before the step.
     #[serde(alias = "old")]
     pub old_state: Option<Resource<P>>,
+    /// The state after the step.
     #[serde(alias = "new")]
     pub new_state: Option<Resource<P>>,
+    /// The properties that differ.
     #[serde(alias = "diffs")]
     pub diff_reasons: Option<Vec<String>>,
+    /// The properties that force a replacement.
     #[serde(alias = "keys")]
     pub replace_reasons: Option<Vec<String>>,
 }
 
 impl<P> Step<P> {
+    /// Returns the state that describes the step's resource.
     pub fn state(&self) -> Option<&Resource<P>> {
         self.new_state.as_ref().or(self.old_state.as_ref())
     }
 
+    /// Returns the URN of the resource's provider.
     pub fn provider_urn(&self) -> Option<&str> {
         self.state().map(Resource::provider_urn).filter(|urn| !urn.is_empty())
     }
 
+    /// Returns `true` if a provider manages the step's resource.
     pub fn is_managed_by_provider(&self) -> bool {
         !is_provider(&self.urn) && self.new_state.iter().chain(&self.old_state).any(|state| state.custom)
     }
@@ -55,7 +65,6 @@ impl<P> Step<P> {
 }
 
 /// An extension of a Diff call whose inputs differ from those that the new object of a replacement would get.
-#[doc(hidden)]
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum DiffInputs {
     /// The properties in `ignoreChanges` have their old values. A replacement's second Check has the program's values.
@@ -68,15 +77,20 @@ pub enum DiffInputs {
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase", bound(deserialize = "P: Default + Deserialize<'de>"))]
 pub struct Digest<P = Option<Properties>> {
+    /// The stack's configuration.
     pub config: Properties,
+    /// The planned steps.
     pub steps: Vec<Step<P>>,
+    /// The messages of the engine, the program and the providers.
     pub diagnostics: Vec<Json>,
+    /// The number of resources for each operation.
     pub change_summary: HashMap<String, usize>,
     /// The duration of the preview, or `None` if it did not finish.
     pub duration: Option<Json>,
 }
 
 impl<P> Digest<P> {
+    /// Returns `true` if the document has the format of a preview.
     pub fn is_preview(&self) -> bool {
         self.duration.is_some() || !self.steps.is_empty() || self.has_errors()
     }
@@ -113,6 +127,7 @@ impl<P> Digest<P> {
             .collect()
     }
 
+    /// Returns `true` if the preview reported an error.
     pub fn has_errors(&self) -> bool {
         self.diagnostics.iter().any(|diagnostic| {
             // The YAML runtime prints its errors itself, and the engine then records no failure.
@@ -121,10 +136,12 @@ impl<P> Digest<P> {
         })
     }
 
+    /// Counts the steps with the operation `op`.
     pub fn step_count(&self, op: &str) -> usize {
         self.steps.iter().filter(|step| step.op == op).count()
     }
 
+    /// Returns the summary's count for the operation `op`.
     pub fn summary_count(&self, op: &str) -> usize {
         self.change_summary.get(op).copied().unwrap_or_default()
     }
@@ -134,19 +151,28 @@ impl<P> Digest<P> {
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct EngineEvent {
+    /// A step has started.
     pub resource_pre_event: Option<StepEvent>,
+    /// A step has finished.
     pub res_outputs_event: Option<StepEvent>,
+    /// A step has failed.
     pub res_op_failed_event: Option<Json>,
+    /// The operation has finished.
     pub summary_event: Option<Json>,
+    /// A message for the user.
     pub diagnostic_event: Json,
+    /// A policy violation.
     pub policy_event: Json,
 }
 
+/// An engine event about one step.
 #[derive(Deserialize)]
 pub struct StepEvent {
+    /// The step.
     pub metadata: Step,
 }
 
+/// Returns `true` if `urn` names a provider resource.
 pub fn is_provider(urn: &str) -> bool {
     urn_token(urn).starts_with(PROVIDER_TOKEN_PREFIX)
 }

@@ -1,4 +1,4 @@
-//! Finds and reads Pulumi project files. Not a stable API.
+//! Finds and reads Pulumi project files.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -9,7 +9,7 @@ use semver::Version;
 use yaml_serde::Value as Yaml;
 
 /// The names of a project file, in the order that they are searched.
-pub const FILE_NAMES: [&str; 3] = ["Pulumi.yaml", "Pulumi.yml", "Pulumi.json"];
+pub(crate) const FILE_NAMES: [&str; 3] = ["Pulumi.yaml", "Pulumi.yml", "Pulumi.json"];
 
 /// The project file of a component package or another plugin.
 const PLUGIN_FILE_NAMES: [&str; 3] = ["PulumiPlugin.yaml", "PulumiPlugin.yml", "PulumiPlugin.json"];
@@ -28,7 +28,9 @@ pub fn find_nearest(dir: &Path) -> Option<(&Path, PathBuf)> {
 
 /// The project file of a Pulumi program or plugin, in which `pulumi package add` records packages.
 pub struct ProjectFile {
+    /// The file's path.
     pub path: PathBuf,
+    /// The file's parsed contents.
     pub document: Yaml,
 }
 
@@ -90,7 +92,7 @@ impl ProjectFile {
     }
 
     /// The folder that `plugins.providers` specifies for a plugin.
-    pub fn plugin_dir(&self, name: &str, wanted: Option<&Version>) -> Option<PathBuf> {
+    pub(crate) fn plugin_dir(&self, name: &str, wanted: Option<&Version>) -> Option<PathBuf> {
         for provider in self.document["plugins"]["providers"].as_sequence()? {
             if provider["name"].as_str() != Some(name) {
                 continue;

@@ -15,8 +15,11 @@ pub fn data_dir<V: AsRef<OsStr>>(root: &Path, variable: impl Fn(&str) -> Option<
 
 /// The backend that `init` selected, including its `-backend-config` settings.
 pub enum Backend {
+    /// State files on this machine.
     Local {
+        /// The state file of the default workspace.
         path: PathBuf,
+        /// The folder with the states of the other workspaces.
         workspace_dir: PathBuf,
         /// Whether `init` recorded no backend. `init -backend=false` records none for any configuration.
         is_assumed: bool,
@@ -28,6 +31,7 @@ pub enum Backend {
 }
 
 impl Backend {
+    /// Reads the backend that `init` recorded in `data_directory`.
     pub fn read(data_directory: &Path) -> Self {
         // Despite its name, this file records the backend settings. Without the file, the default local backend
         // applies. An unreadable file counts as remote, since the location of the state is then unknown.

@@ -7,13 +7,17 @@ use denobridge_process::program;
 /// A tool that loads providers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Tool {
+    /// HashiCorp Terraform.
     #[default]
     Terraform,
+    /// OpenTofu.
     OpenTofu,
+    /// Pulumi.
     Pulumi,
 }
 
 impl Tool {
+    /// Every tool.
     pub const ALL: [Self; 3] = [Self::Terraform, Self::OpenTofu, Self::Pulumi];
 
     /// The tool's name on denobridge's command line.
@@ -21,6 +25,7 @@ impl Tool {
         if self == Self::OpenTofu { "opentofu" } else { self.executable_name() }
     }
 
+    /// Returns the name of the tool's command.
     pub fn executable_name(self) -> &'static str {
         match self {
             Self::Terraform => "terraform",

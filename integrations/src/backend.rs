@@ -21,7 +21,6 @@ use crate::saved_plan::query_command;
 ///
 /// # Errors
 /// Fails if the parent is another program, or if the state cannot be read.
-#[doc(hidden)]
 pub async fn read_stored_objects() -> Result<Vec<StoredObject>, Hinted> {
     let root = std::env::current_dir().map_err(|error| Hinted::new(error.to_string()))?;
     let variable = |name: &str| std::env::var(name).ok();

@@ -1,4 +1,4 @@
-//! Keeps printed text from being executed by a CI runner. Not a stable API.
+//! Keeps printed text from being executed by a CI runner.
 //!
 //! GitHub Actions obeys `##[command]` anywhere in a line and `::command::` at its start, and Azure Pipelines obeys
 //! `##vso[command]`. Resource keys, values and policy messages can contain all three.

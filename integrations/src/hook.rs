@@ -16,7 +16,7 @@ pub enum HookSubject {
 
 /// Whether a hook runs before or after its operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum HookTiming {
+pub(crate) enum HookTiming {
     /// Before the operation, which can still be denied.
     Before,
     /// After the operation, which cannot be undone.
@@ -56,7 +56,7 @@ macro_rules! hooks {
 
             /// Whether the hook runs before or after its operation.
             #[must_use]
-            pub fn moment(self) -> HookTiming {
+            pub(crate) fn moment(self) -> HookTiming {
                 match self { $(Self::$variant => HookTiming::$moment),* }
             }
         }

@@ -2,19 +2,19 @@
 //! operations under Terraform and Pulumi. It uses JSON-RPC over stdio ([`protocol`]) and is declared in a file
 //! ([`configuration`]).
 //!
+//! This crate is internal: its API can change in any release.
+//!
 //! A request enters through [`HookLayer`], a layer over the `Provider` trait. [`Hooks`] turns it into pre and post events,
 //! [`redaction`] removes secrets, and the [`Engine`] calls the integrations and merges their responses. [`process`] manages
 //! each child. Callers supply a [`process::Launcher`], so this crate depends on neither Deno nor gRPC.
 //!
-//! [`run_state`] holds the state that a command's provider processes share, and [`report`] writes the JSONL and HTML reports.
+//! [`run_state`] holds the state that a command's provider processes share, and `report` writes the JSONL and HTML reports.
 //! For `denobridge run`, `enforcement` starts the host's commands and [`supervisor`] serves their providers. `review`
 //! checks plan files without a host.
 
 mod backend;
-#[doc(hidden)]
 pub mod ci_commands;
 pub mod configuration;
-#[doc(hidden)]
 pub mod enforcement;
 mod engine;
 mod hook;
@@ -22,12 +22,10 @@ mod hooks;
 mod layer;
 pub mod process;
 pub mod protocol;
-#[doc(hidden)]
 pub mod pulumi_preview;
 mod recording;
 pub mod redaction;
-pub mod report;
-#[doc(hidden)]
+mod report;
 pub mod review;
 pub mod run_state;
 mod saved_plan;
@@ -35,14 +33,12 @@ mod state_file;
 pub mod supervisor;
 mod unit;
 
-#[doc(hidden)]
 pub use backend::read_stored_objects;
-#[doc(hidden)]
 pub use engine::CheckEvents;
 pub use engine::{Engine, EngineOptions, Outcome, RemoteEngineOptions};
-pub use hook::{Hook, HookSubject, HookTiming};
+pub(crate) use hook::HookTiming;
+pub use hook::{Hook, HookSubject};
 pub use hooks::{Hooks, HooksOptions};
 pub use layer::HookLayer;
 pub use recording::RunSecrets;
-#[doc(hidden)]
 pub use saved_plan::{OpenSchemaEntry, SchemaEntry, SchemaQuery, SchemaSections};

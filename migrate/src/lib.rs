@@ -1,5 +1,7 @@
 //! Moves resources between Terraform state and Pulumi stacks, without changing infrastructure.
 //!
+//! This crate is internal: its API can change in any release.
+//!
 //! [`to_pulumi()`] and [`to_terraform()`] take the same steps:
 //!
 //! 1. Read both states through the tools' own commands (`terraform`, `pulumi`).
@@ -49,7 +51,6 @@ use denobridge_pulumi::conversion::ConversionError;
 use denobridge_pulumi::{Parameter, ServedPackage};
 use thiserror::Error;
 
-#[doc(hidden)]
 pub use import::{ImportOptions, import};
 pub use terraform::Flavor;
 pub use to_pulumi::to_pulumi;
@@ -81,7 +82,6 @@ pub struct Options {
 }
 
 /// Settings that the user must choose explicitly, since a migration cannot infer them.
-#[doc(hidden)]
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
 pub struct Overrides {
@@ -110,7 +110,6 @@ pub trait Host: Sync {
     async fn install_scripts(&self, scripts: &Path, dir: &Path) -> Result<()>;
 
     /// Returns the errors that providers have logged while they listed a type.
-    #[doc(hidden)]
     fn logged_list_errors(&self, _type_name: &str) -> Vec<String> {
         Vec::new()
     }

@@ -1,4 +1,6 @@
-//! The logic of `denobridge build`. Not a stable API.
+//! The logic of `denobridge build`.
+//!
+//! This crate is internal: its API can change in any release.
 //!
 //! Packages scripts as a standalone provider, in the layout that each registry expects:
 //!
@@ -23,7 +25,6 @@ mod standalone;
 
 use denobridge_core::hinted::Hinted;
 
-#[doc(hidden)]
 pub use self::{
     build::{BuildOptions, BuildOutput, build},
     error::BuildError,

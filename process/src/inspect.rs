@@ -56,13 +56,11 @@ mod linux {
     }
 
     /// Returns the path of the program that a process runs.
-    #[doc(hidden)]
     pub fn executable(id: u32) -> Option<std::path::PathBuf> {
         std::fs::read_link(format!("/proc/{id}/exe")).ok()
     }
 
     /// Returns the current working directory of a process.
-    #[doc(hidden)]
     pub fn working_dir(id: u32) -> Option<std::path::PathBuf> {
         std::fs::read_link(format!("/proc/{id}/cwd")).ok()
     }
@@ -94,7 +92,6 @@ mod portable {
     }
 
     /// Returns the current working directory of a process.
-    #[doc(hidden)]
     #[cfg_attr(target_os = "linux", allow(dead_code))]
     pub fn working_dir(id: u32) -> Option<std::path::PathBuf> {
         query_process(id, ProcessRefreshKind::nothing().with_cwd(UpdateKind::Always), |process| {

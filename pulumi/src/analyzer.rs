@@ -31,6 +31,7 @@ const MIN_SECRET_BYTES: usize = 3;
 
 type Properties = Map<String, Json>;
 
+/// Checks the resources that the engine sends to the analyzer.
 #[async_trait]
 pub trait Policy: Send + Sync + 'static {
     /// Checks a resource that a provider manages. Secrets are hidden as in the engine's events. An error is a

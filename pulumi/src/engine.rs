@@ -34,7 +34,7 @@ const MAX_LOG_BYTES: usize = 64 << 10;
 
 /// The engine's log. Cloning gives another handle to the same queue.
 #[derive(Clone)]
-pub struct EngineLog {
+pub(crate) struct EngineLog {
     inner: Arc<Inner>,
     redactor: Redactor,
 }
@@ -55,7 +55,7 @@ enum LogMessage {
 impl EngineLog {
     /// Creates a log that connects once it has an address and a message. Requires a Tokio runtime.
     #[must_use]
-    pub fn new(address: Option<String>) -> Self {
+    pub(crate) fn new(address: Option<String>) -> Self {
         let (queue, items) = mpsc::channel(QUEUE_CAPACITY);
         let inner = Arc::new(Inner {
             address: Mutex::new(address),
@@ -74,7 +74,7 @@ impl EngineLog {
     }
 
     /// Sets the engine's address.
-    pub fn set_address(&self, address: &str) {
+    pub(crate) fn set_address(&self, address: &str) {
         if !address.is_empty() {
             *self.inner.address.lock() = Some(address.to_owned());
         }
@@ -86,12 +86,12 @@ impl EngineLog {
     }
 
     /// Registers the secrets in these properties for redaction.
-    pub fn learn(&self, properties: &PropertyMap) {
+    pub(crate) fn learn(&self, properties: &PropertyMap) {
         self.redactor.add_properties(properties);
     }
 
     /// Registers the sensitive parts of a value for redaction.
-    pub fn learn_value(&self, block: &Block, value: &Value) {
+    pub(crate) fn learn_value(&self, block: &Block, value: &Value) {
         self.redactor.add(&Secrets::of(block, value));
     }
 
@@ -104,18 +104,18 @@ impl EngineLog {
 
     /// Redacts all known secrets from the text.
     #[must_use]
-    pub fn masked(&self, text: &str) -> String {
+    pub(crate) fn masked(&self, text: &str) -> String {
         self.redactor.redact(text)
     }
 
     /// Logs a line for a resource, or for the whole stack if the URN is empty.
-    pub fn line(&self, severity: LogSeverity, urn: &str, message: impl Into<String>) {
+    pub(crate) fn line(&self, severity: LogSeverity, urn: &str, message: impl Into<String>) {
         self.send(severity, urn, message.into(), false);
     }
 
     /// Logs a warning once per resource. Providers repeat their warnings on each of a deployment's validations and
     /// plans.
-    pub fn warn_once(&self, urn: &str, message: impl Into<String>) {
+    pub(crate) fn warn_once(&self, urn: &str, message: impl Into<String>) {
         self.log_once(LogSeverity::Warning, urn, message.into());
     }
 
@@ -127,12 +127,12 @@ impl EngineLog {
     }
 
     /// Resets warning deduplication at the end of a deployment.
-    pub fn forget_warnings(&self) {
+    pub(crate) fn forget_warnings(&self) {
         self.inner.warned.lock().clear();
     }
 
     /// Replaces the message in the resource's status column.
-    pub fn status(&self, urn: &str, message: impl Into<String>) {
+    pub(crate) fn status(&self, urn: &str, message: impl Into<String>) {
         self.send(LogSeverity::Info, urn, message.into(), true);
     }
 
@@ -152,7 +152,7 @@ impl EngineLog {
     }
 
     /// Waits up to `limit` for queued lines to be sent.
-    pub async fn flush(&self, limit: Duration) {
+    pub(crate) async fn flush(&self, limit: Duration) {
         let (sender, receiver) = oneshot::channel();
         let flushed = async {
             if self.inner.queue.send(LogMessage::Flush(sender)).await.is_ok() {
@@ -166,7 +166,7 @@ impl EngineLog {
 
     /// Returns a log and status line for calls about one resource.
     #[must_use]
-    pub fn about(&self, urn: &str) -> Arc<ResourceLog> {
+    pub(crate) fn about(&self, urn: &str) -> Arc<ResourceLog> {
         let engine = Self { inner: Arc::clone(&self.inner), redactor: self.redactor.for_provider_log() };
         Arc::new(ResourceLog { engine, urn: urn.into() })
     }
@@ -237,7 +237,7 @@ impl LogWorker {
 }
 
 /// The engine's log for one resource.
-pub struct ResourceLog {
+pub(crate) struct ResourceLog {
     engine: EngineLog,
     urn: Arc<str>,
 }

@@ -1,5 +1,7 @@
 //! The Pulumi protocol server: serves a [`Provider`](denobridge_core::Provider) to the Pulumi engine.
 //!
+//! Only [`plugin()`] and [`Plugin`] are public API. The rest of this crate is internal, and can change in any release.
+//!
 //! ```no_run
 //! # async fn example(provider: std::sync::Arc<dyn denobridge_core::Provider>) -> Result<(), denobridge_pulumi::ServeError> {
 //! denobridge_pulumi::plugin("tiny", "1.0.0").serve(provider).await
@@ -16,7 +18,6 @@
 //! - `property_value` defines Pulumi values and their encoding; `translate` converts them to and from Terraform values.
 //! - `state` defines how resources are stored in Pulumi state, and [`conversion`] converts them without an engine.
 
-#[doc(hidden)]
 pub mod analyzer;
 mod assets;
 mod changes;
@@ -52,15 +53,12 @@ pub mod translate;
 pub use conventions::Conventions;
 pub use denobridge_sdk_gen::{ComponentKind, PackageOptions, SdkNames};
 pub use invocation::{Invocation, plugin_name, started_as_plugin};
-#[doc(hidden)]
 pub use lifecycle::removed_types::RESOURCE_TYPES;
 pub use options::{LifecycleOptions, ReplacementOrder};
-#[doc(hidden)]
 pub use options::{PLAIN_RESULTS_ENV_VAR, REPLACEMENT_ORDER_ENV_VAR};
 pub use package::{FormerType, PackageError, PackageSource, Parameter, ServedPackage};
 pub use plugin::{Plugin, StaticPackage, plugin};
 pub use recording::Player;
-#[doc(hidden)]
 pub use sdk_context::SdkContext;
 pub use server::{Options, PulumiServer, ServeError, StopReason, serve_packages};
 pub use translate::similar;

@@ -3,11 +3,9 @@
 use crate::package::PackageError;
 
 /// The environment variable that selects the replacement order if the generated SDK does not specify one.
-#[doc(hidden)]
 pub const REPLACEMENT_ORDER_ENV_VAR: &str = "DENOBRIDGE_REPLACEMENT_ORDER";
 
 /// The environment variable that enables [`LifecycleOptions::plain_results`] for every package.
-#[doc(hidden)]
 pub const PLAIN_RESULTS_ENV_VAR: &str = "DENOBRIDGE_PLAIN_RESULTS";
 
 /// The run-time options of one package.
@@ -23,7 +21,6 @@ pub struct LifecycleOptions {
     /// call such a function without its `Output` form.
     pub plain_results: bool,
     /// The order if neither the SDK nor the environment selects one, for SDKs that predate the current default.
-    #[doc(hidden)]
     pub fallback_order: Option<ReplacementOrder>,
     /// A native provider's object is read again after a failed update, as a bridged provider's always is.
     pub(crate) rereads_failed_updates: bool,
@@ -34,7 +31,6 @@ impl LifecycleOptions {
     ///
     /// # Errors
     /// The value does not name an order.
-    #[doc(hidden)]
     pub fn with_environment_order(self, variable: Option<&str>) -> Result<Self, PackageError> {
         let default = match variable.unwrap_or_default() {
             "" => self.fallback_order,
@@ -54,7 +50,6 @@ impl LifecycleOptions {
     ///
     /// # Errors
     /// The value is not a boolean.
-    #[doc(hidden)]
     pub fn with_environment_plain_results(self, variable: Option<&str>) -> Result<Self, PackageError> {
         match variable.unwrap_or_default() {
             "" | "false" | "0" => Ok(self),

@@ -9,10 +9,10 @@ use denobridge_core::url::redact_url;
 use thiserror::Error;
 
 /// The registry for addresses without a hostname, as in the Go bridge.
-pub const DEFAULT_HOST: &str = "registry.opentofu.org";
+pub(crate) const DEFAULT_HOST: &str = "registry.opentofu.org";
 
 /// The namespace for addresses without one.
-pub const DEFAULT_NAMESPACE: &str = "hashicorp";
+pub(crate) const DEFAULT_NAMESPACE: &str = "hashicorp";
 
 /// The placeholder namespace in Terraform 0.12 states.
 const LEGACY_NAMESPACE: &str = "-";

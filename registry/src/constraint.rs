@@ -100,7 +100,7 @@ impl VersionConstraint {
 
     /// Returns `true` if the constraint allows every stable version.
     #[must_use]
-    pub fn is_any(&self) -> bool {
+    pub(crate) fn is_any(&self) -> bool {
         self.terms.is_empty()
     }
 

@@ -5,7 +5,7 @@ mod hint;
 mod netrc;
 
 pub(crate) use client::HttpClient;
-pub use denobridge_download::FetchError;
+pub(crate) use denobridge_download::FetchError;
 pub(crate) use denobridge_download::{Document, OriginTokens};
 pub(crate) use hint::hint;
 

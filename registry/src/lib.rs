@@ -1,5 +1,7 @@
 //! Finds, verifies and caches Terraform providers, following the user's Terraform or OpenTofu CLI configuration.
 //!
+//! This crate is internal: its API can change in any release.
+//!
 //! [`Installer::install`] resolves an [`address`] and a version [`constraint`] to a verified executable.
 //! [`LocalProvider`] resolves a path.
 //!
@@ -34,10 +36,9 @@ pub use environment::Environment;
 pub use error::InstallError;
 pub use executable::{EXECUTABLE_PREFIX, LocalProvider, is_local_path, local_candidates};
 pub use hashes::{Checksum, PackageHash, UnknownHash};
-pub use http::FetchError;
 pub use installer::{Checksums, InstalledProvider, Installer, Requirement};
 pub use platform::Platform;
 pub use signature::KeyError;
 pub use stamp::FileStamp;
-pub use verification::{ALLOW_SHA1, ENFORCE_EXPIRATION, ENFORCE_VALIDATION, VerificationError};
+pub use verification::VerificationError;
 pub use version::parse_version;

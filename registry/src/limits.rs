@@ -6,17 +6,17 @@ use crate::environment::Environment;
 use crate::error::InstallError;
 
 /// The variable for [`Limits::request_timeout`].
-pub const REQUEST_TIMEOUT: &str = "TF_REGISTRY_CLIENT_TIMEOUT";
+pub(crate) const REQUEST_TIMEOUT: &str = "TF_REGISTRY_CLIENT_TIMEOUT";
 /// The variable for [`Limits::request_retries`].
-pub const REQUEST_RETRIES: &str = "TF_REGISTRY_DISCOVERY_RETRY";
+pub(crate) const REQUEST_RETRIES: &str = "TF_REGISTRY_DISCOVERY_RETRY";
 /// The variable for [`Limits::download_retries`].
-pub const DOWNLOAD_RETRIES: &str = "TF_PROVIDER_DOWNLOAD_RETRY";
+pub(crate) const DOWNLOAD_RETRIES: &str = "TF_PROVIDER_DOWNLOAD_RETRY";
 /// The variable for [`Limits::download_timeout`].
-pub const DOWNLOAD_TIMEOUT: &str = "DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT";
+pub(crate) const DOWNLOAD_TIMEOUT: &str = "DENOBRIDGE_PROVIDER_DOWNLOAD_TIMEOUT";
 /// The variable for [`Limits::lock_timeout`].
-pub const LOCK_TIMEOUT: &str = "DENOBRIDGE_PROVIDER_LOCK_TIMEOUT";
+pub(crate) const LOCK_TIMEOUT: &str = "DENOBRIDGE_PROVIDER_LOCK_TIMEOUT";
 /// The variable for [`Limits::package_bytes`].
-pub const PACKAGE_BYTES: &str = "DENOBRIDGE_PROVIDER_MAX_BYTES";
+pub(crate) const PACKAGE_BYTES: &str = "DENOBRIDGE_PROVIDER_MAX_BYTES";
 
 /// The size limit for version and checksum lists. The largest known list is 200 KiB.
 pub(crate) const MAX_DOCUMENT_BYTES: u64 = 16 << 20;

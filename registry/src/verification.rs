@@ -21,12 +21,12 @@ use crate::hashes::{Checksum, PackageHash};
 use crate::signature::{self, KeyError, Outcome};
 
 /// The environment variable that, if set to `true`, makes an unsigned provider an error.
-pub const ENFORCE_VALIDATION: &str = "OPENTOFU_ENFORCE_GPG_VALIDATION";
+pub(crate) const ENFORCE_VALIDATION: &str = "OPENTOFU_ENFORCE_GPG_VALIDATION";
 /// The environment variable that, if set to `true`, makes an expired key or signature an error.
-pub const ENFORCE_EXPIRATION: &str = "OPENTOFU_ENFORCE_GPG_EXPIRATION";
+pub(crate) const ENFORCE_EXPIRATION: &str = "OPENTOFU_ENFORCE_GPG_EXPIRATION";
 
 /// The environment variable that, if set to `true` or `1`, allows SHA-1 signatures.
-pub const ALLOW_SHA1: &str = "DENOBRIDGE_PROVIDER_ALLOW_SHA1";
+pub(crate) const ALLOW_SHA1: &str = "DENOBRIDGE_PROVIDER_ALLOW_SHA1";
 
 /// The exceptions to signature verification that the environment allows.
 #[derive(Clone, Copy, Debug)]

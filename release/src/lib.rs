@@ -1,5 +1,7 @@
 //! Writes the archives, manifest and checksums that the Terraform registries and Pulumi expect.
 //!
+//! This crate is internal: its API can change in any release.
+//!
 //! Both `denobridge build` and `cargo xtask dist` use [`Packager`]. This crate depends on no other workspace crate, so
 //! that xtask builds without the product.
 
@@ -16,20 +18,15 @@ use std::{fs, io};
 use sha2::{Digest as _, Sha256};
 
 pub use archive::{Content, Entry};
-#[doc(hidden)]
 pub use archive::{write_tar_gz, write_zip};
-#[doc(hidden)]
 pub use header::ExecutableHeader;
-#[doc(hidden)]
 pub use platform::Platform;
 pub use target::Target;
 
 /// The default registry host of Terraform.
-#[doc(hidden)]
 pub const TERRAFORM_REGISTRY: &str = "registry.terraform.io";
 
 /// The default registry host of OpenTofu.
-#[doc(hidden)]
 pub const OPENTOFU_REGISTRY: &str = "registry.opentofu.org";
 
 /// The notice to print after packaging without a signing command.

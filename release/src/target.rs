@@ -20,7 +20,6 @@ pub struct Target {
 
 impl Target {
     /// An executable for the platform of this process.
-    #[doc(hidden)]
     #[must_use]
     pub fn for_current_platform(program: PathBuf) -> Self {
         let go_name = |name| match name {
@@ -35,13 +34,11 @@ impl Target {
     }
 
     /// The name of the platform, such as `linux_amd64`.
-    #[doc(hidden)]
     pub fn platform_name(&self) -> String {
         format!("{}_{}", self.system, self.architecture)
     }
 
     /// Checks that the file is an executable for the target platform. Scripts are accepted too, except for Windows.
-    #[doc(hidden)]
     pub fn verify_platform(&self) -> io::Result<()> {
         let file = self.program.display();
         let header = ExecutableHeader::read(&self.program)

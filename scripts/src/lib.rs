@@ -1,5 +1,7 @@
 //! Providers implemented by TypeScript scripts.
 //!
+//! This crate is internal: its API can change in any release.
+//!
 //! [`generic`] is the generic provider, which runs any script by its path. [`package`] builds on it to turn a folder of
 //! scripts into a provider with typed attributes. [`contracts`] describes the script protocol as OpenRPC and OpenAPI.
 

@@ -1,6 +1,8 @@
 //! Generates a Pulumi package from a provider schema: the package schema for SDK generators, and the name tables that
 //! the Pulumi protocol server uses at run time. Both come from the same traversal, so their names always agree.
 //!
+//! This crate is internal: its API can change in any release, except for the types that `denobridge-plugin` re-exports.
+//!
 //! - [`generate`] builds a [`Package`] from a provider schema and [`PackageOptions`].
 //! - [`PackageNames`] maps tokens to Terraform type names; [`ObjectNames`] maps the field names of one object.
 //! - [`PropertyPath`] is a path in Pulumi notation; [`ObjectNames::to_pulumi`] and [`ObjectNames::to_terraform`]
@@ -19,7 +21,6 @@ pub mod native;
 mod options;
 mod package;
 mod path;
-#[doc(hidden)]
 pub mod spelling;
 mod translate;
 
@@ -27,12 +28,9 @@ pub use bridged::{
     BridgedOptions, Repair, Repairs, catalog_mapped_provider, catalog_mapping, generate_bridged,
     generate_bridged_lazily, needs_identifier_repair, unparameterized,
 };
-#[doc(hidden)]
 pub use bridged::{ProviderDocs, matches_filter};
 pub use error::{GenerateError, SchemaError};
-#[doc(hidden)]
 pub use languages::python::identifier as python_name;
-#[doc(hidden)]
 pub use languages::{AdaptedSchema, SdkLanguage, adapt_schema};
 pub use names::{ComponentNames, Field, FieldSource, ObjectNames, PackageNames, ResourceId, ReturnKind, Shape};
 pub use native::ComponentKind;

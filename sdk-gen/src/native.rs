@@ -22,7 +22,7 @@ use crate::languages;
 pub const TRIGGERS: &str = "triggers";
 
 /// The list input that requests full objects as well as identities.
-pub const INCLUDE_RESOURCE: &str = "includeResource";
+pub(crate) const INCLUDE_RESOURCE: &str = "includeResource";
 
 /// The list input that sets the maximum number of results.
 pub const LIMIT: &str = "limit";
@@ -31,7 +31,7 @@ pub const LIMIT: &str = "limit";
 pub const DEFAULT_LIMIT: i64 = 100;
 
 /// The key that wraps a non-object function result. SDKs unwrap the single entry regardless of its name.
-pub const RESULT: &str = "result";
+pub(crate) const RESULT: &str = "result";
 
 /// The kind of a provider component.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -114,7 +114,7 @@ pub enum PropertyScope {
 
 /// The Pulumi name of a component (the last part of its token). `prefix` is the provider's type name.
 #[must_use]
-pub fn component_name(kind: ComponentKind, type_name: &str, prefix: &str) -> String {
+pub(crate) fn component_name(kind: ComponentKind, type_name: &str, prefix: &str) -> String {
     free_name(kind, plain_component_name(kind, type_name, prefix))
 }
 
@@ -158,7 +158,7 @@ pub(crate) fn property_name(level: PropertyScope, terraform: &str) -> String {
 
 /// Returns the name, with `Value` appended if it is reserved.
 #[must_use]
-pub fn free_property_name(level: PropertyScope, name: String) -> String {
+pub(crate) fn free_property_name(level: PropertyScope, name: String) -> String {
     if is_reserved(level, &name) { format!("{name}Value") } else { name }
 }
 

@@ -69,19 +69,14 @@ pub struct Refinements {
     /// .NET, and every computed output is declared as always present.
     pub guarantees: Option<ProviderGuarantees>,
     /// The SDK's language. Components and properties whose names are invalid in this language are renamed.
-    #[doc(hidden)]
     pub language: Option<SdkLanguage>,
     /// The object types in the provider configuration that Terraform cannot express.
-    #[doc(hidden)]
     pub provider_objects: DeclaredObjects,
     /// The object types of each component that Terraform cannot express, by kind and Terraform type name.
-    #[doc(hidden)]
     pub component_objects: BTreeMap<(ComponentKind, String), DeclaredObjects>,
     /// The format of each resource's import ID, by Terraform type name and quoted for a POSIX shell.
-    #[doc(hidden)]
     pub import_ids: BTreeMap<String, String>,
     /// The Terraform type of each renamed resource, by its former name in Pulumi.
-    #[doc(hidden)]
     pub former_names: BTreeMap<String, String>,
 }
 

@@ -1,4 +1,4 @@
-//! A call extension for `UpgradeResourceState`. Not a stable API.
+//! A call extension for `UpgradeResourceState`.
 
 /// The names under which a host has stored the fields that the current schema does not describe.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

@@ -19,7 +19,7 @@ pub const RELEASES: &[&str] =
 pub const GO_PROVIDER_NAMESPACE: &str = "brad-jones";
 
 /// The source address of the Go provider. Serving the same address keeps its configurations and states working.
-pub const TERRAFORM_ADDRESS: &str = "registry.terraform.io/brad-jones/denobridge";
+pub(crate) const TERRAFORM_ADDRESS: &str = "registry.terraform.io/brad-jones/denobridge";
 
 /// The name and version of the running Pulumi plugin.
 #[derive(Clone, Debug)]

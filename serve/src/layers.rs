@@ -33,7 +33,7 @@ pub enum LayersError {
 
 /// The layers around every provider: integrations on the outside, recording on the inside.
 #[derive(Clone, Default)]
-pub struct Layers {
+pub(crate) struct Layers {
     recorder: Option<Arc<Recorder>>,
     integrations: Option<Arc<Integrations>>,
     named: Option<Arc<IntegrationCache>>,
@@ -47,7 +47,7 @@ impl Layers {
     /// # Errors
     /// Fails if recording cannot start. Integration errors are deferred until the provider is configured, because a
     /// plugin that fails to start cannot report diagnostics.
-    pub fn of_process(kind: HostKind, plugin: Option<&PluginIdentity>) -> Result<Self, LayersError> {
+    pub(crate) fn of_process(kind: HostKind, plugin: Option<&PluginIdentity>) -> Result<Self, LayersError> {
         let tool = kind.tool().executable_name();
         let recorder = recorder::from_environment(tool, plugin)?;
 
@@ -61,13 +61,13 @@ impl Layers {
 
     /// Returns the recorder, if recording is enabled.
     #[must_use]
-    pub fn recorder(&self) -> Option<&Arc<Recorder>> {
+    pub(crate) fn recorder(&self) -> Option<&Arc<Recorder>> {
         self.recorder.as_ref()
     }
 
     /// Wraps the provider with the source address `address` in all layers.
     #[must_use]
-    pub fn around(&self, provider: Arc<dyn Provider>, address: &str) -> Arc<dyn Provider> {
+    pub(crate) fn around(&self, provider: Arc<dyn Provider>, address: &str) -> Arc<dyn Provider> {
         self.register_provider(address);
 
         let provider = recorded(provider, self.recorder.as_ref());
@@ -91,7 +91,7 @@ impl Layers {
 
     /// Wraps the generic provider in all layers, including integrations specified in its configuration.
     #[must_use]
-    pub fn around_embedded(&self, provider: Arc<dyn Provider>, address: &str) -> Arc<dyn Provider> {
+    pub(crate) fn around_embedded(&self, provider: Arc<dyn Provider>, address: &str) -> Arc<dyn Provider> {
         let Some(files) = &self.named else { return self.around(provider, address) };
 
         let fallback = self.around(Arc::clone(&provider), address);
@@ -107,25 +107,25 @@ impl Layers {
 
     /// Returns `true` if no layer is enabled.
     #[must_use]
-    pub fn is_empty(&self) -> bool {
+    pub(crate) fn is_empty(&self) -> bool {
         self.recorder.is_none() && self.integrations.is_none()
     }
 
     /// Returns `true` if integrations need destroy plans, even from providers that do not support them.
     #[must_use]
-    pub fn wants_plans_of_deletions(&self) -> bool {
+    pub(crate) fn wants_plans_of_deletions(&self) -> bool {
         self.integrations.as_ref().is_some_and(|integrations| integrations.needs_destroy_plans())
     }
 
     /// Notifies the integrations that the user interrupted the host.
-    pub fn interrupt(&self) {
+    pub(crate) fn interrupt(&self) {
         for integrations in self.all_integrations() {
             integrations.interrupt();
         }
     }
 
     /// Shuts down the integrations. An interrupted run is never reported as complete, regardless of `reason`.
-    pub async fn end(&self, reason: ShutdownReason) {
+    pub(crate) async fn end(&self, reason: ShutdownReason) {
         let shutdowns = self.all_integrations().map(|integrations| async move { integrations.shutdown(reason).await });
         futures::future::join_all(shutdowns).await;
     }

@@ -51,7 +51,7 @@ impl BasePackage {
 ///
 /// # Errors
 /// See [`PackageSource::resolve`].
-pub async fn scripts_package(call: &Call, provider: Arc<dyn Provider>) -> Result<ServedPackage, PackageError> {
+pub(crate) async fn scripts_package(call: &Call, provider: Arc<dyn Provider>) -> Result<ServedPackage, PackageError> {
     let provider = move || Ok::<_, std::convert::Infallible>(Arc::clone(&provider));
     let plugin = generic_plugin(VERSION, DOWNLOAD_URL);
     plugin.source_of_each(provider).package(call).await

@@ -28,12 +28,10 @@ use crate::packages::{BasePackage, Packages, VERSION};
 use crate::script_package::{self, DevPackage, ProviderError, RecordedScripts, Release, ReleaseSource, ScriptPackages};
 use crate::sidecar::SidecarError;
 use crate::wrapped::{self, WrapError, WrappedProvider};
-#[doc(hidden)]
 pub use preview_names::{NamedPackage, to_preview_steps};
-#[doc(hidden)]
 pub use pulumi_support::RecordedPackages;
 
-pub use crate::identity::TERRAFORM_ADDRESS;
+pub(crate) use crate::identity::TERRAFORM_ADDRESS;
 pub(crate) use records::PackageRecord;
 use records::RecordingSource;
 
@@ -129,7 +127,7 @@ fn plugin_runtime(host: HostKind) -> Runtime {
 ///
 /// # Errors
 /// Fails if the handshake environment is invalid or the server cannot listen.
-pub async fn serve_terraform() -> Result<(), PluginError> {
+pub(crate) async fn serve_terraform() -> Result<(), PluginError> {
     if let Some(wrapped) = WrappedProvider::of_process()? {
         return Ok(wrapped::serve(wrapped).await?);
     }
@@ -172,7 +170,7 @@ pub async fn serve_terraform_debug(source: Option<String>) -> Result<(), PluginE
 ///
 /// # Errors
 /// Fails if the plugin name is unknown or the server cannot listen.
-pub async fn serve_pulumi(name: String, arguments: Vec<String>) -> Result<(), PluginError> {
+pub(crate) async fn serve_pulumi(name: String, arguments: Vec<String>) -> Result<(), PluginError> {
     // A plugin that is not built in must be a packaged release of scripts, which has its own version.
     let is_builtin = name == PROVIDER_NAME || GO_PLUGIN_NAMES.contains(&name.as_str());
     let release = if is_builtin { None } else { Release::of_process()? };

@@ -19,7 +19,7 @@ use thiserror::Error;
 use crate::identity::{PluginIdentity, VERSION};
 
 /// The environment variable that enables recording and specifies the file.
-pub const RECORD: &str = "DENOBRIDGE_RECORD";
+pub(crate) const RECORD: &str = "DENOBRIDGE_RECORD";
 
 /// The environment variable that limits the size of the recording, in bytes.
 pub const MAX_BYTES: &str = "DENOBRIDGE_RECORD_MAX_BYTES";
@@ -44,7 +44,7 @@ pub enum RecordError {
     Limit(String),
 }
 
-/// Creates a recorder for `tool` and `plugin` if [`RECORD`] is set.
+/// Creates a recorder for `tool` and `plugin` if `RECORD` is set.
 ///
 /// # Errors
 /// Fails if the file is not writable or the size limit is invalid.

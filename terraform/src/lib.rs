@@ -1,6 +1,9 @@
 //! Both sides of the Terraform plugin protocol. [`serve()`] exposes a `Provider` to Terraform and OpenTofu, and
 //! [`launch()`] runs a third-party plugin as a `Provider`.
 //!
+//! Only [`serve()`], [`serve_debug`] and [`install::write`] are public API, with the types that they need. The rest of
+//! this crate is internal, and can change in any release.
+//!
 //! ```no_run
 //! # async fn example(provider: std::sync::Arc<dyn denobridge_core::Provider>) -> Result<(), denobridge_terraform::ServeError> {
 //! use denobridge_terraform::{ServeOptions, serve};
@@ -30,7 +33,7 @@ mod tls;
 mod wire5;
 mod wire6;
 
-pub use client::{DEFAULT_STOP_GRACE, ExternalProvider, SchemaStore};
+pub use client::{ExternalProvider, SchemaStore};
 pub use launch::{LaunchError, LaunchOptions, attach, launch};
 pub use proxy::{Observer, ProxyError, ProxyOptions, proxy};
 pub use serve::{

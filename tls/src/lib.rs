@@ -1,5 +1,7 @@
 //! The TLS algorithms that plugin connections and downloads use, and the verification of server certificates.
 //!
+//! This crate is internal: its API can change in any release.
+//!
 //! The backend is ring, with one addition: go-plugin's certificates use ECDSA P-521, which ring cannot verify.
 //!
 //! rustls's default backend, aws-lc-rs, supports P-521 but spends 100 ms of CPU in each process collecting entropy.

@@ -6,11 +6,9 @@ use rustls::{CertificateError, Error, OtherError};
 use x509_parser::time::ASN1Time;
 
 /// The description of a chain that does not lead to a trusted certificate.
-#[doc(hidden)]
 pub const UNKNOWN_ISSUER: &str = "the issuer is not trusted";
 
 /// Explains why a certificate was rejected. Returns `None` for other TLS errors.
-#[doc(hidden)]
 #[must_use]
 pub fn describe_error(error: &Error) -> Option<String> {
     let Error::InvalidCertificate(error) = error else { return None };

@@ -27,7 +27,6 @@ const SHORT_RSA_KEY_BITS: Range<usize> = 1024..2048;
 ///
 /// # Errors
 /// The signature is invalid, or its scheme was not offered.
-#[doc(hidden)]
 pub fn verify_tls12_signature(
     message: &[u8],
     certificate: &CertificateDer<'_>,
@@ -41,7 +40,6 @@ pub fn verify_tls12_signature(
 ///
 /// # Errors
 /// The signature is invalid, or its scheme was not offered.
-#[doc(hidden)]
 pub fn verify_tls13_signature(
     message: &[u8],
     certificate: &CertificateDer<'_>,

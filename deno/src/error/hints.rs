@@ -9,12 +9,10 @@ use std::time::Duration;
 
 impl ScriptError {
     /// The fix if a variable such as `LD_LIBRARY_PATH` makes Deno refuse a granted command.
-    #[doc(hidden)]
     pub const LOADER_VARIABLE_HINT: &str = "Unset the variable for this run, as in `env -u LD_LIBRARY_PATH terraform \
         apply`, or leave it out of the provider's `inherit_environment`, which a package has under `deno`.";
 
     /// Returns the suggested fix if the `deny` list of `permissions` caused the error. It replaces [`Self::advice`].
-    #[doc(hidden)]
     pub fn deny_list_advice(&self, permissions: &Permissions) -> Option<String> {
         let denied = match &self.kind {
             ScriptErrorKind::PermissionDenied { denied, .. } => denied,

@@ -24,7 +24,6 @@ use std::io;
 use std::path::PathBuf;
 
 pub use cache::{Cache, VersionGuard};
-#[doc(hidden)]
 pub use cross_platform::download_for_platform;
 pub(crate) use fallback::{fallback_cache, is_writable};
 pub use installer::Installer;
@@ -48,12 +47,12 @@ pub enum ReleaseSource {
 }
 
 /// The environment variable that selects a mirror if the configuration does not.
-pub const MIRROR_VARIABLE: &str = "DENOBRIDGE_DENO_MIRROR";
+pub(crate) const MIRROR_VARIABLE: &str = "DENOBRIDGE_DENO_MIRROR";
 
 const GITHUB_API_URL: &str = "https://api.github.com";
 
 impl ReleaseSource {
-    /// Selects `mirror`, then the mirror in [`MIRROR_VARIABLE`], then GitHub with `GITHUB_TOKEN`.
+    /// Selects `mirror`, then the mirror in `MIRROR_VARIABLE`, then GitHub with `GITHUB_TOKEN`.
     pub fn new(mirror: Option<&str>) -> Self {
         if let Some(mirror) = mirror
             && !mirror.is_empty()

@@ -16,7 +16,6 @@ const ENV_DENIAL_MIN_VERSION: Version = Version::new(2, 4, 0);
 
 impl Permissions {
     /// Removes denied variables from the environment of an old Deno, except those that Deno itself needs.
-    #[doc(hidden)]
     pub async fn remove_denied_env(&self, deno: &mut Command) {
         let mut denials = PermissionRule::parse(&self.deny);
         denials.retain(|denial| denial.kind == "env" && denial.target.is_some());

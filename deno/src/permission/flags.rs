@@ -34,7 +34,6 @@ const IMPORT_KIND: &str = "import";
 
 impl Permissions {
     /// Returns the flags for a script that runs in `dir`, with at most one `--allow-` and one `--deny-` flag per kind.
-    #[doc(hidden)]
     pub fn flags(&self, dir: &Path) -> Vec<OsString> {
         if self.is_unrestricted() {
             return vec!["--allow-all".into()];

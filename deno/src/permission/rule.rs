@@ -17,14 +17,15 @@ pub(super) const KINDS: [&str; 8] = ["read", "write", "net", "env", "run", "sys"
 
 /// One kind of permission for one target.
 #[derive(Clone, Debug, PartialEq, Eq)]
-#[doc(hidden)]
 pub struct PermissionRule {
+    /// The kind of permission, such as `net`.
     pub kind: String,
     /// The target of the rule, or `None` if the rule applies to every target.
     pub target: Option<String>,
 }
 
 impl PermissionRule {
+    /// Creates a rule for `target`, or for every target of `kind`.
     pub fn new(kind: &str, target: Option<&str>) -> Self {
         Self { kind: kind.to_owned(), target: target.map(str::to_owned) }
     }
@@ -42,6 +43,7 @@ impl PermissionRule {
         rules
     }
 
+    /// Returns `true` if this is the rule `all`.
     pub fn is_all(&self) -> bool {
         self.kind == ALL && self.target.is_none()
     }

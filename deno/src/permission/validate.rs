@@ -42,7 +42,6 @@ impl Permissions {
     /// Validates user input for a script that runs in `dir`.
     ///
     /// Permissions in stored state are not validated, so that existing resources can still be refreshed and destroyed.
-    #[doc(hidden)]
     pub fn validate(&self, dir: &Path) -> Result<(), InvalidPermission> {
         // Deno splits targets at commas, so reject an entry that names an existing path with a comma.
         let grants = if self.all { &[] } else { self.allow.as_slice() };

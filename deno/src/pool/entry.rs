@@ -241,6 +241,7 @@ impl ScriptEntry {
         Ok(stamp)
     }
 
+    #[cfg(test)]
     pub(super) fn process_count(&self) -> usize {
         let state = self.state.lock();
         state.slots.len() + state.starting

@@ -35,7 +35,6 @@ pub(super) struct Member {
 
 impl Pool {
     /// Lets `scripts`, whose library must support it, share processes. Only the first call has an effect.
-    #[doc(hidden)]
     pub fn allow_sharing(&self, scripts: impl IntoIterator<Item = ScriptSpec>) {
         // The debugger and the permission recorder attribute a process to one script.
         let tools = &self.shared.dev_tools;
@@ -45,7 +44,6 @@ impl Pool {
     }
 
     /// Returns `true` if the calls of a script have gone to a shared process.
-    #[doc(hidden)]
     pub fn is_shared(&self, spec: &ScriptSpec) -> bool {
         self.members().is_some_and(|members| members.contains_key(spec))
     }

@@ -38,16 +38,21 @@ pub fn installed_versions(plugins: &Path, name: &str) -> BTreeSet<Version> {
 
 /// One version of a plugin in a plugins folder.
 pub struct Plugin<'a> {
+    /// Pulumi's plugin folder.
     pub plugins: &'a Path,
+    /// The plugin's name.
     pub name: &'a str,
+    /// The plugin's version.
     pub version: &'a Version,
 }
 
 impl Plugin<'_> {
+    /// Returns the folder of this version.
     pub fn dir(&self) -> PathBuf {
         self.plugins.join(format!("resource-{}-v{}", self.name, self.version))
     }
 
+    /// Returns the path of the plugin's executable.
     pub fn executable(&self) -> PathBuf {
         executable_path(&self.dir(), self.name)
     }

@@ -11,6 +11,7 @@ use thiserror::Error;
 
 pub(crate) use self::summary::{EntrySummary, summarize};
 
+/// The type token of a stack's root resource.
 pub const STACK_TYPE: &str = "pulumi:pulumi:Stack";
 
 /// The text that stands for a secret in a preview.
@@ -22,11 +23,13 @@ pub type Properties = Map<String, Json>;
 /// A resource in a stack's state.
 pub type ResourceEntry = Resource<Properties>;
 
+/// The reason why an exported stack cannot be read.
 #[derive(Debug, Error)]
 pub enum DeploymentError {
     /// The source can quote a secret.
     #[error("the Pulumi state has an unknown format")]
     Invalid(#[from] serde_json::Error),
+    /// The deployment has an unsupported format version.
     #[error("the Pulumi state has version {0}, but only 3 and 4 are supported")]
     UnsupportedVersion(u64),
 }
@@ -35,7 +38,9 @@ pub enum DeploymentError {
 #[derive(Clone)]
 pub struct Deployment {
     document: Json,
+    /// The stack's resources.
     pub resources: Vec<ResourceEntry>,
+    /// The operations that were interrupted.
     pub pending_operations: Vec<PendingOperation>,
 }
 
@@ -43,35 +48,51 @@ pub struct Deployment {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase", bound(deserialize = "P: Default + Deserialize<'de>"))]
 pub struct Resource<P> {
+    /// The resource's URN.
     pub urn: String,
+    /// Whether a provider manages the resource. Components are not custom.
     pub custom: bool,
+    /// The ID that the provider assigned.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub id: String,
+    /// The type token.
     #[serde(rename = "type")]
     pub token: String,
+    /// The stored inputs.
     pub inputs: P,
+    /// The stored outputs.
     pub outputs: P,
+    /// The parent's URN.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub parent: String,
     /// The provider's URN and ID, separated by `::`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub provider: String,
+    /// The URNs that the resource depends on.
     pub dependencies: Vec<String>,
     /// The resources that each input refers to. A preview has null for an input without any.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub property_dependencies: BTreeMap<String, Option<Vec<String>>>,
+    /// The `protect` option.
     pub protect: bool,
+    /// The `ignoreChanges` option.
     pub ignore_changes: Vec<String>,
+    /// The `retainOnDelete` option.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub retain_on_delete: bool,
+    /// Whether the stack only reads the resource.
     #[serde(skip_serializing)]
     pub external: bool,
+    /// Whether the resource was replaced and awaits deletion.
     #[serde(skip_serializing)]
     pub delete: bool,
+    /// Whether the resource was deleted and awaits its replacement.
     #[serde(skip_serializing)]
     pub pending_replacement: bool,
+    /// Whether the next update replaces the resource.
     #[serde(skip_serializing)]
     pub taint: bool,
+    /// The remaining fields.
     #[serde(flatten, skip_serializing)]
     pub other: Map<String, Json>,
 }
@@ -79,12 +100,15 @@ pub struct Resource<P> {
 /// An operation that was interrupted before Pulumi learned its result.
 #[derive(Clone, Deserialize)]
 pub struct PendingOperation {
+    /// The kind of operation, such as `creating`.
     #[serde(rename = "type")]
     pub action: String,
+    /// The affected resource.
     pub resource: ResourceEntry,
 }
 
 impl Deployment {
+    /// Parses the output of `pulumi stack export`.
     pub fn parse(text: &str) -> Result<Self, DeploymentError> {
         let document: Json = serde_json::from_str(text)?;
 
@@ -102,6 +126,7 @@ impl Deployment {
         left["resources"] == right["resources"] && left["pending_operations"] == right["pending_operations"]
     }
 
+    /// Returns `true` if the stack has a secrets provider.
     pub fn has_secrets_provider(&self) -> bool {
         !self.document["deployment"]["secrets_providers"].is_null()
     }
@@ -132,12 +157,14 @@ impl Deployment {
         }
     }
 
+    /// Returns the whole exported document.
     pub fn document(&self) -> &Json {
         &self.document
     }
 }
 
 impl<P> Resource<P> {
+    /// Returns the resource's name.
     pub fn name(&self) -> &str {
         urn_name(&self.urn)
     }
@@ -147,6 +174,7 @@ impl<P> Resource<P> {
         format!("{}::{}", self.urn, self.id)
     }
 
+    /// Returns the URN of the resource's provider.
     pub fn provider_urn(&self) -> &str {
         self.provider.rsplit_once("::").map_or("", |(urn, _)| urn)
     }
@@ -177,7 +205,7 @@ fn ensure_version_supported(version: u64) -> Result<(), DeploymentError> {
 }
 
 /// Returns the providers in a local backend's stack file. An invalid file has none.
-pub fn checkpoint_providers(bytes: &[u8]) -> Vec<ResourceEntry> {
+pub(crate) fn checkpoint_providers(bytes: &[u8]) -> Vec<ResourceEntry> {
     #[derive(Deserialize)]
     struct File {
         checkpoint: Checkpoint,

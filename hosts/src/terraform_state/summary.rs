@@ -13,8 +13,11 @@ use crate::stored_objects::Scalars;
 #[serde(default, bound(deserialize = "I: Default + Deserialize<'de>"))]
 pub struct Summary<I = InstanceSummary> {
     version: u64,
+    /// A counter that increases with each change.
     pub serial: u64,
+    /// The ID that all versions of one state share.
     pub lineage: String,
+    /// The resources and data sources.
     pub resources: Vec<ResourceSummary<I>>,
 }
 
@@ -22,10 +25,14 @@ pub struct Summary<I = InstanceSummary> {
 #[derive(Default, Deserialize)]
 #[serde(default, bound(deserialize = "I: Default + Deserialize<'de>"))]
 pub struct ResourceSummary<I> {
+    /// The module's address, or `None` in the root module.
     pub module: Option<String>,
+    /// `managed` or `data`.
     pub mode: String,
+    /// The resource type.
     #[serde(rename = "type")]
     pub type_name: String,
+    /// The name of the resource's block.
     pub name: String,
     /// Most resources have one instance, and a `Vec` would reserve four.
     pub instances: Box<[I]>,
@@ -72,6 +79,7 @@ impl<I: Default + DeserializeOwned> Summary<I> {
 }
 
 impl ResourceSummary<InstanceSummary> {
+    /// Returns `true` unless this is a data source.
     pub fn is_managed(&self) -> bool {
         self.mode == "managed"
     }

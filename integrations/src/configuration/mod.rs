@@ -38,10 +38,10 @@ pub(crate) use self::scope::matches_provider as names_provider;
 pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The maximum configurable timeout.
-pub const MAXIMUM_TIMEOUT: Duration = Duration::from_secs(3_600);
+pub(crate) const MAXIMUM_TIMEOUT: Duration = Duration::from_secs(3_600);
 
 /// The default number of consecutive timeouts after which a soft integration is disabled.
-pub const DEFAULT_GIVE_UP_AFTER: u32 = 3;
+pub(crate) const DEFAULT_GIVE_UP_AFTER: u32 = 3;
 
 /// A parsed configuration file.
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -1,5 +1,5 @@
 //! `denobridge run -- terraform apply`: runs a command with one set of integrations shared by all its providers. The command
-//! inherits stdio, so prompts and output work as usual. Not a stable API.
+//! inherits stdio, so prompts and output work as usual.
 
 mod approval;
 mod child;
@@ -38,7 +38,6 @@ use pipe::Pipe;
 use runner::{CommandRunner, RunPolicy, detect_tool};
 
 #[cfg(unix)]
-#[doc(hidden)]
 pub use child::is_signal_ignored;
 pub(crate) use ci_wrapper::CiWrapper;
 pub(crate) use discovery::{find_config, override_warning};
@@ -62,9 +61,13 @@ pub type EngineFactory = fn(Configuration, RunFolder) -> EngineOptions;
 
 /// The flags of `denobridge run`.
 pub struct RunOptions {
+    /// The configuration file, if it is explicitly specified.
     pub integrations: Option<PathBuf>,
+    /// Whether `--allow-unchecked` is set.
     pub allow_unchecked: bool,
+    /// Whether `--no-update-plan` is set.
     pub no_update_plan: bool,
+    /// The program and its arguments.
     pub command: Vec<OsString>,
 }
 

@@ -22,7 +22,6 @@ const SAMPLE_PLAN: &str = include_str!("sample_plan.json");
 const SAMPLE_SECRET: &str = "password";
 
 /// Adapts sample and recorded events to the settings of each integration.
-#[doc(hidden)]
 pub struct CheckEvents {
     plan: SavedPlan,
     known: KnownSecrets,

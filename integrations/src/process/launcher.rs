@@ -15,7 +15,6 @@ pub trait Launcher: Send + Sync {
     fn launch(&self, integration: Arc<Integration>) -> BoxFuture<'static, io::Result<LaunchedProcess>>;
 
     /// Returns the cache that avoids starting providers for the schemas of a saved plan.
-    #[doc(hidden)]
     fn schema_cache(&self) -> Option<OpenSchemaEntry> {
         None
     }

@@ -53,7 +53,7 @@ impl Default for Limits {
 impl Limits {
     /// Returns the startup timeout, or the integration's call timeout if that is longer.
     #[must_use]
-    pub fn start_of(&self, integration: &Integration) -> Duration {
+    pub(crate) fn start_of(&self, integration: &Integration) -> Duration {
         let limit = match integration.program {
             Program::Command(_) => self.start,
             Program::Script { .. } => self.script_start,

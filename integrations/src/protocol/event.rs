@@ -50,7 +50,6 @@ pub enum HostKind {
 
 impl HostKind {
     /// The tool that defines the protocol.
-    #[doc(hidden)]
     pub fn tool(self) -> Tool {
         match self {
             Self::Terraform => Tool::Terraform,
@@ -333,7 +332,7 @@ pub enum Event {
 
 /// Parameters of `shutdown`, the last request to an integration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct Shutdown {
+pub(crate) struct Shutdown {
     /// The reason for the shutdown.
     pub reason: ShutdownReason,
 }

@@ -10,12 +10,13 @@ mod schema;
 #[cfg(test)]
 mod tests;
 
+pub(crate) use event::Shutdown;
 pub use event::{
     Action, AddressSource, Counts, DiagnosticMessage, DiagnosticSeverity, Event, Host, HostKind, Initialize,
-    InstanceEvent, Operation, Phase, PlannedChange, Provider, Resource, Run, Shutdown, ShutdownReason, Stage,
-    StageEvent, State,
+    InstanceEvent, Operation, Phase, PlannedChange, Provider, Resource, Run, ShutdownReason, Stage, StageEvent, State,
 };
-pub use response::{Filter, HookResult, Initialized, LogMessage, RequestedAction, Status};
+pub use response::{Filter, HookResult, RequestedAction, Status};
+pub(crate) use response::{Initialized, LogMessage};
 pub use samples::samples;
 pub use schema::schema;
 

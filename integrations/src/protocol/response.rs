@@ -9,7 +9,7 @@ use super::Action;
 /// Result of `initialize`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(expecting = "an object with `name`, `version` and `subscribed_hooks`")]
-pub struct Initialized {
+pub(crate) struct Initialized {
     /// The integration's name.
     pub name: String,
     /// The integration's version.
@@ -78,7 +78,7 @@ pub enum RequestedAction {
 
 /// Parameters of the `log` notification that an integration sends.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
-pub struct LogMessage {
+pub(crate) struct LogMessage {
     /// `trace`, `debug`, `info`, `warn` or `error`.
     pub level: String,
     /// The message to log.

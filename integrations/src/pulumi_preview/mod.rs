@@ -1,4 +1,4 @@
-//! Reads the changes of a Pulumi preview, with Pulumi's names and values. Not a stable API.
+//! Reads the changes of a Pulumi preview, with Pulumi's names and values.
 
 mod digest;
 mod event_log;
@@ -31,12 +31,17 @@ pub(crate) struct Preview {
 /// The engine's planned change to a resource that a provider manages.
 #[derive(Clone, Debug)]
 pub struct ResourceChange {
+    /// The resource's URN.
     pub urn: String,
+    /// The planned action.
     pub action: Action,
+    /// The state before the change.
     pub old: Option<ResourceState>,
+    /// The state after the change.
     pub new: Option<ResourceState>,
     /// The properties that cause a replacement.
     pub keys: Vec<String>,
+    /// Whether the resource is imported.
     pub is_import: bool,
     /// Whether the object leaves the state without being destroyed.
     pub is_removal: bool,
@@ -60,11 +65,13 @@ impl ResourceChange {
         }
     }
 
+    /// Returns the resource's type token.
     #[must_use]
     pub fn token(&self) -> &str {
         urn_token(&self.urn)
     }
 
+    /// Returns the name of the resource's package.
     #[must_use]
     pub fn package(&self) -> &str {
         self.token().split(':').next().unwrap_or_default()

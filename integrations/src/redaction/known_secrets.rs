@@ -27,7 +27,7 @@ const LARGE_SECRET_BYTES: usize = 64 << 10;
 /// A set of secrets. Clones share their contents.
 ///
 /// A secret of at least [`SHORTEST`] bytes that a schema or a mark declares applies everywhere. Shorter secrets, and
-/// values that are only named like secrets, are stored only by a [scoped](Self::scoped) set. The parts of a secret
+/// values that are only named like secrets, are stored only by a scoped set. The parts of a secret
 /// are redacted from all free text, but a scoped set hides them in attribute values only if it has learned them itself.
 #[derive(Clone, Default)]
 pub struct KnownSecrets {
@@ -47,7 +47,7 @@ pub struct KnownSecrets {
 impl KnownSecrets {
     /// Creates a set for a single request. Long, declared secrets are shared with `self`; all others stay in the scope.
     #[must_use]
-    pub fn scoped(&self) -> Self {
+    pub(crate) fn scoped(&self) -> Self {
         Self { scope: Some(Arc::default()), own: Some(Arc::default()), inputs: None, ..self.clone() }
     }
 
@@ -67,18 +67,18 @@ impl KnownSecrets {
     }
 
     /// Stores the sensitive, write-only and marked parts of a value.
-    pub fn learn(&self, block: &Block, value: &Value) {
+    pub(crate) fn learn(&self, block: &Block, value: &Value) {
         for_each_secret(block, value, &mut |leaf, level, origin| self.insert(leaf_text(leaf), level, origin));
     }
 
     /// Like [`learn`](Self::learn), for a value without a schema.
-    pub fn learn_schemaless(&self, value: &Value) {
+    pub(crate) fn learn_schemaless(&self, value: &Value) {
         for_each_schemaless_secret(value, &mut |leaf, level, origin| self.insert(leaf_text(leaf), level, origin));
     }
 
     /// Like [`learn`](Self::learn), for a value that is never sent, such as a provider's configuration. Its secrets
     /// are also hidden from `values = "full"`.
-    pub fn learn_unseen(&self, block: &Block, value: &Value) {
+    pub(crate) fn learn_unseen(&self, block: &Block, value: &Value) {
         for_each_secret(block, value, &mut |leaf, _, origin| {
             self.insert(leaf_text(leaf), SecrecyLevel::Nobody, origin)
         });
@@ -95,11 +95,6 @@ impl KnownSecrets {
                 self.learn_text(&leaf_text(leaf));
             }
         });
-    }
-
-    /// Stores every string and number of a value as a secret that is never sent.
-    pub fn learn_all(&self, value: &Value) {
-        for_each_leaf(value, &mut |leaf| self.learn_text(&leaf_text(leaf)));
     }
 
     /// Stores the result of an ephemeral resource as secrets that are never sent.
@@ -127,25 +122,25 @@ impl KnownSecrets {
     }
 
     /// Stores a secret that is never sent.
-    pub fn learn_text(&self, text: &str) {
+    pub(crate) fn learn_text(&self, text: &str) {
         self.insert(text.into(), SecrecyLevel::Nobody, SecretOrigin::Declared);
     }
 
     /// Returns `true` if the secrets exceeded a storage limit, in which case every value is redacted.
     #[must_use]
-    pub fn is_full(&self) -> bool {
+    pub(crate) fn is_full(&self) -> bool {
         self.lookup().is_full()
     }
 
     /// Redacts free text. Call this before truncating or escaping the text.
     #[must_use]
-    pub fn scrub<'t>(&self, text: &'t str) -> Cow<'t, str> {
+    pub(crate) fn scrub<'t>(&self, text: &'t str) -> Cow<'t, str> {
         self.lookup().scrub(text)
     }
 
     /// Redacts the strings, numbers and keys of a JSON value. Attribute names and the number of fields are preserved.
     #[must_use]
-    pub fn scrub_json(&self, json: Json) -> Json {
+    pub(crate) fn scrub_json(&self, json: Json) -> Json {
         self.lookup().scrub_json(json)
     }
 

@@ -44,7 +44,7 @@ pub use diagnostics::diagnostics;
 pub use drift::drift;
 pub(crate) use inputs::UnmarkedInputs;
 pub use known_secrets::{KnownSecrets, SHORTEST};
-pub use paths::{path_text, scrubbed_path};
+pub(crate) use paths::{path_text, scrubbed_path};
 pub use project::{id, identity, project};
 pub(crate) use replayed::restrict_event;
 pub(crate) use report::for_report;

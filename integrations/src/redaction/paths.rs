@@ -9,13 +9,13 @@ use super::KnownSecrets;
 
 /// Formats a path without redaction. See [`redaction`](crate::redaction) for the syntax.
 #[must_use]
-pub fn path_text(path: &Path) -> String {
+pub(crate) fn path_text(path: &Path) -> String {
     scrubbed_path(path, &KnownSecrets::default())
 }
 
 /// Like [`path_text`], with secrets in map keys redacted.
 #[must_use]
-pub fn scrubbed_path(path: &Path, known: &KnownSecrets) -> String {
+pub(crate) fn scrubbed_path(path: &Path, known: &KnownSecrets) -> String {
     let known = known.lookup();
 
     let mut text = String::new();

@@ -141,7 +141,7 @@ fn redacts_copies_of_withheld_secrets() {
     let config = Value::object([("key", Value::string("hunter2")), ("region", Value::string("somewhere"))]);
     let known = KnownSecrets::default();
     known.learn_unseen(&provider, &config);
-    known.learn_all(&Value::object([("pin", Value::number(123_456_i64))]));
+    known.learn_text("123456");
     known.learn_text("private bytes");
     let value = Value::object([
         ("url", Value::string("https://me:hunter2@somewhere")),

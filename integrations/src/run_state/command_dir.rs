@@ -11,10 +11,10 @@ use serde::de::DeserializeOwned;
 use super::{HostProcess, RunFolder};
 
 /// The environment variable that holds the command's folder, or [`UNCHECKED`].
-pub const COMMAND_ENV_VAR: &str = "DENOBRIDGE_RUN_COMMAND";
+pub(crate) const COMMAND_ENV_VAR: &str = "DENOBRIDGE_RUN_COMMAND";
 
 /// The value of `COMMAND_ENV_VAR` for a script's processes, which may only make changes through a checked command.
-pub const UNCHECKED: &str = "unchecked";
+pub(crate) const UNCHECKED: &str = "unchecked";
 
 const BYPASS_MARKER: &str = "bypass";
 

@@ -26,7 +26,7 @@ impl HostProcess {
 
     /// Returns the current process, for commands such as `denobridge run` that start the host themselves.
     #[must_use]
-    pub fn this_process() -> Self {
+    pub(crate) fn this_process() -> Self {
         let id = std::process::id();
         Self { id, started: start_time(id).unwrap_or(0), arguments: arguments(id) }
     }
@@ -39,7 +39,7 @@ impl HostProcess {
 
     /// Returns the run ID: the host's process ID and start time.
     #[must_use]
-    pub fn run_id(&self) -> String {
+    pub(crate) fn run_id(&self) -> String {
         format!("{}-{}", self.id, self.started)
     }
 

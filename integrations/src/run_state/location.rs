@@ -9,7 +9,7 @@ use crate::protocol::HostKind;
 
 /// A run's location, as far as a provider can detect it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct RunLocation {
+pub(crate) struct RunLocation {
     /// The Terraform workspace. Under Pulumi, the stack is also part of each URN.
     pub workspace: Option<Arc<str>>,
     /// The name of the root module's folder, or of Pulumi's project.
@@ -21,7 +21,7 @@ pub struct RunLocation {
 impl RunLocation {
     /// Detects the location from a working directory and environment variables.
     #[must_use]
-    pub fn of(kind: HostKind, dir: &Path, variable: impl Fn(&str) -> Option<String>) -> Self {
+    pub(crate) fn of(kind: HostKind, dir: &Path, variable: impl Fn(&str) -> Option<String>) -> Self {
         let dir_name = dir.file_name().map(|name| name.to_string_lossy().into());
 
         match kind {

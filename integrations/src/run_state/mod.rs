@@ -20,15 +20,15 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 pub(crate) use command::{infer_operation, is_test_command};
-#[doc(hidden)]
-pub use command_dir::{COMMAND_ENV_VAR, CommandDir, UNCHECKED};
+pub use command_dir::CommandDir;
+pub(crate) use command_dir::{COMMAND_ENV_VAR, UNCHECKED};
 pub(crate) use command_dir::{has_bypass, is_unchecked, record_bypass};
 pub use host::HostProcess;
-pub use location::RunLocation;
+pub(crate) use location::RunLocation;
 pub(crate) use previewed_steps::PreviewedSteps;
 
 /// The environment variable in which `denobridge run` passes the run directory.
-pub const RUN_VARIABLE: &str = "DENOBRIDGE_RUN";
+pub(crate) const RUN_VARIABLE: &str = "DENOBRIDGE_RUN";
 
 /// An integration's decision that applies to the rest of the run.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,11 +48,11 @@ const PENDING_PREFIX: &str = "unanswered-";
 /// A pending verdict, which blocks the apply until it is resolved.
 #[must_use]
 #[derive(Debug)]
-pub struct PendingVerdict(PathBuf);
+pub(crate) struct PendingVerdict(PathBuf);
 
 impl PendingVerdict {
     /// Removes the marker file that blocks the apply. If the integration denied the plan, save that denial first.
-    pub fn answered(self) {
+    pub(crate) fn answered(self) {
         // If removal fails, the apply stays blocked.
         let _ = fs::remove_file(self.0);
     }
@@ -91,7 +91,7 @@ impl RunFolder {
     ///
     /// # Errors
     /// Returns an error if the directory cannot be created or belongs to another user.
-    pub fn begin(host: &HostProcess) -> io::Result<Self> {
+    pub(crate) fn begin(host: &HostProcess) -> io::Result<Self> {
         let id = host.run_id();
         let path = Self::runs_dir(host)?.join(&id);
 
@@ -155,7 +155,7 @@ impl RunFolder {
     ///
     /// # Errors
     /// Returns an error if the verdict cannot be saved.
-    pub fn deny_apply(&self, verdict: &Verdict) -> io::Result<()> {
+    pub(crate) fn deny_apply(&self, verdict: &Verdict) -> io::Result<()> {
         self.record_verdict(DENIAL_FILE, verdict)
     }
 
@@ -178,7 +178,7 @@ impl RunFolder {
     ///
     /// # Errors
     /// Returns an error if the verdict cannot be saved.
-    pub fn ask_for_verdict(&self, without_response: &Verdict) -> io::Result<PendingVerdict> {
+    pub(crate) fn ask_for_verdict(&self, without_response: &Verdict) -> io::Result<PendingVerdict> {
         static COUNT: AtomicU64 = AtomicU64::new(0);
 
         let process = HostProcess::this_process().run_id();
@@ -190,7 +190,7 @@ impl RunFolder {
 
     /// Returns `true` if a running process has a pending verdict.
     #[must_use]
-    pub fn awaits_verdict(&self) -> bool {
+    pub(crate) fn awaits_verdict(&self) -> bool {
         let Ok(names) = self.pending_verdicts() else { return false };
 
         // Each name has the form `unanswered-PROCESS.COUNTER`.
@@ -227,13 +227,13 @@ impl RunFolder {
     /// Returns the one-based number of the provider's next plan. `terraform destroy` plans twice, in separate
     /// processes.
     #[must_use]
-    pub fn next_pass(&self, provider: &str) -> u32 {
+    pub(crate) fn next_pass(&self, provider: &str) -> u32 {
         // A provider's configurations plan concurrently. The second pass starts once any of them has finished.
         if self.preview_marker_path(provider).exists() { 2 } else { 1 }
     }
 
     /// Records that the provider finished a plan or preview. The entries of `plans` must not contain newlines.
-    pub fn set_previewed(&self, provider: &str, plans: &BTreeSet<String>) {
+    pub(crate) fn set_previewed(&self, provider: &str, plans: &BTreeSet<String>) {
         let lines: String = plans.iter().map(|plan| format!("{plan}\n")).collect();
         let path = self.preview_marker_path(provider);
 

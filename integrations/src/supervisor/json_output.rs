@@ -15,7 +15,7 @@ use crate::protocol::{Action, PlannedChange};
 
 /// An address that Terraform reported.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ReportedAddress {
+pub(crate) struct ReportedAddress {
     pub(super) address: Arc<str>,
     pub(super) name: Arc<str>,
     pub(super) module: Option<Arc<str>>,

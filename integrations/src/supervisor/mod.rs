@@ -21,7 +21,7 @@ mod wire;
 
 pub(crate) use command::{CheckResult, CheckSubject, CheckedCommand, CheckedPreview};
 pub use endpoint::Endpoint;
-pub use json_output::{ReportedAddress, Stream};
+pub use json_output::Stream;
 pub use remote::PATIENCE;
 pub(crate) use remote::RemoteEngine;
 pub(crate) use review::{PlanOrigin, Purpose, check_plans};

@@ -6,8 +6,7 @@ mod spawn;
 mod watcher;
 
 #[cfg(unix)]
-#[doc(hidden)]
 pub use spawn::pass_descriptor;
-#[doc(hidden)]
 pub use spawn::{ChildGroup, SpawnedProcess, spawn, spawn_without_terminal};
-pub use watcher::{MARK, Watcher, WatcherProgram, run_if_asked};
+pub(crate) use watcher::MARK;
+pub use watcher::{Watcher, WatcherProgram, run_if_asked};

@@ -65,7 +65,6 @@ pub async fn spawn_without_terminal(command: Command, watcher: Arc<Watcher>) -> 
 // SAFETY: A `pre_exec` closure may only make async-signal-safe calls, which `fcntl` is.
 #[cfg(unix)]
 #[allow(unsafe_code)]
-#[doc(hidden)]
 pub fn pass_descriptor(command: &mut Command, file: impl std::os::fd::AsFd) -> io::Result<std::os::fd::RawFd> {
     use rustix::io::{FdFlags, fcntl_dupfd_cloexec, fcntl_setfd};
     use std::os::fd::AsRawFd as _;

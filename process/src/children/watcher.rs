@@ -17,7 +17,7 @@ use std::time::SystemTime;
 pub(super) const WATCHER_ARG: &str = "__watch";
 
 /// The environment variable that identifies descendants of denobridge.
-pub const MARK: &str = "DENOBRIDGE_PROCESS";
+pub(crate) const MARK: &str = "DENOBRIDGE_PROCESS";
 
 /// Returns the value of [`MARK`]: the PID and a timestamp, because PIDs are reused.
 pub(super) fn marker_value() -> &'static OsString {
@@ -145,7 +145,6 @@ mod unix {
         }
 
         /// Registers a group to kill on exit.
-        #[doc(hidden)]
         pub fn add(&self, group: Pid) -> io::Result<()> {
             let group = group.as_raw_nonzero().get();
             let mut state = self.state.lock();
@@ -154,7 +153,6 @@ mod unix {
         }
 
         /// Unregisters a group, whose ID may then be reused.
-        #[doc(hidden)]
         pub fn remove(&self, group: Pid) {
             let group = group.as_raw_nonzero().get();
             let mut state = self.state.lock();

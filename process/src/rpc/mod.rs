@@ -23,7 +23,6 @@ pub use calls::CallTable;
 pub use framing::{Framing, Segment};
 pub use outbox::{Line, Outbox};
 pub use tail::OutputTail;
-#[doc(hidden)]
 pub use tasks::attach_reader;
 pub use tasks::{LaunchedProcess, ProcessGroup, attach};
 

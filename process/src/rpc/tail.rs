@@ -54,7 +54,6 @@ impl OutputTail {
     }
 
     /// Returns the stored lines after a [`mark`](Self::mark).
-    #[doc(hidden)]
     pub fn lines_since(&self, mark: u64) -> Vec<String> {
         self.0.borrow().lines.iter().filter(|(number, _)| *number >= mark).map(|(_, line)| line.clone()).collect()
     }

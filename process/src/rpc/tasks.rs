@@ -48,7 +48,6 @@ pub fn attach<P: Protocol>(
 }
 
 /// Like [`attach`], but reads the messages from `stdout` instead of the process's own stream.
-#[doc(hidden)]
 pub fn attach_reader<P: Protocol>(
     protocol: Arc<P>,
     mut process: LaunchedProcess,

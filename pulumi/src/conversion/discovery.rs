@@ -62,7 +62,6 @@ pub struct Verification {
 
 impl Converter {
     /// Returns the Terraform names of the package's managed resources.
-    #[doc(hidden)]
     pub fn resource_types(&self) -> impl Iterator<Item = &Arc<str>> {
         let names = &self.package().package.names;
         self.package
@@ -72,14 +71,12 @@ impl Converter {
     }
 
     /// Returns the identity schema of a resource type, if it has one.
-    #[doc(hidden)]
     #[must_use]
     pub fn identity_schema(&self, type_name: &str) -> Option<&IdentitySchema> {
         self.package.schema.identities().get(type_name)
     }
 
     /// Returns the converter for a Terraform resource type. Its errors use Terraform's names.
-    #[doc(hidden)]
     pub fn resource_type(&self, type_name: &str) -> Result<ResourceConverter, ConversionError> {
         if let Some(token) = self.package().package.names.token(ComponentKind::Resource, type_name)
             && let Some(ResourceConverter(request)) = self.resource(token, type_name)?
@@ -91,14 +88,12 @@ impl Converter {
     }
 
     /// Returns the arguments of a type's list resource, or `None` if the type cannot be listed.
-    #[doc(hidden)]
     pub fn list_arguments(&self, type_name: &str) -> Result<Option<Arc<ObjectNames>>, ConversionError> {
         let Some(request) = self.list_request(type_name)? else { return Ok(None) };
         Ok(request.component().map(|component| Arc::clone(&component.fields)))
     }
 
     /// Lists up to `limit` objects of a type.
-    #[doc(hidden)]
     pub async fn list(&self, type_name: &str, arguments: &PropertyMap, limit: i64) -> Result<Listing, ConversionError> {
         let Some(request) = self.list_request(type_name)? else {
             return Err(ConversionError(format!("the provider cannot list {type_name}")));
@@ -132,7 +127,6 @@ impl Converter {
     }
 
     /// Returns `true` if the provider still responds to requests.
-    #[doc(hidden)]
     pub async fn is_responding(&self, settings: PropertyMap) -> bool {
         let package = Arc::clone(&self.package);
         let context = self.context.clone();
@@ -148,7 +142,6 @@ impl Converter {
 
 impl ResourceConverter {
     /// Imports and reads an object. Returns `None` if it does not exist.
-    #[doc(hidden)]
     pub async fn import(&self, key: &ImportKey) -> Result<Option<TerraformObject>, ConversionError> {
         let request = &self.0;
         let imported = match key {
@@ -173,7 +166,6 @@ impl ResourceConverter {
 
     /// Returns the provider's defaults by planning a new object like `example`, since the schema does not declare them.
     /// Returns `None` if the provider cannot plan such an object.
-    #[doc(hidden)]
     pub async fn defaults(&self, example: &Value) -> Option<Value> {
         let request = &self.0;
         let names = self.names();
@@ -213,7 +205,6 @@ impl ResourceConverter {
 
     /// Finds a minimal, valid configuration for an object, and plans it. The configuration never sets the `omitted`
     /// attributes, and only repeats the [`defaults`](Self::defaults) if the plan needs them.
-    #[doc(hidden)]
     pub async fn verify(
         &self,
         object: &TerraformObject,

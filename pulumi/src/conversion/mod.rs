@@ -36,9 +36,7 @@ use crate::request::{EngineRequest, OperationContext, Subject, Timeouts};
 use crate::state::{self, ResourceStatus, StateMetadata};
 use crate::translate::align;
 
-#[doc(hidden)]
 pub use discovery::{ImportKey, Listing, Verification};
-#[doc(hidden)]
 pub use unreadable::IgnoredArgument;
 
 /// The reason why a resource cannot be converted. The message contains no secret.
@@ -126,7 +124,6 @@ impl Converter {
     }
 
     /// Configures the provider, so that it can plan.
-    #[doc(hidden)]
     pub async fn configure(&self, settings: PropertyMap) -> Result<(), ConversionError> {
         let package = Arc::clone(&self.package);
         let context = self.context.clone();
@@ -226,7 +223,6 @@ impl ResourceConverter {
     }
 
     /// Like [`Self::to_pulumi`], but also returns the values that are lost, with the provider's reasons.
-    #[doc(hidden)]
     pub async fn to_pulumi_with_rejected(
         &self,
         object: &TerraformObject,
@@ -257,7 +253,7 @@ impl ResourceConverter {
         let metadata = StateMetadata { private_is_secret, ..object.kept.clone() };
         let settings = request.secrets().settings.read().long().clone();
         let state::EncodedState { mut outputs, left_out } =
-            state::write_with_settings(request.conventions(), &value, self.names(), &metadata, &settings);
+            state::write(request.conventions(), &value, self.names(), &metadata, &settings);
         if let Some(name) = left_out.first() {
             return Err(ConversionError(format!("`{name}` is nested too deeply for Pulumi")));
         }
@@ -274,7 +270,6 @@ impl ResourceConverter {
     }
 
     /// Removes each candidate from `inputs` if it equals its default. Requires a configured, bridged provider.
-    #[doc(hidden)]
     pub async fn omit_defaults(
         &self,
         object: &TerraformObject,
@@ -345,7 +340,6 @@ impl ResourceConverter {
 }
 
 /// Returns `true` if a value is the one that many providers store for an unset attribute.
-#[doc(hidden)]
 #[must_use]
 pub fn is_zero(value: &PropertyValue, shape: &Shape) -> bool {
     super::changes::is_zero(value, shape)

@@ -10,7 +10,6 @@ use crate::request::prior_state::PriorState;
 impl ResourceConverter {
     /// Replaces each string that equals `old` in a verified configuration. Returns the new configuration if it is valid
     /// and has the same plan.
-    #[doc(hidden)]
     pub async fn substitute(
         &self,
         object: &TerraformObject,

@@ -44,7 +44,6 @@ pub fn encode_value(value: &PropertyValue) -> Json {
 }
 
 /// Returns `true` if an object stands for a secret.
-#[doc(hidden)]
 #[must_use]
 pub fn is_secret(object: &Map<String, Json>) -> bool {
     object.get(SIGNATURE_KEY).is_some_and(|value| value == signature::SECRET)

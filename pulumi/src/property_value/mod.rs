@@ -205,7 +205,7 @@ impl PropertyValue {
 
     /// Returns the name of this kind of value in messages.
     #[must_use]
-    pub fn kind_name(&self) -> &'static str {
+    pub(crate) fn kind_name(&self) -> &'static str {
         match self {
             Self::Null => "null",
             Self::Bool(_) => "a boolean",

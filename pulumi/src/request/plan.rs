@@ -208,8 +208,7 @@ impl EngineRequest {
         self.warn_about_rounded_outputs(&state.value);
 
         let settings = self.secrets().settings.read().long().clone();
-        let mut encoded =
-            state::write_with_settings(self.conventions(), &state.value, self.fields(), &metadata, &settings);
+        let mut encoded = state::write(self.conventions(), &state.value, self.fields(), &metadata, &settings);
         self.record_provider(&mut encoded.outputs)?;
 
         let omitted = encoded.left_out.iter().map(|name| {

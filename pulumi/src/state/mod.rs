@@ -4,12 +4,12 @@
 //! | Format | Used by | Records |
 //! |---|---|---|
 //! | [`own`] | scripts and framework providers | `__meta`, `__sensitive_meta` |
-//! | [`go_bridge`] | bridged providers, under denobridge or the Go bridge | `__meta`, `__pulumi_raw_state_delta` |
+//! | `go_bridge` | bridged providers, under denobridge or the Go bridge | `__meta`, `__pulumi_raw_state_delta` |
 //!
 //! Both are read back as Terraform state JSON, because only the provider can interpret state from an older schema.
 
 pub(crate) mod attempted_secrets;
-pub mod go_bridge;
+pub(crate) mod go_bridge;
 pub(crate) mod moved_secrets;
 mod names;
 pub(crate) mod older;
@@ -114,13 +114,9 @@ pub struct EncodedState {
 }
 
 /// Encodes a state as Pulumi outputs and metadata records.
-#[must_use]
-pub fn write(conventions: Conventions, value: &Value, names: &ObjectNames, metadata: &StateMetadata) -> EncodedState {
-    write_with_settings(conventions, value, names, metadata, &Secrets::default())
-}
-
-/// Like [`write()`], but also encrypts metadata that contains one of the provider's secret `settings`.
-pub(crate) fn write_with_settings(
+///
+/// Metadata that contains one of the provider's secret `settings` is encrypted.
+pub(crate) fn write(
     conventions: Conventions,
     value: &Value,
     names: &ObjectNames,
@@ -149,7 +145,12 @@ pub(crate) fn write_with_settings(
 }
 
 /// Preserves the stored order of sets whose elements are unchanged, so that a refresh shows no spurious diff.
-pub fn keep_order(conventions: Conventions, outputs: &mut PropertyMap, stored: &PropertyMap, names: &ObjectNames) {
+pub(crate) fn keep_order(
+    conventions: Conventions,
+    outputs: &mut PropertyMap,
+    stored: &PropertyMap,
+    names: &ObjectNames,
+) {
     // The native format always uses canonical order, and its records depend on that.
     if conventions == Conventions::GoBridge {
         go_bridge::set_order::preserve_set_order(outputs, stored, names);
@@ -174,7 +175,7 @@ pub fn read(
 /// Returns `true` if the properties contain a metadata record, which shows that [`write()`] produced them rather than
 /// a program. State in the Go bridge's format may have no record, and is then not recognized.
 #[must_use]
-pub fn is_ours(properties: &PropertyMap) -> bool {
+pub(crate) fn is_ours(properties: &PropertyMap) -> bool {
     properties.contains_key(META) || properties.contains_key(go_bridge::DELTA)
 }
 

@@ -13,7 +13,7 @@ use denobridge_core::mask::carry_marks;
 /// Copies collection types, null entries, null types and exact numbers from `prior` wherever the Pulumi representation
 /// stays the same. Preserves the marks of `value`.
 #[must_use]
-pub fn with_prior(value: &Value, prior: &Value) -> Value {
+pub(crate) fn with_prior(value: &Value, prior: &Value) -> Value {
     let marks = value.marks();
     let aligned = match (value.kind(), prior.kind()) {
         // Pulumi's null has no type, and its numbers are doubles.
@@ -108,7 +108,7 @@ fn align_object(entries: &Entries, prior: &Value) -> Value {
 /// Converts `value` to `ty` by turning tuples and objects into collections and typing nulls. Preserves marks. Returns
 /// `None` if any other conversion is needed.
 #[must_use]
-pub fn retyped(value: &Value, ty: &Type) -> Option<Value> {
+pub(crate) fn retyped(value: &Value, ty: &Type) -> Option<Value> {
     let retyped = match (value.kind(), ty) {
         (ValueKind::Null(Type::Dynamic), ty) => Value::null(ty.clone()),
         (ValueKind::Unknown(Type::Dynamic, _), ty) => Value::unknown(ty.clone()),
@@ -145,6 +145,6 @@ fn retype_elements(items: &[Value], element: &Type) -> Option<Vec<Value>> {
 
 /// Copies the marks of `marked` to `value`. Providers drop marks, but secret inputs must remain secret in the state.
 #[must_use]
-pub fn with_marks_of(value: &Value, marked: &Value) -> Value {
+pub(crate) fn with_marks_of(value: &Value, marked: &Value) -> Value {
     carry_marks(marked, value.clone())
 }

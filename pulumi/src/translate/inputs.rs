@@ -64,7 +64,7 @@ pub(crate) fn find_property<'p>(
 
 /// Returns an error for each property that programs may not set.
 #[must_use]
-pub fn unexpected_properties(properties: &PropertyMap, names: &ObjectNames) -> Vec<TranslateError> {
+pub(crate) fn unexpected_properties(properties: &PropertyMap, names: &ObjectNames) -> Vec<TranslateError> {
     properties.iter().filter_map(|(name, value)| check_settable(name, value, names)).collect()
 }
 
@@ -133,7 +133,11 @@ pub(crate) fn value_in(
 ///
 /// # Errors
 /// See [`TranslateErrorKind`].
-pub fn field_value(field: &Field, property: Option<&PropertyValue>, origin: Origin) -> Result<Value, TranslateError> {
+pub(crate) fn field_value(
+    field: &Field,
+    property: Option<&PropertyValue>,
+    origin: Origin,
+) -> Result<Value, TranslateError> {
     let Some(property) = property.filter(|property| !property.is_null()) else { return Ok(unset_value(field)) };
 
     // Pulumi represents a flattened collection as its single element, so wrap the element again.

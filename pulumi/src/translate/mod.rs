@@ -1,6 +1,6 @@
 //! Converts between Pulumi and Terraform values using the package's name tables.
 //!
-//! [`inputs`] converts to Terraform, [`outputs`] converts to Pulumi, and [`align`] restores lost details.
+//! [`inputs`] converts to Terraform, [`outputs`] converts to Pulumi, and `align` restores lost details.
 //!
 //! | Pulumi | Terraform |
 //! |---|---|
@@ -14,7 +14,7 @@
 //! | archive, remote asset, component, non-UTF-8 string | an error that names the property |
 //! | resource reference | its ID |
 
-pub mod align;
+pub(crate) mod align;
 mod declared;
 pub mod inputs;
 pub mod outputs;

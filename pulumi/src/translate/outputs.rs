@@ -18,7 +18,7 @@ pub fn root(value: &Value, names: &ObjectNames) -> PropertyMap {
 /// The Node, Python and Go SDKs do this when a program reads a property, but Pulumi YAML does not. It replaces an
 /// object that has a nested secret with an empty object, or exposes the secret through functions such as `fn::toJSON`.
 #[must_use]
-pub fn for_programs(mut outputs: PropertyMap) -> PropertyMap {
+pub(crate) fn for_programs(mut outputs: PropertyMap) -> PropertyMap {
     for value in outputs.values_mut() {
         if value.contains_secret() {
             *value = value.without_secrets().into_secret();
@@ -40,7 +40,7 @@ pub(crate) fn property_in(names: &ObjectNames, field: &Field, object: &Value) ->
 
 /// Converts one field of an object. Returns `None` if the property is omitted.
 #[must_use]
-pub fn field_property(field: &Field, object: &Value) -> Option<PropertyValue> {
+pub(crate) fn field_property(field: &Field, object: &Value) -> Option<PropertyValue> {
     if field.write_only {
         return None;
     }
@@ -71,7 +71,7 @@ pub fn only(field: &Field, value: &Value) -> (String, PropertyValue) {
 
 /// Converts a value without translating its Terraform names.
 #[must_use]
-pub fn as_it_is(value: &Value) -> PropertyValue {
+pub(crate) fn as_it_is(value: &Value) -> PropertyValue {
     convert_value(value, &Shape::Dynamic)
 }
 

@@ -216,7 +216,7 @@ proptest! {
             private_is_secret: secret,
             identity: Some(identity),
         };
-        let written = state::write(Conventions::Own, &value, &names, &metadata).outputs;
+        let written = state::write(Conventions::Own, &value, &names, &metadata, &Default::default()).outputs;
         let read = state::read(Conventions::Own, &written, &names).expect("reads");
         prop_assert_eq!(read.problems, vec![]);
         prop_assert_eq!(read.kept, metadata);

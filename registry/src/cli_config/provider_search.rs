@@ -87,7 +87,6 @@ impl ProviderSearch {
     /// Returns the filesystem mirrors that the tool searches for a provider, in order, or `None` if it also uses a
     /// remote source.
     #[must_use]
-    #[doc(hidden)]
     pub fn local_sources(&self, address: &ProviderAddress, environment: &Environment) -> Option<Vec<PathBuf>> {
         let Some(installation) = &self.configuration.installation else {
             // An implied mirror that has the provider hides its registry.

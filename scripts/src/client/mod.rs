@@ -19,7 +19,6 @@ mod scope;
 mod script;
 pub(crate) mod sensitive_fields;
 pub(crate) mod settings;
-#[doc(hidden)]
 pub mod traffic;
 mod unconfigured;
 pub(crate) mod validate;

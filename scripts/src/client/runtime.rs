@@ -55,28 +55,24 @@ impl Runtime {
     }
 
     /// Creates a runtime that applies `dev_tools` to its scripts.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_dev_tools(dev_tools: DevTools) -> Self {
         Self { shared: Arc::new(RuntimeInner { dev_tools, ..RuntimeInner::default() }), ..Self::default() }
     }
 
     /// Declares whether the host removes undeclared attributes from a state before the provider can upgrade it.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_stripping_host(self, strips_attributes: bool) -> Self {
         Self { host_strips_attributes: Some(strips_attributes), ..self }
     }
 
     /// Adopts existing objects of the resource types in a comma-separated list.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_adopted_types(self, list: &str) -> Self {
         Self { adopted_types: list.into(), ..self }
     }
 
     /// Sets the source of the host's state. Without one, the state counts as empty.
-    #[doc(hidden)]
     #[must_use]
     pub fn with_host_state(self, state: Arc<dyn HostState>) -> Self {
         Self { host_state: Some(state), ..self }
@@ -93,19 +89,16 @@ impl Runtime {
     }
 
     /// Returns the aids that the runtime applies to its scripts.
-    #[doc(hidden)]
     pub fn dev_tools(&self) -> &DevTools {
         &self.shared.dev_tools
     }
 
     /// Returns the methods and options that a script has declared so far. For a runtime with a single script.
-    #[doc(hidden)]
     pub fn declared_lifecycle(&self) -> Option<Lifecycle> {
         self.shared.pools.lock().iter().find_map(|pool| pool.upgrade()?.declared_lifecycle())
     }
 
     /// Returns a handle to the same runtime that uses `owner` to supply the hints for script errors.
-    #[doc(hidden)]
     pub fn with_hints(&self, owner: Arc<dyn HintProvider>) -> Self {
         Self { owner: Some(owner), ..self.clone() }
     }
@@ -168,7 +161,6 @@ impl Runtime {
 const DEADLINE_GRACE_PERIOD: Duration = Duration::from_secs(1);
 
 /// Supplies hints for scripts whose path and permissions the user does not configure, such as those of a package.
-#[doc(hidden)]
 pub trait HintProvider: Send + Sync + RefUnwindSafe {
     /// Returns the hint for an error, or `None` to use the generic provider's.
     fn hint(&self, error: &ScriptError) -> Option<String>;

@@ -40,15 +40,42 @@ pub const OPTIONAL_METHODS: [&str; 2] = ["modifyPlan", "close"];
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TrafficLine<'l> {
     /// A call to the script.
-    Call { method: &'l str, params: &'l str },
+    Call {
+        /// The method's name.
+        method: &'l str,
+        /// The parameters.
+        params: &'l str,
+    },
     /// A progress notification.
-    Progress { method: &'l str, told: &'l str },
+    Progress {
+        /// The method's name.
+        method: &'l str,
+        /// The progress message.
+        told: &'l str,
+    },
     /// A successful response.
-    Response { method: &'l str, result: &'l str, milliseconds: &'l str },
+    Response {
+        /// The method's name.
+        method: &'l str,
+        /// The result.
+        result: &'l str,
+        /// The duration of the call.
+        milliseconds: &'l str,
+    },
     /// The script does not implement this optional method.
-    Unimplemented { method: &'l str },
+    Unimplemented {
+        /// The method's name.
+        method: &'l str,
+    },
     /// A failed call.
-    Failure { method: &'l str, error: &'l str, milliseconds: &'l str },
+    Failure {
+        /// The method's name.
+        method: &'l str,
+        /// The error.
+        error: &'l str,
+        /// The duration of the call.
+        milliseconds: &'l str,
+    },
 }
 
 impl<'l> TrafficLine<'l> {

@@ -49,7 +49,6 @@ pub struct Evaluated {
 
 /// The result of `hashContents`.
 #[derive(JsonSchema)]
-#[doc(hidden)]
 pub struct Hashed {
     /// A string that changes with the contents, or null if a path does not exist.
     pub hash: Option<String>,
@@ -57,7 +56,6 @@ pub struct Hashed {
 
 /// A value to redact.
 #[derive(JsonSchema)]
-#[doc(hidden)]
 pub struct ReportSecretParams {
     /// The secret.
     pub value: String,

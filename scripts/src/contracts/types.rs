@@ -136,16 +136,6 @@ pub struct CancelParams {
     pub id: u64,
 }
 
-/// A request to create an object.
-#[derive(JsonSchema)]
-#[schemars(rename_all = "camelCase")]
-pub struct CreateParams {
-    /// The desired props.
-    pub props: Value,
-    /// Additional props that are never stored. Omitted if none are configured.
-    pub write_only_props: Option<Value>,
-}
-
 /// The ID of an object that `create` is still working on.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
@@ -158,7 +148,6 @@ pub struct ReportIdParams {
 }
 
 /// A request to exclude other calls.
-#[doc(hidden)]
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct LockParams {
@@ -183,20 +172,6 @@ pub struct Created {
     pub diagnostics: Option<Vec<Diagnostic>>,
 }
 
-/// A request to read an object, with its stored values.
-#[derive(JsonSchema)]
-#[schemars(rename_all = "camelCase")]
-pub struct ReadParams {
-    /// The object's ID.
-    pub id: String,
-    /// The stored props, or `null` after an import without props.
-    pub props: Value,
-    /// The stored state, or `null` if there is none.
-    pub state: Value,
-    /// The stored sensitive state, or `null` if there is none.
-    pub sensitive_state: Value,
-}
-
 /// The result of reading an object.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
@@ -216,24 +191,6 @@ pub struct Found {
     pub diagnostics: Option<Vec<Diagnostic>>,
 }
 
-/// A request to update an object.
-#[derive(JsonSchema)]
-#[schemars(rename_all = "camelCase")]
-pub struct UpdateParams {
-    /// The object's ID.
-    pub id: String,
-    /// The desired props.
-    pub next_props: Value,
-    /// Additional props that are never stored. Omitted if none are configured.
-    pub next_write_only_props: Option<Value>,
-    /// The stored props.
-    pub current_props: Value,
-    /// The stored state, or `null` if there is none.
-    pub current_state: Value,
-    /// The stored sensitive state, or `null` if there is none.
-    pub current_sensitive_state: Value,
-}
-
 /// The result of updating an object.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
@@ -244,20 +201,6 @@ pub struct Updated {
     pub sensitive_state: Option<Value>,
     /// Errors and warnings.
     pub diagnostics: Option<Vec<Diagnostic>>,
-}
-
-/// A request to delete an object, with its stored values.
-#[derive(JsonSchema)]
-#[schemars(rename_all = "camelCase")]
-pub struct DeleteParams {
-    /// The object's ID.
-    pub id: String,
-    /// The object's props.
-    pub props: Value,
-    /// The stored state, or `null` if there is none.
-    pub state: Value,
-    /// The stored sensitive state, or `null` if there is none.
-    pub sensitive_state: Value,
 }
 
 /// The result of an operation that returns no data.
@@ -281,26 +224,6 @@ pub enum PlanType {
     Delete,
 }
 
-/// A request to review a planned change. It must have no side effects.
-#[derive(JsonSchema)]
-#[schemars(rename_all = "camelCase")]
-pub struct ModifyPlanParams {
-    /// The object's ID, or `null` for a create.
-    pub id: OrNull<String>,
-    /// The planned operation.
-    pub plan_type: PlanType,
-    /// The desired props, or `null` for a delete.
-    pub next_props: Value,
-    /// The stored props, or `null` for a create.
-    pub current_props: Value,
-    /// The stored state, or `null` for a create or if there is none.
-    pub current_state: Value,
-    /// The stored sensitive state, or `null` for a create or if there is none.
-    pub current_sensitive_state: Value,
-    /// The paths of unknown values, which are `null` in `nextProps`. Each path starts with `nextProps`.
-    pub unknown_paths: Option<Vec<Vec<Step>>>,
-}
-
 /// Modifications to the plan. `noChanges`, then `requiresReplacement`, take precedence. Diagnostics always apply.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
@@ -317,20 +240,6 @@ pub struct PlanChanges {
     pub diagnostics: Option<Vec<Diagnostic>>,
     /// With `alwaysPlan`: whether to update the object although no prop changed.
     pub requires_update: Option<bool>,
-}
-
-/// A request to list objects.
-#[derive(JsonSchema)]
-#[schemars(rename_all = "camelCase")]
-pub struct ListParams {
-    /// The search criteria, in a format that the script defines.
-    pub props: Value,
-    /// Whether to include each object's props and state.
-    pub include_object: bool,
-    /// The maximum number of objects to return, or `null` for no limit.
-    pub limit: OrNull<u64>,
-    /// The cursor from the previous page, or `null` for the first page.
-    pub cursor: Value,
 }
 
 /// One page of list results.
@@ -398,14 +307,6 @@ pub struct Opened {
     pub diagnostics: Option<Vec<Diagnostic>>,
 }
 
-/// A request to renew or close an ephemeral resource.
-#[derive(JsonSchema)]
-#[schemars(rename_all = "camelCase")]
-pub struct PrivateParams {
-    /// The private data from `open` or the latest `renew`. Omitted if there is none.
-    pub private_data: Option<Value>,
-}
-
 /// The result of renewing an ephemeral resource.
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
@@ -416,15 +317,6 @@ pub struct Renewed {
     pub private_data: Option<Value>,
     /// Errors and warnings.
     pub diagnostics: Option<Vec<Diagnostic>>,
-}
-
-/// A request to call a function.
-#[derive(JsonSchema)]
-pub struct CallParams {
-    /// The function's name.
-    pub function: String,
-    /// The function's arguments.
-    pub arguments: Vec<Value>,
 }
 
 /// A progress notification.

@@ -34,11 +34,8 @@ use crate::client::UnconfiguredRunner;
 use crate::client::settings::{self, version_conflict_warning};
 
 pub use crate::client::runtime::{HintProvider, Runtime};
-#[doc(hidden)]
 pub use crate::client::traffic;
-#[doc(hidden)]
 pub use crate::lifecycle::recovery::HostState;
-#[doc(hidden)]
 pub use resource::ScriptResource;
 
 // A package's provider has the same settings.
@@ -57,13 +54,10 @@ pub const FUNCTION: &str = "call";
 /// Terraform's name of the action.
 pub const ACTION: &str = "denobridge_action";
 /// The variable that lists the resource types whose existing objects to adopt.
-#[doc(hidden)]
 pub const ADOPT_VARIABLE: &str = crate::lifecycle::recovery::ADOPT_VARIABLE;
 /// The summary of the error for a create whose object `find` has found.
-#[doc(hidden)]
 pub const OBJECT_EXISTS_SUMMARY: &str = crate::lifecycle::recovery::EXISTS_SUMMARY;
 /// The provider setting that specifies an integrations file.
-#[doc(hidden)]
 pub const INTEGRATIONS_SETTING: &str = "integrations";
 
 /// Process-level options of the generic provider.

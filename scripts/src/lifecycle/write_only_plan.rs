@@ -21,7 +21,6 @@ const FIRST_SEND_SUMMARY: &str = "The update will send the write-only values";
 const FIRST_RECORD_SUMMARY: &str = "The write-only values are only recorded";
 
 /// The summaries of the warnings about an object that has no record of its write-only values.
-#[doc(hidden)]
 pub const MISSING_RECORD_SUMMARIES: [&str; 2] = [FIRST_SEND_SUMMARY, FIRST_RECORD_SUMMARY];
 
 pub(crate) const IGNORE_CHANGES_HINT: &str = "under Terraform, `ignore_changes` hides a write-only value from the \

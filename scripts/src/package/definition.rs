@@ -25,7 +25,6 @@ pub struct ScriptPackage {
 
 impl ScriptPackage {
     /// Returns a copy of the package that contains only `scripts`.
-    #[doc(hidden)]
     pub fn with_scripts<'s>(&self, scripts: impl IntoIterator<Item = &'s PackageScript>) -> Self {
         Self {
             name: self.name.clone(),

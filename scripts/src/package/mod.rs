@@ -7,53 +7,42 @@
 //! A typed component converts its attributes for the matching generic component ([`crate::generic`]), which implements
 //! the lifecycle, and converts the result back.
 
-#[doc(hidden)]
 pub mod attribute_names;
 mod bundled_deno;
 mod collect;
 mod component;
 mod component_factory;
-#[doc(hidden)]
 pub mod config_type;
 mod definition;
 mod description;
 mod edition;
 mod env_fallback;
 mod error;
-#[doc(hidden)]
 pub mod facts;
 pub mod folder;
-#[doc(hidden)]
 pub mod former_names;
 mod guarantees;
 mod hints;
 pub mod location;
 mod names;
-#[doc(hidden)]
 pub mod net_placeholders;
-#[doc(hidden)]
 pub mod pages;
 mod permissions;
 mod process_mode;
 mod provider;
 mod provider_config;
-#[doc(hidden)]
 pub mod remote;
 mod respelled;
 mod rules;
 mod schema;
-#[doc(hidden)]
 pub mod sdk;
 #[cfg(test)]
 mod tests;
-#[doc(hidden)]
 pub mod unavailable;
 mod validation;
 
-#[doc(hidden)]
 pub use crate::lifecycle::write_only_plan::MISSING_RECORD_SUMMARIES;
 pub use collect::{CollectError, CollectedScript, Collector, CollectorOptions, LIMIT_VARIABLE, Outcome};
-#[doc(hidden)]
 pub use component::KEPT_VALUE_SUMMARY;
 pub use definition::{PackageScript, ScriptPackage};
 pub use description::{Deprecation, Description, FunctionDescription, Kind, ParameterDescription};
@@ -61,7 +50,6 @@ pub use edition::deserialize_stored_package;
 pub use error::{ProviderError, SchemaErrorKind};
 pub use location::{ScriptsRequest, is_url};
 pub use provider::{component_names, provider, type_prefix};
-#[doc(hidden)]
 pub use rules::{is_equal_by_rule, keyword_warnings, schema_warnings};
 
 /// Returns the deprecation message, which may be empty, or `None` if the item is not deprecated.

@@ -14,7 +14,6 @@ use denobridge_core::cty::Type;
 use denobridge_core::schema::{Annotations, Nesting};
 
 pub(crate) use build::{apply_nesting, build_component, build_function, build_provider, pulumi_only_inputs};
-#[doc(hidden)]
 pub use declared::{DeclaredObject, DeclaredObjects, DeclaredType};
 pub(crate) use package::NameSource;
 pub use package::PackageNames;
@@ -33,7 +32,7 @@ pub struct ComponentNames {
     /// The root block, or a function's parameters.
     pub fields: Arc<ObjectNames>,
     /// Pulumi-only inputs, which are not sent to the provider: [`TRIGGERS`](crate::native::TRIGGERS) for actions,
-    /// [`INCLUDE_RESOURCE`](crate::native::INCLUDE_RESOURCE) and [`LIMIT`](crate::native::LIMIT) for lists.
+    /// `INCLUDE_RESOURCE` and `LIMIT` for lists.
     pub own: Arc<ObjectNames>,
     /// The Terraform field names of a function's parameters in order, with the variadic one last. They can differ from
     /// the signature, because a bridged provider's parameter names can be missing or duplicated.
@@ -180,14 +179,12 @@ impl ObjectNames {
     }
 
     /// Returns the type that SDKs declare, if the field is only dynamic because Terraform cannot express that type.
-    #[doc(hidden)]
     #[must_use]
     pub fn declared_type(&self, field: &Field) -> Option<&DeclaredType> {
         self.declared.get(&field.terraform)
     }
 
     /// Returns the structure of the field's value as SDKs declare it.
-    #[doc(hidden)]
     #[must_use]
     pub fn sdk_shape<'n>(&'n self, field: &'n Field) -> &'n Shape {
         match self.declared_type(field) {

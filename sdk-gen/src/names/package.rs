@@ -88,14 +88,12 @@ impl PackageNames {
     }
 
     /// Whether a resource type declares that its replacements create the new object first.
-    #[doc(hidden)]
     #[must_use]
     pub fn creates_first(&self, type_name: &str) -> bool {
         self.create_first.contains(type_name)
     }
 
     /// Whether a resource type declares that its deletion leaves the object in place.
-    #[doc(hidden)]
     #[must_use]
     pub fn is_never_deleted(&self, type_name: &str) -> bool {
         self.never_deleted.contains(type_name)

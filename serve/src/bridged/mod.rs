@@ -40,7 +40,6 @@ use crate::lifecycle_flags::LifecycleFlags;
 
 pub use crate::identity::PluginIdentity;
 pub use any_provider::AnyProvider;
-#[doc(hidden)]
 pub use arguments::command as parameters_command;
 pub(crate) use arguments::{AddRequest, ProviderRequest, ScriptFlags};
 pub use recorded_package::RecordedPackage;
@@ -174,7 +173,7 @@ impl Bridge {
 
     /// Wraps every provider in `layers`.
     #[must_use]
-    pub fn within(self, layers: Layers) -> Self {
+    pub(crate) fn within(self, layers: Layers) -> Self {
         Self { layers, ..self }
     }
 
@@ -211,7 +210,12 @@ impl Bridge {
     ///
     /// # Errors
     /// Fails if the parameter is invalid or the provider is unavailable.
-    pub async fn by_parameter(&self, call: &Call, name: &str, parameter: &[u8]) -> Result<ServedPackage, PackageError> {
+    pub(crate) async fn by_parameter(
+        &self,
+        call: &Call,
+        name: &str,
+        parameter: &[u8],
+    ) -> Result<ServedPackage, PackageError> {
         let request = parameter::decode(parameter).map_err(|reason| {
             let message = format!("invalid parameter in the SDK of the package {name}: {reason}");
             let hint = format!("regenerate the SDK with `pulumi package add {} -- …`", self.plugin.name);

@@ -40,7 +40,8 @@ impl ProcessLauncher {
 
     /// Overrides the Deno executable.
     #[must_use]
-    pub fn with_deno(mut self, deno: Deno) -> Self {
+    #[cfg(test)]
+    pub(crate) fn with_deno(mut self, deno: Deno) -> Self {
         self.deno = deno;
         self
     }

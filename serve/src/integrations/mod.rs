@@ -45,7 +45,6 @@ fn parse_heartbeat_timeout(variable: Option<&str>) -> Result<Duration, String> {
 }
 
 /// Returns the options for an engine that starts its own integrations.
-#[doc(hidden)]
 pub fn engine_options(configuration: Configuration, run: RunFolder) -> EngineOptions {
     EngineOptions {
         configuration,

@@ -81,7 +81,7 @@ impl ApiSummary {
 
     /// Summarizes a package schema.
     #[must_use]
-    pub fn from_schema(schema: &Json) -> Self {
+    pub(crate) fn from_schema(schema: &Json) -> Self {
         let mut components = BTreeMap::new();
         let mut add = |kind: &str, token: &str, component| {
             components.insert(format!("{kind} {}", last_segment(token)), component);
@@ -144,7 +144,7 @@ impl ApiSummary {
     }
 
     /// Returns the names of the resources that `now` no longer offers.
-    pub fn missing_resources<'a>(&'a self, now: &'a Self) -> impl Iterator<Item = &'a str> {
+    pub(crate) fn missing_resources<'a>(&'a self, now: &'a Self) -> impl Iterator<Item = &'a str> {
         self.0.keys().filter(|name| !now.0.contains_key(*name)).filter_map(|name| name.strip_prefix("resource "))
     }
 

@@ -39,7 +39,6 @@ const OUTSIDE_HINT: &str = "If Terraform runs outside the project, set DENOBRIDG
 /// The sidecar file is part of the checksum that Terraform locks. Its paths can be relative to the project, which makes
 /// that checksum equal in every checkout.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct DevPackage {
     /// The provider's source address.
     pub address: String,

@@ -8,17 +8,13 @@ mod packages;
 mod parameter;
 mod recorded;
 mod release;
-#[doc(hidden)]
 pub mod staging;
 
-#[doc(hidden)]
 pub use api_summary::{ApiChanges, api_changes};
 pub use denobridge_scripts::package::{
-    CollectError, CollectedScript, Collector, CollectorOptions, Deprecation, Description, FunctionDescription, Kind,
-    LIMIT_VARIABLE, Outcome, PackageScript, ParameterDescription, ProviderError, SchemaErrorKind, ScriptPackage,
-    ScriptsRequest, component_names, folder, is_url, provider, type_prefix,
+    CollectError, Collector, CollectorOptions, Description, Kind, Outcome, PackageScript, ProviderError, ScriptPackage,
+    component_names, folder, provider, type_prefix,
 };
-#[doc(hidden)]
 pub use dev::{DevPackage, marker, namesakes};
 pub use packages::{ScriptPackages, told_permissions};
 pub use parameter::ScriptParameter;

@@ -78,7 +78,7 @@ impl ScriptPackages {
 
     /// Wraps every provider in `layers`.
     #[must_use]
-    pub fn within(self, layers: Layers) -> Self {
+    pub(crate) fn within(self, layers: Layers) -> Self {
         Self { layers, ..self }
     }
 
@@ -134,7 +134,12 @@ impl ScriptPackages {
     ///
     /// # Errors
     /// Fails if the parameter is invalid, or the package is missing or invalid.
-    pub async fn by_parameter(&self, call: &Call, name: &str, parameter: &[u8]) -> Result<ServedPackage, PackageError> {
+    pub(crate) async fn by_parameter(
+        &self,
+        call: &Call,
+        name: &str,
+        parameter: &[u8],
+    ) -> Result<ServedPackage, PackageError> {
         let ScriptParameter { script, denobridge: metadata } = ScriptParameter::read(parameter).map_err(|reason| {
             let message = format!("invalid parameter in the SDK of the package {name}: {reason}");
             let hint = format!("regenerate the SDK with `pulumi package add {} -- …`", self.plugin.name);

@@ -142,7 +142,7 @@ impl StoredMetadata {
 impl ScriptParameter {
     /// Returns `true` if `parameter` refers to a script package rather than a Terraform provider.
     #[must_use]
-    pub fn is_one(parameter: &[u8]) -> bool {
+    pub(crate) fn is_one(parameter: &[u8]) -> bool {
         #[derive(Deserialize)]
         struct ScriptProbe {
             script: Option<serde_json::Value>,

@@ -57,7 +57,6 @@ impl Release {
     }
 
     /// Records the resources that `previous` had and this release lacks.
-    #[doc(hidden)]
     pub fn record_removed(&mut self, previous: Self) {
         let earlier = [previous.package.scripts, previous.removed].concat();
         self.removed = placeholder_scripts(&self.package, earlier, &SkippedFiles::new());
@@ -68,7 +67,6 @@ impl Release {
     }
 
     /// Generates the Pulumi package from the provider's schema.
-    #[doc(hidden)]
     pub fn pulumi_package(&self, schema: &ProviderSchema) -> Result<Package, String> {
         let options = self.package_options().map_err(|error| error.to_string())?;
         sdk::generate(&self.package, schema, &options, sdk::SdkTarget::Portable, None)
@@ -105,7 +103,6 @@ impl Release {
     }
 
     /// Returns the release that an installed plugin serves, if any.
-    #[doc(hidden)]
     pub fn of_executable(file: &Path) -> Result<Option<Self>, SidecarError> {
         Sidecar::locate(None, Some(file))?.map(|sidecar| Self::read(&sidecar)).transpose()
     }

@@ -29,7 +29,7 @@ pub use schema::SchemaStore;
 pub(crate) use transport::Transport;
 
 /// The default time to wait for a cancelled call to return after the provider has been sent `StopProvider`.
-pub const DEFAULT_STOP_GRACE: Duration = Duration::from_secs(120);
+pub(crate) const DEFAULT_STOP_GRACE: Duration = Duration::from_secs(120);
 
 /// A provider in another process.
 pub struct ExternalProvider {

@@ -34,7 +34,6 @@ pub(crate) use process::ProviderProcess;
 pub use reattach::{Reattach, ReattachError, parse_reattach};
 
 /// Validates a handshake line. Exposed for fuzzing.
-#[doc(hidden)]
 pub fn check_handshake(line: &str) -> Result<(), String> {
     Handshake::parse(line).map(drop)
 }

@@ -8,6 +8,7 @@ use tokio::sync::{mpsc, oneshot};
 use crate::pulumi_preview::{PreviewStep, Properties, ResourceChange};
 use crate::run_state::CommandDir;
 
+/// The parts of a Pulumi run that need the Pulumi protocol server.
 #[async_trait]
 pub trait PulumiSupport: Sync {
     /// Converts `changes` to preview steps. Resources get Terraform names if a plugin recorded their package in `dir`.
@@ -19,6 +20,7 @@ pub trait PulumiSupport: Sync {
 
 /// A resource that the engine is about to process. The engine waits for the reply.
 pub struct AnalyzerRequest {
+    /// The resource to check.
     pub resource: AnalyzedResource,
     /// The channel for the decision. An error is a policy violation, which stops the update.
     pub reply: oneshot::Sender<Result<(), String>>,
@@ -27,7 +29,10 @@ pub struct AnalyzerRequest {
 /// The inputs of a resource and of its provider, without the values of secrets.
 #[derive(Clone, PartialEq)]
 pub struct AnalyzedResource {
+    /// The resource's URN.
     pub urn: String,
+    /// The resource's inputs.
     pub inputs: Properties,
+    /// The inputs of the resource's provider.
     pub provider_inputs: Properties,
 }

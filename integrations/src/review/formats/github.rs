@@ -7,6 +7,7 @@ use crate::ci_commands;
 use crate::review::{Finding, Level, Review};
 
 impl Review {
+    /// Formats the review for GitHub Actions.
     #[must_use]
     pub fn to_github(&self) -> String {
         let mut text = String::new();

@@ -5,6 +5,7 @@ use crate::report::escape_html as escape;
 use crate::review::{Finding, Level, Review, ReviewedPlan};
 
 impl Review {
+    /// Formats the review as JUnit XML.
     #[must_use]
     pub fn to_junit(&self) -> String {
         let mut cases: Vec<String> = self.findings.iter().map(test_case).collect();

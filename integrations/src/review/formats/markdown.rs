@@ -9,6 +9,7 @@ use crate::review::Review;
 const MAX_BYTES: usize = 60_000;
 
 impl Review {
+    /// Formats the review as Markdown.
     #[must_use]
     pub fn to_markdown(&self) -> String {
         let mut lines = Vec::new();

@@ -13,11 +13,13 @@ use super::{Finding, Level, Review, ReviewedPlan, Verdict};
 use crate::ci_commands;
 
 impl Review {
+    /// Formats the review as JSON.
     #[must_use]
     pub fn to_json(&self) -> String {
         ci_commands::escape_json(&format!("{:#}\n", serde_json::json!(self)))
     }
 
+    /// Formats the review for a terminal.
     #[must_use]
     pub fn to_text(&self) -> String {
         let mut text = String::new();

@@ -12,6 +12,7 @@ use crate::review::{Finding, Level, Review};
 const ESCAPED_IN_PATH: &AsciiSet = &NON_ALPHANUMERIC.remove(b'/').remove(b'.').remove(b'-').remove(b'_');
 
 impl Review {
+    /// Formats the review as SARIF.
     #[must_use]
     pub fn to_sarif(&self) -> String {
         // Denials, warnings and blind spots are SARIF results, and problems with the review are notifications.

@@ -27,14 +27,14 @@ use denobridge_sdk_gen::{Field, ObjectNames};
 use serde_json::{Map, Value as Json};
 
 use self::delta::Delta;
-pub use self::delta::{DeltaError, DeltaErrorKind};
+pub(crate) use self::delta::DeltaError;
 use super::secrets::StateSecrets;
 use super::{DecodedState, META, StateError, StateMetadata, is_meta_secret, parse_metadata, raw};
 use crate::property_value::{PropertyMap, PropertyValue, wire};
 use crate::translate::inputs;
 
 /// The output that holds the raw state delta.
-pub const DELTA: &str = "__pulumi_raw_state_delta";
+pub(crate) const DELTA: &str = "__pulumi_raw_state_delta";
 
 /// Outputs that are not resource attributes.
 const RESERVED_KEYS: [&str; 3] = [META, DELTA, "__defaults"];

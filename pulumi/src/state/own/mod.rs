@@ -3,7 +3,7 @@
 //! The outputs include one or two records:
 //!
 //! - [`META`]: a plaintext JSON string with the format version, schema version, private data, identity and `ValueMetadata`.
-//! - [`SENSITIVE_META`]: an optional secret with the facts about secret values. It also holds the private data if the
+//! - `SENSITIVE_META`: an optional secret with the facts about secret values. It also holds the private data if the
 //!   resource has any secret or write-only value, because private data can contain, for example, a password digest.
 //!
 //! A state without secrets therefore has no encrypted values, and details of a secret, such as map keys or digits, are
@@ -20,7 +20,7 @@ use denobridge_core::cty::Value;
 use denobridge_sdk_gen::ObjectNames;
 use serde_json::{Map, Value as Json};
 
-pub use value_metadata::ValueMetadata;
+pub(crate) use value_metadata::ValueMetadata;
 pub(super) use value_metadata::escape_key;
 
 use super::secrets::StateSecrets;
@@ -29,7 +29,7 @@ use crate::property_value::{PropertyMap, PropertyValue};
 use crate::translate::inputs;
 
 /// The output that holds metadata about secret values.
-pub const SENSITIVE_META: &str = "__sensitive_meta";
+pub(crate) const SENSITIVE_META: &str = "__sensitive_meta";
 
 const FORMAT_VERSION: u64 = 1;
 

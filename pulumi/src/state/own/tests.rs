@@ -11,7 +11,7 @@ use crate::Conventions::Own;
 use crate::state;
 
 fn write(value: &Value, names: &ObjectNames, metadata: &StateMetadata) -> PropertyMap {
-    state::write(Own, value, names, metadata).outputs
+    state::write(Own, value, names, metadata, &Default::default()).outputs
 }
 
 fn object_names() -> ObjectNames {

@@ -12,7 +12,7 @@ use crate::translate::{align, inputs, outputs};
 
 /// The types and exact numbers of a state, by path.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct ValueMetadata {
+pub(crate) struct ValueMetadata {
     /// Types that cannot be inferred from values, by top-level attribute or block.
     types: BTreeMap<Arc<str>, Type>,
     /// Exact numbers, by RFC 6901 pointer using Terraform names.
@@ -22,7 +22,7 @@ pub struct ValueMetadata {
 impl ValueMetadata {
     /// Returns the metadata for the non-secret and the secret parts of a state.
     #[must_use]
-    pub fn of(value: &Value, names: &ObjectNames) -> (Self, Self) {
+    pub(crate) fn of(value: &Value, names: &ObjectNames) -> (Self, Self) {
         let mut plaintext = Self::default();
         let mut sensitive = Self::default();
 
@@ -47,14 +47,8 @@ impl ValueMetadata {
         (plaintext, sensitive)
     }
 
-    /// Returns `true` if there are no types or numbers to store.
-    #[must_use]
-    pub fn is_empty(&self) -> bool {
-        self.types.is_empty() && self.numbers.is_empty()
-    }
-
     /// Writes the metadata to a record.
-    pub fn write(&self, record: &mut Map<String, Json>) {
+    pub(crate) fn write(&self, record: &mut Map<String, Json>) {
         if !self.types.is_empty() {
             let types = self.types.iter().filter_map(|(name, ty)| {
                 let json: Json = serde_json::from_slice(&type_json::encode(ty)).ok()?;
@@ -74,7 +68,7 @@ impl ValueMetadata {
     ///
     /// # Errors
     /// The record is malformed.
-    pub fn read(record: &Map<String, Json>) -> Result<Self, StateError> {
+    pub(crate) fn read(record: &Map<String, Json>) -> Result<Self, StateError> {
         let mut metadata = Self::default();
 
         for (name, ty) in record_entries(record, "types")? {
@@ -96,7 +90,7 @@ impl ValueMetadata {
 
     /// Restores types and exact numbers. Skips metadata that no longer match because the outputs were edited.
     #[must_use]
-    pub fn restore(&self, value: &Value) -> Value {
+    pub(crate) fn restore(&self, value: &Value) -> Value {
         let mut value =
             if self.numbers.is_empty() { value.clone() } else { self.restore_numbers(value, &mut String::new()) };
 

@@ -19,7 +19,6 @@ use tokio::sync::{OnceCell, RwLock, RwLockReadGuard};
 use crate::client::Script;
 
 /// The state of the host that runs the provider.
-#[doc(hidden)]
 #[async_trait]
 pub trait HostState: Send + Sync + RefUnwindSafe {
     /// Returns the tool whose names and commands a message shows.

@@ -15,10 +15,10 @@ use denobridge_core::provider::schema_of;
 
 /// The Pulumi names of the components that each script defines, by file.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[doc(hidden)]
 pub struct ScriptIndex(BTreeMap<String, BTreeSet<String>>);
 
 impl ScriptIndex {
+    /// Indexes the scripts of `package`.
     pub fn from_package(package: &ScriptPackage) -> Self {
         Self(package.scripts.iter().map(|script| (script.file.clone(), pulumi_names(package, script))).collect())
     }
@@ -32,10 +32,12 @@ impl ScriptIndex {
         self.0.values().all(BTreeSet::is_empty)
     }
 
+    /// Returns `true` if the index has no script.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
+    /// Returns `true` if the index has the script `file`.
     pub fn contains(&self, file: &str) -> bool {
         self.0.contains_key(file)
     }

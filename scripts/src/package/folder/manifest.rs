@@ -191,7 +191,6 @@ impl Manifest {
     }
 
     /// Returns the permissions for `file`, and those for the environment variables that supply settings.
-    #[doc(hidden)]
     #[must_use]
     pub fn requests(&self, file: &str) -> Vec<String> {
         let mut requested = self.asks(file);
@@ -215,7 +214,7 @@ impl Manifest {
 ///
 /// # Errors
 /// The name is invalid.
-pub fn check_name(name: &str) -> Result<(), String> {
+pub(crate) fn check_name(name: &str) -> Result<(), String> {
     let starts_with_letter = name.starts_with(|character: char| character.is_ascii_lowercase());
     let has_valid_characters = name.chars().all(|character| matches!(character, 'a'..='z' | '0'..='9' | '-'));
     let has_valid_hyphens = !name.contains("--") && !name.ends_with('-');

@@ -25,21 +25,15 @@ pub use crate::client::permission::check_permission;
 #[doc(hidden)]
 pub use additions::has_new_edition_or_script;
 pub(crate) use builder::PackageBuilder;
-#[doc(hidden)]
 pub use data::data_files;
-#[doc(hidden)]
 pub use discovery::is_discovered;
 pub use error::FolderError;
-#[doc(hidden)]
 pub use isolation::{ScriptIndex, remove_invalid_scripts};
-#[doc(hidden)]
 pub use left_out::left_out_notice;
-#[doc(hidden)]
 pub use lenient::{SkippedFiles, open_lenient, open_unvalidated};
-pub use manifest::{MANIFEST, Manifest, check_name, name_of};
-#[doc(hidden)]
+pub(crate) use manifest::check_name;
+pub use manifest::{MANIFEST, Manifest, name_of};
 pub use manifest_schema::manifest_schema;
-#[doc(hidden)]
 pub use package_dir::PackageRoot;
 
 pub(crate) use self::discovery::is_glob;
@@ -123,7 +117,6 @@ pub fn root(path: &Path) -> PathBuf {
 }
 
 /// Returns `true` if `path` holds neither a manifest nor a script. Git leaves such a folder if it has ignored files.
-#[doc(hidden)]
 #[must_use]
 pub fn is_absent(path: &Path) -> bool {
     if !path.is_dir() {

@@ -53,7 +53,7 @@ impl PackageRoot {
     ///
     /// A hint must not suggest the expanded path, which differs between machines and versions.
     #[must_use]
-    pub fn portable_entry(&self, entry: &str, requests: &[String]) -> String {
+    pub(crate) fn portable_entry(&self, entry: &str, requests: &[String]) -> String {
         let needed = PermissionRule::parse(&[entry.to_owned()]);
 
         for request in PermissionRule::parse(requests) {

@@ -76,7 +76,6 @@ impl ProviderDocs {
 
     /// Whether any page documents a component of the provider.
     #[must_use]
-    #[doc(hidden)]
     pub fn matches_any(&self, catalog: &SchemaCatalog) -> bool {
         let kinds = [
             (ComponentKind::Resource, SchemaKind::Resource),

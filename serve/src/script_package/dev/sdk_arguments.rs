@@ -4,7 +4,6 @@ use crate::script_package::ScriptParameter;
 
 impl ScriptParameter {
     /// Returns the arguments of `pulumi package add` that select the same scripts and options, except for the name.
-    #[doc(hidden)]
     #[must_use]
     pub fn to_arguments(&self) -> Vec<String> {
         let metadata = &self.denobridge;

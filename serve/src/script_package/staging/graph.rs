@@ -17,7 +17,7 @@ use super::{StagingError, failed_to};
 
 /// The relevant fields of `deno info --json`.
 #[derive(Deserialize)]
-pub struct ModuleGraph {
+pub(crate) struct ModuleGraph {
     #[serde(default)]
     roots: Vec<String>,
     #[serde(default)]
@@ -40,7 +40,7 @@ struct NpmPackage {
 
 #[derive(Deserialize)]
 #[serde(rename_all = "camelCase")]
-pub struct Module {
+pub(crate) struct Module {
     /// `external` for a file in `node_modules`, and for a file that is imported as text or bytes.
     #[serde(default)]
     kind: String,
@@ -81,7 +81,7 @@ impl Dependency {
 
 impl ModuleGraph {
     /// Runs the `deno info` command `info` once for all scripts. One run per script would be dominated by startup time.
-    pub async fn resolve(mut info: Command, scripts: &[PathBuf]) -> Result<Self, StagingError> {
+    pub(crate) async fn resolve(mut info: Command, scripts: &[PathBuf]) -> Result<Self, StagingError> {
         const TASK: &str = "resolve the scripts' imports with `deno info`";
 
         let entry_point = EntryPoint::write(scripts)?;
@@ -107,7 +107,7 @@ impl ModuleGraph {
     }
 
     /// Returns the local modules, except those of packages in `node_modules`.
-    pub fn local_files(&self) -> impl Iterator<Item = PathBuf> {
+    pub(crate) fn local_files(&self) -> impl Iterator<Item = PathBuf> {
         self.modules
             .iter()
             .filter(|module| !module.is_in_node_modules())
@@ -138,7 +138,7 @@ impl ModuleGraph {
     }
 
     /// Returns every import that Deno resolved with the configuration of `project`.
-    pub fn imports<'a>(&'a self, project: &'a Project) -> Vec<ResolvedImport<'a>> {
+    pub(crate) fn imports<'a>(&'a self, project: &'a Project) -> Vec<ResolvedImport<'a>> {
         let installed: BTreeSet<&str> = self
             .modules
             .iter()
@@ -214,6 +214,7 @@ pub struct EntryPoint {
 }
 
 impl EntryPoint {
+    /// Writes a module that imports `scripts`.
     pub fn write(scripts: &[PathBuf]) -> Result<Self, StagingError> {
         Self::importing(scripts.iter().filter_map(|script| Url::from_file_path(script).ok()).map(String::from))
     }

@@ -35,6 +35,7 @@ pub struct Lockfile {
     other: Map<String, Json>,
 }
 
+/// A package in a lock file.
 #[derive(Clone, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub struct LockedPackage {
@@ -74,13 +75,14 @@ impl Lockfile {
         Ok(lock)
     }
 
+    /// Returns the text of the lock file.
     pub fn to_json(&self) -> String {
         // Serializing strings and string maps cannot fail.
         serde_json::to_string_pretty(self).unwrap_or_default() + "\n"
     }
 
     /// Combines the lock files of a package's projects. Earlier ones take precedence.
-    pub fn merge(locks: Vec<Self>) -> Option<Self> {
+    pub(crate) fn merge(locks: Vec<Self>) -> Option<Self> {
         let mut combined = locks.into_iter().reduce(|mut earlier, mut later| {
             if earlier.version != later.version {
                 earlier.make_portable();
@@ -102,7 +104,7 @@ impl Lockfile {
     }
 
     /// Removes the entries that `graph` does not need. Deno downloads every locked npm package, even an unused test tool.
-    pub fn prune(&mut self, graph: &ModuleGraph) {
+    pub(crate) fn prune(&mut self, graph: &ModuleGraph) {
         // Collect the npm packages that the modules depend on, directly or transitively.
         let mut pending: Vec<&str> = graph.npm_roots().into_iter().collect();
         let mut used = BTreeSet::new();
@@ -192,7 +194,7 @@ impl Lockfile {
     }
 
     /// Converts format 5, which needs Deno 2.3, to format 4. Deno reads the removed metadata from the consumer's registry.
-    pub fn make_portable(&mut self) {
+    pub(crate) fn make_portable(&mut self) {
         if self.includes_npm_metadata() {
             PORTABLE_VERSION.clone_into(&mut self.version);
             for package in self.npm.values_mut() {

@@ -40,10 +40,25 @@ pub const NPMRC: &str = ".npmrc";
 /// An error assembling a release folder.
 #[derive(Debug, Error)]
 pub enum StagingError {
+    /// A step of the staging failed.
     #[error("failed to {task}: {reason}")]
-    Failed { task: String, reason: String },
+    Failed {
+        /// The step, as it follows "failed to".
+        task: String,
+        /// The cause.
+        reason: String,
+    },
+    /// A script imports a module that cannot be included.
     #[error("failed to load {module}, imported by {script}: {reason}")]
-    MissingModule { script: String, module: String, reason: String },
+    MissingModule {
+        /// The importing script.
+        script: String,
+        /// The module's specifier.
+        module: String,
+        /// The cause.
+        reason: String,
+    },
+    /// The scripts do not load from the staged release.
     #[error(
         "the scripts do not load from the release:\n{0}\n{hint}",
         hint = HintLine("a release includes only modules that are imported by a literal name, and npm packages from \
@@ -122,7 +137,7 @@ impl StagingDir {
     }
 
     /// Fails if the scripts import a local file that is neither in the folder `boundary` nor in the script library.
-    pub fn ensure_sources_within(&self, boundary: &Path) -> Result<(), StagingError> {
+    pub(crate) fn ensure_sources_within(&self, boundary: &Path) -> Result<(), StagingError> {
         let allowed: Vec<_> = std::iter::once(boundary.to_owned())
             .chain(library::extracted_dir().ok())
             .filter_map(|dir| dir.canonicalize().ok())
@@ -138,7 +153,7 @@ impl StagingDir {
     }
 
     /// Fails if the scripts import a URL with credentials, which the lock file and the import map would contain.
-    pub fn ensure_no_credentials(&self) -> Result<(), StagingError> {
+    pub(crate) fn ensure_no_credentials(&self) -> Result<(), StagingError> {
         let Some(url) = self.remote_modules.iter().find(|url| has_credentials(url)) else { return Ok(()) };
 
         let message = format!(
@@ -288,10 +303,12 @@ impl StagingDir {
         self.package.scripts.iter().map(|script| self.root.join(&script.location)).collect()
     }
 
+    /// Reads the release's lock file.
     pub fn read_lock(&self) -> Result<Lockfile, StagingError> {
         read_lock(&self.root.join(LOCK_FILE))
     }
 
+    /// Writes the release's descriptor.
     pub fn write_descriptor(&self, descriptor: &ReleaseDescriptor) -> Result<(), StagingError> {
         self.write(DESCRIPTOR_FILE, format!("{:#}\n", serde_json::json!(descriptor)))
     }
@@ -332,6 +349,7 @@ fn read_lock(path: &Path) -> Result<Lockfile, StagingError> {
     Lockfile::read(path).map_err(read_error(path))
 }
 
+/// Returns a function that converts an error from reading `path`.
 pub fn read_error(path: &Path) -> impl FnOnce(std::io::Error) -> StagingError {
     failed_to(format!("read {}", path.display()))
 }
@@ -346,6 +364,7 @@ pub fn write(path: &Path, content: impl AsRef<[u8]>) -> Result<(), StagingError>
     write_if_changed(path, content.as_ref()).map(drop).map_err(failed_to(format!("write {}", path.display())))
 }
 
+/// Copies a file into the release.
 pub fn copy_file(from: &Path, to: &Path) -> Result<(), StagingError> {
     write(to, fs::read(from).map_err(read_error(from))?)
 }

@@ -12,9 +12,10 @@ use tonic::transport::server::TcpIncoming;
 use tonic::transport::{Channel, Server};
 
 use super::*;
+use crate::client::DEFAULT_STOP_GRACE;
 use crate::proto::tfplugin6 as pb;
+use crate::wire5;
 use crate::wire6::{ComponentKind, host};
-use crate::{DEFAULT_STOP_GRACE, wire5};
 
 type Response = pb::get_provider_schema::Response;
 

@@ -10,7 +10,7 @@ use prost::Message as _;
 use crate::Conventions;
 use crate::property_value::wire;
 use crate::proto::Struct;
-use crate::state::{ResourceStatus, StoredIdentity, write_with_settings};
+use crate::state::{ResourceStatus, StoredIdentity, write};
 
 fn attribute(name: &str, ty: Type) -> Attribute {
     Attribute { optional: true, ..Attribute::new(name, ty) }
@@ -29,7 +29,7 @@ fn block(name: &str, nesting: Nesting, max_items: u64) -> NestedBlock {
 fn encode_outputs(names: &ObjectNames, value: Value) -> Json {
     let name = names.fields().next().expect("a field").terraform.clone();
     let value = Value::object([(name, value)]);
-    let outputs = write(GoBridge, &value, names, &StateMetadata::default()).outputs;
+    let outputs = write(GoBridge, &value, names, &StateMetadata::default(), &Default::default()).outputs;
     let stored = read(GoBridge, &outputs, names).expect("reads");
     assert_eq!(decode_state(&stored, names), value.without_marks_deep());
     to_display_json(&PropertyValue::Object(outputs))
@@ -109,7 +109,7 @@ fn sets_preserve_stored_order() {
         ("size", Value::set(object, sizes).with_marks(Marks::SECRET)),
         ("x", Value::list(texts.ty(), [texts])),
     ]);
-    let mut outputs = write(GoBridge, &value, &names, &StateMetadata::default()).outputs;
+    let mut outputs = write(GoBridge, &value, &names, &StateMetadata::default(), &Default::default()).outputs;
     let kept = |stored: Json, outputs: &mut PropertyMap| {
         crate::state::keep_order(GoBridge, outputs, &properties(&stored), &names);
         to_display_json(&PropertyValue::Object(outputs.clone()))
@@ -169,7 +169,7 @@ fn omits_unset_timeouts() {
     let names = object_names(Block { attributes, blocks: vec![timeouts], ..Block::default() });
     let with = |timeouts: Value| {
         let value = Value::object([("x", Value::string("x")), ("timeouts", timeouts)]);
-        let outputs = write(GoBridge, &value, &names, &StateMetadata::default()).outputs;
+        let outputs = write(GoBridge, &value, &names, &StateMetadata::default(), &Default::default()).outputs;
         let raw = read(GoBridge, &outputs, &names).expect("reads").raw;
         (to_display_json(&outputs[DELTA]), String::from_utf8(raw.to_vec()).expect("text"))
     };
@@ -215,7 +215,7 @@ fn writes_metadata_only_when_present() {
             Some(r#"{"schema_version":"3","identity":{"key":"k"},"identity_schema_version":"2"}"#),
         ),
     ] {
-        let outputs = write(GoBridge, &value, &names, &metadata).outputs;
+        let outputs = write(GoBridge, &value, &names, &metadata, &Default::default()).outputs;
         assert_eq!(outputs.get(META), expected.map(PropertyValue::from).as_ref());
         assert_eq!(read(GoBridge, &outputs, &names).expect("reads").kept, metadata);
     }
@@ -246,7 +246,7 @@ fn encrypts_metadata_that_contains_a_secret() {
         (identity("users/canary"), true),
         (identity("provider-token"), true),
     ] {
-        let mut outputs = write_with_settings(GoBridge, &value, &names, &metadata, &settings).outputs;
+        let mut outputs = write(GoBridge, &value, &names, &metadata, &settings).outputs;
         ResourceStatus::Tainted.write_to(&mut outputs).expect("marks");
         assert_eq!(outputs[META].is_secret(), is_secret, "{metadata:?}");
 
@@ -269,7 +269,7 @@ fn missing_delta_falls_back_to_schema() {
 fn rebuilds_state_from_older_schema() {
     let old = single_attribute_names("old_name", Type::list(Type::Number));
     let value = Value::object([("old_name", Value::list(Type::Number, [number("1")]))]);
-    let outputs = write(GoBridge, &value, &old, &StateMetadata::default()).outputs;
+    let outputs = write(GoBridge, &value, &old, &StateMetadata::default(), &Default::default()).outputs;
     let stored = read(GoBridge, &outputs, &single_attribute_names("new_name", Type::String)).expect("reads");
     assert_eq!(stored.raw, r#"{"old_name":[1]}"#);
 }
@@ -335,7 +335,9 @@ fn deep_value_delta_round_trips() {
     let deep = (0..59).fold(Type::String, |ty, _| Type::map(ty));
     let value = (0..59).fold(Value::string("x"), |value, _| Value::map(value.ty(), [("k", value)]));
     let names = single_attribute_names("deep", deep);
-    let outputs = write(GoBridge, &Value::object([("deep", value)]), &names, &StateMetadata::default()).outputs;
+    let outputs =
+        write(GoBridge, &Value::object([("deep", value)]), &names, &StateMetadata::default(), &Default::default())
+            .outputs;
     assert_eq!(outputs[DELTA].nesting(), 179);
     let message = wire::encode(&outputs).encode_to_vec();
     let received = wire::decode(Some(Struct::decode(message.as_slice()).expect("a message"))).expect("decodes");

@@ -213,7 +213,7 @@ proptest! {
     fn state_round_trips((block, value) in any_resource(), version in 0..3_i64, private in any::<Vec<u8>>()) {
         let names = object_names(block);
         let metadata = StateMetadata { schema_version: version, private: private.into(), ..StateMetadata::default() };
-        let written = write(GoBridge, &value, &names, &metadata);
+        let written = write(GoBridge, &value, &names, &metadata, &Default::default());
         prop_assert_eq!(written.left_out, Vec::<String>::new());
         // The computed delta always suffices. Embedding the entire state is only a fallback.
         prop_assert!(matches!(Delta::from_property(&written.outputs[DELTA]), Ok(Delta::Object(_))));

@@ -11,7 +11,7 @@ use super::*;
 fn round_trip(outputs: &PropertyMap, names: &ObjectNames) -> PropertyMap {
     let stored = read(GoBridge, outputs, names).expect("reads");
     let value = crate::translate::align::with_marks_of(&decode_state(&stored, names), &stored.value);
-    write(GoBridge, &value, names, &stored.kept).outputs
+    write(GoBridge, &value, names, &stored.kept, &Default::default()).outputs
 }
 
 fn check_stack(reply: &[u8], provider: &str, resources: &str) -> usize {

@@ -79,11 +79,12 @@ pub struct Options {
     pub partial: bool,
     /// Whether to run plans and previews.
     pub verify: bool,
+    /// The settings that a migration cannot infer.
+    pub overrides: Overrides,
 }
 
 /// Settings that the user must choose explicitly, since a migration cannot infer them.
 #[derive(Clone, Debug, Default)]
-#[non_exhaustive]
 pub struct Overrides {
     /// Whether to write the state even if the rehearsal fails or shows changes.
     pub accept_changes: bool,

@@ -28,7 +28,7 @@ use crate::terraform::configuration::Configuration;
 use crate::terraform::sensitivity::mark_without_schema;
 use crate::terraform::state::{State, instance_provider, managed_instances, parse_state};
 use crate::terraform::syntax::{argument_names, argument_source, literal_string, strip_interpolation};
-use crate::{Error, Overrides, Result};
+use crate::{Error, Result};
 
 /// A resource of the project that receives the import.
 pub(super) enum LocalResource {
@@ -77,8 +77,7 @@ impl ManagedObjects {
             }
 
             let options = project_options(path, *flavor, None);
-            let overrides = Overrides::default();
-            let states = ProjectStates::read(&options, &overrides, project.options.write).await?;
+            let states = ProjectStates::read(&options, project.options.write).await?;
 
             // An empty project suggests the wrong workspace or stack, whose real objects would then appear unmanaged.
             if states.deployment.is_none()

@@ -178,6 +178,7 @@ fn project_options(dir: &Path, flavor: Flavor, stack: Option<String>) -> Options
         write: true,
         partial: false,
         verify: true,
+        overrides: Overrides::default(),
     }
 }
 
@@ -194,7 +195,10 @@ pub async fn import(host: &dyn Host, options: &ImportOptions) -> Result<()> {
 }
 
 async fn run(host: &dyn Host, options: &ImportOptions, console: &mut Console) -> Result<()> {
-    let paths = project_options(&options.folder, options.flavor.unwrap_or(Flavor::Terraform), options.stack.clone());
+    let paths = Options {
+        overrides: options.overrides.clone(),
+        ..project_options(&options.folder, options.flavor.unwrap_or(Flavor::Terraform), options.stack.clone())
+    };
     let (mut project, converter) = Project::open(host, options, &paths, console).await?;
 
     let explicit = match &options.ids_file {

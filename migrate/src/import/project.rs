@@ -16,7 +16,7 @@ use crate::pulumi::{ResolvedStack, Stack};
 use crate::terraform::Workspace;
 use crate::terraform::configuration::{Configuration, configuration_files};
 use crate::terraform::state::{ProviderAddress, State, managed_instances, parse_state};
-use crate::{Error, Host, Options, Overrides, Result};
+use crate::{Error, Host, Options, Result};
 
 /// The Terraform workspace and the Pulumi stack of a folder. Either can be empty.
 pub(super) struct ProjectStates<'a> {
@@ -29,8 +29,8 @@ pub(super) struct ProjectStates<'a> {
 }
 
 impl<'a> ProjectStates<'a> {
-    pub(super) async fn read(options: &'a Options, overrides: &'a Overrides, may_lock: bool) -> Result<Self> {
-        let mut workspace = Workspace::new(options, overrides)?;
+    pub(super) async fn read(options: &'a Options, may_lock: bool) -> Result<Self> {
+        let mut workspace = Workspace::new(options)?;
         workspace.may_lock = may_lock;
 
         let has_state = !configuration_files(workspace.dir, workspace.flavor).is_empty()
@@ -82,7 +82,7 @@ impl<'a> Project<'a> {
         paths: &'a Options,
         console: &mut Console,
     ) -> Result<(Self, Converter)> {
-        let states = ProjectStates::read(paths, &options.overrides, options.write).await?;
+        let states = ProjectStates::read(paths, options.write).await?;
         match options.target {
             Tool::Terraform | Tool::OpenTofu => states.workspace.print(console).await?,
             Tool::Pulumi => {

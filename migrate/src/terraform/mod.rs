@@ -25,7 +25,7 @@ use crate::console::Console;
 use crate::hcl_generator::GeneratedCode;
 use crate::rollback::Rollback;
 use crate::work_dir::private_temp_dir;
-use crate::{Error, Options, Overrides, Result};
+use crate::{Error, Options, Result};
 
 /// The tool that manages a Terraform state.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,8 +69,8 @@ pub(crate) struct Workspace<'a> {
 }
 
 impl<'a> Workspace<'a> {
-    pub(crate) fn new(options: &'a Options, overrides: &'a Overrides) -> Result<Self> {
-        for file in &overrides.variable_files {
+    pub(crate) fn new(options: &'a Options) -> Result<Self> {
+        for file in &options.overrides.variable_files {
             let hint = "the path of --var-file is relative to the current folder";
             std::fs::metadata(file).map_err(|error| Error::io("read", file)(error).hint(hint))?;
         }
@@ -79,7 +79,7 @@ impl<'a> Workspace<'a> {
             dir: &options.terraform_folder,
             flavor: options.flavor,
             may_lock: options.write,
-            variable_files: &overrides.variable_files,
+            variable_files: &options.overrides.variable_files,
         })
     }
 

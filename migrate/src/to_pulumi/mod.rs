@@ -57,18 +57,18 @@ use crate::rollback::Rollback;
 use crate::terraform::Workspace;
 use crate::terraform::state::parse_state;
 use crate::work_dir::{WorkDir, concurrent_change_error};
-use crate::{Error, Host, Options, Overrides, Result};
+use crate::{Error, Host, Options, Result};
 
 /// Moves resources from Terraform to Pulumi. A new project is generated in `language`.
 ///
 /// # Errors
 /// A tool fails, or [`Options::write`] is set and the migration is not safe.
-pub async fn to_pulumi(host: &dyn Host, options: &Options, language: &str, overrides: &Overrides) -> Result<()> {
+pub async fn to_pulumi(host: &dyn Host, options: &Options, language: &str) -> Result<()> {
     let mut console = Console::new();
     let mut exclusions = Exclusions::default();
 
     // With `--partial`, retry without the resources that failed. `add` returns the error if a retry cannot help.
-    while let Err(error) = migrate(host, options, language, overrides, &exclusions, &mut console).await {
+    while let Err(error) = migrate(host, options, language, &exclusions, &mut console).await {
         exclusions.add(&error, options, &mut console)?;
 
         // The failed attempt has registered all encrypted keys, whose text is not secret everywhere.
@@ -81,11 +81,10 @@ async fn migrate(
     host: &dyn Host,
     options: &Options,
     language: &str,
-    overrides: &Overrides,
     exclusions: &Exclusions,
     console: &mut Console,
 ) -> Result<()> {
-    let workspace = Workspace::new(options, overrides)?;
+    let workspace = Workspace::new(options)?;
     if !workspace.dir.is_dir() {
         return Err(Error::new(format!("the folder {} does not exist", workspace.dir.display())));
     }
@@ -98,11 +97,11 @@ async fn migrate(
     // The runtime of an existing project takes precedence over the requested language.
     let language = &Language::from_name(project.as_ref().map_or(language, Project::runtime));
 
-    let mut source = SourceWorkspace::read(host, options, overrides, &state, project.as_ref(), exclusions).await?;
+    let mut source = SourceWorkspace::read(host, options, &state, project.as_ref(), exclusions).await?;
     let mut report = MigrationReport::default();
     let mut plan = MigrationPlan::new(&source, existing.as_ref(), &mut report, console).await?;
-    if !overrides.readable.is_empty() {
-        source.conceal(sensitive_uses::find_variables(&plan, &source), overrides)?;
+    if !options.overrides.readable.is_empty() {
+        source.conceal(sensitive_uses::find_variables(&plan, &source))?;
     }
     if options.write && options.verify {
         defaults::omit_default_inputs(&mut plan, &source, console).await;
@@ -142,7 +141,7 @@ async fn migrate(
         let summary = summary::render(&mut report, generated, &stack.name, console);
         let setup =
             ProjectSetup { options, stack, dir, plan: &plan, plugins, generated, language, summary: Some(&summary) };
-        write_stack(&setup, existing, Baseline::Plan(&workspace), overrides.accept_changes, console).await?
+        write_stack(&setup, existing, Baseline::Plan(&workspace), options.overrides.accept_changes, console).await?
     } else if options.verify {
         console.print_step("Running `pulumi preview`");
         let steps = stack.preview(false).await?;

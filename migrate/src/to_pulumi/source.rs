@@ -15,7 +15,7 @@ use crate::terraform::lifecycle::Lifecycle;
 use crate::terraform::origins::Tracer;
 use crate::terraform::state::{Instance, Resource, State, instance_provider, managed_instances, parse_address};
 use crate::terraform::variables::VariableSources;
-use crate::{Error, Host, Options, Overrides, Result};
+use crate::{Error, Host, Options, Result};
 
 type StoredInstance<'a> = (Address, &'a Resource, &'a Instance);
 
@@ -48,12 +48,11 @@ impl<'a> SourceWorkspace<'a> {
     pub(super) async fn read(
         host: &'a dyn Host,
         options: &'a Options,
-        overrides: &'a Overrides,
         state: &'a State,
         project: Option<&'a Project>,
         exclusions: &'a Exclusions,
     ) -> Result<Self> {
-        let workspace = Workspace::new(options, overrides)?;
+        let workspace = Workspace::new(options)?;
         let mut instances = managed_instances(state)?;
         let configuration = Configuration::read(workspace.dir, options.flavor)?;
 
@@ -92,7 +91,7 @@ impl<'a> SourceWorkspace<'a> {
             let assignments = assignments.clone();
             Evaluation::for_repository(repository, &configuration, workspace.dir, Some(&name), assignments, &objects)
         };
-        let evaluation = evaluate(Repository::new(&options.pulumi_folder, workspace.dir, &overrides.readable)?);
+        let evaluation = evaluate(Repository::new(&options.pulumi_folder, workspace.dir, &options.overrides.readable)?);
         let released_evaluation = project.map(|_| evaluate(Repository::with_released_rules(&options.pulumi_folder)));
 
         Ok(Self {
@@ -121,9 +120,9 @@ impl<'a> SourceWorkspace<'a> {
     }
 
     /// Evaluates the configuration again, without applying `--readable` to `variables`.
-    pub(super) fn conceal(&mut self, variables: HashSet<String>, overrides: &Overrides) -> Result<()> {
+    pub(super) fn conceal(&mut self, variables: HashSet<String>) -> Result<()> {
         let root = self.workspace.dir;
-        let repository = Repository::new(&self.options.pulumi_folder, root, &overrides.readable)?;
+        let repository = Repository::new(&self.options.pulumi_folder, root, &self.options.overrides.readable)?;
         let assignments = Assignments { concealed: variables, ..self.assignments.clone() };
         let data = data_instances(self.state)?;
         let objects: Vec<_> = self.instances.iter().chain(&data).filter_map(stored_object).collect();

@@ -22,29 +22,23 @@ use crate::terraform::scratch::ScratchBackend;
 use crate::terraform::state::{parse_state, state_revision};
 use crate::terraform::variables::VariableSources;
 use crate::work_dir::{WorkDir, concurrent_change_error, private_temp_dir};
-use crate::{Error, Host, Options, Overrides, Result};
+use crate::{Error, Host, Options, Result};
 
 /// Moves resources from Pulumi to Terraform.
 ///
 /// # Errors
 /// A tool fails, or [`Options::write`] is set and the migration is not safe.
-pub async fn to_terraform(host: &dyn Host, options: &Options, overrides: &Overrides) -> Result<()> {
+pub async fn to_terraform(host: &dyn Host, options: &Options) -> Result<()> {
     let mut console = Console::new();
     let mut exclusions = Exclusions::default();
 
-    while let Err(error) = migrate(host, options, overrides, &exclusions, &mut console).await {
+    while let Err(error) = migrate(host, options, &exclusions, &mut console).await {
         exclusions.add(&error, options, &mut console)?;
     }
     Ok(())
 }
 
-async fn migrate(
-    host: &dyn Host,
-    options: &Options,
-    overrides: &Overrides,
-    exclusions: &Exclusions,
-    console: &mut Console,
-) -> Result<()> {
+async fn migrate(host: &dyn Host, options: &Options, exclusions: &Exclusions, console: &mut Console) -> Result<()> {
     let ResolvedStack { project, stack, deployment } = ResolvedStack::read(options).await?;
     if project.is_none() {
         let error = Error::new(format!("{} has no Pulumi project", options.pulumi_folder.display()));
@@ -56,7 +50,7 @@ async fn migrate(
     };
     stack.print(project.as_ref(), true, console);
 
-    let workspace = Workspace::new(options, overrides)?;
+    let workspace = Workspace::new(options)?;
     let configuration = Configuration::read(workspace.dir, options.flavor)?;
     let pulled = workspace.pull_state().await?;
     let state = parse_state(&pulled)?;
@@ -119,7 +113,7 @@ async fn migrate(
                 Ok(scratch) => scratch.plan(&flags).await,
                 Err(error) => Err(error),
             };
-            if !overrides.accept_changes {
+            if !options.overrides.accept_changes {
                 let planned = rehearsed.as_ref().map_err(rehearsal_error)?;
                 rehearsal::ensure_changes_expected(&command, planned, &plan, &stack, console).await?;
             }

@@ -153,19 +153,17 @@ async fn migrate(direction: Direction, plugins: &MigrationHost) -> Result<(), Er
     match direction {
         Direction::ToPulumi { common, language, readable } => {
             let (from, to) = common.resolve_dirs(&system);
-            let mut overrides = common.overrides(&system);
+            let mut options = common.into_options(&system, from.clone(), to);
             for path in readable {
-                overrides.readable.push(resolve_readable(&system, &path, &from)?);
+                options.overrides.readable.push(resolve_readable(&system, &path, &from)?);
             }
 
-            let options = common.into_options(&system, from, to);
-            denobridge_migrate::to_pulumi(plugins, &options, &language, &overrides).await
+            denobridge_migrate::to_pulumi(plugins, &options, &language).await
         }
         Direction::ToTerraform(common) => {
             let (from, to) = common.resolve_dirs(&system);
-            let overrides = common.overrides(&system);
             let options = common.into_options(&system, to, from);
-            denobridge_migrate::to_terraform(plugins, &options, &overrides).await
+            denobridge_migrate::to_terraform(plugins, &options).await
         }
     }
 }
@@ -188,13 +186,6 @@ impl CommonArgs {
         (absolute_path(system, &self.from), absolute_path(system, to))
     }
 
-    fn overrides(&self, system: &SystemEnv) -> Overrides {
-        let mut overrides = Overrides::default();
-        overrides.accept_changes = self.accept_changes;
-        overrides.variable_files = self.var_file.iter().map(|file| absolute_path(system, file)).collect();
-        overrides
-    }
-
     fn into_options(self, system: &SystemEnv, terraform_folder: PathBuf, pulumi_folder: PathBuf) -> Options {
         let mut packages = self.package;
         for argument in packages.iter_mut().flat_map(|(_, arguments)| arguments) {
@@ -213,6 +204,11 @@ impl CommonArgs {
             packages: packages.into_iter().collect(),
             write: self.write,
             partial: self.partial,
+            overrides: Overrides {
+                accept_changes: self.accept_changes,
+                variable_files: self.var_file.iter().map(|file| absolute_path(system, file)).collect(),
+                readable: Vec::new(),
+            },
             verify: !self.no_verify,
         }
     }

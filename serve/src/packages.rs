@@ -13,7 +13,6 @@ use denobridge_pulumi::{
     LifecycleOptions, PackageError, PackageSource, Parameter, SdkContext, ServedPackage, StaticPackage,
 };
 use denobridge_registry::{Environment, local_candidates};
-use denobridge_scripts::generic::PROVIDER_NAME;
 
 use crate::bridged::{self, AddRequest, AnyProvider, Bridge};
 use crate::generic_package::generic_plugin;

@@ -205,13 +205,13 @@ def options(box: Sandbox) -> None:
 
 def import_files(box: Sandbox) -> None:
     """An ID file, and the code, secrets file, report and state that `import` writes for Terraform and Pulumi."""
-    command = f"{IMPORT} --config folder=.. --config token=provider-token"
+    command = f"{IMPORT} --setting folder=.. --setting token=provider-token"
     (box.work / "terraform").mkdir()
-    (box.work / "report.json").write_text(box.run(f"{command} --to terraform --dir terraform --json"))
-    box.run(f"{command} --to terraform --dir terraform --write --secrets-file terraform/secrets.auto.tfvars.json")
+    (box.work / "report.json").write_text(box.run(f"{command} --tool terraform --dir terraform --json"))
+    box.run(f"{command} --tool terraform --dir terraform --write --secrets-file terraform/secrets.auto.tfvars.json")
 
     box.run("denobridge install pulumi")
-    box.run(f"{command} --to pulumi --dir pulumi --write")
+    box.run(f"{command} --tool pulumi --dir pulumi --write")
     _export(box, "work/pulumi")
 
 

@@ -286,14 +286,14 @@ def test_delete_first_recording_replays(box):
 
 
 def import_statuses(box, tool):
-    return [one["status"] for one in box.json(f"{IMPORT} --to {tool} --dir {tool} --json")["objects"]]
+    return [one["status"] for one in box.json(f"{IMPORT} --tool {tool} --dir {tool} --json")["objects"]]
 
 
 @since_0_2
 def test_id_file_gives_the_stored_report(box):
     box.restore("import")
     (box.work / "new").mkdir()
-    report = box.json(f"{IMPORT} --to terraform --dir new --config folder=.. --json")
+    report = box.json(f"{IMPORT} --tool terraform --dir new --setting folder=.. --json")
     stored = json.loads(box.read("report.json"))["objects"]
 
     assert len(stored) == 2

@@ -12,7 +12,6 @@ use crate::install::cache_folder;
 static IS_PRESERVED: AtomicBool = AtomicBool::new(false);
 
 /// Makes every script that this process starts from now on leave its project's lock file unchanged.
-#[doc(hidden)]
 pub fn preserve_lock_files() {
     IS_PRESERVED.store(true, Ordering::Relaxed);
 }

@@ -22,7 +22,6 @@ use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
 
 pub use crate::client::permission::check_permission;
-#[doc(hidden)]
 pub use additions::has_new_edition_or_script;
 pub(crate) use builder::PackageBuilder;
 pub use data::data_files;

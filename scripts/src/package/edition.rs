@@ -23,9 +23,6 @@ const CURRENT: u64 = 3;
 /// The value of [`KEYWORD`] in a package that keeps the declared names.
 const DECLARED_NAMES: u64 = 1;
 
-/// The most respelled fields that an error lists.
-const MAX_LISTED_FIELDS: usize = 100;
-
 /// The edition that a package declares.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Edition {
@@ -82,10 +79,7 @@ impl Edition {
                 ". These fields inside dynamic values have other names than before denobridge 0.10, which could \
                  change or replace the resources that use them:",
             );
-            message.extend(fields.iter().take(MAX_LISTED_FIELDS).map(|field| format!("\n  {field}")));
-            if fields.len() > MAX_LISTED_FIELDS {
-                message.push_str(&format!("\n  and {} more", fields.len() - MAX_LISTED_FIELDS));
-            }
+            message.extend(fields.iter().map(|field| format!("\n  {field}")));
             steps.push("use the new names in any program that already reads these fields".to_owned());
         }
 

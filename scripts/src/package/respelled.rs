@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 use super::component::to_plain_shape;
 use super::folder::MANIFEST;
 use super::names::snake_case;
-use super::rules::field_names_at;
+use super::rules::DeclaredFields;
 use super::schema::{SchemaLocation, Shape, nested_pulumi_name, read_object, read_value};
 use super::{Description, ScriptPackage};
 
@@ -71,8 +71,15 @@ impl FieldSearch<'_> {
             }
             // A shape ends at a recursive reference, so take the names from the schema.
             Shape::Dynamic { .. } => {
+                let DeclaredFields { names, has_open_object } = DeclaredFields::at(self.schema, path);
+
+                // Only collections of objects are renamed, and every edition accepted snake case for a closed object.
+                if shape.declared().properties().is_none() && !has_open_object {
+                    return;
+                }
+
                 let value = [self.prefix, path].concat().join(".");
-                for name in field_names_at(self.schema, path) {
+                for name in names {
                     if let Some(spellings) = describe_spellings(name) {
                         fields.insert(format!("{}: `{name}` in `{value}` is {spellings}", self.file));
                     }

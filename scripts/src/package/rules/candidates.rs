@@ -138,6 +138,28 @@ impl<'s> Candidates<'s> {
     }
 }
 
+/// The fields that a schema declares at any depth inside one property.
+pub(in crate::package) struct DeclaredFields<'s> {
+    pub names: Vec<&'s str>,
+    /// Whether an object that declares fields also accepts others.
+    pub has_open_object: bool,
+}
+
+impl<'s> DeclaredFields<'s> {
+    pub(in crate::package) fn at(schema: &'s Json, path: &[&str]) -> Self {
+        let mut cursor = SchemaCursor::from_documents([schema]);
+        for &name in path {
+            cursor = cursor.select_branches(&[]).child(&ChildKey::Field(name.into()));
+        }
+
+        let descendants = cursor.descendants();
+        let mut objects = descendants.split().flat_map(|part| part.alternatives());
+        let has_open_object = objects.any(|object| allows_extra_fields(&object) && !is_map(&object));
+
+        Self { names: descendants.field_names().collect(), has_open_object }
+    }
+}
+
 fn allows_extra_fields(schema: &SchemaCursor<'_>) -> bool {
     let mut values = EXTRA_FIELD_KEYWORDS.into_iter().flat_map(|keyword| schema.keyword_values(keyword));
     !schema.has_keyword("properties") || values.any(|value| value != false)

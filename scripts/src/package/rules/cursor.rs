@@ -186,6 +186,11 @@ impl<'s> SchemaCursor<'s> {
         })
     }
 
+    /// Returns a cursor for each subschema.
+    pub(super) fn split(&self) -> impl Iterator<Item = Self> {
+        self.0.iter().map(|part| Self::from_parts([*part]))
+    }
+
     /// Returns `true` if this schema is also the schema of one of its own nested properties.
     pub(super) fn is_recursive(&self) -> bool {
         let Some(outermost) = self.0.first() else { return false };

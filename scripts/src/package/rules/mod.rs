@@ -32,7 +32,7 @@ mod tests;
 mod tree;
 mod validators;
 
-pub(super) use candidates::EXTRA_FIELD_KEYWORDS;
+pub(super) use candidates::{DeclaredFields, EXTRA_FIELD_KEYWORDS};
 pub(super) use compare::Comparator;
 pub(super) use defaults::{
     find_unrecorded_defaults, with_generated_defaults, with_nested_defaults, with_preserved_values,
@@ -50,5 +50,5 @@ pub(super) use node::{LifecycleRules, SchemaNode};
 pub(super) use plan::{Planner, merge_outputs, strip_pending_fields};
 pub(super) use refresh::{find_reset_props, merge_remote, restore_unreadable_values, visible_part, with_fallback};
 pub(super) use resets::{ResetRecord, Resetter};
-pub(super) use spelling::{Spelling, field_names_at, respell_by_shape, with_declared_names};
+pub(super) use spelling::{Spelling, respell_by_shape, with_declared_names};
 pub(super) use stale_defaults::find_stale_defaults;

@@ -11,7 +11,6 @@ use denobridge_core::planning::same_value;
 use serde_json::Value as Json;
 
 use super::candidates::Candidates;
-use super::cursor::SchemaCursor;
 use super::tree::{ChildKey, child_keys, map_children};
 use crate::package::schema::Shape;
 
@@ -34,15 +33,6 @@ pub(in crate::package) fn with_declared_names(schema: &Json, value: &Value) -> V
 /// A value that no model has is in snake case if a model uses snake case for the same attribute.
 pub(super) fn with_spelling_of(schema: &Json, shape: &Shape, fields: &Value, models: &[&Value]) -> Value {
     restore_attributes(&Candidates::root(schema), shape, fields, models)
-}
-
-/// Returns the names of the fields that `schema` declares at any depth inside the property at `path`.
-pub(in crate::package) fn field_names_at<'s>(schema: &'s Json, path: &[&str]) -> Vec<&'s str> {
-    let mut cursor = SchemaCursor::from_documents([schema]);
-    for &name in path {
-        cursor = cursor.select_branches(&[]).child(&ChildKey::Field(name.into()));
-    }
-    cursor.descendants().field_names().collect()
 }
 
 /// Renames the fields of the objects that `shape` describes unambiguously, which excludes unions and tuples.

@@ -52,14 +52,15 @@ fn finds_fields_in_every_schema() {
 
 #[test]
 fn finds_fields_in_every_kind_of_dynamic_value() {
-    let host = object(json!({ "hostName": { "type": "string" } }));
-    let recursive = object(json!({ "hostName": { "$ref": "#/properties/nodeList" } }));
+    let open = |properties: Json| json!({ "type": "object", "properties": properties, "additionalProperties": {} });
+    let host = open(json!({ "hostName": { "type": "string" } }));
+    let recursive = open(json!({ "hostName": { "$ref": "#/properties/nodeList" } }));
 
     for schema in [
         json!({ "anyOf": [{ "type": "string" }, host] }),
         json!({ "type": "array", "prefixItems": [host] }),
         json!({ "type": "object", "additionalProperties": { "type": "array", "items": host } }),
-        json!({ "type": ["object", "string"], "properties": host["properties"] }),
+        json!({ "type": ["object", "string"], "properties": host["properties"], "additionalProperties": true }),
         json!({ "anyOf": [object(json!({ "inner": dynamic_list("hostName") })), { "type": "null" }] }),
         recursive,
     ] {
@@ -79,8 +80,11 @@ fn names_a_reserved_field_for_pulumi() {
 fn package_without_respelled_fields_needs_no_edition() {
     let typed = object(json!({ "hostName": { "type": "string" }, "extraLabels": {} }));
     let typed_list = json!({ "type": "array", "items": object(json!({ "hostName": { "type": "string" } })) });
+    let closed_union = json!({ "anyOf": [{ "type": "string" }, typed] });
 
-    for schema in [typed, typed_list, dynamic_list("host"), dynamic_list("host_name"), json!({ "type": "object" })] {
+    for schema in
+        [typed, typed_list, closed_union, dynamic_list("host"), dynamic_list("host_name"), json!({ "type": "object" })]
+    {
         for (edition, is_stored) in [(Edition::Unset, false), (Edition::SingleScript, false), (Edition::Unset, true)] {
             let mut package = package_with_output(schema.clone());
 

@@ -40,8 +40,8 @@ pub(crate) fn of_values<'v>(enum_name: &str, values: impl Iterator<Item = &'v Va
 }
 
 /// Returns a name that is valid in every language, such as `InProgress` for `in_progress` or `GreaterThan` for `>`.
-pub(crate) fn of_value(value: &Value) -> String {
-    let text = to_text(value);
+fn of_value(value: &Value) -> String {
+    let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
     if let Some((_, name)) = OPERATORS.iter().find(|(operator, _)| *operator == text) {
         return (*name).to_owned();
     }
@@ -54,14 +54,6 @@ pub(crate) fn of_value(value: &Value) -> String {
         return format!("{name}Value");
     }
     name
-}
-
-/// Returns a string without quotes, or the JSON of any other value.
-pub(crate) fn to_text(value: &Value) -> String {
-    match value {
-        Value::String(text) => text.clone(),
-        other => other.to_string(),
-    }
 }
 
 /// Joins the words and symbols of `text` in Pascal case.

@@ -75,19 +75,6 @@ fn integer_input_enum_has_doubles_in_java() {
 }
 
 #[test]
-fn colliding_and_invalid_enum_members_get_names() {
-    let members = ["a-b", "ab", "-1", "other"].map(|value| json!({ "value": value }));
-    let package = json!({ "types": { "acme:index:Mode": { "type": "string", "enum": members } } });
-
-    let adapted = adapt(&package, SdkLanguage::Java);
-    let members = adapted["types"]["acme:index:Mode"]["enum"].as_array().unwrap();
-    let names: Vec<_> = members.iter().map(|member| member["name"].as_str()).collect();
-    assert_eq!(names, [None, Some("Value2"), Some("Value3"), None]);
-
-    assert_eq!(adapt(&package, SdkLanguage::Nodejs), package);
-}
-
-#[test]
 fn colliding_type_is_renamed_with_its_references() {
     let outputs =
         json!({ "type": "object", "properties": { "item": { "$ref": "#/types/acme:index:GetThingResult" } } });

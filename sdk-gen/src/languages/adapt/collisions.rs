@@ -14,7 +14,7 @@ const RENAME_SUFFIX: &str = "Item";
 
 /// The identifiers that an SDK declares.
 #[derive(Default)]
-pub(super) struct Declarations {
+struct Declarations {
     names: FxHashSet<String>,
     /// The suffixes with which the Go generator itself renames types, by their [qualified](qualify) names.
     go_suffixes: BTreeMap<String, &'static str>,
@@ -22,11 +22,6 @@ pub(super) struct Declarations {
 }
 
 impl Declarations {
-    /// Declares the Go constant of an enum's member. Returns `false` if the name is taken.
-    pub(super) fn declare_go_constant(&mut self, ty: &NamedType, member: &str) -> bool {
-        self.names.insert(self.go_name(ty) + member)
-    }
-
     fn go_name(&self, ty: &NamedType) -> String {
         let name = qualify(&ty.module, &ty.name);
         let suffix = self.go_suffixes.get(&name).copied().unwrap_or_default();
@@ -34,8 +29,8 @@ impl Declarations {
     }
 }
 
-/// Renames types until no two declarations collide, and returns the declarations.
-pub(super) fn rename_types(inventory: &mut Inventory, language: SdkLanguage) -> Declarations {
+/// Renames types until no two declarations collide.
+pub(super) fn rename_types(inventory: &mut Inventory, language: SdkLanguage) {
     loop {
         let mut declarations = declare_components(inventory, language);
         declarations.has_bridge_names = inventory.has_bridge_names;
@@ -64,7 +59,7 @@ pub(super) fn rename_types(inventory: &mut Inventory, language: SdkLanguage) -> 
 
         // A new name can cause another collision, so repeat until nothing changes.
         if !renamed_any {
-            return declarations;
+            return;
         }
     }
 }

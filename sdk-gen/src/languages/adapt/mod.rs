@@ -9,7 +9,7 @@
 //! | [`properties`] | Wide integers, large defaults, and collections that Go's library lacks |
 //! | [`functions`] | Results and positional parameters |
 //! | [`collisions`] | The names of types whose classes collide |
-//! | [`enums`] | The names of members, and enums whose values a language cannot express |
+//! | [`enums`] | Enums whose values a language cannot express |
 
 mod collisions;
 mod document;
@@ -105,6 +105,8 @@ fn repair(document: &mut Document<'_>, language: SdkLanguage) -> serde_json::Res
             return;
         }
 
+        enums::make_serializable(entry, language);
+
         warnings.extend(properties::unusable_name_warnings(section, token, entry, language));
         inventory.add(section, token, entry);
     })?;
@@ -117,15 +119,7 @@ fn repair(document: &mut Document<'_>, language: SdkLanguage) -> serde_json::Res
         replacements.extend(untyped.into_iter().map(|token| (token, Replacement::UntypedMap)));
     }
 
-    // Rename types before enum members, because the valid member names depend on the name of the type.
-    let mut declarations = collisions::rename_types(&mut inventory, language);
-    document.edit_matching(enums::MEMBERS_KEY, |token, entry| {
-        if let Some(ty) = inventory.types.get(token) {
-            enums::make_serializable(entry, ty, language);
-            enums::name_members(entry, ty, language, &mut declarations);
-        }
-    })?;
-
+    collisions::rename_types(&mut inventory, language);
     replacements.extend(inventory.renamed_tokens().map(|(old, new)| (old, Replacement::Token(new))));
     document.replace_types(&replacements);
     Ok(warnings)

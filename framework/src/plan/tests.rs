@@ -151,7 +151,7 @@ fn unset_computed_values_in_sets_are_unknown() {
     let edit = PlanEdit::start(&PlanRules::new(&block, Vec::new()), input);
     let open = |port: Value| Value::object([("port", port), ("handle", Value::unknown(Type::String))]);
     let new = open(Value::number(81));
-    assert_eq!(edit.planned(), &of(vec![rule_value(80, Some("h")), new]));
+    assert_eq!(edit.planned(), &of(vec![open(Value::number(80)), new]));
     // Once it is known, the other element may be the one that was there before.
     let unknown = |handle| Value::object([("port", Value::unknown(Type::Number)), ("handle", handle)]);
     let null = || Value::null(Type::String);

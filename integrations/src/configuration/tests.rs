@@ -360,7 +360,8 @@ fn accepts_file_without_integrations() {
         ("i.json", "\u{feff}{}"),
         ("i.json", "// A comment.\n{\"integration\": [],}"),
     ] {
-        assert_eq!(parse_config(name, text), Ok(Configuration::default()), "{name}");
+        let empty_warning = Some(format!("{name} declares no integrations, so no policy is enforced"));
+        assert_eq!(parse_config(name, text), Ok(Configuration { empty_warning, ..Configuration::default() }), "{name}");
     }
 }
 

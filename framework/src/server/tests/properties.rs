@@ -330,8 +330,10 @@ impl ErasedResource for ResolvingResource {
 /// Creation, a plan of nothing, a change, deletion.
 async fn run_lifecycle(mut generator: Generator) {
     let schema = Schema { version: 0, block: generator.block(2, AttributeContext::default()) };
-    let provider =
-        ProviderBuilder::new("random").resource("random_thing", Box::new(ResolvingResource(schema.clone()))).build();
+    let provider = ProviderBuilder::new("random")
+        .edition(crate::Edition::V3)
+        .resource("random_thing", Box::new(ResolvingResource(schema.clone())))
+        .build();
     let host = Host::start(Arc::new(provider.unwrap()), HostOptions::default()).await.unwrap();
     let resource = host.resource("random_thing", "x").unwrap();
     let mut state = None;

@@ -87,7 +87,7 @@ impl EphemeralResource for QuoteResource {
 }
 
 async fn start_host() -> Host {
-    let provider = ProviderBuilder::new("test").add_resource("test_price", PriceResource);
+    let provider = ProviderBuilder::new("test").edition(crate::Edition::V3).add_resource("test_price", PriceResource);
     let provider = provider.add_ephemeral_resource("test_quote", QuoteResource).build().unwrap();
     Host::start(Arc::new(provider), HostOptions::default()).await.unwrap()
 }

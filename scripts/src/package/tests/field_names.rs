@@ -309,9 +309,10 @@ async fn open_objects_have_aliases_unless_stored_earlier() {
         (Edition::Current, &snake_case, &json!([{ "maxNodes": 1 }])),
     ] {
         let fixture = stored_fixture(description.clone(), edition).await;
-        let (_, diagnostics) = fixture.apply(&fixture.config(&json!({ "value": given })), None).await;
+        let report = fixture.resource().validate(&fixture.config(&json!({ "value": given }))).await.report;
+        assert!(report.diagnostics.is_empty(), "{:#?}", report.diagnostics);
 
-        assert!(diagnostics.is_empty(), "{diagnostics:#?}");
+        fixture.apply_ok(&json!({ "value": given }), None).await;
         assert_eq!(fixture.last_params("create")["props"]["value"], *expected);
     }
 }

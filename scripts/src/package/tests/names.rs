@@ -227,7 +227,7 @@ async fn pulumi_keeps_script_names_and_integers() {
     let spec = pulumi_schema(&package(scripts(&given))).await;
     let inputs = &spec["resources"]["infra:index:Bucket"]["inputProperties"];
     assert_eq!(inputs["maxSize"]["type"], "integer");
-    assert_eq!(inputs["kind"]["$ref"], "#/types/infra:index:BucketKind");
+    assert_eq!(inputs["kind"]["$ref"], "#/types/infra:index:BucketKindEnum");
     assert_eq!(inputs["URLPath"]["type"], "string");
     assert!(spec["resources"]["infra:index:RestartAction"]["inputProperties"]["restartTriggers"].is_object());
     let functions: Vec<&String> = spec["functions"].as_object().unwrap().keys().collect();

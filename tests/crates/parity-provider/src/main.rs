@@ -11,7 +11,7 @@ use denobridge_core::cty::Type;
 use denobridge_core::planning::with_elements;
 use denobridge_framework::model::{JsonString, Timeouts};
 use denobridge_framework::prelude::*;
-use denobridge_plugin::{Plugin, serve};
+use denobridge_plugin::{Edition, Plugin, serve};
 
 /// A resource without a server. It sets each unknown value to a constant.
 struct Echo<M>(PhantomData<fn() -> M>);
@@ -185,7 +185,7 @@ fn reprint(text: &str) -> Result<String, FunctionFailure> {
 }
 
 fn main() -> ExitCode {
-    serve(Plugin::new("example.com/test/parity", "1.0.0"), || {
+    serve(Plugin::new("example.com/test/parity", "1.0.0").edition(Edition::V3), || {
         let provider =
             ProviderBuilder::new("parity").add_resource("parity_exact", Echo::<ExactNumbersModel>(PhantomData));
         nested::add(provider)

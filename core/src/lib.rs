@@ -5,7 +5,6 @@
 //! This crate does no IO, uses no prost or tonic types, and must not panic on any input. Every decoder checks
 //! [`limits`] before it recurses or allocates.
 
-pub mod calendar;
 pub mod call;
 #[doc(hidden)]
 pub mod configured_paths;

@@ -23,7 +23,7 @@ pub use rules::{SHORTEST, is_long};
 
 use self::index::{MatchMode, PatternIndex};
 use crate::call::{LogLevel, LogSink};
-use crate::cty::{Marks, Type, Value, ValueKind};
+use crate::cty::{Type, Value, ValueKind};
 use crate::planning::is_sensitive;
 use crate::schema::{Attribute, AttributeType, Block, Nesting};
 use crate::{Call, Diagnostic, Diagnostics};
@@ -38,7 +38,6 @@ pub struct Secrets(Arc<SecretsInner>);
 #[derive(Clone, Default)]
 struct SecretsInner {
     texts: BTreeSet<Arc<str>>,
-    bytes: usize,
     /// The search index. It is built on first use, since most calls log nothing, and is updated in place afterwards.
     index: OnceLock<PatternIndex<()>>,
 }
@@ -177,12 +176,6 @@ impl Secrets {
         self.0.texts.len()
     }
 
-    /// Returns the total length of the secrets in bytes, excluding their encoded variants.
-    #[must_use]
-    pub fn bytes(&self) -> usize {
-        self.0.bytes
-    }
-
     /// Returns `true` if exactly this string was added, ignoring surrounding whitespace.
     #[must_use]
     pub fn is_secret(&self, text: &str) -> bool {
@@ -295,7 +288,6 @@ impl Secrets {
 
         let storage = Arc::make_mut(&mut self.0);
         storage.texts.insert(text.into());
-        storage.bytes += text.len();
 
         if let Some(index) = storage.index.get_mut() {
             add_patterns(index, text);
@@ -419,28 +411,6 @@ impl std::fmt::Debug for Secrets {
 #[must_use]
 pub fn forms(secret: &str) -> BTreeSet<String> {
     rules::secret_fragments(secret).flat_map(|piece| encodings::escaped_variants(piece, "").into_keys()).collect()
-}
-
-/// Converts a value to JSON for logs. Marked values become [`MASK`], and unknown values are labelled.
-#[must_use]
-pub fn shown(value: &Value) -> Json {
-    if value.marks() != Marks::NONE {
-        return Json::String(MASK.to_owned());
-    }
-
-    match value.kind() {
-        ValueKind::Null(_) => Json::Null,
-        ValueKind::Unknown(..) => Json::String("(unknown)".to_owned()),
-        ValueKind::Bool(value) => Json::Bool(*value),
-        ValueKind::Number(number) => Json::String(number.to_string()),
-        ValueKind::String(text) => Json::String(text.to_string()),
-        ValueKind::List(_, items) | ValueKind::Set(_, items) | ValueKind::Tuple(items) => {
-            Json::Array(items.iter().map(shown).collect())
-        }
-        ValueKind::Map(_, entries) | ValueKind::Object(entries) => {
-            Json::Object(entries.iter().map(|(name, value)| (name.to_string(), shown(value))).collect())
-        }
-    }
 }
 
 #[cfg(test)]

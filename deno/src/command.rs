@@ -182,18 +182,8 @@ pub enum RunMode {
     Serve,
 }
 
-/// Returns Deno's arguments for a script that runs in the current directory.
-pub fn arguments(
-    mode: RunMode,
-    location: &Location,
-    configuration: &ConfigurationFile,
-    permissions: &Permissions,
-) -> Vec<OsString> {
-    arguments_with_flags(mode, location, configuration, permissions.flags(Path::new(".")))
-}
-
 /// Returns Deno's arguments for a script, with `flags` before the script.
-pub(crate) fn arguments_with_flags(
+pub(crate) fn arguments(
     mode: RunMode,
     location: &Location,
     configuration: &ConfigurationFile,
@@ -242,7 +232,8 @@ mod tests {
 
     fn command_line(configuration: Option<&str>, permissions: &Permissions) -> String {
         let configuration = ConfigurationFile::parse(configuration, Path::new("/here")).unwrap();
-        let arguments = arguments(RunMode::Run, &Location::File("/s.ts".into()), &configuration, permissions);
+        let flags = permissions.flags(Path::new("."));
+        let arguments = arguments(RunMode::Run, &Location::File("/s.ts".into()), &configuration, flags);
         arguments.join(&OsString::from(" ")).into_string().unwrap()
     }
 

@@ -4,7 +4,29 @@ use proptest::prelude::*;
 use serde_json::json;
 
 use super::*;
+use crate::cty::Marks;
 use crate::planning::mark_sensitive;
+
+/// Converts a value to JSON. Marked values become [`MASK`], and unknown values are labelled.
+fn shown(value: &Value) -> Json {
+    if value.marks() != Marks::NONE {
+        return Json::String(MASK.to_owned());
+    }
+
+    match value.kind() {
+        ValueKind::Null(_) => Json::Null,
+        ValueKind::Unknown(..) => Json::String("(unknown)".to_owned()),
+        ValueKind::Bool(value) => Json::Bool(*value),
+        ValueKind::Number(number) => Json::String(number.to_string()),
+        ValueKind::String(text) => Json::String(text.to_string()),
+        ValueKind::List(_, items) | ValueKind::Set(_, items) | ValueKind::Tuple(items) => {
+            Json::Array(items.iter().map(shown).collect())
+        }
+        ValueKind::Map(_, entries) | ValueKind::Object(entries) => {
+            Json::Object(entries.iter().map(|(name, value)| (name.to_string(), shown(value))).collect())
+        }
+    }
+}
 
 fn test_block() -> Block {
     let mut keys = Attribute::new("keys", Type::map(Type::list(Type::String)));

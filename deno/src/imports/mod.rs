@@ -49,7 +49,7 @@ const SDK_VERSION_REQS: [&str; 64] = [
     "@~0.10", "@0.10.0", "@^0.10.0", "@~0.10.0",
 ];
 
-/// Like [`command::arguments`], but for a script that runs in `dir`, and with the flags that its imports need.
+/// Returns Deno's arguments for a script that runs in `dir`, with the flags that its imports need.
 pub fn script_arguments(
     mode: RunMode,
     script: &Location,
@@ -63,7 +63,7 @@ pub fn script_arguments(
     let imports = ScriptImports::for_script(&configuration, script);
     flags.extend(imports.flags()?);
 
-    Ok(command::arguments_with_flags(mode, script, &configuration, flags))
+    Ok(command::arguments(mode, script, &configuration, flags))
 }
 
 /// The imports of scripts that share a Deno configuration.

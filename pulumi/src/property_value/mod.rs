@@ -193,16 +193,6 @@ impl PropertyValue {
         }
     }
 
-    /// Returns the value at `path`, looking through secret and output wrappers.
-    #[must_use]
-    pub fn find(&self, path: &PropertyPath) -> Option<&Self> {
-        path.steps().iter().try_fold(self, |value, step| match (step, value.plain()) {
-            (PropertyStep::Name(name), Self::Object(entries)) => entries.get(&**name),
-            (PropertyStep::Index(index), Self::Array(items)) => items.get(*index),
-            _ => None,
-        })
-    }
-
     /// Returns the name of this kind of value in messages.
     #[must_use]
     pub(crate) fn kind_name(&self) -> &'static str {

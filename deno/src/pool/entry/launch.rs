@@ -1,7 +1,7 @@
 //! Starts a script's process with the transport that the script needs.
 
 use super::ScriptEntry;
-use crate::command::{Permissions, RunMode, arguments_with_flags};
+use crate::command::{Permissions, RunMode, arguments};
 use crate::dependencies::{DependencyGrants, DependencyQuery};
 use crate::dev_tools::DevTools;
 use crate::error::ScriptErrorKind;
@@ -216,7 +216,7 @@ impl ScriptEntry {
             flags = [permissions.flags(working_dir), import_flags].concat();
         }
 
-        let arguments = arguments_with_flags(mode, location, &configuration, flags);
+        let arguments = arguments(mode, location, &configuration, flags);
         Ok(CommandLine { arguments, environment, dependency_grants })
     }
 

@@ -9,7 +9,6 @@ use crate::{Environment, Finding, Fix, Severity};
 /// The kind of a problem. `check/spec/output.md` describes each one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize)]
 #[serde(rename_all = "kebab-case")]
-#[allow(missing_docs)]
 pub(crate) enum Cause {
     Normalized,
     ServerFilled,

@@ -5,6 +5,8 @@
 //! This crate does no IO, uses no prost or tonic types, and must not panic on any input. Every decoder checks
 //! [`limits`] before it recurses or allocates.
 
+#![warn(missing_docs)]
+
 pub mod call;
 #[doc(hidden)]
 pub mod configured_paths;

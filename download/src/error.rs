@@ -26,7 +26,6 @@ pub struct FetchError {
 /// The cause of a [`FetchError`].
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
-#[expect(missing_docs, reason = "the messages describe the variants")]
 pub enum FetchErrorKind {
     #[error("{0}")]
     Connection(String),

@@ -22,6 +22,7 @@
 //! `docs/guides/write-a-rust-provider.md`, the introduction, are in the denobridge repository.
 //!
 #![doc = include_str!("reference.md")]
+#![warn(missing_docs)]
 
 // Generated code refers to `::denobridge_framework`, which must also resolve inside this crate and its tests.
 #[allow(unused_extern_crates)]

@@ -24,20 +24,14 @@ pub const RUN_STACK_ENV_VAR: &str = "DENOBRIDGE_RUN_STACK";
 pub struct Step<P = Option<Properties>> {
     /// The operation, such as `create` or `same`.
     pub op: String,
-    /// The resource's URN.
     pub urn: String,
-    /// The reference to the resource's provider.
     pub provider: Option<String>,
-    /// The state before the step.
     #[serde(alias = "old")]
     pub old_state: Option<Resource<P>>,
-    /// The state after the step.
     #[serde(alias = "new")]
     pub new_state: Option<Resource<P>>,
-    /// The properties that differ.
     #[serde(alias = "diffs")]
     pub diff_reasons: Option<Vec<String>>,
-    /// The properties that force a replacement.
     #[serde(alias = "keys")]
     pub replace_reasons: Option<Vec<String>>,
 }
@@ -77,13 +71,10 @@ pub enum DiffInputs {
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase", bound(deserialize = "P: Default + Deserialize<'de>"))]
 pub struct Digest<P = Option<Properties>> {
-    /// The stack's configuration.
     pub config: Properties,
-    /// The planned steps.
     pub steps: Vec<Step<P>>,
     /// The messages of the engine, the program and the providers.
     pub diagnostics: Vec<Json>,
-    /// The number of resources for each operation.
     pub change_summary: HashMap<String, usize>,
     /// The duration of the preview, or `None` if it did not finish.
     pub duration: Option<Json>,
@@ -151,24 +142,17 @@ impl<P> Digest<P> {
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct EngineEvent {
-    /// A step has started.
     pub resource_pre_event: Option<StepEvent>,
-    /// A step has finished.
     pub res_outputs_event: Option<StepEvent>,
-    /// A step has failed.
     pub res_op_failed_event: Option<Json>,
-    /// The operation has finished.
     pub summary_event: Option<Json>,
-    /// A message for the user.
     pub diagnostic_event: Json,
-    /// A policy violation.
     pub policy_event: Json,
 }
 
 /// An engine event about one step.
 #[derive(Deserialize)]
 pub struct StepEvent {
-    /// The step.
     pub metadata: Step,
 }
 

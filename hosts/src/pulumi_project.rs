@@ -28,9 +28,7 @@ pub fn find_nearest(dir: &Path) -> Option<(&Path, PathBuf)> {
 
 /// The project file of a Pulumi program or plugin, in which `pulumi package add` records packages.
 pub struct ProjectFile {
-    /// The file's path.
     pub path: PathBuf,
-    /// The file's parsed contents.
     pub document: Yaml,
 }
 

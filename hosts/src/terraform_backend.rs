@@ -15,11 +15,8 @@ pub fn data_dir<V: AsRef<OsStr>>(root: &Path, variable: impl Fn(&str) -> Option<
 
 /// The backend that `init` selected, including its `-backend-config` settings.
 pub enum Backend {
-    /// State files on this machine.
     Local {
-        /// The state file of the default workspace.
         path: PathBuf,
-        /// The folder with the states of the other workspaces.
         workspace_dir: PathBuf,
         /// Whether `init` recorded no backend. `init -backend=false` records none for any configuration.
         is_assumed: bool,

@@ -12,53 +12,37 @@ use thiserror::Error;
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub struct Plan {
-    /// Whether planning failed.
     pub errored: bool,
-    /// The changes that the refresh found.
     pub resource_drift: Vec<IgnoredAny>,
     /// The changes of the root module's outputs, by name.
     pub output_changes: HashMap<String, Change>,
-    /// The version of the JSON format.
     pub format_version: String,
-    /// The version of the host that created the plan.
     pub terraform_version: Option<String>,
     /// Distinguishes a plan from a state file, which `show` also accepts but which lacks this field.
     pub planned_values: Option<IgnoredAny>,
-    /// The planned change of each resource instance.
     pub resource_changes: Vec<ResourceChange>,
-    /// The actions that the apply invokes.
     pub action_invocations: Vec<ActionInvocation>,
-    /// The root module's variables.
     pub variables: Map<String, Json>,
-    /// The configuration's modules and expressions.
     pub configuration: Json,
-    /// The state after the refresh.
     pub prior_state: Json,
 }
 
 /// The planned change of one resource instance.
 #[derive(Deserialize)]
 pub struct ResourceChange {
-    /// The instance's absolute address.
     pub address: Arc<str>,
-    /// The address before a move.
     pub previous_address: Option<Arc<str>>,
     /// The module's address, or `None` in the root module.
     pub module_address: Option<Arc<str>>,
     /// `managed` or `data`.
     pub mode: String,
-    /// The resource type.
     #[serde(rename = "type")]
     pub type_name: Arc<str>,
-    /// The name of the resource's block.
     pub name: Arc<str>,
-    /// The provider's source address.
     pub provider_name: Arc<str>,
-    /// The key of a deposed object.
     pub deposed: Option<Arc<str>>,
     /// The reason for the action, such as `replace_because_tainted`.
     pub action_reason: Option<String>,
-    /// The actions and values.
     pub change: Change,
 }
 
@@ -66,20 +50,14 @@ pub struct ResourceChange {
 #[derive(Default, Deserialize)]
 #[serde(default)]
 pub struct ActionInvocation {
-    /// The action's absolute address.
     pub address: Arc<str>,
-    /// The action type.
     #[serde(rename = "type")]
     pub type_name: Arc<str>,
-    /// The name of the action's block.
     pub name: Arc<str>,
     /// The provider's source address.
     pub provider_name: Arc<str>,
-    /// The known values of the configuration.
     pub config_values: Json,
-    /// The sensitive parts of the configuration.
     pub config_sensitive: Json,
-    /// The unknown parts of the configuration.
     pub config_unknown: Json,
 }
 
@@ -89,50 +67,34 @@ pub struct ActionInvocation {
 pub struct Change {
     /// The actions, in order. A replacement has two.
     pub actions: Vec<String>,
-    /// Present if the object is imported.
     pub importing: Option<IgnoredAny>,
-    /// The prior value.
     pub before: Json,
-    /// The known parts of the planned value.
     pub after: Json,
-    /// The unknown parts of the planned value.
     pub after_unknown: Json,
-    /// The sensitive parts of the prior value.
     pub before_sensitive: Json,
-    /// The sensitive parts of the planned value.
     pub after_sensitive: Json,
-    /// The paths that force a replacement.
     pub replace_paths: Vec<Vec<Json>>,
 }
 
 /// The combined effect of a change's actions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PlanAction {
-    /// Leaves the object unchanged.
     NoOp,
-    /// Reads a data source.
     Read,
     /// OpenTofu opens an ephemeral resource, which changes nothing.
     Open,
-    /// Creates the object.
     Create,
-    /// Updates the object in place.
     Update,
-    /// Deletes the object.
     Delete,
-    /// Removes the object from the state without deleting it.
     Forget,
-    /// Replaces the object.
     Replace,
 }
 
 /// The reason that a document may not list every change.
 #[derive(Debug, Error)]
 pub enum PlanError {
-    /// The document is not a plan.
     #[error("the file is not a plan")]
     NotPlan,
-    /// The plan has an unsupported format version.
     #[error("version {0:?} of the JSON plan format is not supported")]
     UnsupportedVersion(String),
     /// Planning failed, so the plan is incomplete.

@@ -20,9 +20,7 @@ const MAX_LABELS: usize = 8;
 pub struct Item {
     /// The argument's name, or the block's type.
     pub name: String,
-    /// A block's labels.
     pub labels: Vec<String>,
-    /// The item's value or body.
     pub content: Content,
     /// The position of the text that follows the name.
     pub span: Range<usize>,
@@ -35,7 +33,6 @@ pub enum Content {
     Expression(Expression),
     /// The source of a value that `hcl_edit` rejects.
     Unparsed(String),
-    /// The items of a block.
     Body(Vec<Item>),
 }
 

@@ -7,12 +7,9 @@ use denobridge_process::program;
 /// A tool that loads providers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Tool {
-    /// HashiCorp Terraform.
     #[default]
     Terraform,
-    /// OpenTofu.
     OpenTofu,
-    /// Pulumi.
     Pulumi,
 }
 

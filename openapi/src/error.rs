@@ -10,7 +10,6 @@ use crate::format::FORMAT;
 
 /// An error that stops the generation.
 #[derive(Debug, thiserror::Error)]
-#[allow(missing_docs)]
 pub enum Error {
     #[error("failed to read {location}: {reason}")]
     Read { location: String, reason: String },

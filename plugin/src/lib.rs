@@ -12,6 +12,8 @@
 //! The executable then serves Terraform, OpenTofu and Pulumi, runs under a debugger with `-debug`, and packages itself
 //! with the `package` command.
 
+#![warn(missing_docs)]
+
 mod package;
 
 use std::convert::Infallible;

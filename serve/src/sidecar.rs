@@ -20,7 +20,6 @@ const PROGRAM_PREFIXES: [&str; 2] = ["terraform-provider-", "pulumi-resource-"];
 /// A loaded sidecar file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Sidecar {
-    /// The file's path.
     pub path: PathBuf,
     /// The folder that contains the file.
     pub dir: PathBuf,

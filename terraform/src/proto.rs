@@ -2,25 +2,25 @@
 //! use the `Provider` trait's types.
 
 /// Package `tfplugin5`: the protocol 5 provider service. Shared messages are declared only in [`tfplugin6`].
-#[allow(missing_docs, clippy::all, rust_2018_idioms)]
+#[allow(clippy::all, rust_2018_idioms)]
 pub mod tfplugin5 {
     tonic::include_proto!("tfplugin5");
 }
 
 /// Package `tfplugin6`: the provider service.
-#[allow(missing_docs, clippy::all, rust_2018_idioms)]
+#[allow(clippy::all, rust_2018_idioms)]
 pub mod tfplugin6 {
     tonic::include_proto!("tfplugin6");
 }
 
 /// Package `plugin`: go-plugin's auxiliary services.
-#[allow(missing_docs, clippy::all, rust_2018_idioms)]
+#[allow(clippy::all, rust_2018_idioms)]
 pub mod plugin {
     tonic::include_proto!("plugin");
 }
 
 /// Package `grpc.health.v1`.
-#[allow(missing_docs, clippy::all, rust_2018_idioms)]
+#[allow(clippy::all, rust_2018_idioms)]
 pub mod health {
     tonic::include_proto!("grpc.health.v1");
 }

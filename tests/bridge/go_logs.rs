@@ -1,5 +1,5 @@
 //! Replays logs of the Go bridge. The Pulumi protocol server must make the same provider calls.
-#![allow(clippy::unwrap_used, clippy::panic, missing_docs)]
+#![allow(clippy::unwrap_used, clippy::panic)]
 
 use std::sync::Arc;
 

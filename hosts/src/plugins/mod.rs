@@ -24,23 +24,14 @@ pub enum HostError {
     /// The home folder is unknown. Holds the environment variable that would locate the plugin folder.
     #[error("failed to determine the plugin folder: the home folder is unknown")]
     NoHome(&'static str),
-    /// The path of the running executable is unknown.
     #[error("failed to locate the denobridge executable")]
     NoProgram,
-    /// A file or folder could not be read.
     #[error("failed to read {path}: {reason}")]
-    Read {
-        /// The path.
-        path: PathBuf,
-        /// The cause.
-        reason: String,
-    },
-    /// A file or folder could not be written.
+    Read { path: PathBuf, reason: String },
     #[error("failed to write {path}: {reason}")]
     Write {
         /// The path.
         path: PathBuf,
-        /// The cause.
         reason: io::Error,
     },
     /// A package named `denobridge` hides the other denobridge packages in this Pulumi project file.

@@ -38,11 +38,8 @@ pub fn installed_versions(plugins: &Path, name: &str) -> BTreeSet<Version> {
 
 /// One version of a plugin in a plugins folder.
 pub struct Plugin<'a> {
-    /// Pulumi's plugin folder.
     pub plugins: &'a Path,
-    /// The plugin's name.
     pub name: &'a str,
-    /// The plugin's version.
     pub version: &'a Version,
 }
 

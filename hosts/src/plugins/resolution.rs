@@ -10,7 +10,6 @@ use super::{BinaryKind, HostError, SystemEnv};
 pub struct ResolvedPlugin {
     /// The plugin's name or address, and its version if known.
     pub plugin: String,
-    /// The result of the host's search for the plugin.
     pub outcome: PluginStatus,
     /// The setting that takes precedence over the installed plugin.
     pub overridden_by: Option<String>,
@@ -19,11 +18,9 @@ pub struct ResolvedPlugin {
 /// What happens when the tool starts a plugin.
 #[derive(Debug, PartialEq, Eq)]
 pub enum PluginStatus {
-    /// The host runs this executable.
     Runs(BinaryKind, PathBuf),
     /// The tool connects to a process that is already running.
     Attaches,
-    /// The host finds no plugin.
     NotInstalled,
     /// Terraform rejects the installed package.
     ChecksumMismatch,

@@ -13,7 +13,6 @@ pub struct SystemEnv {
     pub variables: BTreeMap<String, OsString>,
     /// The home folder in the user database, which can differ from `HOME`.
     pub account_home: Option<PathBuf>,
-    /// The working directory.
     pub working_dir: PathBuf,
     /// The denobridge executable.
     pub program: Option<PathBuf>,

@@ -29,7 +29,6 @@ pub enum DeploymentError {
     /// The source can quote a secret.
     #[error("the Pulumi state has an unknown format")]
     Invalid(#[from] serde_json::Error),
-    /// The deployment has an unsupported format version.
     #[error("the Pulumi state has version {0}, but only 3 and 4 are supported")]
     UnsupportedVersion(u64),
 }
@@ -38,9 +37,7 @@ pub enum DeploymentError {
 #[derive(Clone)]
 pub struct Deployment {
     document: Json,
-    /// The stack's resources.
     pub resources: Vec<ResourceEntry>,
-    /// The operations that were interrupted.
     pub pending_operations: Vec<PendingOperation>,
 }
 
@@ -48,27 +45,20 @@ pub struct Deployment {
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 #[serde(default, rename_all = "camelCase", bound(deserialize = "P: Default + Deserialize<'de>"))]
 pub struct Resource<P> {
-    /// The resource's URN.
     pub urn: String,
     /// Whether a provider manages the resource. Components are not custom.
     pub custom: bool,
-    /// The ID that the provider assigned.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub id: String,
-    /// The type token.
     #[serde(rename = "type")]
     pub token: String,
-    /// The stored inputs.
     pub inputs: P,
-    /// The stored outputs.
     pub outputs: P,
-    /// The parent's URN.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub parent: String,
     /// The provider's URN and ID, separated by `::`.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub provider: String,
-    /// The URNs that the resource depends on.
     pub dependencies: Vec<String>,
     /// The resources that each input refers to. A preview has null for an input without any.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
@@ -80,19 +70,14 @@ pub struct Resource<P> {
     /// The `retainOnDelete` option.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub retain_on_delete: bool,
-    /// Whether the stack only reads the resource.
     #[serde(skip_serializing)]
     pub external: bool,
-    /// Whether the resource was replaced and awaits deletion.
     #[serde(skip_serializing)]
     pub delete: bool,
-    /// Whether the resource was deleted and awaits its replacement.
     #[serde(skip_serializing)]
     pub pending_replacement: bool,
-    /// Whether the next update replaces the resource.
     #[serde(skip_serializing)]
     pub taint: bool,
-    /// The remaining fields.
     #[serde(flatten, skip_serializing)]
     pub other: Map<String, Json>,
 }
@@ -103,7 +88,6 @@ pub struct PendingOperation {
     /// The kind of operation, such as `creating`.
     #[serde(rename = "type")]
     pub action: String,
-    /// The affected resource.
     pub resource: ResourceEntry,
 }
 

@@ -28,7 +28,6 @@ pub struct StoredObject {
     pub address: String,
     /// The Terraform type or the Pulumi token.
     pub type_name: String,
-    /// The object's ID.
     pub id: String,
     /// The script of a generic resource, unless it is encrypted.
     pub script: Option<String>,
@@ -36,7 +35,6 @@ pub struct StoredObject {
     pub provider_id: Option<String>,
     /// Whether the host replaces or deletes the object, regardless of the configuration.
     pub is_superseded: bool,
-    /// The object's scalar values.
     pub scalars: Scalars,
 }
 

@@ -15,17 +15,11 @@ const VERSION: u64 = 4;
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default, bound(deserialize = "A: Default + Deserialize<'de>"))]
 pub struct State<A> {
-    /// The version of the file format.
     pub version: u64,
-    /// A counter that increases with each change.
     pub serial: u64,
-    /// The ID that all versions of one state share.
     pub lineage: String,
-    /// The root module's outputs.
     pub outputs: Map<String, Json>,
-    /// The resources and data sources.
     pub resources: Vec<Resource<A>>,
-    /// The remaining fields.
     #[serde(flatten)]
     pub other: Map<String, Json>,
 }
@@ -39,15 +33,12 @@ pub struct Resource<A> {
     pub module: Option<String>,
     /// `managed` or `data`.
     pub mode: String,
-    /// The resource type.
     #[serde(rename = "type")]
     pub type_name: String,
-    /// The name of the resource's block.
     pub name: String,
     /// Absent if OpenTofu's `for_each` selects a provider for each instance.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub provider: Option<String>,
-    /// The current and deposed objects.
     pub instances: Vec<Instance<A>>,
     /// The remaining fields.
     #[serde(flatten)]
@@ -64,27 +55,20 @@ pub struct Instance<A> {
     /// `tainted` if the next apply replaces the object.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub status: Option<String>,
-    /// The key of a deposed object.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deposed: Option<String>,
-    /// The schema version of the attributes.
     pub schema_version: i64,
     /// Absent in state from Terraform 0.11 that has not been refreshed since.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub attributes: Option<A>,
-    /// The paths of the sensitive values.
     pub sensitive_attributes: Vec<Json>,
-    /// The schema version of the identity.
     pub identity_schema_version: i64,
-    /// The resource identity.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub identity: Option<Json>,
     /// The provider's private data, in Base64.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub private: String,
-    /// The addresses of the resources that the object depends on.
     pub dependencies: Vec<String>,
-    /// Whether a replacement creates the new object first.
     pub create_before_destroy: bool,
     /// The instance's provider. Only set if the provider has `for_each`.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -13,11 +13,8 @@ use crate::stored_objects::Scalars;
 #[serde(default, bound(deserialize = "I: Default + Deserialize<'de>"))]
 pub struct Summary<I = InstanceSummary> {
     version: u64,
-    /// A counter that increases with each change.
     pub serial: u64,
-    /// The ID that all versions of one state share.
     pub lineage: String,
-    /// The resources and data sources.
     pub resources: Vec<ResourceSummary<I>>,
 }
 
@@ -29,10 +26,8 @@ pub struct ResourceSummary<I> {
     pub module: Option<String>,
     /// `managed` or `data`.
     pub mode: String,
-    /// The resource type.
     #[serde(rename = "type")]
     pub type_name: String,
-    /// The name of the resource's block.
     pub name: String,
     /// Most resources have one instance, and a `Vec` would reserve four.
     pub instances: Box<[I]>,

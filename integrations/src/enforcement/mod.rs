@@ -67,7 +67,6 @@ pub struct RunOptions {
     pub allow_unchecked: bool,
     /// Whether `--no-update-plan` is set.
     pub no_update_plan: bool,
-    /// The program and its arguments.
     pub command: Vec<OsString>,
 }
 

@@ -31,17 +31,12 @@ pub(crate) struct Preview {
 /// The engine's planned change to a resource that a provider manages.
 #[derive(Clone, Debug)]
 pub struct ResourceChange {
-    /// The resource's URN.
     pub urn: String,
-    /// The planned action.
     pub action: Action,
-    /// The state before the change.
     pub old: Option<ResourceState>,
-    /// The state after the change.
     pub new: Option<ResourceState>,
     /// The properties that cause a replacement.
     pub keys: Vec<String>,
-    /// Whether the resource is imported.
     pub is_import: bool,
     /// Whether the object leaves the state without being destroyed.
     pub is_removal: bool,

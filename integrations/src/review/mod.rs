@@ -44,17 +44,12 @@ const PLANNING_HOOKS: [Hook; 6] = [
 
 /// The flags of `denobridge integrations review`.
 pub struct ReviewOptions {
-    /// The plans to check.
     pub files: Vec<PathBuf>,
     /// The configuration file, if it is explicitly specified.
     pub integrations: Option<PathBuf>,
-    /// The root module or Pulumi project of the plans.
     pub root_module: Option<PathBuf>,
-    /// A directory of plans that mirrors the working directory.
     pub plan_dir: Option<PathBuf>,
-    /// The workspace to report to the integrations.
     pub workspace: Option<String>,
-    /// The program that reads binary plan files.
     pub tool: Option<PathBuf>,
 }
 
@@ -69,18 +64,14 @@ pub trait ProjectPackages: Sync {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Verdict {
-    /// No hard integration objects.
     Allowed,
-    /// A hard integration denied a plan.
     Denied,
-    /// A check could not be completed.
     Undecided,
 }
 
 /// The result of a review.
 #[derive(Serialize)]
 pub struct Review {
-    /// The overall result.
     pub verdict: Verdict,
     plans: Vec<ReviewedPlan>,
     findings: Vec<Finding>,

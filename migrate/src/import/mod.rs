@@ -58,7 +58,6 @@ use crate::{Flavor, Host, Options, Overrides, Result};
 /// The settings of an import. All paths are absolute. `denobridge import --help` describes each field.
 #[derive(Clone, Debug, Default)]
 #[non_exhaustive]
-#[allow(missing_docs)]
 pub struct ImportOptions {
     pub provider: String,
     pub version: Option<String>,

@@ -40,26 +40,18 @@ pub const OPTIONAL_METHODS: [&str; 2] = ["modifyPlan", "close"];
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TrafficLine<'l> {
     /// A call to the script.
-    Call {
-        /// The method's name.
-        method: &'l str,
-        /// The parameters.
-        params: &'l str,
-    },
+    Call { method: &'l str, params: &'l str },
     /// A progress notification.
     Progress {
         /// The method's name.
         method: &'l str,
-        /// The progress message.
         told: &'l str,
     },
     /// A successful response.
     Response {
         /// The method's name.
         method: &'l str,
-        /// The result.
         result: &'l str,
-        /// The duration of the call.
         milliseconds: &'l str,
     },
     /// The script does not implement this optional method.
@@ -71,7 +63,6 @@ pub enum TrafficLine<'l> {
     Failure {
         /// The method's name.
         method: &'l str,
-        /// The error.
         error: &'l str,
         /// The duration of the call.
         milliseconds: &'l str,

@@ -1,5 +1,5 @@
 //! Tests of the public API: packages, names and errors.
-#![allow(missing_docs, clippy::unwrap_used)] // Helpers of tests may stop at the first wrong thing, as tests do.
+#![allow(clippy::unwrap_used)] // Helpers of tests may stop at the first wrong thing, as tests do.
 
 mod adaptation;
 mod collisions;

@@ -8,7 +8,7 @@ mod scaling;
 mod startup;
 
 /// Pulumi's protocol, from `proto/`.
-#[allow(missing_docs, clippy::all, rust_2018_idioms)]
+#[allow(clippy::all, rust_2018_idioms)]
 pub mod wire {
     tonic::include_proto!("pulumirpc");
 }

@@ -6,7 +6,7 @@ mod plugin;
 mod requests;
 
 /// Protocol 6, from `proto/`.
-#[allow(missing_docs, clippy::all, rust_2018_idioms)]
+#[allow(clippy::all, rust_2018_idioms)]
 pub mod wire {
     tonic::include_proto!("tfplugin6");
 }

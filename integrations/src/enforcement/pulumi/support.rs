@@ -20,7 +20,6 @@ pub trait PulumiSupport: Sync {
 
 /// A resource that the engine is about to process. The engine waits for the reply.
 pub struct AnalyzerRequest {
-    /// The resource to check.
     pub resource: AnalyzedResource,
     /// The channel for the decision. An error is a policy violation, which stops the update.
     pub reply: oneshot::Sender<Result<(), String>>,
@@ -29,10 +28,7 @@ pub struct AnalyzerRequest {
 /// The inputs of a resource and of its provider, without the values of secrets.
 #[derive(Clone, PartialEq)]
 pub struct AnalyzedResource {
-    /// The resource's URN.
     pub urn: String,
-    /// The resource's inputs.
     pub inputs: Properties,
-    /// The inputs of the resource's provider.
     pub provider_inputs: Properties,
 }

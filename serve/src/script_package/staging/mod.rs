@@ -40,25 +40,19 @@ pub const NPMRC: &str = ".npmrc";
 /// An error assembling a release folder.
 #[derive(Debug, Error)]
 pub enum StagingError {
-    /// A step of the staging failed.
     #[error("failed to {task}: {reason}")]
     Failed {
         /// The step, as it follows "failed to".
         task: String,
-        /// The cause.
         reason: String,
     },
-    /// A script imports a module that cannot be included.
     #[error("failed to load {module}, imported by {script}: {reason}")]
     MissingModule {
-        /// The importing script.
         script: String,
-        /// The module's specifier.
         module: String,
         /// The cause.
         reason: String,
     },
-    /// The scripts do not load from the staged release.
     #[error(
         "the scripts do not load from the release:\n{0}\n{hint}",
         hint = HintLine("a release includes only modules that are imported by a literal name, and npm packages from \

@@ -6,6 +6,8 @@
 //!
 //! Each schema records the outcome as a keyword, which travels with it into SDKs, releases and recordings.
 
+use std::collections::BTreeSet;
+
 use denobridge_core::hinted::Hinted;
 use schemars::{Schema, SchemaGenerator};
 use serde::de::Error as _;
@@ -54,7 +56,7 @@ impl Edition {
     /// # Errors
     /// The package needs an upgrade step, and is not stored.
     pub(super) fn apply(self, package: &mut ScriptPackage, is_stored: bool) -> Result<(), FolderError> {
-        let fields = if self == Self::Current { Vec::new() } else { find_respelled_fields(package) };
+        let fields = if self == Self::Current { BTreeSet::new() } else { find_respelled_fields(package) };
         let needs_upgrade = matches!(self, Self::Earlier(_)) || !fields.is_empty();
         if needs_upgrade && !is_stored {
             return Err(FolderError::Edition { problem: self.refusal(&package.name, &fields).to_string() });
@@ -64,7 +66,7 @@ impl Edition {
         Ok(())
     }
 
-    fn refusal(self, package: &str, fields: &[String]) -> Hinted {
+    fn refusal(self, package: &str, fields: &BTreeSet<String>) -> Hinted {
         let mut message = match self {
             Self::Earlier(number) => {
                 format!("the package {package} has edition {number}, which is no longer supported")
@@ -76,11 +78,13 @@ impl Edition {
         let mut steps = Vec::new();
         if !fields.is_empty() {
             message.push_str(
-                ". These fields inside dynamic values have other names than before denobridge 0.10, which could \
-                 change or replace the resources that use them:",
+                ". Since denobridge 0.10, these fields inside dynamic values are spelled in another way, which could \
+                 change or replace existing objects:",
             );
             message.extend(fields.iter().map(|field| format!("\n  {field}")));
-            steps.push("use the new names in any program that already reads these fields".to_owned());
+            steps.push(
+                "check where existing programs use these fields, and update each reference to a renamed one".to_owned(),
+            );
         }
 
         steps.push(match self {

@@ -1,4 +1,4 @@
-//! Finds the declared fields inside dynamic values whose Terraform or Pulumi name is not the declared one.
+//! Finds the declared fields inside dynamic values that editions 1 and 2 spelled in another way.
 
 use std::collections::BTreeSet;
 
@@ -6,95 +6,107 @@ use serde_json::Value as Json;
 
 use super::component::to_plain_shape;
 use super::folder::MANIFEST;
+use super::guarantees::read_properties;
 use super::names::snake_case;
 use super::rules::DeclaredFields;
-use super::schema::{SchemaLocation, Shape, nested_pulumi_name, read_object, read_value};
+use super::schema::{Property, SchemaLocation, Shape, read_value};
 use super::{Description, ScriptPackage};
 
-/// Describes each respelled field of the package's settings, props, outputs and function signatures.
+/// Describes how each respelled field of the package's settings, props, outputs and function parameters changes.
 ///
 /// Skips an invalid schema, which fails when the provider is built.
-pub(super) fn find_respelled_fields(package: &ScriptPackage) -> Vec<String> {
-    let mut fields = BTreeSet::new();
-    if let Some(schema) = &package.config {
-        FieldSearch { file: MANIFEST, prefix: &["config"], schema }.search_object(&mut fields);
-    }
+pub(super) fn find_respelled_fields(package: &ScriptPackage) -> BTreeSet<String> {
+    let mut search = FieldSearch { file: MANIFEST, changes: BTreeSet::new() };
+    search.add_inputs(&package.config, &["config"]);
 
     for script in &package.scripts {
-        let file = &script.file;
+        search.file = &script.file;
         let Description { props, write_only_props, state, sensitive_state, list, functions, .. } = &script.description;
 
-        for schema in [props, write_only_props, state, sensitive_state, list].into_iter().flatten() {
-            FieldSearch { file, prefix: &[], schema }.search_object(&mut fields);
+        for schema in [props, write_only_props, list] {
+            search.add_inputs(schema, &[]);
         }
 
-        for (name, function) in functions {
-            let parameters = function.parameters.iter().chain(&function.variadic);
-            let parameters = parameters.map(|parameter| (parameter.name.as_str(), &parameter.schema));
+        // An output that is also a prop has the configured spelling.
+        let props = read_properties(&[props]);
+        for output in read_properties(&[state, sensitive_state]) {
+            let is_prop = props.iter().any(|prop| prop.script == output.script);
+            search.add_renames(&output, &[], false, !is_prop);
+        }
 
-            for (part, schema) in parameters.chain([("returns", &function.returns)]) {
-                FieldSearch { file, prefix: &[name, part], schema }.search_signature(&mut fields);
+        // A function's result keeps the declared names.
+        for (name, function) in functions {
+            for parameter in function.parameters.iter().chain(&function.variadic) {
+                if let Ok((shape, ..)) = read_value(&parameter.schema, &SchemaLocation::new("", "")) {
+                    search.add_aliases(&parameter.schema, &to_plain_shape(shape), &[name, &parameter.name], &[]);
+                }
             }
         }
     }
 
-    fields.into_iter().collect()
+    search.changes
 }
 
-/// The search of one schema.
-struct FieldSearch<'s> {
-    file: &'s str,
-    /// The schema's own path, for messages.
-    prefix: &'s [&'s str],
-    schema: &'s Json,
+struct FieldSearch<'p> {
+    /// The file that is being searched.
+    file: &'p str,
+    changes: BTreeSet<String>,
 }
 
 impl FieldSearch<'_> {
-    fn search_object(&self, fields: &mut BTreeSet<String>) {
-        let properties = read_object(self.schema, &SchemaLocation::new(self.file, "")).unwrap_or_default();
-        self.search(&Shape::Object(properties.into()), &[], fields);
-    }
+    /// Searches an object schema, whose own path in messages is `prefix`.
+    fn add_inputs(&mut self, schema: &Option<Json>, prefix: &[&str]) {
+        let Some(document) = schema else { return };
 
-    fn search_signature(&self, fields: &mut BTreeSet<String>) {
-        if let Ok((shape, ..)) = read_value(self.schema, &SchemaLocation::new(self.file, "")) {
-            self.search(&to_plain_shape(shape), &[], fields);
+        for property in read_properties(&[schema]) {
+            self.add_aliases(document, &property.shape, prefix, &[&property.script]);
+            self.add_renames(&property, prefix, false, false);
         }
     }
 
-    fn search(&self, shape: &Shape, path: &[&str], fields: &mut BTreeSet<String>) {
+    /// Adds the keys in snake case that set a field of the input at `path`.
+    fn add_aliases(&mut self, schema: &Json, shape: &Shape, prefix: &[&str], path: &[&str]) {
         // A collection of dynamic values is itself dynamic, so only objects need to be entered.
-        match shape {
-            Shape::Object(properties) => {
-                for property in properties.iter() {
-                    self.search(&property.shape, &[path, &[&property.script]].concat(), fields);
-                }
+        if let Shape::Object(properties) = shape {
+            for property in properties.iter() {
+                self.add_aliases(schema, &property.shape, prefix, &[path, &[&property.script]].concat());
             }
-            // A shape ends at a recursive reference, so take the names from the schema.
-            Shape::Dynamic { .. } => {
-                let DeclaredFields { names, has_open_object } = DeclaredFields::at(self.schema, path);
+        }
+        if !matches!(shape, Shape::Dynamic { .. }) {
+            return;
+        }
 
-                // Only collections of objects are renamed, and every edition accepted snake case for a closed object.
-                if shape.declared().properties().is_none() && !has_open_object {
-                    return;
-                }
+        // A shape ends at a recursive reference, so take the names from the schema.
+        let DeclaredFields { names, has_open_object } = DeclaredFields::at(schema, path);
 
-                let value = [self.prefix, path].concat().join(".");
-                for name in names {
-                    if let Some(spellings) = describe_spellings(name) {
-                        fields.insert(format!("{}: `{name}` in `{value}` is {spellings}", self.file));
-                    }
-                }
+        // Every edition took snake case for a closed object, and an import only renames collections of objects.
+        if !has_open_object && shape.declared().properties().is_none() {
+            return;
+        }
+
+        let value = [prefix, path].concat().join(".");
+        for name in names {
+            if let Some(alias) = snake_case(name).filter(|alias| alias != name) {
+                self.changes.insert(format!("{}: in `{value}`, the key `{alias}` sets `{name}`", self.file));
             }
-            _ => {}
         }
     }
-}
 
-/// Lists the names of a field that differ from its `declared` one, or returns `None` if none does.
-fn describe_spellings(declared: &str) -> Option<String> {
-    let names = [("Terraform", snake_case(declared)?), ("Pulumi", nested_pulumi_name(declared).to_string())];
-    let different = names.iter().filter(|(_, name)| name != declared);
+    /// Adds the fields that programs read under a new name. Terraform only renames them in an output.
+    fn add_renames(&mut self, property: &Property, parent: &[&str], is_in_dynamic: bool, is_output: bool) {
+        let path = [parent, &[&property.script]].concat();
 
-    let spellings: Vec<_> = different.map(|(tool, name)| format!("`{name}` in {tool}")).collect();
-    (!spellings.is_empty()).then(|| spellings.join(" and "))
+        for (tool, name, applies) in [("Terraform", &property.terraform, is_output), ("Pulumi", &property.pulumi, true)]
+        {
+            if is_in_dynamic && applies && *name != property.script {
+                self.changes.insert(format!("{}: `{}` is renamed to `{name}` in {tool}", self.file, path.join(".")));
+            }
+        }
+
+        // Only collections of objects are renamed. A union or a tuple keeps the declared names.
+        let is_in_dynamic = is_in_dynamic || matches!(property.shape, Shape::Dynamic { .. });
+        for field in property.shape.declared().properties().into_iter().flat_map(|fields| fields.iter()) {
+            self.add_renames(field, &path, is_in_dynamic, is_output);
+        }
+    }
 }

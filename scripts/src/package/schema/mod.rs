@@ -25,7 +25,7 @@ pub(super) use convert::{
     to_script_object, with_defaults,
 };
 pub(super) use paths::{ResolvedPath, resolve_path};
-pub(super) use read::{nested_pulumi_name, read_object, read_value};
+pub(super) use read::{read_object, read_value};
 pub(super) use sensitive::copy_marks;
 pub(super) use shape::{Property, SchemaMetadata, Shape};
 

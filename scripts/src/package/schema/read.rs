@@ -519,7 +519,7 @@ fn fits_in_32_bits(keywords: &Map<String, Json>) -> bool {
 }
 
 /// Returns the Pulumi name of a nested property. The component decides top-level names.
-pub(in crate::package) fn nested_pulumi_name(script: &str) -> Arc<str> {
+fn nested_pulumi_name(script: &str) -> Arc<str> {
     if native::is_property_name(PropertyScope::Nested, script) {
         return script.into();
     }

@@ -25,36 +25,37 @@ fn reopen(package: &ScriptPackage) -> ScriptPackage {
     deserialize_stored_package(json!(package)).unwrap()
 }
 
-#[test]
-fn finds_fields_in_every_schema() {
-    let schema = object(json!({ "nodes": dynamic_list("hostName") }));
-    let suffix = "is `host_name` in Terraform";
-
-    for part in ["props", "writeOnlyProps", "state", "sensitiveState", "list"] {
-        let package = package_of(json!({ "kind": "resource", part: schema }));
-        assert_eq!(find_respelled_fields(&package), [format!("pool.ts: `hostName` in `nodes` {suffix}")], "{part}");
-    }
-
-    let parameter = json!({ "name": "nodes", "schema": dynamic_list("hostName") });
-    for (function, path) in [
-        (json!({ "parameters": [parameter] }), "count.nodes"),
-        (json!({ "variadic": parameter }), "count.nodes"),
-        (json!({ "returns": dynamic_list("hostName") }), "count.returns"),
-    ] {
-        let package = package_of(json!({ "kind": "function", "functions": { "count": function } }));
-        assert_eq!(find_respelled_fields(&package), [format!("pool.ts: `hostName` in `{path}` {suffix}")]);
-    }
-
-    let with_settings = ScriptPackage { config: Some(schema), ..package(Vec::new()) };
-    let expected = format!("denobridge.json: `hostName` in `config.nodes` {suffix}");
-    assert_eq!(find_respelled_fields(&with_settings), [expected]);
+fn changes(package: &ScriptPackage) -> Vec<String> {
+    find_respelled_fields(package).into_iter().collect()
 }
 
 #[test]
-fn finds_fields_in_every_kind_of_dynamic_value() {
+fn finds_fields_in_every_schema() {
+    let schema = object(json!({ "nodes": dynamic_list("hostName") }));
+    let alias = |file: &str, path: &str| format!("{file}: in `{path}`, the key `host_name` sets `hostName`");
+
+    for part in ["props", "writeOnlyProps", "list"] {
+        assert_eq!(changes(&package_of(json!({ "kind": "resource", part: schema }))), [alias("pool.ts", "nodes")]);
+    }
+    for part in ["state", "sensitiveState"] {
+        let expected = "pool.ts: `nodes.hostName` is renamed to `host_name` in Terraform";
+        assert_eq!(changes(&package_of(json!({ "kind": "resource", part: schema }))), [expected]);
+    }
+
+    let parameter = json!({ "name": "nodes", "schema": dynamic_list("hostName") });
+    for function in [json!({ "parameters": [parameter] }), json!({ "variadic": parameter })] {
+        let package = package_of(json!({ "kind": "function", "functions": { "count": function } }));
+        assert_eq!(changes(&package), [alias("pool.ts", "count.nodes")]);
+    }
+
+    let with_settings = ScriptPackage { config: Some(schema), ..package(Vec::new()) };
+    assert_eq!(changes(&with_settings), [alias("denobridge.json", "config.nodes")]);
+}
+
+#[test]
+fn finds_open_objects_in_every_kind_of_dynamic_input() {
     let open = |properties: Json| json!({ "type": "object", "properties": properties, "additionalProperties": {} });
     let host = open(json!({ "hostName": { "type": "string" } }));
-    let recursive = open(json!({ "hostName": { "$ref": "#/properties/nodeList" } }));
 
     for schema in [
         json!({ "anyOf": [{ "type": "string" }, host] }),
@@ -62,18 +63,37 @@ fn finds_fields_in_every_kind_of_dynamic_value() {
         json!({ "type": "object", "additionalProperties": { "type": "array", "items": host } }),
         json!({ "type": ["object", "string"], "properties": host["properties"], "additionalProperties": true }),
         json!({ "anyOf": [object(json!({ "inner": dynamic_list("hostName") })), { "type": "null" }] }),
-        recursive,
+        open(json!({ "hostName": { "$ref": "#/properties/nodes" } })),
     ] {
-        let fields = find_respelled_fields(&package_with_output(schema.clone()));
-        assert!(matches!(&fields[..], [field] if field.contains("`hostName` in `nodeList")), "{schema}: {fields:?}");
+        let changes = changes(&package_of(json!({ "kind": "resource", "props": object(json!({ "nodes": schema })) })));
+        assert!(matches!(&changes[..], [change] if change.ends_with("sets `hostName`")), "{schema}: {changes:?}");
     }
 }
 
 #[test]
 fn names_a_reserved_field_for_pulumi() {
-    let fields = find_respelled_fields(&package_with_output(dynamic_list("items")));
+    let schema = object(json!({ "nodes": dynamic_list("items") }));
 
-    assert_eq!(fields, ["pool.ts: `items` in `nodeList` is `itemsValue` in Pulumi"]);
+    for part in ["props", "state"] {
+        let expected = "pool.ts: `nodes.items` is renamed to `itemsValue` in Pulumi";
+        assert_eq!(changes(&package_of(json!({ "kind": "resource", part: schema }))), [expected]);
+    }
+}
+
+/// A program that followed such a claim would read a field that does not exist.
+#[test]
+fn claims_no_rename_of_a_field_that_keeps_its_name() {
+    let union = json!({ "anyOf": [{ "type": "string" }, object(json!({ "ipAddress": {} }))] });
+    let nodes = object(json!({ "nodes": dynamic_list("hostName") }));
+
+    for description in [
+        json!({ "kind": "function", "functions": { "list": { "returns": dynamic_list("hostName") } } }),
+        json!({ "kind": "resource", "props": nodes, "state": nodes }),
+        json!({ "kind": "resource", "state": object(json!({ "nodes": { "items": object(json!({ "target": union })) } })) }),
+    ] {
+        let changes = changes(&package_of(description));
+        assert!(changes.iter().all(|change| !change.contains("renamed")), "{changes:?}");
+    }
 }
 
 #[test]
@@ -86,7 +106,8 @@ fn package_without_respelled_fields_needs_no_edition() {
         [typed, typed_list, closed_union, dynamic_list("host"), dynamic_list("host_name"), json!({ "type": "object" })]
     {
         for (edition, is_stored) in [(Edition::Unset, false), (Edition::SingleScript, false), (Edition::Unset, true)] {
-            let mut package = package_with_output(schema.clone());
+            let fields = object(json!({ "nodeList": schema }));
+            let mut package = package_of(json!({ "kind": "resource", "props": fields, "state": fields }));
 
             edition.apply(&mut package, is_stored).unwrap();
 

@@ -8,7 +8,7 @@ quiet denobridge install pulumi
 stack
 
 manifest() { echo "$1" > pools/denobridge.json; }
-pulumi_error() { refused pu "$@" | sed -n 's/.* desc = //; /must declare/,/hint/p'; }
+pulumi_error() { refused pulumi --non-interactive "$@" | grep -o 'the package pools must declare its edition'; }
 
 step "a respelled field without an edition"
 refused denobridge dev ./pools --only terraform --no-library
@@ -30,7 +30,7 @@ pulumi stack output --json | pick it
 step "a deployed project is refused before any change"
 manifest '{ "edition": 2 }'
 cp terraform.tfstate before.tfstate
-refused terraform apply -auto-approve -no-color | grep -c 'has edition 2'
+refused terraform apply -auto-approve -no-color | grep -o 'has edition 2'
 cmp terraform.tfstate before.tfstate || fail "the refused apply changed the state"
 refused pu destroy --yes --skip-preview | grep -o 'hint: .*' | sort -u
 

@@ -13,6 +13,10 @@ pub(super) const FIELD: &str = "inferred_secret_variables";
 pub(super) const HINT: &str = "if the variable only selects a secret, move that expression to a local value, and mark \
     the secret's variable `sensitive`. If the variable is a secret, mark it `sensitive`";
 
+/// The prefix that the TypeScript library up to 0.7.0 adds to a path of a stored stage event. An integration with a
+/// `command` runs its own copy of the library.
+const STORED_EVENT_PREFIX: &str = "undefined: ";
+
 /// The names of such variables.
 #[derive(Clone, Default)]
 pub(super) struct InferredVariables(BTreeSet<String>);
@@ -28,6 +32,8 @@ impl InferredVariables {
 
     /// Returns the name of a variable that the blind spot `path` is part of, or that it contains.
     pub(super) fn find(&self, path: &str) -> Option<&str> {
+        let path = path.strip_prefix(STORED_EVENT_PREFIX).unwrap_or(path);
+
         // The name of a variable is an identifier, so it contains none of these separators.
         let mut steps = path.split(['.', '[', ']', '"']).filter(|step| !step.is_empty());
         let found = match (steps.next()?, steps.next()?, steps.next()) {
@@ -62,6 +68,7 @@ mod tests {
             (r#"plan.variables["app-stage"].value.name"#, true),
             ("plan.variables.app-stage", true),
             ("plan.variables", true),
+            ("undefined: plan.variables.app-stage.value", true),
             ("plan.variables.app.value", false),
             ("plan.configuration.root_module.variables.app-stage.default", false),
             ("planned_state.variables.app-stage", false),

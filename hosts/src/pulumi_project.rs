@@ -115,14 +115,6 @@ impl ProjectFile {
         self.document["packages"].get(name).is_some()
     }
 
-    /// Whether an entry in `packages` has this parameter.
-    #[must_use]
-    pub fn has_package_parameter(&self, parameter: &str) -> bool {
-        let entries = self.document["packages"].as_mapping().into_iter().flatten();
-        let mut parameters = entries.filter_map(|(_, package)| package["parameters"].as_sequence()).flatten();
-        parameters.any(|listed| listed.as_str() == Some(parameter))
-    }
-
     /// Returns the name and source of each entry in `packages`, without any `@VERSION` suffix.
     pub fn packages(&self) -> impl Iterator<Item = (&str, &str)> {
         let entries = self.document["packages"].as_mapping().into_iter().flatten();

@@ -1,7 +1,8 @@
 //! A project's copy of the library, which serves editors and `deno test`.
 //!
 //! Imports of a copy, or of a missing one, resolve to the embedded library. The exception is a stored package, which its
-//! user cannot edit: a release, the unpacked scripts of an SDK, or a checkout from Git. It runs the copy that it has.
+//! user cannot edit: a release, the unpacked scripts of an SDK, a checkout from Git, or a package that Pulumi is embedding
+//! again. It runs the copy that it has.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -21,8 +22,8 @@ pub const GITIGNORE: &str = ".gitignore";
 
 const GITIGNORE_HEADER: &str = "# This copy serves editors and `deno test`. Scripts run with denobridge's own library.";
 
-/// The file that marks the packages below its folder as stored.
-const STORED_MARKER: &str = ".denobridge-stored";
+/// The real paths of the folders that [`mark_stored`] has received.
+static STORED_DIRS: Mutex<Vec<PathBuf>> = Mutex::new(Vec::new());
 
 /// The start of the checksum of every module that a release has had, one on each line. A copy without [`GITIGNORE`]
 /// lists no checksums, so only these distinguish an older copy from an edited one.
@@ -47,14 +48,16 @@ pub fn is_committed(dir: &Path) -> bool {
     !is_ignored(dir) && (dir.join("src").exists() || EXPORTS.iter().any(|export| dir.join(export.file).exists()))
 }
 
-/// Makes the packages below the temporary folder `dir` run their own copies.
+/// Makes the packages below `dir` run their own copies in this process.
 pub fn mark_stored(dir: &Path) -> io::Result<()> {
-    fs::write(dir.join(STORED_MARKER), "")
+    STORED_DIRS.lock().push(dir.canonicalize()?);
+    Ok(())
 }
 
 /// Returns `true` if `path` is part of a package that its user cannot edit.
 pub fn is_stored(path: &Path) -> bool {
-    ReleaseDir::containing(path).is_some() || path.ancestors().any(|dir| dir.join(STORED_MARKER).exists())
+    let is_below = |dir: &PathBuf| path.canonicalize().is_ok_and(|path| path.starts_with(dir));
+    ReleaseDir::containing(path).is_some() || STORED_DIRS.lock().iter().any(is_below)
 }
 
 /// Returns the relative path of a module that the user has edited in the copy in `dir`, or added to a committed one.

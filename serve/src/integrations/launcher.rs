@@ -19,7 +19,7 @@ use serde_json::Value as Json;
 
 use denobridge_deno::certificates::share_trust;
 use denobridge_deno::command::{ConfigurationFile, Location, RunMode};
-use denobridge_deno::imports::script_arguments;
+use denobridge_deno::imports::{library_copy, script_arguments};
 use denobridge_deno::sandbox::Sandbox;
 use denobridge_deno::{Deno, DenoSearch, Permissions, environment};
 use denobridge_process::children::{self, Watcher};
@@ -125,6 +125,10 @@ fn script_command(
     dir: &Path,
 ) -> io::Result<Command> {
     let location = Location::parse(script, dir)?;
+    if let Some(warning) = location.file().and_then(library_copy::take_nearest_edit_warning) {
+        eprintln!("warning: {warning}");
+    }
+
     let mut arguments = script_arguments(RunMode::Run, &location, &ConfigurationFile::Discovered, permissions, dir)?;
 
     // Deno's flags must precede the script, which is the last argument.

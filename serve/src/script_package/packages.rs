@@ -92,10 +92,6 @@ impl ScriptPackages {
         request: &ScriptsRequest,
         flags: ScriptFlags,
     ) -> Result<ServedPackage, PackageError> {
-        if let Some(warning) = self.library_edit_warning(&request.location) {
-            call.log(LogLevel::Warn, LOG_MODULE, &warning);
-        }
-
         let options =
             LoadOptions { name: request.name.clone(), allow: request.allow.clone(), ..LoadOptions::default() };
         let NewPackage { loaded, location, pin, embedded } =
@@ -109,6 +105,13 @@ impl ScriptPackages {
         }
         if let Some(permissions) = told_permissions(&loaded.package) {
             call.log(LogLevel::Info, LOG_MODULE, &permissions);
+        }
+
+        if loaded.package.keeps_declared_names() {
+            let name = &loaded.package.name;
+            let notice =
+                format!("the package {name} lacks `\"edition\": 3`, so dynamic values keep their declared names");
+            call.log(LogLevel::Info, LOG_MODULE, &notice);
         }
 
         let instance = self.instantiate(call, loaded).await?;

@@ -11,6 +11,7 @@ use denobridge_deno::install::{CACHE_VARIABLE, cache_folder};
 use denobridge_deno::release::{CONFIG_FILE, create_private_dir};
 use denobridge_hosts::pulumi_project::ProjectFile;
 use denobridge_process::shell;
+use denobridge_pulumi::SdkContext;
 use denobridge_scripts::package::location::{is_local, local};
 use denobridge_scripts::package::remote::PackagePin;
 
@@ -58,7 +59,15 @@ impl ScriptPackages {
         let should_embed = is_local(specifier) && embed.unwrap_or_else(|| self.is_for_other_projects(specifier));
 
         // `pulumi install` embeds the scripts again, also for the user of a component, who cannot edit them.
-        let options = LoadOptions { is_stored: should_embed && self.is_listed(specifier), ..options.clone() };
+        let is_stored = should_embed && !SdkContext::from_process().has_argument(specifier);
+        if is_stored && let Some(copy) = library_copy::nearest(&local(specifier, &self.environment)?) {
+            library_copy::mark_stored(&copy).map_err(|error| error.to_string())?;
+        }
+        if let Some(warning) = self.library_edit_warning(specifier) {
+            call.log(LogLevel::Warn, LOG_MODULE, &warning);
+        }
+
+        let options = LoadOptions { is_stored, ..options.clone() };
         let PinnedPackage { opened: loaded, pin, .. } =
             self.load_package(call, specifier, &options, None).await.map_err(|error| error.to_string())?;
         let location = location::stored_location(specifier, &self.environment);
@@ -77,11 +86,6 @@ impl ScriptPackages {
         let notice = Hinted::new(message).or_hint("regenerate the SDK after you edit them");
         call.log(LogLevel::Info, LOG_MODULE, &notice.to_string());
         Ok(package)
-    }
-
-    /// Returns `true` if the project has already added the package at `specifier`.
-    fn is_listed(&self, specifier: &str) -> bool {
-        ProjectFile::find(&self.environment.resolve("")).is_some_and(|project| project.has_package_parameter(specifier))
     }
 
     /// Returns `true` if the SDK belongs to a component or a library. Such an SDK runs in other projects, where a

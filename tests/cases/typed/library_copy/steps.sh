@@ -102,6 +102,22 @@ step "scripts that are embedded from the folder"
 same "$(warnings pulumi --non-interactive package add denobridge -- ./demo --embed-scripts)" 1
 deploy built-in 0
 
+step "pulumi install embeds them again, and keeps their copy"
+rm -r sdks
+same "$(warnings pu install)" 0
+deploy copy 0
+rm -r sdks
+
+step "a policy beside the copy"
+cat > demo/_policy.ts <<'END'
+import { integration } from "@denobridge/script-sdk/integration";
+
+export default integration({ name: "rules", hooks: { postPlan() {} } });
+END
+printf '[[integration]]\nname = "rules"\nscript = "demo/_policy.ts"\n' > rules.toml
+same "$(warnings denobridge integrations check rules.toml)" 1
+rm demo/_policy.ts
+
 step "the same package from Git, also when it is added again"
 quiet git init demo
 git -C demo add .

@@ -115,6 +115,15 @@ impl ProjectFile {
         self.document["packages"].get(name).is_some()
     }
 
+    /// Returns the entry in `packages` that has this parameter.
+    #[must_use]
+    pub fn package_with_parameter(&self, parameter: &str) -> Option<&Yaml> {
+        self.document["packages"].as_mapping()?.values().find(|package| {
+            let mut parameters = package["parameters"].as_sequence().into_iter().flatten();
+            parameters.any(|listed| listed.as_str() == Some(parameter))
+        })
+    }
+
     /// Returns the name and source of each entry in `packages`, without any `@VERSION` suffix.
     pub fn packages(&self) -> impl Iterator<Item = (&str, &str)> {
         let entries = self.document["packages"].as_mapping().into_iter().flatten();

@@ -16,8 +16,6 @@ const GENERATING_COMMANDS: [&str; 4] = ["package", "install", "convert", "new"];
 pub struct SdkContext {
     /// The command's own arguments, without those for the plugin.
     arguments: Vec<String>,
-    /// The arguments after `--`.
-    plugin_arguments: Vec<String>,
     working_dir: Option<PathBuf>,
     project_language: Arc<OnceLock<Option<SdkLanguage>>>,
 }
@@ -30,9 +28,9 @@ impl SdkContext {
         Self::new(arguments.into_iter().skip(1), std::env::current_dir().ok())
     }
 
-    fn new(mut words: impl Iterator<Item = String>, working_dir: Option<PathBuf>) -> Self {
-        let arguments = words.by_ref().take_while(|argument| argument != "--").collect();
-        Self { arguments, plugin_arguments: words.collect(), working_dir, project_language: Arc::default() }
+    fn new(arguments: impl Iterator<Item = String>, working_dir: Option<PathBuf>) -> Self {
+        let arguments = arguments.take_while(|argument| argument != "--").collect();
+        Self { arguments, working_dir, project_language: Arc::default() }
     }
 
     /// Returns `true` if the command generates an SDK.
@@ -45,12 +43,6 @@ impl SdkContext {
     #[must_use]
     pub fn adds_package(&self) -> bool {
         self.command_line().operands.windows(2).any(|words| words == ["package", "add"])
-    }
-
-    /// Returns `true` if the user typed this argument. `pulumi install` takes a package's arguments from a project file.
-    #[must_use]
-    pub fn has_argument(&self, word: &str) -> bool {
-        self.arguments.iter().chain(&self.plugin_arguments).any(|argument| argument == word)
     }
 
     /// Returns the language for which the command needs the schema, if it is known.

@@ -1,8 +1,8 @@
 //! A project's copy of the library, which serves editors and `deno test`.
 //!
 //! Imports of a copy, or of a missing one, resolve to the embedded library. The exception is a stored package, which its
-//! user cannot edit: a release, the unpacked scripts of an SDK, a checkout from Git, or a package that Pulumi is embedding
-//! again. It runs the copy that it has.
+//! user cannot edit: a release, the unpacked scripts of an SDK, a checkout from Git, or one that an earlier version had
+//! embedded. It runs the copy that it has.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};

@@ -9,11 +9,12 @@ use denobridge_core::url::redact_urls;
 use denobridge_deno::imports::library_copy;
 use denobridge_deno::install::{CACHE_VARIABLE, cache_folder};
 use denobridge_deno::release::{CONFIG_FILE, create_private_dir};
-use denobridge_hosts::pulumi_project::ProjectFile;
+use denobridge_hosts::pulumi_project::{ProjectFile, package_plugin, parse_version};
 use denobridge_process::shell;
 use denobridge_pulumi::SdkContext;
 use denobridge_scripts::package::location::{is_local, local};
 use denobridge_scripts::package::remote::PackagePin;
+use semver::Version;
 
 use super::{LOG_MODULE, PinnedPackage, ScriptPackages, location};
 use crate::cache::is_native_executable;
@@ -27,6 +28,9 @@ const CHECKOUT_PATTERNS: [&str; 2] = ["*", "!.npmrc"];
 
 /// The minimum length for a Git reference to count as an abbreviated commit hash.
 const MIN_COMMIT_PREFIX_LEN: usize = 7;
+
+/// The first version that refuses earlier editions, and ignores a committed library.
+const WITHOUT_EDITIONS: Version = Version::new(0, 10, 0);
 
 /// A loaded package, with the information that its SDK needs to load it again.
 pub(super) struct NewPackage {
@@ -59,7 +63,7 @@ impl ScriptPackages {
         let should_embed = is_local(specifier) && embed.unwrap_or_else(|| self.is_for_other_projects(specifier));
 
         // `pulumi install` embeds the scripts again, also for the user of a component, who cannot edit them.
-        let is_stored = should_embed && !SdkContext::from_process().has_argument(specifier);
+        let is_stored = should_embed && self.was_added_before_upgrade(specifier);
         if is_stored && let Some(copy) = library_copy::nearest(&local(specifier, &self.environment)?) {
             library_copy::mark_stored(&copy).map_err(|error| error.to_string())?;
         }
@@ -86,6 +90,19 @@ impl ScriptPackages {
         let notice = Hinted::new(message).or_hint("regenerate the SDK after you edit them");
         call.log(LogLevel::Info, LOG_MODULE, &notice.to_string());
         Ok(package)
+    }
+
+    /// Returns `true` if the package at `specifier` is for a version of denobridge that needed no upgrade step.
+    fn was_added_before_upgrade(&self, specifier: &str) -> bool {
+        let is_earlier = |version: &str| parse_version(version).is_some_and(|version| version < WITHOUT_EDITIONS);
+        if is_earlier(&self.plugin.version) {
+            return true;
+        }
+
+        // A plugin on PATH serves every version. `package add` is about to replace the entry, and so its version.
+        let project = ProjectFile::find(&self.environment.resolve(""));
+        let listed = project.as_ref().and_then(|project| package_plugin(project.package_with_parameter(specifier)?));
+        listed.is_some_and(|(_, version)| version.is_none_or(is_earlier)) && !SdkContext::from_process().adds_package()
     }
 
     /// Returns `true` if the SDK belongs to a component or a library. Such an SDK runs in other projects, where a

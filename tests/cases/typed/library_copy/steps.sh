@@ -102,7 +102,13 @@ step "scripts that are embedded from the folder"
 same "$(warnings pulumi --non-interactive package add denobridge -- ./demo --embed-scripts)" 1
 deploy built-in 0
 
-step "pulumi install embeds them again, and keeps their copy"
+step "pulumi install embeds the same library"
+rm -r sdks
+same "$(warnings pu install)" 1
+deploy built-in 0
+
+step "scripts that an earlier version has embedded keep their copy"
+sed -i "s/version: $version\$/version: 0.9.0/" Pulumi.yaml
 rm -r sdks
 same "$(warnings pu install)" 0
 deploy copy 0

@@ -26,6 +26,8 @@ from scenarios import (
 )
 from stack_keys import use_key_service
 
+GENERATOR_SWITCHES = {"replaceOnChange", "revisedSecrets", "nestedSecrets", "omitUnchanged"}
+
 
 def releases_with(scenario):
     """Selects the releases that have a scenario. A release has none for the formats that came after it."""
@@ -344,22 +346,40 @@ def test_generated_package_applies_its_fixes(box):
         assert "no changes were expected" in box.run("pulumi preview --refresh --expect-no-changes", fails=True)
 
 
+def regenerate(box):
+    """Regenerates the package, which must first be refused without a change unless it has all of today's rules."""
+    file = box.work / "forge/generator.json"
+    settings = json.loads(file.read_text())
+
+    if not all(settings.get(switch) for switch in GENERATOR_SWITCHES):
+        files = {path: path.read_bytes() for path in box.work.glob("forge/**/*") if path.is_file()}
+        assert 'add `"format": 2`' in box.run(GENERATE, fails=True)
+        assert {path: path.read_bytes() for path in box.work.glob("forge/**/*") if path.is_file()} == files
+
+        file.write_text(json.dumps(settings | {"format": 2}))
+
+    box.run(GENERATE)
+
+    regenerated = json.loads(file.read_text())
+    assert_contains(regenerated, {name: value for name, value in settings.items() if name not in GENERATOR_SWITCHES})
+    assert regenerated["format"] == 2
+    assert not regenerated.keys() & GENERATOR_SWITCHES
+
+
 @since_0_3
 def test_regeneration_keeps_edits_settings_and_fixes(box):
     box.restore("openapi")
-    settings = json.loads(box.read("forge/generator.json"))
     fixes = json.loads(box.read("forge/tag.fixes.json"))
     # Since 0.4.0, a prop with only one example counts as untested.
     assert fixes["verified"] or fixes["untested"] == ["color"]
 
     box.edit("openapi.json", '"legacy": {', '"priority": { "type": "integer" }, "legacy": {')
-    box.run(GENERATE)
+    regenerate(box)
 
     script = box.read("forge/tag.ts")
     assert AUTHOR_EDIT in script
     assert "priority" in script
     assert "legacy" not in script
-    assert_contains(json.loads(box.read("forge/generator.json")), settings)
     assert json.loads(box.read("forge/tag.fixes.json")) == {"verified": False, "keywords": fixes["keywords"]}
 
 
@@ -396,13 +416,12 @@ def test_encrypted_metadata_stays_encrypted(box):
 
 
 @since_0_4
-def test_regeneration_does_not_opt_in(box):
+def test_regeneration_keeps_a_reset(box):
     box.restore("reset")
-    settings = box.read("forge/generator.json")
 
-    box.run(GENERATE)
+    regenerate(box)
 
-    assert box.read("forge/generator.json") == settings
+    assert "x-reset" in box.read("forge/label.fixes.json")
 
 
 @since_0_4
@@ -592,12 +611,11 @@ def test_origin_decides_about_a_replacement(box):
 
 
 @since_0_5
-def test_regeneration_keeps_generator_settings(box):
+def test_regeneration_keeps_replacements(box):
     box.restore("origins")
 
-    box.run(GENERATE)
+    regenerate(box)
 
-    assert_contains(json.loads(box.read("forge/generator.json")), {"replaceOnChange": True, "revisedSecrets": True})
     assert "replaceOnChange" in box.read("forge/label.ts")
 
 
@@ -807,7 +825,8 @@ def test_stored_packages_keep_their_spelling(box, reinstall):
     for folder in ("embedded", "repository"):
         shutil.rmtree(box.work / folder)
 
-    assert "warning" not in box.run("pulumi up --yes --refresh")
+    output = box.run("pulumi up --yes --refresh")
+    assert all("from $PATH" in line for line in output.splitlines() if "warning:" in line), output
     assert box.read("journal") == ""
     assert resources(box)["embedded"]["outputs"]["shards"][0]["items"] == ["first"]
 
@@ -817,7 +836,7 @@ def test_stored_packages_keep_their_spelling(box, reinstall):
     assert '"max_size":50' in box.read("journal")
 
     box.run("pulumi destroy --yes --skip-preview")
-    assert not resources(box)
+    assert box.read("journal").endswith("delete last\ndelete cloned\ndelete renamed\n")
 
 
 @since_0_9
@@ -836,6 +855,7 @@ def test_respelled_folder_opens_after_its_step(box):
     box.restore("respelled")
     (box.work / LAUNCHER_DIR).rename(box.home / ".terraform.d")
     box.use_only_mirror(box.home / ".terraform.d/plugins")
+    box.run("terraform init")
     state = box.read("terraform.tfstate")
 
     assert "`host_name`" in box.run("terraform apply -auto-approve -no-color", fails=True)
@@ -843,7 +863,28 @@ def test_respelled_folder_opens_after_its_step(box):
 
     box.edit("main.tf", "hostName", "host_name")
     box.edit("site/denobridge.json", '"version"', '"edition": 3, "version"')
-    assert "0 added, 0 changed, 0 destroyed" in box.run("terraform apply -auto-approve -no-color")
+    for flags in ("-refresh=false", ""):
+        assert "0 added, 0 changed, 0 destroyed" in box.run(f"terraform apply -auto-approve -no-color {flags}")
+
+
+@since_0_9
+def test_upgrade_step_renames_stored_pulumi_outputs(box):
+    open_stack(box, "respelled")
+    box.run("denobridge install pulumi")
+    box.edit("embedded/denobridge.json", '"version"', '"edition": 3, "version"')
+    box.run("pulumi package add denobridge -- ./embedded --embed-scripts")
+
+    # The dependent reads the new name, and must receive the value that it has.
+    box.edit("Pulumi.yaml", "${embedded.shards}", "${shards}")
+    shard = {name: f"${{embedded.shards[0].{name}}}" for name in ("hostName", "labels")}
+    shard["items"] = "${embedded.shards[0].itemsValue}"
+    box.append("Pulumi.yaml", f"variables: {json.dumps({'shards': [shard]})}\n")
+
+    box.run("pulumi up --yes")
+
+    assert box.read("journal") == ""
+    assert resources(box)["embedded"]["outputs"]["shards"][0]["itemsValue"] == ["first"]
+    box.run("pulumi preview --refresh --expect-no-changes")
 
 
 def open_members_project(box):

@@ -59,6 +59,9 @@ impl EngineRequest {
         if self.is_bridged() {
             return false;
         }
+        if translate::declared::has_outdated_names(outputs, self.fields()) {
+            return true;
+        }
 
         let Ok(stored) = state::read(Conventions::Own, outputs, self.fields()) else { return false };
         let is_older = self.schema().is_ok_and(|schema| stored.kept.schema_version < schema.version);

@@ -17,6 +17,17 @@ pub(super) enum Spelling {
     Terraform,
 }
 
+/// Returns `true` if stored `outputs` have a field inside a dynamic value under a name that programs do not read.
+pub(crate) fn has_outdated_names(outputs: &PropertyMap, names: &ObjectNames) -> bool {
+    names.fields().filter(|field| field.ty.has_dynamic()).any(|field| {
+        let Some(stored) = outputs.get(&*field.pulumi) else { return false };
+
+        let mut renamed = stored.clone();
+        rename(&mut renamed, names.sdk_shape(field), Spelling::Pulumi);
+        renamed != *stored
+    })
+}
+
 /// Renames the declared fields of `value` at any depth.
 pub(super) fn rename(value: &mut PropertyValue, shape: &Shape, spelling: Spelling) {
     match (value, shape) {

@@ -15,7 +15,7 @@
 //! | resource reference | its ID |
 
 pub(crate) mod align;
-mod declared;
+pub(crate) mod declared;
 pub mod inputs;
 pub mod outputs;
 

@@ -90,7 +90,7 @@ impl Edition {
         steps.push(match self {
             Self::SingleScript => format!(
                 "move the script into a folder with a {MANIFEST} of `{{ \"name\": \"{package}\", \"edition\": \
-                 {CURRENT} }}`, and use that folder's path"
+                 {CURRENT} }}`, and use that folder's path with the same flags"
             ),
             _ => format!("set `\"edition\": {CURRENT}` in {MANIFEST}"),
         });

@@ -63,7 +63,7 @@ impl AttributeLayout {
     }
 
     /// Returns the renamed outputs. An output that is also a prop has the configured spelling instead.
-    fn renamed_outputs(&self) -> impl Iterator<Item = &Property> {
+    pub(super) fn renamed_outputs(&self) -> impl Iterator<Item = &Property> {
         let outputs = self.state.iter().chain(&self.sensitive).filter(|output| self.is_renamed(output));
         outputs.filter(|output| self.props.iter().all(|prop| prop.script != output.script))
     }

@@ -234,7 +234,9 @@ impl ErasedResource for TypedResource {
     }
 
     fn needs_upgrade(&self, call: &Call, stored: &serde_json::Value) -> bool {
-        self.with_current_names(stored) != *stored || self.discards_values(call, stored)
+        self.with_current_names(stored) != *stored
+            || self.discards_values(call, stored)
+            || self.has_outdated_output_names(stored)
     }
 
     fn tolerates_invalid_state(&self) -> bool {

@@ -22,13 +22,13 @@ use super::{TypedResource, attribute};
 use crate::client::protocol::MigrateStateRequest;
 use crate::client::{Scope, ScriptMethod, values};
 use crate::package::names::camel_case;
-use crate::package::rules::{Comparator, FunctionCache, with_fallback};
+use crate::package::rules::{Comparator, FunctionCache, Spelling, respell_by_shape, with_fallback};
 use crate::package::schema::{OnMissing, Shape, from_script};
 
 impl TypedResource {
     pub(super) async fn upgrade_state(&self, context: &Context, request: Upgrade) -> Result<Outcome, Diagnostics> {
         let stored = self.with_current_names(&request.state);
-        let mut object = self.convertible_values(&stored);
+        let mut object = self.component.layout.with_output_names(self.convertible_values(&stored));
 
         // Find the stored values that were lost because their attribute was removed or changed type.
         let mut lost = stored.as_object().cloned().unwrap_or_default();
@@ -39,7 +39,7 @@ impl TypedResource {
             && let Some((migrated, diagnostics)) = self.migrate(context, &stored, &lost, request.version).await?
         {
             self.ensure_same_id(&stored, &migrated)?;
-            object = self.apply_migration(&object, &migrated)?;
+            object = self.component.layout.with_output_names(self.apply_migration(&object, &migrated)?);
             if let Some(props) = self.find_lost_props(context, &stored, Some(&migrated), &object) {
                 object = self.confirm_object(context, object, &props).await?;
             }
@@ -61,6 +61,17 @@ impl TypedResource {
         }
 
         Ok(Outcome { state: Some(object), diagnostics })
+    }
+
+    /// Returns `true` if a dynamic output still has the declared names of its fields, as before edition 3. A plan
+    /// without a refresh would pass those on to other resources.
+    pub(super) fn has_outdated_output_names(&self, stored: &Json) -> bool {
+        let layout = &self.component.layout;
+
+        layout.renamed_outputs().any(|output| {
+            json::from_json(&stored[&*output.terraform], &output.shape.ty())
+                .is_ok_and(|value| respell_by_shape(&output.shape, &value, Spelling::SnakeCase) != value)
+        })
     }
 
     /// Calls `migrateState`, and returns its attributes and diagnostics. Returns `None` if the script lacks the method.

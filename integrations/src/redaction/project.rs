@@ -12,7 +12,7 @@ use super::secrets::attribute_secrecy;
 use crate::configuration::{DynamicMode, ValueMode};
 use crate::protocol::State;
 
-/// Redacts a value for `view`. [Register](KnownSecrets::learn) the secrets of the whole operation first, because copies can appear
+/// Redacts a value for `view`. Register the secrets of the whole operation first, because copies can appear
 /// anywhere in the value.
 ///
 /// | Input | Output |

@@ -157,12 +157,14 @@ fn rejects_colliding_type_tokens() {
         resources: [
             ("acme_foo".into(), schema(vec![inner("bar_baz")], vec![])),
             ("acme_foo_bar".into(), schema(vec![inner("baz")], vec![])),
+            // The first two are renamed, and one then takes this name.
+            ("acme_bar".into(), schema(vec![inner("baz_of_foo")], vec![])),
         ]
         .into(),
         ..ProviderSchema::default()
     };
     insta::assert_snapshot!(generate_error(&schema), @r#"
-    resource acme_foo, bar_baz and resource acme_foo_bar, baz both map to the Pulumi token "acme:index:FooBarBaz"
+    Bar.BazOfFoo and Foo.BarBaz both map to the Pulumi token "acme:index:BarBazOfFoo"
     hint: rename one of them
     "#);
 }

@@ -37,7 +37,7 @@ def test_release_is_complete(release):
     assert "`GITEA_TOKEN`" in (release / "dist/docs/index.md").read_text()
     schema = json.loads((release / "dist/pulumi/schema.json").read_text())
     assert schema["language"]["nodejs"]["packageName"] == "@example/gitea"
-    assert schema["resources"]["gitea:index:Label"]["properties"]["number"]["type"] == "integer"
+    assert schema["resources"]["gitea:index:Label"]["properties"]["number"]["type"] == "number"
 
 
 def terraform_host(workspace, release, name):

@@ -18,7 +18,8 @@ step "installed"
 quiet pulumi plugin install resource infra 1.2.0 --file dist/pulumi/pulumi-resource-infra-*.tar.gz --non-interactive
 pulumi plugin ls --json | pick '[(one["name"], one["kind"], one["version"]) for one in it]'
 (cd dist/pulumi && sha256sum --quiet --check SHA256SUMS)
-pulumi package get-schema infra@1.2.0 > of-plugin.json
+# Inside a project, the schema would be adapted to its language.
+(cd "$SANDBOX" && pulumi package get-schema infra@1.2.0) > of-plugin.json
 python3 -c '
 import json
 published, served = (json.load(open(file)) for file in ("dist/pulumi/schema.json", "of-plugin.json"))

@@ -30,8 +30,8 @@ use anyhow::{Context as _, Result, bail};
 use denobridge_core::Provider;
 use denobridge_core::provider::{Layered, Surrounded};
 use denobridge_core::schema::ProviderSchema;
-use denobridge_framework::ProviderBuilder;
 use denobridge_framework::provider::{ConfigureContext, Configured};
+use denobridge_framework::{Edition, ProviderBuilder};
 use denobridge_terraform::{Protocol, ServeOptions, refuse_direct_start, serve, started_by_host};
 use parking_lot::Mutex;
 
@@ -98,7 +98,7 @@ fn parse_provider_file(text: &str) -> Result<ProviderFile> {
 /// The provider that the file describes.
 fn provider_from_spec(name: &str, file: ProviderFile, cloud: Arc<FakeCloud>) -> Result<impl Provider + use<>> {
     let config = schema::build_schema(0, &file.config).context("config")?;
-    let mut builder = ProviderBuilder::new(name).config_schema(config);
+    let mut builder = ProviderBuilder::new(name).edition(Edition::V3).config_schema(config);
     builder = add_provider_handlers(builder, file.validate, file.configure, &cloud);
     for (type_name, spec) in file.resources {
         let spec = Arc::new(spec);

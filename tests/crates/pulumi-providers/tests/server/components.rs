@@ -236,8 +236,11 @@ async fn list_rpc_returns_pages_of_ids() {
         Ok::<_, Status>(messages)
     };
     let first = list(json!({ "atLeast": 2 }), "").await.expect("lists");
-    assert_eq!(first[0], "box-2: Box of size 2");
-    assert_eq!(list(json!({ "atLeast": 2 }), &first[1]).await.expect("continues"), ["box-3: Box of size 3"]);
+    assert_eq!(first[0], r#"{"identity":{"id":"box-2"}}: Box of size 2"#);
+    assert_eq!(
+        list(json!({ "atLeast": 2 }), &first[1]).await.expect("continues"),
+        [r#"{"identity":{"id":"box-3"}}: Box of size 3"#]
+    );
     assert_eq!(list(json!({}), &first[1]).await.expect_err("used").code(), tonic::Code::InvalidArgument);
     assert_eq!(list(json!({ "atLeast": UNKNOWN_SENTINEL }), "").await.expect("waits"), ["computed"]);
     let failure = list(json!({ "atLeast": 10 }), "").await.expect_err("fails");

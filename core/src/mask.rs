@@ -1,6 +1,6 @@
 //! The redaction engine for logs, diagnostics, integrations and recordings.
 //!
-//! Values are redacted by their marks ([`shown`], [`carry_marks`]). Free text is searched for the [`Secrets`] collected
+//! Values are redacted by their marks ([`carry_marks`]). Free text is searched for the [`Secrets`] collected
 //! from those values: escaped, URL-encoded, in base64, line by line or truncated. Redact text before truncating or
 //! reformatting it, and share only [`Secrets::long`] between resources.
 

@@ -50,7 +50,7 @@ pub trait Protocol: Send + Sync + Sized + 'static {
     fn abandoned(&self, _id: u64) {}
     /// Runs just before a disconnected process is killed.
     fn disconnected(&self);
-    /// Runs once the process is reaped and its output is read. Must [close](Calls::close) the session's calls.
+    /// Runs once the process is reaped and its output is read. Must close the session's calls.
     fn exited(&self, status: Option<ExitStatus>);
 }
 

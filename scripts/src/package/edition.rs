@@ -82,9 +82,9 @@ impl Edition {
                  change or replace existing objects:",
             );
             message.extend(fields.iter().map(|field| format!("\n  {field}")));
-            steps.push(
-                "check where existing programs use these fields, and update each reference to a renamed one".to_owned(),
-            );
+            let step = "update the programs that already read a renamed field or a value that contains it, so that their \
+                        resources keep the same inputs";
+            steps.push(step.to_owned());
         }
 
         steps.push(match self {
@@ -95,9 +95,12 @@ impl Edition {
             _ => format!("set `\"edition\": {CURRENT}` in {MANIFEST}"),
         });
 
-        let steps = steps.join(", then ");
-        Hinted::new(message)
-            .or_hint(format!("{steps}. For Pulumi, regenerate the SDK, and run the first update without `--refresh`."))
+        let hint = format!(
+            "{}. Check that the first plan replaces nothing. For Pulumi, regenerate the SDK, and run the first update \
+             without `--refresh`, `--target` or `--exclude`.",
+            steps.join(", then ")
+        );
+        Hinted::new(message).or_hint(hint)
     }
 }
 

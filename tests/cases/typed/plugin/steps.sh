@@ -22,7 +22,9 @@ pulumi plugin ls --json | pick '[(one["name"], one["kind"], one["version"]) for 
 (cd "$SANDBOX" && pulumi package get-schema infra@1.2.0) > of-plugin.json
 python3 -c '
 import json
-published, served = (json.load(open(file)) for file in ("dist/pulumi/schema.json", "of-plugin.json"))
+# The Pulumi CLI prints only the keys that it knows.
+known = lambda node: {key: value for key, value in node.items() if key != "x-wide-integer"}
+published, served = (json.load(open(file), object_hook=known) for file in ("dist/pulumi/schema.json", "of-plugin.json"))
 print("the schema is the published one:", published == served)'
 
 step "used"

@@ -296,6 +296,8 @@ export interface JsonSchemaKeywords {
   "x-api-name"?: string;
   /** In Pulumi, an omitted value is auto-generated from the resource name. */
   "x-autonamed"?: boolean;
+  /** Programs read the fields inside this dynamic value under their declared names, as `jsonencode` may require. */
+  "x-keep-names"?: boolean;
   /** A deprecation message that explains what to use instead. */
   "x-deprecated"?: string;
   /** Other extension keywords. */

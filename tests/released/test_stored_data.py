@@ -850,6 +850,43 @@ def test_new_edition_outdates_embedded_scripts(box):
     assert "runs embedded scripts, which differ" in box.run("pulumi preview --expect-no-changes")
 
 
+def keep_names(box, package):
+    """Follows the refusal's hint. The open object in `limits` also needs the edition."""
+    box.edit(f"{package}/queue.ts", "labels: z.any() })),", 'labels: z.any() })).meta({ "x-keep-names": true }),')
+    box.edit(f"{package}/denobridge.json", '"version"', '"edition": 3, "version"')
+
+
+@since_0_9
+def test_kept_names_change_no_terraform_dependent(box):
+    box.restore("respelled")
+    (box.work / LAUNCHER_DIR).rename(box.home / ".terraform.d")
+    box.use_only_mirror(box.home / ".terraform.d/plugins")
+    box.run("terraform init")
+    box.append("main.tf", 'output "shards" { value = jsonencode(site_queue.first.shards) }')
+    assert "x-keep-names" in box.run("terraform plan -no-color", fails=True)
+
+    keep_names(box, "site")
+
+    for flags in ("-refresh=false", ""):
+        assert "0 added, 0 changed, 0 destroyed" in box.run(f"terraform apply -auto-approve -no-color {flags}")
+        assert '{"hostName":"one"' in box.run("terraform output -raw shards")
+
+
+@since_0_9
+@pytest.mark.parametrize("flags", ["", "--refresh"])
+def test_kept_names_change_no_pulumi_dependent(box, flags):
+    open_stack(box, "respelled")
+    box.run("denobridge install pulumi")
+
+    keep_names(box, "embedded")
+    box.run("pulumi package add denobridge -- ./embedded --embed-scripts")
+
+    box.run(f"pulumi up --yes {flags}")
+    box.run("pulumi up --yes --refresh")
+    assert box.read("journal") == ""
+    assert resources(box)["embedded"]["outputs"]["shards"][0]["items"] == ["first"]
+
+
 @since_0_9
 def test_respelled_folder_opens_after_its_step(box):
     box.restore("respelled")

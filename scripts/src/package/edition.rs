@@ -1,8 +1,8 @@
 //! Refuses a package that was written for the rules of an earlier edition, unless its user cannot edit it.
 //!
 //! Editions 1 and 2 kept the declared names of the fields inside dynamic values. A new spelling would silently change
-//! the values that other resources use, so the author must accept it with `"edition": 3`. A stored package, such as one
-//! that an SDK embeds, keeps the declared names instead.
+//! the values that other resources use, so the author must keep the names with `x-keep-names`, or accept the change with
+//! `"edition": 3`. A stored package, such as one that an SDK embeds, keeps the declared names.
 //!
 //! Each schema records the outcome as a keyword, which travels with it into SDKs, releases and recordings.
 
@@ -16,6 +16,7 @@ use serde_json::Value as Json;
 
 use super::folder::{FolderError, MANIFEST};
 use super::respelled::find_respelled_fields;
+use super::rules::KEEP_NAMES;
 use super::{Description, ScriptPackage};
 
 const KEYWORD: &str = "x-edition";
@@ -75,30 +76,30 @@ impl Edition {
             Self::Unset | Self::Current => format!("the package {package} must declare its edition"),
         };
 
-        let mut steps = Vec::new();
-        if !fields.is_empty() {
-            message.push_str(
-                ". Since denobridge 0.10, these fields inside dynamic values are spelled in another way, which could \
-                 change or replace existing objects:",
-            );
-            message.extend(fields.iter().map(|field| format!("\n  {field}")));
-            let step = "update the programs that already read a renamed field or a value that contains it, so that their \
-                        resources keep the same inputs";
-            steps.push(step.to_owned());
-        }
-
-        steps.push(match self {
+        let step = match self {
             Self::SingleScript => format!(
                 "move the script into a folder with a {MANIFEST} of `{{ \"name\": \"{package}\", \"edition\": \
                  {CURRENT} }}`, and use that folder's path with the same flags"
             ),
             _ => format!("set `\"edition\": {CURRENT}` in {MANIFEST}"),
-        });
+        };
+        if fields.is_empty() {
+            return Hinted::new(message).or_hint(format!("{step}. For Pulumi, regenerate the SDK."));
+        }
 
+        message.push_str(
+            ". Since denobridge 0.10, these fields inside dynamic values are spelled in another way, which could \
+             change or replace existing objects:",
+        );
+        message.extend(fields.iter().map(|field| format!("\n  {field}")));
+
+        let condition = match self {
+            Self::Earlier(_) => "Then",
+            _ => "If a field is still listed after that, or no program uses the scripts yet,",
+        };
         let hint = format!(
-            "{}. Check that the first plan replaces nothing. For Pulumi, regenerate the SDK, and run the first update \
-             without `--refresh`, `--target` or `--exclude`.",
-            steps.join(", then ")
+            "to keep the names that existing programs read, set the keyword `\"{KEEP_NAMES}\": true` on each prop and \
+             output that contains a listed field. {condition} {step}. For Pulumi, regenerate the SDK."
         );
         Hinted::new(message).or_hint(hint)
     }

@@ -27,7 +27,7 @@ const COMMON_KEYWORDS: [&str; 8] =
     ["enum", "examples", "maximum", "minimum", "required", "type", "x-component", "x-default-function"];
 
 /// Maps each keyword to its likely misspellings and synonyms, in lowercase and without separators.
-const MISSPELLINGS: [(&str, &[&str]); 16] = [
+const MISSPELLINGS: [(&str, &[&str]); 17] = [
     ("x-autonamed", &["autonamed"]),
     ("x-computed", &["computed", "serverdefault"]),
     ("x-contents", &["contents"]),
@@ -38,6 +38,7 @@ const MISSPELLINGS: [(&str, &[&str]); 16] = [
     ("x-env", &["environment", "envvar", "fromenv"]),
     ("x-equality", &["equality", "equals", "compare", "unordered", "caseinsensitive"]),
     ("x-exact-types", &["exacttypes"]),
+    ("x-keep-names", &["keepnames"]),
     ("x-renamed-from", &["renamedfrom", "formername", "formerly", "previousname", "movedfrom"]),
     ("x-replaces", &["replaces", "replacement", "forcenew", "immutable", "requiresreplace", "replaceonchanges"]),
     ("x-reset", &["reset"]),

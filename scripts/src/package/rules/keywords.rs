@@ -19,6 +19,7 @@ pub(in crate::package) const RENAMED_FROM: &str = "x-renamed-from";
 pub(in crate::package) const RESET: &str = "x-reset";
 pub(in crate::package) const UNREADABLE: &str = "x-unreadable";
 pub(in crate::package) const CREATE_FIRST: &str = "x-create-first";
+pub(in crate::package) const KEEP_NAMES: &str = "x-keep-names";
 pub(in crate::package) const CREATE_ONLY: &str = "x-create-only";
 pub(in crate::package) const ENVIRONMENT: &str = "x-env";
 
@@ -114,6 +115,7 @@ pub(in crate::package) const KEYWORDS: &[Keyword] = &[
     row(ENVIRONMENT, ValueType::String, &[(&[Settings], &[Field])], &[]),
     row("x-autonamed", ValueType::Boolean, &[(&[Props], &[Field])], &[REUSED]),
     row(EXACT_TYPES, ValueType::Boolean, &[(INPUTS, &[Root, Field, Nested, Dynamic, Element])], &[REUSED_ROOT]),
+    row(KEEP_NAMES, ValueType::Boolean, &[(OBJECTS, ATTRIBUTES)], &[(SECTIONS, FIELDS)]),
     row(CREATE_FIRST, ValueType::Boolean, &[(&[Props], &[Root])], &[REUSED_ROOT]),
     row(CREATE_ONLY, ValueType::Boolean, &[(&[Props, WriteOnly], ATTRIBUTES)], &[REUSED]),
     row("x-keep-when-removed", ValueType::Boolean, &[(&[Props, WriteOnly], VALUES)], &[REUSED]),

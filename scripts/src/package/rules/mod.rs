@@ -44,7 +44,8 @@ pub(super) use functions::FunctionCache;
 pub use ignored_keywords::{keyword_warnings, schema_warnings};
 pub(super) use kept::KeptRecord;
 pub(super) use keywords::{
-    CONTENTS, CREATE_FIRST, CREATE_ONLY, ENVIRONMENT, RENAMED_FROM, RESET, UNREADABLE, parse_contents, parse_names,
+    CONTENTS, CREATE_FIRST, CREATE_ONLY, ENVIRONMENT, KEEP_NAMES, RENAMED_FROM, RESET, UNREADABLE, parse_contents,
+    parse_names,
 };
 pub(super) use node::{LifecycleRules, SchemaNode};
 pub(super) use plan::{Planner, merge_outputs, strip_pending_fields};

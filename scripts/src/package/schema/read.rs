@@ -18,8 +18,8 @@ use crate::package::ProviderError;
 use crate::package::error::SchemaErrorKind;
 use crate::package::names::{camel_case, snake_case};
 use crate::package::rules::{
-    CONTENTS, CREATE_ONLY, ENVIRONMENT, EXTRA_FIELD_KEYWORDS, RENAMED_FROM, RESET, UNREADABLE, parse_contents,
-    parse_names,
+    CONTENTS, CREATE_ONLY, ENVIRONMENT, EXTRA_FIELD_KEYWORDS, KEEP_NAMES, RENAMED_FROM, RESET, UNREADABLE,
+    parse_contents, parse_names,
 };
 use crate::package::sdk::EXACT_TYPES;
 
@@ -126,8 +126,12 @@ impl<'d> SchemaReader<'d> {
             let terraform = snake_case(script).ok_or_else(|| location.error(SchemaErrorKind::Unnameable))?;
 
             let ParsedSchema { shape, mut metadata, nullable } = self.read_field(schema, &flat.followed, &location)?;
-            let shape = normalize_shape(shape, &mut metadata);
+            let mut shape = normalize_shape(shape, &mut metadata);
             let keywords = self.document.flatten(schema, &flat.followed, &location)?.keywords;
+            if metadata.keeps_names {
+                shape.keep_declared_names();
+            }
+
             metadata.default = read_default(keywords.get("default"), &shape, &location)?;
             metadata.reset = read_reset(keywords.get(RESET), &shape, &metadata.allowed, &location)?;
             metadata.has_open_parent = is_open;
@@ -497,6 +501,7 @@ fn read_metadata(keywords: &Map<String, Json>) -> SchemaMetadata {
         has_open_parent: false,
         variable: text(ENVIRONMENT).map(str::to_owned),
         autonamed: flag("x-autonamed"),
+        keeps_names: flag(KEEP_NAMES),
         default: None,
         reset: None,
         allowed: Vec::new(),

@@ -77,6 +77,8 @@ pub(in crate::package) struct SchemaMetadata {
     pub variable: Option<String>,
     /// Whether Pulumi auto-generates a name if the value is omitted.
     pub autonamed: bool,
+    /// Whether programs read the fields inside dynamic values under their declared names.
+    pub keeps_names: bool,
     /// The default value, with Terraform's names.
     pub default: Option<Value>,
     /// The value of `x-reset`, with the script's names.
@@ -147,6 +149,16 @@ impl Shape {
         match declared.as_slice() {
             [collection @ (Self::List(_) | Self::Map(_))] => collection,
             _ => self,
+        }
+    }
+
+    /// Turns each dynamic value into a union with one branch, because the fields of a union are never renamed.
+    pub(super) fn keep_declared_names(&mut self) {
+        if let Self::Dynamic { union_of, .. } = self {
+            *self = Self::Dynamic { union_of: union_of.clone(), declared: vec![self.clone()] };
+        }
+        for property in self.properties_mut() {
+            property.shape.keep_declared_names();
         }
     }
 

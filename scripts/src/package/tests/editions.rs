@@ -117,6 +117,26 @@ fn package_without_respelled_fields_needs_no_edition() {
 }
 
 #[test]
+fn kept_names_need_no_edition() {
+    let nodes =
+        json!({ "type": "array", "items": object(json!({ "hostName": {}, "items": dynamic_list("ipAddress") })) });
+
+    for mut schema in
+        [nodes.clone(), object(json!({ "innerNodes": nodes })), json!({ "anyOf": [nodes, { "type": "null" }] })]
+    {
+        for part in ["props", "state"] {
+            schema["x-keep-names"] = false.into();
+            let listed =
+                |schema| changes(&package_of(json!({ "kind": "resource", part: object(json!({ "nodes": schema })) })));
+            assert!(!listed(schema.clone()).is_empty(), "{schema}");
+
+            schema["x-keep-names"] = true.into();
+            assert_eq!(listed(schema.clone()), [""; 0], "{schema}");
+        }
+    }
+}
+
+#[test]
 fn only_editable_packages_are_refused() {
     for (edition, field, step) in [
         (Edition::Unset, "hostName", "set `\"edition\": 3`"),

@@ -851,9 +851,9 @@ def test_new_edition_outdates_embedded_scripts(box):
 
 
 def keep_names(box, package):
-    """Follows the refusal's hint. The open object in `limits` also needs the edition."""
-    box.edit(f"{package}/queue.ts", "labels: z.any() })),", 'labels: z.any() })).meta({ "x-keep-names": true }),')
-    box.edit(f"{package}/denobridge.json", '"version"', '"edition": 3, "version"')
+    """Follows the refusal's hint."""
+    for end in ("labels: z.any() }))", "labels: z.any() })).optional()"):
+        box.edit(f"{package}/queue.ts", f"{end},", f'{end}.meta({{ "x-keep-names": true }}),')
 
 
 @since_0_9
@@ -885,6 +885,27 @@ def test_kept_names_change_no_pulumi_dependent(box, flags):
     box.run("pulumi up --yes --refresh")
     assert box.read("journal") == ""
     assert resources(box)["embedded"]["outputs"]["shards"][0]["items"] == ["first"]
+
+    box.edit("Pulumi.yaml", "name: embedded", "name: renamed")
+    box.up()
+    assert '"max_size":50' in box.read("journal")
+
+
+@since_0_9
+def test_late_mark_gives_scripts_the_declared_names(box):
+    box.restore("respelled")
+    (box.work / LAUNCHER_DIR).rename(box.home / ".terraform.d")
+    box.use_only_mirror(box.home / ".terraform.d/plugins")
+    box.run("terraform init")
+    box.edit("site/denobridge.json", '"version"', '"edition": 3, "version"')
+    box.run("terraform apply -refresh-only -auto-approve")
+    assert "host_name" in box.read("terraform.tfstate")
+
+    keep_names(box, "site")
+    box.edit("site/queue.ts", "({ id }) => log(`delete ${id}`)", "({ state }) => log(state.shards[0].hostName)")
+    box.run("terraform destroy -refresh=false -auto-approve")
+
+    assert box.read("journal").endswith("one\none\n")
 
 
 @since_0_9

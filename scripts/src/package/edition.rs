@@ -93,13 +93,12 @@ impl Edition {
         );
         message.extend(fields.iter().map(|field| format!("\n  {field}")));
 
-        let condition = match self {
-            Self::Earlier(_) => "Then",
-            _ => "If a field is still listed after that, or no program uses the scripts yet,",
-        };
+        // Without an edition, the marks are verified, and an earlier release also keeps the names.
+        let removal = if matches!(self, Self::Earlier(_)) { ", and remove `edition`" } else { "" };
         let hint = format!(
-            "to keep the names that existing programs read, set the keyword `\"{KEEP_NAMES}\": true` on each prop and \
-             output that contains a listed field. {condition} {step}. For Pulumi, regenerate the SDK."
+            "to keep the names that existing programs use, set the keyword `\"{KEEP_NAMES}\": true` on each prop, output, \
+             setting and parameter that contains a listed field{removal}. For Pulumi, regenerate the SDK. \
+             To accept the new names instead, as for a package that no program uses yet, {step}"
         );
         Hinted::new(message).or_hint(hint)
     }

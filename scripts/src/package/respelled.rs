@@ -37,7 +37,9 @@ pub(super) fn find_respelled_fields(package: &ScriptPackage) -> BTreeSet<String>
         // A function's result keeps the declared names.
         for (name, function) in functions {
             for parameter in function.parameters.iter().chain(&function.variadic) {
-                if let Ok((shape, ..)) = read_value(&parameter.schema, &SchemaLocation::new("", "")) {
+                if let Ok((shape, metadata, ..)) = read_value(&parameter.schema, &SchemaLocation::new("", ""))
+                    && !metadata.keeps_names
+                {
                     search.add_aliases(&parameter.schema, &to_plain_shape(shape), &[name, &parameter.name], &[]);
                 }
             }
@@ -58,9 +60,9 @@ impl FieldSearch<'_> {
     fn add_inputs(&mut self, schema: &Option<Json>, prefix: &[&str]) {
         let Some(document) = schema else { return };
 
-        for property in read_properties(&[schema]) {
+        for property in read_properties(&[schema]).iter().filter(|property| !property.metadata.keeps_names) {
             self.add_aliases(document, &property.shape, prefix, &[&property.script]);
-            self.add_renames(&property, prefix, false, false);
+            self.add_renames(property, prefix, false, false);
         }
     }
 
@@ -68,7 +70,7 @@ impl FieldSearch<'_> {
     fn add_aliases(&mut self, schema: &Json, shape: &Shape, prefix: &[&str], path: &[&str]) {
         // A collection of dynamic values is itself dynamic, so only objects need to be entered.
         if let Shape::Object(properties) = shape {
-            for property in properties.iter() {
+            for property in properties.iter().filter(|property| !property.metadata.keeps_names) {
                 self.add_aliases(schema, &property.shape, prefix, &[path, &[&property.script]].concat());
             }
         }

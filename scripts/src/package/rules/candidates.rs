@@ -6,6 +6,7 @@ use std::sync::Arc;
 use denobridge_core::cty::Value;
 use serde_json::Value as Json;
 
+use super::KEEP_NAMES;
 use super::cursor::SchemaCursor;
 use super::tree::ChildKey;
 use super::validators::Validators;
@@ -19,7 +20,7 @@ pub(in crate::package) const EXTRA_FIELD_KEYWORDS: [&str; 6] =
 /// Alternative schemas for one value, in the order in which a parser tries them.
 pub(super) struct Candidates<'s> {
     schemas: Vec<SchemaCursor<'s>>,
-    /// Whether an open object takes no aliases, as in a stored package from before edition 3.
+    /// Whether an open object takes no aliases, as under `x-keep-names` and in a stored package from before edition 3.
     keeps_declared_names: bool,
 }
 
@@ -32,7 +33,10 @@ impl<'s> Candidates<'s> {
     }
 
     fn with_schemas(&self, schemas: Vec<SchemaCursor<'s>>) -> Self {
-        Self { schemas, ..*self }
+        let is_marked = |schema: &SchemaCursor<'s>| schema.keyword_values(KEEP_NAMES).any(|value| value == true);
+        let keeps_declared_names = self.keeps_declared_names || schemas.iter().any(is_marked);
+
+        Self { schemas, keeps_declared_names }
     }
 
     pub(super) fn is_empty(&self) -> bool {

@@ -115,7 +115,7 @@ pub(in crate::package) const KEYWORDS: &[Keyword] = &[
     row(ENVIRONMENT, ValueType::String, &[(&[Settings], &[Field])], &[]),
     row("x-autonamed", ValueType::Boolean, &[(&[Props], &[Field])], &[REUSED]),
     row(EXACT_TYPES, ValueType::Boolean, &[(INPUTS, &[Root, Field, Nested, Dynamic, Element])], &[REUSED_ROOT]),
-    row(KEEP_NAMES, ValueType::Boolean, &[(OBJECTS, ATTRIBUTES)], &[(SECTIONS, FIELDS)]),
+    row(KEEP_NAMES, ValueType::Boolean, &[(OBJECTS, FIELDS), (&[Functions], &[Root])], &[REUSED]),
     row(CREATE_FIRST, ValueType::Boolean, &[(&[Props], &[Root])], &[REUSED_ROOT]),
     row(CREATE_ONLY, ValueType::Boolean, &[(&[Props, WriteOnly], ATTRIBUTES)], &[REUSED]),
     row("x-keep-when-removed", ValueType::Boolean, &[(&[Props, WriteOnly], VALUES)], &[REUSED]),

@@ -37,7 +37,8 @@ pub(super) fn with_spelling_of(schema: &Json, shape: &Shape, fields: &Value, mod
 
 /// Renames the fields of the objects that `shape` describes unambiguously, which excludes unions and tuples.
 pub(in crate::package) fn respell_by_shape(shape: &Shape, value: &Value, spelling: Spelling) -> Value {
-    let shape = shape.declared();
+    // The state may be older than a value's `x-keep-names`.
+    let shape = if spelling == Spelling::Declared { shape.declared_despite_names() } else { shape.declared() };
     if shape.properties().is_none() {
         return value.clone();
     }

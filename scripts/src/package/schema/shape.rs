@@ -162,6 +162,16 @@ impl Shape {
         }
     }
 
+    /// Like [`declared`](Self::declared), but also for a value that keeps its names.
+    pub(crate) fn declared_despite_names(&self) -> &Self {
+        match self {
+            Self::Dynamic { declared, .. } if matches!(declared[..], [Self::Dynamic { .. }]) => {
+                declared[0].declared_despite_names()
+            }
+            _ => self.declared(),
+        }
+    }
+
     /// Returns the shapes that a value can have: those that a dynamic value declares, or else this one.
     pub(crate) fn alternatives(&self) -> Vec<&Self> {
         match self {

@@ -121,8 +121,10 @@ fn kept_names_need_no_edition() {
     let nodes =
         json!({ "type": "array", "items": object(json!({ "hostName": {}, "items": dynamic_list("ipAddress") })) });
 
+    let open = json!({ "type": "array", "items": { "properties": nodes["items"]["properties"], "additionalProperties": true } });
+
     for mut schema in
-        [nodes.clone(), object(json!({ "innerNodes": nodes })), json!({ "anyOf": [nodes, { "type": "null" }] })]
+        [nodes.clone(), open, object(json!({ "innerNodes": nodes })), json!({ "anyOf": [nodes, { "type": "null" }] })]
     {
         for part in ["props", "state"] {
             schema["x-keep-names"] = false.into();
@@ -133,6 +135,9 @@ fn kept_names_need_no_edition() {
             schema["x-keep-names"] = true.into();
             assert_eq!(listed(schema.clone()), [""; 0], "{schema}");
         }
+
+        let function = json!({ "parameters": [{ "name": "nodes", "schema": schema }] });
+        assert_eq!(changes(&package_of(json!({ "kind": "function", "functions": { "count": function } }))), [""; 0]);
     }
 }
 

@@ -133,6 +133,8 @@ fn is_tested_elsewhere(keyword: &str, (section, position): Place) -> bool {
         // Pulumi SDKs, state upgrades and the REST library.
         "x-exact-types" | "x-create-first" | "x-renamed-from" => true,
         "x-keep-when-removed" | "x-variant-field" | "x-api-name" => true,
+        // These samples have no respelled field.
+        "x-keep-names" => true,
         // The script library deprecates the component.
         "deprecated" | "x-deprecated" => position == Position::Root,
         // Only the request to the script has the default.

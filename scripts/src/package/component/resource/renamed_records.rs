@@ -58,7 +58,7 @@ pub(super) fn find_property<'s>(shape: &'s Shape, name: &str) -> Option<&'s Prop
 /// Renames a path whose steps are field names, indexes and map keys.
 fn rename_steps(mut shape: &Shape, mut steps: Vec<String>) -> Vec<String> {
     for step in &mut steps {
-        if let Shape::List(element) | Shape::Map(element) = shape.declared() {
+        if let Shape::List(element) | Shape::Map(element) = shape.declared_despite_names() {
             shape = element;
         } else if let Some(property) = find_property(shape, step) {
             *step = property.script.to_string();

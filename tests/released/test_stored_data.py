@@ -820,7 +820,7 @@ def test_stored_packages_keep_their_spelling(box, reinstall):
         publish_repository(box, "work/repository")
         shutil.rmtree(box.work / "sdks")
         refusal = box.run("pulumi package add denobridge -- ./embedded --embed-scripts", fails=True)
-        assert "must declare its edition" in refusal
+        assert "whose names have changed" in refusal
         box.run("pulumi install")
     for folder in ("embedded", "repository"):
         shutil.rmtree(box.work / folder)

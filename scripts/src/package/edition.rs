@@ -68,23 +68,19 @@ impl Edition {
     }
 
     fn refusal(self, package: &str, fields: &BTreeSet<String>) -> Hinted {
+        let is_earlier = matches!(self, Self::Earlier(_));
         let mut message = match self {
             Self::Earlier(number) => {
                 format!("the package {package} has edition {number}, which is no longer supported")
             }
-            Self::SingleScript => format!("the single script {package} must move into a package"),
-            Self::Unset | Self::Current => format!("the package {package} must declare its edition"),
+            Self::SingleScript => format!("the single script {package} has fields whose names have changed"),
+            Self::Unset | Self::Current => format!("the package {package} has fields whose names have changed"),
         };
 
-        let step = match self {
-            Self::SingleScript => format!(
-                "move the script into a folder with a {MANIFEST} of `{{ \"name\": \"{package}\", \"edition\": \
-                 {CURRENT} }}`, and use that folder's path with the same flags"
-            ),
-            _ => format!("set `\"edition\": {CURRENT}` in {MANIFEST}"),
-        };
+        // Without an edition, the marks are verified, and an earlier release also keeps the names.
         if fields.is_empty() {
-            return Hinted::new(message).or_hint(format!("{step}. For Pulumi, regenerate the SDK."));
+            let hint = format!("remove `edition` from {MANIFEST}. For Pulumi, regenerate the SDK.");
+            return Hinted::new(message).or_hint(hint);
         }
 
         message.push_str(
@@ -93,12 +89,18 @@ impl Edition {
         );
         message.extend(fields.iter().map(|field| format!("\n  {field}")));
 
-        // Without an edition, the marks are verified, and an earlier release also keeps the names.
-        let removal = if matches!(self, Self::Earlier(_)) { ", and remove `edition`" } else { "" };
+        let removal = if is_earlier { "remove `edition`, and " } else { "" };
+        let step = match self {
+            Self::SingleScript => format!(
+                "move the script into a folder with a {MANIFEST} of `{{ \"name\": \"{package}\", \"edition\": \
+                 {CURRENT} }}`, and use that folder's path with the same flags"
+            ),
+            _ => format!("set `\"edition\": {CURRENT}` in {MANIFEST}"),
+        };
         let hint = format!(
-            "to keep the names that existing programs use, set the keyword `\"{KEEP_NAMES}\": true` on each prop, output, \
-             setting and parameter that contains a listed field{removal}. For Pulumi, regenerate the SDK. \
-             To accept the new names instead, as for a package that no program uses yet, {step}"
+            "to keep the names that existing programs use, {removal}set the keyword `\"{KEEP_NAMES}\": true` on each \
+             prop, output, setting and parameter that contains a listed field. For Pulumi, regenerate the SDK. To \
+             accept the new names instead, as for a package that no program uses yet, {step}"
         );
         Hinted::new(message).or_hint(hint)
     }

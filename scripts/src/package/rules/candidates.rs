@@ -173,6 +173,6 @@ fn is_map(schema: &SchemaCursor<'_>) -> bool {
     schema.field_names().next().is_none() && allows_extra_fields(schema)
 }
 
-fn keeps_field(schema: &SchemaCursor<'_>, name: &str) -> bool {
+pub(super) fn keeps_field(schema: &SchemaCursor<'_>, name: &str) -> bool {
     schema.has_property(name) || allows_extra_fields(schema)
 }

@@ -102,6 +102,11 @@ impl Comparator<'_> {
         }
 
         let children_match = |left_key: &ChildKey, right_key: &ChildKey| {
+            // A configuration cannot set an undeclared field, but the state of an earlier release may have one.
+            if right_key.find(right).is_none() && node.rejects_field(right_key) {
+                return true;
+            }
+
             let left_child = left_key.get_or_null(left);
             let right_child = right_key.get_or_null(right);
             let mut child = node.child_with_values(right_key, &[left_child, right_child]);

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use denobridge_core::cty::{Path, Value};
 use serde_json::Value as Json;
 
+use super::candidates::keeps_field;
 use super::cursor::SchemaCursor;
 use super::equality::EqualityRule;
 use super::keywords::{COMPUTED, DEFAULT_FUNCTION, EQUALITY, REPLACES, RESET, STABLE, UNREADABLE};
@@ -102,6 +103,21 @@ impl<'s> SchemaNode<'s> {
     pub(crate) fn child(&self, key: &ChildKey, parents: &[&Value]) -> Self {
         let values: Vec<_> = parents.iter().map(|parent| key.get_or_null(parent)).collect();
         self.child_with_values(key, &values)
+    }
+
+    /// Returns `true` if neither the props schema, in any branch of a union, nor an output has a place for the field.
+    pub(super) fn rejects_field(&self, key: &ChildKey) -> bool {
+        let ChildKey::Field(name) = key else { return false };
+        if self.input.has_property(name) || self.output.has_property(name) || !self.input.has_keyword("properties") {
+            return false;
+        }
+
+        let allows_object = |schema: &SchemaCursor<'_>| {
+            !schema.has_keyword("type") || schema.keyword_items("type").any(|name| name == "object")
+        };
+        let branches = self.declared.alternatives();
+        let mut objects = branches.iter().filter(|branch| allows_object(branch));
+        objects.all(|object| !keeps_field(object, name))
     }
 
     /// Returns the node for the child at `key`, using `values` to select the branches of a union.

@@ -146,7 +146,7 @@ fn only_editable_packages_are_refused() {
     for (edition, field, step) in [
         (Edition::Unset, "hostName", "set `\"edition\": 3`"),
         (Edition::SingleScript, "hostName", "move the script into a folder"),
-        (Edition::Earlier(1), "host", "set `\"edition\": 3`"),
+        (Edition::Earlier(1), "host", "remove `edition`"),
         (Edition::Earlier(2), "hostName", "set `\"edition\": 3`"),
     ] {
         let mut package = package_with_output(dynamic_list(field));

@@ -267,10 +267,35 @@ async fn function_arguments_are_checked_in_either_spelling() {
 
 #[needs(deno)]
 #[tokio::test]
+async fn removing_an_undeclared_field_plans_nothing() {
+    let closed = object(json!({ "name": { "type": "string" }, "labels": {} }));
+    let mut open = closed.clone();
+    open["additionalProperties"] = true.into();
+    let with_comment = object(json!({ "name": { "type": "string" }, "labels": {}, "comment": { "type": "string" } }));
+
+    for (element, expected) in [
+        (closed.clone(), Action::NoOp),
+        (json!({ "anyOf": [{ "type": "string" }, closed] }), Action::NoOp),
+        (json!({ "anyOf": [closed, with_comment] }), Action::Update),
+        (open, Action::Update),
+    ] {
+        let fixture = resource_fixture(array(element.clone()), json!({})).await;
+        let config = json!({ "value": [{ "name": "a" }] });
+
+        // Up to 0.9.0, an undeclared field only caused a warning, and was stored.
+        let mut state = fixture.apply_ok(&config, None).await;
+        state.value = state.value.with_attribute("value", value(&json!([{ "name": "a", "comment": "c" }])));
+
+        assert_eq!(fixture.planned_action(&config, &state).await, expected, "{element}");
+    }
+}
+
+#[needs(deno)]
+#[tokio::test]
 async fn undeclared_field_fails() {
     let given = json!([{ "max_node": 1, "unset": null, "labels": { "any": 1 } }]);
     let message = "at [value[0]]: Undeclared field\n`value[0]` has the field `max_node`, which its schema does not \
-                   declare. The script may ignore it.\n\nhint: did you mean `max_nodes`?";
+                   declare.\n\nhint: did you mean `max_nodes`?";
 
     assert_eq!(validate(array(pool()), given).await, format!("error {message}"));
 }

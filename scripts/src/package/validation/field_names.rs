@@ -21,8 +21,7 @@ impl DroppedField {
             }
             DropCause::Undeclared(declared) => {
                 let field = if sensitive { "a field".to_owned() } else { format!("the field `{name}`") };
-                let message =
-                    format!("{subject} has {field}, which its schema does not declare. The script may ignore it.");
+                let message = format!("{subject} has {field}, which its schema does not declare.");
                 Hinted::new(message).or_hint(suggest_field(name, declared))
             }
         }

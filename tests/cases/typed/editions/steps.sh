@@ -8,7 +8,7 @@ quiet denobridge install pulumi
 stack
 
 manifest() { echo "$1" > pools/denobridge.json; }
-pulumi_error() { refused pulumi --non-interactive "$@" | grep -o 'the package pools must declare its edition'; }
+pulumi_error() { refused pulumi --non-interactive "$@" | grep -o 'the package pools has fields whose names have changed'; }
 
 step "a respelled field without an edition"
 refused denobridge dev ./pools --only terraform --no-library

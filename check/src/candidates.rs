@@ -5,6 +5,7 @@
 use serde_json::{Value as Json, json};
 
 use crate::empty_values::{OMITS_EMPTY, is_empty};
+use crate::facts::{OMIT_UNCHANGED, VERIFY_PATH};
 use crate::origin::Choice;
 use crate::problem::Problem;
 use crate::{Cause, Fix, Fixes, Props, Target};
@@ -55,8 +56,10 @@ pub(crate) fn candidates(target: &Target, examples: &[Props], problem: &Problem)
 
     // The server may reset or require the fields that a PATCH omits.
     let may_need_all_props = matches!(problem.cause, Cause::Overwritten | Cause::Cleared | Cause::UpdateFailed);
-    if may_need_all_props && target.rest().is_some_and(|rest| rest.omits_unchanged) {
-        fixes.insert(0, option("omitUnchanged", json!(false)));
+    let omits_unchanged = target.rest().is_some_and(|rest| rest.omits_unchanged)
+        || target.fixes.options.get(OMIT_UNCHANGED) == Some(&json!(true));
+    if may_need_all_props && omits_unchanged {
+        fixes.insert(0, option(OMIT_UNCHANGED, json!(false)));
     }
 
     // A response that omits an empty value looks as if the prop were unset, or had its default.
@@ -133,7 +136,7 @@ fn unconfirmed_choice(path: &str) -> Fix {
 }
 
 pub(crate) fn verify_path(path: &str) -> Fix {
-    option("verifyPath", json!(path))
+    option(VERIFY_PATH, json!(path))
 }
 
 pub(crate) fn empty_list_status() -> Fix {
@@ -188,7 +191,7 @@ fn keyword(path: &str, name: &str, value: Json) -> Fix {
     Fix { description, is_safe: true, changes }
 }
 
-fn option(name: &str, value: Json) -> Fix {
+pub(crate) fn option(name: &str, value: Json) -> Fix {
     let description = format!("set the option `{name}: {value}`");
 
     let mut changes = Fixes::default();

@@ -4,6 +4,7 @@ use denobridge_framework::host::Host;
 use denobridge_scripts::package::facts::Verification;
 use serde_json::json;
 
+use crate::facts::VERIFY_PATH;
 use crate::origin::{Source, SourceKind};
 use crate::parents::{self, Parents};
 use crate::problem::Problem;
@@ -264,8 +265,15 @@ impl Checker<'_> {
         }
 
         if self.options.is_probing {
-            prover.find_verify_path(&self.targets).await;
             prover.probe_other_parents(parents, self.options).await;
+        }
+
+        for fact in prover.missing_facts().await {
+            let is_testable = self.options.is_probing && fact.option == VERIFY_PATH;
+            match if is_testable { prover.find_verify_path(&self.targets).await } else { None } {
+                Some(fix) => prover.fixed.push((fact.problem, fix)),
+                None => prover.unfixed.push(fact.problem),
+            }
         }
         Ok(prover)
     }

@@ -10,6 +10,8 @@ use denobridge_scripts::package::{Description, keyword_warnings};
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
+use crate::facts::OMIT_UNCHANGED;
+
 /// One correction.
 #[derive(Clone, Debug, Serialize)]
 pub struct Fix {
@@ -108,14 +110,19 @@ impl Fixes {
     }
 }
 
-/// Merges `added` into `target`. Existing values win, except that `x-equality` and `createOnly` lists are combined.
+/// Merges `added` into `target`. Existing values win, except that `x-equality` and `createOnly` lists and the options
+/// of `update` are combined, and that one lost field turns `omitUnchanged` off.
 fn merge(target: &mut Map<String, Json>, added: &Map<String, Json>) {
     // A single value is shorthand for a list of one item.
     let items = |value: &Json| value.as_array().cloned().unwrap_or_else(|| vec![value.clone()]);
 
     for (name, value) in added {
         let existing = target.entry(name).or_insert_with(|| value.clone());
-        if existing != value && matches!(name.as_str(), "x-equality" | "createOnly") {
+        if let ("update", Json::Object(existing), Json::Object(added)) = (name.as_str(), &mut *existing, value) {
+            merge(existing, added);
+        } else if name == OMIT_UNCHANGED && *value == false {
+            existing.clone_from(value);
+        } else if existing != value && matches!(name.as_str(), "x-equality" | "createOnly") {
             let existing_items = items(existing);
             let new_items = items(value).into_iter().filter(|item| !existing_items.contains(item));
             *existing = existing_items.iter().cloned().chain(new_items).collect();

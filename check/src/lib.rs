@@ -10,6 +10,7 @@ mod diff;
 mod edited_props;
 mod empty_values;
 mod environment;
+mod facts;
 mod field;
 mod finding;
 mod fixes;

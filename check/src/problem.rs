@@ -42,6 +42,7 @@ pub(crate) enum Cause {
     ValueRejected,
     NotExercised,
     NoVerifyPath,
+    MissingOption,
     Singleton,
     Removed,
     UpgradeFailed,
@@ -97,9 +98,6 @@ impl Cause {
             Self::ValueRejected => "if the prop depends on other props, add an example that sets them together",
             Self::NotExercised => {
                 "add an example that changes them in place, or give each its own `examples` for --probe"
-            }
-            Self::NoVerifyPath => {
-                "set the API's `verifyPath` to a path that always exists, and succeeds only with valid credentials"
             }
             Self::Singleton => "name it with --resource to check it",
             Self::Removed => "restore the script, or list the resource in `renamedFrom` of the one that succeeds it",

@@ -46,6 +46,7 @@ impl Prover<'_> {
 
             let known_fixes = self.fixed.len();
             if self.session.options.is_probing {
+                self.learn_update_facts().await;
                 let accepted = self.screen_examples().await;
 
                 // Stop if updates do not work at all, because further probes would only repeat that finding.
@@ -53,6 +54,9 @@ impl Prover<'_> {
                     return;
                 }
                 self.run_probes(accepted).await;
+
+                // Only an update can show that the server masks a value.
+                self.learn_update_facts().await;
             }
 
             if self.session.must_stop() {

@@ -155,8 +155,9 @@ impl Target {
         // A REST resource reads its fixes at run time, so pass them in an extra provider setting. Other scripts do not
         // read schema keywords, so the schema that `with_fixes` changed is enough for them. The setting also reveals
         // the differences that the resource would otherwise only warn about, and excuses the masked values of an import.
-        if self.rest().is_some() && !self.is_in_upgrade {
-            let combined_fixes = self.stored_fixes().with(&self.fixes);
+        // In an upgrade, it is null, and only lets the steps run despite a missing option.
+        if self.rest().is_some() {
+            let combined_fixes = (!self.is_in_upgrade).then(|| self.stored_fixes().with(&self.fixes));
             setting = Some((TRIAL_SETTING, json!(combined_fixes).to_string()));
 
             // Declare the setting, so that the provider accepts it.

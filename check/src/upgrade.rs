@@ -7,6 +7,7 @@ use denobridge_framework::host::ResourceHost;
 use serde_json::Value as Json;
 
 use crate::edited_props::{Edits, edit_props};
+use crate::facts::missing_facts;
 use crate::parents::{self, Parents};
 use crate::problem::{Problem, quote_all};
 use crate::run::Session;
@@ -139,6 +140,9 @@ impl<'c> Upgrade<'c> {
 
         for problem in hand_over(&mut earlier, &mut next, &transitions).await? {
             self.record(problem);
+        }
+        for fact in missing_facts(next.target, &next.hosts, &next.session.examples[0]).await {
+            self.record(fact.problem);
         }
         for session in [earlier.session, next.session] {
             self.leftovers.extend(session.leftovers);

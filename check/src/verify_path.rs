@@ -1,10 +1,11 @@
 //! Finds a path by which a REST resource can tell a missing object from a wrong base URL.
 
-use crate::candidates::verify_path;
-use crate::problem::Problem;
+use serde_json::json;
+
+use crate::candidates::{option, verify_path};
 use crate::prover::Prover;
-use crate::run::Probe;
-use crate::{Cause, Target};
+use crate::target::configuration;
+use crate::{Fix, Target};
 
 /// The maximum number of paths to try.
 const MAX_CANDIDATES: usize = 5;
@@ -12,54 +13,38 @@ const MAX_CANDIDATES: usize = 5;
 /// A path that no API has.
 const UNUSED_PATH: &str = "/denobridge-check-no-such-path";
 
+/// The option of a trial with which the plan of a create fails unless the `verifyPath` succeeds.
+const TEST_OPTION: &str = "testsVerifyPath";
+
 impl Prover<'_> {
-    /// Proposes a `verifyPath` for a resource that has none, or warns if no path works.
+    /// Returns the fix that sets a working `verifyPath`, if there is one.
     ///
     /// A nested resource may have no candidate of its own, so those of the `package`'s other resources count too.
-    pub(crate) async fn find_verify_path(&mut self, package: &[Target]) {
-        // A resource without `delete` orphans nothing, and a failed check may have no deleted object to test with.
-        let lacks_path =
-            self.target.rest().is_some_and(|rest| rest.verify_path.is_none() && rest.verify_candidates.is_some());
-        let has_failed = self.session.last_deleted.is_none() && self.unfixed.iter().any(|problem| !problem.is_warning);
-        if !lacks_path || !self.target.lifecycle.deletes || has_failed {
-            return;
-        }
-
-        let path = self.first_working_path(package).await;
-        if self.session.must_stop() {
-            return;
-        }
-
-        let problem =
-            Problem::warning(Cause::NoVerifyPath, "with a wrong base URL, every object would count as deleted");
-        match path {
-            Some(path) => self.fixed.push((problem, verify_path(&path))),
-            None => self.unfixed.push(problem),
-        }
-    }
-
-    async fn first_working_path(&mut self, package: &[Target]) -> Option<String> {
+    pub(crate) async fn find_verify_path(&self, package: &[Target]) -> Option<Fix> {
         let candidates = candidates(&self.target, package);
 
-        // A trial only proves that its path succeeded if the same trial fails with a path that does not exist.
-        if candidates.is_empty() || self.reports_missing_with(UNUSED_PATH).await {
+        // An object that the check has left could be the only reason that its collection exists. A success also proves
+        // nothing if the server accepts any path.
+        if candidates.is_empty() || self.session.must_stop() || self.is_reachable(UNUSED_PATH).await {
             return None;
         }
 
         for path in candidates {
-            if self.reports_missing_with(&path).await {
-                return Some(path);
+            if self.is_reachable(&path).await {
+                return Some(verify_path(&path));
             }
         }
         None
     }
 
-    /// Whether a deleted object counts as missing if `path` is the `verifyPath`, which the client requests first.
-    async fn reports_missing_with(&mut self, path: &str) -> bool {
-        let target = self.target.with_fixes(&verify_path(path).changes);
-        let Ok(hosts) = target.start(self.session.environment).await else { return false };
+    async fn is_reachable(&self, path: &str) -> bool {
+        let test = option(TEST_OPTION, json!(true));
+        let target = self.target.with_fixes(&verify_path(path).changes.with(&test.changes));
 
-        self.session.run(&target, &hosts, &Probe::Missing).await.steps > 0
+        let Ok(hosts) = target.start(self.session.environment).await else { return false };
+        let Ok(resource) = target.resource(&hosts.main) else { return false };
+        let Ok(config) = configuration(&resource, &self.session.examples[0]).await else { return false };
+        !resource.plan(&config, None).await.report.failed()
     }
 }
 
@@ -68,7 +53,7 @@ fn candidates(target: &Target, package: &[Target]) -> Vec<String> {
     let mut paths = Vec::new();
     let mut unreliable = Vec::new();
     for target in std::iter::once(target).chain(package) {
-        let Some(offered) = target.rest().and_then(|rest| rest.verify_candidates.as_ref()) else { continue };
+        let Some(offered) = target.rest().map(|rest| &rest.verify_candidates) else { continue };
 
         // The first path is the collection. One that fails while it is empty may only succeed during the check.
         if target.fixes.options.contains_key("emptyListStatus") {

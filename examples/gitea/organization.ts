@@ -5,6 +5,8 @@ import { api } from "./_api.ts";
 export default new RestResource(api, {
   path: "/orgs/{name}",
   fields: { name: { write: "username" } },
+  // Gitea erases the fields that a PATCH omits, such as the website.
+  update: { method: "PATCH", merge: true },
   props: z.object({
     name: z.string(),
     fullName: z.string().default(""),

@@ -7,8 +7,8 @@ const key = { owner: { $parent: "organization.name" }, name: "check" };
 export default new RestResource(api, {
   path: "/repos/{owner}/{name}",
   collection: "/orgs/{owner}/repos",
-  // Only an update sets `has_wiki`.
-  updateAfterCreate: true,
+  // Gitea keeps the fields that a repository's PATCH omits.
+  omitUnchanged: true,
   props: z.object({
     owner: z.string().describe("The organization."),
     name: z.string(),

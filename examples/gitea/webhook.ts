@@ -16,6 +16,8 @@ export default new RestResource(api, {
   // Gitea accepts duplicates, so a retry after a killed run would add one.
   unique: ["url"],
   create: { body: ({ body }) => ({ ...body, type: "gitea" }) },
+  // Gitea erases an omitted branch filter or authorization header.
+  update: { method: "PATCH", merge: true },
   fields: {
     url: "config.url",
     contentType: "config.content_type",
@@ -31,8 +33,12 @@ export default new RestResource(api, {
     // An update cannot change the secret.
     // The state stores this value. For a password, use a write-only prop as in
     // `infra/database.ts`.
-    secret: z.string().optional()
-      .meta({ "x-sensitive": true, "x-unreadable": true, "x-replaces": true }),
+    secret: z.string().optional().meta({
+      "x-sensitive": true,
+      "x-unreadable": true,
+      "x-replaces": true,
+      "x-keep-when-removed": true,
+    }),
   }).meta({
     examples: [{ ...hook, events: ["push"] }, {
       ...hook,

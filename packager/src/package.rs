@@ -9,6 +9,7 @@ use denobridge_core::provider::schema_of;
 use denobridge_core::schema::ProviderSchema;
 use denobridge_hosts::tool::Tool;
 use denobridge_scripts::generic::{GenericOptions, Runtime};
+use denobridge_scripts::package::facts::missing_fact_warnings;
 use denobridge_scripts::package::facts::{Facts, Verification};
 use denobridge_scripts::package::schema_warnings;
 use denobridge_serve::script_package::folder::{self, LoadOptions, LoadedPackage};
@@ -46,7 +47,8 @@ pub async fn load_package(
     let load_options = LoadOptions { allow: options.allow.clone(), ..LoadOptions::default() };
     let mut opened = folder::open(call, &options.path, &load_options, &collector).await?;
 
-    for warning in schema_warnings(&opened.package, Tool::Terraform) {
+    let warnings = schema_warnings(&opened.package, Tool::Terraform);
+    for warning in warnings.into_iter().chain(missing_fact_warnings(&opened.package)) {
         warn(Hinted::new(warning));
     }
     warn_about_unverified(&opened, warn);

@@ -10,7 +10,7 @@ import { unmask } from "../src/rest/masks.ts";
 import { SchemaCursor } from "../src/schema/schema_cursor.ts";
 import { SchemaFunctions } from "../src/schema/schema_functions.ts";
 import { Rules } from "../src/testing/rules.ts";
-import { sequence, thing } from "./rest_support.ts";
+import { sequence, thing, untilWritten, WHOLE } from "./rest_support.ts";
 
 /** The built-in methods that comparisons and index lookups go through. */
 const COUNTED_METHODS: [owner: Json, name: string][] = [
@@ -161,9 +161,9 @@ testLinear("translating returned props", async (list) => {
 });
 
 testLinear("removing masked elements", async (list) => {
-  await using server = sequence({ list: serve(withValue(list, "***")) });
+  await using server = untilWritten({ list: serve(withValue(list, "***")) });
   const props = z.object({ list: z.array(z.record(z.string(), z.unknown())) });
-  const { update } = thing(server, { props, update: "PUT" });
+  const { update } = thing(server, { props, update: WHOLE });
 
   await update({ list }, { list: withValue(list.slice(0, 1), "secret") });
   ok(server.requests.some(({ method }) => method === "PUT"));

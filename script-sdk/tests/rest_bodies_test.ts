@@ -2,7 +2,7 @@
 import { deepEqual, equal, match } from "node:assert/strict";
 import { z } from "@zod/zod";
 import type { Json } from "../rest.ts";
-import { sequence, thing } from "./rest_support.ts";
+import { sequence, thing, untilWritten, WHOLE } from "./rest_support.ts";
 
 const anyMap = z.record(z.string(), z.unknown());
 
@@ -12,7 +12,7 @@ async function updateBody(
   stored: Json,
   planned: Json,
 ): Promise<string> {
-  await using server = sequence(stored);
+  await using server = untilWritten(stored);
   await thing(server, definition).update(stored, planned);
 
   return server.requests.find((it) => it.method !== "GET")!.text;
@@ -52,7 +52,7 @@ Deno.test("each kind of update removes keys and nested fields", async () => {
 
   const cases: [Json, string][] = [
     ["PATCH", '{"env":{"A":"1"},"spec":{"a":"1","b":null}}'],
-    ["PUT", '{"env":{"A":"1"},"spec":{"a":"1"}}'],
+    [WHOLE, '{"env":{"A":"1"},"spec":{"a":"1"}}'],
     [{ merge: true }, '{"env":{"A":"1"},"spec":{"a":"1"}}'],
     [
       { mergePatch: true },
@@ -148,7 +148,7 @@ Deno.test("an omitted field does not hide a loose one", async () => {
   });
 
   await create({ spec: { max_size: 1 } });
-  deepEqual(server.take(), ['POST /things {"spec":{"max_size":1}}']);
+  equal(server.take()[0], 'POST /things {"spec":{"max_size":1}}');
 });
 
 Deno.test("a name can have literal dots", async () => {
@@ -158,7 +158,7 @@ Deno.test("a name can have literal dots", async () => {
   });
 
   await create({ name: "x" });
-  deepEqual(server.take(), ['POST /things {"a.b":{"c":"x"}}']);
+  equal(server.take()[0], 'POST /things {"a.b":{"c":"x"}}');
   deepEqual((await read("1")).props, { name: "x" });
 });
 
@@ -196,7 +196,10 @@ Deno.test("a form clears a list and a prop with empty fields", async () => {
     tags: z.array(z.string()),
     note: z.string().optional(),
   });
-  const definition = { props, update: { method: "POST", encoding: "form" } };
+  const definition = {
+    props,
+    update: { method: "POST", encoding: "form", partial: true },
+  };
 
   equal(
     await updateBody(definition, { tags: ["a"], note: "n" }, { tags: [] }),

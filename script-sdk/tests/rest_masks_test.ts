@@ -2,11 +2,19 @@
 import { deepEqual, equal, rejects } from "node:assert/strict";
 import { z } from "@zod/zod";
 import type { Json } from "../rest.ts";
-import { sequence, summaries, thing } from "./rest_support.ts";
+import {
+  sequence,
+  summaries,
+  thing,
+  untilWritten,
+  WHOLE,
+} from "./rest_support.ts";
 
 const ERASES = /would erase a masked value/;
 const props = z.object({ name: z.string(), value: z.unknown().optional() });
-const put = { update: "PUT" };
+const put = { update: WHOLE };
+const omits = { omitUnchanged: true };
+const resends = { omitUnchanged: false };
 
 /** Renames an object, and returns the `value` of the request. */
 async function sendValue(
@@ -15,7 +23,7 @@ async function sendValue(
   planned: Json,
   definition: Json = {},
 ): Promise<Json> {
-  await using server = sequence({ name: "b", value: onServer });
+  await using server = untilWritten({ name: "b", value: onServer });
   const { update } = thing(server, { props, ...definition });
 
   await update({ name: "a", value: stored }, { name: "b", value: planned });
@@ -95,7 +103,11 @@ Deno.test("an update never erases a value that only the server has", async () =>
   ];
 
   for (const [onServer, imported, complete] of cases) {
-    equal(await sendValue(onServer, imported, imported), undefined);
+    equal(await sendValue(onServer, imported, imported, omits), undefined);
+    if (imported !== undefined) {
+      await rejects(sendValue(onServer, imported, imported), /omitUnchanged/);
+      await rejects(sendValue(onServer, imported, imported, resends), ERASES);
+    }
 
     for (const definition of [put, { update: { merge: true } }]) {
       await rejects(
@@ -141,7 +153,7 @@ Deno.test("a configured value is no mask", async () => {
 });
 
 Deno.test("a PATCH omits a mask that an earlier version stored", async () => {
-  equal(await sendValue("***", "***", "***"), undefined);
+  equal(await sendValue("***", "***", "***", omits), undefined);
 });
 
 Deno.test("an update does not repeat the server's mask", async () => {
@@ -198,7 +210,7 @@ Deno.test("a required prop that an import omitted can stay unset", async () => {
   );
 });
 
-Deno.test("a PATCH omits only the masked props that it does not know", async () => {
+Deno.test("omitUnchanged decides about an unchanged masked prop", async () => {
   const cases: [onServer: Json, stored: Json][] = [
     ["***", "s"],
     ["sk-****34", "sk-1234"],
@@ -206,7 +218,9 @@ Deno.test("a PATCH omits only the masked props that it does not know", async () 
     [{ a: 1, b: "***" }, { a: 1, b: "s" }],
   ];
   for (const [onServer, stored] of cases) {
-    deepEqual(await sendValue(onServer, stored, stored), stored);
+    deepEqual(await sendValue(onServer, stored, stored, resends), stored);
+    equal(await sendValue(onServer, stored, stored, omits), undefined);
+    await rejects(sendValue(onServer, stored, stored), /omitUnchanged/);
   }
 
   equal(await sendValue("***", null, null), undefined);

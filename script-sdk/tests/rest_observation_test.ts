@@ -6,31 +6,37 @@ import { sequence, summaries, thing } from "./rest_support.ts";
 
 const object = { id: "1", name: "a" };
 
-Deno.test("a create waits for the object only with `lag`", async () => {
+Deno.test("a create waits for the object", async () => {
   const state = z.object({ url: z.string() });
   const responses = [{ ...object, url: "a" }, 404, { ...object, url: "b" }];
 
   await using lagging = sequence(...responses);
-  const created = await thing(lagging, { state, lag: 60_000 }).create();
+  const created = await thing(lagging, { state }, { lag: undefined }).create();
   deepEqual([created.state, summaries(created)], [{ url: "a" }, []]);
   equal(lagging.requests.length, 3);
 
-  for (const definition of [{}, { lag: 60_000, read: false }]) {
-    await using server = sequence(...responses);
-    await thing(server, definition, { lag: undefined }).create();
-    equal(server.requests.length, 1);
-  }
+  await using server = sequence(...responses);
+  await thing(server, { read: false }).create();
+  equal(server.requests.length, 1);
 });
 
-Deno.test("a create only warns if the object stays unreadable", async () => {
-  for (const status of [404, 403]) {
+Deno.test("a create waits through a server error", async () => {
+  await using server = sequence(object, 500, object);
+
+  deepEqual(summaries(await thing(server, { lag: 60_000 }).create()), []);
+});
+
+Deno.test("a create fails unless its object appears or is hidden", async () => {
+  for (const status of [404, 500]) {
     await using server = sequence(object, status);
-
-    const created = await thing(server, { lag: 1 }).create();
-
-    equal(created.id, "1");
-    deepEqual(summaries(created), ["The new object cannot be read yet"]);
+    await rejects(thing(server, { lag: 1 }).create(), /cannot be read/);
   }
+
+  await using server = sequence(object, 403);
+  const created = await thing(server, { lag: 1 }).create();
+  deepEqual([created.id, summaries(created)], ["1", [
+    "The new object cannot be read",
+  ]]);
 });
 
 Deno.test("a refresh warns only if `ready` throws", async () => {

@@ -1,8 +1,14 @@
 // Updates that remove a prop, a map key or a variant's field.
-import { deepEqual, doesNotMatch, match } from "node:assert/strict";
+import { deepEqual, doesNotMatch, match, rejects } from "node:assert/strict";
 import { z } from "@zod/zod";
 import type { Json } from "../rest.ts";
-import { sequence, summaries, thing } from "./rest_support.ts";
+import {
+  sequence,
+  summaries,
+  thing,
+  untilWritten,
+  WHOLE,
+} from "./rest_support.ts";
 
 const password = z.string().optional().meta({
   "x-unreadable": true,
@@ -15,7 +21,7 @@ Deno.test("a prop that cannot be unset is omitted with a warning", async () => {
   const stored = { password: "p", login: { user: "u", password: "q" } };
   const planned = { login: { user: "u" } };
 
-  const steps = ["PATCH", "PUT", { mergePatch: true }, { merge: true }];
+  const steps = ["PATCH", WHOLE, { mergePatch: true }, { merge: true }];
   for (const step of steps) {
     await using server = sequence({ password: "****", ...planned });
     const { update } = thing(server, { props, update: step });
@@ -45,7 +51,7 @@ Deno.test("a map key that survives a PATCH suggests mergePatch", async () => {
   };
 
   match(await getWarning("PATCH", { a: "1" }), /hint: .*mergePatch/);
-  doesNotMatch(await getWarning("PATCH", { a: "3", b: "2" }), /mergePatch/);
+  await rejects(getWarning("PATCH", { a: "3", b: "2" }), /ignored a change/);
   doesNotMatch(
     await getWarning({ mergePatch: true }, { a: "1" }),
     /mergePatch/,
@@ -63,7 +69,7 @@ Deno.test("a PUT repeats no value of a union's previous variant", async () => {
 
   await using server = sequence(email, slack);
   const props = z.object({ target });
-  await thing(server, { props, update: "PUT" }).update(email, slack);
+  await thing(server, { props, update: WHOLE }).update(email, slack);
 
   deepEqual(JSON.parse(server.requests[1].text), slack);
 });
@@ -85,9 +91,9 @@ Deno.test("a new variant gets no value that the server chose", async () => {
     [{ kind: "email" }, email],
   ];
 
-  for (const step of ["PUT", { merge: true }]) {
+  for (const step of [WHOLE, { merge: true }]) {
     for (const [planned, sent] of cases) {
-      await using server = sequence(stored);
+      await using server = untilWritten(stored);
       const { update } = thing(server, { props, update: step });
 
       await update(stored, { ...planned, fallback: planned });
@@ -125,7 +131,7 @@ Deno.test("an omitted x-reset prop is left to the server", async () => {
   const fixes = { keywords: { "spec.tags": { "x-reset": [] } } };
   const stored = { spec: { tags: ["a"] } };
 
-  for (const [step, sent] of [["PATCH", { spec: {} }], ["PUT", stored]]) {
+  for (const [step, sent] of [["PATCH", { spec: {} }], [WHOLE, stored]]) {
     await using server = sequence(stored);
     const { update } = thing(server, { props, fixes, update: step });
 
@@ -147,7 +153,7 @@ Deno.test("a reset removes a map's other keys from a merge patch", async () => {
     const definition = { props, state, update: { mergePatch: true } };
 
     await thing(server, definition).update({ labels: { b: "2" } }, reset);
-    deepEqual(JSON.parse(server.requests[0].text), {
+    deepEqual(JSON.parse(server.requests[1].text), {
       labels: { a: "0", b: null },
     });
   }

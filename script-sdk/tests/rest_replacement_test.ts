@@ -8,7 +8,7 @@ import {
 } from "node:assert/strict";
 import { z } from "@zod/zod";
 import type { Json } from "../rest.ts";
-import { sequence, summaries, thing } from "./rest_support.ts";
+import { sequence, summaries, thing, WHOLE } from "./rest_support.ts";
 
 const DRIFT = "The server has a different value";
 const replaceOnChange = { update: false, replaceOnChange: true };
@@ -318,7 +318,7 @@ Deno.test("only an edit of a listed prop replaces the object", async () => {
   server.take();
   deepEqual(await plan({ name: "A" }, refreshed.props), { noChanges: true });
   deepEqual(summaries(await update({ name: "A" }, refreshed.props)), []);
-  equal(server.take()[0], 'PATCH /things/1 {"note":"new"}');
+  equal(server.take()[1], 'PATCH /things/1 {"note":"new"}');
 
   // A stored fix never replaces.
   const fixed = await plan({ name: "a" }, { name: "a", admin: true });
@@ -333,7 +333,7 @@ Deno.test("a PUT repeats the server's value of a listed prop", async () => {
   await using server = sequence({ name: "a", note: "n" });
   const { update } = thing(server, {
     props: grantProps,
-    update: "PUT",
+    update: WHOLE,
     replaceOnChange: ["name"],
   });
 

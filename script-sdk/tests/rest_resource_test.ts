@@ -9,6 +9,7 @@ import {
 } from "../rest.ts";
 import { call, resource } from "../testing.ts";
 import { type FakeApi, fakeApi } from "./fake_api.ts";
+import { WHOLE } from "./rest_support.ts";
 
 function apiOf({ url }: FakeApi, options?: Partial<RestOptions>): Api {
   return defineApi(() => ({
@@ -103,7 +104,7 @@ Deno.test("a merge keeps unmanaged fields and drops placeholders", async () => {
   );
   await rejects(
     user.apply({ name: "a", tags: {} }),
-    /already exists\nhint: import it with the ID "a"/,
+    /already has the object "a"/,
   );
   await user.import("a");
   await user.apply({ name: "a", tags: { y: "3" } });
@@ -328,7 +329,7 @@ Deno.test("a PUT repeats the values that the server chose", async () => {
   await using server = store({ "/things/7": { tier: "gold", other: 1 } });
   const provider = new RestResource(apiOf(server), {
     path: "/things/{id}",
-    update: "PUT",
+    update: WHOLE,
     props: z.object({
       name: z.string(),
       note: z.string().optional(),

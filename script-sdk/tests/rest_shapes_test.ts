@@ -30,7 +30,14 @@ function lookUp(
 }
 
 Deno.test("a membership is read by its status", async () => {
-  await using server = sequence(404, 204, 204, 404, new Response("<html>"));
+  await using server = sequence(
+    404,
+    204,
+    204,
+    204,
+    404,
+    new Response("<html>"),
+  );
   const { create, read } = thing(server, { ...membership, read: "exists" });
 
   equal((await create(member)).id, "t/u");
@@ -104,7 +111,9 @@ Deno.test("omitted steps are missing methods", async () => {
 });
 
 Deno.test("each step can have its own wrapper", async () => {
-  await using server = sequence({ id: 1 }, { thing: { name: "a" } }, {
+  await using server = sequence({ id: 1 }, { thing: {} }, {
+    thing: { name: "a" },
+  }, {
     all: [{ id: 1 }],
   });
   const { create, read, send } = thing(server, {

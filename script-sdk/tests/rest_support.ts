@@ -4,6 +4,9 @@ import { defineApi, type Json, RestResource } from "../rest.ts";
 import { call } from "../testing.ts";
 import { type FakeApi, fakeApi } from "./fake_api.ts";
 
+/** An update that sends the props as the whole object. */
+export const WHOLE = { method: "PUT", merge: false };
+
 /** Defines the resource, and returns shortcuts for its protocol methods. */
 export function thing(
   server: FakeApi,
@@ -13,6 +16,8 @@ export function thing(
   const api = defineApi(() => ({
     baseUrl: server.url,
     lag: 0,
+    verifyPath: false,
+    paging: { style: "link" },
     retry: { delay: 1 },
     ...options,
   }));
@@ -48,6 +53,17 @@ export function sequence(...responses: unknown[]): FakeApi {
   return fakeApi((_, index) =>
     responses[Math.min(index, responses.length - 1)]
   );
+}
+
+/** Returns `object` until the first write, and then forbids reads. For tests of one request. */
+export function untilWritten(object: unknown): FakeApi {
+  let isWritten = false;
+
+  return fakeApi(({ method }) => {
+    if (method === "GET") return isWritten ? 403 : object;
+    isWritten = true;
+    return object;
+  });
 }
 
 /** Creates a JSON response. */

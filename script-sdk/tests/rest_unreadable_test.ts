@@ -2,7 +2,7 @@
 import { deepEqual, equal, match, rejects } from "node:assert/strict";
 import { z } from "@zod/zod";
 import type { Json } from "../rest.ts";
-import { sequence, summaries, thing } from "./rest_support.ts";
+import { sequence, summaries, thing, WHOLE } from "./rest_support.ts";
 
 const unreadable = { "x-unreadable": true };
 const mode = z.string().default("fast").meta(unreadable);
@@ -48,13 +48,19 @@ Deno.test("a PATCH sends only a planned default", async () => {
   equal((await getBody(definition, rename({}, { mode: "fast" }))).mode, "fast");
 });
 
-Deno.test("a plain PATCH omits a nested default with its parent", async () => {
+Deno.test("omitUnchanged omits a nested default with its parent", async () => {
   const tuning = { size: 1 };
   const params = rename({ tuning }, { tuning }, { origin: "import" });
 
   const body = await getBody({ props, update: { mergePatch: true } }, params);
   deepEqual(body.tuning, tuning);
-  deepEqual(await getBody({ props }, params), { name: "b" });
+  deepEqual(await getBody({ props, omitUnchanged: true }, params), {
+    name: "b",
+  });
+  await rejects(getBody({ props }, params), /omitUnchanged/);
+
+  const sent = await getBody({ props, omitUnchanged: false }, params);
+  deepEqual(sent.tuning, { size: 1, mode: "fast" });
 
   const added = rename({}, { tuning }, { origin: "import" });
   deepEqual(await getWarnings({ props }, added), [CANNOT_PRESERVE]);
@@ -67,8 +73,8 @@ Deno.test("omitUnchanged leaves out an unchanged password", async () => {
 
   const turnedOff = { options: { omitUnchanged: false } };
   const cases: [definition: Json, params: Json][] = [
-    [{ props }, rename(stored)],
-    [{ ...definition, update: "PUT" }, rename(stored)],
+    [{ props, omitUnchanged: false }, rename(stored)],
+    [{ ...definition, update: WHOLE }, rename(stored)],
     [{ ...definition, fixes: turnedOff }, rename(stored)],
     [definition, rename({ password: "old" }, stored)],
     [definition, rename({}, stored)],
@@ -91,8 +97,8 @@ Deno.test("omitUnchanged sends only changed write-only props", async () => {
   const cases: [definition: Json, params: Json][] = [
     [definition, update(true)],
     [definition, update()],
-    [plain, update(false)],
-    [{ ...definition, update: "PUT" }, update(false)],
+    [{ ...plain, omitUnchanged: false }, update(false)],
+    [{ ...definition, update: WHOLE }, update(false)],
   ];
   for (const [definition, params] of cases) {
     equal((await getBody(definition, params)).token, "new");

@@ -10,7 +10,14 @@ import {
 import { z } from "@zod/zod";
 import type { Json } from "../rest.ts";
 import { fakeApi } from "./fake_api.ts";
-import { reply, sequence, summaries, thing } from "./rest_support.ts";
+import {
+  reply,
+  sequence,
+  summaries,
+  thing,
+  untilWritten,
+  WHOLE,
+} from "./rest_support.ts";
 
 Deno.test("no kind of create takes over an existing object", async () => {
   await using server = fakeApi(({ path }) =>
@@ -24,7 +31,7 @@ Deno.test("no kind of create takes over an existing object", async () => {
   }
   await rejects(
     thing(server, { unique: ["name"] }).create(),
-    /import it with the ID "1"/,
+    /already has the object "1"/,
   );
   ok(server.take().every((request) => request.startsWith("GET")));
 });
@@ -34,10 +41,11 @@ Deno.test("a declared response means that the object exists", async () => {
     { id: 5 },
     reply(422, {}),
     reply(201, { id: 6 }),
+    { id: 6 },
   );
   await rejects(
     thing(server, { exists: 200 }).create(),
-    /already exists\n.*"5"/,
+    /already has the object "5"/,
   );
   await rejects(
     thing(server, { exists: (it: Json) => it.status === 422 }).create(),
@@ -95,7 +103,7 @@ Deno.test("status 303 is followed without repeating the write", async () => {
       { id: 7 },
     );
     equal((await thing(server, definition).create()).id, "7");
-    deepEqual(server.take().slice(1), ["GET /things/7", "GET /things/7"]);
+    deepEqual(new Set(server.take().slice(1)), new Set(["GET /things/7"]));
   }
 
   await using server = sequence(
@@ -105,21 +113,17 @@ Deno.test("status 303 is followed without repeating the write", async () => {
   await rejects(thing(server).delete(), /web page/);
 });
 
-Deno.test("only an ignored update warns", async () => {
-  const cases: [string[], number, string[]][] = [
-    [["b", "a"], 0, ["The server ignored a change"]],
-    [["B."], 0, []],
-    [["a", "a", "b"], 60_000, []],
-  ];
-  for (const [names, lag, expected] of cases) {
+Deno.test("only an ignored update fails", async () => {
+  const update = async (lag: number, ...names: string[]): Promise<string[]> => {
     await using server = sequence(...names.map((name) => ({ name })));
-    deepEqual(
-      summaries(
-        await thing(server, { lag }).update({ name: "a" }, { name: "b" }),
-      ),
-      expected,
+    return summaries(
+      await thing(server, { lag }).update({ name: "a" }, { name: "b" }),
     );
-  }
+  };
+
+  await rejects(update(0, "a", "b", "a"), /ignored a change/);
+  deepEqual(await update(0, "a", "B."), []);
+  deepEqual(await update(60_000, "a", "a", "a", "b"), []);
 });
 
 Deno.test("a merge is conditional on a strong ETag", async () => {
@@ -241,7 +245,8 @@ Deno.test("a configured content type is sent", async () => {
     { create: { headers: { "content-type": "text/json" } } },
     options,
   ).create();
-  deepEqual(server.requests.map((it) => it.headers.get("content-type")), [
+  const writes = server.requests.filter((it) => it.method === "POST");
+  deepEqual(writes.map((it) => it.headers.get("content-type")), [
     "application/vnd.api+json",
     "text/json",
   ]);
@@ -306,13 +311,13 @@ Deno.test("the schema reports unknown options", async () => {
 
 Deno.test("an ambiguous list element inherits nothing", async () => {
   const rules = [{ port: 53, via: "udp" }, { port: 53, via: "tcp" }];
-  await using server = sequence({ rules });
+  await using server = untilWritten({ rules });
   const rule = z.object({
     port: z.number(),
     via: z.string().optional().meta({ "x-computed": true }),
   });
   const { update } = thing(server, {
-    update: "PUT",
+    update: WHOLE,
     props: z.object({ rules: z.array(rule) }),
   });
 
@@ -333,4 +338,38 @@ Deno.test("an error in the update after a create warns", async () => {
   deepEqual(summaries(await create()), [
     "The server reported an error for the update",
   ]);
+});
+
+Deno.test("creates with the same unique values run in turn", async () => {
+  const create = ({ api, body }: Json) => api.post("/things", body);
+
+  for (const definition of [{ create }, { path: "/things/{key}" }]) {
+    const things: Json[] = [];
+    await using server = fakeApi(({ method, path, text }) => {
+      if (method === "POST") {
+        things.push({ id: things.length + 1, ...JSON.parse(text) });
+        return things.at(-1);
+      }
+      if (path === "/things") return things;
+      return things.find((it) =>
+        path.endsWith(it.key) || path.endsWith(it.id)
+      ) ?? 404;
+    });
+    const props = z.object({ key: z.string(), name: z.string() });
+    const resource = thing(server, { props, unique: ["name"], ...definition });
+
+    const names = [["x", "a"], ["y", "a"], ["z", "b"]];
+    await Promise.allSettled(
+      names.map(([key, name]) => resource.create({ key, name })),
+    );
+    deepEqual(things.map((it) => it.name).sort(), ["a", "b"]);
+  }
+});
+
+Deno.test("a listing from page 0 continues after an equal page 1", async () => {
+  await using server = sequence([{ id: 1 }], [{ id: 1 }], [{ id: 2 }], []);
+  const { send } = thing(server, { paging: { style: "page", first: 0 } });
+
+  deepEqual((await send("list", {})).objects, [{ id: "1" }, { id: "2" }]);
+  equal(server.take()[2], "GET /things?page=2");
 });

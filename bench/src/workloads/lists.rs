@@ -17,7 +17,7 @@ import { z } from "npm:zod@4";
 
 const variables = z.array(z.object({ name: z.string(), value: z.string() }));
 
-export default new RestResource(defineApi(({ url }) => ({ baseUrl: url })), {
+export default new RestResource(defineApi(({ url }) => ({ baseUrl: url, verifyPath: false, paging: { style: "link" } })), {
   path: "/groups/{id}",
   OPTIONS
 });

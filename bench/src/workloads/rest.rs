@@ -12,7 +12,7 @@ const SCRIPT: &str = r#"
 import { defineApi, RestResource } from "@denobridge/script-sdk/rest";
 import { z } from "npm:zod@4";
 
-export default new RestResource(defineApi(({ url }) => ({ baseUrl: url })), {
+export default new RestResource(defineApi(({ url }) => ({ baseUrl: url, verifyPath: false, paging: { style: "link" } })), {
   path: "/records/{id}",
   read: "collection",
   props: z.object({ name: z.string() }),

@@ -68,14 +68,12 @@ impl Run<'_, '_> {
         if !self.target.lifecycle.deletes {
             return self.retain(state);
         }
-        if !self.target.lifecycle.reads {
-            self.session.last_deleted = Some(state.clone());
+        if !self.target.lifecycle.reads || self.target.rest().is_some_and(|rest| rest.delete_resets) {
             return;
         }
 
         let step = self.cleanup.refresh(state).await;
         if step.value.is_none() {
-            self.session.last_deleted = Some(state.clone());
             return;
         }
 

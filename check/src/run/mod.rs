@@ -21,6 +21,7 @@ use self::ownership::Inventory;
 pub(crate) use self::survey::Sample;
 use crate::candidates::empty_list_status;
 use crate::coverage::Coverage;
+use crate::facts::missing_option;
 use crate::problem::Problem;
 use crate::{Cause, Environment, Event, Hosts, Options, Props, Target};
 
@@ -42,8 +43,6 @@ pub(crate) enum Probe {
     /// Creates and deletes objects at once, from the examples and from these further configurations.
     Parallel(Vec<Props>),
     SecondDelete,
-    /// Verifies that the object which the check deleted last counts as missing.
-    Missing,
 }
 
 impl Probe {
@@ -99,8 +98,6 @@ pub(crate) struct Session<'e> {
     pub retained: Vec<String>,
     /// The IDs of the objects that the check created before this session, which do not count as existing objects.
     pub own_ids: Vec<String>,
-    /// The latest object that the check has deleted.
-    pub last_deleted: Option<ResourceState>,
     /// A singleton that existed before, and its configuration. It is restored instead of deleted.
     pub borrowed: Option<(ResourceState, Value)>,
     inventory: Inventory,
@@ -119,7 +116,6 @@ impl<'e> Session<'e> {
             leftovers: Vec::new(),
             retained: Vec::new(),
             own_ids: Vec::new(),
-            last_deleted: None,
             borrowed: None,
             inventory: Inventory::default(),
             halted_by: None,
@@ -172,7 +168,6 @@ impl<'e> Session<'e> {
             Probe::Duplicate => run.duplicate().await,
             Probe::Parallel(others) => run.parallel(others).await,
             Probe::SecondDelete => run.second_delete().await,
-            Probe::Missing => run.missing().await,
         };
 
         run.finish().await
@@ -267,6 +262,11 @@ impl<'r, 'e> Run<'r, 'e> {
         for warning in report.diagnostics.iter().filter(|diagnostic| diagnostic.severity == Severity::Warning) {
             // These warnings advise the package's users, whereas a probe removes props and imports on purpose.
             if warning.summary == KEPT_VALUE_SUMMARY || MISSING_RECORD_SUMMARIES.contains(&&*warning.summary) {
+                continue;
+            }
+
+            // The check reports these after its steps.
+            if missing_option(warning).is_some() {
                 continue;
             }
 

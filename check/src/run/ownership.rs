@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use denobridge_core::cty::Value;
 use denobridge_framework::host::{Report, ResourceState};
 use denobridge_scripts::package::attribute_names::{attribute_name, declared_attributes, props_to_config};
-use denobridge_scripts::package::facts::Facts;
 use serde_json::Value as Json;
 
 use super::{Run, describe_object, id_of};
@@ -402,14 +401,6 @@ impl Run<'_, '_> {
     }
 }
 
-/// Returns `true` if `id` consists of an example's props, so that the server cannot assign it to another object.
-pub(super) fn examples_determine_id(facts: &Facts, examples: &[Props], id: &str) -> bool {
-    let (Some(rest), Some(format)) = (&facts.rest, &facts.import_id) else { return false };
-
-    let mut ids = examples.iter().filter_map(|props| format_id(format, &rest.id_parts, props));
-    ids.any(|determined| determined == id)
-}
-
 /// Fills in an ID template such as `{owner}/{name}` from `props`. As in the script SDK, separator characters are
 /// percent-encoded in every value except the last.
 fn format_id(template: &str, parts: &[String], props: &Props) -> Option<String> {
@@ -445,20 +436,6 @@ mod tests {
     use serde_json::json;
 
     use super::*;
-
-    #[test]
-    fn server_assigned_id_is_not_determined() {
-        let examples = [json!({ "team": "t", "user": "a" }), json!({ "team": "t", "user": "b" })];
-        let examples = examples.map(|example| example.as_object().unwrap().clone());
-        let is_determined = |part: &str, id: &str| {
-            let facts = json!({ "importId": format!("{{team}}/{{{part}}}"), "rest": { "idParts": ["team", part] } });
-            examples_determine_id(&serde_json::from_value(facts).unwrap(), &examples, id)
-        };
-
-        assert!(is_determined("user", "t/b"));
-        assert!(!is_determined("user", "t/7"));
-        assert!(!is_determined("id", "t/7"));
-    }
 
     #[test]
     fn formats_ids_like_the_library() {

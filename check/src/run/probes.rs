@@ -5,7 +5,6 @@ use denobridge_core::planning::Action;
 use denobridge_framework::host::{Plan, ResourceState, Step};
 use futures::future::join_all;
 
-use super::ownership::examples_determine_id;
 use super::{Run, id_of};
 use crate::problem::Problem;
 use crate::target::configuration;
@@ -89,26 +88,6 @@ impl Run<'_, '_> {
         self.destroy(state.clone()).await?;
 
         let report = self.cleanup.destroy(&state).await.report;
-        self.expect_success(&report, Problem::error(Cause::SecondDeleteFailed, "deleting a missing object failed"))?;
-        self.outcome.steps += 1;
-        Some(())
-    }
-
-    /// Reads a deleted object, and then deletes it again. Both calls must find it missing.
-    pub(super) async fn missing(&mut self) -> Option<()> {
-        let state = self.session.last_deleted.clone()?;
-
-        // The server may have given the ID to another object since. Only a read can show that it has not.
-        if self.target.lifecycle.reads {
-            let step = self.resource.refresh(&state).await;
-            if step.report.failed() || step.value.is_some() {
-                return None;
-            }
-        } else if !examples_determine_id(&self.target.facts, &self.session.examples, id_of(&state.value)) {
-            return None;
-        }
-
-        let report = self.resource.destroy(&state).await.report;
         self.expect_success(&report, Problem::error(Cause::SecondDeleteFailed, "deleting a missing object failed"))?;
         self.outcome.steps += 1;
         Some(())

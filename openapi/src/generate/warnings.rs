@@ -82,7 +82,7 @@ pub(super) fn missing_verify_paths(
 
     (!names.is_empty()).then(|| {
         format!(
-            "with a wrong base URL, the objects of these resources would count as deleted: {}; \
+            "these resources cannot tell a deleted object from a wrong base URL, so a refresh fails for either: {}; \
              set `verifyPath` in _api.ts to a path whose GET always succeeds",
             abbreviate(&names)
         )

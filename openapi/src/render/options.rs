@@ -78,18 +78,13 @@ fn write_options(resource: &Resource<'_>) -> Vec<String> {
     if let Some(update) = &resource.update {
         let mut flags = format_details(resource, update);
 
-        // A PUT replaces the whole object, so merge to preserve the fields that are not props.
-        if update.method == "PUT" && resource.has_unmanaged_fields && resource.has_data_source() {
-            flags.push(entry("merge", "true"));
-        }
+        flags.extend(resource.merges().map(|merges| entry("merge", &literal(merges))));
         if update.headers.get("content-type").is_some_and(|name| name == "application/merge-patch+json") {
             flags.push(entry("mergePatch", "true"));
         }
         push_step(&mut options, "update", update, "PATCH", &path, flags);
 
-        if resource.can_omit_unchanged() {
-            options.push(entry("omitUnchanged", "true"));
-        }
+        options.extend(resource.omits_unchanged().map(|omits| entry("omitUnchanged", &literal(omits))));
     } else {
         options.push(entry("update", "false"));
     }

@@ -13,7 +13,7 @@ use crate::operation::Operation;
 use crate::update::MANIFEST_FILE;
 
 /// The endings of paths that return the caller's own account.
-const IDENTITY_PATHS: [&str; 4] = ["/user", "/me", "/myself", "/whoami"];
+const IDENTITY_PATHS: [&str; 5] = ["/user", "/me", "/myself", "/whoami", "/lookup-self"];
 
 /// The files that all resources of a package share.
 pub(crate) struct Package {

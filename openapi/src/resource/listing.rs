@@ -16,7 +16,7 @@ const LINK_FIELDS: [&str; 4] = ["nextlink", "odatanextlink", "nextpageurl", "nex
 
 pub(super) struct Listing<'d> {
     pub item: Schema<'d>,
-    /// The value of the script's `paging` option, or `None` if the library's default paging applies.
+    /// The value of the script's `paging` option, which has no style unless the document shows one.
     pub paging: Option<Json>,
 }
 
@@ -42,7 +42,7 @@ pub(super) fn analyze<'d>(document: &'d Document, list: &Operation<'d>) -> Optio
             }
 
             let items = arrays.first()?;
-            let options = paging.get_or_insert_with(|| json!({ "style": "link" }));
+            let options = paging.get_or_insert_with(|| json!({}));
             options["items"] = json!(items.path);
             items.schema.element()?.clone()
         }
@@ -93,6 +93,13 @@ fn paging_style<'d>(document: &'d Document, list: &Operation<'d>, fields: &[Page
         return Some(json!({ "style": "link", "next": next }));
     }
 
+    // A free-form parameter or field could be a position under a name that the lists above lack.
+    let is_choice = |schema: &Schema<'_>| matches!(schema.kind, Kind::Boolean) || !schema.keyword("enum").is_null();
+    let is_text = |field: &PageField<'_, '_>| matches!(field.schema.kind, Kind::String | Kind::Any);
+    if parameters.iter().all(|(_, schema)| is_choice(schema)) && !fields.iter().any(is_text) {
+        return Some(json!({ "style": if has_link_header(list) { "link" } else { "none" } }));
+    }
+
     let (name, mut paging) = if let Some((name, _)) = parameter(&CURSOR_PARAMETERS)
         && let Some(next) = field(&CURSOR_FIELDS)
     {
@@ -100,10 +107,14 @@ fn paging_style<'d>(document: &'d Document, list: &Operation<'d>, fields: &[Page
     } else if let Some((name, _)) = parameter(&["offset", "skip", "startat"]) {
         (name, json!({ "style": "offset" }))
     } else {
-        let (name, schema) = parameter(&["page", "pagenumber"])?;
+        let Some((name, schema)) = parameter(&["page", "pagenumber"]) else {
+            return has_link_header(list).then(|| json!({ "style": "link" }));
+        };
+
+        // A default or a minimum of 0 shows that the API numbers its pages from zero.
         let mut paging = json!({ "style": "page" });
-        if *schema.keyword("default") == 0 {
-            // A default of 0 shows that the API numbers its pages from zero.
+        let default = schema.keyword("default");
+        if *default == 0 || (default.is_null() && *schema.keyword("minimum") == 0) {
             paging["first"] = json!(0);
         }
         (name, paging)
@@ -118,4 +129,11 @@ fn paging_style<'d>(document: &'d Document, list: &Operation<'d>, fields: &[Page
         paging["in"] = json!("query");
     }
     Some(paging)
+}
+
+/// Whether a response of the operation declares the header `Link`.
+fn has_link_header(list: &Operation<'_>) -> bool {
+    let responses = list.source["responses"].as_object().into_iter().flat_map(|responses| responses.values());
+    let mut headers = responses.filter_map(|response| response["headers"].as_object()).flatten();
+    headers.any(|(name, _)| name.eq_ignore_ascii_case("link"))
 }

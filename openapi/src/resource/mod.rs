@@ -183,13 +183,28 @@ impl<'d> Resource<'d> {
         !self.operations.has_own_id() && self.delete.is_some() && self.reading != Reading::Never
     }
 
-    /// Whether the update is a PATCH that accepts unreadable props, and requires none of them.
-    pub(crate) fn can_omit_unchanged(&self) -> bool {
+    /// The option `merge`, if the update needs it and the document shows its value.
+    pub(crate) fn merges(&self) -> Option<bool> {
+        let method = self.update.as_ref()?.method;
+
+        // A PUT replaces the whole object, so merge to preserve the fields that are not props.
+        if self.has_unmanaged_fields {
+            return (method == "PUT" && self.has_data_source()).then_some(true);
+        }
+
+        // Another method may keep the fields that it omits, which only matters if it can omit one.
+        let is_always_sent = |prop: &Attribute<'_>| prop.is_id_part || prop.field.is_required;
+        let is_whole = method == "PUT" || (method != "PATCH" && self.props.iter().all(is_always_sent));
+        is_whole.then_some(false)
+    }
+
+    /// The option `omitUnchanged`, if the update is a PATCH that accepts unreadable props.
+    pub(crate) fn omits_unchanged(&self) -> Option<bool> {
         let is_patch = self.update.as_ref().is_some_and(|update| update.method == "PATCH");
         let is_unreadable = |prop: &&Attribute<'_>| prop.returned.is_none() && prop.writes != Writes::CreateOnly;
 
         let mut unreadable = self.props.iter().filter(is_unreadable).peekable();
-        is_patch && unreadable.peek().is_some() && unreadable.all(|prop| !prop.is_required_in_update)
+        (is_patch && unreadable.peek().is_some()).then(|| unreadable.all(|prop| !prop.is_required_in_update))
     }
 
     /// Whether a data source can return the object.

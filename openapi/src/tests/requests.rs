@@ -229,8 +229,8 @@ async fn keeps_creates_and_updates_apart() {
 
     let project = Project::from(document).await;
     project.assert_contains("registry.ts", &["update: false"]);
-    project.assert_contains("note.ts", &[r#"update: "POST""#]);
-    project.assert_contains("rule.ts", &[r#"update: "PUT""#]);
+    project.assert_contains("note.ts", &[r#"method: "POST""#]);
+    project.assert_contains("rule.ts", &[r#"method: "PUT""#]);
     project.assert_contains(SKIPPED_FILE, &["PUT /projects/{name} only updates it"]);
 }
 
@@ -434,7 +434,7 @@ async fn listing_enables_lookup_and_verification() {
     let mut document = named_pets();
     let unlisted = Project::from(&document).await;
     unlisted.assert_lacks("get_pet.ts", &["lookup"]);
-    assert_has_lines(&unlisted.prepare(&document).await.unwrap().warnings, &["would count as deleted: pet;"]);
+    assert_has_lines(&unlisted.prepare(&document).await.unwrap().warnings, &["fails for either: pet;"]);
 
     document["paths"]["/pets"]["get"] = returning(json!({ "items": pet() }));
     let listed = Project::from(&document).await;
@@ -462,5 +462,57 @@ async fn create_of_one_or_many_uses_the_object() {
         let project = Project::from(document).await;
         project.assert_contains("pet.ts", &["name: z.string()"]);
         project.assert_lacks("pet.ts", &["updateOnly"]);
+    }
+}
+
+#[tokio::test]
+async fn writes_only_a_paging_style_that_the_document_shows() {
+    let query = |name: &str, schema: Json| json!([{ "name": name, "in": "query", "schema": schema }]);
+    let list = json!({ "type": "array", "items": pet() });
+    let page = json!({ "properties": { "data": list, "iterator": { "type": "string" } } });
+
+    for (parameters, response, has_link, expected) in [
+        (json!([]), &list, false, Some(r#"style: "none""#)),
+        (query("archived", json!({ "type": "boolean" })), &list, false, Some(r#"style: "none""#)),
+        (json!([]), &list, true, Some(r#"style: "link""#)),
+        (query("page", json!({ "type": "integer", "minimum": 0 })), &list, false, Some("first: 0")),
+        (query("limit", json!({ "type": "integer" })), &list, false, None),
+        (query("iterator", json!({ "type": "string" })), &page, false, None),
+        (json!([]), &page, false, None),
+    ] {
+        let mut document = named_pets();
+        let operation = &mut document["paths"]["/pets"]["get"];
+        *operation = returning(response.clone());
+        operation["parameters"] = parameters;
+        if has_link {
+            operation["responses"]["200"]["headers"] = json!({ "Link": {} });
+        }
+
+        let project = Project::from(document).await;
+        match expected {
+            Some(option) => project.assert_contains("pet.ts", &[option]),
+            None => project.assert_lacks("pet.ts", &["style:"]),
+        }
+    }
+}
+
+#[tokio::test]
+async fn declares_a_whole_object_only_if_the_document_shows_one() {
+    for (method, required, is_whole) in
+        [("put", json!([]), true), ("post", json!(["name"]), true), ("post", json!([]), false)]
+    {
+        let mut document = named_pets();
+        document["components"]["schemas"]["Pet"]["required"] = required;
+
+        let item = document["paths"]["/pets/{petId}"].as_object_mut().unwrap();
+        let update = item.remove("patch").unwrap();
+        item.insert(method.to_owned(), update);
+
+        let project = Project::from(document).await;
+        if is_whole {
+            project.assert_contains("pet.ts", &["merge: false"]);
+        } else {
+            project.assert_lacks("pet.ts", &["merge:"]);
+        }
     }
 }

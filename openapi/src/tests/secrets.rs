@@ -80,7 +80,7 @@ async fn patch_omits_optional_unreadable_props() {
     Project::from(&document).await.assert_contains("pet.ts", &["omitUnchanged: true"]);
 
     document["components"]["schemas"]["Pet"]["required"] = json!(["password"]);
-    Project::from(document).await.assert_lacks("pet.ts", &["omitUnchanged"]);
+    Project::from(document).await.assert_contains("pet.ts", &["omitUnchanged: false"]);
     Project::from(pets(json!({ "name": { "type": "string" } }))).await.assert_lacks("pet.ts", &["omitUnchanged"]);
 }
 

@@ -4,24 +4,19 @@
  * @module
  */
 
-import {
-  commandHost,
-  interruption,
-  isTrial,
-  rawRequest,
-} from "../components/context.ts";
+import { rawRequest } from "../components/context.ts";
 import { KEY_PROPS } from "../protocol/describe.ts";
 import { DiagnosticsError, isRecord } from "../errors/diagnostics.ts";
 import { normalizeId, type ObjectId } from "../results/object_id.ts";
 import { rejectInvalidResult, warnOnce } from "../results/results.ts";
 import { getChild, isSameJson, toRecord } from "../values/values.ts";
 import type { Call, PropsCall } from "./call.ts";
+import { createExistsError, ensureStillExists, persists } from "./guards.ts";
 import { fill, type Key, type KeyTemplate } from "./key_template.ts";
 import type { KeyedCall, KeyedResourceDefinition } from "./keyed_types.ts";
 import { throwReturnedErrors } from "./mistakes.ts";
 import type { AnyDefinition } from "./resource_methods.ts";
 import type { PlanCall } from "./resource_types.ts";
-import { pause } from "./wait.ts";
 
 /** The methods of a script, after the builder has checked their types. */
 export type AnyKeyedDefinition = KeyedResourceDefinition<Key, unknown, unknown>;
@@ -29,14 +24,8 @@ export type AnyKeyedDefinition = KeyedResourceDefinition<Key, unknown, unknown>;
 /** The argument of a method for one object. */
 type Target = Call & KeyedCall<Key> & { id: string; props: unknown };
 
-/** The pauses, in seconds, before a read that may lag causes a refusal. */
-const READ_PAUSES = [0.25, 0.5, 0.75, 1, 1.25, 1.25];
-
 /** How long a call waits for its lock before it reports that. */
 const LOCK_NOTICE_MS = 500;
-
-/** The host recognizes a refused create by this summary. */
-const EXISTS_SUMMARY = "The object already exists";
 
 /** Returns the methods of a plain resource that call those of `definition`. */
 export function toPlainDefinition(
@@ -144,14 +133,7 @@ function guardAll(
       const isTaken = createdIds.has(target.id)
         ? !await persists(call, async () => !await isFound())
         : await persists(call, isFound);
-      if (isTaken) {
-        throw createError(
-          EXISTS_SUMMARY,
-          `"read" found the object "${target.id}", so nothing was created.`,
-          "if this is a replacement, make it delete first: remove `create_before_destroy`, or set " +
-            "`deleteBeforeReplace`. Otherwise, import the object, or choose another name",
-        );
-      }
+      if (isTaken) throw createExistsError(target.id);
 
       const reportId = (id?: ObjectId): Promise<void> => {
         checkId(id, target);
@@ -187,15 +169,11 @@ function guardAll(
       }
       await acquire(call, target, lock);
 
-      const isGone = async (): Promise<boolean> =>
-        !await exists(target, call.previousProps, call.state);
-      if (await persists(call, isGone)) {
-        throw createError(
-          "The object no longer exists",
-          `"read" did not find the object "${target.id}", so nothing was updated.`,
-          "to create the object again, run with a refresh",
-        );
-      }
+      await ensureStillExists(
+        call,
+        target.id,
+        () => exists(target, call.previousProps, call.state),
+      );
 
       const writeOnlyChanged = Boolean(call.writeOnlyChanged);
       return withoutId(
@@ -298,28 +276,6 @@ async function acquire(call: Call, target: Target, lock: string) {
   } finally {
     clearTimeout(timer);
   }
-}
-
-/** Whether `condition` stays true while a read may lag behind a recent write. */
-async function persists(
-  call: Call,
-  condition: () => Promise<boolean>,
-): Promise<boolean> {
-  const signal = call[interruption] ?? call.signal;
-
-  for (const seconds of getReadPauses(call)) {
-    if (!await condition()) return false;
-
-    await pause(seconds, signal);
-    signal.throwIfAborted();
-  }
-  return await condition();
-}
-
-function getReadPauses(call: Call): number[] {
-  // The testing helper has no host, and `check` repeats creates on purpose.
-  if (!call[commandHost]) return [];
-  return call[isTrial] ? READ_PAUSES.slice(0, 2) : READ_PAUSES;
 }
 
 function rejectEmptyId(id: string, { names }: KeyTemplate): void {

@@ -17,6 +17,12 @@ export interface Diagnostic {
    * then field names and indexes. Omit it to refer to the whole object.
    */
   propPath?: (string | number)[];
+  /**
+   * Identifies a refusal that the host explains further.
+   *
+   * @internal
+   */
+  code?: "already-exists" | "unrecorded-value";
 }
 
 /** A response with diagnostics, alone or alongside other fields. */

@@ -102,11 +102,23 @@ function warnAboutOptions(
  * if the function passed to `defineApi` throws for it.
  */
 export function tryGetDefaultOptions(api: Api): RestOptions | undefined {
-  const configure = configureByApi.get(api);
-  const emptyConfig: unknown = { sensitive: {} };
+  return tryConfigure(api, { sensitive: {} });
+}
 
+/**
+ * Like {@linkcode tryGetDefaultOptions}, but gives each setting a placeholder if
+ * the function needs one, as `url.replace(…)` does.
+ */
+export function tryGetSampleOptions(api: Api): RestOptions | undefined {
+  const settings: object = new Proxy({}, {
+    get: (_, name) => name === "sensitive" ? settings : "https://api.invalid",
+  });
+  return tryGetDefaultOptions(api) ?? tryConfigure(api, settings);
+}
+
+function tryConfigure(api: Api, config: unknown): RestOptions | undefined {
   try {
-    return configure?.(emptyConfig as ProviderConfig);
+    return configureByApi.get(api)?.(config as ProviderConfig);
   } catch {
     return undefined;
   }
@@ -201,7 +213,7 @@ function hasNotFoundStatus({ status }: RestError): boolean {
 /** Requests the API's `verifyPath`, if it is set. Throws unless it succeeds. */
 export async function verifyCredentials(api: RestClient): Promise<void> {
   const { verifyPath } = api.options;
-  if (verifyPath !== undefined) await ensureReachable(api, verifyPath);
+  if (verifyPath) await ensureReachable(api, verifyPath);
 }
 
 /**
@@ -233,7 +245,7 @@ export function withoutVerifyPath(
   client: RestClient,
   signal: AbortSignal,
 ): RestClient {
-  if (client.options.verifyPath === undefined) return client;
+  if (!client.options.verifyPath) return client;
 
   const options = { ...client.options, verifyPath: undefined };
   sessionsByOptions.set(options, getSession(client));

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { isRecord } from "../errors/diagnostics.ts";
+import { DiagnosticsError, isRecord } from "../errors/diagnostics.ts";
 import type { PlainObject } from "../components/provider.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import { getMessage } from "../errors/thrown.ts";
@@ -17,15 +17,19 @@ import {
 } from "../values/values.ts";
 import { getSecrets } from "./client.ts";
 import { extractProps, lacksOutputs } from "./conversion.ts";
+import { RestError } from "./error.ts";
+import { isKeptWhenRemoved } from "./fields.ts";
 import type { Remote } from "./remote.ts";
 import { redact } from "./secrets.ts";
 import { isVariantField } from "./variants.ts";
 
 // Times are in milliseconds.
-/** How long reads may lag behind an update or a delete. */
-const DEFAULT_LAG = 3000;
-/** How long a new object may be missing from reads. */
-const VISIBILITY_TIMEOUT = 10_000;
+/** How long reads may lag behind a write. */
+const DEFAULT_LAG = 30_000;
+/** The same in a trial, whose probes expect many writes to have no effect. */
+const TRIAL_LAG = 3000;
+/** How long a new object may be missing from reads in a trial. */
+const TRIAL_VISIBILITY = 10_000;
 /** How long an accepted change may take if its job cannot be observed. */
 const UNOBSERVED_JOB_TIMEOUT = 120_000;
 
@@ -40,29 +44,65 @@ export interface JobStatus {
   isPending: boolean;
 }
 
+/** A change that a read does not show. */
+export interface IgnoredChange {
+  name: string;
+  /** Whether the server has only kept values that the configuration omits. */
+  isRemoval: boolean;
+}
+
+/** The options of a wait for a write. */
+interface WaitOptions {
+  /** Whether a job may still be running. */
+  isPending?: boolean;
+  /** Whether the write has created the object. */
+  isNew?: boolean;
+}
+
 /**
- * Reads the object until `isDone` accepts it or the timeout expires, and
+ * Repeats `read` until `isDone` accepts its result or the timeout expires, and
  * returns the last result either way. The timeout is the `lag` option, or the
- * job timeout if `isPending` states that a job may still be running.
+ * job timeout if a job may still be running.
  */
-export function pollBriefly(
+export async function pollBriefly<T>(
   remote: Remote,
-  isDone: (object: PlainObject | null) => boolean,
-  { isPending = false } = {},
-): Promise<PlainObject | null> {
+  read: () => Promise<T>,
+  isDone: (result: T) => boolean,
+  { isPending = false, isNew = false }: WaitOptions = {},
+): Promise<T> {
   const { job } = remote.layout.definition;
   const jobTimeout = job?.timeout ?? UNOBSERVED_JOB_TIMEOUT;
-  const lag = remote.lag ?? DEFAULT_LAG;
 
-  const timeout = isPending ? jobTimeout : lag;
+  const timeout = isPending ? jobTimeout : getLag(remote, isNew);
   const deadline = Date.now() + timeout;
 
+  // A server can also fail until a write has reached all of its parts, and some
+  // use status 400 for a missing object.
+  const tryRead = async (): Promise<{ value: T } | null> => {
+    try {
+      return { value: await read() };
+    } catch (error) {
+      const status = error instanceof RestError ? error.status : 0;
+      const mayLag = status >= 500 || (isNew && status === 400);
+      if (!mayLag || Date.now() >= deadline) throw error;
+      return null;
+    }
+  };
+
   // `poll` throws on its own timeout, so check the deadline here instead.
-  return remote.api.poll(
-    () => remote.find(),
-    (object) => isDone(object) || Date.now() >= deadline,
+  const result = await remote.api.poll(
+    tryRead,
+    (result) => result && (isDone(result.value) || Date.now() >= deadline),
     { timeout: Infinity },
   );
+  return result!.value;
+}
+
+function getLag({ lag, layout }: Remote, isNew: boolean): number {
+  if (lag !== undefined) return lag;
+  if (!layout.check?.isTrial) return DEFAULT_LAG;
+
+  return isNew ? TRIAL_VISIBILITY : TRIAL_LAG;
 }
 
 /**
@@ -71,10 +111,31 @@ export function pollBriefly(
  */
 export async function pollUntilVisible(
   remote: Remote,
-  options?: { isPending: boolean },
+  options?: WaitOptions,
 ): Promise<PlainObject | null> {
   if (!remote.layout.canRead) return null;
-  return await pollBriefly(remote, (object) => object !== null, options);
+
+  const isFound = (object: PlainObject | null): boolean => object !== null;
+  return await pollBriefly(remote, () => remote.find(), isFound, options);
+}
+
+/**
+ * Fails a write that a read contradicts. In a trial, only warns, because the
+ * check's next steps find the cause.
+ */
+export function rejectWrite(
+  { context, layout }: Remote,
+  problems: { summary: string; detail: string; propPath?: string[] }[],
+): void {
+  if (problems.length > 0 && !layout.check?.isTrial) {
+    throw new DiagnosticsError(
+      problems.map((problem) => ({ severity: "error", ...problem })),
+    );
+  }
+
+  for (const { summary, detail, propPath } of problems) {
+    context.warn(summary, detail, propPath);
+  }
 }
 
 /**
@@ -103,8 +164,7 @@ export async function waitUntilReady(
   { isPending }: JobStatus,
 ): Promise<PlainObject> {
   const { ready, job } = remote.layout.definition;
-  const visibilityTimeout = remote.lag ?? VISIBILITY_TIMEOUT;
-  const visibleBy = Date.now() + visibilityTimeout;
+  const visibleBy = Date.now() + getLag(remote, true);
 
   const shouldStop = (object: PlainObject | null): boolean => {
     // While a job is pending, only its own timeout ends the wait.
@@ -116,7 +176,7 @@ export async function waitUntilReady(
   const object = await remote.api.poll(() => remote.find(), shouldStop, job);
   if (!object) {
     throw new Error(
-      "The object was written, but cannot be read\nhint: check `path` and `paging`",
+      "The object was written, but cannot be read\nhint: check `path` and `paging`, or raise `lag`",
     );
   }
   return object;
@@ -145,70 +205,91 @@ export async function warnIfFailed(
  * Returns the props that changed since `storedProps`, but still have their old
  * value in the API's object.
  */
-export function findIgnoredProps(
+export function findIgnoredChanges(
   remote: Remote,
   storedProps: PlainObject,
   object: PlainObject,
-): string[] {
+): IgnoredChange[] {
   const { layout, props } = remote;
   const observedProps = extractProps(remote, object);
 
-  return layout.propNames.filter((name) => {
-    if (!layout.isWritten(name)) return false;
+  return layout.propNames.flatMap((name) => {
+    if (!layout.isWritten(name)) return [];
 
-    const schema = layout.props.child(name);
-    return isIgnored(
-      schema,
+    const values = findIgnoredValues(
+      layout.props.child(name),
       storedProps[name],
       props?.[name],
       observedProps[name],
     );
+    if (values.length === 0) return [];
+
+    return { name, isRemoval: values.every((value) => value == null) };
   });
 }
 
 /**
- * Whether the server has ignored the change from `stored` to `planned`, at any
- * depth. If `observed` is neither of them, the server is assumed to have
- * applied the change and normalized the value.
+ * Returns each value in `planned`, at any depth, that the server has ignored.
+ * If an observed value is neither the stored nor the planned one, the server is
+ * assumed to have applied the change and normalized the value.
  */
-function isIgnored(
+function findIgnoredValues(
   schema: SchemaCursor,
   stored: unknown,
   planned: unknown,
   observed: unknown,
-): boolean {
-  if (schema.is("x-unreadable")) return false;
-  if (isSameJson(stored, planned)) return false;
+): unknown[] {
+  if (schema.is("x-unreadable") || isSameJson(stored, planned)) return [];
 
-  // The server may keep its value if the configuration no longer sets one.
-  if (planned == null && schema.isComputed) return false;
+  if (!isRecord(planned) || !isRecord(observed)) {
+    if (!isIgnored(schema, stored, planned, observed)) return [];
 
-  // Such a field has no default in the schema, so `false` may not be its reset.
-  if (planned == null && isVariantField(schema)) {
-    return !isEmpty(observed) && isAlike(stored, observed);
+    // The edit of a list may only have removed fields from its elements.
+    const isEditedList = Array.isArray(planned) && Array.isArray(stored) &&
+      planned.length === stored.length;
+    if (!isEditedList) return [planned];
+
+    return stored.flatMap((item, index) =>
+      findIgnoredValues(schema.child(index), item, planned[index], item)
+    );
   }
-
-  const areObjects = isRecord(planned) && isRecord(observed);
-  if (!areObjects && isAlike(planned, observed)) return false;
-
-  // A server cannot normalize one boolean to the other.
-  if (typeof planned === "boolean" && typeof observed === "boolean") {
-    return true;
-  }
-
-  if (!areObjects) return isAlike(stored, observed);
 
   // Include the stored keys, because the change may have removed a field.
   const storedKeys = Object.keys(stored ?? {});
   const keys = new Set([...Object.keys(planned), ...storedKeys]);
-  return [...keys].some((key) =>
-    isIgnored(
+  return [...keys].flatMap((key) =>
+    findIgnoredValues(
       schema.child(key),
       getChild(stored, key),
       getChild(planned, key),
       getChild(observed, key),
     )
   );
+}
+
+/** Whether the server has ignored a change to a value as a whole. */
+function isIgnored(
+  schema: SchemaCursor,
+  stored: unknown,
+  planned: unknown,
+  observed: unknown,
+): boolean {
+  if (planned == null) {
+    // The server may keep its value if the configuration no longer sets one.
+    if (schema.isComputed || isKeptWhenRemoved(schema)) return false;
+
+    // Such a field has no default in the schema, so `false` may not be its reset.
+    if (isVariantField(schema)) {
+      return !isEmpty(observed) && isAlike(stored, observed);
+    }
+  }
+  if (isAlike(planned, observed)) return false;
+
+  // A server cannot normalize one boolean to the other.
+  const areBooleans = [planned, observed].every((value) =>
+    typeof value === "boolean"
+  );
+  return areBooleans || isAlike(stored, observed);
 }
 
 /**

@@ -106,8 +106,6 @@ export function readMaskedProp(
 interface BodyOptions {
   /** The server's object, for a request that repeats the values that it chose. */
   serverObject?: PlainObject;
-  /** The props to leave out, even if they have a default. */
-  omittedNames?: string[];
 }
 
 /**
@@ -129,7 +127,7 @@ export function createRequestBody(
 
   const body: PlainObject = {};
   addDeclaredProps(body, remote, step, { ...options, props, clearableProps });
-  addWriteOnlyProps(body, remote, options);
+  addWriteOnlyProps(body, remote);
   addUndeclaredProps(body, remote, clearableProps);
   return body;
 }
@@ -177,8 +175,8 @@ function getClearableProps(
   if (step === "create" || !storedProps) return {};
 
   // A plain PUT already removes the fields that it omits.
-  const { method, merge } = layout.getStep(step);
-  const replacesObject = method === "PUT" && !merge;
+  const { merge } = layout.getStep(step);
+  const replacesObject = layout.sendsWholeObject(step) && !merge;
   return replacesObject ? {} : storedProps;
 }
 
@@ -194,7 +192,7 @@ function addDeclaredProps(
   body: PlainObject,
   { layout, fields }: Remote,
   step: "create" | "update",
-  { props, clearableProps, serverObject, omittedNames }: BodySources,
+  { props, clearableProps, serverObject }: BodySources,
 ): void {
   // Each nested field of such a form stands alone, like that of a merge patch.
   const { merge, encoding, mergePatch = encoding === "form-brackets" } = layout
@@ -207,7 +205,7 @@ function addDeclaredProps(
   );
 
   for (const name of layout.propNames) {
-    if (!isSent(layout, step, name) || omittedNames?.includes(name)) continue;
+    if (!isSent(layout, step, name)) continue;
 
     // The server supplies a prop that is also an output, so it is not cleared.
     // A reset must still remove the keys that its value lacks.
@@ -229,14 +227,11 @@ function addDeclaredProps(
 function addWriteOnlyProps(
   body: PlainObject,
   { layout, fields, props }: Remote,
-  { omittedNames }: BodyOptions,
 ): void {
   const group = layout.props.child("writeOnly");
   const writeOnlyProps = props?.writeOnly ?? {};
 
   for (const [name, value] of Object.entries(writeOnlyProps)) {
-    if (omittedNames?.includes(name)) continue;
-
     fields.write(body, name, group.child(name), { value });
   }
 }
@@ -267,8 +262,8 @@ export function isSent(
   // The path already identifies the object's parents.
   if (layout.parents.includes(name)) return false;
 
-  const { method, path, merge } = layout.getStep(step);
-  const sendsWholeObject = method === "PUT" || merge;
+  const { path } = layout.getStep(step);
+  const sendsWholeObject = layout.sendsWholeObject(step);
   const isInPath = getPlaceholders(path).includes(name);
   if (isInPath && !sendsWholeObject) return false;
 
@@ -277,8 +272,7 @@ export function isSent(
   if (sendsWholeObject) return true;
 
   // A partial update omits the props that it cannot change.
-  if (method === "PATCH" && layout.requiresReplacement(name)) return false;
-  return !layout.isFixedAtCreation(name);
+  return !layout.requiresReplacement(name) && !layout.isFixedAtCreation(name);
 }
 
 /** Returns the names of the props that a loose schema does not declare. */

@@ -5,22 +5,19 @@
  */
 
 import type { CreateContext } from "../components/context.ts";
-import { isRecord } from "../errors/diagnostics.ts";
-import {
-  type JobStatus,
-  needsFinalRead,
-  pollUntilVisible,
-  waitUntilReady,
-} from "./confirmation.ts";
-import { createRequestBody, extractOutputs } from "./conversion.ts";
+import { createExistsError } from "../define/guards.ts";
+import { type JobStatus, pollUntilVisible } from "./confirmation.ts";
+import { createRequestBody } from "./conversion.ts";
 import { mayMeanMissing, RestError } from "./error.ts";
+import { requireFact } from "./facts.ts";
+import { finishCreate, mayNeedUpdate } from "./finish_create.ts";
 import {
   type Created,
   extractJobResultId,
   resolveAcceptedId,
   resolveCreatedId,
 } from "./identity.ts";
-import { awaitJob, hasUnobservedJob, isDeferred, startsJob } from "./jobs.ts";
+import { awaitJob, hasUnobservedJob, startsJob } from "./jobs.ts";
 import {
   createUntrackedError,
   detectBrokenJson,
@@ -30,26 +27,59 @@ import {
 } from "./lost_create.ts";
 import type { RestResponse } from "./options.ts";
 import type { Remote, StepResult } from "./remote.ts";
-import { sendUpdate } from "./update.ts";
+import { expand } from "./template.ts";
+import {
+  findByUniqueProps,
+  findCreatedId,
+  getUniqueKey,
+  hasUniqueValue,
+  requirePaging,
+  runInTurn,
+} from "./unique.ts";
 
-/**
- * Creates the object that `planned` describes, and returns its ID and outputs.
- * `object` is the latest that the server has returned.
- */
+const UPDATE_MAY_FOLLOW = "Nothing was created, because an update may follow.";
+
+/** A new object. `object` is the latest that the server has returned. */
+interface NewObject {
+  id: string;
+  object: unknown;
+  state: unknown;
+}
+
+/** Creates the object that `planned` describes, and returns its ID and outputs. */
 export async function createObject(
   planned: Remote,
   context: CreateContext,
-): Promise<{ id: string; object: unknown; state: unknown }> {
-  await planned.lock(getDefaultLock(planned));
+): Promise<NewObject> {
+  if (mayNeedUpdate(planned)) {
+    requireFact(planned, "merge", UPDATE_MAY_FOLLOW);
+  }
 
+  const key = planned.declaredLock ?? getDefaultLock(planned);
+  await planned.lock(key);
+
+  const create = (): Promise<NewObject> => createIfAbsent(planned, context);
+  const lacksLock = hasUniqueValue(planned) && key !== getUniqueKey(planned);
+  return await (lacksLock ? runInTurn(planned, create) : create());
+}
+
+/** Throws if a create would fail for lack of a fact, whatever the server returns. */
+export function requireCreateFacts(planned: Remote): void {
+  if (hasUniqueValue(planned) && !planned.layout.definition.overwrite) {
+    requirePaging(planned, "The replacement could not create its object.");
+  }
+  if (mayNeedUpdate(planned)) {
+    requireFact(planned, "merge", UPDATE_MAY_FOLLOW);
+  }
+}
+
+async function createIfAbsent(
+  planned: Remote,
+  context: CreateContext,
+): Promise<NewObject> {
   // Many APIs would silently take over an existing object.
   const existingId = await findExisting(planned);
-  if (existingId !== undefined) {
-    const { message } = createExistsError(existingId);
-    throw new Error(
-      `${message}, or list its type in DENOBRIDGE_ADOPT\nhint: if you renamed the resource, add a \`moved\` block or an alias instead`,
-    );
-  }
+  if (existingId !== undefined) throw createExistsError(existingId);
 
   const created = await sendCreate(planned);
   const { id, jobStatus } = await awaitCreate(planned, created, context);
@@ -62,17 +92,18 @@ export async function createObject(
 }
 
 /**
- * Returns the object's path if the props determine it, so that the second of
- * two parallel creates sees the first one's object.
+ * Returns the object's path if the props determine it, or else its unique
+ * values, so that the second of two parallel creates sees the first one's object.
  */
-function getDefaultLock({ hasId, layout }: Remote): string | undefined {
-  const { create, read, update, list, path } = layout.definition;
+function getDefaultLock(remote: Remote): string | undefined {
+  const { create, read, update, list, path } = remote.layout.definition;
 
   // A call can hold one key, and a custom step may need it.
   const steps = [create, read, update, list];
-  const hasCustomStep = steps.some((step) => typeof step === "function");
+  if (steps.some((step) => typeof step === "function")) return undefined;
 
-  return hasId && !hasCustomStep ? path : undefined;
+  if (remote.hasId) return expand(path, remote.parameters);
+  return hasUniqueValue(remote) ? getUniqueKey(remote) : undefined;
 }
 
 /**
@@ -85,52 +116,6 @@ export async function findExisting(
   if (planned.layout.definition.overwrite) return undefined;
 
   return await findById(planned) ?? await findByUniqueProps(planned);
-}
-
-/**
- * Sends the update that a new object may need, and returns its outputs. They
- * come from a final read if one is needed, then from the update's response,
- * then from the create's.
- */
-async function finishCreate(
-  remote: Remote,
-  created: Created,
-  jobStatus: JobStatus,
-): Promise<{ object: unknown; state: unknown }> {
-  const { canRead, definition } = remote.layout;
-
-  let responses = [created.object];
-  if (needsUpdate(remote)) {
-    if (canRead) await waitUntilReady(remote, jobStatus);
-    const updatedObject = await updateNewObject(remote);
-    responses = [updatedObject, created.object];
-  }
-
-  // A lost body may have reported a failure.
-  const [latestResponse] = responses;
-  const isUnconfirmed = canRead && created.loss !== undefined;
-
-  let objects = responses;
-  if (isUnconfirmed || needsFinalRead(remote, latestResponse, jobStatus)) {
-    objects = [await waitUntilReady(remote, jobStatus), ...responses];
-  } else if (definition.read === "collection") {
-    // A refresh will search the collection, so check that it lists the object.
-    await warnUnlessVisible(
-      remote,
-      "The new object was not found in its collection",
-      "check `paging` and `list`",
-    );
-  } else if (canRead && remote.lag && !needsUpdate(remote)) {
-    // The next request may be the create of a child, or a refresh.
-    await warnUnlessVisible(
-      remote,
-      "The new object cannot be read yet",
-      "raise `lag`, or check `path`",
-    );
-  }
-
-  const state = extractOutputs(remote, objects, responses);
-  return { object: objects[0], state };
 }
 
 /**
@@ -158,9 +143,10 @@ async function awaitCreate(
     if (id !== undefined) return { id, jobStatus };
 
     if (job) id = extractJobResultId(remote, job);
-    if (id === undefined) {
+    if (id === undefined && !hasUniqueValue(remote)) {
       throw createMissingIdError(remote, created, jobStatus);
     }
+    id ??= await findCreatedId(remote, jobStatus);
 
     await context.reportId(id);
     return { id, jobStatus };
@@ -168,23 +154,6 @@ async function awaitCreate(
     if (id !== undefined) throw error;
     throw createUntrackedError(remote, created.loss ?? getReason(error));
   }
-}
-
-/**
- * Sends the update that follows a create. Returns the object in its response,
- * unless the response describes a job.
- */
-async function updateNewObject(remote: Remote): Promise<unknown> {
-  const updated = await sendUpdate(remote, remote.props);
-  const { object, response } = updated;
-  await awaitJob(remote, response);
-
-  const failure = remote.findFailure(updated);
-  if (failure) {
-    remote.context.warn("The server reported an error for the update", failure);
-  }
-
-  return isDeferred(response) ? undefined : object;
 }
 
 /** Warns if an integer output would round a part of the ID. */
@@ -203,21 +172,16 @@ function warnAboutLargeId({ layout, parameters, context }: Remote): void {
   }
 }
 
-/** Whether an update must follow the create, to set the remaining props. */
-function needsUpdate({ layout, props }: Remote): boolean {
-  const { updateAfterCreate, updateOnly = [] } = layout.definition;
-  if (updateAfterCreate) return true;
-
-  return updateOnly.some((name) => props?.[name] != null);
-}
-
 /** Returns the ID if the props determine it, and an object already has it. */
 async function findById(remote: Remote): Promise<string | undefined> {
   const { layout, context } = remote;
   if (!remote.hasId || !layout.canRead) return;
 
-  // Most singletons always exist, so a create takes one over by default.
-  if (layout.isSingleton && layout.definition.overwrite !== false) return;
+  const { overwrite } = layout.definition;
+  if (layout.isSingleton && overwrite === undefined) {
+    await ensureSingletonIsAbsent(remote);
+    return undefined;
+  }
 
   let existing: unknown;
   try {
@@ -236,6 +200,24 @@ async function findById(remote: Remote): Promise<string | undefined> {
 }
 
 /**
+ * Throws if a singleton that a destroy would delete may exist. Any other one is
+ * taken over, because most singletons always exist.
+ */
+async function ensureSingletonIsAbsent(remote: Remote): Promise<void> {
+  if (!remote.layout.mayDeleteForeignSingleton) return;
+
+  let outcome =
+    `The server already has "${remote.id}", so nothing was created.`;
+  try {
+    if (!await remote.find()) return;
+  } catch (error) {
+    if (!mayMeanMissing(error)) throw error;
+    outcome = `${error.message}. The object may exist, so nothing was created.`;
+  }
+  requireFact(remote, "overwrite", outcome);
+}
+
+/**
  * Whether the create is a POST to a collection, which cannot overwrite an
  * object.
  */
@@ -244,27 +226,6 @@ function addsToCollection({ layout }: Remote): boolean {
 
   const { method, path } = layout.getStep("create");
   return method === "POST" && path !== layout.definition.path;
-}
-
-/** Returns the ID of a listed object with the same `unique` props. */
-async function findByUniqueProps(remote: Remote): Promise<string | undefined> {
-  const { layout, fields, props } = remote;
-  const { unique = [] } = layout.definition;
-  const hasUniqueValue = unique.some((name) => props?.[name] != null);
-  if (!hasUniqueValue) return;
-
-  for await (const item of remote.items({ provesAbsence: true })) {
-    const id = remote.getItemId(item);
-
-    // A collection may list only names, so read the object for such an item.
-    const object = isRecord(item) ? item : await remote.withId(id).find();
-
-    const isTaken = unique.every((name) => {
-      const value = fields.read(object, name, layout.props.child(name));
-      return layout.isSameValue(name, value, props?.[name]);
-    });
-    if (isTaken) return id;
-  }
 }
 
 /**
@@ -302,7 +263,7 @@ async function runCreateStep(remote: Remote): Promise<Created> {
   } catch (error) {
     if (error instanceof RestError && indicatesConflict(remote, error)) {
       const existingId = remote.hasId ? remote.id : undefined;
-      throw createExistsError(existingId, error);
+      throw createExistsError(existingId, error.message);
     }
     return recoverCreate(remote, error);
   }
@@ -319,36 +280,6 @@ function indicatesConflict(
   return exists === response.status;
 }
 
-/** Waits for a new object, and warns if it does not appear. */
-async function warnUnlessVisible(
-  remote: Remote,
-  summary: string,
-  hint: string,
-): Promise<void> {
-  const { context } = remote;
-
-  try {
-    const object = await pollUntilVisible(remote);
-    if (object) return;
-  } catch (error) {
-    context.warn(summary, getReason(error));
-    return;
-  }
-
-  context.warn(
-    summary,
-    `The next refresh may treat it as deleted.\nhint: ${hint}`,
-  );
-}
-
-/** Creates the error for an existing object, which suggests an import. */
-function createExistsError(id: string | undefined, cause?: Error): Error {
-  const hint = id === undefined ? "import it" : `import it with the ID "${id}"`;
-  const options = cause ? { cause } : undefined;
-
-  return new Error(`The object already exists\nhint: ${hint}`, options);
-}
-
 /** Creates the error for a response or a job that does not reveal the ID. */
 function createMissingIdError(
   { layout, fields, parameters }: Remote,
@@ -360,14 +291,18 @@ function createMissingIdError(
       "The server accepted the create, but did not identify the object\nhint: set `job.url`, `job.isDone` or `job.result`",
     );
   }
+  const searchHint =
+    "hint: to search the collection for the new object, set `unique`";
   if (typeof response?.body === "string") {
-    return new Error("The response to the create is not a JSON object");
+    return new Error(
+      `The response to the create is not a JSON object\n${searchHint}`,
+    );
   }
 
   const name = layout.id.names.find((part) => !(part in parameters))!;
   return new Error(
     `The response has no field "${
       fields.describe(name)
-    }" for the ID\nhint: set \`unwrap\` or \`fields.${name}\``,
+    }" for the ID\nhint: set \`unwrap\` or \`fields.${name}\`\n${searchHint}`,
   );
 }

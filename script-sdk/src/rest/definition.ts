@@ -100,7 +100,7 @@ export interface RestDefinition<TProps extends Schema, TState>
   omitsEmpty?: boolean;
   /** Overrides the API's `unwrap`. */
   unwrap?: string;
-  /** Overrides the API's `paging`. */
+  /** Overrides the API's `paging`. Without a `style`, only adds to it. */
   paging?: Paging;
   /**
    * A path without placeholders that succeeds if the base URL is right. It is
@@ -108,7 +108,7 @@ export interface RestDefinition<TProps extends Schema, TState>
    *
    * A path from the fixes file is requested in addition to the API's.
    */
-  verifyPath?: string;
+  verifyPath?: string | false;
   /** Defaults to POST to the collection. PUT defaults to the object's path. */
   create?: Step<Infer<TProps>>;
   /**
@@ -125,9 +125,12 @@ export interface RestDefinition<TProps extends Schema, TState>
   /**
    * Defaults to PATCH. With `false`, every change replaces the object.
    *
-   * A PATCH omits the props that cannot change in place. A PUT first reads the
-   * server's `x-computed` values, and repeats them. For a removed prop, the
-   * update sends:
+   * Any other method needs `merge` or `partial`. Below, a PATCH also stands for
+   * `partial: true`, and a PUT for `merge: false`.
+   *
+   * An update first reads the object, and fails if it is gone. A PATCH omits the
+   * props that cannot change in place. A PUT repeats the server's `x-computed`
+   * values. For a removed prop, the update sends:
    *
    * - Its default, from the schema or the fixes file
    * - Its `x-reset` value. A merge removes the map keys that this value lacks.
@@ -155,25 +158,28 @@ export interface RestDefinition<TProps extends Schema, TState>
    */
   replaceOnChange?: boolean | "all" | string[];
   /**
-   * Whether a PATCH leaves out the unchanged write-only and `x-unreadable`
-   * props, so that it does not undo a change on the server. The API must keep
-   * omitted fields.
+   * Whether a PATCH leaves out the unchanged write-only, `x-unreadable` and
+   * masked values, so that it does not undo a change on the server. The API must
+   * keep omitted fields. Without the option, a PATCH that has such a value fails.
    *
    * Write-only props are left out unless `writeOnlyChanged` is true, so do not
    * set this option if every request needs one. `check --probe --fix` turns the
    * option off if the server resets an omitted readable prop.
    *
-   * The option applies to top-level props. If `fields` maps a prop into a
-   * nested object, only a merge patch can omit it. A PATCH that finishes a
-   * failed create or an adoption sends all props.
+   * A merge patch omits a nested value alone. Any other PATCH omits the whole
+   * top-level field, and only if nothing in it has changed. A PATCH that finishes
+   * a failed create or an adoption sends all props.
    */
   omitUnchanged?: boolean;
   /**
    * Defaults to DELETE. With `false`, a destroy leaves the object in place.
    *
-   * A missing object counts as deleted.
+   * A missing object counts as deleted. One that remains fails the delete,
+   * unless it is a singleton.
    */
   delete?: Step<Infer<TProps>> | false;
+  /** Whether a delete only resets the object, which a read then still returns. */
+  deleteResets?: boolean;
   /**
    * The request that lists the objects, such as `"POST /things/filter"`, or a
    * function that returns the objects or their names. Defaults to a GET of the
@@ -185,7 +191,10 @@ export interface RestDefinition<TProps extends Schema, TState>
     | ListOptions
     | false
     | ((request: ListRequest) => Promise<Json[]> | AsyncIterable<Json>);
-  /** Also sends the update after a create, for fields that a create ignores. */
+  /**
+   * Also sends the update after a create, for fields that a create ignores. A
+   * boolean that the new object contradicts causes that update anyway.
+   */
   updateAfterCreate?: boolean;
   /**
    * Props that a create does not accept. If one is set, an update follows the
@@ -199,7 +208,8 @@ export interface RestDefinition<TProps extends Schema, TState>
   createOnly?: string[];
   /**
    * Whether a create may take over an existing object. By default, it may only
-   * if the path has no placeholders.
+   * if the path has no placeholders, and there is no delete. With a delete, such
+   * a create needs this option once it finds the object.
    *
    * Otherwise, if the props determine the ID, a create first checks that the
    * object does not exist. If that read returns 400 or 403, a POST to a
@@ -217,7 +227,8 @@ export interface RestDefinition<TProps extends Schema, TState>
     ) => boolean);
   /**
    * Props whose values identify an object together. A create first searches the
-   * collection for them.
+   * collection for them, which needs `paging`. It searches again if its response
+   * has no ID. Creates with the same values run one at a time.
    */
   unique?: string[];
   /**
@@ -232,8 +243,8 @@ export interface RestDefinition<TProps extends Schema, TState>
   /**
    * A key such as `"{team}"`. Changes with the same key run one at a time.
    *
-   * By default, a create locks the object's path if the props determine it,
-   * unless a step is a function.
+   * By default, a create locks the object's path if the props determine it, or
+   * else its `unique` values, unless a step is a function.
    */
   lock?: string;
   /**
@@ -324,8 +335,13 @@ export interface StepOptions<TProps> {
    * The method defaults to PUT, and unmanaged fields are preserved. List
    * elements are matched by value, then by `id` or `name`. The update fails if
    * several elements match and differ in a declared field.
+   *
+   * With `false`, a request other than a PATCH sends the props as the whole
+   * object.
    */
   merge?: boolean;
+  /** For an update: whether the server keeps omitted fields, as for a PATCH. */
+  partial?: boolean;
   /**
    * For an update: sends a JSON Merge Patch, which sets removed map keys to
    * null. With `form-brackets`, it defaults to `true` and sends them empty.

@@ -7,16 +7,17 @@
 import type { PlainObject } from "../components/provider.ts";
 import { getMessage } from "../errors/thrown.ts";
 import { IncompleteListing } from "./completeness.ts";
-import { pollBriefly } from "./confirmation.ts";
+import { pollBriefly, rejectWrite } from "./confirmation.ts";
 import { createRequestBody } from "./conversion.ts";
-import { RestError } from "./error.ts";
+import { isUnreadable, RestError } from "./error.ts";
+import { requireFact } from "./facts.ts";
 import { awaitJob, hasUnobservedJob } from "./jobs.ts";
 import type { Remote } from "./remote.ts";
 import { verifyAbsence } from "./verification.ts";
 
 /**
- * Deletes the object. A missing one counts as deleted. If the object remains,
- * throws if the server reported a failure, and warns otherwise.
+ * Deletes the object. A missing one counts as deleted. Throws if the object
+ * remains, unless the delete only resets it.
  */
 export async function deleteObject(remote: Remote): Promise<void> {
   const { canRead, definition, isSingleton } = remote.layout;
@@ -26,12 +27,19 @@ export async function deleteObject(remote: Remote): Promise<void> {
   const deleted = await remote.runUnlessMissing("delete", { body });
 
   // Only a successful response shows that the request has reached the API.
-  if (!deleted.response) await verifyAbsence(remote);
+  if (!deleted.response) {
+    if (typeof definition.delete !== "function") {
+      const outcome =
+        `The server did not find "${remote.id}", which stays in the state.`;
+      requireFact(remote, "verifyPath", outcome);
+    }
+    await verifyAbsence(remote);
+  }
 
   const job = await awaitJob(remote, deleted.response);
   const failure = remote.findFailure(deleted);
 
-  if (!canRead) {
+  if (!canRead || definition.deleteResets) {
     if (failure) throw createFailureError(failure);
     return;
   }
@@ -55,11 +63,14 @@ export async function deleteObject(remote: Remote): Promise<void> {
   if (!await stillExists(remote)) return;
 
   if (failure) throw createFailureError(failure);
-  remote.context.warn(
-    "The object still exists",
-    `The delete succeeded, but the server still returns "${remote.id}". The object is no longer in the state.\n\n` +
-      "hint: check the object on the server. If the API deletes slowly or keeps deleted objects, set `lag` or `isDeleted` in the script",
-  );
+  rejectWrite(remote, [{
+    summary: "The object still exists",
+    detail:
+      `The server accepted the delete, but still returns "${remote.id}".\n\n` +
+      "hint: check whether the server protects the object, and run again. To leave it in place, remove the resource from the state\n" +
+      "hint: in the script, raise `lag` if the API deletes slowly, set `isDeleted` if it keeps a record of deleted objects, " +
+      "or set `deleteResets: true` if the delete only resets the object",
+  }]);
 }
 
 /**
@@ -79,17 +90,20 @@ function createFailureError(failure: string): Error {
 }
 
 /**
- * Whether the server still returns the object after the usual lag. A failed
- * read counts as `false`, with a warning if the error is unexpected.
+ * Whether the server still returns the object after the usual lag. A read that
+ * the server rejects counts as `false`.
  */
 async function stillExists(remote: Remote): Promise<boolean> {
   try {
-    const object = await pollBriefly(remote, (object) => object === null);
-    return object !== null;
+    const isGone = (object: PlainObject | null): boolean => object === null;
+    return !isGone(await pollBriefly(remote, () => remote.find(), isGone));
   } catch (error) {
-    if (!isExpectedAfterDelete(error)) {
-      remote.context.warn("Could not confirm the delete", getMessage(error));
-    }
+    if (isExpectedAfterDelete(error)) return false;
+
+    const summary = "Could not confirm the delete";
+    const detail = getMessage(error);
+    if (isUnreadable(error)) remote.context.warn(summary, detail);
+    else rejectWrite(remote, [{ summary, detail }]);
     return false;
   }
 }

@@ -8,9 +8,13 @@ import { addFacts } from "../protocol/describe.ts";
 import { isRecord } from "../errors/diagnostics.ts";
 import type { PlainObject } from "../components/provider.ts";
 import { ensureArray, getAtPath, toRecord } from "../values/values.ts";
-import { type Api, tryGetDefaultOptions } from "./client.ts";
+import {
+  type Api,
+  tryGetDefaultOptions,
+  tryGetSampleOptions,
+} from "./client.ts";
+import { findMissingFacts } from "./facts.ts";
 import { hasUpdateRequest, type Layout, markProperties } from "./layout.ts";
-import { isPartial } from "./masked_writes.ts";
 import type { RestOptions } from "./options.ts";
 import {
   getApiWarnings,
@@ -44,7 +48,7 @@ export function describeResource(
     importId: id.template,
     sharesReads: definition.read === "collection",
     needsOrigin: layout.canRead,
-    rest: getRestFacts(layout, options),
+    rest: getRestFacts(layout, tryGetSampleOptions(api)),
   });
   return response;
 }
@@ -137,7 +141,11 @@ function getRestFacts(
   const updateMethod = update?.method;
 
   // A PUT replaces the whole object, unless it first merges with a read.
-  const updateDropsFields = update?.method === "PUT" && !update.merge;
+  const updateDropsFields = update && layout.sendsWholeObject("update") &&
+    !update.merge;
+  const missingFacts = findMissingFacts(layout, options).map((fact) =>
+    `${fact.summary}. ${fact.detail.replace("\n\n", "\n")}`
+  );
 
   return {
     idParts: layout.id.names,
@@ -146,12 +154,12 @@ function getRestFacts(
     overwrites: definition.overwrite === true,
     createOnly: getCreateOnlyProps(layout),
     updateMethod,
-    updateDropsFields,
-    omitsUnchanged: definition.omitUnchanged ? isPartial(layout) : undefined,
+    updateDropsFields: updateDropsFields ?? false,
+    omitsUnchanged: definition.omitUnchanged ? layout.isPartial : undefined,
+    deleteResets: definition.deleteResets,
     replacesOnChange: layout.replacesOnChange,
     readsStatusOnly: definition.read === "exists",
-    verifyPath: definition.verifyPath ?? options?.verifyPath,
-    // Unknown options may have a `verifyPath`, so the check must not ask for one.
-    verifyCandidates: options ? getVerifyCandidates(layout) : undefined,
+    verifyCandidates: getVerifyCandidates(layout),
+    missingFacts,
   };
 }

@@ -123,6 +123,13 @@ export function describeRequest(method: string, url: URL): string {
   return `${method} ${url.origin}${url.pathname}`;
 }
 
+/** Whether a read has failed although the object may be as a write left it. */
+export function isUnreadable(error: unknown): error is Error {
+  const isForbidden = error instanceof RestError &&
+    [401, 403].includes(error.status);
+  return isForbidden || error instanceof CharsetError;
+}
+
 /** Whether an error has a status besides 404 that some APIs use for a missing object. */
 export function mayMeanMissing(error: unknown): error is RestError {
   return error instanceof RestError && [400, 403].includes(error.status);

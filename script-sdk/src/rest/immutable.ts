@@ -31,6 +31,38 @@ const RESTORE_HINT =
 const OPT_IN_HINT =
   "hint: to plan a replacement instead, the package's author can list the prop in `replaceOnChange`";
 
+/** Whether a plan changes, or may change, a value that needs a new object. */
+export function isReplacedBySchema(
+  layout: Layout,
+  plannedProps: PlainObject,
+  storedProps: PlainObject,
+  context: PlanContext,
+): boolean {
+  return layout.propNames.some((name) => {
+    const schema = layout.props.child(name);
+    const [before, after] = [storedProps[name], plannedProps[name]];
+    if (!layout.requiresReplacement(name)) {
+      return changesReplacingField(schema, before, after);
+    }
+
+    return hasUnknownValue(context, name) || hasChanged(schema, before, after);
+  });
+}
+
+/** Whether two objects differ in a nested field that has `x-replaces`. */
+function changesReplacingField(
+  schema: SchemaCursor,
+  before: unknown,
+  after: unknown,
+): boolean {
+  if (schema.is("x-replaces")) return hasChanged(schema, before, after);
+  if (!isRecord(before) || !isRecord(after)) return false;
+
+  return schema.fields.some((key) =>
+    changesReplacingField(schema.child(key), before[key], after[key])
+  );
+}
+
 /**
  * Warns about each changed `createOnly` prop, unless the object is replaced
  * anyway. An error would also block an explicit replacement and a destroy,
@@ -46,10 +78,7 @@ export function warnAboutCreateOnlyProps(
   const isChanged = (name: string): boolean =>
     hasChanged(layout.props.child(name), storedProps[name], plannedProps[name]);
 
-  const mayBeReplaced = layout.propNames.some((name) =>
-    layout.requiresReplacement(name) && (isUnknown(name) || isChanged(name))
-  );
-  if (mayBeReplaced) return;
+  if (isReplacedBySchema(layout, plannedProps, storedProps, context)) return;
 
   for (const name of layout.createOnly) {
     if (isUnknown(name) || !isChanged(name)) continue;

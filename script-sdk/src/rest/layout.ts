@@ -9,10 +9,11 @@ import type { Direction, JsonObject } from "../json_schema.ts";
 import type { SafeParseSchema, Schema } from "../schema/schema.ts";
 import { SchemaCursor } from "../schema/schema_cursor.ts";
 import { SchemaFunctions } from "../schema/schema_functions.ts";
-import { getChild, isSameJson, toRecord } from "../values/values.ts";
+import { getChild, isSameJson, type Path, toRecord } from "../values/values.ts";
 import { omitUndefined } from "../protocol/wire.ts";
 import type { ListOptions, RestDefinition, StepOptions } from "./definition.ts";
-import type { Json } from "./options.ts";
+import type { Fact } from "./facts.ts";
+import type { Json, Paging, RestOptions } from "./options.ts";
 import { getPlaceholders, IdTemplate, type Parameters } from "./template.ts";
 
 /** A definition, after the constructor has checked its types. */
@@ -23,6 +24,17 @@ export type AnyDefinition = RestDefinition<
 
 /** The steps that send one request. */
 export type StepName = "create" | "read" | "update" | "delete";
+
+/** The state of a resource that `denobridge check` runs. */
+export interface CheckRun {
+  /**
+   * Whether the check judges each write itself. Otherwise, the resource behaves
+   * as it does for users.
+   */
+  isTrial: boolean;
+  /** The undeclared facts that a call has needed. */
+  assumedFacts: Set<Fact>;
+}
 
 interface Endpoint {
   method: string;
@@ -64,7 +76,7 @@ export class Layout {
   #state: SchemaCursor | undefined;
 
   /** Throws if the `id` template lacks a placeholder that a path uses. */
-  constructor(definition: AnyDefinition) {
+  constructor(definition: AnyDefinition, readonly check?: CheckRun) {
     this.definition = withStoredOptions(definition);
     this.declaresVerifyPath = definition.verifyPath !== undefined;
     this.collection = definition.collection ?? getParentPath(definition.path);
@@ -143,6 +155,11 @@ export class Layout {
     return this.props.fields.filter((name) => name !== "writeOnly");
   }
 
+  /** The props in the group `writeOnly`. */
+  get writeOnlyNames(): string[] {
+    return this.props.child("writeOnly").fields;
+  }
+
   /** The parts of the ID that distinguish the objects of one collection. */
   get ownIdParts(): string[] {
     return this.id.names.filter((name) => !this.parents.includes(name));
@@ -154,6 +171,13 @@ export class Layout {
 
     // An object that only its parents identify, and that a create overwrites.
     return this.ownIdParts.length === 0 && this.definition.overwrite === true;
+  }
+
+  /** Whether a create can find a singleton that a destroy would delete. */
+  get mayDeleteForeignSingleton(): boolean {
+    const { create, delete: deleteStep } = this.definition;
+    return this.id.names.length === 0 && this.canRead && deleteStep !== false &&
+      typeof create !== "function";
   }
 
   /** Whether the props can identify an object that exists already. */
@@ -243,6 +267,70 @@ export class Layout {
       : this.definition.path;
 
     return { ...options, method, path: options.path ?? defaultPath };
+  }
+
+  /** Returns the resource's paging. Without a style, it only adds to the API's. */
+  getPaging(options: RestOptions | undefined): Paging {
+    const { paging } = this.definition;
+    return paging?.style ? paging : { ...options?.paging, ...paging };
+  }
+
+  /** Whether a step's request stands for the whole object, and not for changes. */
+  sendsWholeObject(name: "create" | "update"): boolean {
+    const { method, merge, mergePatch, partial } = this.getStep(name);
+    if (merge) return true;
+    if (partial || mergePatch || method === "PATCH") return false;
+
+    return method === "PUT" || merge === false;
+  }
+
+  /** Whether an update preserves the top-level fields that it omits. */
+  get isPartial(): boolean {
+    return hasUpdateRequest(this.definition) &&
+      !this.sendsWholeObject("update");
+  }
+
+  /** Whether the server merges the nested objects of an update. */
+  get isMergePatch(): boolean {
+    const { encoding, mergePatch } = this.getStep("update");
+    return mergePatch ?? encoding === "form-brackets";
+  }
+
+  /** Whether an update can leave out only the value at `path`, which the server then keeps. */
+  canOmit(path: Path): boolean {
+    if (!this.isPartial) return false;
+
+    const steps = path[0] === "writeOnly" ? path.slice(1) : path;
+    const isTopLevel = steps.length === 1 && !this.isNested(String(steps[0]));
+    const isInList = path.some((step) => typeof step === "number");
+    return isTopLevel || (this.isMergePatch && !isInList);
+  }
+
+  /** Whether `fields` maps a prop to a field of a nested object. */
+  isNested(name: string): boolean {
+    return this.#getMappedPath(name).length > 1;
+  }
+
+  /** Identifies the request's top-level field that holds a prop. */
+  getTopLevelField(name: string): string {
+    // An unmapped prop gets the API's `naming`, which only changes its spelling.
+    const [field] = this.#getMappedPath(name);
+    return field.replaceAll(/[-_]/g, "").toLowerCase();
+  }
+
+  /** Returns the path to which `fields` writes a prop, or else the prop's name. */
+  #getMappedPath(name: string): readonly string[] {
+    const mapping = this.definition.fields?.[name];
+    const isName = typeof mapping === "string" || Array.isArray(mapping);
+    const write = isName ? mapping : mapping?.write ?? mapping?.name;
+
+    return Array.isArray(write) ? write : String(write || name).split(".");
+  }
+
+  /** Whether an update can change a prop on the server. */
+  isUpdatable(name: string): boolean {
+    return this.definition.update !== false && this.isWritten(name) &&
+      !this.requiresReplacement(name) && !this.isFixedAtCreation(name);
   }
 
   /** Whether any difference in a prop, including drift, needs a new object. */
@@ -341,7 +429,8 @@ function createDefaultIdTemplate(names: string[], path: string): string {
 /**
  * Adds the options that `denobridge check` stored in `fixes` to a definition.
  * The script's own options win, except that the `createOnly` lists and the
- * `update` options are combined, and that a check can turn `omitUnchanged` off.
+ * `update` options are combined, and that a check can turn `omitUnchanged` off
+ * and `merge` on.
  */
 function withStoredOptions(definition: AnyDefinition): AnyDefinition {
   const storedOptions: Partial<AnyDefinition> = definition.fixes?.options ?? {};
@@ -357,6 +446,7 @@ function withStoredOptions(definition: AnyDefinition): AnyDefinition {
   if (typeof storedUpdate === "object" && hasUpdateRequest(definition)) {
     const ownUpdate = parseStepOptions(definition, "update");
     merged.update = { ...storedUpdate, ...ownUpdate };
+    if (storedUpdate.merge && !ownUpdate.partial) merged.update.merge = true;
   }
   return merged;
 }

@@ -21,13 +21,14 @@ import {
 } from "../values/values.ts";
 import { createRequestBody, isSent, readMaskedProp } from "./conversion.ts";
 import { isKeptWhenRemoved } from "./fields.ts";
-import { hasUpdateRequest, type Layout } from "./layout.ts";
+import type { Layout } from "./layout.ts";
 import {
   findMasks,
   isAbsent,
   type Mask,
   mayHaveMask,
   parseJsonText,
+  unmask,
 } from "./masks.ts";
 import type { Remote } from "./remote.ts";
 import { isCredentialName } from "./secrets.ts";
@@ -54,36 +55,47 @@ export function mayEraseMaskedValue(
       layout.props.child(name),
       storedProps[name],
       props?.[name],
-      isMergePatch(layout),
+      layout.isMergePatch,
     )
   );
 }
 
-/**
- * Returns the unchanged props that a PATCH must omit, because only the server
- * has their values. Throws if the update cannot avoid erasing such a value.
- */
-export function findPropsToOmit(
+/** Returns the props in an update that `object` has a mask in. */
+export function findMaskedProps(
   remote: Remote,
   storedProps: PlainObject,
   object: PlainObject,
 ): string[] {
-  const omittedNames: string[] = [];
+  return getOverwrittenProps(remote, storedProps).filter((name) => {
+    const schema = remote.layout.props;
+    const returned = { [name]: readMaskedProp(remote, object, name) };
+    if (!mayHaveMask(returned)) return false;
+
+    // Only the stored value reveals that a preview such as `sk-****1234` is one.
+    return findMasks(returned, undefined, schema).length > 0 ||
+      !isSameJson(unmask(schema, returned, storedProps), returned);
+  });
+}
+
+/** Throws if an update without `omittedNames` would lose a value that only the server has. */
+export function ensureNoMaskedValueLost(
+  remote: Remote,
+  storedProps: PlainObject,
+  object: PlainObject,
+  omittedNames: unknown[],
+): void {
   const erasedNames: string[] = [];
   const overwrittenNames: string[] = [];
 
   for (const name of getOverwrittenProps(remote, storedProps)) {
-    const returned = { [name]: readMaskedProp(remote, object, name) };
-    const isErased = erasesMask(remote, returned, storedProps);
-    const storedMasks = findStoredMasks(remote, returned, storedProps);
+    if (omittedNames.includes(name)) continue;
 
-    if (!canOmit(remote, storedProps, name)) {
-      if (isErased) erasedNames.push(name);
-      if (storedMasks.some((mask) => hidesSecret(mask, storedProps))) {
-        overwrittenNames.push(name);
-      }
-    } else if (isErased || storedMasks.length > 0) {
-      omittedNames.push(name);
+    const returned = { [name]: readMaskedProp(remote, object, name) };
+    if (erasesMask(remote, returned, storedProps)) erasedNames.push(name);
+
+    const storedMasks = findStoredMasks(remote, returned, storedProps);
+    if (storedMasks.some((mask) => hidesSecret(mask, storedProps))) {
+      overwrittenNames.push(name);
     }
   }
 
@@ -91,7 +103,6 @@ export function findPropsToOmit(
   if (overwrittenNames.length > 0) {
     throw createStoredMaskError(overwrittenNames);
   }
-  return omittedNames;
 }
 
 /** Whether a mask is in place of a secret, such as the value of a variable named `DB_PASSWORD`. */
@@ -106,19 +117,6 @@ function hidesSecret({ isSecret, path }: Mask, props: PlainObject): boolean {
   return Object.keys(variable).some((field) =>
     variable[field] === true && SECRET_FLAG.test(field)
   );
-}
-
-/** Whether a prop is unchanged, and the server preserves it if the update omits it. */
-export function canOmit(
-  remote: Remote,
-  storedProps: PlainObject,
-  name: string,
-): boolean {
-  const { layout, props } = remote;
-  if (!isPartial(layout)) return false;
-  if (isNested(layout, name) && !isMergePatch(layout)) return false;
-
-  return isSameJson(storedProps[name] ?? null, props?.[name] ?? null);
 }
 
 /** Returns the server's masks that an earlier version may have stored, and that the plan repeats. */
@@ -178,7 +176,7 @@ export function ensureNoCopiedMask(
  * unset, and `ignore_changes` keeps it so.
  */
 export function mayStayUnset(layout: Layout, name: string): boolean {
-  return isPartial(layout) && layout.props.requires(name);
+  return layout.isPartial && layout.props.requires(name);
 }
 
 /** Returns the props whose values on the server an update can overwrite. */
@@ -187,7 +185,6 @@ function getOverwrittenProps(
   storedProps: PlainObject,
 ): string[] {
   const { layout, props } = remote;
-  const { method } = layout.getStep("update");
 
   return layout.propNames.filter((name) => {
     if (!layout.isWritten(name) || !isSent(layout, "update", name)) {
@@ -198,45 +195,9 @@ function getOverwrittenProps(
 
     // An omitted prop is lost with the object around it, if an update can change it.
     if (layout.isFixedAtCreation(name)) return false;
-    return method === "PUT" ||
-      (isNested(layout, name) && !isMergePatch(layout));
+    return layout.sendsWholeObject("update") ||
+      (layout.isNested(name) && !layout.isMergePatch);
   });
-}
-
-/** Whether an update preserves the top-level fields that it omits. */
-export function isPartial(layout: Layout): boolean {
-  const { method, merge } = layout.getStep("update");
-  return method === "PATCH" && !merge && hasUpdateRequest(layout.definition);
-}
-
-/** Whether the server merges the nested objects of an update. */
-export function isMergePatch(layout: Layout): boolean {
-  const { encoding, mergePatch } = layout.getStep("update");
-  return mergePatch ?? encoding === "form-brackets";
-}
-
-/** Whether `fields` maps a prop to a field of a nested object. */
-export function isNested(layout: Layout, name: string): boolean {
-  return getMappedPath(layout, name).length > 1;
-}
-
-/** Identifies the request's top-level field that holds a prop. */
-export function getTopLevelField(layout: Layout, name: string): string {
-  // An unmapped prop gets the API's `naming`, which only changes its spelling.
-  const [field] = getMappedPath(layout, name);
-  return field.replaceAll(/[-_]/g, "").toLowerCase();
-}
-
-/** Returns the path to which `fields` writes a prop, or else the prop's name. */
-function getMappedPath(
-  { definition }: Layout,
-  name: string,
-): readonly string[] {
-  const mapping = definition.fields?.[name];
-  const isName = typeof mapping === "string" || Array.isArray(mapping);
-  const write = isName ? mapping : mapping?.write ?? mapping?.name;
-
-  return Array.isArray(write) ? write : String(write || name).split(".");
 }
 
 /** Whether a mask could be in a place where neither value is set. */
@@ -307,7 +268,7 @@ function erasesMask(
     const { path } = mask;
     const hasParent = isContainer(getAtPath(props, path.slice(0, -1)));
     const isOmitted = hasParent && getAtPath(props, path) === undefined;
-    if (isMergePatch(layout) && isOmitted && !mask.isEmbedded) return false;
+    if (layout.isMergePatch && isOmitted && !mask.isEmbedded) return false;
 
     // The plan shows the removal of a whole element.
     const isUnmatched = mask.isInNewElement && !storedMask.isInNewElement;

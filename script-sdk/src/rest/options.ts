@@ -50,21 +50,21 @@ export interface RestOptions {
   /** The size limit of a response. Defaults to 64 MiB. */
   maxResponseBytes?: number;
   /**
-   * How long reads may lag behind a write, in milliseconds. Defaults to 3
-   * seconds, or 10 for a new object. If it is set above 0, every create of a
-   * readable resource waits for its object.
+   * How long reads may lag behind a write, in milliseconds. Defaults to 30
+   * seconds.
    *
-   * If the new object does not appear, the create succeeds with a warning, and
-   * takes its outputs from the response. After an update or a delete, the
-   * resource reads for this long, and warns if the old value or the object
-   * remains. It fails instead if the write's response also reported an error.
+   * A write fails unless a read shows it within this time. It only warns if the
+   * credentials may not read the object, or the server keeps a removed prop.
    */
   lag?: number;
   /**
    * With `false`, the changes of all resources of this API run one at a time.
    */
   concurrentWrites?: boolean;
-  /** How collections are split into pages. Defaults to `Link` headers. */
+  /**
+   * How collections are split into pages. Without a style, a listing follows
+   * links, and a resource's search fails if it finds nothing.
+   */
   paging?: Paging;
   /**
    * Whether an error means that the object is missing. Defaults to 404 and 410.
@@ -79,8 +79,11 @@ export interface RestOptions {
    *
    * If that request fails, returns a web page or redirects to a sign-in, the
    * read fails, so the object stays in the state.
+   *
+   * Set `false` if a wrong URL or wrong credentials never give status 404.
+   * Without the option, a refresh or a delete fails for a missing object.
    */
-  verifyPath?: string;
+  verifyPath?: string | false;
   /**
    * How a `RestResource` spells field names. By default, they are unchanged.
    *
@@ -125,8 +128,11 @@ export interface RetryOptions {
  * that style instead.
  */
 export interface Paging {
-  /** `link` follows a URL. The other styles set a query parameter. */
-  style: "link" | "page" | "offset" | "cursor";
+  /**
+   * `link` follows a URL, and `none` expects the whole list in one response. The
+   * other styles set a query parameter.
+   */
+  style?: "link" | "page" | "offset" | "cursor" | "none";
   /** The query parameter. Defaults to the name of the style. */
   parameter?: string;
   /** The number of the first page. Defaults to 1. */

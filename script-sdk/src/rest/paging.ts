@@ -67,12 +67,14 @@ export function iterateItems(listing: Listing): AsyncGenerator<Json> {
     case "page":
     case "offset":
       return iterateNumberedPages(listing);
+    // A response that links to another page outweighs the declaration.
+    case "none":
     case "link":
     case "cursor":
       return iterateLinkedPages(listing);
     default:
       throw new Error(
-        `Invalid \`paging.style\` "${style}": expected link, cursor, page or offset`,
+        `Invalid \`paging.style\` "${style}": expected link, cursor, page, offset or none`,
       );
   }
 }
@@ -95,8 +97,14 @@ async function* iterateNumberedPages(listing: Listing): AsyncGenerator<Json> {
     const pageItems = extractItems(response, listing);
     if (pageItems.length === 0) break;
 
-    // A server that ignores the parameter returns the first page again.
     const content = toCanonicalJson(pageItems);
+    if (seenPages.has(content) && isPageZeroAlias(listing, progress)) {
+      listing = { ...listing, paging: { ...paging, first: 1 } };
+      response = await requestNextNumberedPage(listing, progress, true);
+      continue;
+    }
+
+    // A server that ignores the parameter returns the first page again.
     if (seenPages.has(content)) {
       ensureAllReceived(progress);
       ensureLastPage(progress, readPageInfo(response, paging));
@@ -122,6 +130,14 @@ async function* iterateNumberedPages(listing: Listing): AsyncGenerator<Json> {
   if (listing.provesAbsence || paging.total || paging.pageCount) {
     ensureAllReceived(progress);
   }
+}
+
+/** Whether a repeated page is page 1, which many servers also return for page 0. */
+function isPageZeroAlias(
+  { paging }: Listing,
+  { pagesRead }: Progress,
+): boolean {
+  return paging.style === "page" && paging.first === 0 && pagesRead === 1;
 }
 
 /**
@@ -268,7 +284,7 @@ function requestPage(
 ): Promise<RestResponse> {
   if (position instanceof URL) return request(position);
 
-  const parameter = paging.parameter ?? paging.style;
+  const parameter = paging.parameter ?? paging.style ?? "link";
   return request({ ...paging.query, [parameter]: position });
 }
 

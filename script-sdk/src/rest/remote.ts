@@ -22,6 +22,7 @@ import {
 import { IncompleteListing } from "./completeness.ts";
 import type { StepOptions, StepRequest } from "./definition.ts";
 import { acceptInvalidText, RestError } from "./error.ts";
+import type { Fact } from "./facts.ts";
 import { Fields } from "./fields.ts";
 import { createHeaders } from "./headers.ts";
 import type { Layout, StepName } from "./layout.ts";
@@ -49,7 +50,12 @@ export interface StepResult {
 /** The result of a read. The object is `null` if it is missing. */
 export interface ReadResult extends StepResult {
   object: PlainObject | null;
+  /** The facts about the server without which a missing object may still exist. */
+  assumptions?: Fact[];
 }
+
+/** The result of a read whose status means that the object is missing. */
+const NOT_FOUND: ReadResult = { object: null, assumptions: ["verifyPath"] };
 
 /** The inputs of a step that writes. */
 interface StepInput {
@@ -114,12 +120,9 @@ export class Remote {
     return unwrap === false ? undefined : unwrap ?? this.wrapper;
   }
 
-  /**
-   * How long reads may lag behind a write, if the resource or the API sets it.
-   */
+  /** How long reads may lag behind a write, if the resource or the API sets it. */
   get lag(): number | undefined {
-    const { lag = this.api.options.lag } = this.layout.definition;
-    return lag;
+    return this.layout.definition.lag ?? this.api.options.lag;
   }
 
   /** Returns a `Remote` for another ID of the same resource. */
@@ -130,19 +133,22 @@ export class Remote {
   /**
    * Waits for other changes that must not overlap with this one: all changes to
    * an API without `concurrentWrites`, or those with the same `lock` key.
-   * `fallback` is the key's template if neither option applies.
+   * `fallback` is the key if neither option applies.
    */
   async lock(fallback?: string): Promise<void> {
-    const { baseUrl, concurrentWrites } = this.api.options;
+    const key = this.declaredLock ?? fallback;
+    if (key === undefined) return;
 
+    await this.context.lock(`${this.api.options.baseUrl} ${key}`);
+  }
+
+  /** The key that the options `concurrentWrites` and `lock` select, if any. */
+  get declaredLock(): string | undefined {
     // All resources of an API without concurrent writes share the empty key.
-    const template = concurrentWrites === false
-      ? ""
-      : this.layout.definition.lock ?? fallback;
-    if (template === undefined) return;
+    if (this.api.options.concurrentWrites === false) return "";
 
-    const key = expand(template, this.parameters);
-    await this.context.lock(`${baseUrl} ${key}`);
+    const { lock } = this.layout.definition;
+    return lock === undefined ? undefined : expand(lock, this.parameters);
   }
 
   /**
@@ -226,15 +232,16 @@ export class Remote {
   async read(): Promise<ReadResult> {
     const { read } = this.layout.definition;
     if (read === false) throw new Error("The resource has no `read`");
-    if (read === "exists") return { object: await this.#readStatus() };
+    if (read === "exists") return await this.#readStatus();
 
     if (read === "collection") {
-      const object = await this.api.unlessMissing(this.#search());
-      return { object };
+      return await this.api.unlessMissing(this.#search()) ?? NOT_FOUND;
     }
 
     const { object, response } = await this.runUnlessMissing("read");
-    if (object === null) return { object };
+    if (object === null) {
+      return typeof read === "function" ? { object } : NOT_FOUND;
+    }
 
     // Some APIs report an error with a successful status.
     const failure = this.findFailure({ object, response });
@@ -248,37 +255,34 @@ export class Remote {
     return { object: this.isDeleted(object) ? null : object, response };
   }
 
-  /**
-   * Requests the object's path for its status. Returns an empty object, or `null`
-   * if it is missing.
-   */
-  async #readStatus(): Promise<PlainObject | null> {
+  /** Requests the object's path for its status. An existing object is empty. */
+  async #readStatus(): Promise<ReadResult> {
     const path = expand(this.layout.definition.path, this.parameters);
     const request = this.api.request("GET", path).catch(acceptInvalidText);
 
     const response = await this.api.unlessMissing(request);
-    if (!response) return null;
+    if (!response) return NOT_FOUND;
 
     ensureFromApi(response);
-    return {};
+    return { object: {} };
   }
 
   /**
-   * Like `find`, but first looks in a listing that other reads share. That
+   * Like `read`, but first looks in a listing that other reads share. That
    * listing may be outdated, so an object that it lacks is looked up again.
    */
-  async findListed(listings: SharedListings): Promise<PlainObject | null> {
+  async readListed(listings: SharedListings): Promise<ReadResult> {
     const listing = listings.get(
       this.#getListingKey(),
       () => this.#buildIndex(),
     );
 
-    // If the listing fails, `find` reports the error for this call.
+    // If the listing fails, `read` reports the error for this call.
     const index = await listing.catch(() => undefined);
     const id = this.layout.toComparableId(this.parameters);
     const listedObject = index?.get(id);
 
-    return listedObject ?? await this.find();
+    return listedObject ? { object: listedObject } : await this.read();
   }
 
   /** Returns a key that all objects in the same listing share. */
@@ -325,8 +329,6 @@ export class Remote {
 
   /** Describes the requests that list the collection. */
   async #createListing(): Promise<Listing> {
-    const { paging: pagingOptions = this.api.options.paging } =
-      this.layout.definition;
     const { listStep } = this.layout;
     const { method, path, headers, encoding, body: createBody } = listStep;
 
@@ -337,7 +339,7 @@ export class Remote {
       headers,
       body,
       encoding,
-      paging: { style: "link", ...pagingOptions },
+      paging: this.layout.getPaging(this.api.options),
     });
 
     return { ...listing, unwrap: this.#getWrapper(listStep) };
@@ -476,13 +478,13 @@ export class Remote {
 
   /**
    * Lists the collection until it finds the object, and starts over if the
-   * listing is incomplete. Returns `null` if the object is missing.
+   * listing is incomplete.
    */
-  async #search(attempt = 1): Promise<PlainObject | null> {
+  async #search(attempt = 1): Promise<ReadResult> {
     const targetId = this.layout.toComparableId(this.parameters);
     try {
       for await (const [id, object] of this.#entries({ provesAbsence: true })) {
-        if (id === targetId) return object;
+        if (id === targetId) return { object };
       }
     } catch (error) {
       const mayRetry = error instanceof IncompleteListing &&
@@ -496,7 +498,15 @@ export class Remote {
     await verifyCredentials(this.api).catch((cause) => {
       throw new Error(`The credentials may be wrong: ${cause.message}`);
     });
-    return null;
+
+    const { list, emptyListStatus } = this.layout.definition;
+    if (typeof list === "function") return { object: null };
+
+    // The status of an empty collection is also that of a wrong base URL.
+    const assumptions: Fact[] = emptyListStatus
+      ? ["paging", "verifyPath"]
+      : ["paging"];
+    return { object: null, assumptions };
   }
 }
 

@@ -51,7 +51,8 @@ export function needsMergePatch(
   if (!hasUpdateRequest(layout.definition)) return false;
 
   const { method, encoding, mergePatch } = layout.getStep("update");
-  if (method !== "PATCH" || encoding || mergePatch) return false;
+  const isPatch = method === "PATCH" || layout.isPartial;
+  if (!isPatch || encoding || mergePatch) return false;
 
   const schema = layout.props.child(name);
   const removals = findRemovals(schema, storedProps[name], props?.[name]);

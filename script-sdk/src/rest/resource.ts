@@ -12,9 +12,10 @@ import {
   type CallContext,
   type Caller,
   interruption,
+  rawRequest,
   type ReadContext,
 } from "../components/context.ts";
-import { isRecord } from "../errors/diagnostics.ts";
+import { type Diagnostic, isRecord } from "../errors/diagnostics.ts";
 import type { Fixes } from "../components/fixes.ts";
 import type { JsonSchema } from "../json_schema.ts";
 import {
@@ -25,34 +26,39 @@ import {
 } from "../components/provider.ts";
 import { type ReadResult, ResourceProvider } from "../components/resource.ts";
 import type { Infer, Schema } from "../schema/schema.ts";
-import { getChild } from "../values/values.ts";
+import { getChild, isSameJson, toRecord } from "../values/values.ts";
 import type { StateOf } from "../components/zod.ts";
 import type { Api } from "./client.ts";
 import { warnIfFailed } from "./confirmation.ts";
 import { extractOutputs, extractProps, hasOutputs } from "./conversion.ts";
-import { createObject, findExisting } from "./create.ts";
+import { createObject, findExisting, requireCreateFacts } from "./create.ts";
 import type { RestDefinition } from "./definition.ts";
 import { deleteObject } from "./delete.ts";
 import { describeResource } from "./describe.ts";
 import { refreshProps, warnAboutDrift } from "./drift.ts";
 import { CharsetError } from "./error.ts";
-import { warnAboutCreateOnlyProps } from "./immutable.ts";
+import { findMissingFacts, requireFact } from "./facts.ts";
+import { isReplacedBySchema, warnAboutCreateOnlyProps } from "./immutable.ts";
 import { type AnyDefinition, Layout } from "./layout.ts";
 import { SharedListings } from "./listings.ts";
 import { mayStayUnset } from "./masked_writes.ts";
 import { warnAboutMisplacedProps } from "./misplaced.ts";
 import { losesIdOrSecret, MISTYPED_OUTPUT_ADVICE } from "./mistyped.ts";
+import { findPlannedOmissions } from "./omissions.ts";
 import { warnIfRecreated } from "./recreation.ts";
-import { createClient, Remote } from "./remote.ts";
+import { createClient, type ReadResult as Read, Remote } from "./remote.ts";
 import { plansReplacement } from "./replacement.ts";
 import {
-  omitUnplannedDefaults,
-  warnAboutUnplannedDefaults,
-} from "./unplanned_defaults.ts";
+  getUnrecordedValueWarnings,
+  withoutUnrecordedDefaults,
+} from "./unreadable.ts";
 import { updateObject } from "./update.ts";
 import { verifyAbsence } from "./verification.ts";
 
-/** The setting in which `denobridge check` passes the fixes that it tries. */
+/**
+ * The setting in which `denobridge check` passes the fixes that it tries, or
+ * `null` if it tests an upgrade.
+ */
 const TRIAL_SETTING = "denobridgeTrialFixes";
 
 /** The state that the methods of a resource share. */
@@ -63,8 +69,6 @@ interface SharedState {
   /** Replaced when `denobridge check` passes fixes to try. */
   layout: Layout;
   listings: SharedListings;
-  /** Whether `denobridge check` is running the script. */
-  isTrial?: boolean;
   /** The props of each object's last refresh in a trial, by ID. */
   trialProps: Map<string, PlainObject>;
 }
@@ -169,10 +173,13 @@ export class RestResource<TProps extends Schema, TState = void>
 
     const { [TRIAL_SETTING]: fixesJson, ...config } = params.config;
     const shared = this.#shared;
-    shared.isTrial = true;
 
-    const fixes = JSON.parse(String(fixesJson));
-    shared.layout = new Layout({ ...shared.definition, fixes });
+    const trialFixes = JSON.parse(String(fixesJson));
+    const fixes = trialFixes ?? shared.definition.fixes;
+    shared.layout = new Layout({ ...shared.definition, fixes }, {
+      isTrial: trialFixes !== null,
+      assumedFacts: new Set(),
+    });
 
     return { ...params, config };
   }
@@ -214,18 +221,17 @@ function createRestMethods(shared: SharedState): AnyResource {
       const { id, object, state } = await createObject(planned, context);
 
       // Pulumi does not refresh by default, so report a difference now.
-      if (!shared.isTrial && isRecord(object)) {
+      if (!shared.layout.check?.isTrial && isRecord(object)) {
         await warnAboutDrift(planned.withId(id), object);
       }
       return { id, state };
     },
     update(id, nextProps, currentProps, state, context) {
-      const { layout, isTrial } = shared;
       const omit = (props: PlainObject): PlainObject =>
-        omitUnplannedDefaults(layout, context, props);
+        withoutUnrecordedDefaults(shared.layout, context, props);
 
       const remote = createRemote(shared, context, omit(nextProps), id);
-      return updateObject(remote, omit(currentProps), state, isTrial);
+      return updateObject(remote, omit(currentProps), state);
     },
     async find(props: PlainObject, context: CallContext) {
       const id = await findExisting(createRemote(shared, context, props));
@@ -266,29 +272,89 @@ function createModifyPlan(shared: SharedState): AnyResource["modifyPlan"] {
       context,
     );
 
-    const isUpdate = planType === "update" && !changes?.requiresReplacement;
-    if (!isUpdate || !nextProps || !currentProps) return changes;
+    const { layout } = shared;
+    if (planType === "create" && layout.check) {
+      await answerCheck(createRemote(shared, context, nextProps));
+    }
+    if (planType !== "update" || !nextProps || !currentProps) return changes;
 
-    const { isTrial, layout } = shared;
     const plannedProps = changes?.modifiedProps ?? nextProps;
     const change = { plannedProps, storedProps: currentProps };
 
     // `denobridge check` reports these differences itself.
+    const isTrial = layout.check?.isTrial;
     const planContext = isTrial ? { ...context, warn() {} } : context;
 
     const connect = (): Remote =>
       createRemote(shared, planContext, plannedProps, id!);
-    if (await plansReplacement(layout, change, planContext, connect)) {
-      return { ...changes, requiresReplacement: true };
-    }
+    const requiresReplacement = changes?.requiresReplacement ||
+      await plansReplacement(layout, change, planContext, connect);
+    const isReplaced = requiresReplacement ||
+      isReplacedBySchema(layout, plannedProps, currentProps, context);
+
+    // A replacement can delete the object before its create is refused.
+    const remote = isReplaced ? tryConnect(connect) : undefined;
+    if (remote) requireCreateFacts(remote);
+    if (requiresReplacement) return { ...changes, requiresReplacement };
 
     warnAboutCreateOnlyProps(layout, plannedProps, currentProps, planContext);
-    warnAboutUnplannedDefaults(layout, planContext);
+    const warnings = isReplaced || isTrial
+      ? []
+      : findUpdateWarnings(layout, context);
 
     // Such an update sends nothing. Unknown outputs would replace their users.
     const keepsOutputs = layout.replacesOnChange && hasOutputs(state);
-    return keepsOutputs ? { plannedState: state, ...changes } : changes;
+    const result = keepsOutputs ? { plannedState: state, ...changes } : changes;
+    if (warnings.length === 0) return result;
+
+    const diagnostics = [...result?.diagnostics ?? [], ...warnings];
+    return { ...result, diagnostics };
   };
+}
+
+/**
+ * Tells `denobridge check` in the plan of a create which facts are missing, or
+ * else fails if the `verifyPath` that it tests does not work.
+ */
+async function answerCheck(remote: Remote): Promise<void> {
+  const { api, context, layout } = remote;
+  if (layout.definition.fixes?.options?.testsVerifyPath) {
+    return await verifyAbsence(remote);
+  }
+
+  for (const { summary, detail } of findMissingFacts(layout, api.options)) {
+    context.warn(summary, detail);
+  }
+}
+
+/** Returns nothing if the provider's settings are incomplete, as they can be in a plan. */
+function tryConnect(connect: () => Remote): Remote | undefined {
+  try {
+    return connect();
+  } catch {
+    return undefined;
+  }
+}
+
+/** Returns the warnings about the values that a planned update cannot preserve. */
+function findUpdateWarnings(
+  layout: Layout,
+  context: CallContext,
+): Diagnostic[] {
+  const { currentProps, nextProps, origin } = toRecord(context[rawRequest]);
+  const isEdited = layout.propNames.some((name) =>
+    !isSameJson(
+      getChild(nextProps, name) ?? null,
+      getChild(currentProps, name) ?? null,
+    )
+  );
+
+  // A change of the write-only props is an update too, although it edits none.
+  const mayBeUnchanged = origin !== "import" || layout.definition.alwaysPlan;
+  if (!isEdited && mayBeUnchanged) return [];
+
+  const omissions = findPlannedOmissions(layout, context);
+  return getUnrecordedValueWarnings(layout, context, omissions);
 }
 
 /**
@@ -302,15 +368,16 @@ function isListable({ list, path, read }: AnyDefinition): boolean {
 
 /** Reads the object's props and outputs. */
 async function readObject(
-  { isTrial, listings, trialProps }: SharedState,
+  { listings, trialProps }: SharedState,
   remote: Remote,
   context: ReadContext<unknown>,
 ): Promise<ReadResult<PlainObject, unknown>> {
   const { revision, state } = context;
+  const isTrial = remote.layout.check?.isTrial;
 
-  let object: PlainObject | null;
+  let read: Read;
   try {
-    object = await findObject(remote, listings, revision);
+    read = await findObject(remote, listings, revision);
   } catch (error) {
     // One invalid byte must not make the object impossible to destroy.
     if (!(error instanceof CharsetError) || !remote.props) throw error;
@@ -319,7 +386,15 @@ async function readObject(
     return { props: remote.props, state };
   }
 
+  const { object, assumptions = [] } = read;
   if (!object) {
+    // Without stored props, this is an import, which fails for a missing object.
+    for (const fact of remote.props ? assumptions : []) {
+      const outcome =
+        `The server did not find "${remote.id}", which stays in the state.`;
+      requireFact(remote, fact, outcome);
+    }
+
     await verifyAbsence(remote);
     return { exists: false };
   }
@@ -346,13 +421,13 @@ function findObject(
   remote: Remote,
   listings: SharedListings,
   revision: string | undefined,
-): Promise<PlainObject | null> {
+): Promise<Read> {
   // The revision changes with every write. Without one, a listing may be stale.
   const readsCollection = remote.layout.definition.read === "collection";
-  if (!readsCollection || revision === undefined) return remote.find();
+  if (!readsCollection || revision === undefined) return remote.read();
 
   listings.setRevision(revision);
-  return remote.findListed(listings);
+  return remote.readListed(listings);
 }
 
 /**

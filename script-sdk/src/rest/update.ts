@@ -4,23 +4,20 @@
  * @module
  */
 
-import { rawRequest, type UpdateContext } from "../components/context.ts";
 import { isRecord } from "../errors/diagnostics.ts";
 import type { PlainObject } from "../components/provider.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import { getMessage } from "../errors/thrown.ts";
-import {
-  collectKeys,
-  getAtPath,
-  getChild,
-  isSameJson,
-} from "../values/values.ts";
+import { collectKeys, getChild, withoutPaths } from "../values/values.ts";
+import { ensureIdUnchanged } from "./changed_id.ts";
 import { addSecrets } from "./client.ts";
 import {
-  findIgnoredProps,
+  findIgnoredChanges,
+  type IgnoredChange,
   type JobStatus,
   needsFinalRead,
   pollBriefly,
+  rejectWrite,
   waitUntilReady,
 } from "./confirmation.ts";
 import {
@@ -30,28 +27,26 @@ import {
   isSent,
 } from "./conversion.ts";
 import { findDriftedProps } from "./drift.ts";
-import { RestError } from "./error.ts";
-import { omitsServerValue } from "./fields.ts";
+import { warnAboutErasedFields } from "./erasures.ts";
+import { isUnreadable } from "./error.ts";
+import { requireFact } from "./facts.ts";
 import { ensureUpdatable } from "./immutable.ts";
 import { awaitJob, hasUnobservedJob, isDeferred } from "./jobs.ts";
-import type { Layout } from "./layout.ts";
 import {
-  canOmit,
-  ensureNoCopiedMask,
-  findPropsToOmit,
+  ensureNoMaskedValueLost,
   mayEraseMaskedValue,
 } from "./masked_writes.ts";
-import { createMergedBody } from "./merge.ts";
-import type { RestResponse } from "./options.ts";
-import type { ReadResult, Remote, StepResult } from "./remote.ts";
+import { findOmissions } from "./omissions.ts";
+import type { Remote, StepResult } from "./remote.ts";
 import { needsMergePatch, warnAboutKeptValues } from "./removals.ts";
 import { collectSecrets } from "./secrets.ts";
-
-/**
- * How often a merge is tried if the object changes between its read and its
- * write.
- */
-const MERGE_ATTEMPTS = 4;
+import { ensureNoValueLost } from "./unreadable.ts";
+import {
+  type Found,
+  readExisting,
+  repeatsServerValues,
+  sendUpdate,
+} from "./update_request.ts";
 
 /**
  * Updates the object from `currentProps` to `remote.props`, waits for the
@@ -61,7 +56,6 @@ export async function updateObject(
   remote: Remote,
   currentProps: PlainObject,
   currentState: unknown,
-  isTrial = false,
 ): Promise<unknown> {
   const { definition, props: propsSchema } = remote.layout;
   addSecrets(remote.api, collectSecrets(currentProps, propsSchema));
@@ -71,13 +65,12 @@ export async function updateObject(
     return await keepOutputs(remote, currentState);
   }
 
+  requireFact(remote, "merge", "Nothing was updated.");
   warnAboutPatchedNulls(remote, currentProps);
   await remote.lock();
-  const unchangedNames = [
-    ...findUnchangedProps(remote, currentProps, isTrial),
-    ...findUnchangedWriteOnlyProps(remote, currentProps),
-  ];
-  const updated = await sendPlannedUpdate(remote, currentProps, unchangedNames);
+
+  const before = await readBeforeUpdate(remote, currentProps);
+  const updated = await sendPlannedUpdate(remote, currentProps, before);
   const job = await awaitJob(remote, updated.response);
   const jobStatus: JobStatus = {
     hasJob: job !== undefined || isDeferred(updated.response),
@@ -97,6 +90,9 @@ export async function updateObject(
     jobStatus,
   );
   warnAboutKeptValues(remote, currentProps);
+  if (before && confirmedObject) {
+    warnAboutErasedFields(remote, before.object, confirmedObject);
+  }
 
   const responses = [updated.object];
   if (!needsFinalRead(remote, updated.object, jobStatus)) {
@@ -181,199 +177,72 @@ function isReady({ layout }: Remote, object: PlainObject): boolean {
 }
 
 /**
- * Returns the props that the option `omitUnchanged` leaves out. A trial also
- * leaves out optional readable ones, which show whether the server resets them.
+ * Reads the object, and throws if it is gone. Returns nothing if it cannot be
+ * read, and the update does not depend on its values.
  */
-function findUnchangedProps(
+async function readBeforeUpdate(
   remote: Remote,
   currentProps: PlainObject,
-  isTrial: boolean,
-): string[] {
-  const { context, layout } = remote;
-  const request = context[rawRequest];
-  const finishesCreate = getChild(request, "unfinished") === true;
-  if (!layout.definition.omitUnchanged || finishesCreate) return [];
+): Promise<Found | undefined> {
+  const { layout } = remote;
+  if (!layout.canRead) return undefined;
 
-  const isUnreadable = (name: string): boolean =>
-    !layout.canRead || layout.props.child(name).is("x-unreadable");
-  const isProbed = (name: string): boolean =>
-    isTrial && !layout.props.requires(name);
-
-  // The parsed props have their defaults, which would hide a first value.
-  const isUnedited = (name: string): boolean =>
-    isSameJson(
-      getAtPath(request, ["currentProps", name]) ?? null,
-      getAtPath(request, ["nextProps", name]) ?? null,
+  try {
+    const found = await readExisting(remote);
+    return layout.readsFields ? found : undefined;
+  } catch (error) {
+    const sendsFixedProp = layout.replaceOnChangeProps.some((name) =>
+      isSent(layout, "update", name)
     );
+    const needsValues = layout.readsFields &&
+      (sendsFixedProp || repeatsServerValues(remote) ||
+        mayEraseMaskedValue(remote, currentProps));
 
-  return layout.propNames.filter((name) =>
-    (isUnreadable(name) || isProbed(name)) && isUnedited(name) &&
-    !layout.id.names.includes(name) && canOmit(remote, currentProps, name)
-  );
-}
-
-/** Returns the write-only props that the option `omitUnchanged` leaves out. */
-function findUnchangedWriteOnlyProps(
-  remote: Remote,
-  currentProps: PlainObject,
-): string[] {
-  const { writeOnlyChanged }: UpdateContext = remote.context;
-  if (!remote.layout.definition.omitUnchanged || writeOnlyChanged) return [];
-
-  const names = Object.keys(remote.props?.writeOnly ?? {});
-  return names.filter((name) => canOmit(remote, currentProps, name));
+    if (needsValues || !isUnreadable(error)) throw error;
+  }
 }
 
 /**
  * Sends an update without the changes that its plan did not show: those to
- * `unchangedNames`, to masked values, and to drifted props that only a
- * replacement can change.
+ * unreadable and masked values, and to drifted props that only a replacement can
+ * change.
  */
 async function sendPlannedUpdate(
   remote: Remote,
   currentProps: PlainObject,
-  unchangedNames: string[],
+  before: Found | undefined,
 ): Promise<StepResult> {
-  const { layout } = remote;
-  const sendsFixedProp = layout.replaceOnChangeProps.some((name) =>
-    isSent(layout, "update", name)
+  const { context, id, layout } = remote;
+
+  const omissions = findOmissions(remote, currentProps, before?.object);
+  ensureNoValueLost(layout, context, omissions);
+
+  let props = remote.props ?? {};
+  if (before) {
+    const names = omissions.filter((path) => path.length === 1).flat();
+    ensureNoMaskedValueLost(remote, currentProps, before.object, names);
+    props = { ...props, ...await findDriftedProps(remote, before.object) };
+  }
+
+  const planned = remote.withId(id, props);
+  if (omissions.length === 0) {
+    return await sendUpdate(planned, currentProps, before);
+  }
+
+  // A value that the stored props lack too is neither sent nor cleared.
+  const body = createRequestBody(
+    remote.withId(id, withoutPaths(props, omissions)),
+    "update",
+    withoutPaths(currentProps, omissions),
   );
-  const needsRead = sendsFixedProp || mayEraseMaskedValue(remote, currentProps);
-  const read = layout.readsFields && needsRead
-    ? await remote.read()
-    : undefined;
-
-  let planned = remote;
-  const omittedNames = [...unchangedNames];
-  if (read?.object) {
-    const drifted = await findDriftedProps(remote, read.object);
-    planned = remote.withId(remote.id, { ...remote.props, ...drifted });
-    omittedNames.push(...findPropsToOmit(remote, currentProps, read.object));
-  }
-
-  if (omittedNames.length === 0) {
-    return await sendUpdate(planned, currentProps, read);
-  }
-
-  const body = createRequestBody(planned, "update", currentProps, {
-    omittedNames,
-  });
   return await planned.run("update", { body, currentProps });
 }
 
 /**
- * Sends the update. If the body must include values from the server, reads the
- * object first, unless the caller has a `read`.
+ * Throws unless a read shows the changes from `currentProps`. Returns the object
+ * if it could be read.
  */
-export async function sendUpdate(
-  remote: Remote,
-  currentProps: PlainObject | null,
-  read?: ReadResult,
-): Promise<StepResult> {
-  const { merge } = remote.layout.getStep("update");
-  if (merge || wouldResetServerValues(remote)) {
-    return await sendUpdateAfterRead(
-      remote,
-      currentProps,
-      read ?? await remote.read(),
-    );
-  }
-
-  const body = createRequestBody(remote, "update", currentProps);
-  return await remote.run("update", { body, currentProps });
-}
-
-/**
- * Sends an update that repeats the server's values from a read.
- * Starts over if the object changes between the read and the write.
- */
-async function sendUpdateAfterRead(
-  remote: Remote,
-  currentProps: PlainObject | null,
-  { object, response }: ReadResult,
-  attempt = 1,
-): Promise<StepResult> {
-  const { layout } = remote;
-  const { merge } = layout.getStep("update");
-
-  if (!object) {
-    throw new Error("The object no longer exists\nhint: refresh the state");
-  }
-
-  const changes = createRequestBody(remote, "update", currentProps, {
-    serverObject: object,
-  });
-  const body = merge ? createMergedBody(remote, object, changes) : changes;
-  const headers = createPreconditionHeaders(layout, response);
-  const checkBody = (sent: unknown): void =>
-    ensureNoCopiedMask(remote, body, sent);
-
-  try {
-    return await remote.run("update", {
-      body,
-      currentProps,
-      headers,
-      checkBody,
-    });
-  } catch (error) {
-    // Status 412 only proves a concurrent change if `If-Match` was sent.
-    const isStale = error instanceof RestError && error.status === 412;
-    if (!headers || !isStale) throw error;
-
-    if (attempt < MERGE_ATTEMPTS) {
-      return await sendUpdateAfterRead(
-        remote,
-        currentProps,
-        await remote.read(),
-        attempt + 1,
-      );
-    }
-
-    throw new Error(
-      `${error.message}\nhint: if nobody else is changing the object, set \`update.ifMatch\` to false`,
-    );
-  }
-}
-
-/**
- * Whether the update is a PUT, which replaces the whole object, and the props
- * omit a value that the server chooses.
- */
-function wouldResetServerValues({ layout, props }: Remote): boolean {
-  if (typeof layout.definition.update === "function") return false;
-  if (!layout.readsFields) return false;
-
-  const { method } = layout.getStep("update");
-  return method === "PUT" && omitsServerValue(layout.props, props);
-}
-
-/**
- * Returns an `If-Match` header that makes an update fail if the object has
- * changed since `readResponse`, or `undefined` if its ETag cannot be used.
- */
-function createPreconditionHeaders(
-  layout: Layout,
-  readResponse: RestResponse | undefined,
-): Record<string, string> | undefined {
-  const { path, ifMatch = true } = layout.getStep("update");
-
-  // An ETag belongs to one URL.
-  const [updatePath] = path.split("?");
-  const [readPath] = layout.getStep("read").path.split("?");
-  if (!ifMatch || updatePath !== readPath) return undefined;
-
-  // A weak ETag never matches.
-  const etag = readResponse?.headers.get("etag");
-  if (!etag || etag.startsWith("W/")) return undefined;
-
-  return { "if-match": etag };
-}
-
-/**
- * Warns if the server has ignored a change or reported an error, and throws if
- * it did both. Returns the object if it could be read.
- */
-async function confirmUpdate(
+export async function confirmUpdate(
   remote: Remote,
   currentProps: PlainObject,
   updated: StepResult,
@@ -387,39 +256,56 @@ async function confirmUpdate(
   }
 
   const object = await readUpdated(remote, currentProps, jobStatus);
-  const ignoredNames = object
-    ? findIgnoredProps(remote, currentProps, object)
+  const ignored = object
+    ? findIgnoredChanges(remote, currentProps, object)
     : [];
 
   // An error in a successful response is only fatal if a change is missing too.
-  if (failure && ignoredNames.length > 0) {
+  if (failure && ignored.length > 0) {
     throw new Error(`The update failed: ${failure}`);
   }
   if (failure) {
     context.warn("The server reported an error for the update", failure);
   }
 
-  for (const name of ignoredNames) {
-    let detail =
-      `The update succeeded, but \`${name}\` still has its previous value. A refresh will show the difference.`;
-    if (object && needsMergePatch(remote, currentProps, object, name)) {
-      detail +=
-        "\n\nhint: the server kept a removed map key. If it merges maps, set `update: { mergePatch: true }` in the script";
-    } else if (remote.props?.[name] == null) {
-      detail += "\n\nhint: configure the value that the server should have";
-    } else {
-      detail +=
-        "\n\nhint: if the server normalizes this value, configure the value that it returns";
-    }
+  const errors = [];
+  for (const change of ignored) {
+    const summary = "The server ignored a change";
+    const detail = describeIgnored(remote, currentProps, object!, change);
+    const propPath = ["props", change.name];
 
-    context.warn("The server ignored a change", detail, ["props", name]);
+    if (change.isRemoval) context.warn(summary, detail, propPath);
+    else errors.push({ summary, detail, propPath });
   }
+  rejectWrite(remote, errors);
   return object;
 }
 
+function describeIgnored(
+  remote: Remote,
+  currentProps: PlainObject,
+  object: PlainObject,
+  { name, isRemoval }: IgnoredChange,
+): string {
+  const problem =
+    `The server accepted the update, but \`${name}\` still has its previous value.`;
+
+  if (needsMergePatch(remote, currentProps, object, name)) {
+    return `${problem}\n\nhint: the server kept a removed map key. If it merges maps, set \`update: { mergePatch: true }\` in the script`;
+  }
+  if (isRemoval) {
+    return `${problem} A refresh will show the difference.\n\nhint: configure the value that the server should have`;
+  }
+
+  return `${problem}\n\n` +
+    "hint: if the server normalizes or overrides this value, configure the value that it returns\n" +
+    "hint: in the script, list the prop in `replaceOnChange` if no update can change it, mark it " +
+    "`x-unreadable` if no read returns it, or raise `lag` if the change appears later";
+}
+
 /**
- * Polls briefly until the object shows every change, and returns the last read.
- * Warns and returns `null` if the object is missing or the read fails.
+ * Polls until the object shows every change, and returns the last read. Warns
+ * and returns `null` if the credentials may not read it.
  */
 async function readUpdated(
   remote: Remote,
@@ -429,64 +315,22 @@ async function readUpdated(
   const summary = "Could not confirm the update";
   const isApplied = (object: PlainObject | null): boolean =>
     object !== null &&
-    findIgnoredProps(remote, currentProps, object).length === 0;
+    findIgnoredChanges(remote, currentProps, object).length === 0;
 
+  let detail =
+    "The server no longer returns the object.\n\nhint: if the update gave it another ID, import it with that ID";
   try {
-    const object = await pollBriefly(remote, isApplied, jobStatus);
-    if (!object) {
-      remote.context.warn(summary, "The server no longer returns the object.");
+    const find = (): Promise<PlainObject | null> => remote.find();
+    const object = await pollBriefly(remote, find, isApplied, jobStatus);
+    if (object) return object;
+  } catch (error) {
+    detail = getMessage(error);
+    if (isUnreadable(error)) {
+      remote.context.warn(summary, detail);
+      return null;
     }
-    return object;
-  } catch (error) {
-    remote.context.warn(summary, getMessage(error));
-    return null;
-  }
-}
-
-/**
- * Throws if an update has changed the object's ID, after trying to undo the
- * update. An ID cannot change in the state, so the object would be lost.
- */
-async function ensureIdUnchanged(
-  remote: Remote,
-  updatedObject: unknown,
-  currentProps: PlainObject,
-): Promise<void> {
-  const newId = await findChangedId(remote, updatedObject);
-  if (newId === undefined) return;
-
-  // Restore the previous props at the new ID.
-  let outcome = "so it was undone";
-  try {
-    await sendUpdate(remote.withId(newId, currentProps), remote.props);
-  } catch (error) {
-    const { message } = error as Error;
-    outcome =
-      `and undoing it failed: ${message}. Import the object with that ID`;
   }
 
-  throw new Error(
-    `The update changed the ID to "${newId}", ${outcome}\n` +
-      "hint: use an ID that never changes, or mark the prop with `x-replaces`",
-  );
-}
-
-/** Returns the ID that an update has moved the object to, if any. */
-async function findChangedId(
-  remote: Remote,
-  updatedObject: unknown,
-): Promise<string | undefined> {
-  const { canRead, id, propNames } = remote.layout;
-  const returned = remote.withId(remote.extractId(updatedObject) ?? remote.id);
-
-  // Only compare the parts that the server assigns, not those from the props.
-  const serverParts = id.names.filter((name) => !propNames.includes(name));
-  const isIdChanged = serverParts.some((name) =>
-    returned.parameters[name] !== remote.parameters[name]
-  );
-  if (!isIdChanged || !canRead) return undefined;
-
-  // If the old ID still works, the response has described a job instead.
-  const original = await remote.find();
-  return original ? undefined : returned.id;
+  rejectWrite(remote, [{ summary, detail }]);
+  return null;
 }

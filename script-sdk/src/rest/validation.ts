@@ -66,6 +66,7 @@ const RESOURCE_OPTIONS: (keyof AnyDefinition)[] = [
   "create",
   "createOnly",
   "delete",
+  "deleteResets",
   "emptyListStatus",
   "exists",
   "fields",
@@ -105,7 +106,13 @@ const STEP_OPTIONS = [
   "path",
   "unwrap",
 ];
-const UPDATE_OPTIONS = [...STEP_OPTIONS, "ifMatch", "merge", "mergePatch"];
+const UPDATE_OPTIONS = [
+  ...STEP_OPTIONS,
+  "ifMatch",
+  "merge",
+  "mergePatch",
+  "partial",
+];
 const FIELD_OPTIONS = ["decode", "encode", "name", "read", "write"];
 const JOB_OPTIONS = ["interval", "isDone", "result", "timeout", "url"];
 const PROP_LISTS = [
@@ -278,8 +285,7 @@ export function validateDefinition(layout: Layout): void {
 
 /** Throws if `verifyPath` has a placeholder, and so depends on an object. */
 export function validateVerifyPath({ definition }: Layout): void {
-  const { verifyPath = "" } = definition;
-  if (getPlaceholders(verifyPath).length === 0) return;
+  if (getPlaceholders(definition.verifyPath || "").length === 0) return;
 
   throw new Error(
     "`verifyPath` cannot have a placeholder\nhint: use a top-level collection",

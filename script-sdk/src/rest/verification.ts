@@ -32,7 +32,7 @@ const requestsBySession = new WeakMap<Session, Map<string, SharedRequest>>();
  */
 export async function verifyAbsence(remote: Remote): Promise<void> {
   const { verifyPath } = remote.layout.definition;
-  if (verifyPath === undefined) return;
+  if (!verifyPath) return;
 
   const { signal } = remote.context;
   try {

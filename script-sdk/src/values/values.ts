@@ -175,6 +175,21 @@ export async function mapChildren(
   return Object.fromEntries(definedEntries);
 }
 
+/** Returns an object without the fields at `paths`. */
+export function withoutPaths<T extends object>(
+  object: T,
+  paths: readonly Path[],
+): T {
+  if (paths.length === 0) return object;
+
+  const copy = copyTree(object) as T;
+  for (const path of paths) {
+    const parent = getAtPath(copy, path.slice(0, -1));
+    if (isContainer(parent)) Reflect.deleteProperty(parent, path.at(-1)!);
+  }
+  return copy;
+}
+
 /** Copies the arrays and plain objects in a value. Other values are shared. */
 export function copyTree(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(copyTree);

@@ -4,5 +4,7 @@ import "./writes.ts";
 import "./immutable_props.ts";
 import "./request_bodies.ts";
 import "./masks.ts";
+import "./facts.ts";
+import "./confirmations.ts";
 
 export { cases, define } from "./harness.ts";

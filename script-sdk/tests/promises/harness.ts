@@ -39,6 +39,9 @@ interface Case {
   test(run: Run): Promise<void>;
 }
 
+/** An update that sends the props as the whole object. */
+export const WHOLE = { method: "PUT", merge: false };
+
 export const cases: Case[] = [];
 
 /** Declares the test of a sentence in the manual. */
@@ -67,6 +70,8 @@ export function define(index: number, baseUrl: string): Json {
   const api = defineApi(() => ({
     baseUrl,
     lag: 0,
+    verifyPath: false,
+    paging: { style: "link" },
     retry: { delay: 1 },
     ...options,
   }));

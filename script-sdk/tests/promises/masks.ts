@@ -2,7 +2,7 @@
 import { deepEqual, equal } from "node:assert/strict";
 import { z } from "@zod/zod";
 import type { Json } from "../../rest.ts";
-import { fails, promise, props, quiet, text } from "./harness.ts";
+import { fails, promise, props, quiet, text, WHOLE } from "./harness.ts";
 
 const withSecret = props({ secret: text() });
 const configured = { name: "a", secret: "sk-first-1234" };
@@ -10,6 +10,7 @@ const mask = (object: Json): Json => ({ ...object, secret: "***" });
 
 promise("A refresh then keeps the stored value, and an update sends it again", {
   props: withSecret,
+  omitUnchanged: false,
 }, async ({ server, apply, refresh }) => {
   quiet(await apply(configured));
 
@@ -37,7 +38,7 @@ promise(
 
 promise(
   "An update fails before it would overwrite a secret: `that value is neither stored nor configured`",
-  { props: withSecret, update: "PUT" },
+  { props: withSecret, update: WHOLE },
   async ({ server, apply, importId }) => {
     server.show = mask;
     server.add(configured);
@@ -67,7 +68,7 @@ promise(
 
 promise(
   "If the API preserves an omitted field, you can instead mark that field `x-keep-when-removed`",
-  { props: props({ secret: text("x-keep-when-removed") }), update: "PUT" },
+  { props: props({ secret: text("x-keep-when-removed") }), update: WHOLE },
   async ({ server, apply, importId }) => {
     server.show = mask;
     server.add(configured);
@@ -80,7 +81,7 @@ promise(
 
 promise("Configure the mask to leave a secret unmanaged", {
   props: withSecret,
-  update: "PUT",
+  update: WHOLE,
 }, async ({ server, apply, refresh, importId }) => {
   server.show = mask;
   server.add(configured);
@@ -94,7 +95,7 @@ promise("Configure the mask to leave a secret unmanaged", {
 
 promise(
   "Earlier state: A PATCH omits that prop if it is unchanged and the server shows the same mask",
-  { props: withSecret },
+  { props: withSecret, omitUnchanged: true },
   async ({ server, apply, age }) => {
     server.show = mask;
     quiet(await apply(configured));
@@ -107,7 +108,7 @@ promise(
 
 promise(
   "Earlier state: A PUT sends the mask as the value, but fails instead for these secrets",
-  { props: withSecret, update: "PUT" },
+  { props: withSecret, update: WHOLE },
   async ({ server, apply, age }) => {
     server.show = mask;
     quiet(await apply(configured));

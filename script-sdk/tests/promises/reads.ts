@@ -342,6 +342,7 @@ promise(
   { path: "/things/{serial}", state: z.object({ serial: z.int() }) },
   async ({ server, apply }) => {
     server.show = (object) => ({ ...object, serial: "x" });
+    server.on("GET /things/x", () => server.show(server.thing));
     equal(fails(await apply({ name: "a" }), "serial").state.id, "x");
   },
 );

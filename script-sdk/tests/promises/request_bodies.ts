@@ -1,7 +1,7 @@
 // Promises about the values that a request omits.
 import { deepEqual, equal, ok } from "node:assert/strict";
 import { z } from "@zod/zod";
-import { promise, props, quiet, text, warns } from "./harness.ts";
+import { promise, props, quiet, text, warns, WHOLE } from "./harness.ts";
 
 const withNote = props({ note: text() });
 const noted = { name: "a", note: "old" };
@@ -133,7 +133,7 @@ promise(
 
 promise(
   "A PUT omits the prop",
-  { props: withNote, update: "PUT" },
+  { props: withNote, update: WHOLE },
   async ({ server, apply }) => {
     quiet(await apply(noted));
 
@@ -157,7 +157,7 @@ promise("A PUT omits the prop, even after a merge", {
 
 promise('`"empty-is-absent"`: A PUT without `merge` omits the prop', {
   props: emptyIsAbsent,
-  update: "PUT",
+  update: WHOLE,
 }, async ({ server, apply }) => {
   quiet(await apply(noted));
 
@@ -168,7 +168,7 @@ promise('`"empty-is-absent"`: A PUT without `merge` omits the prop', {
 
 promise("An `x-computed` prop keeps the server's value", {
   props: props({ note: text("x-computed") }),
-  update: "PUT",
+  update: WHOLE,
 }, async ({ server, apply, refresh }) => {
   quiet(await apply(noted));
   server.thing.note = "chosen";

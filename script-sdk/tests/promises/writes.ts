@@ -3,14 +3,14 @@ import { deepEqual, equal } from "node:assert/strict";
 import { z } from "@zod/zod";
 import type { Json } from "../../rest.ts";
 import { fakeApi } from "../fake_api.ts";
-import { fails, promise, props, quiet, text, warns } from "./harness.ts";
+import { fails, promise, props, quiet, text, warns, WHOLE } from "./harness.ts";
 import { reply } from "./server.ts";
 
 const byName = { path: "/things/{name}", create: "PUT" };
 const singleton = {
   path: "/config",
   create: "PUT",
-  update: "PUT",
+  update: WHOLE,
   delete: false,
 };
 const accepted = reply(202, {}, { location: "/jobs/1" });
@@ -25,7 +25,7 @@ promise(
   async ({ server, apply }) => {
     server.objects["/things/b"] = { name: "b" };
     equal(
-      fails(await apply({ name: "b" }), 'import it with the ID "b"').state,
+      fails(await apply({ name: "b" }), "import ADDRESS b").state,
       null,
     );
     equal(server.received("PUT").length, 0);
@@ -56,7 +56,7 @@ promise('Set `unique: ["name"]` to search the collection first', {
   unique: ["name"],
 }, async ({ server, apply }) => {
   server.add({ name: "a" });
-  fails(await apply({ name: "a" }), 'import it with the ID "1"');
+  fails(await apply({ name: "a" }), "import ADDRESS 1");
   equal(server.received("POST").length, 0);
 
   quiet(await apply({ name: "b" }));
@@ -90,7 +90,10 @@ promise(
   async ({ server, apply, refresh }) => {
     for (const status of [400, 403]) {
       const name = `name${status}`;
-      server.on(`GET /things/${name}`, status);
+      server.on(`GET /things/${name}`, () => {
+        const objects = Object.values(server.objects);
+        return objects.find((object) => object.name === name) ?? status;
+      });
       warns(await apply({ name }), "Could not check whether");
 
       server.on(`GET /things/${name}`, 404);
@@ -150,34 +153,6 @@ promise(
       fails(await apply({ name: "a" }), "only the lost response").state.id,
       "1",
     );
-  },
-);
-
-promise(
-  "After an update, the resource reads for up to `lag`, and warns if the old value remains",
-  {},
-  async ({ server, apply }) => {
-    quiet(await apply({ name: "a" }));
-
-    quiet(await apply({ name: "b" }));
-
-    server.on("PATCH /things/1", 204);
-    warns(await apply({ name: "c" }), "The server ignored a change");
-  },
-);
-
-promise(
-  "After a delete, the resource reads for up to `lag`, and warns if the object remains",
-  {},
-  async ({ server, apply, destroy }) => {
-    quiet(await apply({ name: "a" }));
-
-    quiet(await destroy());
-
-    quiet(await apply({ name: "a" }));
-
-    server.on("DELETE /things/2", 204);
-    equal(warns(await destroy(), "The object still exists").state, null);
   },
 );
 
@@ -242,23 +217,8 @@ promise("It fails if several elements match and differ in a declared field", {
   quiet(await apply({ name: "a", rules: [{ port: 80, via: "tcp" }] }));
 });
 
-promise("If the object does not appear, the create succeeds with a warning", {
-  lag: 1,
-}, async ({ server, apply, destroy }) => {
-  quiet(await apply({ name: "a" }));
-
-  quiet(await destroy());
-
-  server.on("GET /things/2", 404);
-  equal(
-    warns(await apply({ name: "a" }), "The new object cannot be read yet").state
-      .id,
-    "2",
-  );
-});
-
 promise("A request with a stream is never retried or redirected", {
-  update: { method: "PUT", body: () => new Blob(["content"]).stream() },
+  update: { ...WHOLE, body: () => new Blob(["content"]).stream() },
 }, async ({ server, apply }) => {
   quiet(await apply({ name: "a" }));
 

@@ -1,6 +1,7 @@
 //! Sends one request to a script, and converts the response.
 
 use denobridge_core::cty::{Type, Value};
+use denobridge_core::hinted::HintLine;
 use denobridge_core::url::redact_urls;
 use denobridge_core::{Diagnostic, Diagnostics, Severity};
 use denobridge_deno::call_record::CallRecord;
@@ -12,7 +13,7 @@ use serde_json::{Value as Json, json};
 use super::denied_commands::DeniedCommand;
 use super::diagnostics::{DiagnosticConverter, ScriptMethod, append_note};
 use super::protocol::Request;
-use super::response::{InvalidResponse, Response};
+use super::response::{DiagnosticCode, InvalidResponse, Response};
 use super::{Scope, Script};
 
 /// One call of a script.
@@ -114,7 +115,12 @@ impl<'c> ScriptCall<'c> {
         };
 
         // A malformed diagnostic must not discard the response, which may contain an object's ID.
-        let (reported, errors) = response.diagnostics();
+        let (mut reported, errors) = response.diagnostics();
+        for diagnostic in reported.iter_mut().filter(|it| it.code == Some(DiagnosticCode::UnrecordedValue)) {
+            let hint = self.script.no_secrets_hint(&self.scope.object);
+            diagnostic.detail = format!("{}\n{}", diagnostic.detail, HintLine(hint));
+        }
+
         let mut diagnostics = converter.convert_all(reported);
         for error in &errors {
             diagnostics.push(self.invalid_response(error));

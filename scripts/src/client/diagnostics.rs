@@ -174,7 +174,7 @@ impl DiagnosticConverter<'_> {
     }
 
     fn convert(&self, reported: ScriptDiagnostic) -> Option<Diagnostic> {
-        let ScriptDiagnostic { severity, summary, mut detail, prop_path } = reported;
+        let ScriptDiagnostic { severity, summary, mut detail, prop_path, .. } = reported;
         let severity = match severity.to_ascii_lowercase().as_str() {
             "error" => Severity::Error,
             "warning" => Severity::Warning,

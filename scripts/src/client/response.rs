@@ -3,6 +3,7 @@
 use std::fmt;
 
 use denobridge_core::cty::{Type, Value};
+use serde::Deserialize;
 use serde_json::{Map, Value as Json};
 use thiserror::Error;
 
@@ -143,6 +144,10 @@ impl Response {
         (diagnostics, errors)
     }
 
+    pub(crate) fn has_diagnostic(&self, code: DiagnosticCode) -> bool {
+        self.diagnostics().0.iter().any(|diagnostic| diagnostic.code == Some(code))
+    }
+
     /// Moves misplaced outputs into `plain_field` and `sensitive_field`, where the contract expects them.
     ///
     /// This works around the Go provider's TypeScript library. When a result has diagnostics, that library does not
@@ -192,6 +197,17 @@ pub(crate) struct ScriptDiagnostic {
     pub detail: String,
     /// The path of the affected value, as field names and indexes. Empty if the diagnostic concerns the whole object.
     pub prop_path: Vec<Json>,
+    pub code: Option<DiagnosticCode>,
+}
+
+/// A diagnostic that the provider explains further, because only it knows the state and the resource's type.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum DiagnosticCode {
+    /// `create` has found its object, and has written nothing.
+    AlreadyExists,
+    /// An update may lose an unreadable value of an imported object.
+    UnrecordedValue,
 }
 
 impl ScriptDiagnostic {
@@ -226,7 +242,9 @@ impl ScriptDiagnostic {
             summary = "The script reported a diagnostic without a message".to_owned();
         }
 
-        Ok(Self { severity: read_string("severity")?, summary, detail, prop_path })
+        // Scripts may have codes of their own.
+        let code = fields.get("code").and_then(|code| DiagnosticCode::deserialize(code).ok());
+        Ok(Self { severity: read_string("severity")?, summary, detail, prop_path, code })
     }
 }
 

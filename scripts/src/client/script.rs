@@ -1,20 +1,24 @@
 //! A script with everything that is needed to call it.
 
 use std::fmt::Display;
-use std::sync::Arc;
+use std::sync::{Arc, LazyLock};
 
 use denobridge_core::Diagnostic;
-use denobridge_core::cty::Path;
+use denobridge_core::cty::{Path, Value};
 use denobridge_core::hinted::HintLine;
 use denobridge_core::url::redact_urls;
 use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_deno::{ScriptError, ScriptErrorKind, ScriptSpec};
 use denobridge_framework::Context;
+use denobridge_process::shell;
 
 use super::diagnostics::{ScriptMethod, append_note};
 use super::protocol::Request;
 use super::sensitive_fields::SensitiveFields;
-use super::{ResourceType, Scope, ScriptCall, ScriptRunner};
+use super::{ResourceType, Scope, ScriptCall, ScriptRunner, attribute};
+
+/// The variable that lists the imported objects which have no unreadable values besides the configured ones.
+const NO_SECRETS_VARIABLE: &str = "DENOBRIDGE_NO_SECRETS";
 
 const SHARED_PROCESS_NOTE: &str = "The package has `\"process\": \"shared\"`, so another script may be the cause.";
 
@@ -49,6 +53,30 @@ impl Script {
     /// Returns `true` if the user has asked to adopt existing objects of the script's type.
     pub(crate) fn adopts(&self) -> bool {
         self.resource_type.as_ref().is_some_and(|resource_type| resource_type.is_listed_in(&self.runner.adopted_types))
+    }
+
+    /// Returns `true` if [`NO_SECRETS_VARIABLE`] lists the object, as `TYPE` or `TYPE@ID`.
+    pub(crate) fn has_no_secrets(&self, object: &Value) -> bool {
+        static LIST: LazyLock<String> = LazyLock::new(|| std::env::var(NO_SECRETS_VARIABLE).unwrap_or_default());
+
+        let Some(resource_type) = &self.resource_type else { return false };
+        LIST.split(',').any(|entry| match entry.trim().split_once('@') {
+            Some((name, id)) => resource_type.is_listed_in(name) && attribute(object, "id").as_str() == Some(id),
+            None => resource_type.is_listed_in(entry),
+        })
+    }
+
+    /// Returns the hint for an imported object that may have no value for an unreadable prop.
+    pub(super) fn no_secrets_hint(&self, object: &Value) -> String {
+        let id = attribute(object, "id").as_str().unwrap_or("ID");
+        let setting = shell::quote(&format!("{}@{id}", self.type_name()));
+        format!("if the object has no such value, apply once with {NO_SECRETS_VARIABLE}={setting}")
+    }
+
+    /// Returns the name by which the users of the current tool know the resource's type.
+    pub(crate) fn type_name(&self) -> String {
+        let tool = self.runner.ownership.tool();
+        self.resource_type.as_ref().map_or("TYPE".to_owned(), |resource_type| resource_type.name_in(tool))
     }
 
     /// Prepares to send `request`.

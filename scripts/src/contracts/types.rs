@@ -53,6 +53,8 @@ pub struct Diagnostic {
     /// The path of the affected value: an attribute such as `props`, followed by field names and array indexes.
     #[schemars(rename = "propPath")]
     pub prop_path: Option<Vec<Step>>,
+    /// Identifies a diagnostic that denobridge explains further: `already-exists` or `unrecorded-value`.
+    pub code: Option<String>,
 }
 
 /// The severity of a diagnostic.

@@ -15,15 +15,28 @@ use super::write_only::{self, ChangeStatus};
 use super::{partial_create, recovery, write_only_plan};
 use crate::client::diagnostics::append_note;
 use crate::client::protocol::{CreateRequest, DeleteRequest, Origin, UpdateRequest};
-use crate::client::response::{InvalidResponse, Response};
+use crate::client::response::{DiagnosticCode, InvalidResponse, Response};
 use crate::client::{Scope, Script, ScriptCall, ScriptMethod, attribute};
+
+/// The result of a script's `create`.
+pub(super) struct Attempt {
+    pub outcome: Outcome,
+    /// Whether the script has found an existing object itself.
+    pub is_refused: bool,
+}
+
+impl From<Outcome> for Attempt {
+    fn from(outcome: Outcome) -> Self {
+        Self { outcome, is_refused: false }
+    }
+}
 
 pub(super) async fn create(
     context: &Context,
     script: &Script,
     request: Create<'_>,
     existing: &recovery::Existing,
-) -> Result<Outcome, Diagnostic> {
+) -> Result<Attempt, Diagnostic> {
     let Create { config, planned, private } = request;
     let lifecycle = script.lifecycle(context, ScriptMethod::Create).await?;
 
@@ -57,13 +70,16 @@ pub(super) async fn create(
             (id, Response::default(), diagnostic.into())
         }
     };
-    let Some(id) = id else { return Ok(Outcome { state: None, diagnostics }) };
+    let Some(id) = id else {
+        let is_refused = response.has_diagnostic(DiagnosticCode::AlreadyExists);
+        return Ok(Attempt { outcome: Outcome { state: None, diagnostics }, is_refused });
+    };
 
     match existing.check_new_id(context, script, &id, lifecycle).await {
         Ok(warning) => diagnostics.extend(warning),
         Err(error) => {
             diagnostics.push(error);
-            return Ok(Outcome { state: None, diagnostics });
+            return Ok(Outcome { state: None, diagnostics }.into());
         }
     }
 
@@ -93,7 +109,7 @@ pub(super) async fn create(
         diagnostics.push(ScriptMethod::Create.error(error.to_string()));
     }
 
-    Ok(Outcome { state: Some(object), diagnostics })
+    Ok(Outcome { state: Some(object), diagnostics }.into())
 }
 
 /// Returns the new object's ID.

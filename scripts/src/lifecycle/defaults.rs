@@ -7,6 +7,7 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::erased::{Create, Delete, Read, Update};
 use denobridge_framework::{Context, Outcome, PrivateData};
 
+use super::apply::Attempt;
 use super::recovery::Existing;
 use super::{ExtraFields, apply, partial_create};
 use crate::client::{Script, ScriptMethod, attribute};
@@ -54,12 +55,12 @@ pub(super) async fn create(
     script: &Script,
     request: Create<'_>,
     existing: &Existing,
-) -> Result<Outcome, Diagnostic> {
+) -> Result<Attempt, Diagnostic> {
     let Create { config, planned, private } = request;
     let next = with_planned_defaults(&planned, private);
 
-    let outcome = apply::create(context, script, Create { config, planned: next, private }, existing).await?;
-    Ok(commit(outcome, &planned, private))
+    let attempt = apply::create(context, script, Create { config, planned: next, private }, existing).await?;
+    Ok(Attempt { outcome: commit(attempt.outcome, &planned, private), ..attempt })
 }
 
 /// Returns `true` if the script would see a change in an update, or must finish a failed create.

@@ -1,10 +1,15 @@
 //! Component-level metadata, which a script declares in the `x-component` keyword of its props schema.
 
+use std::collections::BTreeMap;
+
 use denobridge_deno::lifecycle::Lifecycle;
 use serde::Deserialize;
 use serde_json::Value as Json;
 
-use super::Description;
+use super::{Description, ScriptPackage};
+
+/// The number of scripts that one warning names.
+const MAX_NAMED_FILES: usize = 5;
 
 /// The metadata that a script declares about its component.
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -44,10 +49,12 @@ pub struct RestFacts {
     pub update_method: Option<String>,
     /// Whether every change of the configuration replaces the object, although no prop is marked `x-replaces`.
     pub replaces_on_change: bool,
-    /// The path that shows whether the API is reachable, from the options of the resource or the API.
-    pub verify_path: Option<String>,
-    /// The paths that may work as `verify_path`, best first, or `None` if the script cannot tell whether it has one.
-    pub verify_candidates: Option<Vec<String>>,
+    /// Whether the object remains after a delete by design.
+    pub delete_resets: bool,
+    /// The paths that may work as `verifyPath`, best first.
+    pub verify_candidates: Vec<String>,
+    /// A message with hints for each fact about the server that a call can need, and that the script does not declare.
+    pub missing_facts: Vec<String>,
 }
 
 /// The result of the last `denobridge check --probe --fix`, as the fixes file records it.
@@ -112,6 +119,22 @@ impl Facts {
             None => Verification::Unrecorded,
         }
     }
+}
+
+/// Returns a warning for each fact that a REST resource has not declared, with the scripts that lack it.
+pub fn missing_fact_warnings(package: &ScriptPackage) -> Vec<String> {
+    let mut files_by_message = BTreeMap::<_, Vec<_>>::new();
+    for script in &package.scripts {
+        for message in Facts::of(&script.description).rest.unwrap_or_default().missing_facts {
+            files_by_message.entry(message).or_default().push(script.file.as_str());
+        }
+    }
+
+    let format = |(message, files): (String, Vec<&str>)| match files.split_at_checked(MAX_NAMED_FILES) {
+        Some((named, others @ [_, ..])) => format!("{} and {} more: {message}", named.join(", "), others.len()),
+        _ => format!("{}: {message}", files.join(", ")),
+    };
+    files_by_message.into_iter().map(format).collect()
 }
 
 /// Returns `true` if a script sets the flag `name` in `x-component`.

@@ -113,6 +113,18 @@ def test_create_import_drift_and_destroy(host, gitea):
     assert host.apply(program).check().applied == {"lib": "update"}
     assert gitea("GET", f"/repos/{old}/lib")["id"] == repository["id"]
 
+    # An edit keeps the fields that the scripts do not declare.
+    hook_path = f"/repos/{old}/lib/hooks/{webhook['id']}"
+    gitea("PATCH", f"/orgs/{old}", {"website": "https://example.org"})
+    gitea("PATCH", hook_path, {"branch_filter": "main", "events": ["push"]})
+    program["oldOrg"].props["description"] = "edited"
+    program["oldHook"].props["active"] = False
+    for instance in program.values():
+        instance.import_id = None
+    host.apply(program).check()
+    assert gitea("GET", f"/orgs/{old}")["website"] == "https://example.org"
+    assert gitea("GET", hook_path)["branch_filter"] == "main"
+
     # Drift. Gitea's PATCH also clears the organization's description.
     gitea("PATCH", f"/orgs/{name}", {"full_name": "Other"})
     gitea("PATCH", f"/repos/{name}/app", {"description": "edited"})
@@ -120,8 +132,6 @@ def test_create_import_drift_and_destroy(host, gitea):
     gitea("PATCH", f"/repos/{old}/lib/hooks/{webhook['id']}", {"events": ["wiki"]})
     gitea("DELETE", f"/repos/{old}/lib/labels/{label['id']}")
     gitea("DELETE", f"/users/{USERNAME}/tokens/{token['id']}")
-    for instance in program.values():
-        instance.import_id = None
     updated = dict.fromkeys(["org", "app", "oldTeam", "oldHook"], "update")
     assert host.apply(program, refresh=True).check().applied == updated | {"oldLabel": "create", "oldToken": "create"}
     assert gitea("GET", f"/orgs/{name}")["description"] == 'Say "hi"'

@@ -16,7 +16,7 @@ import { z } from "zod";
 import fixes from "./thing.fixes.json" with { type: "json" };
 
 const bareApi = defineApi(() => ({ baseUrl: "URL", lag: 0 }));
-const api = defineApi(() => ({ baseUrl: "URL", lag: 0, verifyPath: "/health" }));
+const api = defineApi(() => ({ baseUrl: "URL", lag: 0, verifyPath: "/health", paging: { style: "none" } }));
 const props = z.object({
   name: z.string(),
   color: z.string().optional(),
@@ -34,7 +34,7 @@ const props = z.object({
 });
 """
 DRAFT = 'new RestResource(api, { path: "/things/{id}", props, state: z.object({ token: z.string() }), fixes });'
-SINGLETON = 'new RestResource(api, { path: "/things/theirs", create: "PUT", props });'
+SINGLETON = 'new RestResource(api, { path: "/things/theirs", create: "PUT", overwrite: true, props });'
 HAND_WRITTEN = """
 new ZodResourceProvider(props, {
   create: async (props, context) => ({ id: (await api(context).post("/things", props)).id }),
@@ -145,7 +145,7 @@ def test_stores_proved_fix(api, check, quirk):
 def test_masked_value_passes(api, check):
     api.quirks = {"masks"}
     report = check("--probe", "--fix")
-    assert (report["findings"], report["stored"]) == ([], {"verified": True})
+    assert (codes(report), report["stored"]) == ([], {"verified": True, "options": {"omitUnchanged": True}})
 
 
 @pytest.mark.slow
@@ -504,7 +504,9 @@ def test_updated_prop_is_not_create_only(api, check):
 @pytest.mark.parametrize("accepts_empty", [True, False])
 def test_partial_put_gets_an_empty_reset(api, check, accepts_empty):
     api.rewrite_update = lambda _, body: {name: value for name, value in body.items() if value or accepts_empty}
-    script = resource('note: z.string().optional().meta({ examples: ["a"] })', 'update: "PUT"')
+    script = resource(
+        'note: z.string().optional().meta({ examples: ["a"] })', 'update: { method: "PUT", merge: false }'
+    )
 
     fixed = {"verified": True, "keywords": {"note": {"x-reset": ""}}}
     stored = check("--probe", "--fix", script=script)["stored"]
@@ -521,14 +523,13 @@ def test_unanswered_example_stops_before_any_write(api, check):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("quirk", "options"), [("", {"verifyPath": "/things"}), ("lists_by_post", None)])
-@pytest.mark.warns("with a wrong base URL")
 def test_stores_only_a_working_verify_path(api, check, quirk, options):
     api.quirks = {quirk}
     script = resource("", "list: false" if quirk else "", api="bareApi")
     report = check("--probe", "--fix", script=script)
 
     assert report["stored"].get("options") == options
-    assert codes(report, "warning") == ([] if options else ["no-verify-path"])
+    assert codes(report) == ([] if options else ["no-verify-path"])
 
 
 @pytest.mark.slow
@@ -647,7 +648,8 @@ def test_derived_value_spares_existing_object(api, check):
 @pytest.mark.parametrize("is_secret", [False, True])
 def test_unread_prop_is_untested(api, check, is_secret):
     keywords = json.dumps({"x-unreadable": True, "x-sensitive": is_secret, "examples": ["some text"]})
-    report = check("--probe", "--fix", script=resource(f"note: z.string().optional().meta({keywords})"))
+    script = resource(f"note: z.string().optional().meta({keywords})", "omitUnchanged: true")
+    report = check("--probe", "--fix", script=script)
 
     assert ("note" in report["stored"].get("untested", [])) != is_secret
 
@@ -659,6 +661,31 @@ def test_omitting_props_stops_if_the_server_resets_them(api, check, resets):
     report = check("--probe", "--fix", script=DRAFT.replace("fixes", "omitUnchanged: true, fixes"))
 
     assert report["stored"].get("options") == ({"omitUnchanged": False} if resets else None)
+
+
+@pytest.mark.slow_variants("False")
+@pytest.mark.warns("not exercised")
+@pytest.mark.parametrize("erases", [False, True])
+def test_learns_what_an_update_does_with_omitted_fields(api, check, erases):
+    if erases:
+        api.rewrite_update = lambda _, body: {"note": None} | body
+    secret = 'z.string().optional().meta({ "x-unreadable": true, "x-sensitive": true })'
+    fields = f"note: z.string().optional(), secret: {secret}"
+    script = resource(fields, 'update: "PUT"', examples='{ name: "one" }, { name: "two", note: "n" }')
+
+    assert codes(check(script=script))[-1] == "missing-option"
+
+    report = check("--probe", "--fix", script=script)
+    keeps = {"update": {"partial": True}, "omitUnchanged": True}
+    assert (codes(report), report["stored"]["options"]) == ([], {"update": {"merge": True}} if erases else keeps)
+    assert codes(check(script=script)) == []
+
+
+def test_untestable_fact_is_not_stored(api, check):
+    script = resource("", 'update: "PUT", unique: ["name"], verifyPath: false', api="bareApi")
+    report = check("--probe", "--fix", script=script)
+
+    assert (codes(report), report["stored"]) == (["missing-option"] * 2, {"verified": False})
 
 
 def test_output_that_is_returned_once_stays_hidden(api, check):

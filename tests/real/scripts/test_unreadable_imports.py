@@ -29,8 +29,8 @@ PROPS = "const Props = z.object({ name: z.string(), note: z.string(), FIELD });\
 REST = """\
 import { defineApi, RestResource } from "@denobridge/script-sdk/rest";
 
-const api = defineApi(() => ({ baseUrl: "URL", lag: 0 }));
-export default new RestResource(api, { path: "/users/{id}", props: Props, update: UPDATE });
+const api = defineApi(() => ({ baseUrl: "URL", lag: 0, verifyPath: false }));
+export default new RestResource(api, { path: "/users/{id}", props: Props, omitUnchanged: true, update: UPDATE });
 """
 
 HAND_WRITTEN = """\
@@ -48,7 +48,7 @@ export default resource(Props).methods({
 
 SCRIPTS = {
     "patch": REST.replace("UPDATE", '"PATCH"'),
-    "put": REST.replace("UPDATE", '"PUT"'),
+    "put": REST.replace("UPDATE", '{ method: "PUT", merge: false }'),
     "merge": REST.replace("UPDATE", "{ merge: true }"),
     "custom": REST.replace("UPDATE", "({ api, path, props }) => api.patch(path, { note: props.note })"),
     "hand": HAND_WRITTEN,
@@ -67,14 +67,15 @@ KEPT = Expectation(OWN, warns=False)
 REFUSED = Expectation(OWN, fails=True)
 
 EXPECTED = {f"patch_{field}": KEPT for field in FIELDS} | {
-    "put_optional": Expectation(None),
+    "put_optional": REFUSED,
     "put_plain": Expectation("default"),
     "put_secret": REFUSED,
     "put_generated": REFUSED,
-    "put_hidden": Expectation(None),
+    "put_hidden": REFUSED,
     "put_preset": REFUSED,
-    "merge_optional": Expectation(None),
-    "custom_secret": Expectation(OWN),
+    "merge_optional": REFUSED,
+    "custom_optional": Expectation(OWN),
+    "custom_secret": REFUSED,
     "hand_optional": KEPT,
     "hand_secret": Expectation("default"),
     "hand_generated": Expectation("new-"),
@@ -122,7 +123,7 @@ def named_in_warnings(outcome):
 
 @pytest.mark.warns("has no stored value", "will send the write-only values")
 @pytest.mark.slow_variants("opentofu")
-def test_update_keeps_the_password_or_warns(host, api):
+def test_update_keeps_the_password(host, api):
     ids = {name: api.add({"name": name, "note": "first", "password": OWN}) for name in EXPECTED}
     host.apply(program("first", ids)).check()
 
@@ -142,7 +143,7 @@ def test_update_keeps_the_password_or_warns(host, api):
 
     outcome = apply(host, program("fourth", password="configured")).check()
     assert "has no stored value" not in printed(outcome)
-    assert {user["password"] for user in api.users.values() if user["name"] != "custom_secret"} == {"configured"}
+    assert {user["password"] for user in api.users.values() if "custom" not in user["name"]} == {"configured"}
 
 
 NESTED = {

@@ -29,12 +29,8 @@ fn tool(script: &Script) -> Tool {
     script.runner.ownership.tool()
 }
 
-fn type_name(script: &Script) -> String {
-    script.resource_type.as_ref().map_or("TYPE".to_owned(), |resource_type| resource_type.name_in(tool(script)))
-}
-
 fn adopt_setting(script: &Script) -> String {
-    format!("{ADOPT_VARIABLE}={}", type_name(script))
+    format!("{ADOPT_VARIABLE}={}", script.type_name())
 }
 
 /// Returns the instruction to import an object.
@@ -63,8 +59,11 @@ pub(super) fn lost_error(script: &Script, id: &str) -> Diagnostic {
         "Script {} found the object {id:?}, so nothing was created. An interrupted run may have left it.",
         redact_urls(&script.spec.script)
     );
-    let hint =
-        format!("if no other project manages the object, adopt it by running once with {}", adopt_setting(script));
+    let hint = format!(
+        "if no other project manages the object, adopt it by running once with {}. To import it instead, {}",
+        adopt_setting(script),
+        import_step(script, id)
+    );
     exists_error(message, hint)
 }
 
@@ -211,6 +210,6 @@ pub(super) fn cannot_find_warning(script: &Script) -> Diagnostic {
     let hint = "define \"find\" and \"read\", or set \"unique\" for a REST resource without \"overwrite\". Otherwise, \
                 import the object";
 
-    let summary = format!("No object can be adopted for {}", type_name(script));
+    let summary = format!("No object can be adopted for {}", script.type_name());
     Diagnostic::warning(summary, Hinted::new(message).or_hint(hint).spaced())
 }

@@ -18,6 +18,7 @@ use denobridge_framework::{Context, Outcome, PlanEdit, PrivateData};
 
 use self::ownership::{Claim, Owner};
 use self::search::{Found, Match, needs_replacement, search};
+use super::apply::Attempt;
 use super::object::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION};
 use super::{apply, defaults, write_only};
 use crate::client::diagnostics::append_note;
@@ -205,12 +206,12 @@ async fn try_create<F: Future<Output = Result<Comparison, Diagnostics>>>(
     match decide(context, script, found, &request.config, lifecycle).await? {
         Decision::Create(existing) => {
             let config = request.config.clone();
-            let outcome = create_new(context, script, request, &existing).await;
+            let Attempt { outcome, is_refused } = create_new(context, script, request, &existing).await;
 
             // The script knows neither the owner of an existing object nor the name of its own type.
             if lifecycle.finds == Finds::ToAdopt
                 && !script.adopts()
-                && is_refusal(&outcome)
+                && is_refused
                 && let Ok(found) = search(context, script, &config, &planned, &compare, &mut Diagnostics::new()).await
             {
                 decide(context, script, found, &config, lifecycle).await?;
@@ -233,11 +234,6 @@ async fn try_create<F: Future<Output = Result<Comparison, Diagnostics>>>(
             Ok(Created { outcome: adopt(context, script, request, *found, lifecycle).await?, adopted: Some(id) })
         }
     }
-}
-
-/// Returns `true` if the script's `create` has found an existing object itself.
-fn is_refusal(outcome: &Outcome) -> bool {
-    outcome.state.is_none() && outcome.diagnostics.iter().any(|diagnostic| diagnostic.summary == EXISTS_SUMMARY)
 }
 
 /// Decides what a create does about the result of a search. Fails if it may neither create nor adopt.
@@ -295,16 +291,17 @@ fn write_only_names(config: &Value) -> Vec<&str> {
     props.filter(|(_, value)| !value.is_null()).map(|(name, _)| &**name).collect()
 }
 
-async fn create_new(context: &Context, script: &Script, request: Create<'_>, existing: &Existing) -> Outcome {
+async fn create_new(context: &Context, script: &Script, request: Create<'_>, existing: &Existing) -> Attempt {
     let ownership = &script.runner.ownership;
     let _running = if script.adopts() { Some(ownership.begin_create().await) } else { None };
 
-    let outcome = defaults::create(context, script, request, existing).await.unwrap_or_else(Outcome::failed);
+    let result = defaults::create(context, script, request, existing).await;
+    let attempt = result.unwrap_or_else(|error| Outcome::failed(error).into());
 
-    if let Some(id) = outcome.state.as_ref().and_then(|object| attribute(object, "id").as_str()) {
+    if let Some(id) = attempt.outcome.state.as_ref().and_then(|object| attribute(object, "id").as_str()) {
         ownership.claim(script, id, Claim::Taken);
     }
-    outcome
+    attempt
 }
 
 /// Warns if this process has already created an object with the same ID and replacing props.

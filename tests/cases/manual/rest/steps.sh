@@ -64,9 +64,9 @@ END
 check_warnings() {
   echo 'resource "infra_team" "it" { name = "web" }' > main.tf
 
-  sed -i.bak 's/lag: 30_000/lag: 1, read: () => null/' infra/team.ts
-  terraform apply -auto-approve > apply.log || return
-  grep "The new object cannot be read yet" apply.log || return
+  sed -i.bak 's/lag: 120_000/lag: 1, read: () => null/' infra/team.ts
+  ! terraform apply -auto-approve > apply.log 2>&1 || return
+  grep "The new object cannot be read" apply.log || return
 
   sed -i.bak 's/() => null/() => ({ name: "web" }), ready() { throw new Error("The rollout failed"); }/' infra/team.ts
   terraform plan > plan.log && grep "The rollout failed" plan.log

@@ -86,6 +86,9 @@ impl ErasedResource for TypedResource {
         if let Err(error) = self.rename_records(&mut plan.private) {
             return error.into();
         }
+        if let Err(error) = self.accept_missing_values(context, plan) {
+            return error.into();
+        }
         if let Err(errors) = self.check_stripped_props(context, plan.prior(), &plan.private).await {
             return errors;
         }

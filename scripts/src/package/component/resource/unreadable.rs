@@ -9,6 +9,7 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::{Context, PlanEdit, PrivateData};
 
 use super::{TypedResource, created_props};
+use crate::client::ScriptMethod;
 use crate::client::protocol::Origin;
 use crate::package::rules::{Comparator, SchemaNode, find_unrecorded_defaults};
 
@@ -16,6 +17,16 @@ impl TypedResource {
     /// Returns `true` if an update must not fill in the defaults of unreadable props.
     pub(super) fn omits_unreadable_defaults(&self, prior: &Value, private: &PrivateData) -> bool {
         self.needs_origin && !prior.is_null() && Origin::load(private) == Some(Origin::Import)
+    }
+
+    /// Records an imported object as created if the user declares that it has no values which the state lacks.
+    pub(super) fn accept_missing_values(&self, context: &Context, plan: &mut PlanEdit) -> Result<(), Diagnostic> {
+        if !self.omits_unreadable_defaults(plan.prior(), &plan.private) {
+            return Ok(());
+        }
+
+        let script = self.component.script.configured(context, ScriptMethod::ModifyPlan)?;
+        if script.has_no_secrets(plan.prior()) { Origin::Create.store(&mut plan.private) } else { Ok(()) }
     }
 
     /// Warns about each default that `update` will receive in place of a value that the state lacks.

@@ -1,0 +1,296 @@
+// A call that depends on an undeclared fact fails before it writes or forgets anything.
+import { deepEqual, equal } from "node:assert/strict";
+import { z } from "@zod/zod";
+import type { Json } from "../../rest.ts";
+import { fails, promise, props, quiet, text, warns, WHOLE } from "./harness.ts";
+
+const undeclared = { verifyPath: undefined, paging: undefined };
+const password = text("x-unreadable", "x-sensitive");
+
+for (const read of [undefined, "exists"]) {
+  promise(
+    "A refresh or a delete gets status 404",
+    { api: undeclared, read },
+    async ({ server, apply, refresh, destroy }) => {
+      quiet(await apply({ name: "a" }));
+      quiet(await refresh());
+
+      const { thing } = server;
+      delete server.objects["/things/1"];
+      fails(await refresh(), "verifyPath: false");
+      fails(await destroy(), "verifyPath: false");
+
+      // The object is still in the state, and an existing one needs no fact.
+      server.objects["/things/1"] = thing;
+      quiet(await destroy());
+      deepEqual(server.objects, {});
+    },
+  );
+}
+
+promise(
+  "`verifyPath: false` if wrong credentials never give a 404",
+  { api: { verifyPath: "/missing" }, verifyPath: false },
+  async ({ server, apply, refresh }) => {
+    quiet(await apply({ name: "a" }));
+    delete server.objects["/things/1"];
+
+    equal(quiet(await refresh()).state, undefined);
+  },
+);
+
+promise(
+  "A step that is a function needs no fact",
+  {
+    api: undeclared,
+    unique: ["name"],
+    list: ({ api }: Json) => api.get("/things"),
+    read: ({ api, path }: Json) => api.find(path),
+    update: ({ api, path, body }: Json) => api.put(path, body),
+  },
+  async ({ server, apply, refresh }) => {
+    quiet(await apply({ name: "a" }));
+    quiet(await apply({ name: "b" }));
+    delete server.objects["/things/1"];
+
+    equal(quiet(await refresh()).state, undefined);
+  },
+);
+
+promise(
+  "A search of a list finds nothing, for `unique`",
+  { api: undeclared, unique: ["name"] },
+  async ({ server, apply }) => {
+    fails(await apply({ name: "a" }), 'style: "none"');
+    deepEqual(server.objects, {});
+  },
+);
+
+promise(
+  "A search of a list finds nothing, and a replacement would delete first",
+  { api: undeclared, unique: ["name"], update: false },
+  async ({ server, importId, plan }) => {
+    server.add({ name: "a" });
+    quiet(await importId("1"));
+    quiet(await plan({ name: "a" }));
+
+    fails(await plan({ name: "b" }), "Missing option `paging`");
+  },
+);
+
+for (const style of [undefined, "none"]) {
+  promise(
+    'A search of a list finds nothing, for `read: "collection"`',
+    {
+      api: { paging: { style } },
+      paging: { items: "all" },
+      read: "collection",
+    },
+    async ({ server, apply, refresh }) => {
+      server.on("GET /things", (normal: Json) => ({ all: normal() }));
+      quiet(await apply({ name: "a" }));
+      delete server.objects["/things/1"];
+
+      if (style) equal(quiet(await refresh()).state, undefined);
+      else fails(await refresh(), "Missing option `paging`");
+    },
+  );
+}
+
+for (const method of ["PUT", "POST"]) {
+  promise(
+    "An update is not a PATCH",
+    { update: method },
+    async ({ server, apply, plan, destroy }) => {
+      quiet(await apply({ name: "a" }));
+      quiet(await plan({ name: "a" }));
+
+      const line = `update: { method: "${method}", merge: true }`;
+      fails(await apply({ name: "b" }), line);
+      equal(server.thing.name, "a");
+      quiet(await destroy());
+    },
+  );
+}
+
+promise(
+  "or one may follow a create",
+  { update: "PUT", props: props({ open: z.boolean().optional() }) },
+  async ({ server, apply }) => {
+    fails(await apply({ name: "a", open: true }), "Missing option `merge`");
+    deepEqual(server.objects, {});
+
+    quiet(await apply({ name: "a" }));
+  },
+);
+
+const bodies: [update: Json, sent: Json][] = [
+  [{ partial: true }, { name: "b", note: null }],
+  [{ merge: false }, { name: "b", zone: "z" }],
+  [{ merge: true }, { id: 1, name: "b", zone: "z", other: 1 }],
+];
+for (const [update, sent] of bodies) {
+  promise(
+    "What it then sends depends on what your server does with omitted fields",
+    {
+      update: { method: "POST", ...update },
+      props: props({ note: text(), zone: text("x-replaces") }),
+    },
+    async ({ server, apply }) => {
+      quiet(await apply({ name: "a", note: "n", zone: "z" }));
+      server.thing.other = 1;
+      server.on("POST /things/1", () => {
+        delete server.thing.note;
+        return Object.assign(server.thing, { name: "b" });
+      });
+
+      quiet(await apply({ name: "b", zone: "z" }));
+      deepEqual(server.sent("POST"), sent);
+    },
+  );
+}
+
+/** The props, the configuration, and the server's view of a hidden value. */
+const hiddenValues: [definition: Json, config: Json, shown: Json][] = [
+  [{ props: props({ password }) }, { password: "p" }, { password: undefined }],
+  [{ props: props({ password: text() }) }, { password: "p" }, {
+    password: "***",
+  }],
+  [
+    { props: props({ writeOnly: z.object({ password: z.string() }) }) },
+    { password: "p" },
+    { password: undefined },
+  ],
+  [
+    { props: props({ login: z.object({ user: z.string(), password }) }) },
+    { login: { user: "u", password: "p" } },
+    { login: { user: "u" } },
+  ],
+  [
+    {
+      props: props({ user: z.string(), password }),
+      fields: { user: "login.user", password: "login.password" },
+    },
+    { user: "u", password: "p" },
+    { login: { user: "u" } },
+  ],
+];
+for (const [definition, config, shown] of hiddenValues) {
+  for (const omitUnchanged of [undefined, true, false]) {
+    promise(
+      "A PATCH has an unchanged unreadable, write-only or masked value",
+      { ...definition, omitUnchanged },
+      async ({ server, apply }) => {
+        server.show = (object) => ({ ...object, ...shown });
+        quiet(await apply({ name: "a", ...config }));
+
+        const renamed = await apply({ name: "b", ...config });
+        if (omitUnchanged === undefined) {
+          fails(renamed, "omitUnchanged: true");
+          return deepEqual(server.received("PATCH"), []);
+        }
+
+        quiet(renamed);
+        const created = server.sent("POST");
+        deepEqual(server.sent("PATCH"), {
+          ...omitUnchanged ? {} : created,
+          name: "b",
+        });
+      },
+    );
+  }
+}
+
+promise(
+  "A PATCH has a changed unreadable value",
+  { props: props({ password }) },
+  async ({ server, apply }) => {
+    quiet(await apply({ name: "a" }));
+    quiet(await apply({ name: "b" }));
+    quiet(await apply({ name: "b", password: "p" }));
+
+    equal(server.thing.password, "p");
+  },
+);
+
+const singleton = { path: "/config", create: "PUT", update: WHOLE };
+for (const options of [{}, { overwrite: true }, { delete: false }]) {
+  promise(
+    "The create of a singleton with a delete finds an object",
+    { ...singleton, ...options },
+    async ({ server, apply }) => {
+      server.objects["/config"] = { name: "theirs" };
+
+      const outcome = await apply({ name: "a" });
+      if (Object.keys(options).length > 0) return void quiet(outcome);
+
+      fails(outcome, "overwrite: true");
+      equal(server.objects["/config"].name, "theirs");
+
+      delete server.objects["/config"];
+      quiet(await apply({ name: "a" }));
+    },
+  );
+}
+
+const generated = z.string().default(() => crypto.randomUUID());
+const losses: Json[] = [
+  { update: WHOLE, props: props({ password }) },
+  { update: { merge: true }, props: props({ password }) },
+  { omitUnchanged: false, props: props({ password }) },
+  {
+    update: WHOLE,
+    props: props({ password: generated.meta({ "x-unreadable": true }) }),
+  },
+  {
+    update: ({ api, path, body }: Json) => api.patch(path, body),
+    props: props({
+      password: z.string().default("default").meta({
+        "x-unreadable": true,
+        "x-sensitive": true,
+      }),
+    }),
+  },
+];
+for (const definition of losses) {
+  promise(
+    "The update then fails rather than erase a secret",
+    definition,
+    async ({ server, apply, importId, plan, destroy }) => {
+      server.show = ({ password: _, ...object }) => object;
+      server.add({ name: "a", password: "kept" });
+      quiet(await importId("1"));
+
+      warns(await plan({ name: "b" }), "has no stored value");
+      fails(await apply({ name: "b" }), "DENOBRIDGE_NO_SECRETS=");
+      deepEqual(server.thing, { id: 1, name: "a", password: "kept" });
+
+      quiet(await apply({ name: "b", password: "kept" }));
+      quiet(await destroy());
+    },
+  );
+}
+
+for (const omitUnchanged of [undefined, true, false]) {
+  promise(
+    "Left out, if necessary with the unchanged object around it",
+    {
+      omitUnchanged,
+      props: props({ login: z.object({ user: z.string(), password }) }),
+    },
+    async ({ server, apply, importId }) => {
+      server.show = (object) => ({ ...object, login: { user: "u" } });
+      server.add({ name: "a", login: { user: "u", password: "kept" } });
+      quiet(await importId("1"));
+
+      const outcome = await apply({ name: "b", login: { user: "u" } });
+      if (omitUnchanged) quiet(outcome);
+      else {fails(
+          outcome,
+          omitUnchanged === false ? "would lose" : "omitUnchanged",
+        );}
+
+      deepEqual(server.thing.login, { user: "u", password: "kept" });
+    },
+  );
+}

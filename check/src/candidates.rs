@@ -167,7 +167,7 @@ pub(crate) fn combined_rules<'p>(problem: &Problem, faults: impl Iterator<Item =
 }
 
 impl Fix {
-    fn with_risk(self, risk: &str) -> Self {
+    pub(crate) fn with_risk(self, risk: &str) -> Self {
         Self { description: format!("{}; {risk}", self.description), is_safe: false, ..self }
     }
 

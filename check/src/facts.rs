@@ -14,6 +14,9 @@ use crate::{Cause, Fix, Hosts, Props, Target};
 /// The start of the warning with which the plan of a create names a missing option, as in "Missing option `paging`".
 const SUMMARY_START: &str = "Missing option `";
 
+/// The number of updates to try for one fact. Each that the server ignores costs a wait.
+const MAX_EXPERIMENTS: usize = 3;
+
 const MERGE: &str = "merge";
 pub(crate) const OMIT_UNCHANGED: &str = "omitUnchanged";
 pub(crate) const VERIFY_PATH: &str = "verifyPath";
@@ -40,9 +43,9 @@ pub(crate) async fn missing_facts(target: &Target, hosts: &Hosts, example: &Prop
     for warning in report.diagnostics.iter() {
         let Some(option) = missing_option(warning) else { continue };
 
-        let cause = if option == VERIFY_PATH { Cause::NoVerifyPath } else { Cause::MissingOption };
         let message = format!("the script lacks the option `{option}`");
-        let problem = Problem { details: vec![warning.detail.clone()], ..Problem::error(cause, message) };
+        let problem =
+            Problem { details: vec![warning.detail.clone()], ..Problem::error(Cause::MissingOption, message) };
         facts.push(MissingFact { option: option.to_owned(), problem });
     }
     facts
@@ -77,7 +80,9 @@ impl Prover<'_> {
     /// Tests what the server does with the fields that an update omits, and adopts the options that declare it.
     pub(crate) async fn learn_update_facts(&mut self) {
         let partial = option("update", json!({ "partial": true }));
-        let omits = option(OMIT_UNCHANGED, json!(true));
+        let omits = option(OMIT_UNCHANGED, json!(true)).with_risk(
+            "the server kept the readable props that an update omitted, but no read shows that for the others",
+        );
 
         // Only with `omitUnchanged` does a trial leave the witnesses out.
         let merge = option("update", json!({ "merge": true }));
@@ -92,7 +97,7 @@ impl Prover<'_> {
         let Some(fact) = self.missing_facts().await.into_iter().find(|fact| fact.option == option) else { return };
         let environment = self.session.environment;
 
-        for experiment in self.experiments() {
+        for experiment in self.experiments().into_iter().take(MAX_EXPERIMENTS) {
             for (fix, helper) in &candidates {
                 let fixed = self.target.with_fixes(&fix.changes);
                 let tested = helper.map_or_else(|| fixed.clone(), |helper| fixed.with_fixes(&helper.changes));
@@ -139,7 +144,10 @@ impl Prover<'_> {
         let target = &self.target;
         let is_stored = target.field(prop).is_some_and(|field| !field.is_write_only);
 
+        let is_broken = self.unfixed.iter().any(|problem| !problem.is_warning && problem.involves(prop));
+
         is_stored
+            && !is_broken
             && target.is_updatable(prop)
             && !target.identifies_object(prop)
             && !target.mentions(prop, "x-unreadable")

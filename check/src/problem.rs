@@ -41,7 +41,6 @@ pub(crate) enum Cause {
     ChangesParent,
     ValueRejected,
     NotExercised,
-    NoVerifyPath,
     MissingOption,
     Singleton,
     Removed,

@@ -10,7 +10,7 @@ import { unmask } from "../src/rest/masks.ts";
 import { SchemaCursor } from "../src/schema/schema_cursor.ts";
 import { SchemaFunctions } from "../src/schema/schema_functions.ts";
 import { Rules } from "../src/testing/rules.ts";
-import { sequence, thing, untilWritten, WHOLE } from "./rest_support.ts";
+import { thing, untilWritten, WHOLE } from "./rest_support.ts";
 
 /** The built-in methods that comparisons and index lookups go through. */
 const COUNTED_METHODS: [owner: Json, name: string][] = [

@@ -79,6 +79,9 @@ fn write_options(resource: &Resource<'_>) -> Vec<String> {
         let mut flags = format_details(resource, update);
 
         flags.extend(resource.merges().map(|merges| entry("merge", &literal(merges))));
+        if resource.has_complete_post() {
+            flags.push(entry("partial", "true"));
+        }
         if update.headers.get("content-type").is_some_and(|name| name == "application/merge-patch+json") {
             flags.push(entry("mergePatch", "true"));
         }

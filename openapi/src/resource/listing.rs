@@ -93,13 +93,6 @@ fn paging_style<'d>(document: &'d Document, list: &Operation<'d>, fields: &[Page
         return Some(json!({ "style": "link", "next": next }));
     }
 
-    // A free-form parameter or field could be a position under a name that the lists above lack.
-    let is_choice = |schema: &Schema<'_>| matches!(schema.kind, Kind::Boolean) || !schema.keyword("enum").is_null();
-    let is_text = |field: &PageField<'_, '_>| matches!(field.schema.kind, Kind::String | Kind::Any);
-    if parameters.iter().all(|(_, schema)| is_choice(schema)) && !fields.iter().any(is_text) {
-        return Some(json!({ "style": if has_link_header(list) { "link" } else { "none" } }));
-    }
-
     let (name, mut paging) = if let Some((name, _)) = parameter(&CURSOR_PARAMETERS)
         && let Some(next) = field(&CURSOR_FIELDS)
     {

@@ -183,28 +183,31 @@ impl<'d> Resource<'d> {
         !self.operations.has_own_id() && self.delete.is_some() && self.reading != Reading::Never
     }
 
-    /// The option `merge`, if the update needs it and the document shows its value.
+    /// The option `merge`, if the update is a PUT and the document shows its value.
     pub(crate) fn merges(&self) -> Option<bool> {
-        let method = self.update.as_ref()?.method;
+        self.update.as_ref().filter(|update| update.method == "PUT")?;
 
         // A PUT replaces the whole object, so merge to preserve the fields that are not props.
-        if self.has_unmanaged_fields {
-            return (method == "PUT" && self.has_data_source()).then_some(true);
-        }
-
-        // Another method may keep the fields that it omits, which only matters if it can omit one.
-        let is_always_sent = |prop: &Attribute<'_>| prop.is_id_part || prop.field.is_required;
-        let is_whole = method == "PUT" || (method != "PATCH" && self.props.iter().all(is_always_sent));
-        is_whole.then_some(false)
+        if self.has_unmanaged_fields { self.has_data_source().then_some(true) } else { Some(false) }
     }
 
-    /// The option `omitUnchanged`, if the update is a PATCH that accepts unreadable props.
+    /// Whether the update is a POST that never omits one field while it changes another, so that it does not matter
+    /// what the server does with omitted fields.
+    pub(crate) fn has_complete_post(&self) -> bool {
+        let fields: Vec<_> = self.props.iter().filter(|prop| !prop.is_id_part).collect();
+        let is_complete = fields.len() == 1 || fields.iter().all(|prop| prop.field.is_required);
+
+        self.update.as_ref().is_some_and(|update| update.method == "POST") && !self.has_unmanaged_fields && is_complete
+    }
+
+    /// The option `omitUnchanged`, if the update is partial and accepts unreadable props.
     pub(crate) fn omits_unchanged(&self) -> Option<bool> {
         let is_patch = self.update.as_ref().is_some_and(|update| update.method == "PATCH");
         let is_unreadable = |prop: &&Attribute<'_>| prop.returned.is_none() && prop.writes != Writes::CreateOnly;
 
-        let mut unreadable = self.props.iter().filter(is_unreadable).peekable();
-        (is_patch && unreadable.peek().is_some()).then(|| unreadable.all(|prop| !prop.is_required_in_update))
+        let mut unreadable = self.props.iter().filter(is_unreadable).filter(|prop| !prop.is_id_part).peekable();
+        let is_needed = (is_patch || self.has_complete_post()) && unreadable.peek().is_some();
+        is_needed.then(|| is_patch && unreadable.all(|prop| !prop.is_required_in_update))
     }
 
     /// Whether a data source can return the object.

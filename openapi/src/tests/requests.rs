@@ -472,8 +472,7 @@ async fn writes_only_a_paging_style_that_the_document_shows() {
     let page = json!({ "properties": { "data": list, "iterator": { "type": "string" } } });
 
     for (parameters, response, has_link, expected) in [
-        (json!([]), &list, false, Some(r#"style: "none""#)),
-        (query("archived", json!({ "type": "boolean" })), &list, false, Some(r#"style: "none""#)),
+        (json!([]), &list, false, None),
         (json!([]), &list, true, Some(r#"style: "link""#)),
         (query("page", json!({ "type": "integer", "minimum": 0 })), &list, false, Some("first: 0")),
         (query("limit", json!({ "type": "integer" })), &list, false, None),
@@ -497,11 +496,15 @@ async fn writes_only_a_paging_style_that_the_document_shows() {
 }
 
 #[tokio::test]
-async fn declares_a_whole_object_only_if_the_document_shows_one() {
-    for (method, required, is_whole) in
-        [("put", json!([]), true), ("post", json!(["name"]), true), ("post", json!([]), false)]
-    {
-        let mut document = named_pets();
+async fn declares_only_the_updates_that_the_document_settles() {
+    let text = json!({ "type": "string" });
+
+    for (method, required, expected) in [
+        ("put", json!([]), Some("merge: false")),
+        ("post", json!(["name", "note"]), Some("partial: true")),
+        ("post", json!(["name"]), None),
+    ] {
+        let mut document = pets(json!({ "name": text, "note": text }));
         document["components"]["schemas"]["Pet"]["required"] = required;
 
         let item = document["paths"]["/pets/{petId}"].as_object_mut().unwrap();
@@ -509,10 +512,9 @@ async fn declares_a_whole_object_only_if_the_document_shows_one() {
         item.insert(method.to_owned(), update);
 
         let project = Project::from(document).await;
-        if is_whole {
-            project.assert_contains("pet.ts", &["merge: false"]);
-        } else {
-            project.assert_lacks("pet.ts", &["merge:"]);
+        match expected {
+            Some(option) => project.assert_contains("pet.ts", &[option]),
+            None => project.assert_lacks("pet.ts", &["merge:", "partial:"]),
         }
     }
 }

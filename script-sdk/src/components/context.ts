@@ -36,6 +36,12 @@ export const pendingCommands: unique symbol = Symbol("pendingCommands");
 /** The key of the internal function that shows a command to its connection. */
 export const watchCommand: unique symbol = Symbol("watchCommand");
 
+/**
+ * How an object entered the state. After a complete import, the user has
+ * declared that the object has no unreadable values besides the configured ones.
+ */
+type Origin = "create" | "import" | "complete-import";
+
 /** What the host does for the commands of one call. */
 export interface CommandHost {
   /** Logs whole lines of output, and shows them to the user if `show` is set. */
@@ -93,7 +99,7 @@ export interface CallContext {
    *
    * @internal
    */
-  readonly [objectOrigin]?: "create" | "import";
+  readonly [objectOrigin]?: Origin;
   /**
    * The params of the request.
    *
@@ -185,7 +191,7 @@ export interface Caller {
   reportId?(id: string): void | Promise<void>;
   lock?(key: string): Promise<unknown>;
   reportSecret?(value: string): Promise<void>;
-  origin?: "create" | "import";
+  origin?: Origin;
   params?: unknown;
   interruption?: AbortSignal;
   commands?: CommandHost;

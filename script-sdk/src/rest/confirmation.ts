@@ -229,7 +229,8 @@ export function findIgnoredChanges(
 }
 
 /**
- * Returns each value in `planned`, at any depth, that the server has ignored.
+ * Returns each value in `planned`, at any depth, that the server has ignored. A
+ * removed value is `null` or `undefined`.
  * If an observed value is neither the stored nor the planned one, the server is
  * assumed to have applied the change and normalized the value.
  */
@@ -247,7 +248,7 @@ function findIgnoredValues(
     // The edit of a list may only have removed fields from its elements.
     const isEditedList = Array.isArray(planned) && Array.isArray(stored) &&
       planned.length === stored.length;
-    if (!isEditedList) return [planned];
+    if (!isEditedList) return [isCleared(schema, planned) ? null : planned];
 
     return stored.flatMap((item, index) =>
       findIgnoredValues(schema.child(index), item, planned[index], item)
@@ -265,6 +266,12 @@ function findIgnoredValues(
       getChild(observed, key),
     )
   );
+}
+
+/** Whether a value is the empty one that a removed prop gets. */
+function isCleared(schema: SchemaCursor, value: unknown): boolean {
+  const fallbacks = [schema.default, schema.get("x-reset")];
+  return isEmpty(value) && fallbacks.some((it) => isSameJson(it, value));
 }
 
 /** Whether the server has ignored a change to a value as a whole. */

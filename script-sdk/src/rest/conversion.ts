@@ -262,7 +262,7 @@ export function isSent(
   // The path already identifies the object's parents.
   if (layout.parents.includes(name)) return false;
 
-  const { path } = layout.getStep(step);
+  const { method, partial, path } = layout.getStep(step);
   const sendsWholeObject = layout.sendsWholeObject(step);
   const isInPath = getPlaceholders(path).includes(name);
   if (isInPath && !sendsWholeObject) return false;
@@ -272,7 +272,12 @@ export function isSent(
   if (sendsWholeObject) return true;
 
   // A partial update omits the props that it cannot change.
-  return !layout.requiresReplacement(name) && !layout.isFixedAtCreation(name);
+  const isPatch = method === "PATCH" || Boolean(partial);
+  if (isPatch && layout.requiresReplacement(name)) {
+    // If the path does not name the object, the body must.
+    return method !== "PATCH" && layout.id.names.includes(name);
+  }
+  return !layout.isFixedAtCreation(name);
 }
 
 /** Returns the names of the props that a loose schema does not declare. */

@@ -37,8 +37,6 @@ import {
   runInTurn,
 } from "./unique.ts";
 
-const UPDATE_MAY_FOLLOW = "Nothing was created, because an update may follow.";
-
 /** A new object. `object` is the latest that the server has returned. */
 interface NewObject {
   id: string;
@@ -51,9 +49,7 @@ export async function createObject(
   planned: Remote,
   context: CreateContext,
 ): Promise<NewObject> {
-  if (mayNeedUpdate(planned)) {
-    requireFact(planned, "merge", UPDATE_MAY_FOLLOW);
-  }
+  requireCreateFacts(planned, []);
 
   const key = planned.declaredLock ?? getDefaultLock(planned);
   await planned.lock(key);
@@ -63,13 +59,24 @@ export async function createObject(
   return await (lacksLock ? runInTurn(planned, create) : create());
 }
 
-/** Throws if a create would fail for lack of a fact, whatever the server returns. */
-export function requireCreateFacts(planned: Remote): void {
-  if (hasUniqueValue(planned) && !planned.layout.definition.overwrite) {
-    requirePaging(planned, "The replacement could not create its object.");
+/** Throws if a create needs a missing fact, whatever the server returns. */
+export function requireCreateFacts(
+  planned: Remote,
+  unknownPaths: readonly (readonly unknown[])[],
+): void {
+  const { overwrite, unique = [] } = planned.layout.definition;
+  const mayHaveValue = hasUniqueValue(planned) ||
+    unknownPaths.some(([name]) => unique.includes(String(name)));
+
+  if (mayHaveValue && !overwrite) {
+    requirePaging(planned, "Nothing was created.");
   }
   if (mayNeedUpdate(planned)) {
-    requireFact(planned, "merge", UPDATE_MAY_FOLLOW);
+    requireFact(
+      planned,
+      "merge",
+      "Nothing was created, because an update may follow.",
+    );
   }
 }
 

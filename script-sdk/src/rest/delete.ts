@@ -9,7 +9,7 @@ import { getMessage } from "../errors/thrown.ts";
 import { IncompleteListing } from "./completeness.ts";
 import { pollBriefly, rejectWrite } from "./confirmation.ts";
 import { createRequestBody } from "./conversion.ts";
-import { isUnreadable, RestError } from "./error.ts";
+import { RestError } from "./error.ts";
 import { requireFact } from "./facts.ts";
 import { awaitJob, hasUnobservedJob } from "./jobs.ts";
 import type { Remote } from "./remote.ts";
@@ -90,22 +90,23 @@ function createFailureError(failure: string): Error {
 }
 
 /**
- * Whether the server still returns the object after the usual lag. A read that
- * the server rejects counts as `false`.
+ * Whether the server still returns the object after the usual lag. A failed
+ * read counts as `false`, because servers reject a deleted object in many ways.
  */
 async function stillExists(remote: Remote): Promise<boolean> {
-  try {
-    const isGone = (object: PlainObject | null): boolean => object === null;
-    return !isGone(await pollBriefly(remote, () => remote.find(), isGone));
-  } catch (error) {
-    if (isExpectedAfterDelete(error)) return false;
+  const exists = async (): Promise<boolean> => {
+    try {
+      return await remote.find() !== null;
+    } catch (error) {
+      remote.context.signal.throwIfAborted();
+      if (!isExpectedAfterDelete(error)) {
+        remote.context.warn("Could not confirm the delete", getMessage(error));
+      }
+      return false;
+    }
+  };
 
-    const summary = "Could not confirm the delete";
-    const detail = getMessage(error);
-    if (isUnreadable(error)) remote.context.warn(summary, detail);
-    else rejectWrite(remote, [{ summary, detail }]);
-    return false;
-  }
+  return await pollBriefly(remote, exists, (isFound) => !isFound);
 }
 
 /** Whether a read can fail with this error merely because of a delete. */

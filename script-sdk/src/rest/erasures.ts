@@ -7,17 +7,19 @@
 import { isRecord } from "../errors/diagnostics.ts";
 import type { PlainObject } from "../components/provider.ts";
 import { getChild, isEmpty } from "../values/values.ts";
+import { formatUpdate } from "./facts.ts";
 import { hasUpdateRequest } from "./layout.ts";
 import type { Remote } from "./remote.ts";
 
 /** Warns about the undeclared fields that are set `before` an update, and empty `after` it. */
 export function warnAboutErasedFields(
   remote: Remote,
+  storedProps: PlainObject,
   before: PlainObject,
   after: PlainObject,
 ): void {
-  const { context, fields, layout } = remote;
-  const { method, merge } = layout.getStep("update");
+  const { context, fields, layout, props } = remote;
+  const { merge } = layout.getStep("update");
   if (merge || !hasUpdateRequest(layout.definition)) return;
 
   const names = [
@@ -31,12 +33,9 @@ export function warnAboutErasedFields(
     path === parent || path.startsWith(`${parent}.`);
 
   // A server may derive other fields from a prop, and empty them with it.
-  const paths = findEmptiedPaths(before, after);
-  const emptiesProp = layout.propNames.some((name) =>
-    paths.some((path) => isWithin(path, fields.describe(name)))
-  );
-  if (emptiesProp) return;
+  if (findEmptiedPaths(storedProps, props).length > 0) return;
 
+  const paths = findEmptiedPaths(before, after);
   const erased = paths.filter((path) =>
     !declared.some((parent) => isWithin(path, parent))
   );
@@ -46,7 +45,9 @@ export function warnAboutErasedFields(
   context.warn(
     "The update emptied other fields",
     `These fields had values before the update, and are now empty: ${list}. The server may erase what an update omits.\n\n` +
-      `hint: restore the values on the server, and set \`update: { method: "${method}", merge: true }\` in the script\n` +
+      `hint: restore the values on the server. In the script, ${
+        formatUpdate(layout, "merge: true")
+      }\n` +
       "hint: if the server clears such a field by itself, declare it in `state`",
   );
 }

@@ -151,10 +151,14 @@ function describeFact(layout: Layout, fact: Fact): MissingFact {
 }
 
 /** Returns the instruction to add an option to the update. */
-function formatUpdate(layout: Layout, option: string): string {
+export function formatUpdate(layout: Layout, option: string): string {
   const { definition } = layout;
   if (typeof definition.update === "object") {
-    return `add \`${option}\` to \`update\``;
+    // Without a method, a merge would be a PUT.
+    const isPatch = !definition.update.method;
+    return `add \`${
+      isPatch ? 'method: "PATCH", ' : ""
+    }${option}\` to \`update\``;
   }
 
   const { method, path } = layout.getStep("update");

@@ -18,11 +18,11 @@ import {
 import { extractOutputs, extractProps } from "./conversion.ts";
 import { isUnreadable } from "./error.ts";
 import type { Created } from "./identity.ts";
-import { awaitJob, hasUnobservedJob, isDeferred } from "./jobs.ts";
+import { isDeferred } from "./jobs.ts";
 import { getReason } from "./lost_create.ts";
 import type { Remote } from "./remote.ts";
 import { requirePaging } from "./unique.ts";
-import { confirmUpdate } from "./update.ts";
+import { awaitUpdateJob, confirmUpdate } from "./update.ts";
 import { sendUpdate } from "./update_request.ts";
 
 /**
@@ -178,10 +178,7 @@ async function updateNewObject(
 ): Promise<unknown> {
   const updated = await sendUpdate(remote, initialProps);
   const { object, response } = updated;
-
-  const job = await awaitJob(remote, response);
-  const hasJob = job !== undefined || isDeferred(response);
-  const jobStatus = { hasJob, isPending: hasUnobservedJob(response, job) };
+  const jobStatus = await awaitUpdateJob(remote, updated);
 
   const failure = remote.findFailure(updated);
   if (!isSameJson(initialProps, remote.props)) {

@@ -38,28 +38,12 @@ export function isReplacedBySchema(
   storedProps: PlainObject,
   context: PlanContext,
 ): boolean {
-  return layout.propNames.some((name) => {
-    const schema = layout.props.child(name);
-    const [before, after] = [storedProps[name], plannedProps[name]];
-    if (!layout.requiresReplacement(name)) {
-      return changesReplacingField(schema, before, after);
-    }
+  const isChanged = (name: string): boolean =>
+    hasUnknownValue(context, name) ||
+    hasChanged(layout.props.child(name), storedProps[name], plannedProps[name]);
 
-    return hasUnknownValue(context, name) || hasChanged(schema, before, after);
-  });
-}
-
-/** Whether two objects differ in a nested field that has `x-replaces`. */
-function changesReplacingField(
-  schema: SchemaCursor,
-  before: unknown,
-  after: unknown,
-): boolean {
-  if (schema.is("x-replaces")) return hasChanged(schema, before, after);
-  if (!isRecord(before) || !isRecord(after)) return false;
-
-  return schema.fields.some((key) =>
-    changesReplacingField(schema.child(key), before[key], after[key])
+  return layout.propNames.some((name) =>
+    layout.requiresReplacement(name) && isChanged(name)
   );
 }
 

@@ -177,7 +177,7 @@ async function mayBeNormalized(
   object: PlainObject,
 ): Promise<boolean> {
   const { context, layout, props } = remote;
-  if (context[objectOrigin] !== "import") return false;
+  if ([undefined, "create"].includes(context[objectOrigin])) return false;
   if (layout.definition.replaceOnChange === true) return false;
 
   const planned = props?.[name];
@@ -218,7 +218,7 @@ function mayBeImported(
   storedProps: PlainObject,
 ): boolean {
   const origin = context[objectOrigin];
-  if (origin !== undefined) return origin === "import";
+  if (origin !== undefined) return origin !== "create";
 
   // The state predates that record, or comes from a migration.
   if (!layout.replacesOnChange) return true;

@@ -53,7 +53,7 @@ import {
   withoutUnrecordedDefaults,
 } from "./unreadable.ts";
 import { updateObject } from "./update.ts";
-import { verifyAbsence } from "./verification.ts";
+import { testVerifyPath, verifyAbsence } from "./verification.ts";
 
 /**
  * The setting in which `denobridge check` passes the fixes that it tries, or
@@ -273,10 +273,16 @@ function createModifyPlan(shared: SharedState): AnyResource["modifyPlan"] {
     );
 
     const { layout } = shared;
-    if (planType === "create" && layout.check) {
-      await answerCheck(createRemote(shared, context, nextProps));
+    if (planType === "create" && nextProps) {
+      const remote = tryConnect(() => createRemote(shared, context, nextProps));
+
+      // A replacement can delete its object before the create is refused.
+      if (remote) requireCreateFacts(remote, context.unknownPaths);
+      if (remote && layout.check) await answerCheck(remote);
     }
-    if (planType !== "update" || !nextProps || !currentProps) return changes;
+
+    const isUpdate = planType === "update" && !changes?.requiresReplacement;
+    if (!isUpdate || !nextProps || !currentProps) return changes;
 
     const plannedProps = changes?.modifiedProps ?? nextProps;
     const change = { plannedProps, storedProps: currentProps };
@@ -287,16 +293,16 @@ function createModifyPlan(shared: SharedState): AnyResource["modifyPlan"] {
 
     const connect = (): Remote =>
       createRemote(shared, planContext, plannedProps, id!);
-    const requiresReplacement = changes?.requiresReplacement ||
-      await plansReplacement(layout, change, planContext, connect);
-    const isReplaced = requiresReplacement ||
-      isReplacedBySchema(layout, plannedProps, currentProps, context);
+    if (await plansReplacement(layout, change, planContext, connect)) {
+      return { ...changes, requiresReplacement: true };
+    }
 
-    // A replacement can delete the object before its create is refused.
-    const remote = isReplaced ? tryConnect(connect) : undefined;
-    if (remote) requireCreateFacts(remote);
-    if (requiresReplacement) return { ...changes, requiresReplacement };
-
+    const isReplaced = isReplacedBySchema(
+      layout,
+      plannedProps,
+      currentProps,
+      context,
+    );
     warnAboutCreateOnlyProps(layout, plannedProps, currentProps, planContext);
     const warnings = isReplaced || isTrial
       ? []
@@ -319,7 +325,7 @@ function createModifyPlan(shared: SharedState): AnyResource["modifyPlan"] {
 async function answerCheck(remote: Remote): Promise<void> {
   const { api, context, layout } = remote;
   if (layout.definition.fixes?.options?.testsVerifyPath) {
-    return await verifyAbsence(remote);
+    return await testVerifyPath(remote);
   }
 
   for (const { summary, detail } of findMissingFacts(layout, api.options)) {

@@ -74,12 +74,8 @@ export async function findByUniqueProps(
     ids = await filterExisting(remote, unreadIds);
     return ids.length === 0;
   };
-  if (unreadIds.length > 0 && !await persists(remote.context, areMissing)) {
-    return ids[0];
-  }
-
-  requirePaging(remote, "Nothing was created.");
-  return undefined;
+  if (unreadIds.length > 0) await persists(remote.context, areMissing);
+  return ids[0];
 }
 
 /**

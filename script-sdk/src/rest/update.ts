@@ -49,6 +49,12 @@ import {
 } from "./update_request.ts";
 
 /**
+ * How long to wait for a removed value to disappear, in milliseconds. Many
+ * servers keep one, which only causes a warning.
+ */
+const REMOVAL_LAG = 3000;
+
+/**
  * Updates the object from `currentProps` to `remote.props`, waits for the
  * change to take effect, and returns the outputs.
  */
@@ -71,11 +77,7 @@ export async function updateObject(
 
   const before = await readBeforeUpdate(remote, currentProps);
   const updated = await sendPlannedUpdate(remote, currentProps, before);
-  const job = await awaitJob(remote, updated.response);
-  const jobStatus: JobStatus = {
-    hasJob: job !== undefined || isDeferred(updated.response),
-    isPending: hasUnobservedJob(updated.response, job),
-  };
+  const jobStatus = await awaitUpdateJob(remote, updated);
 
   // The ID in the response of a job may be that of the job.
   if (!jobStatus.hasJob) {
@@ -91,7 +93,7 @@ export async function updateObject(
   );
   warnAboutKeptValues(remote, currentProps);
   if (before && confirmedObject) {
-    warnAboutErasedFields(remote, before.object, confirmedObject);
+    warnAboutErasedFields(remote, currentProps, before.object, confirmedObject);
   }
 
   const responses = [updated.object];
@@ -103,6 +105,19 @@ export async function updateObject(
   const readyObject = await ensureReady(remote, confirmedObject, jobStatus);
   const sources = [readyObject, ...responses];
   return extractOutputs(remote, sources, responses, currentState);
+}
+
+/** Waits for the job that an update has started, if any. */
+export async function awaitUpdateJob(
+  remote: Remote,
+  { response }: StepResult,
+): Promise<JobStatus> {
+  const job = await awaitJob(remote, response);
+
+  return {
+    hasJob: job !== undefined || isDeferred(response),
+    isPending: hasUnobservedJob(response, job),
+  };
 }
 
 /**
@@ -313,9 +328,12 @@ async function readUpdated(
   jobStatus: JobStatus,
 ): Promise<PlainObject | null> {
   const summary = "Could not confirm the update";
+  const removalDeadline = Date.now() + (remote.lag ?? REMOVAL_LAG);
   const isApplied = (object: PlainObject | null): boolean =>
     object !== null &&
-    findIgnoredChanges(remote, currentProps, object).length === 0;
+    findIgnoredChanges(remote, currentProps, object).every(({ isRemoval }) =>
+      isRemoval && Date.now() >= removalDeadline
+    );
 
   let detail =
     "The server no longer returns the object.\n\nhint: if the update gave it another ID, import it with that ID";

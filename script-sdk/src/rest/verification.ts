@@ -5,7 +5,7 @@
  * @module
  */
 
-import { ensureReachable, getSession } from "./client.ts";
+import { ensureReachable, getSession, RestClient } from "./client.ts";
 import type { Layout } from "./layout.ts";
 import type { Remote } from "./remote.ts";
 import type { Session } from "./session.ts";
@@ -46,6 +46,22 @@ export async function verifyAbsence(remote: Remote): Promise<void> {
         "hint: check the provider's URL and credentials. If the object of a resource is really gone, remove the resource from the state",
     );
   }
+}
+
+/** Throws unless the definition's `verifyPath` succeeds, and only with the API's credentials. */
+export async function testVerifyPath(remote: Remote): Promise<void> {
+  await verifyAbsence(remote);
+
+  const { auth, ...options } = remote.api.options;
+  const { verifyPath } = remote.layout.definition;
+  if (!auth || !verifyPath) return;
+
+  const anonymous = new RestClient(options, remote.context.signal);
+  const isPublic = await ensureReachable(anonymous, verifyPath).then(
+    () => true,
+    () => false,
+  );
+  if (isPublic) throw new Error(`${verifyPath} succeeds without credentials`);
 }
 
 /** Requests a path, unless another call has just done so without failing. */

@@ -84,7 +84,7 @@ promise(
   "A removed prop has its old value",
   {
     props: props({
-      note: text(),
+      note: z.string().default(""),
       rules: z.array(z.object({ port: z.number(), note: text() })),
     }),
   },
@@ -113,6 +113,17 @@ for (const options of [{}, { deleteResets: true }]) {
     },
   );
 }
+
+promise(
+  "A delete only warns if the server fails to read the deleted object",
+  { api: { lag: undefined } },
+  async ({ server, apply, destroy }) => {
+    quiet(await apply({ name: "a" }));
+    server.on("GET /things/1", 500);
+
+    equal(warns(await destroy(), "Could not confirm").state, null);
+  },
+);
 
 promise(
   "The credentials may not read the object",

@@ -124,6 +124,26 @@ promise(
   },
 );
 
+promise(
+  "A partial update names its object if the path does not",
+  {
+    path: "/things/{name}",
+    create: "PUT",
+    update: { method: "POST", path: "/update", partial: true },
+    props: props({ note: text() }),
+  },
+  async ({ server, apply }) => {
+    quiet(await apply({ name: "a" }));
+    server.on(
+      "POST /update",
+      () => Object.assign(server.objects["/things/a"], { note: "n" }),
+    );
+
+    quiet(await apply({ name: "a", note: "n" }));
+    deepEqual(server.sent("POST"), { name: "a", note: "n" });
+  },
+);
+
 const bodies: [update: Json, sent: Json][] = [
   [{ partial: true }, { name: "b", note: null }],
   [{ merge: false }, { name: "b", zone: "z" }],

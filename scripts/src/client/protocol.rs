@@ -191,6 +191,9 @@ pub(crate) enum Origin {
     Create,
     /// The object was imported.
     Import,
+    /// The object was imported, and the user has declared that it has no unreadable values besides the configured ones.
+    #[serde(rename = "complete-import")]
+    CompleteImport,
 }
 
 #[derive(Serialize, JsonSchema)]

@@ -144,8 +144,11 @@ def test_stores_proved_fix(api, check, quirk):
 @pytest.mark.slow
 def test_masked_value_passes(api, check):
     api.quirks = {"masks"}
-    report = check("--probe", "--fix")
-    assert (codes(report), report["stored"]) == ([], {"verified": True, "options": {"omitUnchanged": True}})
+    [finding] = check("--probe", "--fix")["findings"]
+    assert finding["fix"] == {"safe": False, "options": {"omitUnchanged": True}}
+
+    report = check("--probe", "--fix", script=DRAFT.replace("fixes", "omitUnchanged: true, fixes"))
+    assert (report["findings"], report["stored"]) == ([], {"verified": True})
 
 
 @pytest.mark.slow
@@ -171,6 +174,7 @@ def test_stored_fixes_apply_after_reload(api, check):
 @pytest.mark.warns(
     "Server-chosen values are missing",
     "The object still exists",
+    "The new object cannot be read",
     "Zod Validation Issue",
     "does not match the schema",
     "The response has the value of",
@@ -529,7 +533,7 @@ def test_stores_only_a_working_verify_path(api, check, quirk, options):
     report = check("--probe", "--fix", script=script)
 
     assert report["stored"].get("options") == options
-    assert codes(report) == ([] if options else ["no-verify-path"])
+    assert codes(report) == ([] if options else ["missing-option"])
 
 
 @pytest.mark.slow
@@ -676,9 +680,17 @@ def test_learns_what_an_update_does_with_omitted_fields(api, check, erases):
     assert codes(check(script=script))[-1] == "missing-option"
 
     report = check("--probe", "--fix", script=script)
-    keeps = {"update": {"partial": True}, "omitUnchanged": True}
-    assert (codes(report), report["stored"]["options"]) == ([], {"update": {"merge": True}} if erases else keeps)
-    assert codes(check(script=script)) == []
+    assert report["stored"]["options"] == {"update": {"merge": True} if erases else {"partial": True}}
+
+    # No read shows whether the server keeps an omitted secret.
+    assert codes(check(script=script)) == ([] if erases else ["missing-option"])
+
+
+def test_public_path_does_not_verify_credentials(api, check):
+    with_token = f'defineApi(() => ({{ baseUrl: "{api.url}", lag: 0, auth: {{ token: "unchecked" }} }}))'
+    report = check("--probe", "--fix", script=resource("", api=with_token))
+
+    assert (codes(report), report["stored"]) == (["missing-option"], {"verified": False})
 
 
 def test_untestable_fact_is_not_stored(api, check):

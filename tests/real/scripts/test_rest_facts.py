@@ -76,6 +76,21 @@ def test_refused_project_can_be_fixed_or_destroyed(host, api):
     assert {stored["note"] for stored in api.users.values()} == {"first", "third"}
 
 
+@pytest.mark.warns("Missing option")
+@pytest.mark.slow_variants("opentofu")
+def test_replacement_is_refused_before_its_delete(host, api):
+    install(host, **package("update: false"))
+    host.apply({"a": user("first")}).check()
+
+    install(host, **package('update: false, unique: ["name"]'), version="1.1.0")
+    with pytest.raises(AssertionError, match="Missing option `paging`"):
+        host.plan({"a": user("second")}).check()
+    assert len(api.users) == 1
+
+    assert host.plan({"a": user("first")}).check().planned == {}
+    host.destroy().check()
+
+
 @pytest.mark.warns("has no stored value")
 @pytest.mark.slow_variants("opentofu")
 def test_user_declares_that_an_import_has_no_secret(host, api):

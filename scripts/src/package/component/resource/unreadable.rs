@@ -19,14 +19,14 @@ impl TypedResource {
         self.needs_origin && !prior.is_null() && Origin::load(private) == Some(Origin::Import)
     }
 
-    /// Records an imported object as created if the user declares that it has no values which the state lacks.
+    /// Records the user's declaration that an imported object has no values which the state lacks.
     pub(super) fn accept_missing_values(&self, context: &Context, plan: &mut PlanEdit) -> Result<(), Diagnostic> {
         if !self.omits_unreadable_defaults(plan.prior(), &plan.private) {
             return Ok(());
         }
 
         let script = self.component.script.configured(context, ScriptMethod::ModifyPlan)?;
-        if script.has_no_secrets(plan.prior()) { Origin::Create.store(&mut plan.private) } else { Ok(()) }
+        if script.has_no_secrets(plan.prior()) { Origin::CompleteImport.store(&mut plan.private) } else { Ok(()) }
     }
 
     /// Warns about each default that `update` will receive in place of a value that the state lacks.

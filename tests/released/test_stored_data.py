@@ -324,12 +324,16 @@ def test_imported_pulumi_project(box):
 
 
 def take_edition_step(box, folder, command):
-    """Selects edition 3 for a package of an earlier edition, which `command` must refuse until then."""
+    """Takes the step for a package of an earlier edition, which `command` must refuse until then."""
     file = box.work / folder / "denobridge.json"
     manifest = json.loads(file.read_text())
     if manifest["edition"] < 3:
-        assert 'set `"edition": 3`' in box.run(command, fails=True)
-        file.write_text(json.dumps(manifest | {"edition": 3}))
+        output = box.run(command, fails=True)
+        del manifest["edition"]
+        if "remove `edition` from" not in output:
+            assert 'set `"edition": 3`' in output
+            manifest["edition"] = 3
+        file.write_text(json.dumps(manifest))
 
 
 @since_0_3

@@ -98,7 +98,9 @@ def main() -> None:
     _, terraform, pulumi, *wanted = sys.argv
     left, right = grouped(read(terraform)), grouped(read(pulumi))
     order = wanted or COMPARED
-    for key in sorted(left.keys() | right.keys(), key=lambda key: (order.index(key[0]) if key[0] in order else -1, key)):
+    for key in sorted(
+        left.keys() | right.keys(), key=lambda key: (order.index(key[0]) if key[0] in order else -1, key)
+    ):
         if key[0] in order:
             print(" ".join(key).strip())
             print("\n".join(compare(left.get(key, []), right.get(key, []))))

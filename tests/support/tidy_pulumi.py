@@ -53,7 +53,9 @@ def blocks(lines: list[str]) -> list[str]:
         elif found and line:
             found[-1].append(line)
     # Warnings come by a way of their own, so they may come before or after an error.
-    ordered = [block[:1] + sorted(block[1:], key=lambda line: not line.strip().startswith("warning:")) for block in found]
+    ordered = [
+        block[:1] + sorted(block[1:], key=lambda line: not line.strip().startswith("warning:")) for block in found
+    ]
     return [line for block in sorted(ordered) if len(block) > 1 for line in block]
 
 

@@ -15,9 +15,7 @@ GENERATION = re.compile(
     r"\nWarning: Config generation is experimental\n\nGenerating configuration during import is currently experimental, and the\n"
     r"generated configuration format may change in future versions\.\n"
 )
-SIDE_BY_SIDE = re.compile(
-    r"^\S+\[\d+\]: (Refreshing|Creating|Creation|Modifying|Modifications|Destroying|Destruction)"
-)
+SIDE_BY_SIDE = re.compile(r"^\S+\[\d+\]: (Refreshing|Creating|Creation|Modifying|Modifications|Destroying|Destruction)")
 TIMING = re.compile(Path(__file__).with_name("timing_lines.regex").read_text())
 
 text = GENERATION.sub("", OVERRIDES.sub("", TIMING.sub("", sys.stdin.read())))

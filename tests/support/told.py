@@ -13,7 +13,9 @@ for line in sys.stdin:
         facts += [params["run"]["phase"], resource["type"], params.get("action")]
         for state in ("config", "prior_state", "proposed_state", "planned_state", "new_state"):
             if state in params:
-                facts.append(f"{state}={'null' if params[state] is None else ','.join(sorted(params[state])) or 'nothing'}")
+                facts.append(
+                    f"{state}={'null' if params[state] is None else ','.join(sorted(params[state])) or 'nothing'}"
+                )
             if hidden := params.get("redacted", {}).get(state):
                 facts.append(f"(without {','.join(sorted(hidden))})")
         if params.get("diagnostics"):

@@ -6,7 +6,7 @@ use denobridge_framework::host::{Plan, Report, ResourceState};
 use denobridge_scripts::generic::OBJECT_EXISTS_SUMMARY;
 
 use super::analysis::Stage;
-use super::{Object, Run, describe_object};
+use super::{Object, Run, describe_object, id_of};
 use crate::problem::{Problem, quote_all};
 use crate::target::configuration;
 use crate::variants::with_prop;
@@ -206,7 +206,11 @@ impl Run<'_, '_> {
             // Cleanup deletes the current object, so first verify that the object is new.
             self.claim(&state, props, config).await?;
             self.current = Some(Object { observed: state.value.clone(), state, props: props.clone() });
-        } else if found_object(&step.report).is_some() {
+        } else if let Some(detail) = found_object(&step.report) {
+            // The examples may name only one object, which this probe has created.
+            if self.others.iter().any(|other| detail.contains(&format!("{:?}", id_of(&other.value)))) {
+                return None;
+            }
             return self
                 .halt(Cause::AlreadyExists, "not checked, because `find` returned an existing object".to_owned());
         } else {

@@ -32,6 +32,7 @@ const AUTH_STATUSES = [401, 403, 407];
 
 const sessionsByOptions = new WeakMap<RestOptions, Session>();
 const secretsByClient = new WeakMap<RestClient, string[]>();
+const verifiedClients = new WeakSet<RestClient>();
 const configureByApi = new WeakMap<
   Api,
   (config: ProviderConfig) => RestOptions
@@ -213,7 +214,15 @@ function hasNotFoundStatus({ status }: RestError): boolean {
 /** Requests the API's `verifyPath`, if it is set. Throws unless it succeeds. */
 export async function verifyCredentials(api: RestClient): Promise<void> {
   const { verifyPath } = api.options;
-  if (verifyPath) await ensureReachable(api, verifyPath);
+  if (!verifyPath) return;
+
+  await ensureReachable(api, verifyPath);
+  verifiedClients.add(api);
+}
+
+/** Like {@linkcode verifyCredentials}, unless the client's call has already done that. */
+export async function verifyCredentialsOnce(api: RestClient): Promise<void> {
+  if (!verifiedClients.has(api)) await verifyCredentials(api);
 }
 
 /**

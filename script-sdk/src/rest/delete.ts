@@ -33,7 +33,7 @@ export async function deleteObject(remote: Remote): Promise<void> {
         `The server did not find "${remote.id}", which stays in the state.`;
       requireFact(remote, "verifyPath", outcome);
     }
-    await verifyAbsence(remote);
+    await verifyAbsence(remote, "delete");
   }
 
   const job = await awaitJob(remote, deleted.response);

@@ -8,6 +8,7 @@ import { isRecord } from "../errors/diagnostics.ts";
 import type { PlainObject } from "../components/provider.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import { getAtPath, isContainer, isSameJson } from "../values/values.ts";
+import { ensureUnwrapped } from "./absent_props.ts";
 import {
   type JobStatus,
   needsFinalRead,
@@ -43,6 +44,7 @@ export async function finishCreate(
   let read = needsRead(created.object)
     ? await waitUntilReady(remote, jobStatus)
     : await waitUntilVisible(remote);
+  if (read) ensureUnwrapped(remote, read);
 
   const initialProps = getInitialProps(remote, read);
   if (requestsUpdate(remote) || !isSameJson(initialProps, remote.props)) {

@@ -13,6 +13,7 @@ import {
 import type { PlainObject } from "../components/provider.ts";
 import type { Step } from "../schema/schema.ts";
 import { getAtPath, getChild, isSameJson } from "../values/values.ts";
+import { findAbsentSecrets } from "./absent_props.ts";
 import { isSent } from "./conversion.ts";
 import { requireFact } from "./facts.ts";
 import type { Layout } from "./layout.ts";
@@ -35,7 +36,9 @@ export function findOmissions(
   if (!layout.isPartial) return [];
 
   const masked = object ? findMaskedProps(remote, storedProps, object) : [];
-  const maskedPaths = masked.map((name) => [name]);
+  const absent = object ? findAbsentSecrets(remote, object) : [];
+  const toPath = (name: string): string[] => [name];
+  const maskedPaths = masked.map(toPath);
 
   // A masked prop without a value is not configured, so no option is needed.
   const unset = maskedPaths.filter(([name]) =>
@@ -45,6 +48,7 @@ export function findOmissions(
   const hiddenPaths = [
     ...maskedPaths.filter((path) => !unset.includes(path)),
     ...findSetUnreadablePaths(remote),
+    ...absent.filter((name) => isSent(layout, "update", name)).map(toPath),
     ...findEnclosedPaths(layout, context),
   ];
 

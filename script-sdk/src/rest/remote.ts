@@ -31,6 +31,7 @@ import type { Json, RestResponse } from "./options.ts";
 import { iterateItems, type Listing } from "./paging.ts";
 import { extractReason } from "./reason.ts";
 import { collectSecrets } from "./secrets.ts";
+import { withStepHint } from "./step_hints.ts";
 import { expand, type Parameters } from "./template.ts";
 
 /**
@@ -184,7 +185,7 @@ export class Remote {
       abortable: name !== "create",
       // The callers of a write inspect its `Location` themselves.
       followSeeOther: name === "read",
-    });
+    }).catch((error) => Promise.reject(withStepHint(error, this.layout, name)));
 
     // No value from the response to a delete is stored.
     const response = name === "delete"
@@ -320,7 +321,7 @@ export class Remote {
     } catch (error) {
       const isEmptyList = error instanceof RestError &&
         error.status === emptyListStatus;
-      if (!isEmptyList) throw error;
+      if (!isEmptyList) throw withStepHint(error, this.layout, "list");
 
       // Invalid credentials can produce the same status.
       await verifyCredentials(this.api);

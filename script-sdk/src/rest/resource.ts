@@ -28,6 +28,7 @@ import { type ReadResult, ResourceProvider } from "../components/resource.ts";
 import type { Infer, Schema } from "../schema/schema.ts";
 import { getChild, isSameJson, toRecord } from "../values/values.ts";
 import type { StateOf } from "../components/zod.ts";
+import { warnAboutAbsentProps } from "./absent_props.ts";
 import type { Api } from "./client.ts";
 import { warnIfFailed } from "./confirmation.ts";
 import { extractOutputs, extractProps, hasOutputs } from "./conversion.ts";
@@ -401,7 +402,7 @@ async function readObject(
       requireFact(remote, fact, outcome);
     }
 
-    await verifyAbsence(remote);
+    await verifyAbsence(remote, "read");
     return { exists: false };
   }
 
@@ -409,6 +410,7 @@ async function readObject(
   if (isTrial && remote.props) trialProps.set(remote.id, remote.props);
 
   if (isTrial) warnAboutMisplacedProps(remote, object);
+  else warnAboutAbsentProps(remote, object);
 
   // `denobridge check` needs the server's values to find their normalization.
   const props = isTrial

@@ -9,6 +9,7 @@ import type { PlainObject } from "../components/provider.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import { getMessage } from "../errors/thrown.ts";
 import { collectKeys, getChild, withoutPaths } from "../values/values.ts";
+import { ensureUnwrapped } from "./absent_props.ts";
 import { ensureIdUnchanged } from "./changed_id.ts";
 import { addSecrets } from "./client.ts";
 import {
@@ -76,6 +77,8 @@ export async function updateObject(
   await remote.lock();
 
   const before = await readBeforeUpdate(remote, currentProps);
+  if (before) ensureUnwrapped(remote, before.object);
+
   const updated = await sendPlannedUpdate(remote, currentProps, before);
   const jobStatus = await awaitUpdateJob(remote, updated);
 

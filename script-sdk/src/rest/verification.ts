@@ -5,8 +5,13 @@
  * @module
  */
 
-import { ensureReachable, getSession, RestClient } from "./client.ts";
-import type { Layout } from "./layout.ts";
+import {
+  ensureReachable,
+  getSession,
+  RestClient,
+  verifyCredentialsOnce,
+} from "./client.ts";
+import type { Layout, StepName } from "./layout.ts";
 import type { Remote } from "./remote.ts";
 import type { Session } from "./session.ts";
 import { getPlaceholders } from "./template.ts";
@@ -28,15 +33,23 @@ const requestsBySession = new WeakMap<Session, Map<string, SharedRequest>>();
 
 /**
  * Throws unless the definition's `verifyPath`, if it has one, succeeds. Call
- * this before reporting that an object is missing.
+ * this before reporting that an object is missing. If a function runs `step`,
+ * the API's `verifyPath` applies too, because the function may catch any error.
  */
-export async function verifyAbsence(remote: Remote): Promise<void> {
-  const { verifyPath } = remote.layout.definition;
-  if (!verifyPath) return;
-
+export async function verifyAbsence(
+  remote: Remote,
+  step?: StepName,
+): Promise<void> {
+  const { definition } = remote.layout;
   const { signal } = remote.context;
+
   try {
-    await unlessAborted(shareRequest(remote, verifyPath), signal);
+    if (definition.verifyPath) {
+      await unlessAborted(shareRequest(remote, definition.verifyPath), signal);
+    }
+    if (step && typeof definition[step] === "function") {
+      await verifyCredentialsOnce(remote.api);
+    }
   } catch (error) {
     signal.throwIfAborted();
     throw new Error(

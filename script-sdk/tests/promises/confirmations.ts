@@ -223,3 +223,68 @@ promise(
     fails(await apply({ name: "b" }), 'import it with the ID "3"');
   },
 );
+
+for (const unwrap of [undefined, "data"]) {
+  promise(
+    "If the response only has the props inside another field, a write fails",
+    {
+      path: "/things/{name}",
+      props: props({ rules: z.string() }),
+      create: "PUT",
+      unwrap,
+    },
+    async ({ server, apply, refresh }) => {
+      server.show = (data) => ({ lease: 0, data });
+      const created = await apply({ name: "a", rules: "r" });
+
+      if (unwrap) {
+        quiet(created);
+        quiet(await refresh());
+      } else {
+        fails(created, 'set `unwrap: "data"`');
+        warns(await refresh(), 'set `unwrap: "data"`');
+      }
+    },
+  );
+}
+
+promise(
+  "If the response only has the props inside another field, an update sends nothing",
+  { update: { method: "PUT", merge: true } },
+  async ({ server, apply }) => {
+    quiet(await apply({ name: "a" }));
+    server.show = (data) => ({ data });
+
+    fails(await apply({ name: "b" }), 'set `unwrap: "data"`');
+    deepEqual(server.received("PUT"), []);
+  },
+);
+
+for (const origins of [[], ["b"]]) {
+  promise(
+    "A refresh warns if the response lacks a required prop",
+    { props: props({ origins: z.array(z.string()) }) },
+    async ({ server, apply, refresh }) => {
+      server.show = ({ origins: _, ...thing }) => thing;
+      quiet(await apply({ name: "a", origins }));
+
+      if (origins.length === 0) quiet(await refresh());
+      else warns(await refresh(), "The server omitted `origins`");
+    },
+  );
+}
+
+promise(
+  "If the server rejects a default method, the error shows another one",
+  {},
+  async ({ server, apply }) => {
+    server.on("POST /things", 405);
+    fails(await apply({ name: "a" }), 'set `create: "PUT"`');
+
+    server.on("POST /things", (normal) => normal());
+    quiet(await apply({ name: "a" }));
+
+    server.on("PATCH /things/1", 415);
+    fails(await apply({ name: "b" }), 'set `update: "PUT"`');
+  },
+);

@@ -314,3 +314,44 @@ for (const omitUnchanged of [undefined, true, false]) {
     },
   );
 }
+
+promise(
+  "An object only counts as missing once a GET of `verifyPath` has succeeded",
+  {
+    api: { verifyPath: "/me" },
+    read: ({ api, path }: Json) => api.get(path).catch(() => null),
+  },
+  async ({ server, apply, refresh }) => {
+    quiet(await apply({ name: "a" }));
+    server.on("GET /things/1", 403);
+    server.on("GET /me", 403);
+    fails(await refresh(), "the credentials may be wrong");
+
+    server.on("GET /me", {});
+    equal(quiet(await refresh()).state, undefined);
+  },
+);
+
+for (const omitUnchanged of [undefined, true]) {
+  promise(
+    "A sensitive prop that the read lacks counts as unreadable",
+    {
+      props: props({ pin: z.string().meta({ "x-sensitive": true }) }),
+      omitUnchanged,
+    },
+    async ({ server, apply, refresh }) => {
+      server.show = ({ pin: _, ...thing }) => thing;
+      quiet(await apply({ name: "a", pin: "1" }));
+      quiet(await refresh());
+      server.thing.pin = "2";
+
+      const updated = await apply({ name: "b", pin: "1" });
+      if (omitUnchanged) quiet(updated);
+      else fails(updated, "omitUnchanged: true");
+      equal(server.thing.pin, "2");
+
+      quiet(await apply({ name: "b", pin: "3" }));
+      equal(server.thing.pin, "3");
+    },
+  );
+}

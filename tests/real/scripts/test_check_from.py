@@ -20,9 +20,10 @@ SINGLETON = """
 import { defineApi, RestResource } from "@denobridge/script-sdk/rest";
 import { z } from "zod";
 
-export default new RestResource(defineApi(() => ({ baseUrl: "%s", lag: 0 })), {
+export default new RestResource(defineApi(() => ({ baseUrl: "%s", lag: 0, verifyPath: false })), {
   path: "/things/theirs",
   create: "PUT",
+  overwrite: true,
   props: z.object({ name: z.string(), %s }).meta({ examples: [{ name: "check" }] }),
 });
 """
@@ -31,7 +32,7 @@ THING = """
 import { defineApi, RestResource } from "@denobridge/script-sdk/rest";
 import { z } from "zod";
 
-export default new RestResource(defineApi(() => ({ baseUrl: "%s", lag: 0 })), {
+export default new RestResource(defineApi(() => ({ baseUrl: "%s", lag: 0, verifyPath: false })), {
   path: "/things/{id}",
   props: z.object({ name: z.string() }).meta({ examples: [{ name: "check" }] }),
 });

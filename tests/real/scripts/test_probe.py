@@ -668,7 +668,7 @@ def test_omitting_props_stops_if_the_server_resets_them(api, check, resets):
 
 
 @pytest.mark.slow_variants("False")
-@pytest.mark.warns("not exercised")
+@pytest.mark.warns("not exercised", "ignored removal at `note`")
 @pytest.mark.parametrize("erases", [False, True])
 def test_learns_what_an_update_does_with_omitted_fields(api, check, erases):
     if erases:
@@ -684,6 +684,19 @@ def test_learns_what_an_update_does_with_omitted_fields(api, check, erases):
 
     # No read shows whether the server keeps an omitted secret.
     assert codes(check(script=script)) == ([] if erases else ["missing-option"])
+
+
+@pytest.mark.slow
+@pytest.mark.warns("not exercised")
+def test_probe_continues_after_meeting_its_own_object(api, check):
+    api.defaults = lambda _: {"note": "constant"}
+    examples = '{ name: "one" }, { name: "one", note: "n" }'
+    report = check(
+        "--probe", "--fix", script=resource("note: z.string().optional()", 'unique: ["name"]', examples=examples)
+    )
+
+    assert "already-exists" not in codes(report)
+    assert "note" in report["stored"]["keywords"]
 
 
 def test_public_path_does_not_verify_credentials(api, check):

@@ -18,7 +18,7 @@ import { defineApi, RestResource } from "@denobridge/script-sdk/rest";
 const api = defineApi(({ url }) => ({ baseUrl: url.trim(), lag: 0, API }));
 
 const password = z.string().optional().meta({ "x-unreadable": true, "x-sensitive": true });
-const examples = [{ name: "a", note: "first" }, { name: "a", note: "second" }];
+const examples = [{ name: "a", note: "first" }, { name: "b", note: "second", password: "p" }];
 const props = z.object({ name: z.string(), note: z.string(), password }).meta({ examples });
 
 export default new RestResource(api, { path: "/users/{id}", props, list: false, OPTIONS });
@@ -132,6 +132,7 @@ def test_refusal_names_the_owner(host, api):
     assert len(api.users) == 1
 
 
+@pytest.mark.warns("Missing option", "provider_installation")
 @pytest.mark.parametrize("host", ["terraform"], indirect=True)
 def test_tools_name_missing_facts(host, api):
     def missing(*arguments):

@@ -125,7 +125,7 @@ async update({ id, props, writeOnlyChanged }) {
 REST = """\
 import { defineApi, RestResource } from "@denobridge/script-sdk/rest";
 
-const api = defineApi(() => ({ baseUrl: "URL", lag: 0, concurrentWrites: true }));
+const api = defineApi(() => ({ baseUrl: "URL", lag: 0, concurrentWrites: true, verifyPath: false }));
 
 export default new RestResource(api, { path: "/users/{id}", props: Props, omitUnchanged: true, OPTION });
 """

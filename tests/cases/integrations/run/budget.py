@@ -39,7 +39,9 @@ def noted(hook):
 
 
 STAGES = [f"{stage}_stage_{end}" for stage in ("init", "plan", "apply") for end in ("start", "complete")]
-for name in STAGES + [f"{moment}_{what}_resource" for moment in ("pre", "post") for what in ("refresh", "plan", "apply")]:
+for name in STAGES + [
+    f"{moment}_{what}_resource" for moment in ("pre", "post") for what in ("refresh", "plan", "apply")
+]:
     noted(name)
 
 integration.on_shutdown(lambda reason: note("ended,", reason))

@@ -25,9 +25,9 @@ def noted(hook):
     return integration.hook(hook)(ask)
 
 
-for name in [
-    f"{moment}_{what}_resource" for moment in ("pre", "post") for what in ("refresh", "plan", "apply")
-] + [f"{stage}_stage_{end}" for stage in ("plan", "apply") for end in ("start", "complete")]:
+for name in [f"{moment}_{what}_resource" for moment in ("pre", "post") for what in ("refresh", "plan", "apply")] + [
+    f"{stage}_stage_{end}" for stage in ("plan", "apply") for end in ("start", "complete")
+]:
     noted(name)
 
 if __name__ == "__main__":

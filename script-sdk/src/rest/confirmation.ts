@@ -15,6 +15,7 @@ import {
   mapValues,
   toCanonicalJson,
 } from "../values/values.ts";
+import { findAbsentSecrets } from "./absent_props.ts";
 import { getSecrets } from "./client.ts";
 import { extractProps, lacksOutputs } from "./conversion.ts";
 import { RestError } from "./error.ts";
@@ -212,9 +213,10 @@ export function findIgnoredChanges(
 ): IgnoredChange[] {
   const { layout, props } = remote;
   const observedProps = extractProps(remote, object);
+  const absentSecrets = findAbsentSecrets(remote, object);
 
   return layout.propNames.flatMap((name) => {
-    if (!layout.isWritten(name)) return [];
+    if (!layout.isWritten(name) || absentSecrets.includes(name)) return [];
 
     const values = findIgnoredValues(
       layout.props.child(name),

@@ -6,6 +6,7 @@
 
 import type { CreateContext } from "../components/context.ts";
 import { createExistsError } from "../define/guards.ts";
+import { collectKeys } from "../values/values.ts";
 import { type JobStatus, pollUntilVisible } from "./confirmation.ts";
 import { createRequestBody } from "./conversion.ts";
 import { mayMeanMissing, RestError } from "./error.ts";
@@ -290,7 +291,7 @@ function indicatesConflict(
 /** Creates the error for a response or a job that does not reveal the ID. */
 function createMissingIdError(
   { layout, fields, parameters }: Remote,
-  { response }: StepResult,
+  { object, response }: StepResult,
   { hasJob }: JobStatus,
 ): Error {
   if (hasJob) {
@@ -307,9 +308,15 @@ function createMissingIdError(
   }
 
   const name = layout.id.names.find((part) => !(part in parameters))!;
+  const apiName = fields.describe(name);
+  const similar = collectKeys(object).find((key) =>
+    key !== apiName && key.toLowerCase() === apiName.toLowerCase()
+  );
+  const options = similar
+    ? `\`fields: { ${name}: "${similar}" }\``
+    : `\`unwrap\` or \`fields.${name}\``;
+
   return new Error(
-    `The response has no field "${
-      fields.describe(name)
-    }" for the ID\nhint: set \`unwrap\` or \`fields.${name}\`\n${searchHint}`,
+    `The response has no field "${apiName}" for the ID\nhint: set ${options}\n${searchHint}`,
   );
 }

@@ -9,9 +9,11 @@ import { getMessage } from "../errors/thrown.ts";
 import { IncompleteListing } from "./completeness.ts";
 import { pollBriefly, rejectWrite } from "./confirmation.ts";
 import { createRequestBody } from "./conversion.ts";
-import { RestError } from "./error.ts";
+import { isUnreadable, RestError } from "./error.ts";
 import { requireFact } from "./facts.ts";
 import { awaitJob, hasUnobservedJob } from "./jobs.ts";
+import type { RestResponse } from "./options.ts";
+import { isWebPage } from "./reason.ts";
 import type { Remote } from "./remote.ts";
 import { verifyAbsence } from "./verification.ts";
 
@@ -35,6 +37,8 @@ export async function deleteObject(remote: Remote): Promise<void> {
     }
     await verifyAbsence(remote, "delete");
   }
+
+  if (deleted.response) await ensureReachedObject(remote, deleted.response);
 
   const job = await awaitJob(remote, deleted.response);
   const failure = remote.findFailure(deleted);
@@ -71,6 +75,29 @@ export async function deleteObject(remote: Remote): Promise<void> {
       "hint: in the script, raise `lag` if the API deletes slowly, set `isDeleted` if it keeps a record of deleted objects, " +
       "or set `deleteResets: true` if the delete only resets the object",
   }]);
+}
+
+/**
+ * Throws if a delete has ended at a web page or another path, as it does with a
+ * wrong base URL, and no read shows that it has reached the API.
+ */
+async function ensureReachedObject(
+  remote: Remote,
+  { body, redirected, url }: RestResponse,
+): Promise<void> {
+  if (!redirected && !isWebPage(body)) return;
+
+  try {
+    const object = remote.layout.canRead ? await remote.find() : undefined;
+    if (object === null || !redirected) return;
+  } catch (error) {
+    if (isUnreadable(error) && !redirected) return;
+  }
+
+  const problem = redirected ? "was redirected to" : "returned a web page from";
+  throw new Error(
+    `The delete ${problem} ${url.origin}${url.pathname}, so the object stays in the state\nhint: check the provider's URL and credentials`,
+  );
 }
 
 /**

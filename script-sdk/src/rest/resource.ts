@@ -49,6 +49,7 @@ import { findPlannedOmissions } from "./omissions.ts";
 import { warnIfRecreated } from "./recreation.ts";
 import { createClient, type ReadResult as Read, Remote } from "./remote.ts";
 import { plansReplacement } from "./replacement.ts";
+import { withRefreshHint } from "./step_hints.ts";
 import {
   getUnrecordedValueWarnings,
   withoutUnrecordedDefaults,
@@ -387,7 +388,9 @@ async function readObject(
     read = await findObject(remote, listings, revision);
   } catch (error) {
     // One invalid byte must not make the object impossible to destroy.
-    if (!(error instanceof CharsetError) || !remote.props) throw error;
+    if (!(error instanceof CharsetError) || !remote.props) {
+      throw withRefreshHint(error, remote.layout);
+    }
 
     context.warn("The object was not refreshed", error.message);
     return { props: remote.props, state };

@@ -3,7 +3,7 @@ import { deepEqual, equal } from "node:assert/strict";
 import { z } from "@zod/zod";
 import type { Json } from "../../rest.ts";
 import { fails, promise, props, quiet, text, warns, WHOLE } from "./harness.ts";
-import type { Server } from "./server.ts";
+import { reply, type Server } from "./server.ts";
 
 const access = z.object({ open: z.boolean() });
 
@@ -286,5 +286,61 @@ promise(
 
     server.on("PATCH /things/1", 415);
     fails(await apply({ name: "b" }), 'set `update: "PUT"`');
+  },
+);
+
+for (const isRedirected of [true, false]) {
+  promise(
+    "A delete fails if it ends at a web page or another path, and no read confirms it",
+    {},
+    async ({ server, apply, destroy }) => {
+      const page = () =>
+        new Response("<!DOCTYPE html><html></html>", {
+          headers: { "content-type": "text/html" },
+        });
+      const redirect = () =>
+        new Response(null, { status: 307, headers: { location: "/ui/" } });
+
+      quiet(await apply({ name: "a" }));
+      for (const method of ["GET", "DELETE"]) {
+        server.on(`${method} /ui/`, page);
+        server.on(`${method} /things/1`, isRedirected ? redirect : page);
+      }
+      fails(await destroy(), "the object stays in the state");
+
+      // An API may confirm a delete with a web page.
+      server.on("GET /things/1", (normal) => normal());
+      server.on("DELETE /things/1", (normal) => normal() && page());
+      quiet(await destroy());
+      deepEqual(server.objects, {});
+    },
+  );
+}
+
+promise(
+  "A sensitive prop that the read lacks counts as unreadable, also after an import",
+  { props: props({ pin: text("x-sensitive") }) },
+  async ({ server, importId, apply }) => {
+    server.show = ({ pin: _, ...thing }) => thing;
+    server.add({ name: "a", pin: "1" });
+    quiet(await importId("1"));
+
+    quiet(await apply({ name: "a", pin: "2" }));
+    equal(server.thing.pin, "2");
+  },
+);
+
+promise(
+  "An error shows the line to add",
+  {},
+  async ({ server, apply, refresh }) => {
+    server.on("POST /things", { ID: 1 });
+    fails(await apply({ name: "a" }), 'set `fields: { id: "ID" }`');
+
+    server.on("POST /things", (normal) => normal());
+    quiet(await apply({ name: "a" }));
+
+    server.on("GET /things/1", reply(403, "ACL not found"));
+    fails(await refresh(), "read: ({ api, path }) =>");
   },
 );

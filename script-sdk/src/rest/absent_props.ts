@@ -35,7 +35,8 @@ export function warnAboutAbsentProps(
     context.warn(
       "The server did not return a configured value",
       `The server omitted \`${name}\`, so the plan cannot show whether it has changed.\n\n` +
-        "hint: check the value on the server. In the script, map the prop in `fields`, or mark it `x-unreadable` if the API never returns it",
+        "hint: check the value on the server. If such a response means that the object was deleted or reset, set `isDeleted` in the script\n" +
+        "hint: otherwise, map the prop in `fields`, or mark it `x-unreadable` if the API never returns it",
       ["props", name],
     );
   }

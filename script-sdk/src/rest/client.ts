@@ -388,7 +388,8 @@ export class RestClient {
       // Some APIs respond to invalid credentials as if the object were missing.
       await verifyCredentials(this).catch((cause) => {
         throw new Error(
-          `${error.message}, but the credentials or the base URL may be wrong: ${cause.message}`,
+          `${error.message}, but the credentials or the base URL may be wrong: ${cause.message}\n` +
+            "hint: if both are right, set `verifyPath` to a path that this API has",
         );
       });
       return null;

@@ -6,7 +6,7 @@
 
 import type { CreateContext } from "../components/context.ts";
 import { createExistsError } from "../define/guards.ts";
-import { collectKeys } from "../values/values.ts";
+import { collectKeys, getChild } from "../values/values.ts";
 import { type JobStatus, pollUntilVisible } from "./confirmation.ts";
 import { createRequestBody } from "./conversion.ts";
 import { mayMeanMissing, RestError } from "./error.ts";
@@ -312,9 +312,13 @@ function createMissingIdError(
   const similar = collectKeys(object).find((key) =>
     key !== apiName && key.toLowerCase() === apiName.toLowerCase()
   );
-  const options = similar
-    ? `\`fields: { ${name}: "${similar}" }\``
-    : `\`unwrap\` or \`fields.${name}\``;
+  const wrapper = collectKeys(object).find((key) =>
+    getChild(getChild(object, key), apiName) !== undefined
+  );
+
+  let options = `\`unwrap\` or \`fields.${name}\``;
+  if (wrapper) options = `\`unwrap: "${wrapper}"\` if that field is the object`;
+  if (similar) options = `\`fields: { ${name}: "${similar}" }\``;
 
   return new Error(
     `The response has no field "${apiName}" for the ID\nhint: set ${options}\n${searchHint}`,

@@ -14,7 +14,7 @@ const HINTS: Partial<Record<StepName | "list", string>> = {
   create:
     'if the API creates the object at its own path, set `create: "PUT"`. For another endpoint, set `create: "METHOD /PATH"`',
   update:
-    'if the API has no PATCH, set `update: "PUT"`, or `update: false` to replace the object',
+    'if the API has no PATCH, set `update: { method: "PUT", merge: true }`, or `partial: true` instead of `merge` if it keeps omitted fields',
   list:
     'set `list: "METHOD /PATH"`, or `list: false` if the API cannot list these objects',
 };

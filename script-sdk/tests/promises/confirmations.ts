@@ -285,7 +285,7 @@ promise(
     quiet(await apply({ name: "a" }));
 
     server.on("PATCH /things/1", 415);
-    fails(await apply({ name: "b" }), 'set `update: "PUT"`');
+    fails(await apply({ name: "b" }), 'set `update: { method: "PUT"');
   },
 );
 
@@ -334,6 +334,9 @@ promise(
   "An error shows the line to add",
   {},
   async ({ server, apply, refresh }) => {
+    server.on("POST /things", { data: { id: 1 } });
+    fails(await apply({ name: "a" }), 'set `unwrap: "data"`');
+
     server.on("POST /things", { ID: 1 });
     fails(await apply({ name: "a" }), 'set `fields: { id: "ID" }`');
 

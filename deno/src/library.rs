@@ -1,5 +1,6 @@
 //! The script library (`script-sdk/`), embedded in the binary because it is not published in a registry.
 
+use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::LazyLock;
@@ -7,6 +8,7 @@ use std::sync::LazyLock;
 pub use denobridge_script_sdk::EXPORTS;
 use denobridge_script_sdk::SOURCES;
 use include_dir::DirEntry;
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use sha2::{Digest as _, Sha256};
 
 use super::install::cache_folder;
@@ -64,6 +66,21 @@ pub(crate) fn write_preload(source: &str) -> io::Result<PathBuf> {
 
     write_if_changed(&path, source.as_bytes())?;
     Ok(path)
+}
+
+/// Returns the flag that preloads a module: from the cache, or else as a URL if that fits on a command line.
+pub(crate) fn preload_flag(source: &str) -> Option<OsString> {
+    // Windows limits the whole line to 32,767 characters.
+    const MAX_INLINE_LENGTH: usize = 24_000;
+
+    let module = write_preload(source).map(PathBuf::into_os_string).ok().or_else(|| {
+        let url = format!("data:text/javascript,{}", utf8_percent_encode(source, NON_ALPHANUMERIC));
+        (url.len() <= MAX_INLINE_LENGTH).then_some(url.into())
+    })?;
+
+    let mut flag = OsString::from("--preload=");
+    flag.push(module);
+    Some(flag)
 }
 
 /// Returns the library file that an import specifier refers to, regardless of the specifier's registry and version.

@@ -7,9 +7,18 @@ mod tests;
 use std::ffi::OsString;
 use std::path::Path;
 
+use semver::Version;
+
 use crate::command::RunMode;
+use crate::permission::PermissionRule;
 use crate::version::cached_version;
-use crate::{Permissions, node_options};
+use crate::{Permissions, library, node_options};
+
+/// The module that keeps `fetch` from repeating a write.
+const FETCH_PRELOAD: &str = include_str!("sandbox/fetch_preload.js");
+
+/// The first Deno whose `fetch` repeats a request if a reused connection breaks.
+const FIRST_REPEATING_VERSION: Version = Version::new(2, 7, 6);
 
 /// The effective permissions of a Deno process, and the additions to its command.
 pub struct Sandbox {
@@ -38,6 +47,16 @@ impl Sandbox {
             && cached_version(deno).await.is_ok_and(|version| version >= node_options::MIN_VERSION)
         {
             sandbox.hide_node_options(options);
+        }
+
+        // `deno serve` ignores preloaded modules.
+        let may_use_network = permissions.all
+            || PermissionRule::parse(&permissions.allow).iter().any(|rule| rule.is_all() || rule.kind == "net");
+        if mode == RunMode::Run
+            && may_use_network
+            && cached_version(deno).await.is_ok_and(|version| version >= FIRST_REPEATING_VERSION)
+        {
+            sandbox.flags.extend(library::preload_flag(FETCH_PRELOAD));
         }
         sandbox
     }

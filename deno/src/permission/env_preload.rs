@@ -7,17 +7,12 @@ use std::collections::BTreeSet;
 use std::ffi::OsString;
 use std::path::Path;
 
-use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
-
 use super::rule::PermissionRule;
 use crate::version::{PRELOAD_MINIMUM, cached_version};
 use crate::{Permissions, library};
 
 const TEMPLATE: &str = include_str!("env_preload.js");
 const NAMES_PLACEHOLDER: &str = r#"["$NAMES"]"#;
-
-/// The maximum length of a module on the command line. Windows limits the whole line to 32,767 characters.
-const MAX_INLINE_LENGTH: usize = 24_000;
 
 impl Permissions {
     /// Returns the flag that loads the module into a process with the variables `names`.
@@ -30,14 +25,7 @@ impl Permissions {
         }
 
         let source = TEMPLATE.replace(NAMES_PLACEHOLDER, &serde_json::to_string(names).ok()?);
-        let module = match library::write_preload(&source) {
-            Ok(path) => path.into_os_string(),
-            Err(_) => inline_module(&source)?.into(),
-        };
-
-        let mut flag = OsString::from("--preload=");
-        flag.push(module);
-        Some(flag)
+        library::preload_flag(&source)
     }
 
     fn grants_every_variable(&self) -> bool {
@@ -48,10 +36,4 @@ impl Permissions {
 
         is_granted && !has_denial
     }
-}
-
-/// Returns the module as a URL, if that fits on a command line.
-fn inline_module(source: &str) -> Option<String> {
-    let url = format!("data:text/javascript,{}", utf8_percent_encode(source, NON_ALPHANUMERIC));
-    (url.len() <= MAX_INLINE_LENGTH).then_some(url)
 }

@@ -6,7 +6,7 @@ use serde_json::Value as Json;
 
 use crate::Document;
 use crate::document::{elements, entries};
-use crate::operation::Operation;
+use crate::operation::{JSON, Operation};
 use crate::resource::Resource;
 
 /// A way to reach the API, which becomes an export of `_api.ts`.
@@ -47,6 +47,8 @@ pub(crate) struct Connections<'d> {
     pub indexes: Vec<usize>,
     /// The OAuth2 scopes that the resources need, by the name of the scheme.
     pub scopes: HashMap<&'d str, BTreeSet<&'d str>>,
+    /// The `Accept` header, if a response is only available in another JSON type than the usual one.
+    pub accept: Option<String>,
     /// The resources that need a credential which their connection cannot send.
     pub unsupported: Vec<String>,
 }
@@ -55,8 +57,13 @@ impl<'d> Connections<'d> {
     /// Chooses a connection for each resource. Uses the `preferred` schemes wherever they are accepted.
     pub(crate) fn new(document: &'d Document, resources: &[Resource<'d>], preferred: &[String]) -> Self {
         let fallback = Vec::from_iter(first_scheme(document));
-        let mut connections =
-            Self { all: Vec::new(), indexes: Vec::new(), scopes: HashMap::new(), unsupported: Vec::new() };
+        let mut connections = Self {
+            all: Vec::new(),
+            indexes: Vec::new(),
+            scopes: HashMap::new(),
+            accept: find_accept(resources),
+            unsupported: Vec::new(),
+        };
 
         let operations = resources.iter().flat_map(|resource| resource.operations.all());
         let mut ranking = most_common_first(operations.flat_map(|operation| alternatives(document, operation)));
@@ -246,4 +253,16 @@ fn skip_headings(markdown: &str) -> &str {
         rest = rest.split_once('\n').map_or("", |(_, rest)| rest.trim_start());
     }
     rest
+}
+
+/// Returns the JSON types of the resources' responses, unless they are all `application/json`.
+fn find_accept(resources: &[Resource<'_>]) -> Option<String> {
+    let operations = resources.iter().flat_map(|resource| resource.operations.all());
+    let types = operations.filter(|operation| !operation.response.is_null()).map(|operation| operation.response_type);
+
+    let types: BTreeSet<_> = types
+        .filter(|name| name.contains("json") && !name.contains('*'))
+        .map(|name| if name.split(';').next() == Some(JSON) { JSON } else { name })
+        .collect();
+    types.iter().any(|name| *name != JSON).then(|| Vec::from_iter(types).join(", "))
 }

@@ -21,6 +21,7 @@ pub(crate) enum Topic {
     OmittedStep,
     OtherOperation,
     MissingHeader,
+    IncompleteRequest,
     GuessedSecret,
 }
 
@@ -41,6 +42,7 @@ impl Topic {
             Self::OmittedStep => "Omitted steps",
             Self::OtherOperation => "Steps that could use another operation instead",
             Self::MissingHeader => "Required headers to add to _api.ts",
+            Self::IncompleteRequest => "Requests to complete in their scripts",
             Self::GuessedSecret => "Fields to review, which are marked sensitive by a guess",
         }
     }

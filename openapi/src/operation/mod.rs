@@ -2,6 +2,7 @@
 
 mod path;
 mod read;
+mod style;
 
 use std::fmt;
 
@@ -36,6 +37,8 @@ pub(crate) struct Operation<'d> {
     pub server: Option<&'d str>,
     /// The schema of the successful response, or null.
     pub response: &'d Json,
+    /// The media type of that response.
+    pub response_type: &'d str,
 }
 
 /// The format of a request's inputs.
@@ -65,13 +68,12 @@ fn is_json(media_type: &str) -> bool {
 }
 
 impl<'d> Operation<'d> {
-    fn find_encoding(&self, document: &Document) -> Option<Encoding> {
+    fn find_encoding(&self, document: &'d Document) -> Option<Encoding> {
         if self.media_type.starts_with(MULTIPART) {
             return Some(Encoding::Multipart);
         }
         if self.media_type.starts_with(FORM) {
-            let content = &document.resolve(&self.source["requestBody"])["content"][self.media_type];
-            let has_brackets = entries(&content["encoding"]).any(|(_, field)| field["style"] == "deepObject");
+            let has_brackets = entries(self.field_encodings(document)).any(|(_, field)| field["style"] == "deepObject");
             return Some(if has_brackets { Encoding::FormBrackets } else { Encoding::Form });
         }
 
@@ -111,7 +113,11 @@ impl<'d> Operation<'d> {
         match self.encoding {
             Some(Encoding::Query) => Schema::of_parameters(document, self.query_inputs(document)),
             _ if self.body.is_null() && self.has_inputs() => Schema::of_parameters(document, self.form_fields()),
-            _ => Schema::read(document, self.body),
+            Some(Encoding::Json) | None => Schema::read(document, self.body),
+            Some(_) => {
+                let encodings = self.field_encodings(document);
+                Schema::read(document, self.body).with_separators(|name| style::separator(encodings.get(name)?))
+            }
         }
     }
 
@@ -196,17 +202,19 @@ impl<'d> Operation<'d> {
             if !parameter.is_required || !matches!(parameter.location, "query" | "querystring") {
                 continue;
             }
-            let Some(value) = parameter.fixed_value(document) else {
+            let Some(values) = parameter.fixed_values(document) else {
                 if self.encoding == Some(Encoding::Query) {
                     continue;
                 }
                 return Err(format!("{self} requires the query parameter `{}`", parameter.name));
             };
 
-            query.push(if query.is_empty() { '?' } else { '&' });
-            query.extend(utf8_percent_encode(parameter.name, QUERY_ESCAPES));
-            query.push('=');
-            query.extend(utf8_percent_encode(&value, QUERY_ESCAPES));
+            for value in values {
+                query.push(if query.is_empty() { '?' } else { '&' });
+                query.extend(utf8_percent_encode(parameter.name, QUERY_ESCAPES));
+                query.push('=');
+                query.extend(utf8_percent_encode(&value, QUERY_ESCAPES));
+            }
         }
 
         Ok(query)
@@ -216,17 +224,25 @@ impl<'d> Operation<'d> {
 impl Parameter<'_> {
     /// Returns the parameter's only allowed value or its default, if it has either.
     pub(crate) fn fixed_value(&self, document: &Document) -> Option<String> {
+        Some(self.fixed_values(document)?.join(","))
+    }
+
+    /// Like [`fixed_value`](Self::fixed_value), with one string for each occurrence of the parameter in a query.
+    fn fixed_values(&self, document: &Document) -> Option<Vec<String>> {
         let value = match elements(&self.schema["enum"]) {
             [only] => only,
             _ if self.name == "api-version" => self.schema.get("default").or(document.root()["info"].get("version"))?,
             _ => self.schema.get("const").or(self.schema.get("default"))?,
         };
 
-        match value {
-            Json::String(text) => Some(text.clone()),
-            other => Some(other.to_string()),
-        }
+        let Json::Array(items) = value else { return Some(vec![to_text(value)]) };
+        let items: Vec<_> = items.iter().map(to_text).collect();
+        Some(self.separator().map_or(items.clone(), |separator| vec![items.join(separator)]))
     }
+}
+
+fn to_text(value: &Json) -> String {
+    value.as_str().map_or_else(|| value.to_string(), str::to_owned)
 }
 
 impl fmt::Display for Operation<'_> {

@@ -21,11 +21,21 @@ pub(crate) fn read_operations(document: &Document) -> Vec<Operation<'_>> {
             let source = document.resolve(source);
             let parameters = read_parameters(document, source, item);
             let (media_type, body) = read_body(document, source, &parameters);
-            let response = read_response(document, source);
+            let (response_type, response) = read_response(document, source);
             let server = read_server(document, source, item);
 
-            let mut operation =
-                Operation { method, path, source, parameters, body, media_type, encoding: None, server, response };
+            let mut operation = Operation {
+                method,
+                path,
+                source,
+                parameters,
+                body,
+                media_type,
+                encoding: None,
+                server,
+                response,
+                response_type,
+            };
             operation.parameters.retain(|parameter| !is_api_key(document, parameter));
             operation.encoding = operation.find_encoding(document);
             operations.push(operation);
@@ -104,7 +114,8 @@ fn preferred_body_type<'d>(types: impl Iterator<Item = &'d str>) -> &'d str {
     types.min_by_key(rank).unwrap_or(JSON)
 }
 
-fn read_response<'d>(document: &'d Document, operation: &'d Json) -> &'d Json {
+/// Returns the media type and the schema of the successful response.
+fn read_response<'d>(document: &'d Document, operation: &'d Json) -> (&'d str, &'d Json) {
     let responses = &operation["responses"];
     let mut successes: Vec<_> =
         entries(responses).filter(|(status, _)| status.starts_with('2')).map(|(_, response)| response).collect();
@@ -115,15 +126,19 @@ fn read_response<'d>(document: &'d Document, operation: &'d Json) -> &'d Json {
     for response in successes {
         let response = document.resolve(response);
         let content = &response["content"];
-        let media_type = preferred_media_type(entries(content).map(|(name, _)| name.as_str()));
+        let types = entries(content).map(|(name, _)| name.as_str());
+
+        // Swagger 2.0 declares the types for the operation or the document.
+        let produces = operation.get("produces").unwrap_or(&document.root()["produces"]);
+        let media_type = preferred_media_type(types.chain(elements(produces).iter().filter_map(Json::as_str)));
 
         let schema = response.get("schema").unwrap_or(&document.resolve(&content[media_type])["schema"]);
         if !schema.is_null() {
-            return schema;
+            return (media_type, schema);
         }
     }
 
-    &Json::Null
+    (JSON, &Json::Null)
 }
 
 fn preferred_media_type<'d>(types: impl Iterator<Item = &'d str>) -> &'d str {

@@ -6,7 +6,7 @@ use super::{block, entry, literal, object};
 use crate::names::is_implied;
 use crate::operation::Encoding;
 use crate::resource::{Attribute, Reading, Request, Resource, Writes};
-use crate::schema::{Kind, Schema};
+use crate::schema::Kind;
 
 const REPLACE_COMMENT: &str = "// An update cannot change these, so editing one replaces the object.\n";
 
@@ -284,7 +284,7 @@ fn field_mapping(resource: &Resource<'_>, attribute: &Attribute<'_>, is_snake_ca
 /// The functions that convert a value between the script and the API.
 fn conversions(attribute: &Attribute<'_>) -> Vec<String> {
     let mut functions = Vec::new();
-    if let Some(separator) = separator(&attribute.field.schema) {
+    if let Some(separator) = attribute.field.schema.separator {
         functions.push(entry("encode", &format!("(items) => items.join({})", literal(separator))));
     }
 
@@ -297,24 +297,4 @@ fn conversions(attribute: &Attribute<'_>) -> Vec<String> {
         functions.push(entry("decode", &decode));
     }
     functions
-}
-
-/// The separator with which a parameter joins the items of a list. Without one, the parameter is repeated.
-fn separator(schema: &Schema<'_>) -> Option<&'static str> {
-    let is_parameter = matches!(schema.text("in"), "formData" | "query");
-    if !is_parameter || !matches!(schema.kind, Kind::Array(_)) {
-        return None;
-    }
-
-    // Only OpenAPI 3 gives a parameter a `schema`, and repeats the parameter by default.
-    if !schema.keyword("schema").is_null() {
-        return (*schema.keyword("explode") == false).then_some(",");
-    }
-    match schema.text("collectionFormat") {
-        "multi" => None,
-        "ssv" => Some(" "),
-        "tsv" => Some("\t"),
-        "pipes" => Some("|"),
-        _ => Some(","),
-    }
 }

@@ -132,6 +132,9 @@ impl<'d> ApiWriter<'_, 'd> {
         };
 
         let mut options = vec![entry("baseUrl", &url), auth];
+        if let Some(accept) = &self.connections.accept {
+            options.push(entry("headers", &literal(json!({ "accept": accept }))));
+        }
         if is_snake_case {
             options.push(entry("naming", &literal("snake_case")));
         }

@@ -109,6 +109,7 @@ impl<'d> Resource<'d> {
         attributes::mark_secrets(name, &bodies, &mut props, &mut outputs);
         notes.extend(attributes::omitted_query_parameters(document, &operations, &props));
         notes.extend(note_other_update(&operations));
+        notes.extend(request::note_incomplete_requests(document, &operations));
 
         // A request to the object's path takes all path parameters. A request to the collection takes only the parents.
         let mut request = |operation, names: &[String]| Request::new(document, operation, names, &mut notes);

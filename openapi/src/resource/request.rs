@@ -5,6 +5,7 @@ use serde_json::{Map, Value as Json};
 use super::Identity;
 use super::bodies::Wrappers;
 use crate::Document;
+use crate::discovery::Operations;
 use crate::names::is_credential;
 use crate::note::{Note, Topic};
 use crate::operation::{Encoding, JSON, Operation, placeholders, with_placeholders};
@@ -50,18 +51,19 @@ impl<'d> Request<'d> {
 
         // Send required headers that have a fixed value. Leave credentials and other headers to the author.
         for header in &operation.parameters {
-            if !header.is_required || header.location != "header" {
+            if !header.is_required || !matches!(header.location, "header" | "cookie") {
                 continue;
             }
 
-            if let Some(value) = header.fixed_value(document)
+            if header.location == "header"
+                && let Some(value) = header.fixed_value(document)
                 && !is_credential(header.name)
             {
                 headers.insert(header.name.to_lowercase(), value.into());
                 continue;
             }
 
-            let text = format!("needs the header `{}`; add it to `headers` in _api.ts", header.name);
+            let text = format!("needs the {} `{}`; add it to `headers` in _api.ts", header.location, header.name);
             let note = Note::new(Topic::MissingHeader, header.name, text);
             if !notes.contains(&note) {
                 notes.push(note);
@@ -102,4 +104,21 @@ impl<'d> Request<'d> {
         }
         self
     }
+}
+
+/// Returns a note for each input that the script omits from a request, or sends in another style than declared.
+pub(super) fn note_incomplete_requests<'d>(document: &'d Document, operations: &Operations<'d>) -> Vec<Note> {
+    let writes = [Some(operations.create), operations.update].into_iter().flatten();
+    let mut notes: Vec<_> = writes.flat_map(|write| write.note_unsupported_styles(document)).collect();
+
+    if let Some(delete) = operations.delete.filter(|_| !operations.is_named_by_body) {
+        let is_required = document.resolve(&delete.source["requestBody"])["required"] == true
+            || delete.parameters.iter().any(|it| it.is_required && matches!(it.location, "body" | "formData"));
+
+        if is_required {
+            let text = format!("sends no body, although {delete} requires one; add `body` to the step `delete`");
+            notes.push(Note::new(Topic::IncompleteRequest, "delete", text));
+        }
+    }
+    notes
 }

@@ -20,6 +20,8 @@ pub(crate) struct Schema<'d> {
     pub is_nullable: bool,
     /// For a discriminator's field, the value that selects the first variant.
     pub selector: Option<&'d str>,
+    /// For a list in a query or a form, the text that joins its items. Without one, its name is repeated.
+    pub separator: Option<&'static str>,
     /// Whether the value is secret whatever its name and type.
     is_secret: bool,
     /// Whether the context shows that the value can be a secret, as that of a variable can.
@@ -51,6 +53,16 @@ pub(crate) enum Kind<'d> {
 impl<'d> Schema<'d> {
     pub(crate) fn of(kind: Kind<'d>) -> Self {
         Self { kind, ..Self::default() }
+    }
+
+    /// Sets the separator of each field that is a list.
+    pub(crate) fn with_separators(mut self, separator_of: impl Fn(&str) -> Option<&'static str>) -> Self {
+        if let Kind::Object(fields) = &mut self.kind {
+            for field in fields.iter_mut().filter(|field| matches!(field.schema.kind, Kind::Array(_))) {
+                field.schema.separator = separator_of(field.name);
+            }
+        }
+        self
     }
 
     /// The value of a keyword, or null.
@@ -146,6 +158,7 @@ impl<'d> Schema<'d> {
         self.is_secret_value |= other.is_secret_value;
         self.is_union |= other.is_union;
         self.selector = self.selector.or(other.selector);
+        self.separator = self.separator.or(other.separator);
         self.sources.extend(other.sources);
         other.kind
     }

@@ -54,6 +54,7 @@ impl<'d> Schema<'d> {
             // The parameter itself has the description.
             let mut schema = reader.read(parameter.schema, MAX_DEPTH - 1);
             schema.sources.push(parameter.source);
+            schema.separator = parameter.separator().filter(|_| matches!(schema.kind, Kind::Array(_)));
 
             let is_required = parameter.is_required;
             fields.push(Field { name: parameter.name, is_required, variants: Variants::All, schema });

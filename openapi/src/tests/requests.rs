@@ -47,6 +47,60 @@ async fn sends_forms_and_queries() {
 }
 
 #[tokio::test]
+async fn follows_styles_or_notes_them() {
+    let list = json!({ "type": "array", "items": { "type": "string" } });
+    let map = json!({ "type": "object", "additionalProperties": { "type": "string" } });
+    let query = |name: &str, schema: &Json, mut parameter: Json| {
+        parameter["in"] = json!("query");
+        parameter["name"] = json!(name);
+        parameter["schema"] = schema.clone();
+        parameter
+    };
+
+    let mut document = pets(json!({ "name": { "type": "string" }, "joined": list, "repeated": list }));
+    let paths = &mut document["paths"];
+    let form =
+        json!({ "schema": pet(), "encoding": { "joined": { "explode": false }, "repeated": { "style": "form" } } });
+    paths["/pets"]["post"]["requestBody"] = json!({ "content": { "application/x-www-form-urlencoded": form } });
+
+    let fixed = json!({ "type": "array", "default": ["name", "tags"] });
+    paths["/vets"]["post"]["parameters"] = json!([
+        query("pipes", &list, json!({ "style": "pipeDelimited" })),
+        query("spaces", &list, json!({ "style": "spaceDelimited" })),
+        query("deep", &map, json!({ "style": "deepObject" })),
+    ]);
+    paths["/vets/{id}"] = json!({ "get": returning(pet()), "delete": {} });
+    paths["/vets/{id}"]["get"]["parameters"] = json!([
+        query("a", &fixed, json!({ "required": true, "explode": false })),
+        query("b", &fixed, json!({ "required": true })),
+    ]);
+
+    let project = Project::from(document).await;
+    project.assert_contains("pet.ts", &[r#"joined: { encode: (items) => items.join(",") }"#]);
+    project.assert_lacks("pet.ts", &["repeated: { encode"]);
+    project.assert_contains("vet.ts", &[r#"join("|")"#, r#"join(" ")"#, "?a=name%2Ctags&b=name&b=tags"]);
+    project.assert_contains(SKIPPED_FILE, &["does not send `deep` in the style `deepObject`"]);
+    project
+        .assert_lacks(SKIPPED_FILE, &["does not send `pipes`", "does not send `joined`", "does not send `repeated`"]);
+}
+
+#[tokio::test]
+async fn accepts_the_response_type_and_notes_missing_inputs() {
+    let project = Project::from(named_pets()).await;
+    project.assert_lacks("_api.ts", &["accept"]);
+
+    let mut document = named_pets();
+    let item = &mut document["paths"]["/pets/{petId}"];
+    item["get"] = json!({ "responses": { "200": content("application/vnd.api+json", pet()) } });
+    item["get"]["parameters"] = json!([{ "in": "cookie", "name": "tenant", "required": true }]);
+    item["delete"]["requestBody"] = json!({ "required": true, "content": { "application/json": { "schema": pet() } } });
+
+    let project = Project::from(document).await;
+    project.assert_contains("_api.ts", &[r#""application/json, application/vnd.api+json""#]);
+    project.assert_contains(SKIPPED_FILE, &["needs the cookie `tenant`", "DELETE /pets/{petId} requires one"]);
+}
+
+#[tokio::test]
 async fn finds_wrappers_of_any_name() {
     let wrapped = |name: &str| json!({ "properties": { name: pet(), "request_id": { "type": "string" } } });
 

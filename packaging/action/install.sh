@@ -42,6 +42,12 @@ select_version() {
 
 # select_release VERSION
 select_release() {
+  # Inside another composite action, ACTION_REPOSITORY names that one. The runner's folder names this one.
+  local pattern='[/\\]_actions[/\\]([^/\\]+)[/\\]([^/\\]+)[/\\]'
+  if [[ $GITHUB_ACTION_PATH =~ $pattern ]]; then
+    ACTION_REPOSITORY=${BASH_REMATCH[1]}/${BASH_REMATCH[2]}
+  fi
+
   if [[ -n $INPUT_RELEASE && -f $INPUT_RELEASE/cli/SHA256SUMS ]]; then
     printf '%s\n' "${INPUT_RELEASE%/}/cli"
   elif [[ -n $INPUT_RELEASE ]]; then

@@ -122,6 +122,14 @@ class ActionTest(unittest.TestCase):
     def test_reports_missing_release(self) -> None:
         self.assert_fails("failed to download", INPUT_VERSION="9.9.9")
 
+    def test_downloads_from_own_repository_inside_another_action(self) -> None:
+        path = self.temp / "_actions/owner/name/v1"
+        path.parent.mkdir(parents=True)
+        path.symlink_to(ROOT)
+
+        result = self.run_action(ACTION_REPOSITORY="company/setup", GITHUB_ACTION_PATH=str(path))
+        self.assertEqual(result.returncode, 0, result.stderr)
+
     def test_rejects_other_version(self) -> None:
         self.publish(version="0.0.1")
 

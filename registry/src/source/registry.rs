@@ -60,15 +60,13 @@ struct PackageMetadata {
     download_url: String,
     shasum: String,
     shasums_url: String,
-    #[serde(default)]
-    shasums_signature_url: String,
-    #[serde(default)]
-    signing_keys: SigningKeys,
+    shasums_signature_url: Option<String>,
+    signing_keys: Option<SigningKeys>,
     /// The package hashes for all platforms, including `h1:` hashes. This field is specific to OpenTofu's registry.
     packages: Option<std::collections::BTreeMap<String, PackageEntry>>,
 }
 
-#[derive(Default, Deserialize)]
+#[derive(Deserialize)]
 struct SigningKeys {
     gpg_public_keys: Option<Vec<SigningKey>>,
 }
@@ -205,12 +203,18 @@ impl Registry {
         let checksums_url = resolve_url(&metadata.shasums_url, "shasums_url")?;
         let checksums = self.http.get(&checksums_url, access).await?.body;
 
-        let keys: Vec<String> =
-            metadata.signing_keys.gpg_public_keys.iter().flatten().map(|key| key.ascii_armor.clone()).collect();
+        let keys: Vec<String> = metadata
+            .signing_keys
+            .iter()
+            .flat_map(|keys| &keys.gpg_public_keys)
+            .flatten()
+            .map(|key| key.ascii_armor.clone())
+            .collect();
         let signature = if keys.is_empty() {
             Vec::new()
         } else {
-            let signature_url = resolve_url(&metadata.shasums_signature_url, "shasums_signature_url")?;
+            let signature_url =
+                resolve_url(metadata.shasums_signature_url.as_deref().unwrap_or_default(), "shasums_signature_url")?;
             self.http.get(&signature_url, access).await?.body
         };
 

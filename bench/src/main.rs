@@ -7,6 +7,7 @@ mod package_project;
 mod readme_script;
 mod rest_server;
 mod samples;
+mod slow_server;
 mod table;
 mod terraform;
 mod usage;

@@ -42,6 +42,19 @@ impl PackageProject {
         Ok(Self { dir, binary, tools })
     }
 
+    /// Creates a project whose package has one script, which may send requests to `url`.
+    pub(crate) fn with_script(bench: &BenchContext, name: &str, script: &str) -> Result<Self> {
+        let project = Self::new(bench)?;
+        let package = project.dir.join("demo");
+        let manifest =
+            json!({"config": {"properties": {"url": {"type": "string"}}}, "permissions": {"*": ["net={url}"]}});
+
+        std::fs::create_dir(&package)?;
+        std::fs::write(package.join("denobridge.json"), manifest.to_string())?;
+        std::fs::write(package.join(name), script)?;
+        Ok(project)
+    }
+
     /// Installs the package and creates the resources.
     pub(crate) fn deploy(&self, url: &str, resources: &str) -> Result<()> {
         self.install(url, resources)?;

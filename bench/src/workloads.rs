@@ -9,6 +9,7 @@ mod framework;
 mod idle;
 mod import;
 mod integrations;
+mod latency;
 mod lists;
 mod migrate;
 mod migrate_aws;
@@ -62,6 +63,8 @@ pub(crate) enum Workload {
     Review,
     /// Refreshing 1,000 REST resources of one collection, compared with 100.
     Rest,
+    /// The lifecycle of 200 REST resources on a server that waits 100 ms, compared with the `restapi` provider.
+    Latency,
     /// Planning a masked and an unordered list of 5,000 elements, compared with 500.
     Lists,
     /// Generating a package from 1 MB and 10 MB of OpenAPI, and planning 3 of its 200 resources.
@@ -116,6 +119,7 @@ impl Workload {
             Self::Import => import::run(bench),
             Self::Review => review::run(bench),
             Self::Rest => rest::run(bench),
+            Self::Latency => latency::run(bench),
             Self::Lists => lists::run(bench),
             Self::Openapi => openapi::run(bench),
             Self::Pool => pool::run(bench),

@@ -40,12 +40,7 @@ pub(super) fn run(bench: &BenchContext) -> Result<Table> {
 }
 
 fn deploy(bench: &BenchContext, count: usize) -> Result<(PackageProject, RestServer)> {
-    let project = PackageProject::new(bench)?;
-    let package = project.dir.join("demo");
-    let manifest = json!({"config": {"properties": {"url": {"type": "string"}}}, "permissions": {"*": ["net={url}"]}});
-    std::fs::create_dir(&package)?;
-    std::fs::write(package.join("denobridge.json"), manifest.to_string())?;
-    std::fs::write(package.join("record.ts"), SCRIPT)?;
+    let project = PackageProject::with_script(bench, "record.ts", SCRIPT)?;
 
     let blocks: Vec<_> = (0..count)
         .map(|index| format!("resource \"demo_record\" \"r{index}\" {{ name = \"host-{index:05}.example.org\" }}\n"))

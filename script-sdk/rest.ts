@@ -32,7 +32,12 @@ export type {
   OAuth2Auth,
   TokenAuth,
 } from "./src/rest/auth.ts";
-export { type Api, defineApi, RestClient } from "./src/rest/client.ts";
+export {
+  type Api,
+  defineApi,
+  type Envelope,
+  RestClient,
+} from "./src/rest/client.ts";
 export {
   RestDataSource,
   type RestDataSourceDefinition,

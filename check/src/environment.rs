@@ -49,6 +49,9 @@ pub trait Environment {
     /// Returns the steps that were reported as skipped since the previous call.
     fn take_skipped(&self) -> Vec<SkippedStep>;
 
+    /// Returns the latest lines of the HTTP log since the previous call, unless they were shown already.
+    fn take_requests(&self) -> Vec<String>;
+
     /// Formats a value without its secrets.
     fn format_value(&self, value: &Value) -> String;
 

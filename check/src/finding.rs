@@ -62,6 +62,9 @@ pub struct Finding {
     pub message: String,
     /// The errors of the script.
     pub details: Vec<String>,
+    /// The HTTP requests of the step that has failed.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub requests: Vec<String>,
     /// A description of `fix`, or troubleshooting advice if there is no fix.
     pub hint: Option<String>,
     /// A change that removed the problem when the probe was repeated with it, if one was found.

@@ -125,6 +125,8 @@ pub(crate) struct Problem {
     pub cause: Cause,
     pub message: String,
     pub details: Vec<String>,
+    /// The HTTP requests that led to the problem.
+    pub requests: Vec<String>,
     /// Replaces the usual advice for the cause.
     pub hint: Option<&'static str>,
     /// An edit of the script that explains the observed values, but that no probe can try.
@@ -152,6 +154,7 @@ impl Problem {
             cause,
             message: message.into(),
             details: Vec::new(),
+            requests: Vec::new(),
             hint: None,
             proposal: None,
             is_warning: false,
@@ -222,6 +225,7 @@ impl Problem {
             path: self.path,
             message: environment.redact(&self.message),
             details: self.details.iter().map(|detail| environment.redact(detail)).collect(),
+            requests: self.requests.iter().map(|line| environment.redact(line)).collect(),
             hint: hint.map(str::to_owned),
             fix,
         }

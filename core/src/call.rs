@@ -45,6 +45,10 @@ impl LogLevel {
 pub trait LogSink: Send + Sync {
     /// Returns `true` if `level` is enabled. Otherwise, callers can skip formatting the message.
     fn enabled(&self, level: LogLevel) -> bool;
+    /// Returns `true` if the user is likely to see debug lines. A sink whose host filters them can be enabled anyway.
+    fn shows_debug(&self) -> bool {
+        self.enabled(LogLevel::Debug)
+    }
     /// Logs a line with structured `fields`. `module` names the source, such as `script` or `pool`. The caller must
     /// redact secrets.
     fn log(&self, level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)]);

@@ -393,6 +393,10 @@ impl LogSink for MaskingLogSink {
         self.log.enabled(level)
     }
 
+    fn shows_debug(&self) -> bool {
+        self.log.shows_debug()
+    }
+
     fn log(&self, level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)]) {
         let masked: Vec<_> = fields.iter().map(|(name, value)| (*name, self.mask_field(value))).collect();
         let fields: Vec<(&str, &str)> = masked.iter().map(|(name, value)| (*name, &**value)).collect();

@@ -62,6 +62,16 @@ pub trait LogSink: Send + Sync + 'static {
     fn log_process_event(&self, level: LogLevel, script: &str, message: &str) {
         self.log(level, script, message);
     }
+
+    /// Returns `true` if scripts should report their HTTP requests.
+    fn logs_requests(&self) -> bool {
+        false
+    }
+
+    /// Logs a line of the HTTP log, which is redacted already.
+    fn log_request(&self, script: &str, line: &str) {
+        self.log(LogLevel::Debug, script, line);
+    }
 }
 
 /// Drops every line.

@@ -6,6 +6,7 @@ mod channel;
 mod commands;
 mod connection;
 mod decode;
+mod http_log;
 mod http_server;
 mod locking;
 mod members;

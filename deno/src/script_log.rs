@@ -149,6 +149,15 @@ impl ScriptLog {
         caller.unwrap_or(&self.provider).log(level, &self.script, &self.redact(message));
     }
 
+    pub(crate) fn logs_requests(&self) -> bool {
+        self.provider.logs_requests()
+    }
+
+    /// Logs a redacted line of the HTTP log, for the call with the log `caller`.
+    pub(crate) fn write_request(&self, caller: Option<&Arc<dyn LogSink>>, line: &str) {
+        caller.unwrap_or(&self.provider).log_request(&self.script, line);
+    }
+
     pub(crate) fn log_lifecycle(&self, level: LogLevel, message: &str) {
         self.starter.log_process_event(level, &self.script, &self.redact(message));
     }

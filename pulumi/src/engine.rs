@@ -7,7 +7,7 @@
 
 use std::collections::HashSet;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
 use denobridge_core::call::{LogLevel, LogSink, ProgressSink};
@@ -43,6 +43,8 @@ struct Inner {
     address: Mutex<Option<String>>,
     queue: mpsc::Sender<LogMessage>,
     dropped: AtomicU64,
+    /// Whether the engine's command line shows debug lines.
+    shows_debug: AtomicBool,
     /// Warnings already reported, by URN and message.
     warned: Mutex<HashSet<(String, String)>>,
 }
@@ -61,6 +63,7 @@ impl EngineLog {
             address: Mutex::new(address),
             queue,
             dropped: AtomicU64::new(0),
+            shows_debug: AtomicBool::new(false),
             warned: Mutex::default(),
         });
 
@@ -71,6 +74,11 @@ impl EngineLog {
     /// Returns a handle that also redacts the short secrets of one operation.
     pub(crate) fn for_operation(&self) -> Self {
         Self { inner: Arc::clone(&self.inner), redactor: self.redactor.for_operation() }
+    }
+
+    /// Records whether the engine shows debug lines.
+    pub(crate) fn set_shows_debug(&self, shows_debug: bool) {
+        self.inner.shows_debug.store(shows_debug, Ordering::Relaxed);
     }
 
     /// Sets the engine's address.
@@ -246,6 +254,10 @@ impl LogSink for ResourceLog {
     /// The engine filters debug lines itself and does not report its log level.
     fn enabled(&self, level: LogLevel) -> bool {
         level >= LogLevel::Debug
+    }
+
+    fn shows_debug(&self) -> bool {
+        self.engine.inner.shows_debug.load(Ordering::Relaxed)
     }
 
     fn log(&self, level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)]) {

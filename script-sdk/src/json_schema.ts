@@ -368,7 +368,7 @@ interface ExportableSchema {
 
 /** A step of a Valibot pipe, and the keywords that were exported so far. */
 interface ValibotNode {
-  valibotAction: { kind?: string; metadata?: unknown };
+  valibotAction: { kind?: string; type?: string; metadata?: unknown };
   jsonSchema: JsonObject;
 }
 
@@ -486,13 +486,19 @@ function exportAllSteps(schema: ExportableSchema): unknown {
   return undefined;
 }
 
+/** The transformations of Valibot that only change a value's type. */
+const VALIBOT_TYPE_ACTIONS = ["brand", "flavor", "readonly"];
+
 /** Exports a Valibot schema with `transforms: true` on each transformed value. */
 export function exportValibotTransforms(schema: Schema): unknown {
   const standard = (schema as ExportableSchema)["~standard"];
   if (standard?.vendor !== "valibot") return undefined;
 
   const overrideAction = ({ valibotAction, jsonSchema }: ValibotNode): void => {
-    if (valibotAction.kind === "transformation") jsonSchema.transforms = true;
+    const { kind, type = "" } = valibotAction;
+    if (kind === "transformation" && !VALIBOT_TYPE_ACTIONS.includes(type)) {
+      jsonSchema.transforms = true;
+    }
   };
   const libraryOptions = {
     errorMode: "ignore",

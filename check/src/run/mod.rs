@@ -224,6 +224,8 @@ struct Run<'r, 'e> {
 
 impl<'r, 'e> Run<'r, 'e> {
     fn new(session: &'r mut Session<'e>, target: &'r Target, hosts: &'r Hosts) -> Result<Self, Box<Problem>> {
+        session.environment.take_requests();
+
         Ok(Self {
             session,
             target,
@@ -253,7 +255,8 @@ impl<'r, 'e> Run<'r, 'e> {
     fn record(&mut self, problem: Problem) {
         if !self.outcome.problems.iter().any(|known| known.is_same(&problem)) {
             let is_warning = problem.is_warning || self.only_warns;
-            self.outcome.problems.push(Problem { step: self.outcome.steps + 1, is_warning, ..problem });
+            let requests = if is_warning { Vec::new() } else { self.session.environment.take_requests() };
+            self.outcome.problems.push(Problem { step: self.outcome.steps + 1, is_warning, requests, ..problem });
         }
     }
 

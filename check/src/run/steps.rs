@@ -30,6 +30,9 @@ impl Run<'_, '_> {
     }
 
     pub(super) async fn converge(&mut self, props: &Props) -> Option<()> {
+        // A problem only shows the requests of its own step.
+        self.session.environment.take_requests();
+
         let props = self.without_refused_changes(props);
         let config = self.configuration(&props).await?;
         let before = self.current.clone();

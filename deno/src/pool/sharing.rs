@@ -149,4 +149,12 @@ impl LogSink for MemberLog {
     fn log_process_event(&self, level: LogLevel, _: &str, message: &str) {
         self.sink.log_process_event(level, &self.script, message);
     }
+
+    fn logs_requests(&self) -> bool {
+        self.sink.logs_requests()
+    }
+
+    fn log_request(&self, _: &str, line: &str) {
+        self.sink.log_request(&self.script, line);
+    }
 }

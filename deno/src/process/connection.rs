@@ -2,6 +2,7 @@
 
 use super::ProgressSink;
 use super::commands::{self, Commands, OutputTarget};
+use super::http_log::{self, HttpLogLevel};
 use super::locking::LockRequest;
 use crate::error::{PartialResponse, ProcessExit, RecentOutput, ScriptErrorKind};
 use crate::log::LogLevel;
@@ -26,6 +27,8 @@ pub(super) struct Connection {
     pub(super) session: Session<Self>,
     pub(super) log: ScriptLog,
     pub(super) commands: Commands,
+    /// The level of the HTTP log, if it is on.
+    pub(super) http_log: Option<HttpLogLevel>,
     /// Lets a background task respond to a request of the script.
     this: Weak<Self>,
     /// Recent log lines.
@@ -106,8 +109,16 @@ impl Protocol for Connection {
 
 impl Connection {
     pub(super) fn new(log: ScriptLog, commands: Commands, may_run_commands: bool) -> Arc<Self> {
+        let http_log = log.logs_requests().then(|| {
+            HttpLogLevel::from_env().unwrap_or_else(|warning| {
+                log.warn(&warning);
+                HttpLogLevel::Requests
+            })
+        });
+
         Arc::new_cyclic(|this| Self {
             this: Weak::clone(this),
+            http_log,
             commands,
             session: Session::default(),
             log,
@@ -123,9 +134,14 @@ impl Connection {
         })
     }
 
-    /// Returns the params of `health`: log lines may carry a level prefix, and there may be a separate channel.
+    /// Returns the params of `health`: log lines may carry a level prefix, and there may be a separate channel
+    /// and an HTTP log.
     pub(super) fn health_params(&self) -> Value {
-        json!({ "logLevels": true, "channel": cfg!(unix) && self.may_run_commands })
+        let mut params = json!({ "logLevels": true, "channel": cfg!(unix) && self.may_run_commands });
+        if let Some(level) = self.http_log {
+            params["httpLog"] = json!(level);
+        }
+        params
     }
 
     pub(super) fn is_usable(&self) -> bool {
@@ -310,6 +326,7 @@ impl Connection {
             ("reportSecret", _) => self.handle_report_secret(params),
             ("commandDenied", _) => self.handle_command_denied(params),
             ("commandOutput", _) => commands::log_output(self, params),
+            ("httpRequest", _) => http_log::log_request(self, params),
             ("stopCommand", Some(id)) if self.may_run_commands => {
                 if let Some(connection) = self.this.upgrade() {
                     commands::stop(connection, id.clone(), params);

@@ -22,6 +22,8 @@ pub(crate) struct EngineCommand {
     pub(crate) follows_plan: bool,
     /// The file of `--plan`.
     pub(super) plan: Option<PathBuf>,
+    /// `--debug` or `--verbose` is set.
+    pub(super) shows_debug: bool,
     /// `--ignore-protect` is set.
     pub(crate) ignores_protect: bool,
     /// The command may skip any resource, as `pulumi do` does.
@@ -70,6 +72,7 @@ impl EngineCommand {
             refreshes: line.is_set("refresh"),
             follows_plan: line.option("plan").is_some() || line.is_set("strict"),
             plan: line.option("plan").map(PathBuf::from),
+            shows_debug: line.is_set("debug") || line.option("verbose").is_some(),
             ignores_protect: line.is_set("ignore-protect"),
             has_unknown_targets: line.subcommand().is_none(),
             targets: with_shorthand("target"),

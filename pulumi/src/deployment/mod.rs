@@ -66,6 +66,11 @@ pub(crate) struct EngineEnvironment {
 }
 
 impl EngineEnvironment {
+    /// Whether the engine shows debug lines. Returns `true` if its command line is unavailable.
+    pub(crate) fn may_show_debug(&self) -> bool {
+        self.command.shows_debug || self.command.is_unreadable
+    }
+
     /// Reads the environment of this process. If the engine `attached` to the plugin, the parent is not the engine.
     pub(crate) fn from_process(attached: bool) -> Self {
         Self {

@@ -69,6 +69,7 @@ pub(crate) struct InstanceState {
 impl InstanceState {
     pub(crate) fn new(host: EngineEnvironment, options: Options, source: Arc<dyn PackageSource>) -> Self {
         let engine = EngineLog::new(options.engine_address.clone());
+        engine.set_shows_debug(host.may_show_debug());
         let packages = PackageRegistry::new(source, options.recorder.is_some(), host.clone());
 
         Self {

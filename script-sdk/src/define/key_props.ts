@@ -107,7 +107,12 @@ function hasTransform(schema: Schema, name: string): boolean {
 
   // ArkType's schemas are functions, with a method that selects a field.
   if (typeof schema === "function") {
-    return (schema as ArkType).get?.(name).includesTransform === true;
+    try {
+      return (schema as ArkType).get?.(name).includesTransform === true;
+    } catch {
+      // ArkType 3 cannot select a field of a piped object.
+      return true;
+    }
   }
 
   const exported = SchemaCursor.of(exportValibotTransforms(schema));

@@ -32,6 +32,13 @@ import {
   withWarnings,
 } from "../components/provider.ts";
 import { roundingWarnings } from "./rounded_integers.ts";
+import { observeFetch } from "../runtime/fetch_log.ts";
+import {
+  attributeRequests,
+  enableHttpLog,
+  logsBodies,
+} from "../runtime/http_log.ts";
+import { learnSecretFields } from "../runtime/http_redaction.ts";
 import { UncaughtErrors } from "../runtime/uncaught.ts";
 import { getChild } from "../values/values.ts";
 
@@ -81,6 +88,7 @@ export type Router = (
   incoming: Incoming,
 ) => unknown;
 
+const learnedSchemas = new WeakMap<Provider, Promise<void>>();
 let concurrentByDefault = true;
 let isServing = false;
 let takeProvider: ((served: Served) => void) | undefined;
@@ -191,6 +199,8 @@ function createHandler(
   uncaught: UncaughtErrors,
   getConnection: () => Connection,
 ): Handler {
+  let logStart: Promise<void> | undefined;
+
   const callProvider = async (
     { provider, options }: Served,
     method: string,
@@ -230,11 +240,18 @@ function createHandler(
     if (method === "health" && getChild(params, "logLevels") === true) {
       enableLevelPrefixes();
     }
+    const httpLog = method === "health" && getChild(params, "httpLog");
+    if (httpLog) logStart ??= startHttpLog(getConnection(), httpLog);
 
     const invoke: Invoke = (served, name, fields) =>
       attributeDeniedCommands(incoming.id, async () => {
+        if (logStart) await prepareHttpLog(logStart, served);
+
         try {
-          return await callProvider(served, name, fields, incoming);
+          return await attributeRequests(
+            { requestId: incoming.id, method: name },
+            () => callProvider(served, name, fields, incoming),
+          );
         } catch (error) {
           // No later call could report the refusals of a failed `configure`.
           if (name === "configure") {
@@ -245,6 +262,34 @@ function createHandler(
       });
     return route(method, params, invoke, incoming);
   };
+}
+
+/** Starts the HTTP log at the level that `health` has requested. */
+async function startHttpLog(
+  connection: Connection,
+  level: unknown,
+): Promise<void> {
+  await enableHttpLog(
+    level === "bodies",
+    (params) => void connection.notify("httpRequest", params),
+  );
+  observeFetch();
+}
+
+/** Waits until the HTTP log has started, and knows the provider's secret fields. */
+async function prepareHttpLog(
+  logStart: Promise<void>,
+  { provider }: Served,
+): Promise<void> {
+  await logStart;
+  if (!logsBodies()) return;
+
+  // A provider without a schema has no marks.
+  const learned = learnedSchemas.get(provider) ??
+    provider[dispatch]("schema", {}, createSilentCaller())
+      .then(learnSecretFields, () => {});
+  learnedSchemas.set(provider, learned);
+  await learned;
 }
 
 /** Returns the response to `health`, which lists a provider's capabilities. */

@@ -32,6 +32,7 @@ const AUTH_STATUSES = [401, 403, 407];
 
 const sessionsByOptions = new WeakMap<RestOptions, Session>();
 const secretsByClient = new WeakMap<RestClient, string[]>();
+const pendingVerifications = new WeakMap<Session, Promise<void>>();
 const verifiedClients = new WeakSet<RestClient>();
 const configureByApi = new WeakMap<
   Api,
@@ -39,9 +40,18 @@ const configureByApi = new WeakMap<
 >();
 
 /** Returns the client for one call of a script. */
-export type Api = (
+export type Api<TBody = Json> = (
   context: Pick<CallContext, "config" | "signal">,
-) => RestClient;
+) => RestClient<TBody>;
+
+/**
+ * The body of a response from an API that sets `unwrap`, such as `{ data: Json }`.
+ * To read another field of the body, pass a type to the client's method.
+ */
+export type Envelope<TPath extends string> = string extends TPath ? Json
+  : TPath extends `${infer TField}.${infer TRest}`
+    ? Record<TField, Envelope<TRest>>
+  : Record<TPath, Json>;
 
 /**
  * Defines an API from the provider's settings. Its clients share connections
@@ -58,9 +68,9 @@ export type Api = (
  * }));
  * ```
  */
-export function defineApi(
-  configure: (config: ProviderConfig) => RestOptions,
-): Api {
+export function defineApi<const TUnwrap extends string = string>(
+  configure: (config: ProviderConfig) => RestOptions & { unwrap?: TUnwrap },
+): Api<Envelope<TUnwrap>> {
   let cached: { config: ProviderConfig; options: RestOptions } | undefined;
 
   function api(context: Parameters<Api>[0] & Partial<CallContext>): RestClient {
@@ -216,7 +226,15 @@ export async function verifyCredentials(api: RestClient): Promise<void> {
   const { verifyPath } = api.options;
   if (!verifyPath) return;
 
-  await ensureReachable(api, verifyPath);
+  // Concurrent calls share a request. A later call must not rely on its result.
+  const session = getSession(api);
+  const pending = pendingVerifications.get(session) ??
+    ensureReachable(api, verifyPath).finally(() =>
+      pendingVerifications.delete(session)
+    );
+  pendingVerifications.set(session, pending);
+
+  await pending;
   verifiedClients.add(api);
 }
 
@@ -290,7 +308,7 @@ export function getSession(client: RestClient): Session {
  * }
  * ```
  */
-export class RestClient {
+export class RestClient<TBody = Json> {
   /** The API's options. */
   readonly options: RestOptions;
   readonly #session: Session;
@@ -305,11 +323,11 @@ export class RestClient {
   }
 
   /** Sends a request, and returns the status and headers too. */
-  async request<T = Json>(
+  async request<T = TBody>(
     method: string,
     path: string | URL,
     options: RequestOptions = {},
-  ): Promise<RestResponse<T>> {
+  ): Promise<RestResponse<NoInfer<T>>> {
     const url = this.#session.resolveUrl(path, options.query);
     return await this.#session.request(
       method.toUpperCase(),
@@ -321,40 +339,40 @@ export class RestClient {
   }
 
   /** Sends GET and returns the body. */
-  async get<T = Json>(
+  async get<T = TBody>(
     path: string | URL,
     options?: RequestOptions,
-  ): Promise<T> {
+  ): Promise<NoInfer<T>> {
     const response = await this.request<T>("GET", path, options);
     return response.body;
   }
 
   /** Sends POST and returns the body. */
-  async post<T = Json>(
+  async post<T = TBody>(
     path: string,
     body?: unknown,
     options?: RequestOptions,
-  ): Promise<T> {
+  ): Promise<NoInfer<T>> {
     const response = await this.request<T>("POST", path, { ...options, body });
     return response.body;
   }
 
   /** Sends PUT and returns the body. */
-  async put<T = Json>(
+  async put<T = TBody>(
     path: string,
     body?: unknown,
     options?: RequestOptions,
-  ): Promise<T> {
+  ): Promise<NoInfer<T>> {
     const response = await this.request<T>("PUT", path, { ...options, body });
     return response.body;
   }
 
   /** Sends PATCH and returns the body. */
-  async patch<T = Json>(
+  async patch<T = TBody>(
     path: string,
     body?: unknown,
     options?: RequestOptions,
-  ): Promise<T> {
+  ): Promise<NoInfer<T>> {
     const response = await this.request<T>("PATCH", path, { ...options, body });
     return response.body;
   }
@@ -366,10 +384,10 @@ export class RestClient {
   }
 
   /** Like `get`, but returns `null` if the object is missing. */
-  find<T = Json>(
+  find<T = TBody>(
     path: string | URL,
     options?: RequestOptions,
-  ): Promise<T | null> {
+  ): Promise<NoInfer<T> | null> {
     return this.unlessMissing(this.get<T>(path, options));
   }
 
@@ -410,11 +428,11 @@ export class RestClient {
    * A path or URL is read with `find`. To stop at a failed state, throw from
    * `isDone`.
    */
-  async poll<T = Json>(
+  async poll<T = TBody>(
     source: string | URL | (() => Promise<T | null>),
     isDone: (value: T | null) => unknown,
     { interval = 250, timeout = 1_200_000 }: PollOptions = {},
-  ): Promise<T | null> {
+  ): Promise<NoInfer<T> | null> {
     const deadline = Date.now() + timeout;
     const read = typeof source === "function"
       ? source

@@ -18,7 +18,7 @@ import type {
 } from "./options.ts";
 
 /** Describes how an API stores one kind of object. */
-export interface RestDefinition<TProps extends Schema, TState>
+export interface RestDefinition<TProps extends Schema, TState, TBody = Json>
   extends
     Omit<ZodResourceOptions, "find" | "schema">,
     Pick<
@@ -110,7 +110,7 @@ export interface RestDefinition<TProps extends Schema, TState>
    */
   verifyPath?: string | false;
   /** Defaults to POST to the collection. PUT defaults to the object's path. */
-  create?: Step<Infer<TProps>>;
+  create?: Step<Infer<TProps>, TBody>;
   /**
    * Defaults to GET. `"collection"` searches the collection, `"exists"` uses only
    * the status of a GET, and `false` never reads. A function returns `null` for
@@ -121,7 +121,7 @@ export interface RestDefinition<TProps extends Schema, TState>
    * minute. With `"exists"`, the attributes outside the ID count as
    * `x-unreadable`.
    */
-  read?: Step<Infer<TProps> | null> | false;
+  read?: Step<Infer<TProps> | null, TBody> | false;
   /**
    * Defaults to PATCH. With `false`, every change replaces the object.
    *
@@ -138,7 +138,7 @@ export interface RestDefinition<TProps extends Schema, TState>
    *   `merge` omits the prop.
    * - Otherwise `null`. A PUT omits the prop, even after a merge.
    */
-  update?: Step<Infer<TProps>> | false;
+  update?: Step<Infer<TProps>, TBody> | false;
   /**
    * Props that an update does not accept, or `"all"` for all props of a
    * resource with `update: false`. Only a changed configuration replaces the
@@ -177,7 +177,7 @@ export interface RestDefinition<TProps extends Schema, TState>
    * A missing object counts as deleted. One that remains fails the delete,
    * unless it is a singleton.
    */
-  delete?: Step<Infer<TProps>> | false;
+  delete?: Step<Infer<TProps>, TBody> | false;
   /** Whether a delete only resets the object, which a read then still returns. */
   deleteResets?: boolean;
   /**
@@ -190,7 +190,7 @@ export interface RestDefinition<TProps extends Schema, TState>
     | string
     | ListOptions
     | false
-    | ((request: ListRequest) => Promise<Json[]> | AsyncIterable<Json>);
+    | ((request: ListRequest<TBody>) => Promise<Json[]> | AsyncIterable<Json>);
   /**
    * Also sends the update after a create, for fields that a create ignores. A
    * boolean that the new object contradicts causes that update anyway.
@@ -300,13 +300,13 @@ export interface FieldMapping {
  * A method, a path or both, such as `"PUT /users/{name}"`, or options, or a
  * function that returns the API's object.
  */
-export type Step<TProps> =
+export type Step<TProps, TBody = Json> =
   | string
-  | StepOptions<TProps>
-  | ((request: StepRequest<TProps>) => unknown);
+  | StepOptions<TProps, TBody>
+  | ((request: StepRequest<TProps, TBody>) => unknown);
 
 /** The request of one step. */
-export interface StepOptions<TProps> {
+export interface StepOptions<TProps, TBody = Json> {
   /** The HTTP method. */
   method?: string;
   /** A path template, which may have a query. */
@@ -315,7 +315,7 @@ export interface StepOptions<TProps> {
    * Returns the body to send. `request.body` is the usual one. With `false`, the
    * request has no body.
    */
-  body?: ((request: StepRequest<TProps>) => unknown) | false;
+  body?: ((request: StepRequest<TProps, TBody>) => unknown) | false;
   /** Sends the body as a form instead of JSON. */
   encoding?: Encoding;
   /** Overrides the resource's `unwrap`. With `false`, there is no wrapper. */
@@ -386,9 +386,9 @@ export interface JobOptions extends PollOptions {
 }
 
 /** The arguments of a `list` function. */
-export interface ListRequest {
+export interface ListRequest<TBody = Json> {
   /** The client for this call. */
-  api: RestClient;
+  api: RestClient<TBody>;
   /** The context of the call. */
   context: CallContext;
   /** The values of the placeholders that are known. */
@@ -398,7 +398,7 @@ export interface ListRequest {
 }
 
 /** The arguments of a step's function. */
-export interface StepRequest<TProps> extends ListRequest {
+export interface StepRequest<TProps, TBody = Json> extends ListRequest<TBody> {
   /** The object's path. During a create, it may not be known yet. */
   path: string;
   /** The new props for a create or an update, and otherwise the stored ones. */

@@ -6,6 +6,7 @@
 
 import type { PlainObject } from "../components/provider.ts";
 import { getMessage } from "../errors/thrown.ts";
+import { withoutVerifyPath } from "./client.ts";
 import { IncompleteListing } from "./completeness.ts";
 import { pollBriefly, rejectWrite } from "./confirmation.ts";
 import { createRequestBody } from "./conversion.ts";
@@ -14,7 +15,7 @@ import { requireFact } from "./facts.ts";
 import { awaitJob, hasUnobservedJob } from "./jobs.ts";
 import type { RestResponse } from "./options.ts";
 import { isWebPage } from "./reason.ts";
-import type { Remote } from "./remote.ts";
+import { Remote } from "./remote.ts";
 import { verifyAbsence } from "./verification.ts";
 
 /**
@@ -64,7 +65,8 @@ export async function deleteObject(remote: Remote): Promise<void> {
   if (isSingleton && !failure) return;
 
   // A reported failure does not matter if the object is gone.
-  if (!await stillExists(remote)) return;
+  const reader = deleted.response ? withoutVerification(remote) : remote;
+  if (!await stillExists(reader)) return;
 
   if (failure) throw createFailureError(failure);
   rejectWrite(remote, [{
@@ -109,6 +111,13 @@ function createDeleteBody(remote: Remote): PlainObject | undefined {
   if (layout.canRead || !layout.getStep("delete").body) return undefined;
 
   return createRequestBody(remote, "create");
+}
+
+/** Returns a `Remote` for the reads after a delete, whose success has verified the credentials. */
+function withoutVerification(remote: Remote): Remote {
+  const { api, context, id, layout, props } = remote;
+  const client = withoutVerifyPath(api, context.signal);
+  return new Remote(layout, client, context, props, id);
 }
 
 /** Creates the error for a failure that a successful response reports. */

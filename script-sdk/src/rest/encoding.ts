@@ -20,8 +20,22 @@ const BINARY_TYPE = "application/octet-stream";
 /** A type such as `application/json` or `application/ld+json; charset=utf-8`. */
 const JSON_TYPE = /^[^;]*[/+]json\s*(;|$)/i;
 
+/** An XML or binary type, under which no server expects JSON. */
+const FOREIGN_TYPE =
+  /^(audio|font|image|multipart|video)\/|^[^;]*[/+.-](xml|octet-stream|g?zip|tar|pdf|protobuf|msgpack|cbor)\s*(;|$)/i;
+
+/** The `boundary` parameter of a multipart type. */
+const BOUNDARY = /\s*;\s*boundary=("[^"]*"|[^;]*)/i;
+
 /** The classes whose content is lost in JSON and in text. */
-const OPAQUE_CLASSES = [Blob, FormData, ArrayBuffer, ReadableStream];
+const OPAQUE_CLASSES = [
+  Blob,
+  FormData,
+  URLSearchParams,
+  ArrayBuffer,
+  Request,
+  Response,
+];
 
 /** The characters that would end the name of a part. */
 const NAME_DELIMITERS = /["\r\n]/g;
@@ -48,17 +62,26 @@ export function encodeBody(
   const file = toBlob(body);
   if (file) return withType(file.type || BINARY_TYPE, file);
 
-  if (body instanceof ReadableStream) return withType(BINARY_TYPE, body);
+  if (isStream(body)) return withType(BINARY_TYPE, toByteStream(body));
   if (body instanceof FormData) return encodeMultipart([...body], headers);
   if (body instanceof URLSearchParams) {
     return withType(FORM_TYPE, body.toString());
   }
   if (encoding === undefined) {
     const ownType = headers.get("content-type");
-    const isText = typeof body === "string" && ownType &&
-      !JSON_TYPE.test(ownType);
+    const type = ownType ?? jsonContentType;
+    const isForeign = FOREIGN_TYPE.test(type);
 
-    return withType(jsonContentType, isText ? body : toJson(body));
+    const isText = isForeign || (ownType !== null && !JSON_TYPE.test(ownType));
+    if (typeof body === "string" && isText) return withType(type, body);
+
+    const json = toJson(body);
+    if (isForeign && typeof body === "object" && body !== null) {
+      throw new Error(
+        `An object cannot be sent as ${type}\nhint: pass a string or bytes, such as the result of \`JSON.stringify\``,
+      );
+    }
+    return withType(type, json);
   }
 
   const fields = toFormFields(body, encoding);
@@ -72,9 +95,11 @@ function encodeMultipart(
   fields: FormField[],
   headers: Headers,
 ): Pick<Message, "headers" | "body"> {
-  // The type names the boundary, so a configured one cannot be used.
+  const ownType = headers.get("content-type")?.replace(BOUNDARY, "") ?? "";
+  const type = /^multipart\//i.test(ownType) ? ownType : "multipart/form-data";
+
   const boundary = crypto.randomUUID();
-  headers.set("content-type", `multipart/form-data; boundary=${boundary}`);
+  headers.set("content-type", `${type}; boundary=${boundary}`);
   return { headers, body: toMultipart(fields, boundary) };
 }
 
@@ -143,25 +168,74 @@ function toJsonValue(value: unknown): unknown {
 
 /** Whether JSON or text would lose the content of a value. */
 function isOpaque(value: unknown): boolean {
-  return OPAQUE_CLASSES.some((type) => value instanceof type);
+  if (typeof value !== "object" || value === null) return false;
+
+  return OPAQUE_CLASSES.some((type) => value instanceof type) ||
+    ArrayBuffer.isView(value) || isStream(value) || isPromise(value) ||
+    isOpenFile(value);
+}
+
+/** Whether a value is a web stream, a Node stream or an asynchronous generator. */
+function isStream(value: unknown): value is AsyncIterable<unknown> {
+  return Symbol.asyncIterator in Object(value);
+}
+
+function isPromise(value: object): boolean {
+  return typeof Reflect.get(value, "then") === "function";
+}
+
+/** Whether a value is a result of `open`, from Deno or from Node. */
+function isOpenFile(value: object): boolean {
+  return typeof Reflect.get(value, "stat") === "function";
+}
+
+/** Converts a stream to a web stream of bytes. A Node stream can yield text. */
+function toByteStream(source: AsyncIterable<unknown>): ReadableStream {
+  if (source instanceof ReadableStream) return source;
+
+  const encoder = new TextEncoder();
+  return ReadableStream.from(source).pipeThrough(
+    new TransformStream({
+      transform: (chunk, controller) =>
+        controller.enqueue(
+          typeof chunk === "string" ? encoder.encode(chunk) : chunk,
+        ),
+    }),
+  );
 }
 
 /** Returns a file or bytes as a `Blob`, and `undefined` for any other value. */
 function toBlob(value: unknown): Blob | undefined {
   if (value instanceof Blob) return value;
-  if (value instanceof ArrayBuffer) return new Blob([value]);
-  if (value instanceof Uint8Array) return new Blob([new Uint8Array(value)]);
+
+  const isBytes = value instanceof ArrayBuffer || ArrayBuffer.isView(value);
+  return isBytes ? new Blob([value as BlobPart]) : undefined;
 }
 
-/** Serializes a value as JSON. Throws if it contains a file or a stream. */
+/** Serializes a value as JSON. Throws if that would lose any content. */
 function toJson(value: unknown): string {
-  return JSON.stringify(value, (key, child) => {
-    if (!isOpaque(child)) return jsonReplacer(key, child);
+  return JSON.stringify(value, function (key, child) {
+    // `child` is the result of `toJSON`, which disguises a Node buffer.
+    const original = this[key];
+    if (!isOpaque(original)) return jsonReplacer(key, child);
 
     throw new Error(
-      `A ${child.constructor.name} cannot be sent as JSON or text\nhint: send it as the whole body, or send a file as a field with \`encoding: "multipart"\``,
+      `A ${
+        original.constructor.name || "stream"
+      } cannot be sent as JSON or text\nhint: ${getOpaqueHint(original)}`,
     );
   });
+}
+
+function getOpaqueHint(value: object): string {
+  if (isPromise(value)) return "await it";
+  if (isOpenFile(value)) {
+    return "send the file's bytes, or a stream such as `file.readable`";
+  }
+  if (value instanceof Request || value instanceof Response) {
+    return "send its `body`";
+  }
+  return 'send it as the whole body, or send a file as a field with `encoding: "multipart"`';
 }
 
 /** Formats the value of a field. A form represents `null` as no text. */

@@ -380,6 +380,16 @@ export class Fields {
     const clearableKeys = previousKeys.filter((key) =>
       isMerge || previousNames.has(key)
     );
+
+    // Outside of a merge, a closed union would reject its old variant's fields.
+    const leavesVariant = changesVariant(
+      branch,
+      object,
+      (name) => getChild(previous, name),
+    );
+    const isOfOldVariant = (key: string): boolean =>
+      !apiNames.has(key) ||
+      (leavesVariant && isVariantField(branch.child(key)));
     const keys = new Set([
       ...Object.keys(object),
       ...clearableKeys,
@@ -397,6 +407,8 @@ export class Fields {
       const value = getChild(object, key);
       const isRemoved = value === undefined && previousKeys.includes(key);
       const apiName = (isRemoved ? previousNames : apiNames).get(key) ?? key;
+
+      if (isRemoved && !isMerge && isOfOldVariant(key)) continue;
 
       // An omitted field may share its API name with a configured one.
       if (sentNames.has(apiName)) continue;

@@ -155,6 +155,12 @@ export class Layout {
     return this.props.fields.filter((name) => name !== "writeOnly");
   }
 
+  /** The outputs, including those in the group `sensitive`. */
+  get outputNames(): string[] {
+    const plain = this.state.fields.filter((name) => name !== "sensitive");
+    return [...plain, ...this.state.child("sensitive").fields];
+  }
+
   /** The props in the group `writeOnly`. */
   get writeOnlyNames(): string[] {
     return this.props.child("writeOnly").fields;

@@ -90,7 +90,10 @@ export interface RestOptions {
    * The keys of maps are never converted.
    */
   naming?: "snake_case" | "kebab-case" | "PascalCase";
-  /** The field in which responses wrap an object, such as `data`. */
+  /**
+   * The field in which responses wrap an object, such as `data`. Resources and
+   * `list` unwrap it. The client's other methods return the whole body.
+   */
   unwrap?: string;
 }
 
@@ -99,7 +102,7 @@ export interface RestOptions {
  *
  * GET, PUT and DELETE are retried after a network error or a listed status.
  * POST and PATCH are retried only if they never connected, or if the listed
- * status is below 500. `idempotent: true` or an `Idempotency-Key` header lifts
+ * status is below 500 and not 408. `idempotent: true` or an `Idempotency-Key` header lifts
  * that restriction. The client honors `Retry-After`.
  *
  * Status 429 pauses all of the process's requests to the API. While other
@@ -181,8 +184,12 @@ export interface RequestOptions {
   headers?: Record<string, string>;
   /**
    * Sent as JSON, except for `URLSearchParams`, `FormData`, a `Blob`, bytes, a
-   * `ReadableStream`, or a string whose request names another content type. A
-   * request with a stream is never retried or redirected.
+   * web or Node stream, or a string whose request names another content type.
+   *
+   * A request with a stream is never retried or redirected. With a
+   * `Content-Length` header or `caCertificate`, the stream is first read into
+   * memory. An open file, a promise, or an object under an XML or binary content
+   * type is an error.
    */
   body?: unknown;
   /** Sends an object as a form instead of JSON. */

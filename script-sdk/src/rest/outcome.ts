@@ -17,8 +17,9 @@ const writesByError = new WeakMap<object, UncertainWrite>();
 
 /** Whether the server may have carried out a write that got this status. */
 export function mayFollowChange(status: number): boolean {
+  // Servers also use status 408 for a slow request that they still complete.
   // Status 501 means that the server does not implement the request.
-  return status >= 500 && status !== 501;
+  return status === 408 || (status >= 500 && status !== 501);
 }
 
 /** Records that the write which failed with `error` may have taken effect. */

@@ -11,6 +11,7 @@ import {
   readPageInfo,
 } from "./completeness.ts";
 import { describeRequest, RestError } from "./error.ts";
+import { findNextLink } from "./links.ts";
 import type {
   Json,
   Paging,
@@ -19,13 +20,6 @@ import type {
   RestResponse,
 } from "./options.ts";
 
-/**
- * One link in a `Link` header, such as `</items?page=2>; rel="next"`. Captures
- * the target and the parameters.
- */
-const LINK = /<([^>]*)>([^<]*)/g;
-/** A link parameter such as `; rel="next"` or `; rel="last next"`. */
-const REL_NEXT = /;\s*rel\s*=\s*"?([^";,]*\s)?next\b/i;
 /** The start of a URL, a path or a query: `https://`, `/` or `?`. */
 const LINK_START = /^(https?:\/)?[/?]/;
 
@@ -408,17 +402,8 @@ function findNextPage(
 
 /** Finds the next page in the `Link` header, or else in the field `next`. */
 function guessLink(headers: Headers, body: unknown): string | undefined {
-  return findHeaderLink(headers) ?? findBodyLink(body);
-}
-
-/** Returns the target of the `rel="next"` link in the `Link` header. */
-function findHeaderLink(headers: Headers): string | undefined {
-  const header = headers.get("link") ?? "";
-
-  for (const [, target, parameters] of header.matchAll(LINK)) {
-    if (REL_NEXT.test(parameters)) return target;
-  }
-  return undefined;
+  const link = findNextLink(headers);
+  return link === null ? undefined : link ?? findBodyLink(body);
 }
 
 /** Returns the body's `next` field, if it holds a URL, a path or a query. */

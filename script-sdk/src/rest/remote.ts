@@ -8,6 +8,7 @@ import type { CallContext } from "../components/context.ts";
 import { isRecord } from "../errors/diagnostics.ts";
 import { normalizeId } from "../results/object_id.ts";
 import type { PlainObject } from "../components/provider.ts";
+import { logsBodies } from "../runtime/http_log.ts";
 import { getField, isEmpty, toRecord } from "../values/values.ts";
 import {
   addSecrets,
@@ -30,9 +31,10 @@ import type { Index, SharedListings } from "./listings.ts";
 import type { Json, RestResponse } from "./options.ts";
 import { iterateItems, type Listing } from "./paging.ts";
 import { extractReason } from "./reason.ts";
+import { addMappedSecretFields } from "./request_log.ts";
 import { collectSecrets } from "./secrets.ts";
 import { withStepHint } from "./step_hints.ts";
-import { expand, type Parameters } from "./template.ts";
+import { expand, getPlaceholders, type Parameters } from "./template.ts";
 
 /**
  * How often a search lists the collection if the listing is incomplete. A
@@ -72,6 +74,8 @@ export class Remote {
   readonly fields: Fields;
   /** The values of the placeholders that are known. */
   readonly parameters: Parameters;
+  /** The stored outputs, which the path of an update or a delete can use. */
+  storedState: unknown;
 
   /** `props` are the new props of a change, and otherwise the stored ones. */
   constructor(
@@ -84,6 +88,9 @@ export class Remote {
     const { fields, omitsEmpty } = layout.definition;
     this.fields = new Fields(fields, api.options.naming, omitsEmpty);
     addSecrets(api, collectSecrets(props, layout.props));
+    if (logsBodies()) {
+      addMappedSecretFields(this.fields, Object.keys(fields ?? {}));
+    }
 
     this.parameters = toParameters(props ?? {});
 
@@ -128,7 +135,9 @@ export class Remote {
 
   /** Returns a `Remote` for another ID of the same resource. */
   withId(id: string, props: PlainObject | null = this.props): Remote {
-    return new Remote(this.layout, this.api, this.context, props, id);
+    const remote = new Remote(this.layout, this.api, this.context, props, id);
+    remote.storedState = this.storedState;
+    return remote;
   }
 
   /**
@@ -176,7 +185,7 @@ export class Remote {
     const body = await this.#createBody(step, input);
     input.checkBody?.(body);
 
-    const path = expand(step.path, this.parameters);
+    const path = await this.#expandPath(name, step.path);
     const request = this.api.request(step.method, path, {
       body,
       encoding: step.encoding,
@@ -195,6 +204,46 @@ export class Remote {
     // Only a missing object is `null`, so a `null` body must not look like one.
     const object = getField(response.body, this.#getWrapper(step)) ?? undefined;
     return { object, response };
+  }
+
+  /** Fills the path of a step. An update or a delete can also use outputs. */
+  async #expandPath(step: StepName, path: string): Promise<string> {
+    const { layout, parameters } = this;
+    const missing = getPlaceholders(path).filter((name) =>
+      !(name in parameters)
+    );
+
+    if (
+      step === "create" &&
+      missing.some((it) =>
+        layout.id.names.includes(it) && !layout.propNames.includes(it)
+      )
+    ) {
+      const { method } = layout.getStep(step);
+      throw new Error(
+        `The path of the create has {${
+          missing[0]
+        }}, which the server chooses\nhint: set \`create: "${method} ${layout.collection}"\``,
+      );
+    }
+
+    const names = missing.filter((name) => layout.outputNames.includes(name));
+    if (names.length === 0 || step === "create" || step === "read") {
+      return expand(path, parameters);
+    }
+
+    // A create that is still running, or has failed, has stored no outputs.
+    const state = toRecord(this.storedState);
+    const outputs = { ...toRecord(state.sensitive), ...state };
+    const unstored = names.filter((name) => outputs[name] == null);
+    if (unstored.length > 0 && layout.readsFields) {
+      const { object } = await this.run("read");
+      for (const name of unstored) {
+        outputs[name] = this.fields.read(object, name);
+      }
+    }
+
+    return expand(path, { ...toParameters(outputs), ...parameters });
   }
 
   /** Returns the body of a step's request, if it has one. */

@@ -46,6 +46,7 @@ import { mayStayUnset } from "./masked_writes.ts";
 import { warnAboutMisplacedProps } from "./misplaced.ts";
 import { losesIdOrSecret, MISTYPED_OUTPUT_ADVICE } from "./mistyped.ts";
 import { findPlannedOmissions } from "./omissions.ts";
+import type { Json } from "./options.ts";
 import { warnIfRecreated } from "./recreation.ts";
 import { createClient, type ReadResult as Read, Remote } from "./remote.ts";
 import { plansReplacement } from "./replacement.ts";
@@ -91,12 +92,15 @@ interface SharedState {
  * });
  * ```
  */
-export class RestResource<TProps extends Schema, TState = void>
+export class RestResource<TProps extends Schema, TState = void, TBody = Json>
   extends ResourceProvider<Infer<TProps>, StateOf<TState>> {
   readonly #shared: SharedState;
 
   /** Starts handling requests once the script has finished loading. */
-  constructor(api: Api, definition: RestDefinition<TProps, TState>) {
+  constructor(
+    api: Api<TBody>,
+    definition: RestDefinition<TProps, TState, NoInfer<TBody>>,
+  ) {
     // The schemas check the values at run time, so the types can be erased.
     const anyDefinition = definition as unknown as AnyDefinition;
     const layout = new Layout(anyDefinition);
@@ -233,6 +237,7 @@ function createRestMethods(shared: SharedState): AnyResource {
         withoutUnrecordedDefaults(shared.layout, context, props);
 
       const remote = createRemote(shared, context, omit(nextProps), id);
+      remote.storedState = state;
       return updateObject(remote, omit(currentProps), state);
     },
     async find(props: PlainObject, context: CallContext) {
@@ -248,8 +253,11 @@ function createRestMethods(shared: SharedState): AnyResource {
       readObject(shared, createRemote(shared, context, props, id), context);
   }
   if (definition.delete !== false) {
-    methods.delete = (id, props, _state, context) =>
-      deleteObject(createRemote(shared, context, props, id));
+    methods.delete = (id, props, state, context) => {
+      const remote = createRemote(shared, context, props, id);
+      remote.storedState = state;
+      return deleteObject(remote);
+    };
   }
   if (isListable(definition)) {
     methods.list = (parents, { limit }, context) =>

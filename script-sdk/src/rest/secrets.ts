@@ -7,7 +7,8 @@
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import { isContainer } from "../values/values.ts";
 
-const REPLACEMENT = "(sensitive)";
+/** The text in place of a secret. */
+export const REPLACEMENT = "(sensitive)";
 
 /** A URL such as `https://host/path?key=1`. Captures the part before `?`. */
 const URL_WITH_QUERY = /(https?:\/\/[^\s?]{0,2048})\?[^\s)]*/g;
@@ -49,10 +50,15 @@ export function collectSecrets(
 }
 
 /**
- * Replaces secrets in their usual encodings with `(sensitive)`. Also removes
- * the query of every URL, because it may hold a token.
+ * Like {@linkcode redactValues}, but also removes the query of every URL,
+ * because it may hold a token.
  */
 export function redact(text: string, secrets: readonly string[]): string {
+  return redactValues(text, secrets).replace(URL_WITH_QUERY, "$1");
+}
+
+/** Replaces secrets in their usual encodings with `(sensitive)`. */
+export function redactValues(text: string, secrets: readonly string[]): string {
   // A secret may contain a shorter one, so remove the longest first.
   const encodings = [...new Set(secrets.flatMap(getEncodings))];
   encodings.sort((left, right) => right.length - left.length);
@@ -63,8 +69,7 @@ export function redact(text: string, secrets: readonly string[]): string {
     parts = parts.flatMap((part) => part.split(encoding));
   }
 
-  const redacted = parts.join(REPLACEMENT);
-  return redacted.replace(URL_WITH_QUERY, "$1");
+  return parts.join(REPLACEMENT);
 }
 
 /** Returns a secret as it appears in plain text, JSON, a URL and a form. */

@@ -7,6 +7,7 @@
 import type { CallContext } from "../components/context.ts";
 import { getScope } from "../define/wait_scope.ts";
 import { reviveExactInteger } from "../protocol/json_rpc.ts";
+import { logsRequests } from "../runtime/http_log.ts";
 import { ensureArray } from "../values/values.ts";
 import { type BasicAuth, Credentials, type RenewableToken } from "./auth.ts";
 import { encodeBody, encodeUrl } from "./encoding.ts";
@@ -33,6 +34,7 @@ import {
 } from "./outcome.ts";
 import { RateLimit } from "./rate_limit.ts";
 import { isWebPage } from "./reason.ts";
+import { logRequest } from "./request_log.ts";
 import { collectSecrets, redact } from "./secrets.ts";
 import {
   getNetworkReason,
@@ -97,6 +99,8 @@ export class Session {
   readonly #transport: Transport;
   readonly #credentials: Credentials;
   readonly #rateLimit = new RateLimit();
+  /** Whether this session requests the access tokens of another one. */
+  #isForTokens = false;
 
   /** Throws if the base URL, the certificate or a credential is invalid. */
   constructor(options: RestOptions) {
@@ -203,6 +207,10 @@ export class Session {
       url: encodeUrl(url, options),
       timeout,
       secrets,
+      isIdempotent: options.idempotent ??
+        isIdempotentByDefault(method, content.headers),
+      isLogin: this.#isForTokens,
+      attempt: 0,
     };
   }
 
@@ -233,6 +241,7 @@ export class Session {
       maxResponseBytes,
     });
     session.#credentials.addSecrets(this.secrets);
+    session.#isForTokens = true;
 
     // Other calls may wait for this token, so no call's signal applies.
     const signal = AbortSignal.timeout(TOKEN_TIMEOUT);
@@ -251,7 +260,7 @@ export class Session {
       attempts = DEFAULT_ATTEMPTS,
       maxRetryAfter = DEFAULT_MAX_RETRY_AFTER,
     } = retry;
-    const isIdempotent = options.idempotent ?? isIdempotentByDefault(message);
+    const { isIdempotent } = message;
 
     // A failed login would fail every call that shares its connection.
     const isLogin = message.method === "POST" &&
@@ -271,6 +280,7 @@ export class Session {
       for (let attempt = 1;;) {
         signal?.throwIfAborted();
         await turn.wait(signal);
+        message.attempt++;
 
         try {
           const response = await this.#sendWithRedirects(message, signal);
@@ -285,8 +295,9 @@ export class Session {
           if (!isRepeatable(message)) throw error;
           if (!this.#mayRetry(error, { isIdempotent, isLogin })) throw error;
 
+          if (attempts <= 1) throw error;
+
           const delay = getRetryDelay(error, attempt, retry);
-          if (delay === undefined || attempts <= 1) throw error;
 
           const isLimited = status === 429;
           if (isLimited) limit.pause(delay);
@@ -323,8 +334,7 @@ export class Session {
 
       if (isLogin && error.status === 503) return true;
 
-      // A 4xx status is a refusal, but a 5xx status may follow a change.
-      const wasRefused = error.status < 500;
+      const wasRefused = error.status < 500 && !mayFollowChange(error.status);
       return isIdempotent || wasRefused;
     }
 
@@ -446,10 +456,13 @@ export class Session {
 
   /** Sends a request once. Records a failure that may follow a change. */
   async #send(message: Message): Promise<Reply> {
+    const startedAt = performance.now();
     let head: Head | undefined;
 
     try {
-      return await this.#transport.send(message, (received) => head = received);
+      const reply = await this.#transport.send(message, (it) => head = it);
+      head = reply;
+      return reply;
     } catch (cause) {
       // A missing Deno permission is not a network error.
       if (PERMISSION_ERRORS.includes((cause as Error).name)) throw cause;
@@ -458,6 +471,11 @@ export class Session {
       const wasSent = !(error instanceof NetworkError && error.neverConnected);
       if (wasSent) recordLoss(error, message, head);
       throw error;
+    } finally {
+      if (logsRequests()) {
+        const sent = { message, reply: head, startedAt };
+        logRequest(sent, this.#options, this.secrets);
+      }
     }
   }
 
@@ -514,22 +532,26 @@ function recordLoss(error: unknown, message: Message, head?: Head): void {
 }
 
 /**
- * Returns the delay after a failed attempt, or `undefined` if the server
+ * Returns the delay after a failed attempt. Throws `error` if the server
  * requests a longer one than `maxRetryAfter`.
  */
 function getRetryDelay(
   error: unknown,
   attempt: number,
   options: RetryOptions,
-): number | undefined {
+): number {
   const { delay = DEFAULT_DELAY, maxRetryAfter = DEFAULT_MAX_RETRY_AFTER } =
     options;
 
   const serverDelay = error instanceof RestError
     ? parseRetryAfter(error.headers)
     : undefined;
-  const isTooLong = (serverDelay ?? 0) > maxRetryAfter;
-  if (isTooLong) return undefined;
+  if (serverDelay !== undefined && serverDelay > maxRetryAfter) {
+    const seconds = Math.ceil(serverDelay / 1000);
+    (error as RestError).message +=
+      `\nhint: the server requires a delay of ${seconds}s. Run again later, or raise the API's \`retry.maxRetryAfter\``;
+    throw error;
+  }
 
   // The server's `Retry-After` takes precedence over the backoff.
   return serverDelay ?? getBackoffDelay(delay, attempt, MAX_DELAY);
@@ -607,7 +629,7 @@ function isRepeatable({ body }: Message): boolean {
 }
 
 /** Whether the method or an `Idempotency-Key` makes a repetition harmless. */
-function isIdempotentByDefault({ method, headers }: Message): boolean {
+function isIdempotentByDefault(method: string, headers: Headers): boolean {
   return IDEMPOTENT_METHODS.includes(method) || headers.has("idempotency-key");
 }
 

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { isLogged } from "../runtime/fetch_log.ts";
 import { type DecodedText, decodeText } from "./charset.ts";
 
 /** A longer delay would make a timer fire at once. */
@@ -20,6 +21,12 @@ export interface Message {
   timeout: number;
   /** The values to redact from errors, besides the credentials. */
   secrets: string[];
+  /** Whether a repetition is harmless. */
+  isIdempotent: boolean;
+  /** Whether the request or its response holds credentials that are not known yet. */
+  isLogin?: boolean;
+  /** The number of this attempt, from 1. */
+  attempt: number;
 }
 
 /** The part of a response that precedes its body. */
@@ -77,7 +84,7 @@ export class Transport {
       const combinedSignal = signal
         ? AbortSignal.any([signal, timeoutController.signal])
         : timeoutController.signal;
-      const body = await this.#bufferBody(message.body, combinedSignal);
+      const body = await this.#bufferBody(message, combinedSignal);
       const limited = { ...message, body, signal: combinedSignal };
       return await this.#sendWithFetch(limited, onHead);
     } catch (error) {
@@ -93,15 +100,17 @@ export class Transport {
   }
 
   /**
-   * Converts a `Blob` to bytes. With a certificate, also converts a stream,
-   * because `fetch` would consume it before the fallback to Node.
+   * Converts a `Blob` to bytes. Also converts a stream with a declared length,
+   * which `fetch` would drop. With a certificate, converts any stream, because
+   * `fetch` would consume it before the fallback to Node.
    */
   async #bufferBody(
-    body: Message["body"],
+    { body, headers }: Message,
     signal: AbortSignal,
   ): Promise<Message["body"]> {
     if (body instanceof Blob) return new Uint8Array(await body.arrayBuffer());
-    if (!(body instanceof ReadableStream) || !this.#certificate) return body;
+    if (!(body instanceof ReadableStream)) return body;
+    if (!this.#certificate && !headers.has("content-length")) return body;
 
     const stream = body.pipeThrough(new TransformStream(), { signal });
     return new Uint8Array(await new Response(stream).arrayBuffer());
@@ -134,17 +143,28 @@ export class Transport {
    * uses Node for this request and all later ones to the same origin.
    */
   async #sendWithFetch(message: Message, onHead: HeadListener): Promise<Reply> {
-    const { url, ...init } = message;
+    const { url, method, headers, body, signal } = message;
     if (this.#selfSignedOrigins.has(url.origin)) {
       return await this.#sendWithNode(message, onHead);
     }
 
+    // `fetch` repeats any request if a connection breaks that it has used before.
+    const caCerts = this.#certificate ? [this.#certificate] : [];
+    const ownClient = message.isIdempotent
+      ? undefined
+      : Deno.createHttpClient({ caCerts });
+
     try {
-      const response = await fetch(url, {
-        ...init,
-        redirect: "manual",
-        client: this.#client,
-      });
+      const init = {
+        method,
+        headers,
+        body,
+        signal,
+        redirect: "manual" as const,
+        client: ownClient ?? this.#client,
+        [isLogged]: true,
+      };
+      const response = await fetch(url, init);
       const head = { status: response.status, headers: response.headers };
       onHead(head);
       return await this.#readBody(head, response.body);
@@ -154,6 +174,8 @@ export class Transport {
 
       this.#selfSignedOrigins.add(url.origin);
       return await this.#sendWithNode(message, onHead);
+    } finally {
+      ownClient?.close();
     }
   }
 
@@ -167,11 +189,21 @@ export class Transport {
   ): Promise<Reply> {
     const { request } = await import("node:https");
 
+    // Node sends no length by itself for the body of a DELETE.
+    const bytes = typeof body === "string"
+      ? new TextEncoder().encode(body)
+      : body as Uint8Array | undefined;
+    const length = bytes && { "content-length": String(bytes.length) };
+
     // Without `rejectUnauthorized`, Node reads it from the environment.
     const options = {
       method,
       signal,
-      headers: Object.fromEntries(headers),
+      headers: {
+        "user-agent": navigator.userAgent,
+        ...Object.fromEntries(headers),
+        ...length,
+      },
       ca: this.#certificate,
       rejectUnauthorized: true,
     };
@@ -184,7 +216,7 @@ export class Transport {
       this.#readBody(head, response).then(resolve, reject);
     });
     outgoing.on("error", reject);
-    outgoing.end(body);
+    outgoing.end(bytes);
 
     return await promise;
   }

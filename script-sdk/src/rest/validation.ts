@@ -273,12 +273,38 @@ export function validateDefinition(layout: Layout): void {
     );
   }
 
+  validatePlaceholders(layout);
   validateFieldNames(layout);
   validatePropLists(layout);
 
   if (definition.update === false && props.fields.includes("writeOnly")) {
     throw new Error(
       'A write-only prop needs an update\nhint: mark it "x-sensitive" and "x-unreadable" instead',
+    );
+  }
+}
+
+/** Throws if the path of a step has a placeholder that can never have a value. */
+function validatePlaceholders(layout: Layout): void {
+  const { definition, id, outputNames, propNames } = layout;
+
+  for (const step of ["create", "read", "update", "delete"] as const) {
+    if (typeof definition[step] === "function") continue;
+
+    const usesOutputs = step === "update" || step === "delete";
+    const names = [
+      ...id.names,
+      ...propNames,
+      ...usesOutputs ? outputNames : [],
+    ];
+    const unknown = getPlaceholders(layout.getStep(step).path).find((name) =>
+      !names.includes(name)
+    );
+    if (unknown === undefined) continue;
+
+    const kinds = usesOutputs ? "a prop, an output" : "a prop";
+    throw new Error(
+      `The placeholder {${unknown}} in \`${step}\` has no value\nhint: name ${kinds} or a placeholder of \`path\``,
     );
   }
 }

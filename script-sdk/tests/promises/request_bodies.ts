@@ -257,3 +257,63 @@ promise(
     equal(server.received("PATCH")[1].text, "name=a&tags=");
   },
 );
+
+promise(
+  "The path of an update or a delete can also use an output",
+  {
+    state: z.object({ tag: z.string() }),
+    update: "/things/{id}?tag={tag}",
+    delete: "/things/{id}?tag={tag}",
+    updateAfterCreate: true,
+  },
+  async ({ server, apply, destroy }) => {
+    server.show = (thing) => ({ ...thing, tag: `v/${thing.name}` });
+    quiet(await apply({ name: "a" }));
+    quiet(await apply({ name: "b" }));
+
+    // The stored output lets the server notice a change by another client.
+    server.thing.name = "c";
+    quiet(await destroy());
+
+    const writes = [...server.received("PATCH"), ...server.received("DELETE")];
+    deepEqual(writes.map(({ path }) => path.split("=")[1]), [
+      "v%2Fa",
+      "v%2Fa",
+      "v%2Fb",
+    ]);
+  },
+);
+
+const unions = [
+  z.discriminatedUnion("kind", [
+    z.object({ kind: z.literal("bucket"), bucket: text() }),
+    z.object({ kind: z.literal("host"), host: text() }),
+  ]),
+  z.object({
+    kind: z.enum(["bucket", "host"]),
+    bucket: text("x-variant-field"),
+    host: text("x-variant-field"),
+  }),
+];
+for (const target of unions) {
+  for (const mergePatch of [false, true]) {
+    promise(
+      "If a nested union changes its variant, only a merge patch clears the old variant's fields",
+      { props: props({ target }), update: { mergePatch } },
+      async ({ server, apply }) => {
+        const set = (target: object) => apply({ name: "a", target });
+        const host = { kind: "host", host: "h" };
+
+        quiet(await set({ kind: "bucket", bucket: "b" }));
+        quiet(await set(host));
+        deepEqual(
+          server.sent("PATCH").target,
+          mergePatch ? { ...host, bucket: null } : host,
+        );
+
+        quiet(await set({ kind: "host" }));
+        deepEqual(server.sent("PATCH").target, { kind: "host", host: null });
+      },
+    );
+  }
+}

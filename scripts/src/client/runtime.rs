@@ -392,6 +392,14 @@ impl deno::LogSink for ScriptLogSink {
     fn log_process_event(&self, level: deno::LogLevel, script: &str, message: &str) {
         self.write(level, message, &[("script", &redact_urls(script)), super::traffic::PROCESS_EVENT]);
     }
+
+    fn logs_requests(&self) -> bool {
+        self.0.shows_debug()
+    }
+
+    fn log_request(&self, script: &str, line: &str) {
+        self.0.log(LogLevel::Debug, super::traffic::HTTP_MODULE, line, &[("script", &redact_urls(script))]);
+    }
 }
 
 impl ScriptLogSink {

@@ -15,6 +15,9 @@ use denobridge_deno::message::response_secrets;
 /// The module name of these log lines.
 pub const MODULE: &str = "json-rpc";
 
+/// The module name of the lines of the HTTP log.
+pub const HTTP_MODULE: &str = "http";
+
 /// The field that distinguishes the start or end of a process from a script's output.
 pub const PROCESS_EVENT: (&str, &str) = ("event", "process");
 

@@ -5,7 +5,8 @@ use serde_json::{Map, Value, json};
 
 use super::Contract;
 use super::package_types::{
-    CommandDeniedParams, CommandOutputParams, Evaluated, Hashed, Match, Migrated, ReportSecretParams, StopCommandParams,
+    CommandDeniedParams, CommandOutputParams, Evaluated, Hashed, HttpRequestParams, Match, Migrated,
+    ReportSecretParams, StopCommandParams,
 };
 use super::types::*;
 use crate::client::protocol::{
@@ -77,6 +78,7 @@ pub(super) fn document(contract: Contract) -> Value {
         "Logs the output of a command that a request has started.",
         "script to bridge",
     );
+    methods.add_notification::<HttpRequestParams>("httpRequest", "Adds a request to the HTTP log.", "script to bridge");
     methods.add_notification::<CommandDeniedParams>(
         "commandDenied",
         "Reports a command that Deno refused to start, even if the script caught the error.",

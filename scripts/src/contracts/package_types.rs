@@ -87,6 +87,27 @@ pub(super) struct CommandOutputParams {
     pub request_id: u64,
 }
 
+/// An HTTP request that has ended. The script must redact the credentials that denobridge does not know.
+#[derive(JsonSchema)]
+#[expect(dead_code, reason = "only generates a schema")]
+#[schemars(rename_all = "camelCase")]
+pub(super) struct HttpRequestParams {
+    /// The HTTP method.
+    pub method: String,
+    /// The URL. Unless `httpLog` is `bodies`, denobridge drops the values of its query.
+    pub url: String,
+    /// Absent if there was no response.
+    pub status: Option<u16>,
+    /// The duration. Absent if `details` belong to a request that is already logged.
+    pub milliseconds: Option<u64>,
+    /// The number of the attempt, from 1.
+    pub attempt: Option<u32>,
+    /// A line for each header and body.
+    pub details: Option<Vec<String>>,
+    /// The ID of the request from denobridge that has caused this one.
+    pub request_id: Option<u64>,
+}
+
 /// A command that Deno refused to start.
 #[derive(JsonSchema)]
 #[expect(dead_code, reason = "only generates a schema")]

@@ -94,6 +94,8 @@ pub struct HealthParams {
     pub log_levels: Option<bool>,
     /// Whether the process has a separate channel for the protocol.
     pub channel: Option<bool>,
+    /// If set, the script should send `httpRequest` for each HTTP request: `requests`, or `bodies` to include `details`.
+    pub http_log: Option<String>,
 }
 
 /// The response to `health`.

@@ -66,7 +66,7 @@ pub(crate) struct CheckArgs {
     /// The Deno executable [default: `deno` on PATH]
     #[arg(long, value_name = "PATH")]
     pub(super) deno: Option<String>,
-    /// Print script requests, responses and logs
+    /// Print every call to a script, its HTTP requests and its logs
     #[arg(long, short)]
     pub(super) verbose: bool,
 }

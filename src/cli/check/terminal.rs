@@ -77,6 +77,9 @@ impl Terminal<'_> {
             for line in finding.details.iter().flat_map(|detail| detail.lines()).filter(|line| !line.is_empty()) {
                 self.printer.note(line);
             }
+            for line in &finding.requests {
+                self.printer.print_request(line);
+            }
 
             // `--fix` only stores safe fixes. One that could delete an object or hide a change is only a proposal.
             let label = match &finding.fix {
@@ -191,6 +194,10 @@ impl Environment for Terminal<'_> {
 
     fn take_skipped(&self) -> Vec<SkippedStep> {
         self.skipped.take()
+    }
+
+    fn take_requests(&self) -> Vec<String> {
+        self.printer.take_requests()
     }
 
     fn format_value(&self, value: &Value) -> String {

@@ -1,5 +1,6 @@
 //! Prints a script's requests, responses, logs, diagnostics and plans.
 
+use std::collections::VecDeque;
 use std::io::Write;
 
 use denobridge_core::call::{LogLevel, LogSink};
@@ -16,6 +17,9 @@ use super::redactor::Redactor;
 use super::style::Style;
 use super::{diff, display};
 
+/// How many lines of the HTTP log are kept for a step that fails.
+const MAX_KEPT_REQUESTS: usize = 20;
+
 /// How much a [`Printer`] shows. Each level includes the previous one.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Verbosity {
@@ -23,7 +27,7 @@ pub(crate) enum Verbosity {
     Results,
     /// The script's logs, and the requests and responses of the methods that it defines.
     Methods,
-    /// Every request and response, and the start and end of each process.
+    /// Every request and response, the HTTP log, and the start and end of each process.
     Script,
     /// Terraform protocol requests.
     Protocol,
@@ -39,6 +43,8 @@ pub(crate) struct Printer {
     library_methods: Mutex<Vec<&'static str>>,
     /// The lines of a request that the script may not implement. They are printed with the next output.
     pending_call: Mutex<Vec<String>>,
+    /// The latest lines of the HTTP log.
+    requests: Mutex<VecDeque<String>>,
     /// An additional destination for requests and responses.
     record: Option<Mutex<Box<dyn Write + Send>>>,
 }
@@ -52,6 +58,7 @@ impl Printer {
             redactor: Mutex::default(),
             library_methods: Mutex::new(vec!["hashContents", "validate"]),
             pending_call: Mutex::default(),
+            requests: Mutex::default(),
             record: None,
         }
     }
@@ -206,6 +213,28 @@ impl Printer {
         }
     }
 
+    /// Returns the lines of the HTTP log that were not printed, and forgets them.
+    pub(crate) fn take_requests(&self) -> Vec<String> {
+        self.requests.lock().drain(..).collect()
+    }
+
+    /// Prints a line of the HTTP log.
+    pub(crate) fn print_request(&self, line: &str) {
+        self.write_line(&self.style.dim(&format!("  │ {}", self.redact(line))));
+    }
+
+    fn log_request(&self, line: &str) {
+        if self.verbosity >= Verbosity::Script {
+            return self.print_request(line);
+        }
+
+        let mut requests = self.requests.lock();
+        if requests.len() == MAX_KEPT_REQUESTS {
+            requests.pop_front();
+        }
+        requests.push_back(line.to_owned());
+    }
+
     fn log_traffic(&self, message: &str, fields: &[(&str, &str)]) {
         let mut redacted = Vec::new();
         for &(name, value) in fields {
@@ -267,6 +296,9 @@ impl LogSink for Printer {
     }
 
     fn log(&self, level: LogLevel, module: &str, message: &str, fields: &[(&str, &str)]) {
+        if module == traffic::HTTP_MODULE {
+            return self.log_request(message);
+        }
         if self.verbosity == Verbosity::Results {
             return;
         }

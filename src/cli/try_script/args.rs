@@ -123,7 +123,7 @@ pub(crate) struct TryArgs {
     /// Also write script requests and responses to this file, as JSON Lines
     #[arg(long, value_name = "FILE")]
     pub(super) record: Option<PathBuf>,
-    /// Also print Deno's command line, every call to the script, and Terraform protocol requests
+    /// Also print Deno's command line, every call to the script, its HTTP requests, and Terraform protocol requests
     #[arg(long, short)]
     pub(super) verbose: bool,
 }

@@ -135,14 +135,19 @@ Deno.test("Retry-After is a delay or a date", async () => {
 
 Deno.test("concurrent calls share a request for verifyPath", async () => {
   const missing = Promise.withResolvers<void>();
+  const controller = new AbortController();
   await using server = fakeApi(async ({ path }, index) => {
-    if (path === "/me") return new Promise((it) => setTimeout(it, 100, {}));
+    if (path === "/me") setTimeout(() => controller.abort(), 100);
+    if (path === "/me") return new Promise((it) => setTimeout(it, 300, {}));
     if (index === 1) missing.resolve();
     return await missing.promise.then(() => 404);
   });
   const client = connect(server, { verifyPath: "/me" });
 
-  await Promise.all([client.find("/a"), client.find("/a")]);
+  const cancelled = new RestClient(client.options, controller.signal);
+
+  // The cancellation of one call does not affect the other.
+  await Promise.all([rejects(cancelled.find("/a")), client.find("/a")]);
   await client.find("/a");
   deepEqual(server.take().map((it) => it.slice(5)), [
     "a",

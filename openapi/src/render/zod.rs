@@ -132,7 +132,10 @@ impl Zod {
                     entries.push(declaration(&name, nullable(ty, &field.schema), presence, keywords));
                 }
 
-                format!("z.object({})", block(entries))
+                // An update sends only the new variant's fields of a strict object.
+                let has_variants = fields.iter().any(|field| field.variants != Variants::All)
+                    && fields.iter().any(|field| field.is_required && matches!(field.schema.kind, Kind::Enum(_)));
+                format!("z.{}({})", if has_variants { "strictObject" } else { "object" }, block(entries))
             }
             kind => scalar_type(kind).to_owned(),
         }

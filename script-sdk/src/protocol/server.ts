@@ -88,13 +88,14 @@ export type Router = (
   incoming: Incoming,
 ) => unknown;
 
-const learnedSchemas = new WeakMap<Provider, Promise<void>>();
+const schemasByProvider = new WeakMap<Provider, Promise<unknown>>();
 let concurrentByDefault = true;
 let isServing = false;
 let takeProvider: ((served: Served) => void) | undefined;
 
-// A script can start a command while it loads.
+// A script can start a command, or store `fetch`, while it loads.
 observeDeniedCommands();
+observeFetch();
 
 /** Stops providers from reading stdin, because tests call them directly. */
 export function disableServer(): void {
@@ -241,15 +242,20 @@ function createHandler(
       enableLevelPrefixes();
     }
     const httpLog = method === "health" && getChild(params, "httpLog");
-    if (httpLog) logStart ??= startHttpLog(getConnection(), httpLog);
+    if (httpLog) {
+      logStart ??= enableHttpLog(
+        httpLog === "bodies",
+        (entry) => void getConnection().notify("httpRequest", entry),
+      );
+    }
 
     const invoke: Invoke = (served, name, fields) =>
       attributeDeniedCommands(incoming.id, async () => {
-        if (logStart) await prepareHttpLog(logStart, served);
+        const schemas = logStart && await prepareHttpLog(logStart, served);
 
         try {
           return await attributeRequests(
-            { requestId: incoming.id, method: name },
+            { requestId: incoming.id, method: name, schemas },
             () => callProvider(served, name, fields, incoming),
           );
         } catch (error) {
@@ -264,32 +270,22 @@ function createHandler(
   };
 }
 
-/** Starts the HTTP log at the level that `health` has requested. */
-async function startHttpLog(
-  connection: Connection,
-  level: unknown,
-): Promise<void> {
-  await enableHttpLog(
-    level === "bodies",
-    (params) => void connection.notify("httpRequest", params),
-  );
-  observeFetch();
-}
-
-/** Waits until the HTTP log has started, and knows the provider's secret fields. */
+/** Waits until the HTTP log has started. Returns the provider's schemas if the log needs their marks. */
 async function prepareHttpLog(
   logStart: Promise<void>,
   { provider }: Served,
-): Promise<void> {
+): Promise<unknown> {
   await logStart;
-  if (!logsBodies()) return;
+  if (!logsBodies()) return undefined;
 
   // A provider without a schema has no marks.
-  const learned = learnedSchemas.get(provider) ??
-    provider[dispatch]("schema", {}, createSilentCaller())
-      .then(learnSecretFields, () => {});
-  learnedSchemas.set(provider, learned);
-  await learned;
+  const pending = schemasByProvider.get(provider) ??
+    provider[dispatch]("schema", {}, createSilentCaller()).catch(() => ({}));
+  schemasByProvider.set(provider, pending);
+
+  const schemas = await pending;
+  learnSecretFields(schemas);
+  return schemas;
 }
 
 /** Returns the response to `health`, which lists a provider's capabilities. */

@@ -23,7 +23,7 @@ import { isWebPage } from "./reason.ts";
 import { collectStrings } from "./secrets.ts";
 import { Session } from "./session.ts";
 import { getApiWarnings } from "./validation.ts";
-import { getBackoffDelay, sleep } from "./waiting.ts";
+import { getBackoffDelay, sleep, unlessAborted } from "./waiting.ts";
 
 const MAX_POLL_INTERVAL = 10_000;
 
@@ -33,6 +33,7 @@ const AUTH_STATUSES = [401, 403, 407];
 const sessionsByOptions = new WeakMap<RestOptions, Session>();
 const secretsByClient = new WeakMap<RestClient, string[]>();
 const pendingVerifications = new WeakMap<Session, Promise<void>>();
+const signalsByClient = new WeakMap<RestClient, AbortSignal | undefined>();
 const verifiedClients = new WeakSet<RestClient>();
 const configureByApi = new WeakMap<
   Api,
@@ -226,15 +227,19 @@ export async function verifyCredentials(api: RestClient): Promise<void> {
   const { verifyPath } = api.options;
   if (!verifyPath) return;
 
-  // Concurrent calls share a request. A later call must not rely on its result.
+  // Concurrent calls share a request, so no call's signal applies to it. A later
+  // call must not rely on its result.
   const session = getSession(api);
+  const client = new RestClient(api.options);
+  addSecrets(client, getSecrets(api));
+
   const pending = pendingVerifications.get(session) ??
-    ensureReachable(api, verifyPath).finally(() =>
+    ensureReachable(client, verifyPath).finally(() =>
       pendingVerifications.delete(session)
     );
   pendingVerifications.set(session, pending);
 
-  await pending;
+  await unlessAborted(pending, signalsByClient.get(api));
   verifiedClients.add(api);
 }
 
@@ -320,6 +325,7 @@ export class RestClient<TBody = Json> {
     this.#session = sessionsByOptions.get(options) ?? new Session(options);
     this.#signal = signal;
     sessionsByOptions.set(options, this.#session);
+    signalsByClient.set(this, signal);
   }
 
   /** Sends a request, and returns the status and headers too. */

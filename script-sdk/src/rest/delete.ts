@@ -65,7 +65,8 @@ export async function deleteObject(remote: Remote): Promise<void> {
   if (isSingleton && !failure) return;
 
   // A reported failure does not matter if the object is gone.
-  const reader = deleted.response ? withoutVerification(remote) : remote;
+  const isVerified = deleted.response && !failure;
+  const reader = isVerified ? withoutVerification(remote) : remote;
   if (!await stillExists(reader)) return;
 
   if (failure) throw createFailureError(failure);

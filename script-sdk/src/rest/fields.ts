@@ -382,11 +382,9 @@ export class Fields {
     );
 
     // Outside of a merge, a closed union would reject its old variant's fields.
-    const leavesVariant = changesVariant(
-      branch,
-      object,
-      (name) => getChild(previous, name),
-    );
+    const isStrict = branch.getAll("additionalProperties").includes(false);
+    const leavesVariant = isStrict &&
+      changesVariant(branch, object, (name) => getChild(previous, name));
     const isOfOldVariant = (key: string): boolean =>
       !apiNames.has(key) ||
       (leavesVariant && isVariantField(branch.child(key)));

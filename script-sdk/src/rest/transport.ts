@@ -184,7 +184,7 @@ export class Transport {
    * as the server's own certificate.
    */
   async #sendWithNode(
-    { method, url, headers, body, signal }: Message,
+    { method, url, headers, body, signal, isIdempotent }: Message,
     onHead: HeadListener,
   ): Promise<Reply> {
     const { request } = await import("node:https");
@@ -206,6 +206,8 @@ export class Transport {
       },
       ca: this.#certificate,
       rejectUnauthorized: true,
+      // Like `fetch`, Deno's version of this client repeats a request on a reused connection.
+      agent: isIdempotent ? undefined : false,
     };
 
     const { promise, resolve, reject } = Promise.withResolvers<Reply>();

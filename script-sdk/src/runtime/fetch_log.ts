@@ -9,6 +9,7 @@ import {
   logExchange,
   logResponseBody,
   logsBodies,
+  logsRequests,
 } from "./http_log.ts";
 
 /** An option of `fetch` for a request that its sender logs. */
@@ -16,32 +17,38 @@ export const isLogged: unique symbol = Symbol("isLogged");
 
 type Init = RequestInit & { [isLogged]?: boolean };
 
-/** Replaces `fetch` with a function that logs each request. */
+/** Makes `fetch` log each request while the log is on. */
 export function observeFetch(): void {
-  const { fetch } = globalThis;
+  globalThis.fetch = new Proxy(globalThis.fetch, {
+    apply(fetch, _receiver, parameters: Parameters<typeof globalThis.fetch>) {
+      const send = (): Promise<Response> => fetch(...parameters);
 
-  globalThis.fetch = async (input: Request | URL | string, init?: Init) => {
-    const exchange = init?.[isLogged] ? undefined : describe(input, init);
-    if (!exchange) return await fetch(input, init);
-
-    try {
-      const response = await fetch(input, init);
-      exchange.response = {
-        status: response.status,
-        headers: response.headers,
-      };
-      return logsBodies() ? observeText(response, exchange) : response;
-    } finally {
-      logExchange(exchange);
-    }
-  };
+      const exchange = logsRequests() ? describe(...parameters) : undefined;
+      return exchange ? sendLogged(send, exchange) : send();
+    },
+  });
 }
 
-/** Returns nothing for a request that is invalid, or does not use HTTP. */
+async function sendLogged(
+  send: () => Promise<Response>,
+  exchange: Exchange,
+): Promise<Response> {
+  try {
+    const response = await send();
+    exchange.response = { status: response.status, headers: response.headers };
+    return logsBodies() ? observeText(response, exchange) : response;
+  } finally {
+    logExchange(exchange);
+  }
+}
+
+/** Returns nothing for a request that is invalid, does not use HTTP or is logged already. */
 function describe(
   input: Request | URL | string,
-  init: Init | undefined,
+  init?: Init,
 ): Exchange | undefined {
+  if (init?.[isLogged]) return undefined;
+
   const request = input instanceof Request ? input : undefined;
 
   try {
@@ -68,10 +75,10 @@ function describeRequest(
 ): Exchange["request"] {
   const headers = new Headers(init?.headers ?? request?.headers);
   const body = init?.body;
-  if (!(body instanceof URLSearchParams)) return { headers, body };
-
-  headers.set("content-type", "application/x-www-form-urlencoded");
-  return { headers, body: String(body) };
+  return {
+    headers,
+    body: body instanceof URLSearchParams ? String(body) : body,
+  };
 }
 
 /** Logs the body once the script reads it as text. The log never reads a stream itself. */

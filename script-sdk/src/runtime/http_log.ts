@@ -6,7 +6,11 @@
  */
 
 import { getScope } from "../define/wait_scope.ts";
-import { describeMessages, redactUrl } from "./http_redaction.ts";
+import {
+  collectResultSecrets,
+  describeMessages,
+  redactUrl,
+} from "./http_redaction.ts";
 import { importNodeModule } from "./node_module.ts";
 
 /** The headers and the body of a request or a response. */
@@ -36,6 +40,10 @@ export interface Exchange {
 interface Call {
   requestId?: string | number;
   method: string;
+  /** The provider's response to `schema`, if the log shows bodies. */
+  schemas?: unknown;
+  /** The response bodies that wait for the call's result, while the call runs. */
+  bodies?: { exchange: Exchange; text: string }[];
 }
 
 interface Log {
@@ -76,14 +84,38 @@ export function logsBodies(): boolean {
   return log?.showsBodies === true;
 }
 
-/** Runs `work`, and attributes its requests to a call. */
-export function attributeRequests<T>(call: Call, work: () => T): T {
-  return log ? log.calls.run(call, work) : work();
+/**
+ * Runs `work`, and attributes its requests to a call. Their response bodies are
+ * logged afterwards, because only the result shows which values are sensitive.
+ */
+export function attributeRequests(
+  call: Call,
+  work: () => Promise<unknown>,
+): Promise<unknown> {
+  if (!log) return work();
+
+  return log.calls.run(call, async () => {
+    const bodies: Call["bodies"] = call.bodies = [];
+    let result: unknown;
+
+    try {
+      return result = await work();
+    } finally {
+      call.bodies = undefined;
+
+      const secrets = collectResultSecrets(result, call.schemas);
+      for (const { exchange, text } of bodies) {
+        const allSecrets = [...exchange.secrets, ...secrets];
+        logResponseBody({ ...exchange, secrets: allSecrets }, text);
+      }
+    }
+  });
 }
 
 /** Logs a request. The log must be on. */
 export function logExchange(exchange: Exchange): void {
-  const { method, response, startedAt, attempt } = exchange;
+  const { method, request, response, startedAt, attempt } = exchange;
+  const messages = { request, response: { headers: response?.headers } };
 
   send({
     method,
@@ -91,16 +123,19 @@ export function logExchange(exchange: Exchange): void {
     status: response?.status,
     milliseconds: Math.round(performance.now() - startedAt),
     attempt,
-    details: showsMessages() ? describeMessages(exchange) : undefined,
+    details: showsMessages() ? describeMessages(exchange, messages) : undefined,
   });
+  if (response?.body) logResponseBody(exchange, String(response.body));
 }
 
 /** Logs the body of a response whose request is already in the log. */
-export function logResponseBody(exchange: Exchange, body: string): void {
+export function logResponseBody(exchange: Exchange, text: string): void {
   if (!showsMessages()) return;
 
-  const response = { status: 0, body };
-  const details = describeMessages(exchange, { response });
+  const bodies = log?.calls.getStore()?.bodies;
+  if (bodies) return void bodies.push({ exchange, text });
+
+  const details = describeMessages(exchange, { response: { body: text } });
   send({ method: exchange.method, url: redactUrl(exchange), details });
 }
 

@@ -6,6 +6,7 @@
 
 import { jsonReplacer, reviveExactInteger } from "../protocol/json_rpc.ts";
 import {
+  collectSecrets,
   collectStrings,
   isCredentialName,
   redactValues,
@@ -13,18 +14,24 @@ import {
 } from "../rest/secrets.ts";
 import { SchemaCursor } from "../schema/schema_cursor.ts";
 import type { JsonObject } from "../json_schema.ts";
-import { isContainer, toRecord } from "../values/values.ts";
+import { getChild, isContainer, toRecord } from "../values/values.ts";
 import type { Exchange, HttpMessage } from "./http_log.ts";
 
 /** Part of the name of a header or a parameter that may hold a credential. */
 const CREDENTIAL_WORD =
   /auth|cookie|credential|jwt|key|pass|secret|session|sig|token/i;
 
+/** A parameter of a query or a fragment. Captures the sign before it, and its name. */
+const PARAMETER = /([?&#])([^?&#=\s"]+)=[^&#\s">]*/g;
+
+/** The start of a form, whose content type is often another one. */
+const FORM = /^[\w%.[\]-]+=/;
+
 /** The parts of a script's schema that are secret as a whole. */
 const SECRET_SCHEMA = /^(sensitive|writeOnly)/;
 
 /** How deep to search schemas, which can be recursive. */
-const MAX_DEPTH = 5;
+const MAX_DEPTH = 8;
 
 /** The host shows less, but must see the end of a secret to recognize it. */
 const MAX_BODY_LENGTH = 65_536;
@@ -34,26 +41,63 @@ const secretFields = new Set<string>();
 
 /** Redacts the fields that the response to `schema` marks as secret. */
 export function learnSecretFields(description: unknown): void {
-  const visit = (schema: SchemaCursor, depth: number, isSecret: boolean) => {
-    if (depth === MAX_DEPTH) return;
-    if (schema.getAll("items").length > 0) {
-      visit(schema.child(0), depth + 1, isSecret);
-    }
-
-    for (const name of schema.fields) {
-      const field = schema.child(name);
-      const isMarked = isSecret || field.is("x-sensitive");
-      if (isMarked) addSecretFields([name, ...field.getAll("x-api-name")]);
-      else visit(field, depth + 1, false);
-    }
-  };
-
   for (const [part, schema] of Object.entries(toRecord(description))) {
     if (!isContainer(schema)) continue;
 
     const cursor = SchemaCursor.of(schema as JsonObject);
-    visit(cursor, 0, SECRET_SCHEMA.test(part) || cursor.is("x-sensitive"));
+    if (SECRET_SCHEMA.test(part) || isMarked(cursor)) {
+      addMarkedFields(cursor, () => true);
+    } else addMarkedFields(cursor, isMarked);
   }
+}
+
+/** Redacts the fields of `schema`, at any depth, that `isSecret` accepts. */
+function addMarkedFields(
+  schema: SchemaCursor,
+  isSecret: (field: SchemaCursor) => boolean,
+  depth = 0,
+): void {
+  if (depth === MAX_DEPTH) return;
+
+  for (const element of getElements(schema)) {
+    addMarkedFields(element, isSecret, depth + 1);
+  }
+  for (const name of schema.fields) {
+    const field = schema.child(name);
+    if (isSecret(field)) addSecretFields([name, ...field.getAll("x-api-name")]);
+    else addMarkedFields(field, isSecret, depth + 1);
+  }
+}
+
+/** Whether a value is sensitive, or a list or a map of sensitive values. */
+function isMarked(schema: SchemaCursor, depth = 0): boolean {
+  return schema.is("x-sensitive") || depth < MAX_DEPTH &&
+      getElements(schema).some((element) => isMarked(element, depth + 1));
+}
+
+/** Returns the schemas of a list's items and of a map's values. */
+function getElements(schema: SchemaCursor): SchemaCursor[] {
+  const has = (keyword: string): boolean =>
+    schema.getAll(keyword).some(isContainer);
+  return [
+    ...has("items") ? [schema.child(0)] : [],
+    ...has("additionalProperties") ? [schema.child("")] : [],
+  ];
+}
+
+/** Returns the sensitive values in the result of a call. `schemas` is the response to `schema`. */
+export function collectResultSecrets(
+  result: unknown,
+  schemas: unknown,
+): string[] {
+  if (schemas === undefined) return [];
+
+  return Object.entries(toRecord(result)).flatMap(([part, value]) => {
+    if (SECRET_SCHEMA.test(part)) return collectStrings(value);
+
+    const schema = getChild(schemas, part) as JsonObject | undefined;
+    return collectSecrets(value, SchemaCursor.of(schema));
+  });
 }
 
 /** Redacts the fields with these names, in any spelling. */
@@ -72,18 +116,22 @@ function normalize(name: string): string {
 
 /** Returns the URL of a request without its credentials. */
 export function redactUrl({ url, secrets }: Exchange): string {
-  const values = [...url.searchParams]
-    .filter(([name]) => CREDENTIAL_WORD.test(name) || isSecretField(name))
-    .map(([, value]) => value);
+  const text = url.origin + url.pathname + url.search;
+  return redactParameters(redactValues(text, secrets));
+}
 
-  const query = redactValues(url.search, collectStrings(values));
-  return redactValues(url.origin + url.pathname + query, secrets);
+/** Redacts the parameters that are named like a credential, in each URL of `text`. */
+function redactParameters(text: string): string {
+  return text.replace(PARAMETER, (parameter, sign, name) => {
+    const isSecret = CREDENTIAL_WORD.test(name) || isSecretField(name);
+    return isSecret ? `${sign}${name}=${REPLACEMENT}` : parameter;
+  });
 }
 
 /** Returns a line for each header and body: `>` for the request, `<` for the response. */
 export function describeMessages(
   exchange: Exchange,
-  { request, response }: Partial<Exchange> = exchange,
+  { request, response }: { request?: HttpMessage; response?: HttpMessage },
 ): string[] {
   const { secretHeaders = [] } = exchange;
   const isSecretHeader = (name: string): boolean =>
@@ -102,14 +150,16 @@ export function describeMessages(
     if (message.body) lines.push(formatBody(message, secrets));
 
     return lines.map((line) =>
-      `${sign} ${redactValues(line, secrets)}`.slice(0, MAX_BODY_LENGTH)
+      `${sign} ${
+        redactParameters(redactValues(line, secrets).slice(0, MAX_BODY_LENGTH))
+      }`
     );
   };
   return [...describe(">", request), ...describe("<", response)];
 }
 
 /** Returns a body as text, and adds the values of its secret fields to `secrets`. */
-function formatBody({ body, headers }: HttpMessage, secrets: string[]): string {
+function formatBody({ body }: HttpMessage, secrets: string[]): string {
   if (typeof body !== "string") return "(not text)";
 
   const hide = (name: string, value: unknown): unknown => {
@@ -123,7 +173,7 @@ function formatBody({ body, headers }: HttpMessage, secrets: string[]): string {
     // Serializing again also removes escapes that would disguise a secret.
     return JSON.stringify(JSON.parse(body, reviveExactInteger), hide);
   } catch {
-    if (!headers?.get("content-type")?.includes("urlencoded")) return body;
+    if (!FORM.test(body)) return body;
   }
 
   // The field of `a[b]=1` is `b`.

@@ -284,31 +284,34 @@ promise(
   },
 );
 
+const variantFields = {
+  kind: z.enum(["bucket", "host"]),
+  bucket: text("x-variant-field"),
+  host: text("x-variant-field"),
+};
+const openUnion = z.object(variantFields);
 const unions = [
   z.discriminatedUnion("kind", [
     z.object({ kind: z.literal("bucket"), bucket: text() }),
     z.object({ kind: z.literal("host"), host: text() }),
   ]),
-  z.object({
-    kind: z.enum(["bucket", "host"]),
-    bucket: text("x-variant-field"),
-    host: text("x-variant-field"),
-  }),
+  z.strictObject(variantFields),
+  openUnion,
 ];
 for (const target of unions) {
   for (const mergePatch of [false, true]) {
     promise(
-      "If a nested union changes its variant, only a merge patch clears the old variant's fields",
+      "If a nested union changes its variant, only a merge patch or `x-variant-field` clears the old variant's fields",
       { props: props({ target }), update: { mergePatch } },
       async ({ server, apply }) => {
-        const set = (target: object) => apply({ name: "a", target });
+        const set = (value: object) => apply({ name: "a", target: value });
         const host = { kind: "host", host: "h" };
 
         quiet(await set({ kind: "bucket", bucket: "b" }));
         quiet(await set(host));
         deepEqual(
           server.sent("PATCH").target,
-          mergePatch ? { ...host, bucket: null } : host,
+          mergePatch || target === openUnion ? { ...host, bucket: null } : host,
         );
 
         quiet(await set({ kind: "host" }));

@@ -13,9 +13,11 @@ import pytest
 
 from harness.sandbox import denobridge_binary, tool
 from harness.workspace import Workspace
-from scripts.file_package import install
+from scripts.file_package import install, write
 from scripts.host import Instance
 from scripts.pulumi_host import PulumiHost
+
+OUTPUTS = {"id": "1", "minted": "SECRET-output", "codes": ["SECRET-item"], "nested": {"data": {"A": "SECRET-entry"}}}
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -33,13 +35,14 @@ class Handler(BaseHTTPRequestHandler):
             return
 
         if path == "/things":
-            self.server.thing = json.loads(body) | {"id": "1", "minted": "SECRET-output"}
+            self.server.thing = json.loads(body) | OUTPUTS
         result = {"access_token": "SECRET-access", "ticket": "SECRET-ticket"} if path == "/login" else self.server.thing
         status = 500 if path.startswith("/things") and self.server.thing.get("name") == "fails" else 200
 
         data = json.dumps(result).encode()
         self.send_response(status)
         self.send_header("Content-Length", str(len(data)))
+        self.send_header("Location", "/next?access_token=SECRET-location")
         self.send_header("Set-Cookie", "session=SECRET-set-cookie")
         self.end_headers()
         self.wfile.write(data)
@@ -69,12 +72,17 @@ def denobridge(workspace, *arguments):
     return result.stdout + result.stderr
 
 
-def create_certificate(workspace):
-    """Return a TLS context and its self-signed certificate, which is not marked as an authority."""
+def create_certificate(workspace, is_authority):
+    """Return a TLS context and its self-signed certificate."""
     options = (
         "-x509 -newkey rsa:2048 -nodes -keyout key.pem -out cert.pem -days 2 -subj /CN=localhost -config /dev/null"
     )
-    extensions = ["-addext", "subjectAltName=IP:127.0.0.1", "-addext", "basicConstraints=critical,CA:FALSE"]
+    extensions = [
+        "-addext",
+        "subjectAltName=IP:127.0.0.1",
+        "-addext",
+        f"basicConstraints=critical,CA:{str(is_authority).upper()}",
+    ]
     workspace.session.run(["openssl", "req", *options.split(), *extensions], cwd=workspace.directory)
 
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -115,7 +123,7 @@ new DatasourceProvider({
 @pytest.mark.parametrize("deno", ["deno", "deno-oldest"])
 def test_write_is_sent_once(session, deno, route):
     with Workspace(session, []) as workspace:
-        context, certificate = create_certificate(workspace)
+        context, certificate = create_certificate(workspace, is_authority=False)
         (workspace.directory / "writes.ts").write_text(WRITES)
 
         with serve(context if route == "tls" else None) as server, serve() as own_proxy:
@@ -134,6 +142,32 @@ def test_write_is_sent_once(session, deno, route):
     # Reads share their connections.
     read_ports = [port for method, _, port in server.requests if method == "GET"]
     assert len(set(read_ports)) < len(read_ports)
+
+
+SELF_SIGNED = """
+import { DatasourceProvider } from "@denobridge/script-sdk";
+import { RestClient } from "@denobridge/script-sdk/rest";
+
+new DatasourceProvider({
+  async read(options) {
+    const client = new RestClient(options);
+    return await client.get("/warm").then(() => client.post("/breaks", {}));
+  },
+});
+"""
+
+
+def test_write_is_sent_once_to_a_self_signed_authority(session):
+    with Workspace(session, []) as workspace:
+        context, certificate = create_certificate(workspace, is_authority=True)
+        (workspace.directory / "write.ts").write_text(SELF_SIGNED)
+        workspace.env["DENOBRIDGE_DENO"] = str(tool("bin/deno"))
+
+        with serve(context) as server:
+            props = json.dumps({"baseUrl": server.url, "caCertificate": certificate.read_text()})
+            output = denobridge(workspace, "try", "write.ts", "--kind", "datasource", "--allow=net", "--props", props)
+
+    assert [method for method, _, _ in server.requests] == ["GET", "POST"], output
 
 
 THING = """
@@ -160,14 +194,15 @@ const api = defineApi(({ url }) => ({
   ],
 }));
 
+const storedFetch = fetch;
 const sensitive = z.string().meta({ "x-sensitive": true });
 const examples = [{ name: "fails", phrase: "SECRET-prop" }];
 
 export default new RestResource(api, {
   path: "/things/{id}",
   props: z.object({ name: z.string(), phrase: sensitive }).meta({ examples }),
-  state: z.object({ generated: sensitive }),
-  fields: { generated: "minted" },
+  state: z.object({ generated: sensitive, codes: z.array(sensitive), env: z.record(z.string(), sensitive) }),
+  fields: { generated: "minted", env: { read: "nested", decode: (nested) => nested.data } },
   list: false,
   delete: false,
   create: {
@@ -177,7 +212,7 @@ export default new RestResource(api, {
       await new RestClient({ baseUrl, auth: { token: "SECRET-bearer" } }).get("/bearer");
 
       const init = { method: "POST", headers: { authorization: "SECRET-fetch" }, body: "visible-message" };
-      await (await fetch(new URL("/hook/webhook-path?token=SECRET-parameter", baseUrl), init)).json();
+      await (await storedFetch(new URL("/hook/webhook-path?token=SECRET-parameter", baseUrl), init)).json();
       return body;
     },
   },
@@ -238,3 +273,25 @@ def test_tools_show_requests(host, server):
 
     for flags in [[], ["--verbose"]]:
         assert denobridge(host.workspace, "check", "package", "--yes", *settings, *flags).count(f"{request}500") == 1
+
+
+LOOKUP = """
+const values = z.record(z.string(), z.string()).meta({ "x-sensitive": true });
+
+export default dataSource(z.object({ url: z.string() }), z.object({ values })).methods({
+  read: async ({ props }) => ({ result: { values: (await (await fetch(props.url)).json()).data } }),
+});
+"""
+
+
+@pytest.mark.parametrize("host", ["terraform"], indirect=True)
+def test_body_hides_the_sensitive_values_of_the_result(host):
+    host.workspace.env["DENOBRIDGE_LOG_HTTP"] = "bodies"
+    write(host, {"lookup": LOOKUP}, permissions={"*": ["net=127.0.0.1"]})
+
+    with serve() as server:
+        server.thing = {"data": {"dsn": "SECRET-value"}, "note": "visible"}
+        props = json.dumps({"url": server.url})
+        output = denobridge(host.workspace, "try", "package/lookup.ts", "--allow-requested", "--props", props, "-v")
+
+    assert '< {"data":{"dsn":"(sensitive)"},"note":"visible"}' in output

@@ -95,8 +95,13 @@ export function collectResultSecrets(
   return Object.entries(toRecord(result)).flatMap(([part, value]) => {
     if (SECRET_SCHEMA.test(part)) return collectStrings(value);
 
-    const schema = getChild(schemas, part) as JsonObject | undefined;
-    return collectSecrets(value, SchemaCursor.of(schema));
+    // Each object of a list has its own props and state.
+    if (Array.isArray(value)) {
+      return value.flatMap((item) => collectResultSecrets(item, schemas));
+    }
+
+    const schema = getChild(schemas, part === "result" ? "state" : part);
+    return collectSecrets(value, SchemaCursor.of(schema as JsonObject));
   });
 }
 

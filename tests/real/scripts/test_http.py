@@ -161,7 +161,7 @@ def test_write_is_sent_once_to_a_self_signed_authority(session):
     with Workspace(session, []) as workspace:
         context, certificate = create_certificate(workspace, is_authority=True)
         (workspace.directory / "write.ts").write_text(SELF_SIGNED)
-        workspace.env["DENOBRIDGE_DENO"] = str(tool("bin/deno"))
+        workspace.env |= {"DENOBRIDGE_DENO": str(tool("bin/deno")), "NO_PROXY": "127.0.0.1"}
 
         with serve(context) as server:
             props = json.dumps({"baseUrl": server.url, "caCertificate": certificate.read_text()})
@@ -294,4 +294,4 @@ def test_body_hides_the_sensitive_values_of_the_result(host):
         props = json.dumps({"url": server.url})
         output = denobridge(host.workspace, "try", "package/lookup.ts", "--allow-requested", "--props", props, "-v")
 
-    assert '< {"data":{"dsn":"(sensitive)"},"note":"visible"}' in output
+    assert '< {"data":{"dsn":"(sensitive)"},"note":"visible"}' in output, output

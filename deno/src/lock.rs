@@ -27,20 +27,46 @@ pub(crate) struct CallLock {
 impl CallLock {
     /// Waits until no other call holds `key`.
     pub(crate) async fn acquire(key: &str) -> io::Result<Self> {
-        let name = format!("denobridge-lock-{}", hex::encode(Sha256::digest(key)));
+        let name = lock_name(key);
         let guard = get_or_create_queue(&name).await.lock_owned().await;
 
-        if let Some(dir) = cache_folder().map(|cache| cache.join("locks"))
-            && fs::create_dir_all(&dir).is_ok()
-            && let Ok(file) = LockFile::acquire(dir.join(&name)).await
-        {
-            return Ok(Self { _file: file, _guard: guard });
+        loop {
+            if let Some(file) = LockFile::try_named(&name)? {
+                return Ok(Self { _file: file, _guard: guard });
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
         }
-
-        // Fall back to the temporary directory, because the cache may be read-only.
-        let file = LockFile::acquire(std::env::temp_dir().join(name)).await?;
-        Ok(Self { _file: file, _guard: guard })
     }
+
+    /// Waits until no other call holds any of `keys`. Holds none of them while it waits.
+    pub(crate) async fn acquire_all(keys: &[String]) -> io::Result<Vec<Self>> {
+        let mut awaited = 0;
+
+        'attempt: while let Some(key) = keys.get(awaited) {
+            let mut locks = vec![Self::acquire(key).await?];
+
+            for (index, other) in keys.iter().enumerate().filter(|(_, other)| *other != key) {
+                let Some(lock) = Self::try_acquire(other).await? else {
+                    awaited = index;
+                    continue 'attempt;
+                };
+                locks.push(lock);
+            }
+            return Ok(locks);
+        }
+        Ok(Vec::new())
+    }
+
+    async fn try_acquire(key: &str) -> io::Result<Option<Self>> {
+        let name = lock_name(key);
+        let Ok(guard) = get_or_create_queue(&name).await.try_lock_owned() else { return Ok(None) };
+
+        Ok(LockFile::try_named(&name)?.map(|file| Self { _file: file, _guard: guard }))
+    }
+}
+
+fn lock_name(key: &str) -> String {
+    format!("denobridge-lock-{}", hex::encode(Sha256::digest(key)))
 }
 
 async fn get_or_create_queue(name: &str) -> Arc<Mutex<()>> {
@@ -62,14 +88,27 @@ struct LockFile {
 }
 
 impl LockFile {
-    async fn acquire(path: PathBuf) -> io::Result<Self> {
+    /// Locks the file `name` in the folder of locks. Returns `None` if another process holds it.
+    fn try_named(name: &str) -> io::Result<Option<Self>> {
+        if let Some(dir) = cache_folder().map(|cache| cache.join("locks"))
+            && let Ok(file) = Self::try_at(dir.join(name))
+                .or_else(|_| fs::create_dir_all(&dir).and_then(|()| Self::try_at(dir.join(name))))
+        {
+            return Ok(file);
+        }
+
+        // Fall back to the temporary directory, because the cache may be read-only.
+        Self::try_at(std::env::temp_dir().join(name))
+    }
+
+    fn try_at(path: PathBuf) -> io::Result<Option<Self>> {
         loop {
             let file = File::options().append(true).read(true).create(true).open(&path)?;
             match file.try_lock() {
-                Ok(()) if is_same_file(&file, &path)? => return Ok(Self { path, _file: file }),
-                // Retry if another process holds the lock, or if the previous holder removed the file after it was
-                // opened.
-                Ok(()) | Err(TryLockError::WouldBlock) => tokio::time::sleep(POLL_INTERVAL).await,
+                Ok(()) if is_same_file(&file, &path)? => return Ok(Some(Self { path, _file: file })),
+                // The previous holder removed the file after it was opened.
+                Ok(()) => {}
+                Err(TryLockError::WouldBlock) => return Ok(None),
                 Err(TryLockError::Error(error)) => return Err(error),
             }
         }
@@ -105,15 +144,30 @@ fn is_same_file(_: &File, path: &Path) -> io::Result<bool> {
 mod tests {
     use super::*;
 
-    #[tokio::test]
-    async fn file_lock_excludes_other_handles() {
+    #[test]
+    fn file_lock_excludes_other_handles() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("lock");
-        let first = LockFile::acquire(path.clone()).await.unwrap();
-        let mut second = std::pin::pin!(LockFile::acquire(path.clone()));
-        assert!(tokio::time::timeout(POLL_INTERVAL * 3, &mut second).await.is_err());
+
+        let first = LockFile::try_at(path.clone()).unwrap();
+        assert!(first.is_some() && LockFile::try_at(path.clone()).unwrap().is_none());
+
         drop(first);
-        drop(second.await.unwrap());
+        assert!(LockFile::try_at(path.clone()).unwrap().is_some());
         assert_eq!(path.exists(), cfg!(not(unix)));
+    }
+
+    #[tokio::test]
+    async fn waiting_call_holds_no_key() {
+        let keys = ["first", "second"].map(|name| format!("test {} {name}", std::process::id()));
+        let second = CallLock::acquire(&keys[1]).await.unwrap();
+
+        let mut all = std::pin::pin!(CallLock::acquire_all(&keys));
+        assert!(tokio::time::timeout(POLL_INTERVAL, &mut all).await.is_err());
+        assert!(CallLock::try_acquire(&keys[0]).await.unwrap().is_some());
+
+        drop(second);
+        let locks = all.await.unwrap();
+        assert!(locks.len() == 2 && CallLock::try_acquire(&keys[0]).await.unwrap().is_none());
     }
 }

@@ -278,3 +278,54 @@ Deno.test("a group shares its lock, and a waiting member reports that", async ()
   match(await reported.promise, /Waiting .* "ops\/ada"/);
   await created;
 });
+
+Deno.test("related keys share a lock, and others do not", async () => {
+  const Props = z.object({ a: z.string(), b: z.string(), c: z.string() });
+
+  // Returns whether two creates overlap. Each has a template and its parts.
+  async function overlap(...writes: [id: string, parts: string][]) {
+    let [running, most] = [0, 0];
+    const methods = {
+      async create() {
+        most = Math.max(most, ++running);
+        await new Promise((resolve) => setTimeout(resolve, 20));
+        running--;
+      },
+      read: () => ({ exists: false }),
+    };
+
+    await Promise.all(
+      writes.map(([id, [a, b = "", c = ""]]) =>
+        call(define(Props, { id }, methods), "create", { props: { a, b, c } })
+      ),
+    );
+    return most > 1;
+  }
+
+  equal(await overlap(["{a}/{b}", "ot"], ["{a}/{b}/{c}", "otu"]), false);
+  equal(await overlap(["{a}/{b}", "ug"], ["{a}/{b}", "vg"]), false);
+  equal(await overlap(["{a}", "G"], ["{a}/{b}", "gu"]), false);
+  equal(await overlap(["{a}/{b}/{c}", "zna"], ["{a}/{b}/{c}", "zma"]), true);
+});
+
+Deno.test("a key that parsing changes is refused, and a default is not", async () => {
+  const Props = z.object({ url: z.url(), zone: z.string().default("eu") });
+  const provider = define(Props, { id: "{zone}/{url}" }, {
+    create() {},
+    read: () => ({ exists: false }),
+  });
+  const plan = (url: string) =>
+    call(provider, "modifyPlan", { planType: "create", nextProps: { url } });
+  const create = (url: string) => call(provider, "create", { props: { url } });
+
+  for (const send of [plan, create]) {
+    const refused = JSON.stringify(
+      await send("https://a.example\n").catch(String),
+    );
+    match(refused, /The schema changes a part of the ID/);
+    equal(
+      Reflect.get(Object(await send("https://a.example")), "diagnostics"),
+      undefined,
+    );
+  }
+});

@@ -333,7 +333,8 @@ impl Connection {
                 }
                 return;
             }
-            ("lock", Some(id)) => return self.handle_lock(id, params),
+            ("lock", Some(id)) => return self.handle_lock(id, params, LockRequest::lock(id, params)),
+            ("unlock", Some(id)) => return self.handle_lock(id, params, Some(LockRequest::unlock(id))),
             _ => {
                 self.log.write(LogLevel::Debug, &format!("ignoring call to unknown method `{method}`"));
                 unknown_method = Some(method);
@@ -345,18 +346,13 @@ impl Connection {
         }
     }
 
-    /// Forwards a `lock` request to the running call, which responds once it holds the lock.
-    fn handle_lock(&self, id: &Value, params: &Value) {
+    /// Forwards a `lock` or an `unlock` request to the running call, which responds to it.
+    fn handle_lock(&self, id: &Value, params: &Value, request: Option<LockRequest>) {
         let call_id = params.get("requestId").and_then(message::parse_id);
         let sender = call_id.and_then(|call_id| self.session.calls().get(call_id)?.locks.clone());
 
-        if let Some(sender) = sender
-            && let Some(key) = params["key"].as_str()
-        {
-            let request = LockRequest { id: id.clone(), key: key.to_owned() };
-            if sender.send(request).is_ok() {
-                return;
-            }
+        if sender.zip(request).is_some_and(|(sender, request)| sender.send(request).is_ok()) {
+            return;
         }
 
         let reason = "`lock` requires a string `key` and the `requestId` of a running call";

@@ -24,6 +24,9 @@ export const isTrial: unique symbol = Symbol("isTrial");
 /** The key of the internal signal that no grace period delays. */
 export const interruption: unique symbol = Symbol("interruption");
 
+/** The key of a call's internal {@linkcode CallLock}. */
+export const callLock: unique symbol = Symbol("callLock");
+
 /** The key of the host's internal services for commands. */
 export const commandHost: unique symbol = Symbol("commandHost");
 
@@ -112,6 +115,8 @@ export interface CallContext {
    * @internal
    */
   readonly [isTrial]?: boolean;
+  /** @internal */
+  readonly [callLock]?: CallLock;
   /**
    * Like `signal`, but aborted at once even in a `create`.
    *
@@ -184,12 +189,21 @@ export interface PlanContext extends CallContext {
   readonly unknownPaths: readonly (readonly (string | number)[])[];
 }
 
+/** The one lock that a call can hold. */
+export interface CallLock {
+  /** Waits until the call holds all of `keys`. */
+  acquire(keys: string[]): Promise<void>;
+  /** Releases the lock, if the call holds it, until `work` has succeeded. */
+  without(work: () => Promise<void>): Promise<void>;
+}
+
 /** The part of a context that the caller of a method provides. */
 export interface Caller {
   signal: AbortSignal;
   progress(message: string): Promise<void>;
   reportId?(id: string): void | Promise<void>;
-  lock?(key: string): Promise<unknown>;
+  lock?(keys: string[]): Promise<unknown>;
+  unlock?(): Promise<unknown>;
   reportSecret?(value: string): Promise<void>;
   origin?: Origin;
   params?: unknown;
@@ -207,6 +221,7 @@ export function createContext(
   values: { config: unknown; writeOnly: unknown },
 ): { context: CreateContext; warnings: Diagnostic[] } {
   const warnings: Diagnostic[] = [];
+  const lock = createLock(caller);
 
   const context: CreateContext = {
     ...values,
@@ -227,9 +242,8 @@ export function createContext(
       }
       await caller.reportId?.(normalizedId);
     },
-    async lock(key) {
-      await caller.lock?.(String(key));
-    },
+    [callLock]: lock,
+    lock: (key) => lock.acquire([String(key)]),
     warn(summary, detail = "", propPath) {
       warnings.push({ severity: "warning", summary, detail, propPath });
     },
@@ -250,4 +264,20 @@ export function warnAboutPendingCommands(context: CallContext): void {
         "hint: write `await run(…)`, stop the command with a `signal`, or start a tunnel in a `connection`",
     );
   }
+}
+
+function createLock(caller: Caller): CallLock {
+  let heldKeys: string[] | undefined;
+
+  return {
+    async acquire(keys) {
+      await caller.lock?.(keys);
+      heldKeys = keys;
+    },
+    async without(work) {
+      if (heldKeys) await caller.unlock?.();
+      await work();
+      if (heldKeys) await caller.lock?.(heldKeys);
+    },
+  };
 }

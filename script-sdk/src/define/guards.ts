@@ -6,6 +6,8 @@
 
 import {
   type CallContext,
+  type CallLock,
+  callLock,
   commandHost,
   interruption,
   isTrial,
@@ -16,7 +18,11 @@ import { pause } from "./wait.ts";
 /** The parts of a call that a wait depends on. */
 type Waiter = Pick<
   CallContext,
-  "signal" | typeof commandHost | typeof interruption | typeof isTrial
+  | "signal"
+  | typeof callLock
+  | typeof commandHost
+  | typeof interruption
+  | typeof isTrial
 >;
 
 /** The pauses, in seconds, before a read that may lag causes a refusal. */
@@ -50,7 +56,7 @@ export async function ensureStillExists(
   id: string,
   exists: () => Promise<boolean>,
 ): Promise<void> {
-  if (!await persists(call, async () => !await exists())) return;
+  if (!await persistsUnlocked(call, async () => !await exists())) return;
 
   throw new DiagnosticsError([{
     severity: "error",
@@ -61,18 +67,32 @@ export async function ensureStillExists(
   }]);
 }
 
+/**
+ * Like {@linkcode persists}, but releases the call's lock during each pause, so
+ * that other writes can proceed. The call holds it for each test, and afterwards.
+ */
+export function persistsUnlocked(
+  call: Waiter,
+  condition: () => Promise<boolean>,
+): Promise<boolean> {
+  return persists(call, condition, call[callLock]?.without);
+}
+
 /** Whether `condition` stays true while a read may lag behind a recent write. */
 export async function persists(
   call: Waiter,
   condition: () => Promise<boolean>,
+  runPause: CallLock["without"] = (work) => work(),
 ): Promise<boolean> {
   const signal = call[interruption] ?? call.signal;
 
   for (const seconds of getReadPauses(call)) {
     if (!await condition()) return false;
 
-    await pause(seconds, signal);
-    signal.throwIfAborted();
+    await runPause(async () => {
+      await pause(seconds, signal);
+      signal.throwIfAborted();
+    });
   }
   return await condition();
 }

@@ -28,7 +28,7 @@ const ZOD_TRANSFORMS = ["pipe", "transform", "catch"];
 
 /** The members of an ArkType schema that reveal a field's transform. */
 interface ArkType {
-  get?(name: string): { includesTransform?: boolean };
+  get?(name: string): { in: { equals(other: unknown): boolean } };
 }
 
 /** The options that select an object's key. */
@@ -108,7 +108,8 @@ function hasTransform(schema: Schema, name: string): boolean {
   // ArkType's schemas are functions, with a method that selects a field.
   if (typeof schema === "function") {
     try {
-      return (schema as ArkType).get?.(name).includesTransform === true;
+      const field = (schema as ArkType).get?.(name);
+      return field !== undefined && !field.in.equals(field);
     } catch {
       // ArkType 3 cannot select a field of a piped object.
       return true;

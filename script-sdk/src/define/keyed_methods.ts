@@ -4,14 +4,18 @@
  * @module
  */
 
-import { rawRequest } from "../components/context.ts";
+import { callLock, rawRequest } from "../components/context.ts";
 import { KEY_PROPS } from "../protocol/describe.ts";
 import { DiagnosticsError, isRecord } from "../errors/diagnostics.ts";
 import { normalizeId, type ObjectId } from "../results/object_id.ts";
 import { rejectInvalidResult, warnOnce } from "../results/results.ts";
 import { getChild, isSameJson, toRecord } from "../values/values.ts";
 import type { Call, PropsCall } from "./call.ts";
-import { createExistsError, ensureStillExists, persists } from "./guards.ts";
+import {
+  createExistsError,
+  ensureStillExists,
+  persistsUnlocked,
+} from "./guards.ts";
 import { fill, type Key, type KeyTemplate } from "./key_template.ts";
 import type { KeyedCall, KeyedResourceDefinition } from "./keyed_types.ts";
 import { throwReturnedErrors } from "./mistakes.ts";
@@ -41,7 +45,11 @@ export function toPlainDefinition(
   }
 
   const own = definition as Required<AnyKeyedDefinition>;
-  const methods = guardAll(own, template, lock ?? getDefaultLock(template));
+  const methods = guardAll(
+    own,
+    template,
+    lock ? [lock] : getDefaultLocks(template),
+  );
 
   for (const name of ["update", "delete", "list", "migrateState"] as const) {
     if (!definition[name]) delete methods[name];
@@ -49,17 +57,23 @@ export function toPlainDefinition(
   return methods;
 }
 
-/** Returns the template of the parents, which a group shares with its members. */
-function getDefaultLock({ names }: KeyTemplate): string {
-  const parents = names.length > 1 ? names.slice(0, -1) : names;
-  return parents.map((name) => `{${name}}`).join("/");
+/**
+ * Returns the templates of the names that a write locks. A group's whole key is
+ * the start of its members' keys, or the end as in `{user}/{group}`.
+ */
+function getDefaultLocks({ names }: KeyTemplate): string[] {
+  const parts = names.map((name) => `{${name}}`);
+  if (parts.length < 2) return [parts.join("")];
+
+  const locks = [parts.slice(0, -1).join("/"), parts.join("/")];
+  return parts.length === 2 ? [...locks, parts[1]] : locks;
 }
 
 /** Returns the guarded methods for a definition that has every method. */
 function guardAll(
   own: Required<AnyKeyedDefinition>,
   template: KeyTemplate,
-  lock: string,
+  locks: string[],
 ): AnyDefinition {
   /** The objects that this process has created, which `read` may not show yet. */
   const createdIds = new Set<string>();
@@ -127,12 +141,15 @@ function guardAll(
     async create(call) {
       const target = toNewTarget(call);
       rejectEmptyId(target.id, template);
-      await acquire(call, target, lock);
+      rejectChangedKey(getChild(call[rawRequest], "props"), target.key);
+      await acquire(call, target, locks);
 
-      const isFound = (): Promise<boolean> => exists(target, call.props);
-      const isTaken = createdIds.has(target.id)
-        ? !await persists(call, async () => !await isFound())
-        : await persists(call, isFound);
+      // A read lags if it contradicts what this process has last done.
+      let isTaken = false;
+      await persistsUnlocked(call, async () => {
+        isTaken = await exists(target, call.props);
+        return isTaken !== createdIds.has(target.id);
+      });
       if (isTaken) throw createExistsError(target.id);
 
       const reportId = (id?: ObjectId): Promise<void> => {
@@ -167,7 +184,7 @@ function guardAll(
           "plan again to replace the object",
         );
       }
-      await acquire(call, target, lock);
+      await acquire(call, target, locks);
 
       await ensureStillExists(
         call,
@@ -184,7 +201,7 @@ function guardAll(
 
     async delete(call) {
       const target = toTarget(call);
-      await acquire(call, target, lock);
+      await acquire(call, target, locks);
 
       createdIds.delete(target.id);
       return await own.delete(target);
@@ -199,6 +216,9 @@ function guardAll(
 
       if (key && (isRenamed || call.planType === "create")) {
         rejectEmptyId(template.format(key), template);
+
+        const configured = getChild(call[rawRequest], "nextProps");
+        rejectChangedKey(configured, template.getKey(call.props));
       }
 
       const result = await own.modifyPlan?.({ ...call, key, lock: rejectLock });
@@ -262,17 +282,16 @@ function getPlannedKey(
     : template.getKey(call.props);
 }
 
-/** Waits for the lock that the `lock` template selects for an object. */
-async function acquire(call: Call, target: Target, lock: string) {
-  const name = fill(
-    lock,
-    (prop) => String(target.key[prop] ?? getChild(target.props, prop)),
-  );
+/** Waits for the names that the templates in `locks` select for an object. */
+async function acquire(call: Call, target: Target, locks: string[]) {
+  const getText = (prop: string): string =>
+    String(target.key[prop] ?? getChild(target.props, prop));
+  const names = locks.map((lock) => fill(lock, getText) || target.id);
 
   const notice = `Waiting for another write before changing "${target.id}"`;
   const timer = setTimeout(() => call.progress(notice), LOCK_NOTICE_MS);
   try {
-    await call.lock(name || target.id);
+    await call[callLock]?.acquire(names);
   } finally {
     clearTimeout(timer);
   }
@@ -286,6 +305,23 @@ function rejectEmptyId(id: string, { names }: KeyTemplate): void {
     "The ID is empty",
     "This prop is the object's whole ID, so it cannot be empty.",
   );
+}
+
+/** Throws if parsing has changed a key, because other methods get the stored one. */
+function rejectChangedKey(configured: unknown, parsed: Key): void {
+  for (const [name, value] of Object.entries(parsed)) {
+    const original = getChild(configured, name);
+    if (original == null || isSameJson(original, value)) continue;
+
+    throw DiagnosticsError.at(
+      ["props", name],
+      "The schema changes a part of the ID",
+      `Parsing changes ${JSON.stringify(original)} to ${
+        JSON.stringify(value)
+      }, so a refresh would not find the object.\n\n` +
+        `hint: configure ${JSON.stringify(value)}`,
+    );
+  }
 }
 
 function rejectLock(): Promise<never> {

@@ -47,7 +47,8 @@ export interface KeyedOptions<TId = string, TLock = string> {
    * existing object, and an update refuses a missing one. Requires `read`.
    *
    * Each prop must be a string, a number or a boolean that is required or has a
-   * default. It cannot be secret or have a transform.
+   * default. It cannot be secret or have a transform, and a plan refuses a
+   * value that parsing changes.
    *
    * Before a create or an update refuses an object, `read` is repeated for five
    * seconds in case it lags. `read` need not return the key's props.
@@ -58,12 +59,12 @@ export interface KeyedOptions<TId = string, TLock = string> {
   id: TId;
   /**
    * A template of props. Writes with the same result run one at a time, across
-   * scripts. Defaults to all placeholders of `id` but the last, or to the only
-   * one. Set it to the template of `id` if the objects are independent.
+   * scripts, whatever its letter case. Set it to the template of `id` if the
+   * objects under one parent are independent.
    *
-   * By default, a group's `"{name}"` and its members' `"{group}/{user}"`
-   * therefore share a lock. A nested group with the ID `"{org}/{name}"` needs
-   * that template here too, to share the lock of its members. Waiting counts
+   * By default, a write locks its whole key, the key without its last part, and
+   * the last part of a key of two. A group's `"{name}"` therefore shares a lock
+   * with its members' `"{group}/{user}"` or `"{user}/{group}"`. Waiting counts
    * towards `timeouts`. Use this option instead of calling `lock()`.
    */
   lock?: TLock;

@@ -348,7 +348,13 @@ function createHostCaller(
     async reportSecret(value) {
       await connection.request("reportSecret", { value });
     },
-    lock: (key) => connection.request("lock", { key, requestId }),
+    lock: ([key, ...otherKeys]) =>
+      connection.request("lock", {
+        key,
+        otherKeys: otherKeys.length > 0 ? otherKeys : undefined,
+        requestId,
+      }),
+    unlock: () => connection.request("unlock", { requestId }),
     async reportId(id) {
       await connection.notify("reportId", { id, requestId });
       idReported.resolve();

@@ -108,7 +108,7 @@ function createTestCaller(
   options: CallOptions,
   finished: Promise<void>,
 ): Caller {
-  let heldKey: string | undefined;
+  let heldKeys: string | undefined;
 
   return {
     signal: options.signal ?? new AbortController().signal,
@@ -120,16 +120,17 @@ function createTestCaller(
       return Promise.resolve();
     },
 
-    async lock(key) {
-      if (heldKey === key) return;
-      if (heldKey !== undefined) {
+    async lock(names) {
+      const keys = names.map((name) => name.toLowerCase());
+      if (heldKeys === JSON.stringify(keys)) return;
+      if (heldKeys !== undefined) {
         throw new Error("a call can hold only one lock");
       }
-      heldKey = key;
+      heldKeys = JSON.stringify(keys);
 
-      // Queue up behind the calls that requested the key earlier.
-      const previous = locks.get(key);
-      locks.set(key, Promise.all([previous, finished]));
+      // Queue up behind the calls that requested a key earlier.
+      const previous = Promise.all(keys.map((key) => locks.get(key)));
+      for (const key of keys) locks.set(key, Promise.all([previous, finished]));
       await previous;
     },
   };

@@ -86,6 +86,7 @@ pub(super) fn document(contract: Contract) -> Value {
     );
     methods.add_request::<StopCommandParams>("stopCommand", "Stops all processes of a command, and waits for them.");
     methods.add_request::<LockParams>("lock", "Waits until no other call holds the key.");
+    methods.add_request::<CallParams>("unlock", "Releases the keys of a call before it ends.");
     methods.add_required::<Nothing, Ignored>("shutdown", "Requests that the process exit. Always the last call.");
 
     let title = format!("Script contract: {}", contract_name(contract));

@@ -155,9 +155,19 @@ pub struct ReportIdParams {
 #[derive(JsonSchema)]
 #[schemars(rename_all = "camelCase")]
 pub struct LockParams {
-    /// Calls with the same key run one at a time, in any script.
+    /// Calls with the same key run one at a time, in any script. Letter case is ignored.
     pub key: String,
+    /// Further keys. The call receives all keys at once, and holds none while it waits.
+    pub other_keys: Option<Vec<String>>,
     /// The ID of the request that holds the lock until it ends.
+    pub request_id: u64,
+}
+
+/// The subject of a script's request.
+#[derive(JsonSchema)]
+#[schemars(rename_all = "camelCase")]
+pub struct CallParams {
+    /// The ID of the request from denobridge that is running.
     pub request_id: u64,
 }
 

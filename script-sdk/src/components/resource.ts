@@ -454,8 +454,8 @@ async function handleFind(
     );
   }
 
-  const key = Reflect.get(toRecord(returned), KEY_PROPS);
-  return withDiagnostics(omitUndefined({ id, key }), diagnostics);
+  const keyFields = toRecord(Reflect.get(toRecord(returned), KEY_PROPS));
+  return withDiagnostics({ id, ...keyFields }, diagnostics);
 }
 
 /**

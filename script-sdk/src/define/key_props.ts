@@ -70,7 +70,9 @@ export function createKeyTemplate(
     if (!props.requires(name) && field.default === undefined && !isGenerated) {
       reject("id", name, "is optional and has no default");
     }
-    return { type, default: field.default, isGenerated };
+
+    const ignoresCase = field.getAll("x-equality").includes("case-insensitive");
+    return { type, default: field.default, isGenerated, ignoresCase };
   });
 }
 

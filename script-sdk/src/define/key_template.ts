@@ -17,6 +17,8 @@ export interface Part {
   default?: unknown;
   /** Whether a function supplies the default. */
   isGenerated?: boolean;
+  /** Whether its `x-equality` ignores letter case. */
+  ignoresCase?: boolean;
 }
 
 const PLACEHOLDER = /\{([^{}]+)\}/g;
@@ -53,6 +55,9 @@ export class KeyTemplate {
   /** The props of the key, in order. */
   readonly names: string[];
 
+  /** The format of an ID, as the response to `find` describes it. */
+  readonly description: Record<string, string[]>;
+
   readonly #template: string;
   readonly #parts: Part[];
   readonly #pattern: RegExp;
@@ -78,6 +83,11 @@ export class KeyTemplate {
         "The option `id` needs punctuation other than `%` between its placeholders, such as `/`",
       );
     }
+
+    const caseInsensitive = this.names.filter((_, index) =>
+      this.#parts[index].ignoresCase
+    );
+    this.description = { names: this.names, literals, caseInsensitive };
 
     const reserved = `%${separators.join("")}`.match(PUNCTUATION) ?? [];
     this.#escapes = new Map(reserved.map((text) => [text, toEscape(text)]));

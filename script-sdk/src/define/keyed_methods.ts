@@ -128,7 +128,8 @@ function guardAll(
 
       try {
         const isFound = await exists(target, call.props);
-        return isFound && { id: target.id, [KEY_PROPS]: target.key };
+        const fields = { key: target.key, keyFormat: template.description };
+        return isFound && { id: target.id, [KEY_PROPS]: fields };
       } catch (error) {
         // In a plan, the parent may not exist yet. The create reads again.
         call.warn(

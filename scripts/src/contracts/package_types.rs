@@ -70,6 +70,9 @@ pub(super) struct Match {
     pub id: Option<String>,
     /// The props that name the object. An entry of the state that has them owns it, whatever its ID.
     pub key: Option<serde_json::Map<String, serde_json::Value>>,
+    /// With this format, an entry whose ID agrees with its stored key owns only that ID.
+    #[schemars(rename = "keyFormat")]
+    pub key_format: Option<crate::lifecycle::recovery::KeyFormat>,
     /// Errors and warnings.
     pub diagnostics: Option<Vec<Diagnostic>>,
 }

@@ -3,6 +3,7 @@
 //! A create first looks for its object with `find`. An object that the state has is not lost, so the [`Owner`] of a
 //! match decides the result. If [`ADOPT_VARIABLE`] lists the type, a create updates and stores a lost object.
 
+mod key;
 mod messages;
 mod ownership;
 mod search;
@@ -24,6 +25,7 @@ use super::{apply, defaults, write_only};
 use crate::client::diagnostics::append_note;
 use crate::client::{Script, ScriptMethod, ZOD_ISSUE_SUMMARY, attribute};
 
+pub(crate) use key::KeyFormat;
 pub(crate) use messages::may_adopt_warning;
 #[cfg(test)]
 pub(crate) use ownership::FixedState;

@@ -13,9 +13,9 @@ use denobridge_hosts::stored_objects::StoredObject;
 use denobridge_hosts::tool::Tool;
 use denobridge_process::files::without_dots;
 use parking_lot::Mutex;
-use serde_json::{Map, Value as Json};
 use tokio::sync::{OnceCell, RwLock, RwLockReadGuard};
 
+use super::key::Key;
 use crate::client::Script;
 
 /// The state of the host that runs the provider.
@@ -112,9 +112,7 @@ impl Ownership {
     }
 
     /// Returns the ID under which the state has the object with this `id` and `key`.
-    ///
-    /// An object that is older than its script's key may have any ID. An entry counts unless its props rule it out.
-    pub(super) async fn stored_id(&self, call: &Call, script: &Script, id: String, key: &Map<String, Json>) -> String {
+    pub(super) async fn stored_id(&self, call: &Call, script: &Script, id: String, key: &Key<'_>) -> String {
         // `owner` reports an unreadable state.
         let Some(Ok(stored)) = call.cancellation().run_until_cancelled(self.stored_objects(call)).await else {
             return id;
@@ -125,15 +123,7 @@ impl Ownership {
             return id;
         }
 
-        // A prop with a reserved name is stored with the type's name as a prefix.
-        let prefix = script.resource_type.as_ref().map_or("", |resource_type| &resource_type.pulumi);
-        let has_other_key = |entry: &StoredObject| {
-            key.iter().any(|(name, value)| {
-                let stored_name = if entry.scalars.has(name) { name } else { &format!("{prefix}{name}") };
-                entry.scalars.differs(stored_name, value)
-            })
-        };
-        entries.into_iter().find(|entry| !has_other_key(entry)).map_or(id, |entry| entry.id.clone())
+        entries.into_iter().find(|entry| key.may_belong_to(entry, &id)).map_or(id, |entry| entry.id.clone())
     }
 
     async fn stored_objects(&self, call: &Call) -> Result<&[StoredObject], Hinted> {

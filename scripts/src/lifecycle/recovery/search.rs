@@ -5,8 +5,10 @@ use denobridge_core::planning::unknowns_as_null;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::erased::Read;
 use denobridge_framework::{Context, PrivateData};
+use serde::Deserialize as _;
 use serde_json::Value as Json;
 
+use super::key::{Key, KeyFormat};
 use crate::client::protocol::{FindRequest, ModifyPlanRequest, PlanType};
 use crate::client::{Scope, Script, attribute, values};
 use crate::lifecycle::object::{self, STATE_ATTRIBUTES, props_json, write_only_json};
@@ -123,8 +125,11 @@ async fn find(
     warnings.extend(diagnostics);
 
     let Some(id) = response.id().map_err(|error| call.invalid_response(&error))? else { return Ok(None) };
-    let Some(key) = response.get("key").and_then(Json::as_object) else { return Ok(Some(id)) };
-    Ok(Some(script.runner.ownership.stored_id(context.call(), script, id, key).await))
+    let Some(values) = response.get("key").and_then(Json::as_object) else { return Ok(Some(id)) };
+
+    let format = response.get("keyFormat").and_then(|format| KeyFormat::deserialize(format).ok());
+    let prefix = script.resource_type.as_ref().map_or("", |resource_type| &resource_type.pulumi);
+    Ok(Some(script.runner.ownership.stored_id(context.call(), script, id, &Key { values, format, prefix }).await))
 }
 
 /// Returns `true` if the schema or `modifyPlan` would replace `object` to give it the planned props.

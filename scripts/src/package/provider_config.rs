@@ -13,7 +13,7 @@ use denobridge_framework::schema::{SchemaKind, is_reserved};
 use denobridge_sdk_gen::native::{self, PropertyScope};
 
 use super::bundled_deno::BundledDeno;
-use super::component::{ACCEPT_VARIABLE, PackageData, account_settings};
+use super::component::{ACCEPT_VARIABLE, PackageData, account_settings, server_settings};
 use super::env_fallback::{self, EnvAccess};
 use super::error::SchemaErrorKind;
 use super::folder::PackageRoot;
@@ -238,9 +238,15 @@ impl ProviderConfig {
         }
 
         let accepted = std::env::var(ACCEPT_VARIABLE).unwrap_or_default();
-        let account = account_settings(&self.properties, &mark_sensitive(&self.schema.block, &config), &accepted);
+        let marked = mark_sensitive(&self.schema.block, &config);
+        let account = account_settings(&self.properties, &marked, &accepted);
 
-        let data = PackageData { scripts: Arc::new(scripts), permissions, account };
+        let servers = self.package.scripts.iter().map(|script| {
+            let names = net_placeholders::referenced_settings(&script.asks);
+            (script.file.clone(), server_settings(&self.properties, &names, &marked, &accepted))
+        });
+
+        let data = PackageData { scripts: Arc::new(scripts), permissions, account, servers: servers.collect() };
         Ok(Configured { data: Some(Arc::new(data)), diagnostics })
     }
 

@@ -33,7 +33,7 @@ pub(super) use layout::{AttributeLayout, ComponentSchemas};
 pub(super) use list::TypedList;
 pub(super) use name::{ComponentName, kind_name};
 pub(super) use resource::TypedResource;
-pub(super) use resource::{ACCEPT_VARIABLE, account_settings};
+pub(super) use resource::{ACCEPT_VARIABLE, account_settings, server_settings};
 pub(super) use script::{DeclaredScript, PackageData};
 
 use std::sync::Arc;

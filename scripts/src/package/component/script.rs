@@ -35,6 +35,8 @@ pub(in crate::package) struct PackageData {
     pub permissions: BTreeMap<String, Permissions>,
     /// The settings that select the account.
     pub account: Vec<super::resource::AccountSetting>,
+    /// The settings that select the server of each file.
+    pub servers: BTreeMap<String, Vec<super::resource::AccountSetting>>,
 }
 
 /// Returns `true` if the provider is not configured, or if a setting that affects scripts is unknown.

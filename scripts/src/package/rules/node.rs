@@ -256,6 +256,11 @@ impl<'s> SchemaNode<'s> {
         self.replaces || self.is_create_only
     }
 
+    /// Returns `true` if the value or one of its parents is marked `x-stable`.
+    pub(crate) fn is_stable(&self) -> bool {
+        self.is_stable
+    }
+
     /// Returns `true` if `read` cannot return the value.
     pub(crate) fn is_unreadable(&self) -> bool {
         self.has_flag(UNREADABLE)

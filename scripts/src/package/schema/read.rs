@@ -494,6 +494,7 @@ fn read_metadata(keywords: &Map<String, Json>) -> SchemaMetadata {
         sensitive: flag("x-sensitive"),
         in_sensitive_config: false,
         replaces: flag("x-replaces"),
+        declares_replaces: keywords.contains_key("x-replaces"),
         contents: keywords.get(CONTENTS).and_then(parse_contents),
         former_names: keywords.get(RENAMED_FROM).and_then(parse_names).unwrap_or_default(),
         create_only: flag(CREATE_ONLY),

@@ -63,6 +63,8 @@ pub(in crate::package) struct SchemaMetadata {
     pub in_sensitive_config: bool,
     /// Whether a change replaces the object.
     pub replaces: bool,
+    /// Whether `x-replaces` is set, even to `false`.
+    pub declares_replaces: bool,
     /// `Some` if the value names a file or folder whose contents count. Holds the patterns to exclude.
     pub contents: Option<Vec<String>>,
     /// The names that the property had in earlier versions of the script.

@@ -117,3 +117,51 @@ async fn records_nested_settings_without_secrets() {
     let state = create(&fixture_with(properties, settings).await).await;
     assert_eq!(recorded_names(&state), ["account.orgId"]);
 }
+
+/// Returns a package whose script may only reach the server in the setting `url`, and whose `read` has this result.
+async fn server_fixture(setting: Json, url: &str, found: Json) -> PackageFixture {
+    let dir = tempfile::tempdir().unwrap();
+    let text = json!({ "type": "string" });
+    let outputs = json!({ "born": { "type": "string", "x-stable": true }, "seen": text });
+    let description =
+        json!({ "kind": "resource", "props": { "properties": { "text": text } }, "state": { "properties": outputs } });
+
+    let requested = [PackageFixture::requested_permissions(&dir), vec!["net={url}".to_owned()]].concat();
+    let mut package = PackageFixture::package(&dir, &requested, description);
+    package.config = Some(json!({ "properties": { "url": setting } }));
+
+    let fixture =
+        PackageFixture::with_package(dir, &package, &json!({ "url": url, "permissions": { "all": true } })).await;
+    fixture.set_responses(&json!({
+        "create": { "result": { "id": "a", "state": { "born": "1", "seen": "1" } } },
+        "read": { "result": found },
+        "delete": { "result": { "done": true } },
+    }));
+    fixture
+}
+
+#[needs(deno)]
+#[tokio::test]
+async fn other_server_must_have_the_stored_object() {
+    let found = |text: &str, born: &str| json!({ "props": { "text": text }, "state": { "born": born, "seen": "2" } });
+    let plain = json!({ "type": "string" });
+    let state = create(&server_fixture(plain.clone(), "http://a", Json::Null).await).await;
+
+    for other in [found("theirs", "1"), found("old", "2"), json!({ "exists": false })] {
+        let theirs = server_fixture(plain.clone(), "http://b", other).await;
+
+        for diagnostics in [theirs.refresh(&state).await.1, theirs.resource().destroy(&state).await.report.diagnostics]
+        {
+            let text = theirs.render_diagnostics(&diagnostics);
+            assert!(text.contains("DENOBRIDGE_ACCEPT_SETTINGS=url"), "{text}");
+        }
+        assert!(!theirs.take_calls().iter().any(|call| call.contains("delete")));
+    }
+
+    // After a match, the new value is recorded, so drift is ordinary again.
+    let moved = refresh_ok(&server_fixture(plain.clone(), "http://b", found("old", "1")).await, &state).await;
+    refresh_ok(&server_fixture(plain, "http://b", found("edited", "1")).await, &moved).await;
+
+    let exempt = json!({ "type": "string", "x-replaces": false });
+    refresh_ok(&server_fixture(exempt, "http://b", found("edited", "1")).await, &state).await;
+}

@@ -20,13 +20,12 @@ use crate::package::schema::{Property, Shape};
 
 /// The variable that lists the settings whose new values replace the recorded ones.
 pub(in crate::package) const ACCEPT_VARIABLE: &str = "DENOBRIDGE_ACCEPT_SETTINGS";
-/// The private data key for the [`Record`].
-const RECORD_KEY: &str = "provider_settings";
+pub(super) const CHANGED_SUMMARY: &str = "A provider setting has changed";
 
 /// The hash of each recorded setting, by its path in scripts.
-type Record = BTreeMap<String, String>;
+type Hashes = BTreeMap<String, String>;
 
-/// A provider setting with `x-replaces`, or one field of such a setting.
+/// A provider setting that selects an account or a server, or one field of such a setting.
 pub(in crate::package) struct AccountSetting {
     script_path: String,
     terraform_path: String,
@@ -34,7 +33,7 @@ pub(in crate::package) struct AccountSetting {
     hash: Option<String>,
     is_secret: bool,
     /// Whether [`ACCEPT_VARIABLE`] lists the setting.
-    is_accepted: bool,
+    pub(super) is_accepted: bool,
 }
 
 /// Returns the settings that select the account. `config` must have its defaults, and marks on its secrets.
@@ -43,7 +42,24 @@ pub(in crate::package) fn account_settings(
     config: &Value,
     accepted: &str,
 ) -> Vec<AccountSetting> {
-    let mut settings = collect_settings(properties, config, false);
+    accept(collect_settings(properties, config, false), accepted)
+}
+
+/// Returns the settings in `names`, which a script's `net` permission has, unless they declare `x-replaces`.
+pub(in crate::package) fn server_settings(
+    properties: &[Property],
+    names: &[String],
+    config: &Value,
+    accepted: &str,
+) -> Vec<AccountSetting> {
+    let selected = properties
+        .iter()
+        .filter(|property| names.iter().any(|name| **name == *property.script) && !property.metadata.declares_replaces);
+    let settings = selected.flat_map(|property| collect_settings(std::slice::from_ref(property), config, true));
+    accept(settings.collect(), accepted)
+}
+
+fn accept(mut settings: Vec<AccountSetting>, accepted: &str) -> Vec<AccountSetting> {
     for setting in &mut settings {
         setting.is_accepted = accepted
             .split(',')
@@ -94,73 +110,94 @@ pub(super) fn check(context: &Context, state: &Value, private: &mut PrivateData)
     }
 
     let Some(data) = context.provider_data::<PackageData>() else { return Ok(()) };
-    let record = load_record(private);
-    let differs = |setting: &&AccountSetting| {
-        setting
-            .hash
-            .as_ref()
-            .zip(record.get(&setting.script_path))
-            .is_some_and(|(current, recorded)| current != recorded)
-    };
 
-    let changed: Vec<_> = data.account.iter().filter(|setting| !setting.is_secret).filter(differs).collect();
+    let changed = SettingsRecord::ACCOUNT.find_changed(&data.account, private);
     if changed.is_empty() {
         return Ok(());
     }
     if changed.iter().all(|setting| setting.is_accepted) {
-        return store(context, private);
+        return SettingsRecord::ACCOUNT.store(&data.account, private);
     }
-    Err(changed_settings_error(&changed, data.scripts.ownership.tool()))
+
+    let tool = data.scripts.ownership.tool();
+    let message = format!(
+        "The object was stored with another value of the provider setting `{}`, which is marked `x-replaces`. With \
+         the new value, its ID could name someone else's object.",
+        names(&changed, tool).join("` and `")
+    );
+    Err(Diagnostic::error(CHANGED_SUMMARY, Hinted::new(message).or_hint(accept_hint(&changed, tool)).spaced()))
 }
 
-/// Removes the record of the object that a create replaces.
+/// Removes the records of the object that a create replaces.
 pub(super) fn clear(private: &mut PrivateData) {
-    private.remove(RECORD_KEY);
+    private.remove(SettingsRecord::ACCOUNT.key);
+    private.remove(SettingsRecord::SERVER.key);
 }
 
-/// Records the current settings. An unset or unknown setting keeps its entry, and a secret or unmarked one loses it.
-pub(super) fn store(context: &Context, private: &mut PrivateData) -> Result<(), Diagnostic> {
-    let Some(data) = context.provider_data::<PackageData>() else { return Ok(()) };
-    let previous = load_record(private);
+/// The entry of an object's private data that holds the [`Hashes`] of some settings.
+pub(super) struct SettingsRecord {
+    key: &'static str,
+}
 
-    let mut record = Record::new();
-    for setting in data.account.iter().filter(|setting| !setting.is_secret) {
-        if let Some(hash) = setting.hash.as_ref().or(previous.get(&setting.script_path)) {
-            record.insert(setting.script_path.clone(), hash.clone());
+impl SettingsRecord {
+    pub(super) const ACCOUNT: Self = Self { key: "provider_settings" };
+    pub(super) const SERVER: Self = Self { key: "server_settings" };
+
+    /// Returns the settings that are known, not secret, and recorded with another value.
+    pub(super) fn find_changed<'s>(
+        &self,
+        settings: &'s [AccountSetting],
+        private: &PrivateData,
+    ) -> Vec<&'s AccountSetting> {
+        let hashes = self.load(private);
+        let differs = |setting: &&AccountSetting| {
+            let pair = setting.hash.as_ref().zip(hashes.get(&setting.script_path));
+            pair.is_some_and(|(current, recorded)| current != recorded)
+        };
+        settings.iter().filter(|setting| !setting.is_secret).filter(differs).collect()
+    }
+
+    /// Records `settings`. An unset or unknown setting keeps its entry, and a secret or unlisted one loses it.
+    pub(super) fn store(&self, settings: &[AccountSetting], private: &mut PrivateData) -> Result<(), Diagnostic> {
+        let previous = self.load(private);
+
+        let mut hashes = Hashes::new();
+        for setting in settings.iter().filter(|setting| !setting.is_secret) {
+            if let Some(hash) = setting.hash.as_ref().or(previous.get(&setting.script_path)) {
+                hashes.insert(setting.script_path.clone(), hash.clone());
+            }
         }
+
+        if hashes.is_empty() {
+            private.remove(self.key);
+            return Ok(());
+        }
+        private_data::store(private, self.key, &hashes)
     }
 
-    if record.is_empty() {
-        private.remove(RECORD_KEY);
-        return Ok(());
+    fn load(&self, private: &PrivateData) -> Hashes {
+        private.get(self.key).ok().flatten().unwrap_or_default()
     }
-    private_data::store(private, RECORD_KEY, &record)
 }
 
-fn load_record(private: &PrivateData) -> Record {
-    private.get(RECORD_KEY).ok().flatten().unwrap_or_default()
+/// Returns the names by which the users of `tool` know the settings.
+pub(super) fn names<'s>(settings: &[&'s AccountSetting], tool: Tool) -> Vec<&'s str> {
+    let name = |setting: &&'s AccountSetting| {
+        if tool == Tool::Pulumi { &*setting.script_path } else { &*setting.terraform_path }
+    };
+    settings.iter().map(name).collect()
 }
 
-fn changed_settings_error(changed: &[&AccountSetting], tool: Tool) -> Diagnostic {
+/// Returns the ways out of a refusal for the `changed` settings.
+pub(super) fn accept_hint(changed: &[&AccountSetting], tool: Tool) -> String {
     let (remove, refresh) = match tool {
         Tool::Pulumi => ("pulumi state delete", "pulumi refresh --run-program"),
         Tool::Terraform => ("terraform state rm", "terraform apply -refresh-only"),
         Tool::OpenTofu => ("tofu state rm", "tofu apply -refresh-only"),
     };
-    let names: Vec<_> = changed
-        .iter()
-        .map(|setting| if tool == Tool::Pulumi { &*setting.script_path } else { &*setting.terraform_path })
-        .collect();
-
-    let message = format!(
-        "The object was stored with another value of the provider setting `{}`, which is marked `x-replaces`. With \
-         the new value, its ID could name someone else's object.",
-        names.join("` and `")
-    );
-    let hint = format!(
+    format!(
         "restore the previous value, or remove the object from the state with `{remove}`. If the new value selects \
          the same object, run `{refresh}` once with {ACCEPT_VARIABLE}={}",
-        names.join(",")
-    );
-    Diagnostic::error("A provider setting has changed", Hinted::new(message).or_hint(hint).spaced())
+        names(changed, tool).join(",")
+    )
 }

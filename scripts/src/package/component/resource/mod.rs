@@ -16,6 +16,7 @@ mod renamed_records;
 mod renames;
 mod replacement;
 mod resets;
+mod server;
 mod stripped_props;
 mod takeover;
 mod timeouts;
@@ -23,7 +24,7 @@ mod unreadable;
 mod upgrade;
 mod upgrade_spelling;
 
-pub(in crate::package) use account::{ACCEPT_VARIABLE, AccountSetting, account_settings};
+pub(in crate::package) use account::{ACCEPT_VARIABLE, AccountSetting, account_settings, server_settings};
 pub(super) use renames::Renamer;
 
 use std::sync::Arc;
@@ -80,11 +81,11 @@ impl ErasedResource for TypedResource {
 
     async fn modify_plan(&self, context: &Context, plan: &mut PlanEdit) -> Diagnostics {
         let prior = plan.prior().clone();
-        if let Err(error) = account::check(context, &prior, &mut plan.private) {
-            return error.into();
-        }
         if let Err(error) = self.rename_records(&mut plan.private) {
             return error.into();
+        }
+        if let Err(errors) = self.check_settings(context, &prior, &mut plan.private).await {
+            return errors;
         }
         if let Err(error) = self.accept_missing_values(context, plan) {
             return error.into();
@@ -135,9 +136,9 @@ impl ErasedResource for TypedResource {
     async fn update(&self, context: &Context, request: Update<'_>) -> Outcome {
         let Update { config, prior, planned, private } = request;
         let write_only_props = self.component.layout.write_only_props(&config);
-        if let Err(error) = account::check(context, &prior, private) {
+        if let Err(errors) = self.check_settings(context, &prior, private).await {
             lifecycle::write_only_plan::finish_apply(private, &write_only_props);
-            return Outcome::failed(error);
+            return Outcome::failed(errors);
         }
         lifecycle::recovery::take_planned_id(private);
 
@@ -150,7 +151,7 @@ impl ErasedResource for TypedResource {
 
         // A failed create can leave an object, but a failed update does not show that the account has one.
         if outcome.state.is_some() && (operation == "create" || !outcome.diagnostics.has_errors()) {
-            outcome.diagnostics.extend(account::store(context, private).err());
+            outcome.diagnostics.extend(self.store_settings(context, private).err());
         }
         if let Some(object) = &outcome.state {
             outcome.diagnostics.extend(self.extend_created_props(object, private).err());
@@ -160,11 +161,11 @@ impl ErasedResource for TypedResource {
 
     async fn delete(&self, context: &Context, request: Delete<'_>) -> Diagnostics {
         let mut private = request.private.clone();
-        if let Err(error) = account::check(context, &request.prior, &mut private) {
-            return error.into();
-        }
         if let Err(error) = self.rename_records(&mut private) {
             return error.into();
+        }
+        if let Err(errors) = self.check_settings(context, &request.prior, &mut private).await {
+            return errors;
         }
         let stored = match self.check_stripped_props(context, &request.prior, &private).await {
             Ok(stored) => stored,

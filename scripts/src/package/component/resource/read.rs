@@ -11,7 +11,7 @@ use denobridge_framework::{Context, Outcome, PrivateData};
 
 use super::super::diagnostics;
 use super::super::layout::OmittedProps;
-use super::{TypedResource, account, attribute, private_data};
+use super::{TypedResource, attribute, private_data};
 use crate::client::protocol::Origin;
 use crate::client::{self, ScriptMethod};
 use crate::lifecycle;
@@ -27,8 +27,8 @@ impl TypedResource {
         let file = &self.component.script.file;
         let null = Value::null(Type::Dynamic);
 
-        account::check(context, &state, private)?;
         self.rename_records(private)?;
+        self.check_settings(context, &state, private).await?;
         self.check_stripped_props(context, &state, private).await?;
 
         let is_imported = lifecycle::is_imported(private);
@@ -89,7 +89,7 @@ impl TypedResource {
         diagnostics.extend(diagnostics::reset_to_default_warning(&reset_props, file));
 
         let visible = visible_part(&layout.rules.root(), &layout.to_fields(prior_state), &full);
-        account::store(context, private)?;
+        self.store_settings(context, private)?;
         private_data::store_omitted_props(private, &omitted)?;
         private_data::store_hidden_values(private, &visible, &full)?;
         if self.needs_origin && is_imported {

@@ -318,6 +318,12 @@ impl ScriptError {
         self.kind.is_unanswered()
     }
 
+    /// Returns `true` if the script reports that a failed request may have changed its server.
+    pub fn is_uncertain(&self) -> bool {
+        let ScriptErrorKind::Refused { error, .. } = &self.kind else { return false };
+        error.data.as_ref().is_some_and(|data| data["uncertain"] == true)
+    }
+
     /// Returns the diagnostic summary, without a trailing period.
     pub fn summary(&self) -> String {
         use ScriptErrorKind as Kind;
@@ -491,6 +497,9 @@ struct ExceptionData {
     /// See [`ScriptError::is_unanswered`].
     #[serde(rename = "unanswered")]
     _unanswered: bool,
+    /// See [`ScriptError::is_uncertain`].
+    #[serde(rename = "uncertain")]
+    _uncertain: bool,
 }
 
 /// Formats the `data` of an error as lines that follow its message.

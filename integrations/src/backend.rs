@@ -12,6 +12,8 @@ use denobridge_hosts::terraform_state::Summary;
 use denobridge_hosts::tool::is_terraform_parent;
 use denobridge_process::inspect;
 use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde_json::{Value as Json, json};
 
 use crate::protocol::HostKind;
 use crate::run_state::{HostProcess, RunLocation, is_test_command};
@@ -22,6 +24,41 @@ use crate::saved_plan::query_command;
 /// # Errors
 /// Fails if the parent is another program, or if the state cannot be read.
 pub async fn read_stored_objects() -> Result<Vec<StoredObject>, Hinted> {
+    let (source, _) = locate_parent_state()?;
+
+    let state = source.read().await?;
+    if let Some(plan) = &source.saved_plan {
+        ensure_state_of_plan(&state, plan)?;
+    }
+
+    Ok(terraform::to_objects(state))
+}
+
+/// Like [`read_stored_objects`], but returns only the objects with this ID, and their attributes.
+///
+/// # Errors
+/// Fails if the parent is another program, or if the state cannot be read.
+pub async fn read_stored_attributes(id: &str) -> Result<Vec<(StoredObject, Json)>, Hinted> {
+    let (source, _) = locate_parent_state()?;
+    Ok(terraform::with_id(source.read().await?, id))
+}
+
+/// Returns a text that identifies the folder, the backend and the workspace of the command that started this process.
+/// Returns `None` for another program, and for `terraform test`.
+#[must_use]
+pub fn identify_project() -> Option<String> {
+    let (source, workspace) = locate_parent_state().ok()?;
+
+    let record = std::fs::read(data_dir(&source.root, |name| std::env::var(name).ok()).join("terraform.tfstate"));
+    let record: Json = record.ok().and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default();
+
+    let file = source.file.unwrap_or_default();
+    let backend = [&record["backend"]["type"], &record["backend"]["config"], &record["state_store"]];
+    Some(json!([source.root.to_string_lossy(), workspace, file.to_string_lossy(), backend]).to_string())
+}
+
+/// Returns the state and the workspace of the Terraform or OpenTofu command that started this process.
+fn locate_parent_state() -> Result<(StateSource, String), Hinted> {
     let root = std::env::current_dir().map_err(|error| Hinted::new(error.to_string()))?;
     let variable = |name: &str| std::env::var(name).ok();
     let workspace = RunLocation::of(HostKind::Terraform, &root, variable).workspace.unwrap_or_default();
@@ -30,12 +67,7 @@ pub async fn read_stored_objects() -> Result<Vec<StoredObject>, Hinted> {
         .ok_or_else(|| Hinted::new("the state of a test is only in memory"))?;
     source.host_executable()?;
 
-    let state = source.read().await?;
-    if let Some(plan) = &source.saved_plan {
-        ensure_state_of_plan(&state, plan)?;
-    }
-
-    Ok(terraform::to_objects(state))
+    Ok((source, workspace.to_string()))
 }
 
 /// Identifies a version of a state.
@@ -67,7 +99,7 @@ fn planned_revision(plan: &Path) -> Option<Revision> {
     serde_json::from_reader(BufReader::new(state)).ok()
 }
 
-fn parse(state: &[u8]) -> Result<Summary, Hinted> {
+fn parse<I: Default + DeserializeOwned>(state: &[u8]) -> Result<Summary<I>, Hinted> {
     Summary::from_slice(state).map_err(|error| Hinted::new(error.to_string()))
 }
 
@@ -134,7 +166,7 @@ impl StateSource {
     }
 
     /// Reads the state from the local file, or else through `state pull`.
-    async fn read(&self) -> Result<Summary, Hinted> {
+    async fn read<I: Default + DeserializeOwned>(&self) -> Result<Summary<I>, Hinted> {
         if let Some(file) = &self.file {
             match read_with_retries(|| read_file(file), |state| parse(state).map(Some)).await {
                 Ok(Some(state)) => return Ok(state),
@@ -242,10 +274,10 @@ mod tests {
         let source = || StateSource::from_command(&HostProcess::of_process(), dir.path(), "default", |_| None).unwrap();
 
         // The parent of a test is not Terraform, so `state pull` fails.
-        assert!(source().read().await.is_err());
+        assert!(source().read::<Json>().await.is_err());
 
         std::fs::create_dir(dir.path().join(".terraform")).unwrap();
         std::fs::write(dir.path().join(".terraform/terraform.tfstate"), r#"{"backend": {"type": "local"}}"#).unwrap();
-        assert!(source().read().await.unwrap().resources.is_empty());
+        assert!(source().read::<Json>().await.unwrap().resources.is_empty());
     }
 }

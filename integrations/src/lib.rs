@@ -33,7 +33,7 @@ mod state_file;
 pub mod supervisor;
 mod unit;
 
-pub use backend::read_stored_objects;
+pub use backend::{identify_project, read_stored_attributes, read_stored_objects};
 pub use engine::CheckEvents;
 pub use engine::{Engine, EngineOptions, Outcome, RemoteEngineOptions};
 pub(crate) use hook::HookTiming;

@@ -323,6 +323,7 @@ impl Connection {
         match (method, id) {
             ("invokeProgress", _) => self.handle_progress(params),
             ("reportId", _) => self.handle_report_id(params),
+            ("reportWrite", _) => self.handle_report_write(params),
             ("reportSecret", _) => self.handle_report_secret(params),
             ("commandDenied", _) => self.handle_command_denied(params),
             ("commandOutput", _) => commands::log_output(self, params),
@@ -357,6 +358,14 @@ impl Connection {
 
         let reason = "`lock` requires a string `key` and the `requestId` of a running call";
         self.session.outbox.send(message::encode_error(id, reason));
+    }
+
+    /// Passes a `reportWrite` request on to its call.
+    fn handle_report_write(&self, params: &Value) {
+        let call_id = params.get("requestId").and_then(message::parse_id);
+        if let Some(receiver) = call_id.and_then(|call_id| self.session.calls().get(call_id)?.reported_id.clone()) {
+            receiver.report_write();
+        }
     }
 
     /// Stores the object ID from a `reportId` notification.

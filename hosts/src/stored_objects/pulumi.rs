@@ -2,11 +2,14 @@
 
 use std::path::PathBuf;
 use std::process::Stdio;
+use std::sync::LazyLock;
 
 use denobridge_core::hinted::Hinted;
 use denobridge_process::inspect;
+use serde_json::{Value as Json, json};
 
 use super::{READ_ATTEMPTS, READ_RETRY_DELAY, StoredObject, read_with_retries};
+use crate::plugins::pulumi::home_dir;
 use crate::pulumi_command::CommandLine;
 use crate::pulumi_state::{EntrySummary, summarize};
 use crate::tool::Tool;
@@ -20,6 +23,27 @@ const OPTION_PREFIX: &str = "PULUMI_OPTION_";
 /// Lists the stack's objects. `urn` belongs to any resource of the running command.
 pub async fn read(urn: &str) -> Result<Vec<StoredObject>, Hinted> {
     read_entries(urn).await.map(to_objects)
+}
+
+/// Returns a text that identifies the folder, the backend and the stack of the running command, if that is `pulumi`.
+pub fn identify_project(urn: &str) -> Option<String> {
+    static LOCATION: LazyLock<Option<String>> = LazyLock::new(|| {
+        let engine = Engine::of_parent()?;
+        let variable = |name| std::env::var(name).ok();
+
+        let backend = variable("PULUMI_BACKEND_URL").or_else(logged_in_backend);
+        Some(json!([engine.dir.to_string_lossy(), backend, variable("PULUMI_ORGANIZATION")]).to_string())
+    });
+
+    Some(format!("{} {}", LOCATION.as_ref()?, stack_and_project(urn).join(" ")))
+}
+
+/// Returns the backend that `pulumi login` has selected.
+fn logged_in_backend() -> Option<String> {
+    let home = home_dir(|name| std::env::var_os(name).map(PathBuf::from), std::env::home_dir())?;
+    let credentials: Json = serde_json::from_slice(&std::fs::read(home.join("credentials.json")).ok()?).ok()?;
+
+    credentials["current"].as_str().map(str::to_owned)
 }
 
 /// Exports the stack, which takes no lock.

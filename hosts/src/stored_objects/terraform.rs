@@ -1,7 +1,9 @@
 //! Lists the objects in a Terraform or OpenTofu state.
 
+use serde_json::Value as Json;
+
 use super::StoredObject;
-use crate::terraform_state::{ResourceSummary, Summary};
+use crate::terraform_state::{Instance, ResourceSummary, Summary};
 
 /// The type of the generic resource, whose `path` is its script.
 const GENERIC_TYPE: &str = "denobridge_resource";
@@ -22,6 +24,22 @@ pub fn to_objects(state: Summary) -> Vec<StoredObject> {
                 is_superseded: instance.is_superseded(),
                 scalars: instance.scalars(),
             });
+        }
+    }
+    objects
+}
+
+/// Returns the type, the script and the attributes of each managed instance that has this ID.
+pub fn with_id(state: Summary<Instance<Json>>, id: &str) -> Vec<(StoredObject, Json)> {
+    let mut objects = Vec::new();
+    for resource in state.resources.into_iter().filter(|resource| resource.mode == "managed") {
+        let instances = resource.instances.into_iter().filter_map(|instance| instance.attributes);
+
+        for attributes in instances.filter(|attributes| attributes["id"] == id) {
+            let script = attributes["path"].as_str().filter(|_| resource.type_name == GENERIC_TYPE).map(str::to_owned);
+            let type_name = resource.type_name.clone();
+            objects
+                .push((StoredObject { type_name, id: id.to_owned(), script, ..StoredObject::default() }, attributes));
         }
     }
     objects

@@ -24,6 +24,9 @@ export const isTrial: unique symbol = Symbol("isTrial");
 /** The key of the internal signal that no grace period delays. */
 export const interruption: unique symbol = Symbol("interruption");
 
+/** The key of the internal function that a create awaits before its first write. */
+export const reportWrite: unique symbol = Symbol("reportWrite");
+
 /** The key of a call's internal {@linkcode CallLock}. */
 export const callLock: unique symbol = Symbol("callLock");
 
@@ -117,6 +120,8 @@ export interface CallContext {
   readonly [isTrial]?: boolean;
   /** @internal */
   readonly [callLock]?: CallLock;
+  /** @internal */
+  readonly [reportWrite]?: () => Promise<unknown>;
   /**
    * Like `signal`, but aborted at once even in a `create`.
    *
@@ -177,6 +182,8 @@ export interface UpdateContext extends CallContext {
    * the update finishes a create or an adoption. The library always sets it.
    */
   readonly writeOnlyChanged?: boolean;
+  /** Whether the update finishes a create that has failed or was interrupted, or an adoption. */
+  readonly unfinished?: boolean;
 }
 
 /** The last argument of a resource's `modifyPlan`. */
@@ -204,6 +211,7 @@ export interface Caller {
   reportId?(id: string): void | Promise<void>;
   lock?(keys: string[]): Promise<unknown>;
   unlock?(): Promise<unknown>;
+  reportWrite?(): Promise<unknown>;
   reportSecret?(value: string): Promise<void>;
   origin?: Origin;
   params?: unknown;
@@ -243,6 +251,7 @@ export function createContext(
       await caller.reportId?.(normalizedId);
     },
     [callLock]: lock,
+    [reportWrite]: caller.reportWrite,
     lock: (key) => lock.acquire([String(key)]),
     warn(summary, detail = "", propPath) {
       warnings.push({ severity: "warning", summary, detail, propPath });

@@ -12,6 +12,7 @@ import {
   isTrial,
   type PlanContext,
   type ReadContext,
+  reportWrite,
   type UpdateContext,
 } from "./context.ts";
 import {
@@ -420,7 +421,11 @@ async function handleCreate(
   context: CreateContext,
 ): Promise<PlainObject> {
   const props = joinProps(params.props, params.writeOnlyProps);
-  const createContext = { ...context, [isTrial]: params.trial === true };
+  const createContext = {
+    ...context,
+    [isTrial]: params.trial === true,
+    [reportWrite]: params.reportsWrite ? context[reportWrite] : undefined,
+  };
   const returned = await script.create(props, createContext);
 
   return await reportIdOnError(returned, context, () => {
@@ -504,6 +509,7 @@ async function handleUpdate(
   const { value, diagnostics } = await callUpdate(script, update, {
     ...context,
     writeOnlyChanged,
+    unfinished: params.unfinished === true,
   });
   checkClassResults("update without a state field", [value], context);
 

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { callLock, rawRequest } from "../components/context.ts";
+import { callLock, rawRequest, reportWrite } from "../components/context.ts";
 import { KEY_PROPS } from "../protocol/describe.ts";
 import { DiagnosticsError, isRecord } from "../errors/diagnostics.ts";
 import { normalizeId, type ObjectId } from "../results/object_id.ts";
@@ -152,6 +152,7 @@ function guardAll(
         return isTaken !== createdIds.has(target.id);
       });
       if (isTaken) throw createExistsError(target.id);
+      await call[reportWrite]?.();
 
       const reportId = (id?: ObjectId): Promise<void> => {
         checkId(id, target);

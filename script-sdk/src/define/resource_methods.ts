@@ -82,8 +82,15 @@ function adaptAll(
     },
 
     async update(id, props, previousProps, state, context) {
-      const { writeOnlyChanged = false } = context;
-      const fields = { id, props, previousProps, state, writeOnlyChanged };
+      const { writeOnlyChanged = false, unfinished } = context;
+      const fields = {
+        id,
+        props,
+        previousProps,
+        state,
+        writeOnlyChanged,
+        unfinished,
+      };
       const returned = await definition.update(createCall(context, fields));
       throwReturnedErrors(returned);
 

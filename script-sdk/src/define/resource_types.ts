@@ -45,6 +45,11 @@ export interface UpdateCall<TProps, TState> extends ObjectCall<TProps, TState> {
   // Only `any` lets one script omit the field, and another use it as a boolean.
   // deno-lint-ignore no-explicit-any
   readonly writeOnlyChanged?: any;
+  /**
+   * Whether the update finishes a create that has failed or was interrupted, or
+   * an adoption. It must then perform the steps that follow `reportId`.
+   */
+  readonly unfinished?: boolean;
 }
 
 /** An {@linkcode UpdateCall} as the library passes it. */

@@ -354,6 +354,7 @@ function createHostCaller(
         otherKeys: otherKeys.length > 0 ? otherKeys : undefined,
         requestId,
       }),
+    reportWrite: () => connection.request("reportWrite", { requestId }),
     unlock: () => connection.request("unlock", { requestId }),
     async reportId(id) {
       await connection.notify("reportId", { id, requestId });

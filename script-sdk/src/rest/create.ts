@@ -4,7 +4,7 @@
  * @module
  */
 
-import type { CreateContext } from "../components/context.ts";
+import { type CreateContext, reportWrite } from "../components/context.ts";
 import { createExistsError } from "../define/guards.ts";
 import { collectKeys, getChild } from "../values/values.ts";
 import { type JobStatus, pollUntilVisible } from "./confirmation.ts";
@@ -89,6 +89,7 @@ async function createIfAbsent(
   const existingId = await findExisting(planned);
   if (existingId !== undefined) throw createExistsError(existingId);
 
+  await context[reportWrite]?.();
   const created = await sendCreate(planned);
   const { id, jobStatus } = await awaitCreate(planned, created, context);
 

@@ -8,7 +8,7 @@ import { getMessage } from "../errors/thrown.ts";
 import { getUnreadableOutputs } from "./conversion.ts";
 import { REPLACE_ADVICE } from "./error.ts";
 import type { Created } from "./identity.ts";
-import { getUncertainWrite } from "./outcome.ts";
+import { getUncertainWrite, markUncertain } from "./outcome.ts";
 import type { Remote, StepResult } from "./remote.ts";
 
 /**
@@ -80,7 +80,9 @@ export function createUntrackedError(remote: Remote, reason: string): Error {
   const hint =
     `look for the object on the server before you retry. If this create added it, import it${idClause} or delete it`;
 
-  return new Error(annotate(reason, note, hint));
+  const error = new Error(annotate(reason, note, hint));
+  markUncertain(error, {});
+  return error;
 }
 
 /** Returns the message of an error, without the name of its class. */

@@ -71,6 +71,9 @@ pub(crate) struct CreateRequest {
     /// Whether `try` or `check` makes the call. Only sent if the script declares `find: "adopt"`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub trial: Option<bool>,
+    /// Whether to send `reportWrite` after the test for an existing object. Only sent if the script declares `find: "adopt"`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub reports_write: Option<bool>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -124,7 +127,7 @@ pub(crate) struct UpdateRequest {
     /// How the object entered the state. Only recorded if the schema has `needsOrigin: true` in `x-component`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,
-    /// Set to `true` if the update finishes a failed `create`. Otherwise omitted.
+    /// Set to `true` if the update finishes a failed `create` or an adoption. Otherwise omitted.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unfinished: Option<bool>,
 }

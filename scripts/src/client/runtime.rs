@@ -19,7 +19,7 @@ use super::settings::Settings;
 use super::{configuration, revision, traffic};
 use crate::generic::resource::imported_modules::ModuleCache;
 use crate::lifecycle::ephemeral::LeaseTable;
-use crate::lifecycle::recovery::{HostState, Ownership};
+use crate::lifecycle::recovery::{HostState, Ownership, Records};
 use crate::lifecycle::write_only::ChangeDetection;
 use denobridge_deno::call_record::CallRecord;
 use denobridge_deno::command::Location;
@@ -45,6 +45,7 @@ struct RuntimeInner {
     pools: Mutex<Vec<Weak<Pool>>>,
     watcher: Option<Arc<Watcher>>,
     dev_tools: DevTools,
+    records: Arc<Records>,
 }
 
 impl Runtime {
@@ -105,11 +106,14 @@ impl Runtime {
 
     /// Shuts down all scripts and kills those that do not exit. Later calls fail.
     pub async fn shutdown(&self) {
+        self.shared.records.finish();
+
         let pools: Vec<_> = {
             let mut pools = self.shared.pools.lock();
             pools.drain(..).filter_map(|pool| pool.upgrade()).collect()
         };
         futures::future::join_all(pools.iter().map(|pool| pool.shutdown())).await;
+        self.shared.records.release();
     }
 
     /// Creates the pool for a new provider configuration. Earlier pools shut down once they are unused.
@@ -120,6 +124,11 @@ impl Runtime {
         let configuration_digest = configuration::digest(&settings.configuration);
         let script = ScriptSpec { configuration_digest, ..settings.script };
         let secrets = settings.configuration.secrets.clone();
+
+        let mut plain_settings = secrets.mask_json(settings.configuration.params["config"].clone());
+        plain_settings.sort_all_objects();
+        let ownership =
+            Ownership::new(self.host_state.clone(), Arc::clone(&self.shared.records), plain_settings.to_string());
 
         // Give each test its own process limit, so that parallel tests do not stop each other's processes.
         let new_pool = if cfg!(test) { Pool::isolated } else { Pool::new };
@@ -148,7 +157,7 @@ impl Runtime {
             detect_write_only_changes: settings.detect_write_only_changes,
             owner: self.owner.clone(),
             adopted_types: Arc::clone(&self.adopted_types),
-            ownership: Ownership::new(self.host_state.clone()),
+            ownership,
             leases: LeaseTable::default(),
             imported_modules: ModuleCache::default(),
             without_modify_plan: Mutex::default(),

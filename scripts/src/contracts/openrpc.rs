@@ -85,6 +85,7 @@ pub(super) fn document(contract: Contract) -> Value {
         "script to bridge",
     );
     methods.add_request::<StopCommandParams>("stopCommand", "Stops all processes of a command, and waits for them.");
+    methods.add_request::<CallParams>("reportWrite", "Waits until a create that is about to write has been recorded.");
     methods.add_request::<LockParams>("lock", "Waits until no other call holds the key.");
     methods.add_request::<CallParams>("unlock", "Releases the keys of a call before it ends.");
     methods.add_required::<Nothing, Ignored>("shutdown", "Requests that the process exit. Always the last call.");

@@ -1,12 +1,14 @@
 //! Applies planned changes by calling the script's `create`, `update` and `delete` methods.
 
+use std::sync::Arc;
+
 use denobridge_core::call::LogLevel;
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::same_value;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_deno::lifecycle::Finds;
-use denobridge_deno::object_id::ReportedId;
+use denobridge_deno::object_id::{CreateObserver, ReportedId};
 use denobridge_framework::erased::{Create, Delete, Update};
 use denobridge_framework::{Context, Outcome, PrivateData, PrivateDataError};
 
@@ -23,11 +25,13 @@ pub(super) struct Attempt {
     pub outcome: Outcome,
     /// Whether the script has found an existing object itself.
     pub is_refused: bool,
+    /// Whether an object may exist, although the outcome has none.
+    pub is_uncertain: bool,
 }
 
 impl From<Outcome> for Attempt {
     fn from(outcome: Outcome) -> Self {
-        Self { outcome, is_refused: false }
+        Self { outcome, is_refused: false, is_uncertain: false }
     }
 }
 
@@ -36,21 +40,32 @@ pub(super) async fn create(
     script: &Script,
     request: Create<'_>,
     existing: &recovery::Existing,
+    observer: Option<Arc<dyn CreateObserver>>,
 ) -> Result<Attempt, Diagnostic> {
     let Create { config, planned, private } = request;
     let lifecycle = script.lifecycle(context, ScriptMethod::Create).await?;
 
-    let reported = ReportedId::default();
+    // A script with its own test for an existing object reports when that has passed.
+    let reports_write = (lifecycle.finds == Finds::ToAdopt && observer.is_some()).then_some(true);
+    if let Some(observer) = observer.as_ref().filter(|_| reports_write.is_none()) {
+        observer.will_write();
+    }
+
+    let reported = observer.map(ReportedId::observed_by).unwrap_or_default();
+    let is_uncertain;
     let trial = (lifecycle.finds == Finds::ToAdopt && script.runner.ownership.lacks_host()).then_some(true);
-    let request = CreateRequest { props: props_json(&planned), write_only_props: write_only_json(&config), trial };
+    let request =
+        CreateRequest { props: props_json(&planned), write_only_props: write_only_json(&config), trial, reports_write };
     let call = script.call(context, &request, Scope::of(&planned).redacting(&config)).with_reported_id(&reported);
 
     // Even a failed call may have created the object. Once there is an ID, errors are collected instead of returned, so
     // that the object still reaches the state.
     let (id, response, mut diagnostics) = match call.send().await {
         Ok(json) => {
-            let (response, mut diagnostics) =
-                call.parse_response(json, &[]).unwrap_or_else(|invalid| (Response::default(), invalid.into()));
+            let parsed = call.parse_response(json, &[]);
+            is_uncertain = !parsed.as_ref().is_ok_and(|(_, diagnostics)| diagnostics.has_errors());
+
+            let (response, mut diagnostics) = parsed.unwrap_or_else(|invalid| (Response::default(), invalid.into()));
             let id = resolve_created_id(&call, &response, reported.get(), &mut diagnostics);
             (id, response, diagnostics)
         }
@@ -58,6 +73,7 @@ pub(super) async fn create(
             // The object exists if the script reported its ID, or if a malformed response contains the ID.
             let id = error.kind.object().filter(|id| !id.is_empty()).map(str::to_owned).or(reported.get());
             let mut diagnostic = call.error_diagnostic(&error);
+            is_uncertain = recovery::is_lost(&error) || error.is_uncertain();
 
             match &id {
                 None => recovery::explain_lost_create(script, lifecycle, existing, &error, &mut diagnostic),
@@ -72,7 +88,7 @@ pub(super) async fn create(
     };
     let Some(id) = id else {
         let is_refused = response.has_diagnostic(DiagnosticCode::AlreadyExists);
-        return Ok(Attempt { outcome: Outcome { state: None, diagnostics }, is_refused });
+        return Ok(Attempt { outcome: Outcome { state: None, diagnostics }, is_refused, is_uncertain });
     };
 
     match existing.check_new_id(context, script, &id, lifecycle).await {
@@ -178,7 +194,7 @@ async fn call_update(
         next_write_only_props,
         write_only_changed: reports_change.then_some(is_write_only_changed),
         origin: Origin::load(private),
-        unfinished: partial_create::is_marked(private).then_some(true),
+        unfinished: is_new.then_some(true),
     };
     let call = script.call(context, &request, Scope::of(&planned).redacting(&config).with_prior(&prior));
 

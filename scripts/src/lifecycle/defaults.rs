@@ -2,8 +2,11 @@
 //!
 //! Later calls to the script include the defaults in their props, while the `props` attribute stays as configured.
 
+use std::sync::Arc;
+
 use denobridge_core::cty::Value;
 use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_deno::object_id::CreateObserver;
 use denobridge_framework::erased::{Create, Delete, Read, Update};
 use denobridge_framework::{Context, Outcome, PrivateData};
 
@@ -55,11 +58,12 @@ pub(super) async fn create(
     script: &Script,
     request: Create<'_>,
     existing: &Existing,
+    observer: Option<Arc<dyn CreateObserver>>,
 ) -> Result<Attempt, Diagnostic> {
     let Create { config, planned, private } = request;
     let next = with_planned_defaults(&planned, private);
 
-    let attempt = apply::create(context, script, Create { config, planned: next, private }, existing).await?;
+    let attempt = apply::create(context, script, Create { config, planned: next, private }, existing, observer).await?;
     Ok(Attempt { outcome: commit(attempt.outcome, &planned, private), ..attempt })
 }
 

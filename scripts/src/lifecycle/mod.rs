@@ -40,25 +40,37 @@ pub(crate) use write_only::{DETECT_WRITE_ONLY_CHANGES, copy_hashes};
 const IMPORTED_KEY: &str = "imported";
 
 pub(crate) async fn read(context: &Context, script: &Script, request: Read<'_>) -> Outcome {
+    recovery::forget_records(context, script, &request.state);
+
     let error_context = ErrorContext::from_state(&request.state);
+    let prior = request.state.clone();
+
     let outcome = defaults::read(context, script, request).await.unwrap_or_else(Outcome::failed);
+    if !outcome.diagnostics.has_errors() {
+        recovery::record_existence(context, script, &prior, outcome.state.is_some());
+    }
     error_context.annotate_outcome(outcome)
 }
 
 /// Applies an update. Skips the script if it would see no change, unless `script_changed` is set.
 pub(crate) async fn update(context: &Context, script: &Script, request: Update<'_>, script_changed: bool) -> Outcome {
+    recovery::forget_records(context, script, &request.prior);
+
     let error_context = ErrorContext::from_state(&request.prior);
     let outcome = defaults::update(context, script, request, script_changed).await.unwrap_or_else(Outcome::failed);
     error_context.annotate_outcome(outcome)
 }
 
 pub(crate) async fn delete(context: &Context, script: &Script, request: Delete<'_>) -> Diagnostics {
+    recovery::forget_records(context, script, &request.prior);
+
     let prior = request.prior.clone();
     let error_context = ErrorContext::from_state(&prior);
 
     let diagnostics = defaults::delete(context, script, request).await.unwrap_or_else(Into::into);
     if !diagnostics.has_errors() {
         recovery::record_deletion(script, &prior);
+        recovery::record_existence(context, script, &prior, false);
     }
     error_context.annotate_diagnostics(diagnostics)
 }

@@ -65,20 +65,25 @@ class Stack:
     def reset(self) -> None:
         """Forget all objects, and empty the server."""
         self.items = {}
-        self._path("terraform.tfstate").unlink(missing_ok=True)
         shutil.rmtree(self._path("server"), ignore_errors=True)
         self._path("server").mkdir()
+        self.forget()
+
+    def forget(self) -> None:
+        """Empty the state."""
+        self._path("terraform.tfstate").unlink(missing_ok=True)
 
         if self.is_pulumi:
             shutil.rmtree(self._path(".pulumi"))
             shutil.copytree(self._path("empty-backend"), self._path(".pulumi"))
 
-    def apply(self, *, refresh: bool = True, replace: str | None = None, adopts: bool = False) -> Outcome:
+    def apply(self, *, refresh: bool = True, replace: str | None = None, adopts: bool | str = False) -> Outcome:
+        """`adopts` is the value of `DENOBRIDGE_ADOPT`. `True` stands for the usual types."""
         flags = [f"--refresh={str(refresh).lower()}"]
         if replace:
             flags.append(f"--replace={self._address(replace)}")
 
-        types = "site_note,site_member,denobridge_resource"
+        types = adopts if isinstance(adopts, str) else "site_note,site_member,denobridge_resource"
         self.workspace.env["DENOBRIDGE_ADOPT"] = types if adopts else ""
         try:
             return self._run(["up", "--yes", *flags], ["apply", "-auto-approve", *flags])

@@ -376,6 +376,16 @@ def parallel_members_lose_no_write(stack, server):
     assert server.objects()["a|ops"]["users"] == ["owner"]
 
 
+def waiting_create_does_not_block_a_delete(stack, server):
+    stack.items = {"old": note("ops"), "ada": Item("member", {"group": "${old}", "user": "ada"})}
+    stack.apply().check()
+
+    # Terraform deletes the member first, so the create finds the old object. Pulumi deletes after all creates.
+    stack.items = {"new": note("ops", text="new")}
+    assert stack.apply().ok != stack.is_pulumi
+    assert server.texts() == {"a|ops": "mine" if stack.is_pulumi else "new"}
+
+
 def own_lock_runs_siblings_in_parallel(stack, server):
     stack.items = {user: Item("sibling", {"group": "ops", "user": user}) for user in ("ada", "bob")}
 
@@ -404,6 +414,7 @@ TABLE = {
     update_of_a_deleted_object_is_refused: [],
     failed_delete_keeps_the_object: [],
     parallel_members_lose_no_write: [],
+    waiting_create_does_not_block_a_delete: [],
     own_lock_runs_siblings_in_parallel: [],
 }
 

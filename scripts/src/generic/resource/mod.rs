@@ -7,7 +7,7 @@ mod script_digest;
 mod takeover;
 
 use async_trait::async_trait;
-use denobridge_core::cty::{Type, Value};
+use denobridge_core::cty::{Type, Value, json};
 use denobridge_core::planning::empty_block;
 use denobridge_core::schema::{IdentitySchema, Schema};
 use denobridge_core::{Diagnostic, Diagnostics};
@@ -159,8 +159,16 @@ async fn create(context: &Context, request: Create<'_>) -> Result<Outcome, Diagn
     let modules = ImportedModules::current(context, &script, &planned).await;
 
     let request = Create { config, planned: planned.clone(), private };
-    let created = recovery::create(context, &script, request, |found| compare(found, &planned)).await;
+    let created = recovery::create(context, &script, request, |found| compare(found, &planned), &restore_entry).await;
     Ok(record_script(created.outcome, Some(modules), private))
+}
+
+/// Converts the attributes of an entry in Terraform's state to the script's format.
+fn restore_entry(attributes: &serde_json::Value) -> Option<Value> {
+    let decode = |name| Some((name, json::from_json(&attributes[name], &Type::Dynamic).ok()?));
+
+    let id = Value::string(attributes["id"].as_str()?);
+    Some(lifecycle::object::new([("id", id), decode("props")?, decode("state")?, decode("sensitive_state")?]))
 }
 
 async fn compare(found: Value, planned: &Value) -> Result<Comparison, Diagnostics> {

@@ -82,13 +82,18 @@ pub(super) async fn plan_adoption(context: &Context, edit: &mut PlanEdit) -> Res
     };
 
     if edit.kind() != PlanKind::Create {
-        recovery::record_plan(&script, edit)?;
+        recovery::record_plan(context, &script, edit)?;
+        return Ok(Diagnostics::new());
+    }
+
+    let replaced = recovery::plan_replacement(context, &script, &mut edit.private);
+    if !recovery::may_adopt(&script) {
         return Ok(Diagnostics::new());
     }
 
     let planned = edit.planned().clone();
     let request = Create { config: edit.config().clone(), planned: planned.clone(), private: &mut edit.private };
-    recovery::plan_create(context, &script, request, |found| compare(found, &planned)).await
+    recovery::plan_create(context, &script, request, replaced, |found| compare(found, &planned)).await
 }
 
 fn known_script(context: &Context, edit: &PlanEdit) -> Result<Option<Script>, Diagnostic> {

@@ -7,6 +7,7 @@ use denobridge_hosts::tool::Tool;
 use denobridge_process::shell;
 use serde_json::json;
 
+use super::resume::INTERRUPTED;
 use super::{ADOPT_VARIABLE, Comparison, EXISTS_SUMMARY};
 use crate::client::Script;
 
@@ -65,6 +66,53 @@ pub(super) fn lost_error(script: &Script, id: &str) -> Diagnostic {
         import_step(script, id)
     );
     exists_error(message, hint)
+}
+
+/// Returns the error that stops a create once, because an interrupted one may have made its object.
+pub(super) fn interrupted_error(script: &Script, id: Option<&str>) -> Diagnostic {
+    let (problem, fix) = match id {
+        Some(id) => (
+            format!("An interrupted run created the object {id:?} with these props, but the state lacks it."),
+            format!(
+                "if no other project manages the object, adopt it by running once with {ADOPT_VARIABLE}={INTERRUPTED}. \
+                 To import it instead, {}",
+                import_step(script, id)
+            ),
+        ),
+        None => (
+            "An earlier create with these props ended without an ID.".to_owned(),
+            "look for the object on the server. If it exists, import or delete it".to_owned(),
+        ),
+    };
+
+    let message = format!("{problem} Nothing was created, but the next run creates a new object.");
+    Diagnostic::error("The object may already exist", Hinted::new(message).or_hint(fix).spaced())
+}
+
+/// Terraform shows only one of several warnings with the same summary, so the summary has the ID.
+pub(super) fn resumption_warning(id: &str, comparison: &Comparison) -> Diagnostic {
+    let mut detail =
+        "An interrupted run created that object, so the resource takes it instead of creating one.".to_owned();
+
+    let changed = quote_names(comparison.changed.iter().map(String::as_str));
+    if !changed.is_empty() {
+        detail += &format!(" The adoption changes {changed}.");
+    }
+    Diagnostic::warning(format!("Adopting the existing object {id:?}"), detail)
+}
+
+pub(super) fn unrecorded_warning(error: &std::io::Error) -> Diagnostic {
+    let message = format!("If this run is killed, the next one may duplicate objects. The cause is: {error}.");
+    let hint = "set DENOBRIDGE_CACHE to a writable folder";
+    Diagnostic::warning("Failed to record a create", Hinted::new(message).or_hint(hint).spaced())
+}
+
+pub(super) fn twin_error(id: &str) -> Diagnostic {
+    let message = format!(
+        "The create has overwritten the object {id:?}, which this run created for another resource. Nothing was stored, \
+         because deleting either resource would delete that object."
+    );
+    exists_error(message, "give the resources different props, or remove one, and then run with a refresh".to_owned())
 }
 
 pub(super) fn in_state_error(call: &Call, script: &Script, id: &str, address: &str) -> Diagnostic {

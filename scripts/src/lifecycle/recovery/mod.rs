@@ -2,23 +2,35 @@
 //!
 //! A create first looks for its object with `find`. An object that the state has is not lost, so the [`Owner`] of a
 //! match decides the result. If [`ADOPT_VARIABLE`] lists the type, a create updates and stores a lost object.
+//!
+//! Each create is also recorded in a file. [`resume`] decides what the next run does about an unfinished record.
 
 mod key;
 mod messages;
+mod overwrite;
 mod ownership;
+mod recording;
+mod records;
+mod replacements;
+mod resume;
 mod search;
+
+use std::sync::Arc;
 
 use denobridge_core::call::Speculative;
 use denobridge_core::cty::{Type, Value};
 use denobridge_core::hinted::HintLine;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_deno::lifecycle::{Finds, Lifecycle};
+use denobridge_deno::object_id::CreateObserver;
 use denobridge_deno::{ScriptError, ScriptErrorKind};
 use denobridge_framework::erased::{Create, Update};
 use denobridge_framework::{Context, Outcome, PlanEdit, PrivateData};
+use denobridge_hosts::tool::Tool;
 
 use self::ownership::{Claim, Owner};
-use self::search::{Found, Match, needs_replacement, search};
+use self::resume::{Resumption, Subject};
+use self::search::{Found, Match, search};
 use super::apply::Attempt;
 use super::object::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION};
 use super::{apply, defaults, write_only};
@@ -27,10 +39,12 @@ use crate::client::{Script, ScriptMethod, ZOD_ISSUE_SUMMARY, attribute};
 
 pub(crate) use key::KeyFormat;
 pub(crate) use messages::may_adopt_warning;
+pub(crate) use overwrite::Restore;
 #[cfg(test)]
 pub(crate) use ownership::FixedState;
 pub use ownership::HostState;
 pub(crate) use ownership::Ownership;
+pub(crate) use records::Records;
 pub(crate) use search::{Comparison, UnreadableProp};
 
 pub(crate) const ADOPT_VARIABLE: &str = "DENOBRIDGE_ADOPT";
@@ -89,11 +103,29 @@ impl Existing {
 }
 
 /// Records the ID of the object that a plan changes.
-pub(crate) fn record_plan(script: &Script, plan: &mut PlanEdit) -> Result<(), Diagnostic> {
-    let Some(id) = attribute(plan.prior(), "id").as_str().filter(|_| script.adopts()) else { return Ok(()) };
+pub(crate) fn record_plan(context: &Context, script: &Script, plan: &mut PlanEdit) -> Result<(), Diagnostic> {
+    let Some(id) = attribute(plan.prior(), "id").as_str().map(str::to_owned) else { return Ok(()) };
 
-    let id = id.to_owned();
+    match terraform_scope(context, script) {
+        Some(scope) => script.runner.ownership.records.replacements.add_planned(scope, &id),
+        None if !script.adopts() => return Ok(()),
+        None => {}
+    }
     plan.private.set(PLANNED_ID_KEY, &id).map_err(|error| ScriptMethod::ModifyPlan.error(error.to_string()))
+}
+
+/// Returns the scope of a script's records, except under Pulumi, whose server guards each replacement by itself.
+fn terraform_scope(context: &Context, script: &Script) -> Option<String> {
+    let ownership = &script.runner.ownership;
+    if ownership.tool() == Tool::Pulumi { None } else { ownership.scope(context.call(), script) }
+}
+
+/// Records whether an object of the state `exists`, after a read or a delete.
+pub(super) fn record_existence(context: &Context, script: &Script, object: &Value, exists: bool) {
+    let Some((id, scope)) = attribute(object, "id").as_str().zip(terraform_scope(context, script)) else { return };
+
+    let replacements = &script.runner.ownership.records.replacements;
+    if exists { replacements.add_read(scope, id) } else { replacements.remove(&scope, id) }
 }
 
 /// Removes the mark of [`record_plan`], and returns the ID of the object that was planned.
@@ -110,21 +142,63 @@ pub(super) fn record_deletion(script: &Script, prior: &Value) {
     }
 }
 
-/// Names the object that a planned create will adopt.
+/// Removes the records of an object that the tool reads, updates or deletes, and therefore has in its state.
+pub(super) fn forget_records(context: &Context, script: &Script, object: &Value) {
+    let ownership = &script.runner.ownership;
+
+    if !ownership.lacks_host()
+        && ownership.records.has_ids()
+        && let Some(id) = attribute(object, "id").as_str()
+        && let Some(scope) = ownership.scope(context.call(), script)
+    {
+        ownership.records.forget(&scope, id);
+    }
+}
+
+/// Records the object that a planned create replaces, and returns its ID.
+pub(crate) fn plan_replacement(context: &Context, script: &Script, private: &mut PrivateData) -> Option<String> {
+    let id = take_planned_id(private);
+
+    if let Some(scope) = terraform_scope(context, script) {
+        script.runner.ownership.records.replacements.add_create(scope, id.as_deref());
+    }
+    id
+}
+
+/// Returns `true` if a create of the script can adopt an object in this run.
+pub(crate) fn may_adopt(script: &Script) -> bool {
+    let ownership = &script.runner.ownership;
+    script.adopts() || (!ownership.lacks_host() && ownership.records.has_earlier())
+}
+
+/// Names the object that a planned create will adopt. `replaced` is the ID of its predecessor.
 pub(crate) async fn plan_create<F: Future<Output = Result<Comparison, Diagnostics>>>(
     context: &Context,
     script: &Script,
     request: Create<'_>,
-    compare: impl FnOnce(Value) -> F,
+    replaced: Option<String>,
+    compare: impl Fn(Value) -> F,
 ) -> Result<Diagnostics, Diagnostics> {
     let Create { config, planned, private } = request;
-    let replaced = take_planned_id(private);
-    if !script.adopts() || context.call().extension::<Speculative>().is_some() {
+    if context.call().extension::<Speculative>().is_some() {
         return Ok(Diagnostics::new());
     }
 
-    // A script without a schema would have to run to report its methods.
+    let planned = defaults::with_planned_defaults(&planned, private);
+    let inputs = [attribute(&planned, "props"), attribute(&config, "write_only_props")];
     let has_settings = !script.runner.has_unknown_settings();
+    let is_known = has_settings && inputs.into_iter().all(Value::is_wholly_known);
+
+    if !script.adopts() {
+        if !is_known {
+            return Ok(Diagnostics::new());
+        }
+        let lifecycle = script.lifecycle(context, ScriptMethod::ModifyPlan).await?;
+        let subject = Subject { context, script, lifecycle, config: &config, planned: &planned, compare: &compare };
+        return Ok(subject.announce().await);
+    }
+
+    // A script without a schema would have to run to report its methods.
     if !has_settings && script.declared.is_none() {
         return Ok(may_adopt_warning().into());
     }
@@ -135,9 +209,7 @@ pub(crate) async fn plan_create<F: Future<Output = Result<Comparison, Diagnostic
         return Ok(Diagnostics::from_iter(is_first.then(|| messages::cannot_find_warning(script))));
     }
 
-    let planned = defaults::with_planned_defaults(&planned, private);
-    let inputs = [attribute(&planned, "props"), attribute(&config, "write_only_props")];
-    if !has_settings || !inputs.into_iter().all(Value::is_wholly_known) {
+    if !is_known {
         return Ok(may_adopt_warning().into());
     }
 
@@ -174,55 +246,54 @@ async fn announce_adoption(
     Ok(messages::announcement(&found.id, &found.comparison, &write_only_names(config)).into())
 }
 
-/// Creates the object, unless `find` shows that it exists.
+/// Creates the object, unless `find` or a record shows that it exists.
 pub(crate) async fn create<F: Future<Output = Result<Comparison, Diagnostics>>>(
     context: &Context,
     script: &Script,
     request: Create<'_>,
     compare: impl Fn(Value) -> F,
+    restore: Restore<'_>,
 ) -> Created {
     let mut warnings = Diagnostics::new();
-    let result = try_create(context, script, request, compare, &mut warnings).await;
+
+    let result = async {
+        let lifecycle = script.lifecycle(context, ScriptMethod::Create).await?;
+        let config = request.config.clone();
+        let planned = defaults::with_planned_defaults(&request.planned, request.private);
+
+        let subject = Subject { context, script, lifecycle, config: &config, planned: &planned, compare: &compare };
+        try_create(&subject, request, restore, &mut warnings).await
+    };
+    let result = result.await;
 
     let mut created = result.unwrap_or_else(|errors| Created { outcome: Outcome::failed(errors), adopted: None });
     created.outcome.diagnostics.extend(warnings);
     created
 }
 
-async fn try_create<F: Future<Output = Result<Comparison, Diagnostics>>>(
-    context: &Context,
-    script: &Script,
+async fn try_create<C: Fn(Value) -> F, F: Future<Output = Result<Comparison, Diagnostics>>>(
+    subject: &Subject<'_, C>,
     request: Create<'_>,
-    compare: impl Fn(Value) -> F,
+    restore: Restore<'_>,
     warnings: &mut Diagnostics,
 ) -> Result<Created, Diagnostics> {
-    let lifecycle = script.lifecycle(context, ScriptMethod::Create).await?;
+    let Subject { context, script, lifecycle, config, planned, compare } = *subject;
+    let Resumption { found, recording } = subject.resume().await?;
 
-    let planned = defaults::with_planned_defaults(&request.planned, request.private);
+    let decision = if let Some(found) = found {
+        warnings.push(messages::resumption_warning(&found.id, &found.comparison));
+        Decision::Adopt(found)
+    } else {
+        let searches = lifecycle.finds == Finds::Always || (lifecycle.finds == Finds::ToAdopt && script.adopts());
+        let found =
+            if searches { search(context, script, config, planned, compare, warnings).await? } else { Found::Nothing };
+        decide(context, script, found, config, lifecycle).await?
+    };
 
-    let mut found = Found::Nothing;
-    if lifecycle.finds == Finds::Always || (lifecycle.finds == Finds::ToAdopt && script.adopts()) {
-        found = search(context, script, &request.config, &planned, &compare, warnings).await?;
-    }
-
-    match decide(context, script, found, &request.config, lifecycle).await? {
+    let (Attempt { outcome, is_refused, is_uncertain }, adopted) = match decision {
         Decision::Create(existing) => {
-            let config = request.config.clone();
-            let Attempt { outcome, is_refused } = create_new(context, script, request, &existing).await;
-
-            // The script knows neither the owner of an existing object nor the name of its own type.
-            if lifecycle.finds == Finds::ToAdopt
-                && !script.adopts()
-                && is_refused
-                && let Ok(found) = search(context, script, &config, &planned, &compare, &mut Diagnostics::new()).await
-            {
-                decide(context, script, found, &config, lifecycle).await?;
-            }
-
-            if let Some(object) = outcome.state.as_ref().filter(|_| lifecycle.finds == Finds::Always) {
-                warnings.extend(warn_if_shared(context, script, object, &planned, lifecycle, compare).await);
-            }
-            Ok(Created { outcome, adopted: None })
+            let observer = recording.clone().map(|recording| recording as Arc<dyn CreateObserver>);
+            (create_new(subject, request, &existing, observer, restore).await, None)
         }
         Decision::Adopt(found) => {
             let id = found.id.clone();
@@ -233,9 +304,26 @@ async fn try_create<F: Future<Output = Result<Comparison, Diagnostics>>>(
                 return Err(messages::clash_error(&id).into());
             }
 
-            Ok(Created { outcome: adopt(context, script, request, *found, lifecycle).await?, adopted: Some(id) })
+            let result = adopt(context, script, request, *found, lifecycle).await;
+            let outcome = result.inspect_err(|_| recording.iter().for_each(|recording| recording.refuse_adoption()))?;
+            (outcome.into(), Some(id))
         }
+    };
+
+    if let Some(recording) = recording {
+        let id = outcome.state.as_ref().and_then(|object| attribute(object, "id").as_str());
+        warnings.extend(recording.finish(id, is_uncertain).await);
     }
+
+    // The script knows neither the owner of an existing object nor the name of its own type.
+    if lifecycle.finds == Finds::ToAdopt
+        && !script.adopts()
+        && is_refused
+        && let Ok(found) = search(context, script, config, planned, compare, &mut Diagnostics::new()).await
+    {
+        decide(context, script, found, config, lifecycle).await?;
+    }
+    Ok(Created { outcome, adopted })
 }
 
 /// Decides what a create does about the result of a search. Fails if it may neither create nor adopt.
@@ -293,40 +381,37 @@ fn write_only_names(config: &Value) -> Vec<&str> {
     props.filter(|(_, value)| !value.is_null()).map(|(name, _)| &**name).collect()
 }
 
-async fn create_new(context: &Context, script: &Script, request: Create<'_>, existing: &Existing) -> Attempt {
+async fn create_new<C: Fn(Value) -> F, F: Future<Output = Result<Comparison, Diagnostics>>>(
+    subject: &Subject<'_, C>,
+    request: Create<'_>,
+    existing: &Existing,
+    observer: Option<Arc<dyn CreateObserver>>,
+    restore: Restore<'_>,
+) -> Attempt {
+    let Subject { context, script, .. } = *subject;
     let ownership = &script.runner.ownership;
-    let _running = if script.adopts() { Some(ownership.begin_create().await) } else { None };
+    let running = if script.adopts() { Some(ownership.begin_create().await) } else { None };
 
-    let result = defaults::create(context, script, request, existing).await;
-    let attempt = result.unwrap_or_else(|error| Outcome::failed(error).into());
+    let result = defaults::create(context, script, request, existing, observer).await;
+    let mut attempt = result.unwrap_or_else(|error| Outcome::failed(error).into());
 
-    if let Some(id) = attempt.outcome.state.as_ref().and_then(|object| attribute(object, "id").as_str()) {
-        ownership.claim(script, id, Claim::Taken);
-    }
-    attempt
-}
+    let Some(object) = attempt.outcome.state.clone() else { return attempt };
+    let Some(id) = attribute(&object, "id").as_str() else { return attempt };
+    let earlier_claim = ownership.claim(script, id, Claim::Taken);
+    drop(running);
 
-/// Warns if this process has already created an object with the same ID and replacing props.
-async fn warn_if_shared<F: Future<Output = Result<Comparison, Diagnostics>>>(
-    context: &Context,
-    script: &Script,
-    object: &Value,
-    planned: &Value,
-    lifecycle: Lifecycle,
-    compare: impl Fn(Value) -> F,
-) -> Option<Diagnostic> {
-    let id = attribute(object, "id").as_str()?;
+    // A replacement that deletes first has no predecessor left.
+    let has_predecessor = earlier_claim != Some(Claim::Deleted)
+        && terraform_scope(context, script).is_some_and(|scope| ownership.records.replacements.contains(&scope, id));
 
-    // A failed comparison is ignored, because an error would taint the new object.
-    for earlier in script.runner.ownership.record_creation(script, id, object) {
-        let comparison = compare(earlier.clone()).await.ok()?;
-        let can_update = lifecycle.updates || comparison.changed.is_empty();
-
-        if can_update && !needs_replacement(context, script, &earlier, &comparison, planned).await.ok()? {
-            return Some(messages::shared_object_warning(id));
+    match subject.check_overwrite(&object, has_predecessor, restore).await {
+        Ok(warning) => attempt.outcome.diagnostics.extend(warning),
+        Err(error) => {
+            attempt.outcome.state = None;
+            attempt.outcome.diagnostics.push(error);
         }
     }
-    None
+    attempt
 }
 
 /// Finishes the object with `update`. Returns no state after any error, because a tainted object would be replaced.
@@ -384,15 +469,9 @@ pub(crate) fn lost_output_error(id: &str) -> Diagnostic {
     messages::refusal(id, LOST_OUTPUT)
 }
 
-/// Explains a create that failed without an ID, if it may have made an object.
-pub(super) fn explain_lost_create(
-    script: &Script,
-    lifecycle: Lifecycle,
-    existing: &Existing,
-    error: &ScriptError,
-    diagnostic: &mut Diagnostic,
-) {
-    let is_lost = match &error.kind {
+/// Returns `true` if a create has ended without an answer from its server.
+pub(super) fn is_lost(error: &ScriptError) -> bool {
+    match &error.kind {
         // The script was never called.
         _ if error.method.is_none() => false,
         ScriptErrorKind::Refused { .. } => error.is_unanswered(),
@@ -404,8 +483,18 @@ pub(super) fn explain_lost_create(
         | ScriptErrorKind::TooLarge { .. }
         | ScriptErrorKind::Unreachable { .. } => true,
         _ => false,
-    };
-    if !is_lost {
+    }
+}
+
+/// Explains a create that failed without an ID, if it may have made an object.
+pub(super) fn explain_lost_create(
+    script: &Script,
+    lifecycle: Lifecycle,
+    existing: &Existing,
+    error: &ScriptError,
+    diagnostic: &mut Diagnostic,
+) {
+    if !is_lost(error) {
         return;
     }
 

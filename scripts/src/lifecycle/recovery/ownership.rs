@@ -13,10 +13,15 @@ use denobridge_hosts::stored_objects::StoredObject;
 use denobridge_hosts::tool::Tool;
 use denobridge_process::files::without_dots;
 use parking_lot::Mutex;
+use serde_json::Value as Json;
 use tokio::sync::{OnceCell, RwLock, RwLockReadGuard};
 
 use super::key::Key;
+use super::records::{Records, digest};
 use crate::client::Script;
+
+/// How many objects with its ID a new one is compared with. With a constant ID, the reads would grow quadratically.
+const MAX_COMPARED: usize = 10;
 
 /// The state of the host that runs the provider.
 #[async_trait]
@@ -26,6 +31,17 @@ pub trait HostState: Send + Sync + RefUnwindSafe {
 
     /// Lists the objects that the state has now.
     async fn read(&self, call: &Call) -> Result<Vec<StoredObject>, Hinted>;
+
+    /// Returns a text that identifies the project's folder, its backend and its workspace or stack. Without one, creates
+    /// are not recorded.
+    fn project(&self, _call: &Call) -> Option<String> {
+        None
+    }
+
+    /// Returns the entries of Terraform's state that have this ID, with their attributes. A failure returns none.
+    async fn read_attributes(&self, _id: &str) -> Vec<(StoredObject, Json)> {
+        Vec::new()
+    }
 }
 
 /// The owner of an existing object.
@@ -53,10 +69,13 @@ pub(super) enum Claim {
 /// The owners that one provider configuration knows.
 pub(crate) struct Ownership {
     host: Option<Arc<dyn HostState>>,
+    pub(super) records: Arc<Records>,
+    /// The provider's settings, without their secrets.
+    settings: String,
     stored: OnceCell<Result<Vec<StoredObject>, Hinted>>,
     /// The claims, by script and ID.
     claims: Mutex<HashMap<(PathBuf, String), Claim>>,
-    /// The objects that scripts with `find` have created, by script and ID.
+    /// The objects that scripts with `read` have created, by script and ID.
     created: Mutex<HashMap<(PathBuf, String), Vec<Value>>>,
     /// The scripts that were reported as unable to find objects.
     warned: Mutex<HashSet<String>>,
@@ -65,9 +84,11 @@ pub(crate) struct Ownership {
 }
 
 impl Ownership {
-    pub(crate) fn new(host: Option<Arc<dyn HostState>>) -> Self {
+    pub(crate) fn new(host: Option<Arc<dyn HostState>>, records: Arc<Records>, settings: String) -> Self {
         Self {
             host,
+            records,
+            settings,
             stored: OnceCell::new(),
             claims: Mutex::default(),
             created: Mutex::default(),
@@ -83,6 +104,23 @@ impl Ownership {
 
     pub(crate) fn tool(&self) -> Tool {
         self.host.as_ref().map(|host| host.tool()).unwrap_or_default()
+    }
+
+    /// Returns the hash that the records of a script's creates share, or `None` if they are not recorded.
+    pub(super) fn scope(&self, call: &Call, script: &Script) -> Option<String> {
+        let project = self.host.as_ref()?.project(call)?;
+        let resource_type = script.resource_type.as_ref()?;
+
+        let location = if resource_type.is_generic() { script_key(&script.spec.script) } else { PathBuf::new() };
+        Some(digest(&[&project, &resource_type.terraform, &location.to_string_lossy(), &self.settings]))
+    }
+
+    /// Returns the attributes of the script's entries that have this ID.
+    pub(super) async fn stored_attributes(&self, script: &Script, id: &str) -> Vec<Json> {
+        let Some(host) = &self.host else { return Vec::new() };
+
+        let entries = host.read_attributes(id).await.into_iter();
+        entries.filter(|(entry, _)| is_entry_of(script, entry)).map(|(_, attributes)| attributes).collect()
     }
 
     /// Returns the owner of the object `id`. The first call reads the state.
@@ -147,7 +185,8 @@ impl Ownership {
         let objects = created.entry(key(script, id)).or_default();
 
         let earlier = objects.clone();
-        objects.push(object.clone());
+        objects.insert(0, object.clone());
+        objects.truncate(MAX_COMPARED);
         earlier
     }
 

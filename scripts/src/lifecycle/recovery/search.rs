@@ -24,6 +24,8 @@ pub(crate) struct Comparison {
     pub changed: Vec<String>,
     /// The configured props that `read` cannot confirm.
     pub unreadable: Vec<UnreadableProp>,
+    /// Whether the script has an output that no read returns.
+    pub loses_outputs: bool,
 }
 
 pub(crate) struct UnreadableProp {
@@ -55,7 +57,7 @@ impl Comparison {
             }
         }
 
-        Self { props, is_replaced: false, changed, unreadable }
+        Self { props, is_replaced: false, changed, unreadable, loses_outputs: false }
     }
 }
 
@@ -87,7 +89,17 @@ pub(super) async fn search<F: Future<Output = Result<Comparison, Diagnostics>>>(
     warnings: &mut Diagnostics,
 ) -> Result<Found, Diagnostics> {
     let Some(id) = find(context, script, config, planned, warnings).await? else { return Ok(Found::Nothing) };
+    inspect(context, script, id, planned, compare).await
+}
 
+/// Reads the object `id`, and compares it with `planned`.
+pub(super) async fn inspect<F: Future<Output = Result<Comparison, Diagnostics>>>(
+    context: &Context,
+    script: &Script,
+    id: String,
+    planned: &Value,
+    compare: impl FnOnce(Value) -> F,
+) -> Result<Found, Diagnostics> {
     let mut state = unknowns_as_null(planned).with_attribute("id", Value::string(&id));
     for name in STATE_ATTRIBUTES {
         state = state.with_attribute(name, Value::null(Type::Dynamic));

@@ -163,10 +163,15 @@ impl TypedResource {
         let layout = &self.component.layout;
 
         let next_object = layout.with_fields(planned, next_fields);
-        let change = self.object_change(config, prior, &next_object, private);
+        let mut change = self.object_change(config, prior, &next_object, private);
+        if prior.is_null() {
+            change.config = self.without_autonames(context, &change.config);
+        }
+
         let script = self.component.script.configured(context, operation.method())?;
         let compare = |found| self.compare_found(context, config, &next_object, &change, found);
-        let Created { outcome, adopted } = write(context, &script, &change, private, compare).await;
+        let restore = |attributes: &serde_json::Value| self.restore_entry(attributes);
+        let Created { outcome, adopted } = write(context, &script, &change, private, compare, &restore).await;
 
         let mut diagnostics = layout.remap_diagnostics(outcome.diagnostics);
         let Some(result) = outcome.state else { return Ok(Outcome { state: None, diagnostics }) };
@@ -438,6 +443,7 @@ async fn write<F: Future<Output = Result<Comparison, Diagnostics>>>(
     change: &ObjectChange,
     private: &mut PrivateData,
     compare: impl Fn(Value) -> F,
+    restore: recovery::Restore<'_>,
 ) -> Created {
     let config = change.config.clone();
     let unknown = Value::unknown(Type::Dynamic);
@@ -445,7 +451,7 @@ async fn write<F: Future<Output = Result<Comparison, Diagnostics>>>(
         change.planned.clone().with_attribute("state", unknown.clone()).with_attribute("sensitive_state", unknown);
 
     if change.prior.is_null() {
-        return recovery::create(context, script, Create { config, planned, private }, compare).await;
+        return recovery::create(context, script, Create { config, planned, private }, compare, restore).await;
     }
 
     let request = Update { config, prior: change.prior.clone(), planned, private };

@@ -1,10 +1,11 @@
 //! Compares an existing object with a typed resource's plan. [`recovery`] describes the steps.
 
 use denobridge_core::Diagnostics;
-use denobridge_core::cty::{Type, Value};
+use denobridge_core::cty::{Type, Value, json};
 use denobridge_core::planning::unknowns_as_null;
 use denobridge_framework::erased::Create;
-use denobridge_framework::{Context, PlanEdit, PlanKind};
+use denobridge_framework::{Context, PlanEdit, PlanKind, PrivateData};
+use serde_json::Value as Json;
 
 use super::super::layout::OmittedProps;
 use super::change::ObjectChange;
@@ -21,12 +22,13 @@ impl TypedResource {
         plan: &mut PlanEdit,
     ) -> Result<Diagnostics, Diagnostics> {
         let script = self.component.script.configured(context, ScriptMethod::ModifyPlan)?;
-        if !script.adopts() {
+        if plan.kind() != PlanKind::Create {
+            recovery::record_plan(context, &script, plan)?;
             return Ok(Diagnostics::new());
         }
 
-        if plan.kind() != PlanKind::Create {
-            recovery::record_plan(&script, plan)?;
+        let replaced = recovery::plan_replacement(context, &script, &mut plan.private);
+        if !recovery::may_adopt(&script) {
             return Ok(Diagnostics::new());
         }
 
@@ -34,12 +36,15 @@ impl TypedResource {
         let planned = plan.planned().clone();
         let change = self.object_change(&config, &Value::null(Type::Dynamic), &planned, &plan.private);
 
-        let request =
-            Create { config: change.config.clone(), planned: change.planned.clone(), private: &mut plan.private };
+        let request = Create {
+            config: self.without_autonames(context, &change.config),
+            planned: change.planned.clone(),
+            private: &mut plan.private,
+        };
         let compare = |found| self.compare_found(context, &config, &planned, &change, found);
 
         let layout = &self.component.layout;
-        let result = recovery::plan_create(context, &script, request, compare).await;
+        let result = recovery::plan_create(context, &script, request, replaced, compare).await;
         result.map_err(|errors| layout.remap_diagnostics(errors))
     }
 
@@ -87,6 +92,27 @@ impl TypedResource {
             }
         }
 
-        Ok(Comparison { props, is_replaced, changed: changed.iter().map(ToString::to_string).collect(), unreadable })
+        let mut outputs = layout.state.iter().chain(&layout.sensitive);
+        let loses_outputs = outputs.any(|output| root.nested_attribute(&output.script).is_unreadable());
+
+        let changed = changed.iter().map(ToString::to_string).collect();
+        Ok(Comparison { props, is_replaced, changed, unreadable, loses_outputs })
+    }
+
+    /// Returns the configuration of a create as its retry repeats it. The URN stands for each name that Pulumi may have
+    /// generated.
+    pub(super) fn without_autonames(&self, context: &Context, config: &Value) -> Value {
+        let Some(urn) = context.call().subject() else { return config.clone() };
+
+        let names = self.component.layout.props.iter().filter(|prop| prop.metadata.autonamed);
+        let props = attribute(config, "props").clone();
+        let props = names.fold(props, |props, prop| props.with_attribute(&*prop.script, Value::string(urn)));
+        config.clone().with_attribute("props", props)
+    }
+
+    /// Converts the attributes of an entry in Terraform's state to the script's format.
+    pub(super) fn restore_entry(&self, attributes: &Json) -> Option<Value> {
+        let state = json::from_json(attributes, &self.schema.implied_type()).ok()?;
+        Some(self.stored_to_object(&state, &PrivateData::default(), &OmittedProps::new()))
     }
 }

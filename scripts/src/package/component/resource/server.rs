@@ -28,7 +28,7 @@ impl TypedResource {
         account::check(context, state, private)?;
 
         let Some(data) = context.provider_data::<PackageData>().filter(|_| !state.is_null()) else { return Ok(()) };
-        let settings = self.server_settings(data);
+        let settings = self.server_settings(&data);
 
         // With unknown settings, the script cannot run. The apply checks again.
         let changed = SettingsRecord::SERVER.find_changed(settings, private);
@@ -54,7 +54,7 @@ impl TypedResource {
         let Some(data) = context.provider_data::<PackageData>() else { return Ok(()) };
 
         SettingsRecord::ACCOUNT.store(&data.account, private)?;
-        SettingsRecord::SERVER.store(self.server_settings(data), private)
+        SettingsRecord::SERVER.store(self.server_settings(&data), private)
     }
 
     fn server_settings<'d>(&self, data: &'d PackageData) -> &'d [AccountSetting] {

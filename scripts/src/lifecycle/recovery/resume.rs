@@ -1,0 +1,179 @@
+//! Decides what a create does about the records of interrupted creates with the same props.
+
+use std::sync::Arc;
+
+use denobridge_core::Diagnostics;
+use denobridge_core::cty::Value;
+use denobridge_deno::lifecycle::{Finds, Lifecycle};
+use denobridge_framework::Context;
+use denobridge_hosts::tool::Tool;
+
+use super::ownership::Owner;
+use super::recording::Recording;
+use super::records::{Record, RecordKey, digest};
+use super::search::{Found, Match, inspect, search};
+use super::{Comparison, ensure_adoptable, messages};
+use crate::client::Script;
+use crate::lifecycle::object::props_json;
+
+/// The entry of `DENOBRIDGE_ADOPT` that stands for the objects of all recorded creates.
+pub(super) const INTERRUPTED: &str = "interrupted";
+
+/// A create whose props are known.
+pub(super) struct Subject<'s, C> {
+    pub context: &'s Context,
+    pub script: &'s Script,
+    pub lifecycle: Lifecycle,
+    pub config: &'s Value,
+    pub planned: &'s Value,
+    pub compare: &'s C,
+}
+
+/// The way in which a create continues.
+#[derive(Default)]
+pub(super) struct Resumption {
+    /// The object of an interrupted create, if this one adopts it.
+    pub found: Option<Box<Match>>,
+    /// `None` if the create is not recorded.
+    pub recording: Option<Arc<Recording>>,
+}
+
+/// The meaning of a record for a create.
+enum Verdict {
+    /// The object is gone, or the state has it.
+    Obsolete,
+    /// An object may exist, but nothing proves that it belongs to this resource.
+    Doubtful,
+    Adoptable(Box<Match>),
+}
+
+impl<C: Fn(Value) -> F, F: Future<Output = Result<Comparison, Diagnostics>>> Subject<'_, C> {
+    /// Returns `None` if no record could be of use.
+    fn key(&self) -> Option<RecordKey> {
+        let ownership = &self.script.runner.ownership;
+        let scope = ownership.scope(self.context.call(), self.script).filter(|_| self.lifecycle.reads)?;
+
+        let [configured, sent] = [self.config, self.planned].map(|object| {
+            let mut props = props_json(object);
+            props.sort_all_objects();
+            digest(&[&props.to_string()])
+        });
+        Some(RecordKey { scope, configured, sent })
+    }
+
+    fn is_requested(&self) -> bool {
+        self.script.runner.adopted_types.split(',').any(|entry| entry.trim() == INTERRUPTED)
+    }
+
+    async fn search(&self) -> Result<Found, Diagnostics> {
+        search(self.context, self.script, self.config, self.planned, self.compare, &mut Diagnostics::new()).await
+    }
+
+    /// Returns a warning for each object that the create may adopt.
+    pub(super) async fn announce(&self) -> Diagnostics {
+        let records = self.key().map(|key| self.script.runner.ownership.records.interrupted(&key));
+
+        let mut warnings = Diagnostics::new();
+        for record in records.unwrap_or_default() {
+            if (self.is_requested() || !record.entry.answered)
+                && let Ok(Verdict::Adoptable(found)) = self.examine(&record).await
+            {
+                warnings.push(messages::resumption_warning(&found.id, &found.comparison));
+            }
+        }
+        warnings
+    }
+
+    /// Uses up the matching records, until one has an effect.
+    ///
+    /// # Errors
+    /// Fails once for a record whose object the create could duplicate.
+    pub(super) async fn resume(&self) -> Result<Resumption, Diagnostics> {
+        let Some(key) = self.key() else { return Ok(Resumption::default()) };
+        let ownership = &self.script.runner.ownership;
+        let records = &ownership.records;
+        let proceed = |found, earlier| {
+            Ok(Resumption { found, recording: Some(Recording::new(Arc::clone(records), key.clone(), earlier)) })
+        };
+
+        for record in records.interrupted(&key) {
+            let has_same_props = record.has_props_of(&key);
+            let Some(record) = records.claim(&key, record) else { continue };
+
+            match self.examine(&record).await? {
+                Verdict::Adoptable(found) => return proceed(Some(found), Some(record)),
+                // A script without `delete` never owns an object.
+                Verdict::Doubtful if !self.lifecycle.deletes || self.would_refuse(&record, has_same_props).await => {
+                    return proceed(None, Some(record));
+                }
+                Verdict::Doubtful if !record.entry.told => {
+                    let error = messages::interrupted_error(self.script, record.entry.id.as_deref());
+
+                    // Pulumi may kill a plugin instead of ending it. Terraform prints no error before its end.
+                    if ownership.tool() == Tool::Pulumi {
+                        record.mark_told()
+                    } else {
+                        records.add_stopped(record)
+                    }
+                    return Err(error.into());
+                }
+                Verdict::Doubtful | Verdict::Obsolete => record.remove(),
+            }
+        }
+        proceed(None, None)
+    }
+
+    /// Returns `true` if the script's own test for an existing object covers that of the record.
+    async fn would_refuse(&self, record: &Record, has_same_props: bool) -> bool {
+        if self.lifecycle.finds == Finds::Never {
+            return false;
+        }
+        let Some(id) = &record.entry.id else { return has_same_props };
+
+        match self.search().await {
+            Ok(Found::Match(found)) => found.id == *id,
+            Ok(Found::Nothing | Found::Different(_)) => false,
+            Err(_) => has_same_props,
+        }
+    }
+
+    /// # Errors
+    /// Fails if the user has asked for an adoption that is not possible.
+    async fn examine(&self, record: &Record) -> Result<Verdict, Diagnostics> {
+        let Self { context, script, lifecycle, config, planned, compare } = *self;
+        let is_requested = self.is_requested();
+
+        let found = match &record.entry.id {
+            Some(id) => inspect(context, script, id.clone(), planned, compare).await,
+            None if is_requested && lifecycle.finds != Finds::Never => self.search().await,
+            None => return Ok(Verdict::Doubtful),
+        };
+        let (id, found) = match (found, &record.entry.id) {
+            (Ok(Found::Nothing), Some(_)) => return Ok(Verdict::Obsolete),
+            (Ok(Found::Match(found)), _) => (found.id.clone(), Ok(found)),
+            (Ok(Found::Different(id)), Some(_)) => {
+                let refusal = messages::refusal(&id, "it differs in a prop that forces replacement");
+                (id, Err(refusal.into()))
+            }
+            (Err(errors), Some(id)) => (id.clone(), Err(errors)),
+            (_, None) => return Ok(Verdict::Doubtful),
+        };
+
+        let found = match script.runner.ownership.current_owner(context.call(), script, &id).await {
+            Ok(Owner::Nobody) => found,
+            Ok(_) => return Ok(Verdict::Obsolete),
+            Err(reason) => Err(messages::unreadable_state_error(script, &id, reason).into()),
+        };
+        if is_requested {
+            let found = found?;
+            ensure_adoptable(&found, config, lifecycle)?;
+            return Ok(Verdict::Adoptable(found));
+        }
+        let Ok(found) = found else { return Ok(Verdict::Doubtful) };
+
+        // An output that only the response to the create had would silently stay null.
+        let can_finish = lifecycle.updates && !found.comparison.loses_outputs;
+        let is_proven = !record.entry.answered && found.comparison.changed.is_empty();
+        Ok(if can_finish && is_proven { Verdict::Adoptable(found) } else { Verdict::Doubtful })
+    }
+}

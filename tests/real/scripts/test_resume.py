@@ -1,0 +1,520 @@
+"""The retry of a killed run finishes its creates or stops once, and takes no object that may be someone else's."""
+
+import json
+import os
+import shutil
+import signal
+import subprocess
+import time
+from contextlib import contextmanager, suppress
+
+import pytest
+
+from harness.sandbox import TIMEOUT_SECONDS
+from harness.workspace import Workspace
+from scripts.file_package import install, printed
+from scripts.host import Instance
+from scripts.keyed_stack import Item, Stack
+from scripts.test_http import serve
+
+# A create waits forever at a step if the file `.STEP-NAME` exists.
+CLIENT = """\
+const Props = z.object({ name: z.string(), kind: z.string(), text: z.string() });
+
+async function step(step, { name }) {
+  if (exists(`.${step}-reject`)) throw new Error("rejected");
+  if (exists(`.${step}-exit`)) Deno.exit(1);
+  if (!exists(`.${step}-${name?.slice(0, 3)}`)) return;
+
+  save(`.waiting-${crypto.randomUUID()}`, {});
+  await new Promise(() => setInterval(() => {}, 1000));
+}
+
+const methods = (newId) => ({
+  async create({ props, reportId }) {
+    const id = newId(props);
+    await step("request", props);
+    save(id, { props });
+    await step("response", props);
+    await reportId(id);
+    await step("reported", props);
+    save(id, { props, ready: true });
+    return { id };
+  },
+  async read({ id }) {
+    await step("read", {});
+    return exists(id) ? { props: load(id).props } : { exists: false };
+  },
+  async update({ id, props, unfinished }) {
+    await step("update", props);
+    save(id, { props, ready: unfinished || load(id).ready });
+  },
+  delete: ({ id }) => remove(id),
+  modifyPlan: ({ props, previousProps }) => ({ requiresReplacement: props?.kind !== previousProps?.kind }),
+});
+"""
+
+# The ID is always the same, and the name selects the file.
+CONSTANT = """
+export default resource(Props).methods({
+  ...methods(),
+  create: ({ props }) => (save(props.name, { props }), { id: "static" }),
+  read: ({ props }) => (exists(props.name) ? { props: load(props.name).props } : { exists: false }),
+  delete: ({ props }) => remove(props.name),
+});
+"""
+
+GENERATED = """
+const name = z.string().meta({ "x-autonamed": true });
+const salt = z.string().default(() => crypto.randomUUID());
+export default resource(Props.extend({ name, salt })).methods(methods(() => crypto.randomUUID()));
+"""
+
+SCRIPTS = {
+    "generated": GENERATED,
+    "anonymous": "export default resource(Props).methods(methods(() => crypto.randomUUID()));",
+    "named": 'export default resource(Props).options({ id: "{name}" }).methods(methods(({ name }) => name));',
+    "careless": "export default resource(Props).methods(methods(({ name }) => name));",
+    "constant": CONSTANT,
+}
+
+STOP = "The object may already exist"
+REFUSAL = "The object already exists"
+ADOPTION = "Adopting the existing object"
+
+
+class KillableWorkspace(Workspace):
+    # The number of waiting creates at which the next command is killed.
+    kills_at = 0
+
+    def run(self, command, fault=None):
+        if not self.kills_at:
+            return super().run(command, fault)
+
+        count, self.kills_at = self.kills_at, 0
+        streams = dict.fromkeys(["stdin", "stdout", "stderr"], subprocess.DEVNULL)
+        with subprocess.Popen(command, cwd=self.directory, env=self.env, start_new_session=True, **streams) as process:
+            try:
+                wait_until(lambda: len(list(self.directory.glob("server/.waiting-*"))) >= count or process.poll())
+                assert process.poll() is None
+            finally:
+                os.killpg(process.pid, signal.SIGKILL)
+
+        # Pulumi's plugins have their own process groups, and end by themselves.
+        wait_until(lambda: not has_members(process.pid))
+        shutil.rmtree(self.directory / ".pulumi/locks", ignore_errors=True)
+        return False, [], "error: killed"
+
+
+def wait_until(condition):
+    deadline = time.monotonic() + TIMEOUT_SECONDS
+    while not condition():
+        assert time.monotonic() < deadline
+        time.sleep(0.05)
+
+
+def has_members(session):
+    for line in subprocess.check_output(["ps", "-A", "-o", "pid=,stat="], text=True).splitlines():
+        pid, status = line.split()
+        with suppress(OSError):
+            if os.getsid(int(pid)) == session and not status.startswith("Z"):
+                return True
+    return False
+
+
+def item(script, name="one", kind="draft", text="mine", **options):
+    return Item(script, {"name": name, "kind": kind, "text": text}, **options)
+
+
+def path(stack, name):
+    return stack.workspace.directory / name
+
+
+def objects(stack):
+    return {file.name: json.loads(file.read_text()) for file in path(stack, "server").glob("[!.]*")}
+
+
+@contextmanager
+def fault(stack, name):
+    path(stack, f"server/.{name}").touch()
+    yield
+    for file in path(stack, "server").glob(".*"):
+        file.unlink()
+
+
+def kill(stack, step, count=1, **options):
+    stack.workspace.kills_at = count
+    with fault(stack, step):
+        stack.apply(**options)
+
+
+@contextmanager
+def variables(stack, **values):
+    original = stack.workspace.env
+    stack.workspace.env = original | values
+    try:
+        yield
+    finally:
+        stack.workspace.env = original
+
+
+def adopt_interrupted(stack):
+    return stack.apply(adopts="interrupted")
+
+
+def refused(outcome, *texts):
+    assert not outcome.ok
+    for text in texts:
+        assert text in " ".join(printed(outcome).split())
+
+
+def converged(stack):
+    """The server has one finished object for each resource, and no other."""
+    assert stack.ids().keys() == stack.items.keys()
+    assert sorted(stack.ids().values()) == sorted(objects(stack))
+    assert all(fields.get("ready") for fields in objects(stack).values())
+
+
+def reported_objects_are_adopted(stack):
+    stack.items = {"first": item("anonymous"), "equal": item("anonymous"), "named": item("named")}
+    kill(stack, "reported-one", count=3)
+    left = objects(stack).keys()
+
+    plan = printed(stack.save_plan().check())
+    assert all(f'{ADOPTION} "{name}"' in plan for name in left)
+
+    stack.apply_saved_plan().check()
+    assert objects(stack).keys() == left
+    converged(stack)
+
+
+def props_may_be_unknown_in_the_plan(stack):
+    stack.items = {"parent": item("named", "parent"), "child": item("anonymous", text="${parent}")}
+    kill(stack, "reported-one")
+    stack.forget()
+    path(stack, "server/parent").unlink()
+
+    stack.apply().check()
+    converged(stack)
+
+
+def replacement_that_deletes_first_is_adopted(stack):
+    stack.items = {"thing": item("anonymous"), "note": item("named")}
+    stack.apply().check()
+
+    stack.items = {"thing": item("anonymous", kind="final"), "note": item("named", kind="final")}
+    kill(stack, "reported-one", count=2)
+
+    stack.apply().check()
+    converged(stack)
+
+
+def replacement_that_creates_first_is_adopted(stack):
+    stack.items = {"thing": item("anonymous", creates_first=True)}
+    stack.apply().check()
+    old = stack.ids()
+    kill(stack, "reported-one", replace="thing")
+
+    stack.apply(replace="thing").check()
+    assert stack.ids() != old
+    converged(stack)
+
+
+def named_object_without_a_response_needs_the_flag(stack):
+    stack.items = {"note": item("named")}
+    kill(stack, "response-one")
+
+    refused(stack.apply(), REFUSAL)
+    adopt_interrupted(stack).check()
+    converged(stack)
+
+
+def anonymous_object_without_a_response_stops_once(stack):
+    stack.items = {"thing": item("anonymous")}
+    kill(stack, "response-one")
+
+    refused(stack.apply(), STOP)
+    assert len(objects(stack)) == 1
+
+    stack.apply().check()
+    assert len(objects(stack)) == 2
+
+
+def crashed_script_stops_once(stack):
+    stack.items = {"thing": item("anonymous")}
+    with fault(stack, "request-exit"):
+        assert not stack.apply().ok
+
+    refused(stack.apply(), STOP)
+    stack.apply().check()
+    converged(stack)
+
+
+def unsaved_state_needs_the_flag(stack):
+    stack.items = {"thing": item("anonymous"), "note": item("named")}
+    stack.items["last"] = item("named", "end", text="${thing}${note}")
+    kill(stack, "request-end")
+    stack.forget()
+    left = objects(stack).keys()
+
+    assert not stack.apply().ok
+    assert (stack.ids(), objects(stack).keys()) == ({}, left)
+
+    adopt_interrupted(stack).check()
+    converged(stack)
+
+
+def moved_object_is_not_taken(stack):
+    stack.items = {"thing": item("anonymous"), "last": item("named", "end", text="${thing}")}
+    kill(stack, "request-end")
+    stack.forget()
+    (moved,) = objects(stack)
+
+    refused(stack.apply(), STOP, moved)
+    stack.apply().check()
+    stack.destroy().check()
+    assert objects(stack).keys() == {moved}
+
+
+def generated_values_stop_once(stack):
+    stack.items = {"one": item("generated")}
+    if stack.is_pulumi and not stack.is_generic:
+        del stack.items["one"].props["name"]
+    kill(stack, "response-one")
+
+    refused(stack.apply(), STOP)
+    assert len(objects(stack)) == 1
+
+
+def failed_adoption_keeps_the_record(stack):
+    stack.items = {"thing": item("anonymous")}
+    kill(stack, "reported-one")
+    with fault(stack, "update-reject"):
+        refused(stack.apply(), "rejected")
+        refused(stack.apply(), STOP)
+
+    with fault(stack, "read-reject"):
+        refused(adopt_interrupted(stack), "rejected")
+
+    adopt_interrupted(stack).check()
+    converged(stack)
+
+
+def rejected_create_is_repeated(stack):
+    stack.items = {"thing": item("anonymous")}
+    with fault(stack, "request-reject"):
+        refused(stack.apply(), "rejected")
+
+    stack.apply().check()
+    converged(stack)
+
+
+def object_deleted_by_hand_is_created(stack):
+    stack.items = {"thing": item("anonymous")}
+    kill(stack, "reported-one")
+    path(stack, f"server/{next(iter(objects(stack)))}").unlink()
+
+    stack.apply().check()
+    converged(stack)
+
+
+def object_edited_by_hand_is_not_adopted(stack):
+    stack.items = {"thing": item("anonymous")}
+    kill(stack, "reported-one")
+    (edited,) = objects(stack)
+    path(stack, f"server/{edited}").write_text(json.dumps({"props": item("anonymous", text="theirs").props}))
+
+    refused(stack.apply(), STOP, edited)
+    assert objects(stack)[edited]["props"]["text"] == "theirs"
+
+
+def equal_object_of_someone_else_is_refused(stack):
+    stack.items = {"note": item("named")}
+    kill(stack, "request-one")
+    path(stack, "server/one").write_text(json.dumps({"props": stack.items["note"].props}))
+    refused(stack.apply(), REFUSAL)
+
+    # The flag does not cover an object without a record.
+    stack.items = {"note": item("named", "two")}
+    path(stack, "server/two").write_text(json.dumps({"props": stack.items["note"].props}))
+    refused(adopt_interrupted(stack), REFUSAL)
+    assert stack.ids() == {}
+
+
+def other_workspace_takes_nothing(stack):
+    stack.items = {"thing": item("anonymous")}
+    kill(stack, "reported-one")
+    (left,) = objects(stack)
+
+    if stack.is_pulumi:
+        shutil.copytree(path(stack, "empty-backend"), path(stack, "other/.pulumi"))
+    with variables(stack, TF_WORKSPACE="other", PULUMI_BACKEND_URL="file://./other"):
+        stack.apply().check()
+        assert len(objects(stack)) == 2
+        stack.destroy().check()
+
+    stack.apply().check()
+    assert stack.ids() == {"thing": left}
+
+
+def complete_run_leaves_no_record(stack):
+    stack.items = {"thing": item("anonymous")}
+    stack.apply().check()
+    stack.forget()
+
+    stack.apply().check()
+    assert len(objects(stack)) == 2
+
+
+def unwritable_record_fails_nothing(stack):
+    path(stack, "cache/creates").touch()
+    stack.items = {"thing": item("anonymous"), "note": item("named")}
+
+    assert printed(stack.apply().check()).count("Failed to record a create") == 1
+    converged(stack)
+    path(stack, "cache/creates").unlink()
+
+
+def record_holds_no_value(stack):
+    stack.items = {"thing": item("anonymous", text="confidential")}
+    kill(stack, "reported-one")
+
+    folder = path(stack, "cache/creates")
+    assert folder.stat().st_mode & 0o077 == 0
+    texts = [file.name + file.read_text() for file in folder.iterdir()]
+    assert any(next(iter(objects(stack))) in text for text in texts)
+    assert not any("confidential" in text for text in texts)
+
+
+def replacement_that_overwrites_is_not_stored(stack):
+    stack.items = {"blob": item("careless", creates_first=True)}
+    stack.apply().check()
+
+    stack.items = {"blob": item("careless", kind="final", creates_first=True)}
+    assert not stack.apply().ok
+    assert objects(stack).keys() == {"one"}
+
+    stack.items = {"blob": item("careless", kind="other")}
+    stack.apply().check()
+    converged(stack)
+
+
+def tainted_replacement_that_overwrites_is_not_stored(stack):
+    stack.items = {"blob": item("careless", creates_first=True)}
+    with fault(stack, "reported-reject"):
+        refused(stack.apply(), "rejected")
+
+    # Pulumi finishes the object instead of replacing it.
+    assert stack.apply().ok == stack.is_pulumi
+    assert objects(stack).keys() == {"one"}
+
+
+def planned_replacement_of_a_deleted_object_is_created(stack):
+    stack.items = {"note": item("named")}
+    stack.apply().check()
+    stack.items = {"note": item("named", kind="final")}
+    stack.plan().check()
+    path(stack, "server/one").unlink()
+
+    stack.apply().check()
+    converged(stack)
+
+
+def twin_that_overwrites_is_not_stored(stack):
+    stack.items = {"first": item("careless"), "twin": item("careless", text="${first}")}
+
+    refused(stack.apply(), "has overwritten")
+    assert stack.ids() == {"first": "one"}
+
+
+def constant_id_keeps_working(stack):
+    stack.items = {"first": item("constant"), "second": item("constant", "two", text="${first}")}
+    stack.apply().check()
+
+    # Pulumi refuses any replacement that creates first and keeps its ID.
+    stack.items["second"] = item("constant", "three", kind="final", creates_first=not stack.is_pulumi)
+    stack.apply().check()
+    assert objects(stack).keys() == {"one", "three"}
+
+
+# Each row, and the warnings that it expects.
+TABLE = {
+    reported_objects_are_adopted: [ADOPTION],
+    props_may_be_unknown_in_the_plan: [ADOPTION],
+    replacement_that_deletes_first_is_adopted: [ADOPTION],
+    replacement_that_creates_first_is_adopted: [ADOPTION],
+    named_object_without_a_response_needs_the_flag: [ADOPTION],
+    anonymous_object_without_a_response_stops_once: [],
+    crashed_script_stops_once: [],
+    unsaved_state_needs_the_flag: [ADOPTION],
+    moved_object_is_not_taken: [],
+    generated_values_stop_once: [],
+    failed_adoption_keeps_the_record: [ADOPTION],
+    rejected_create_is_repeated: [],
+    object_deleted_by_hand_is_created: [],
+    object_edited_by_hand_is_not_adopted: [],
+    equal_object_of_someone_else_is_refused: [],
+    other_workspace_takes_nothing: [ADOPTION],
+    complete_run_leaves_no_record: [],
+    unwritable_record_fails_nothing: ["Failed to record a create"],
+    record_holds_no_value: [],
+    replacement_that_overwrites_is_not_stored: [],
+    tainted_replacement_that_overwrites_is_not_stored: [],
+    planned_replacement_of_a_deleted_object_is_created: [],
+    twin_that_overwrites_is_not_stored: [],
+    constant_id_keeps_working: [],
+}
+
+ROWS = [pytest.param(row, id=row.__name__, marks=pytest.mark.warns(*warnings)) for row, warnings in TABLE.items()]
+
+
+@pytest.fixture(scope="module", params=["terraform-package", "terraform-generic", "pulumi-package", "pulumi-generic"])
+def stack(request, session):
+    tool, provider = request.param.split("-")
+    with KillableWorkspace(session, []) as workspace:
+        workspace.env["DENOBRIDGE_CACHE"] = str(workspace.directory / "cache")
+
+        stack = Stack(workspace, tool, is_generic=provider == "generic")
+        stack.install({name: CLIENT + source for name, source in SCRIPTS.items()})
+        yield stack
+
+
+@pytest.mark.parametrize("row", ROWS)
+@pytest.mark.slow_variants("terraform-generic", "pulumi")
+def test_table(stack, row):
+    stack.reset()
+    shutil.rmtree(path(stack, "cache/creates"), ignore_errors=True)
+    path(stack, "cache").mkdir(exist_ok=True)
+
+    row(stack)
+
+
+REST = """
+import { defineApi, RestResource } from "@denobridge/script-sdk/rest";
+
+export default new RestResource(defineApi(() => ({ baseUrl: "URL", verifyPath: false })), {
+  path: "/PATH/{id}",
+  props: z.object({ name: z.string() }),
+  update: false,
+  list: false,
+});
+"""
+
+
+def test_lost_response_of_a_rest_create_stops_once(host):
+    with serve() as server:
+        source = REST.replace("URL", server.url)
+        scripts = {"lost": source.replace("PATH", "breaks"), "thing": source.replace("PATH", "things")}
+        host.workspace.env["NO_PROXY"] = "127.0.0.1"
+        install(host, scripts, permissions={"*": ["net"]})
+
+        program = {"thing": Instance("Thing", {"name": "one"})}
+        host.apply(program).check()
+
+        program["lost"] = Instance("Lost", {"name": "one"})
+        sent = []
+        for _ in range(3):
+            assert not host.apply(program).ok
+            sent.append(sum(request[:2] == ("POST", "/breaks") for request in server.requests))
+
+    assert sent == [1, 1, 2]

@@ -23,6 +23,9 @@ function needsClient(input, init) {
     (!request || lacksClient(request));
 }
 
+// The library replaces built-ins only in a process that denobridge has started.
+globalThis[Symbol.for("denobridge.hosted")] = true;
+
 globalThis.fetch = new Proxy(fetch, {
   apply(_fetch, _receiver, parameters) {
     const [input, init] = parameters;

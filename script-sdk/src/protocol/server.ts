@@ -44,6 +44,8 @@ import { getChild } from "../values/values.ts";
 
 /** Set by the testing helpers to disable the stdio server. */
 const TESTING = Symbol.for("denobridge.testing");
+/** Set by the host's preloaded module, which only a script with network access gets. */
+const HOSTED = Symbol.for("denobridge.hosted");
 
 /**
  * Set during schema collection to a callback that receives the provider's
@@ -95,7 +97,7 @@ let takeProvider: ((served: Served) => void) | undefined;
 
 // A script can start a command, or store `fetch`, while it loads.
 observeDeniedCommands();
-observeFetch();
+if (Object.hasOwn(globalThis, HOSTED)) observeFetch();
 
 /** Stops providers from reading stdin, because tests call them directly. */
 export function disableServer(): void {
@@ -243,6 +245,7 @@ function createHandler(
     }
     const httpLog = method === "health" && getChild(params, "httpLog");
     if (httpLog) {
+      observeFetch();
       logStart ??= enableHttpLog(
         httpLog === "bodies",
         (entry) => void getConnection().notify("httpRequest", entry),

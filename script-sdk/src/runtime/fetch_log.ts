@@ -17,8 +17,13 @@ export const isLogged: unique symbol = Symbol("isLogged");
 
 type Init = RequestInit & { [isLogged]?: boolean };
 
+let isObserved = false;
+
 /** Makes `fetch` log each request while the log is on. */
 export function observeFetch(): void {
+  if (isObserved) return;
+  isObserved = true;
+
   globalThis.fetch = new Proxy(globalThis.fetch, {
     apply(fetch, _receiver, parameters: Parameters<typeof globalThis.fetch>) {
       const send = (): Promise<Response> => fetch(...parameters);

@@ -1,5 +1,7 @@
 //! Guesses the meaning of a field from its name. A guess only ever prevents a value from being sent.
 
+use denobridge_core::mask::ends_with_secret;
+
 /// The last words of names whose value refers to a user or another object.
 const REFERENCES: [&str; 26] = [
     "account",
@@ -30,8 +32,8 @@ const REFERENCES: [&str; 26] = [
     "workspace",
 ];
 
-/// The last words of names whose value is a credential.
-const SECRETS: [&str; 7] = ["credential", "key", "passphrase", "password", "salt", "secret", "token"];
+/// The last words of names whose value is a credential, besides those that [`ends_with_secret`] knows.
+const SECRETS: [&str; 2] = ["key", "salt"];
 
 /// The words in names whose number is a count.
 const COUNT_WORDS: [&str; 6] = ["max", "maximum", "min", "minimum", "num", "per"];
@@ -61,7 +63,8 @@ pub(crate) fn is_count(name: &str) -> bool {
 
 /// Whether a field such as `apiKey` may hold a credential.
 pub(crate) fn is_secret(name: &str) -> bool {
-    SECRETS.contains(&subject(name).as_str())
+    let subject = subject(name);
+    ends_with_secret(name) || ends_with_secret(&subject) || SECRETS.contains(&subject.as_str())
 }
 
 /// Whether setting a flag such as `isDefault` or `force` may change other objects.
@@ -119,6 +122,14 @@ mod tests {
         for name in ["valid", "userRole", "accountType", "name", "displayName"] {
             assert!(!is_reference(name), "{name}");
         }
+    }
+
+    #[test]
+    fn recognizes_credentials() {
+        for name in ["passwd", "connectionString", "apiTokens", "secretName", "streamKey", "salt"] {
+            assert!(is_secret(name), "{name}");
+        }
+        assert!(!is_secret("tokenAuthMethod"));
     }
 
     #[test]

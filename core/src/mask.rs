@@ -18,7 +18,7 @@ use std::sync::{Arc, OnceLock};
 use serde_json::{Map, Value as Json};
 
 pub use marks::carry_marks;
-pub use names::names_a_secret;
+pub use names::{SECRET_WORDS, ends_with_secret, names_a_secret};
 pub use rules::{SHORTEST, is_long};
 
 use self::index::{MatchMode, PatternIndex};

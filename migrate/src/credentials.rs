@@ -4,14 +4,13 @@
 
 use std::path::Path;
 
-use denobridge_core::mask::names_a_secret;
+use denobridge_core::mask::{ends_with_secret, names_a_secret};
 use serde_json::Value as Json;
 
 use crate::terraform::origins::Selector;
 
-/// A name that ends with one of these is a credential, even without a word boundary, as in `PGPASSWORD`.
-const SECRET_SUFFIXES: [&str; 9] =
-    ["apikey", "passphrase", "passwd", "password", "privatekey", "pwd", "requirepass", "secret", "token"];
+/// The endings that indicate a credential even without a word boundary, besides those that [`ends_with_secret`] knows.
+const SECRET_SUFFIXES: [&str; 2] = ["pwd", "requirepass"];
 
 /// Words that indicate a credential only when they are the entire last word of a name.
 const SECRET_LAST_WORDS: [&str; 5] = ["authorization", "pass", "pat", "psk", "pw"];
@@ -51,7 +50,7 @@ pub(crate) fn is_credential_name(name: &str) -> bool {
 /// already marks most credentials.
 pub(crate) fn has_secret_suffix(name: &str) -> bool {
     let letters = name.to_lowercase().replace(['_', '-'], "");
-    SECRET_SUFFIXES.iter().any(|suffix| letters.ends_with(suffix))
+    ends_with_secret(name) || SECRET_SUFFIXES.iter().any(|suffix| letters.ends_with(suffix))
 }
 
 /// Returns `true` if any part of a value looks like a credential.
@@ -80,9 +79,7 @@ pub(crate) fn credential_paths(value: &Json) -> Vec<Vec<Selector>> {
     while let Some((path, value)) = pending.pop() {
         let is_credential = match (path.last(), value) {
             (Some(Selector::Name(name)), Json::Number(_)) => has_secret_suffix(name),
-            (Some(Selector::Name(name)), Json::Object(_)) => {
-                name.strip_suffix('s').is_some_and(|name| has_secret_suffix(name) || name.ends_with("credential"))
-            }
+            (Some(Selector::Name(name)), Json::Object(_)) => name.strip_suffix('s').is_some_and(has_secret_suffix),
             _ => false,
         };
 
@@ -351,6 +348,16 @@ mod tests {
             ["partition_key", "kms_key_id", "token_ttl", "public_key", "S3Key", "key", "bypass", "secret_path_user", ""]
         {
             assert!(!is_credential_name(name), "{name}");
+        }
+    }
+
+    #[test]
+    fn classifies_attribute_names() {
+        for name in ["connection_string", "secret_key", "admin_pwd", "PGPASSWORD"] {
+            assert!(has_secret_suffix(name), "{name}");
+        }
+        for name in ["authorization", "encryption_key", "max_tokens", "secret_id"] {
+            assert!(!has_secret_suffix(name), "{name}");
         }
     }
 

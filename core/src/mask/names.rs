@@ -1,34 +1,44 @@
-//! Recognizes field names that suggest a secret, for values without a schema.
+//! Decides whether a name sounds like a credential. A caller may add words that only count in its context.
 
-/// Word sequences that suggest a secret.
-const SECRET_WORDS: [&[&str]; 11] = [
-    &["password"],
-    &["passwd"],
-    &["secret"],
-    &["token"],
-    &["private", "key"],
-    &["privatekey"],
-    &["credential"],
-    &["api", "key"],
-    &["apikey"],
-    &["connection", "string"],
-    &["connectionstring"],
+/// The words that suggest a secret in any context, in lowercase and without separators.
+///
+/// The script library has a copy. Both are tested against `script-sdk/tests/credential_names.json`.
+pub const SECRET_WORDS: [&str; 12] = [
+    "accesskey",
+    "apikey",
+    "connectionstring",
+    "credential",
+    "credentials",
+    "passphrase",
+    "passwd",
+    "password",
+    "privatekey",
+    "secret",
+    "secretkey",
+    "token",
 ];
 
 /// Returns `true` if a name contains a word that suggests a secret, singular or plural, in any case convention. Matches
-/// `db_password`, `clientSecret` and `API-KEYS`, but not `passwordless` or `tokenizer`.
+/// `db_password`, `secretBase64`, `PGPASSWORD` and `API-KEYS`, but not `passwordless` or `tokenizer`.
 #[must_use]
 pub fn names_a_secret(name: &str) -> bool {
-    let segments = split_words(name);
-    SECRET_WORDS.iter().any(|words| segments.windows(words.len()).any(|window| matches_words(window, words)))
+    // A secret word can span several words of the name, but must end where one of them ends.
+    let mut letters = String::new();
+    split_words(name).iter().any(|word| {
+        letters.push_str(word.trim_end_matches(char::is_numeric));
+        has_secret_ending(&letters) || letters.strip_suffix('s').is_some_and(has_secret_ending)
+    })
 }
 
-fn matches_words(segments: &[String], words: &[&str]) -> bool {
-    let Some((last_segment, leading_segments)) = segments.split_last() else { return false };
-    let Some((last_word, leading_words)) = words.split_last() else { return false };
+/// Returns `true` if a name ends with a word that suggests a secret. Unlike [`names_a_secret`], this does not match
+/// `token_type` or `max_tokens`.
+#[must_use]
+pub fn ends_with_secret(name: &str) -> bool {
+    has_secret_ending(&split_words(name).concat())
+}
 
-    let is_plural = last_segment.strip_suffix('s') == Some(last_word);
-    leading_segments == leading_words && (last_segment == last_word || is_plural)
+fn has_secret_ending(letters: &str) -> bool {
+    SECRET_WORDS.iter().any(|word| letters.ends_with(word))
 }
 
 /// Splits a name into lowercase words at punctuation and case boundaries.
@@ -92,12 +102,30 @@ mod tests {
             "connection_string",
             "ConnectionString",
             "oauth2Token",
+            "key_passphrase",
+            "PGPASSWORD",
+            "password2",
+            "secretBase64",
         ] {
             assert!(names_a_secret(name), "{name}");
         }
         for name in ["passwordless", "tokenizer", "secretary", "key", "api", "private_network_key_id", "keyPrivate", ""]
         {
             assert!(!names_a_secret(name), "{name}");
+        }
+    }
+
+    #[test]
+    fn agrees_with_the_script_library() {
+        let text = include_str!("../../../script-sdk/tests/credential_names.json");
+        let names: std::collections::BTreeMap<String, Vec<String>> = serde_json::from_str(text).unwrap();
+
+        assert_eq!(names["words"], SECRET_WORDS);
+        for name in names["words"].iter().chain(&names["credentials"]) {
+            assert!(ends_with_secret(name) && names_a_secret(name), "{name}");
+        }
+        for name in &names["others"] {
+            assert!(!ends_with_secret(name), "{name}");
         }
     }
 

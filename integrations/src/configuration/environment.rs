@@ -6,6 +6,8 @@
 use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
 
+use denobridge_core::mask::{SECRET_WORDS, names_a_secret};
+
 use super::Environment;
 
 /// Variables with these prefixes are not inherited.
@@ -31,31 +33,19 @@ const BLOCKED_PREFIXES: &[&str] = &[
     "PULUMI_ENGINE",
 ];
 
-/// Variables that contain these substrings are not inherited, for example `AWS_SECRET_ACCESS_KEY`, `ARM_CLIENT_SECRET`,
-/// `GOOGLE_APPLICATION_CREDENTIALS` and `PGPASSWORD`.
+/// Variables that contain these substrings, or one of [`SECRET_WORDS`], are not inherited.
 const BLOCKED_SUBSTRINGS: &[&str] = &[
-    "SECRET",
-    "PASSWORD",
-    "PASSWD",
-    "PASSPHRASE",
-    "CREDENTIAL",
-    "ACCESS_KEY",
     "ACCOUNT_KEY",
-    "PRIVATE_KEY",
-    "API_KEY",
-    "APIKEY",
     "ENCRYPTION_KEY",
     "SIGNING_KEY",
     // Google's legacy variables for a credentials file or its contents.
     "KEYFILE",
-    // Connection strings and database URLs can embed a password.
-    "CONNECTION_STRING",
+    // A database URL can embed a password.
     "DATABASE_URL",
 ];
 
-/// Variables that contain these whole words are not inherited, for example `GITHUB_TOKEN`, `AZURE_DEVOPS_EXT_PAT` and
-/// `CLIENT_JWT`.
-const BLOCKED_WORDS: &[&str] = &["TOKEN", "TOKENS", "PAT", "JWT", "SAS", "AUTH"];
+/// Variables that contain these whole words are not inherited, for example `AZURE_DEVOPS_EXT_PAT` and `CLIENT_JWT`.
+const BLOCKED_WORDS: &[&str] = &["PAT", "JWT", "SAS", "AUTH"];
 
 impl Environment {
     /// Builds the child's environment from the parent's variables.
@@ -89,7 +79,14 @@ fn is_same_name(left: &OsStr, right: &str) -> bool {
 /// Returns `true` if a variable's name suggests credentials or other private data.
 fn is_sensitive_name(name: &OsStr) -> bool {
     let name = name.to_string_lossy().to_ascii_uppercase();
-    BLOCKED_PREFIXES.iter().any(|prefix| name.starts_with(prefix))
+
+    // Variables often join words, as in `MYSECRETVALUE`. Only `token` must end a word, because of `TOKENIZERS`.
+    let letters = name.to_ascii_lowercase().replace('_', "");
+    let has_joined_word = SECRET_WORDS.iter().any(|word| *word != "token" && letters.contains(word));
+
+    has_joined_word
+        || names_a_secret(&name)
+        || BLOCKED_PREFIXES.iter().any(|prefix| name.starts_with(prefix))
         || BLOCKED_SUBSTRINGS.iter().any(|part| name.contains(part))
         || name.split('_').any(|word| BLOCKED_WORDS.contains(&word))
 }
@@ -140,6 +137,9 @@ mod tests {
             "PGPASSWORD",
             "DATABASE_URL",
             "github_token",
+            "MYSECRETVALUE",
+            "NPM_AUTHTOKEN",
+            "SSH_PRIVATEKEY",
         ];
         let others: Vec<String> = others.iter().map(|name| format!("{name}=canary")).collect();
         let others: Vec<&str> = others.iter().map(String::as_str).collect();

@@ -13,13 +13,17 @@ export const REPLACEMENT = "(sensitive)";
 /** A URL such as `https://host/path?key=1`. Captures the part before `?`. */
 const URL_WITH_QUERY = /(https?:\/\/[^\s?]{0,2048})\?[^\s)]*/g;
 
-/** The end of a name such as `clientSecret` or `X-Api-Key`. */
-const CREDENTIAL_NAME =
-  /(password|passphrase|secret|token|authorization|cookie|(api|access|private|secret)[_-]?key)$/i;
+/** A copy of the plugin's list. Both are tested against `tests/credential_names.json`. */
+const CREDENTIAL_ENDING =
+  /((access|api|private|secret)key|connectionstring|credentials?|pass(phrase|wd|word)|secret|token)$/i;
 
-/** Whether a field or header is likely to hold a credential. */
+/** The end of the name of a header that holds a credential. */
+const HEADER_ENDING = /(authorization|cookie)$/i;
+
+/** Whether a field or header, such as `clientSecret` or `X-Api-Key`, is likely to hold a credential. */
 export function isCredentialName(name: string): boolean {
-  return CREDENTIAL_NAME.test(name);
+  const letters = name.replaceAll(/[^\p{L}\p{N}]/gu, "");
+  return CREDENTIAL_ENDING.test(letters) || HEADER_ENDING.test(letters);
 }
 
 /** Collects the non-empty strings in a value, at any depth. */
@@ -37,7 +41,7 @@ export function collectSecrets(
   value: unknown,
   schema?: SchemaCursor,
 ): string[] {
-  if (schema?.is("x-sensitive")) return collectStrings(value);
+  if (schema?.isSensitive) return collectStrings(value);
   if (!isContainer(value) && !(value instanceof FormData)) return [];
 
   const entries = value instanceof FormData

@@ -2,6 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
+use denobridge_core::mask::{ends_with_secret, names_a_secret};
 use heck::{ToLowerCamelCase, ToSnakeCase};
 
 use crate::operation::literal_segments;
@@ -15,28 +16,18 @@ const MAX_DERIVED_LENGTH: usize = MAX_NAME_LENGTH / 2;
 const RESERVED_FIELDS: [&str; 7] =
     ["constructor", "diagnostics", "hasOwnProperty", "sensitive", "toString", "valueOf", "writeOnly"];
 
-const CREDENTIAL_WORDS: [&str; 14] = [
-    "apikey",
-    "authorization",
-    "credential",
-    "credentials",
-    "jwt",
-    "pass",
-    "passphrase",
-    "passwd",
-    "password",
-    "psk",
-    "pwd",
-    "secret",
-    "secrets",
-    "token",
-];
+/// The last words of credentials' names, besides those that [`ends_with_secret`] knows.
+const CREDENTIAL_WORDS: [&str; 6] = ["authorization", "jwt", "pass", "psk", "pwd", "secrets"];
 
-/// The endings of credentials' names that have no separators, such as `privatekey`.
+/// More endings of credentials' names, which need no separators.
 const CREDENTIAL_ENDINGS: &str = "\
-    accesskey apikey appkey authheader authkey clientkey connectionstring credential credentials encryptionkey \
-    licensekey masterkey passphrase passwd privatekey privkey secret secretkey sharedkey signingkey sshkey token \
+    appkey authheader authkey clientkey encryptionkey licensekey masterkey privkey sharedkey signingkey sshkey \
     webhookurl";
+
+/// The last words of names that refer to a credential or configure it, as in `secret_id` and `token_lifespan`.
+const METADATA_WORDS: &str = "\
+    alg algorithm arn at duration endpoint expiration expiry fingerprint id lifespan lifetime method mode name policy \
+    scope strategy ttl type uri url uuid";
 
 /// Names of products and protocols that only look like plurals.
 const PROPER_NAMES: &str = "analytics atlas canvas cors https jenkins kubernetes news nodejs postgres redis saas";
@@ -86,7 +77,7 @@ pub(crate) fn is_credential(name: &str) -> bool {
         [.., "connection" | "database", "code" | "string" | "uri" | "url"] | [.., "dsn"] => true,
         [.., kind, "key" | "keys"] | [.., kind, "key", "data" | "pem"] => !PUBLIC_KEY_KINDS.contains(&kind),
         [.., word, "hash" | "header" | "value"] | [.., word] => {
-            CREDENTIAL_WORDS.contains(&word) || word.ends_with("password")
+            CREDENTIAL_WORDS.contains(&word) || ends_with_secret(word)
         }
         [] => false,
     }
@@ -100,15 +91,27 @@ pub(crate) fn is_credential_field(name: &str) -> bool {
     match words[..] {
         [.., "authorized" | "ssh", "keys"] => false,
         [.., "auth", "header"] | [.., "webhook", "uri" | "url"] | [.., "pin"] => true,
-        [.., last] if CREDENTIAL_ENDINGS.split_whitespace().any(|ending| last.ends_with(ending)) => true,
-        _ => is_credential(name),
+        [.., last] if has_credential_ending(last) => true,
+        _ => is_credential(name) || (names_a_secret(name) && !is_metadata(name)),
     }
+}
+
+fn has_credential_ending(letters: &str) -> bool {
+    ends_with_secret(letters) || CREDENTIAL_ENDINGS.split_whitespace().any(|ending| letters.ends_with(ending))
+}
+
+/// Whether a name is that of a public fact about a secret, such as `private_key_id` or `public_key`.
+pub(crate) fn is_metadata(name: &str) -> bool {
+    let last = last_word(name);
+
+    // `singular` leaves short words such as `ids` alone.
+    let is_last = |word: &str| last == word || last.strip_suffix('s') == Some(word);
+    METADATA_WORDS.split_whitespace().any(is_last) || fold(name).ends_with("publickey")
 }
 
 /// Whether a name ends in `key` without naming a known kind of credential: `flag_key`, but not `api_key`.
 pub(crate) fn is_plain_key(name: &str) -> bool {
-    let folded = fold(name);
-    last_word(name) == "key" && !CREDENTIAL_ENDINGS.split_whitespace().any(|ending| folded.ends_with(ending))
+    last_word(name) == "key" && !has_credential_ending(&fold(name))
 }
 
 /// Whether a resource is a variable, such as `project_variable` or `env_var`.

@@ -188,7 +188,7 @@ fn visit(path: &str, field: &Field<'_>, visitor: &mut impl FnMut(&str, &Field<'_
     let inner = field.schema.innermost();
     for nested in inner.fields() {
         // An open object has no attributes of its own, but is sensitive if one of its fields is.
-        if !is_open(inner) || nested.is_sensitive() {
+        if !is_open(inner) || nested.contains_sensitive() {
             visit(&format!("{path}.{}", nested.name), nested, visitor);
         }
     }

@@ -209,6 +209,11 @@ fn is_kept_when_removed(presence: Presence<'_>, keywords: &Keywords) -> bool {
 /// The keywords of an input. `returned` is its schema in a read's response.
 fn input_keywords(field: &Field<'_>, returned: Option<&Schema<'_>>, description: &str) -> Keywords {
     let mut keywords = common_keywords(field, description);
+
+    // An open object's record has no nested attribute that could carry the mark.
+    if is_open(field.schema.innermost()) && field.contains_sensitive() {
+        keywords.insert("x-sensitive".to_owned(), json!(true));
+    }
     if returned.is_none() {
         keywords.insert("x-unreadable".to_owned(), json!(true));
     }

@@ -16,7 +16,7 @@ impl Resource<'_> {
         let is_secret_value = |field: &Field<'_>| {
             let is_described =
                 ["description", "title"].iter().any(|text| describes_secret(field.name, field.schema.text(text)));
-            is_described || (holds_variable && field.is_value())
+            is_described || (holds_variable && field.may_hold_value())
         };
 
         for prop in self.props.iter_mut().filter(|prop| !prop.is_id_part) {

@@ -79,7 +79,7 @@ impl Resource<'_> {
         let holds_secret_value = is_variable(&self.name) || is_credential(&self.name);
 
         for attribute in self.props.iter_mut().chain(&mut self.outputs) {
-            attribute.is_secret |= holds_secret_value && attribute.is_value();
+            attribute.is_secret |= holds_secret_value && !attribute.is_id_part && attribute.field.may_hold_value();
             attribute.field.schema.hide_secret_values();
         }
 

@@ -3,7 +3,7 @@
 //! The name `value` reveals nothing, so the evidence is a sibling, the description or the name of the collection.
 
 use super::{Field, Kind, Schema};
-use crate::names::{fold, is_environment, last_word, singular, words};
+use crate::names::{fold, is_environment, is_metadata, last_word, singular, words};
 
 /// The names of the fields that hold the value of a pair.
 const VALUE_NAMES: [&str; 5] = ["content", "text", "val", "value", "values"];
@@ -27,6 +27,12 @@ impl Schema<'_> {
                 field.mark_variables();
             }
         }
+
+        if fields.iter().any(|field| field.is_value() && (field.schema.is_secret || field.schema.is_secret_value)) {
+            for copy in fields.iter_mut().filter(|field| field.may_hold_value()) {
+                copy.schema.is_secret_value = true;
+            }
+        }
     }
 }
 
@@ -34,6 +40,14 @@ impl Field<'_> {
     /// Whether the field is named like the value of a pair.
     pub(crate) fn is_value(&self) -> bool {
         VALUE_NAMES.iter().any(|name| self.name.eq_ignore_ascii_case(name))
+    }
+
+    /// Whether the field is named like the value of a pair, or like a copy such as `real_value`.
+    pub(crate) fn may_hold_value(&self) -> bool {
+        let is_flag = matches!(self.schema.kind, Kind::Boolean | Kind::Enum(_));
+        let is_copy = words(self.name).iter().any(|word| word == "value") && !is_flag && !is_metadata(self.name);
+
+        self.is_value() || is_copy
     }
 
     /// Whether the field is a flag such as `is_secret`, or a type with a member such as `SECRET`.
@@ -69,7 +83,7 @@ impl Field<'_> {
         let is_secret_as_a_whole = match &mut self.schema.kind {
             Kind::Array(item) | Kind::Map(item) => match &mut item.kind {
                 Kind::Object(fields) => {
-                    for value in fields.iter_mut().filter(|field| field.is_value()) {
+                    for value in fields.iter_mut().filter(|field| field.may_hold_value()) {
                         value.schema.is_secret_value = true;
                     }
                     false

@@ -130,6 +130,7 @@ impl<'d> Reader<'d> {
         schema.is_nullable |= allows_null(source);
         schema.is_secret |= schema.is_marked_secret();
         schema.mark_secret_values();
+        schema.mark_private_key_parts();
 
         // The examples are of the first variant, so they need the value that selects it.
         let discriminator = &source["discriminator"];

@@ -4,10 +4,15 @@ use serde_json::Value as Json;
 
 use super::{Field, Kind, Schema};
 use crate::document::{elements, entries};
-use crate::names::{is_credential, is_credential_field};
+use crate::names::{is_credential, is_credential_field, is_metadata, last_word};
 
 const SECRECY_KEYWORDS: [&str; 3] = ["x-sensitive", "x-secret", "x-ms-secret"];
 const SECRECY_PHRASES: [&str; 5] = ["as sensitive", "is sensitive", "kept secret", "it secret", "confidential"];
+
+/// The field that every JSON Web Key has.
+const JWK_TYPE: &str = "kty";
+/// The private parts of a JSON Web Key, from RFC 7518.
+const JWK_PRIVATE_PARTS: [&str; 8] = ["d", "dp", "dq", "k", "oth", "p", "q", "qi"];
 
 impl<'d> Schema<'d> {
     /// Whether the document marks the value or its elements as secret, as opposed to only suggesting it.
@@ -19,6 +24,17 @@ impl<'d> Schema<'d> {
     /// Exempts the value from guesses, unless the document marks it as secret.
     pub(crate) fn mark_as_name(&mut self) {
         self.is_name = !self.is_marked_secret();
+    }
+
+    /// Marks the private parts of an object that is a JSON Web Key.
+    pub(super) fn mark_private_key_parts(&mut self) {
+        if let Kind::Object(fields) = &mut self.kind
+            && fields.named(JWK_TYPE).is_some()
+        {
+            for field in fields.iter_mut().filter(|field| JWK_PRIVATE_PARTS.contains(&field.name)) {
+                field.schema.is_secret_value = true;
+            }
+        }
     }
 
     /// Makes the values of variables sensitive at any depth, including numbers, booleans and enums.
@@ -50,6 +66,14 @@ impl<'d> Schema<'d> {
         }
     }
 
+    /// Whether the text of any variant, or of its elements, mentions a private key.
+    fn mentions_private_key(&self) -> bool {
+        let texts = self.sources.iter().flat_map(|source| [&source["description"], &source["title"]]);
+
+        texts.filter_map(Json::as_str).any(|text| text.to_lowercase().contains("private key"))
+            || self.element().is_some_and(Self::mentions_private_key)
+    }
+
     /// Whether a documented value is a URL with a password.
     fn shows_url_password(&self) -> bool {
         let values = [self.keyword("example"), self.keyword("default")].into_iter();
@@ -72,15 +96,25 @@ impl Field<'_> {
         match schema.kind {
             _ if self.schema.is_secret => true,
             _ if self.schema.is_name => false,
-            Kind::Any | Kind::Truncated if inner_fields.any(|(name, _)| is_credential(name)) => true,
+            Kind::Any | Kind::Truncated if inner_fields.any(|(name, _)| name == JWK_TYPE || is_credential(name)) => {
+                true
+            }
             Kind::Boolean | Kind::Integer | Kind::Number | Kind::Enum(_) => false,
             _ if self.schema.is_secret_value => true,
             Kind::String if SECRECY_PHRASES.iter().any(|phrase| self.schema.text("description").contains(phrase)) => {
                 true
             }
             Kind::String if schema.shows_url_password() => true,
+            _ if self.schema.mentions_private_key() && !is_metadata(self.name) => true,
+            // Without declared fields, the private parts cannot be marked on their own.
+            _ if matches!(last_word(self.name).as_str(), "jwk" | "jwks") && schema.fields().is_empty() => true,
             _ => is_credential(self.name) || schema.text("format") == "password" || schema.is("x-sensitive"),
         }
+    }
+
+    /// Whether the field, or one at any depth in it, is sensitive.
+    pub(crate) fn contains_sensitive(&self) -> bool {
+        self.is_sensitive() || self.schema.innermost().fields().iter().any(Self::contains_sensitive)
     }
 }
 

@@ -52,6 +52,63 @@ async fn value_of_any_type_is_sensitive() {
 }
 
 #[tokio::test]
+async fn copies_of_a_value_are_sensitive() {
+    let (text, flag) = (json!({ "type": "string" }), json!({ "type": "boolean" }));
+    let copy = json!({ "type": "string", "readOnly": true });
+    let fields = json!({ "value": text, "real_value": copy, "value_type": text, "has_value": flag });
+
+    let document = pets(fields.clone()).to_string();
+    assert_eq!(guesses(&document).await, "");
+    assert_eq!(guesses(document.replace("/pets", "/envs")).await, "env.real_value, env.value");
+
+    let pairs = json!({ "items": { "properties": fields } });
+    assert_eq!(guesses(pets(json!({ "env": pairs, "tags": pairs }))).await, "pet.env.real_value, pet.env.value");
+
+    let marked = json!({ "value": { "type": "string", "format": "password" }, "real_value": copy });
+    assert_eq!(guesses(pets(marked)).await, "pet.real_value");
+}
+
+#[tokio::test]
+async fn credential_word_counts_anywhere_in_a_name() {
+    let guess = |name: &str| guesses(pets(json!({ name: { "type": "string" } })));
+
+    for name in ["secretBase64", "webhook_secret_github", "password2", "connectionstring"] {
+        assert_eq!(guess(name).await, format!("pet.{name}"));
+    }
+    for name in ["secretId", "token_ids", "secret_name", "tokenUrl", "token_type", "token_scopes", "token_lifespan"] {
+        assert_eq!(guess(name).await, "", "{name}");
+    }
+}
+
+#[tokio::test]
+async fn described_private_key_is_sensitive() {
+    let text = |description: &str| json!({ "type": "string", "description": description });
+    let document = pets(json!({
+        "identity": text("A certificate and its Private Key."),
+        "signer": { "oneOf": [text("A name."), text("A private key.")] },
+        "fingerprint": text("The fingerprint of the private key."),
+        "public_key": text("The public half of the private key."),
+    }));
+
+    assert_eq!(guesses(document).await, "pet.identity, pet.signer");
+}
+
+#[tokio::test]
+async fn private_parts_of_a_jwk_are_sensitive() {
+    let text = json!({ "type": "string" });
+    let key = json!({ "properties": { "kty": text, "x": text, "d": text } });
+    let point = json!({ "properties": { "x": text, "d": text } });
+
+    let document = pets(json!({ "jwk": key, "point": point, "jwks": { "type": "object" } }));
+    assert_eq!(guesses(document).await, "pet.jwk.d, pet.jwks");
+
+    let open = json!({ "properties": { "keys": { "items": key } }, "additionalProperties": true });
+    let document = pets(json!({ "ring": open }));
+    assert_eq!(guesses(&document).await, "pet.ring.keys.d");
+    Project::from(document).await.assert_contains("pet.ts", &["x-sensitive"]);
+}
+
+#[tokio::test]
 async fn chosen_name_is_no_secret() {
     let named = |field: &str| {
         let document = pets(json!({ field: { "type": "string" } })).to_string();

@@ -1,7 +1,7 @@
 //! The type-directed JSON encoding that Terraform uses for state.
 //!
 //! The structure matches [`super::msgpack`]. A dynamic value is `{"value": …, "type": …}`. Unknown values cannot be
-//! encoded. serde_json limits parsing to [`MAX_DEPTH`] levels of JSON.
+//! encoded. A value can have [`MAX_DEPTH`] levels.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

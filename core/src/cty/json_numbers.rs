@@ -10,6 +10,10 @@ use std::sync::LazyLock;
 use serde_json::Value as Json;
 
 use super::Number;
+use crate::limits::MAX_DEPTH;
+
+/// The deepest JSON that is parsed. The stored type of a dynamic value has two levels for each level of the value.
+const MAX_NESTING: usize = 2 * MAX_DEPTH + 2;
 
 static HAS_ARBITRARY_PRECISION: LazyLock<bool> =
     LazyLock::new(|| "0.10".parse::<serde_json::Number>().is_ok_and(|number| number.to_string() == "0.10"));
@@ -19,11 +23,40 @@ static HAS_ARBITRARY_PRECISION: LazyLock<bool> =
 /// # Errors
 /// Fails if the text is not valid JSON.
 pub fn parse(text: &[u8]) -> Result<Json, serde_json::Error> {
-    if *HAS_ARBITRARY_PRECISION {
-        serde_json::from_slice(text)
-    } else {
-        serde_json::from_slice(&quote_numbers(text, loses_precision))
+    let text = if *HAS_ARBITRARY_PRECISION { Cow::Borrowed(text) } else { quote_numbers(text, loses_precision) };
+
+    serde_json::from_slice(&text).or_else(|error| {
+        if nesting_depth(&text) > MAX_NESTING {
+            return Err(error);
+        }
+
+        let mut deserializer = serde_json::Deserializer::from_slice(&text);
+        deserializer.disable_recursion_limit();
+
+        let mut values = deserializer.into_iter();
+        match (values.next(), values.next()) {
+            (Some(Ok(json)), None) => Ok(json),
+            _ => Err(error),
+        }
+    })
+}
+
+/// Returns the largest number of arrays and objects that enclose a position in the JSON `text`.
+fn nesting_depth(text: &[u8]) -> usize {
+    let (mut depth, mut deepest, mut in_string) = (0_usize, 0, false);
+
+    let mut bytes = text.iter();
+    while let Some(byte) = bytes.next() {
+        match byte {
+            b'\\' => _ = bytes.next(),
+            b'"' => in_string = !in_string,
+            b'[' | b'{' if !in_string => depth += 1,
+            b']' | b'}' if !in_string => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+        deepest = deepest.max(depth);
     }
+    deepest
 }
 
 /// Converts a number without rounding. If `serde_json` cannot hold it, the result is a string of its digits.
@@ -105,6 +138,18 @@ fn quote_numbers(text: &[u8], should_quote: fn(&str) -> bool) -> Cow<'_, [u8]> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn parses_the_deepest_stored_value() {
+        use crate::cty::{Type, Value, json};
+
+        let value = (2..MAX_DEPTH).fold(Value::string("]\"}"), |value, _| Value::object([("child", value)]));
+        let text = json::to_json(&value, &Type::Dynamic).unwrap().to_string();
+        assert_eq!(json::decode(text.as_bytes(), &Type::Dynamic).unwrap(), value);
+
+        assert!(parse(format!("{text} 1").as_bytes()).is_err());
+        assert!(parse("[\"]\",".repeat(100_000).as_bytes()).is_err());
+    }
 
     #[test]
     fn quotes_only_selected_literals() {

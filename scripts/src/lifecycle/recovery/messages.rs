@@ -55,22 +55,30 @@ fn exists_error(message: String, hint: String) -> Diagnostic {
     Diagnostic::error(EXISTS_SUMMARY, Hinted::new(message).or_hint(hint).spaced())
 }
 
-pub(super) fn lost_error(script: &Script, id: &str) -> Diagnostic {
+/// `is_recorded` is whether an interrupted create with these props has a record.
+pub(super) fn lost_error(script: &Script, id: &str, is_recorded: bool) -> Diagnostic {
+    let setting = if is_recorded { format!("{ADOPT_VARIABLE}={INTERRUPTED}") } else { adopt_setting(script) };
     let message = format!(
         "Script {} found the object {id:?}, so nothing was created. An interrupted run may have left it.",
         redact_urls(&script.spec.script)
     );
     let hint = format!(
-        "if no other project manages the object, adopt it by running once with {}. To import it instead, {}",
-        adopt_setting(script),
+        "if no other project manages the object, adopt it by running once with {setting}. To import it instead, {}",
         import_step(script, id)
     );
     exists_error(message, hint)
 }
 
 /// Returns the error that stops a create once, because an interrupted one may have made its object.
-pub(super) fn interrupted_error(script: &Script, id: Option<&str>) -> Diagnostic {
+pub(super) fn interrupted_error(script: &Script, id: Option<&str>, loses_outputs: bool) -> Diagnostic {
     let (problem, fix) = match id {
+        Some(id) if loses_outputs => (
+            format!("An interrupted run created the object {id:?} with these props, and lost its unreadable outputs."),
+            format!(
+                "if no other project manages the object, delete it. To keep it without those outputs, {}",
+                import_step(script, id)
+            ),
+        ),
         Some(id) => (
             format!("An interrupted run created the object {id:?} with these props, but the state lacks it."),
             format!(
@@ -85,7 +93,7 @@ pub(super) fn interrupted_error(script: &Script, id: Option<&str>) -> Diagnostic
         ),
     };
 
-    let message = format!("{problem} Nothing was created, but the next run creates a new object.");
+    let message = format!("{problem} This run created nothing, but the next run creates a new object.");
     Diagnostic::error("The object may already exist", Hinted::new(message).or_hint(fix).spaced())
 }
 

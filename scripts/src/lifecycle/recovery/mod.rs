@@ -237,7 +237,7 @@ async fn announce_adoption(
         return Ok(Diagnostics::new());
     }
 
-    let Decision::Adopt(found) = decide(context, script, found, config, lifecycle).await? else {
+    let Decision::Adopt(found) = decide(context, script, found, config, lifecycle, false).await? else {
         return Ok(Diagnostics::new());
     };
     if !script.runner.ownership.announce(context.call(), script, &found.id) {
@@ -279,6 +279,7 @@ async fn try_create<C: Fn(Value) -> F, F: Future<Output = Result<Comparison, Dia
 ) -> Result<Created, Diagnostics> {
     let Subject { context, script, lifecycle, config, planned, compare } = *subject;
     let Resumption { found, recording } = subject.resume().await?;
+    let is_recorded = recording.as_ref().is_some_and(|recording| recording.has_earlier());
 
     let decision = if let Some(found) = found {
         warnings.push(messages::resumption_warning(&found.id, &found.comparison));
@@ -287,7 +288,7 @@ async fn try_create<C: Fn(Value) -> F, F: Future<Output = Result<Comparison, Dia
         let searches = lifecycle.finds == Finds::Always || (lifecycle.finds == Finds::ToAdopt && script.adopts());
         let found =
             if searches { search(context, script, config, planned, compare, warnings).await? } else { Found::Nothing };
-        decide(context, script, found, config, lifecycle).await?
+        decide(context, script, found, config, lifecycle, is_recorded).await?
     };
 
     let (Attempt { outcome, is_refused, is_uncertain }, adopted) = match decision {
@@ -321,7 +322,7 @@ async fn try_create<C: Fn(Value) -> F, F: Future<Output = Result<Comparison, Dia
         && is_refused
         && let Ok(found) = search(context, script, config, planned, compare, &mut Diagnostics::new()).await
     {
-        decide(context, script, found, config, lifecycle).await?;
+        decide(context, script, found, config, lifecycle, is_recorded).await?;
     }
     Ok(Created { outcome, adopted })
 }
@@ -333,6 +334,7 @@ async fn decide(
     found: Found,
     config: &Value,
     lifecycle: Lifecycle,
+    is_recorded: bool,
 ) -> Result<Decision, Diagnostic> {
     let found = match found {
         Found::Nothing => return Ok(Decision::Create(Existing::Nothing)),
@@ -352,7 +354,7 @@ async fn decide(
         Owner::Nobody if script.adopts() => {
             ensure_adoptable(&found, config, lifecycle).map(|()| Decision::Adopt(found))
         }
-        Owner::Nobody => Err(messages::lost_error(script, id)),
+        Owner::Nobody => Err(messages::lost_error(script, id, is_recorded)),
         Owner::Predecessor => Ok(Decision::Create(Existing::Stored(id.clone()))),
         Owner::Entry(_) if is_different => Ok(Decision::Create(Existing::Stored(id.clone()))),
         Owner::Entry(address) => Err(messages::in_state_error(context.call(), script, id, &address)),

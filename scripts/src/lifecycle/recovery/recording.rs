@@ -53,6 +53,11 @@ impl Recording {
         Some(messages::unrecorded_warning(&error))
     }
 
+    /// Returns `true` if the create has claimed the record of an interrupted one, and has not written yet.
+    pub(super) fn has_earlier(&self) -> bool {
+        matches!(*self.progress.lock(), Progress::Pending(Some(_)))
+    }
+
     /// Keeps later runs from repeating a failed adoption unasked. The next one stops once instead.
     pub(super) fn refuse_adoption(&self) {
         if let Progress::Pending(Some(record)) = &mut *self.progress.lock() {

@@ -44,6 +44,8 @@ enum Verdict {
     Obsolete,
     /// An object may exist, but nothing proves that it belongs to this resource.
     Doubtful,
+    /// The object exists, but only the response to its create had some of its outputs.
+    Incomplete,
     Adoptable(Box<Match>),
 }
 
@@ -100,14 +102,18 @@ impl<C: Fn(Value) -> F, F: Future<Output = Result<Comparison, Diagnostics>>> Sub
             let has_same_props = record.has_props_of(&key);
             let Some(record) = records.claim(&key, record) else { continue };
 
-            match self.examine(&record).await? {
+            let verdict = self.examine(&record).await?;
+            let loses_outputs = matches!(verdict, Verdict::Incomplete);
+
+            match verdict {
                 Verdict::Adoptable(found) => return proceed(Some(found), Some(record)),
+                Verdict::Obsolete => record.remove(),
                 // A script without `delete` never owns an object.
-                Verdict::Doubtful if !self.lifecycle.deletes || self.would_refuse(&record, has_same_props).await => {
+                _ if !self.lifecycle.deletes || self.would_refuse(&record, has_same_props).await => {
                     return proceed(None, Some(record));
                 }
-                Verdict::Doubtful if !record.entry.told => {
-                    let error = messages::interrupted_error(self.script, record.entry.id.as_deref());
+                _ if !record.entry.told => {
+                    let error = messages::interrupted_error(self.script, record.entry.id.as_deref(), loses_outputs);
 
                     // Pulumi may kill a plugin instead of ending it. Terraform prints no error before its end.
                     if ownership.tool() == Tool::Pulumi {
@@ -117,7 +123,7 @@ impl<C: Fn(Value) -> F, F: Future<Output = Result<Comparison, Diagnostics>>> Sub
                     }
                     return Err(error.into());
                 }
-                Verdict::Doubtful | Verdict::Obsolete => record.remove(),
+                _ => record.remove(),
             }
         }
         proceed(None, None)
@@ -171,9 +177,11 @@ impl<C: Fn(Value) -> F, F: Future<Output = Result<Comparison, Diagnostics>>> Sub
         }
         let Ok(found) = found else { return Ok(Verdict::Doubtful) };
 
-        // An output that only the response to the create had would silently stay null.
-        let can_finish = lifecycle.updates && !found.comparison.loses_outputs;
+        if found.comparison.loses_outputs {
+            return Ok(Verdict::Incomplete);
+        }
+
         let is_proven = !record.entry.answered && found.comparison.changed.is_empty();
-        Ok(if can_finish && is_proven { Verdict::Adoptable(found) } else { Verdict::Doubtful })
+        Ok(if lifecycle.updates && is_proven { Verdict::Adoptable(found) } else { Verdict::Doubtful })
     }
 }

@@ -18,6 +18,7 @@ pub struct CallRecord {
     pub deadline: Option<Instant>,
     stderr: Mutex<Option<String>>,
     pub(crate) denied_commands: DeniedCommands,
+    pub(crate) earlier_denials: DeniedCommands,
 }
 
 impl CallRecord {
@@ -43,6 +44,11 @@ impl CallRecord {
     /// Removes and returns Deno's error messages for the commands that it refused to start.
     pub fn take_denied_commands(&self) -> Vec<String> {
         self.denied_commands.take()
+    }
+
+    /// Like [`Self::take_denied_commands`], for the refusals that belong to no call, as while the script loaded.
+    pub fn take_earlier_denials(&self) -> Vec<String> {
+        self.earlier_denials.take()
     }
 
     pub(crate) fn set_stderr_excerpt(&self, excerpt: Option<String>) {

@@ -331,7 +331,7 @@ impl ScriptProcess {
                 self.wait_for_response(None, response, lock_requests, running).await
             }
         };
-        self.shared.forward_denied_commands(record.denied_commands.for_method(method), &outcome);
+        self.shared.forward_denied_commands(record.earlier_denials.for_method(method), &outcome);
 
         match outcome {
             Ok(value) => {

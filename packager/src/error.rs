@@ -17,6 +17,8 @@ pub enum BuildError {
     Collect(#[from] CollectError),
     #[error(transparent)]
     Typed(#[from] ProviderError),
+    #[error("{0}")]
+    Misspelling(String),
     #[error(transparent)]
     Staging(#[from] StagingError),
     #[error("{0}")]

@@ -11,7 +11,7 @@ use denobridge_hosts::tool::Tool;
 use denobridge_scripts::generic::{GenericOptions, Runtime};
 use denobridge_scripts::package::facts::missing_fact_warnings;
 use denobridge_scripts::package::facts::{Facts, Verification};
-use denobridge_scripts::package::schema_warnings;
+use denobridge_scripts::package::{check_spelling, schema_warnings};
 use denobridge_serve::script_package::folder::{self, LoadOptions, LoadedPackage};
 use denobridge_serve::script_package::{self, Collector};
 
@@ -46,6 +46,8 @@ pub async fn load_package(
 
     let load_options = LoadOptions { allow: options.allow.clone(), ..LoadOptions::default() };
     let mut opened = folder::open(call, &options.path, &load_options, &collector).await?;
+
+    check_spelling(&opened.package).map_err(BuildError::Misspelling)?;
 
     let warnings = schema_warnings(&opened.package, Tool::Terraform);
     for warning in warnings.into_iter().chain(missing_fact_warnings(&opened.package)) {

@@ -82,7 +82,7 @@ export interface JsonSchemaKeywords {
   deprecated?: boolean;
   /** JSON Schema's annotation. To declare an output, put it in the state schema. */
   readOnly?: boolean;
-  /** Hides nothing. Put a write-only prop inside an object prop named `writeOnly`. */
+  /** Hides the value, which is still stored. Put a write-only prop inside an object prop named `writeOnly`. */
   writeOnly?: boolean;
   /** The allowed type or types. */
   type?: JsonType | readonly JsonType[];

@@ -1,9 +1,10 @@
-// A map key that the schema library drops gets a warning.
+// A key that the schema library drops fails a resource's plan, or else gets a warning.
 import { deepEqual } from "node:assert/strict";
 import { toStandardJsonSchema } from "@valibot/to-json-schema";
 import { z } from "@zod/zod";
 import * as v from "valibot";
 import {
+  resource,
   type Schema,
   ZodActionProvider,
   ZodDatasourceProvider,
@@ -21,11 +22,11 @@ function getPaths(response: Json): unknown[] {
   return (response?.diagnostics ?? []).map((it: Json) => it.propPath);
 }
 
-/** Plans a create, and returns the paths of the warnings. */
+/** Plans an update that keeps the props, and returns the paths of the warnings. */
 async function plan(props: Schema, nextProps: Json): Promise<unknown[]> {
   await using server = sequence({});
 
-  const params = { planType: "create", nextProps };
+  const params = { planType: "update", nextProps, currentProps: nextProps };
   return getPaths(await thing(server, { props }).send("modifyPlan", params));
 }
 
@@ -72,4 +73,70 @@ Deno.test("every other kind of script warns too", async () => {
     const response = await call(provider, method, { props: { id: "1", tags } });
     deepEqual(getPaths(response), [["props", "tags"]]);
   }
+});
+
+/** Returns the paths at which the plan of a change fails. */
+async function refusedPaths(
+  props: Schema,
+  nextProps: Json,
+  currentProps?: Json,
+): Promise<string[]> {
+  const provider = resource(props as typeof Empty).methods({ create() {} });
+  const planType = currentProps ? "update" : "create";
+  const params = { planType, nextProps, currentProps };
+
+  const response: Json = await call(provider, "modifyPlan", params)
+    .catch((error) => error);
+  return (response?.diagnostics ?? [])
+    .filter((it: Json) => it.severity === "error")
+    .map((it: Json) => it.propPath.slice(1).join("."));
+}
+
+const Named = z.object({ name: z.string() });
+const extra = { name: "a", privat: true, unset: null };
+
+Deno.test("a new key that parsing drops fails the plan", async () => {
+  const variants = z.discriminatedUnion("name", [
+    z.object({ name: z.literal("a") }),
+    z.object({ name: z.literal("b"), privat: z.boolean() }),
+  ]);
+  const schemas = [
+    Named,
+    Named.transform(({ name }) => name),
+    Named.and(Empty),
+    variants,
+    toStandardJsonSchema(v.object({ name: v.string() })),
+  ];
+  for (const schema of schemas) {
+    deepEqual(await refusedPaths(schema, extra), ["privat"]);
+  }
+
+  const Nested = z.object({ list: z.array(Named.optional()), tags: Tags });
+  deepEqual(await refusedPaths(Nested, { list: [extra], tags }), [
+    "list.0.privat",
+    "tags.__proto__",
+  ]);
+});
+
+Deno.test("a key that the script receives passes", async () => {
+  const rename = ({ privat, ...rest }: Json) => ({ ...rest, hidden: privat });
+  const schemas = [
+    Named.loose(),
+    Named.and(z.object({ privat: z.boolean() })),
+    Named.extend({ privat: z.boolean() }).transform(rename),
+    z.record(z.string(), z.unknown()).transform(rename),
+    z.preprocess(rename, Named),
+    toStandardJsonSchema(v.looseObject({ name: v.string() })),
+  ];
+
+  for (const schema of schemas) {
+    deepEqual(await refusedPaths(schema, extra), []);
+  }
+});
+
+Deno.test("a dropped key fails only once it changes", async () => {
+  deepEqual(await refusedPaths(Named, { ...extra, name: "b" }, extra), []);
+
+  const changed = { ...extra, privat: false };
+  deepEqual(await refusedPaths(Named, changed, extra), ["privat"]);
 });

@@ -303,10 +303,10 @@ Deno.test("the schema reports unknown options", async () => {
     overwite: true,
     create: { merge: true },
   }, { pagin: {} }).send("schema", {});
-  match(
-    props["x-component"].warnings.join(),
-    /`overwite`.*`create.merge`.*`pagin`/,
-  );
+  const { warnings, misspellings } = props["x-component"];
+
+  match(warnings.join(), /^the option `create.merge` is unknown[^`]*$/);
+  match(misspellings.join(), /`overwite`.*`overwrite`.*`pagin`.*`paging`/s);
 });
 
 Deno.test("an ambiguous list element inherits nothing", async () => {

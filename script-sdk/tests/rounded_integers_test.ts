@@ -1,5 +1,8 @@
 import { deepEqual, match } from "node:assert/strict";
-import { roundingWarnings } from "../src/protocol/rounded_integers.ts";
+import {
+  roundingErrors,
+  roundingWarnings,
+} from "../src/protocol/rounded_integers.ts";
 import { Child } from "./child.ts";
 
 /** Returns the paths that cause a warning, for params in JSON. */
@@ -46,4 +49,21 @@ Deno.test("ignores stored props", () => {
   deepEqual(warnedPaths("read", `{"id":"x","props":${props}}`), []);
   deepEqual(warnedPaths("update", `{"currentProps":${props}}`), []);
   deepEqual(warnedPaths("delete", `{"id":"x","props":${props}}`), []);
+});
+
+Deno.test("refuses only an integer that is new", () => {
+  const count = (method: string, params: string): number =>
+    roundingErrors(method, `{"params":{${params}}}`).length;
+  const props = '{"a":[9007199254740993]}';
+  const next = `"nextProps":${props}`;
+
+  deepEqual(count("modifyPlan", next), 1);
+  deepEqual(count("modifyPlan", `${next},"currentProps":{"a":[1]}`), 1);
+  deepEqual(count("modifyPlan", `${next},"currentProps":${props}`), 0);
+  deepEqual(count("modifyPlan", `"currentProps":${props}`), 0);
+
+  const secrets = `"nextWriteOnlyProps":${props}`;
+  deepEqual(count("create", `"writeOnlyProps":${props}`), 1);
+  deepEqual(count("update", `${secrets},"writeOnlyChanged":true`), 1);
+  deepEqual(count("update", `${secrets},"writeOnlyChanged":false`), 0);
 });

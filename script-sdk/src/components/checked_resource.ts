@@ -17,7 +17,10 @@ import {
   hasError,
   isRecord,
 } from "../errors/diagnostics.ts";
-import { warnAboutDroppedKeys } from "../schema/dropped_keys.ts";
+import {
+  rejectDroppedKeys,
+  warnAboutDroppedKeys,
+} from "../schema/dropped_keys.ts";
 import { exportWithFixes, type Fixes } from "./fixes.ts";
 import { toJsonSchema } from "../json_schema.ts";
 import { callUpdate, OPTIONAL_METHODS, registerWrapper } from "./lifecycle.ts";
@@ -84,6 +87,8 @@ export interface CheckOptions {
   getFixes: () => Fixes | undefined;
   /** Whether an output may have a value that its enum does not list. */
   acceptsNewEnumValues?: boolean;
+  /** Whether a new or changed key that parsing drops fails the plan. */
+  refusesLoss?: boolean;
   /** Text to append to the warning about an invalid output. */
   outputAdvice?: string;
   /** Whether an invalid output fails a create. By default, each one does. */
@@ -294,6 +299,10 @@ class CheckedResource {
 
       const { issues } = await validateKnown(schema, nextInput, unknownPaths);
       await this.#rejectNewIssues(issues, nextInput, currentInput);
+
+      if (this.#options.refusesLoss) {
+        await rejectDroppedKeys(schema, nextInput, currentInput, context);
+      }
       await warnAboutDroppedKeys(schema, nextInput, context);
     }
     if (!this.#methods.modifyPlan) return;

@@ -17,6 +17,16 @@ export const COMPONENT_OPTIONS = [
   "name",
 ] as const;
 
+/** An option that has no effect. */
+export interface UnknownOption {
+  path: string;
+  /** The valid option whose name differs by at most one letter. */
+  suggestion?: string;
+}
+
+/** A problem in a script. A misspelling fails the author's commands. */
+export type Problem = string | { misspelling: string };
+
 /**
  * Returns the keys of `options` that are not in `validNames`. Prepends `prefix`
  * to each, so that a nested option is reported by its full path.
@@ -25,13 +35,37 @@ export function findUnknownOptions(
   options: unknown,
   validNames: readonly string[],
   prefix = "",
-): string[] {
+): UnknownOption[] {
   if (!isRecord(options)) return [];
 
   const unknownNames = Object.keys(options).filter((name) =>
     !validNames.includes(name)
   );
-  return unknownNames.map((name) => prefix + name);
+  return unknownNames.map((name) => ({
+    path: prefix + name,
+    suggestion: validNames.find((valid) => isMisspelling(name, valid)),
+  }));
+}
+
+/**
+ * Whether two names differ by at most one letter, or by two swapped ones.
+ * Ignores case and separators.
+ */
+function isMisspelling(...names: [string, string]): boolean {
+  const [left, right] = names.map((name) =>
+    name.toLowerCase().replace(/[-_]/g, "")
+  );
+
+  let start = 0;
+  while (start < left.length && left[start] === right[start]) start++;
+
+  const matchesAfter = (leftCount: number, rightCount: number): boolean =>
+    left.slice(start + leftCount) === right.slice(start + rightCount);
+  const isSwapped = left[start] === right[start + 1] &&
+    left[start + 1] === right[start] && matchesAfter(2, 2);
+
+  return isSwapped || matchesAfter(1, 1) || matchesAfter(1, 0) ||
+    matchesAfter(0, 1);
 }
 
 /** The options that only `true` enables. */
@@ -47,7 +81,25 @@ export function getFlagWarnings(options: object): string[] {
   );
 }
 
-/** Returns the warning for an unknown option. */
-export function formatUnknownOption(path: string): string {
-  return `the option \`${path}\` is unknown and has no effect`;
+/** Describes an unknown option. `place` starts the message. */
+export function describeUnknownOption(
+  { path, suggestion }: UnknownOption,
+  place = "",
+): Problem {
+  const message = `${place}the option \`${path}\` is unknown and has no effect`;
+  if (suggestion === undefined) return message;
+
+  return { misspelling: `${message}\nhint: did you mean \`${suggestion}\`?` };
+}
+
+/** Splits problems into the fields of `x-component`. */
+export function splitProblems(
+  problems: Problem[],
+): { warnings: string[]; misspellings: string[] } {
+  return {
+    warnings: problems.filter((problem) => typeof problem === "string"),
+    misspellings: problems.flatMap((problem) =>
+      typeof problem === "string" ? [] : problem.misspelling
+    ),
+  };
 }

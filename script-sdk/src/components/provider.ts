@@ -29,6 +29,14 @@ import { type Awaitable, joinSensitive } from "../protocol/wire.ts";
 // The host loads this module, but a release only contains the imported ones.
 import "../shared_process.ts";
 
+/**
+ * The option of a resource whose plan fails if the script would not receive a
+ * new value as it is configured.
+ *
+ * @ignore
+ */
+export const REFUSES_LOSS: unique symbol = Symbol("refuses loss");
+
 /** Options common to all providers. */
 export interface ProviderOptions {
   /**
@@ -57,6 +65,8 @@ export interface ProviderOptions {
    * always serialized as a JSON number.
    */
   exactIntegers?: boolean;
+  /** @ignore */
+  [REFUSES_LOSS]?: boolean;
   /**
    * Called once per process, before any other method, with the value of
    * {@linkcode CallContext.config}. If it throws, all calls fail with that

@@ -5,6 +5,7 @@
  * @module
  */
 
+import { REFUSES_LOSS } from "./provider.ts";
 import { type ActionOptions, ActionProvider } from "./action.ts";
 import { type AnyResource, createCheckedResource } from "./checked_resource.ts";
 import type { CallContext } from "./context.ts";
@@ -125,7 +126,7 @@ export class ZodResourceProvider<
       propsSchema,
       stateSchema,
       methods,
-      { getFixes: () => options?.fixes },
+      { getFixes: () => options?.fixes, refusesLoss: options?.[REFUSES_LOSS] },
     );
 
     const schema = {

@@ -96,7 +96,7 @@ function isSecret(
 
   return [props, state].some((schema) =>
     schema.fields.includes(name) &&
-    (schema.is("x-sensitive") || schema.child(name).is("x-sensitive"))
+    (schema.isSensitive || schema.child(name).isSensitive)
   );
 }
 

@@ -17,7 +17,7 @@ export function rejectUnknownNames(
   object: object,
   validNames: readonly string[],
 ): void {
-  const [name] = findUnknownOptions(object, validNames);
+  const name = findUnknownOptions(object, validNames)[0]?.path;
   if (name === undefined) return;
 
   throw new TypeError(

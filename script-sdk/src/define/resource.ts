@@ -5,7 +5,7 @@
  */
 
 import { KEY_PROPS } from "../protocol/describe.ts";
-import { facts, lifecycle } from "../components/provider.ts";
+import { facts, lifecycle, REFUSES_LOSS } from "../components/provider.ts";
 import type { Infer, Schema } from "../schema/schema.ts";
 import {
   type ZodResourceOptions,
@@ -184,6 +184,7 @@ export function resource<
     const args = [...schemas, methods, {
       ...options,
       find: Boolean(definition.find),
+      [REFUSES_LOSS]: true,
     }];
 
     const provider = Reflect.construct(ZodResourceProvider, args);

@@ -16,6 +16,8 @@ interface Scope {
   requestId?: string | number;
   /** Deno's messages for the commands that it has refused. */
   messages: Set<string>;
+  /** Whether the request is a create or an update that has not ended. */
+  isWriting?: boolean;
 }
 
 /** Node's `AsyncLocalStorage`, which follows a request into its callbacks. */
@@ -64,6 +66,7 @@ export function reportDeniedCommands(reporter: Reporter): void {
 /** Runs `work`, and attributes its refusals to a request. */
 export async function attributeDeniedCommands<T>(
   requestId: string | number | undefined,
+  method: string,
   work: () => Promise<T>,
 ): Promise<T> {
   if (storage === undefined) {
@@ -73,7 +76,30 @@ export async function attributeDeniedCommands<T>(
     storage ??= new hooks.AsyncLocalStorage();
   }
 
-  return await storage.run({ requestId, messages: new Set() }, work);
+  const isWriting = method === "create" || method === "update";
+  const scope: Scope = { requestId, messages: new Set(), isWriting };
+  try {
+    return await storage.run(scope, work);
+  } finally {
+    // A timer or a connection of this request may serve later ones.
+    scope.isWriting = false;
+  }
+}
+
+/** Whether the current request writes, and may have fallen back to another account. */
+export function hasDeniedWrite(): boolean {
+  const scope = storage?.getStore();
+  return scope?.isWriting === true && ![...scope.messages].every(isOptional);
+}
+
+/** Whether the user's `deny` list has caused a refusal. */
+function isOptional(message: string): boolean {
+  const [, name, command] =
+    message.match(/^Requires (run|env|read) access(?: to "(.+)")?/) ?? [];
+  if (name === undefined) return false;
+
+  const descriptor = { name, command } as Deno.PermissionDescriptor;
+  return Deno.permissions.querySync(descriptor).state === "denied";
 }
 
 /** Returns the programs that the current request lacked a grant for. */
@@ -82,11 +108,7 @@ export function getUngrantedPrograms(): string[] {
 
   for (const message of storage?.getStore()?.messages ?? []) {
     const command = message.match(/^Requires run access to "(.+)"/)?.[1];
-    if (command === undefined) continue;
-
-    // The state is "denied" if the user's `deny` names the program.
-    const { state } = Deno.permissions.querySync({ name: "run", command });
-    if (state === "prompt") programs.push(command);
+    if (command !== undefined && !isOptional(message)) programs.push(command);
   }
 
   return programs;

@@ -17,9 +17,11 @@ import {
 } from "../json_schema.ts";
 import {
   COMPONENT_OPTIONS,
+  describeUnknownOption,
   findUnknownOptions,
-  formatUnknownOption,
   getFlagWarnings,
+  type Problem,
+  splitProblems,
 } from "../components/known_options.ts";
 import type {
   Method,
@@ -251,22 +253,28 @@ function addComponentMetadata(
 ): void {
   const { warnings = [], ...otherFields } = metadata;
   const { renamedFrom } = options;
-  const allWarnings = [...getOptionWarnings(kind, options), ...warnings];
 
-  if (allWarnings.length > 0) addFacts(description, { warnings: allWarnings });
+  addProblems(description, [...getOptionProblems(kind, options), ...warnings]);
   if (renamedFrom) addFacts(description, { renamedFrom });
   if (options.fixes) addFacts(description, { fixes: options.fixes });
   if (Object.keys(otherFields).length > 0) addFacts(description, otherFields);
 }
 
-/** Returns a warning for each unknown or invalid option. */
-function getOptionWarnings(kind: Kind, options: ComponentOptions): string[] {
+/** Adds the warnings and the misspellings to `x-component`, if there are any. */
+function addProblems(response: PlainObject, problems: Problem[]): void {
+  for (const [name, messages] of Object.entries(splitProblems(problems))) {
+    if (messages.length > 0) addFacts(response, { [name]: messages });
+  }
+}
+
+/** Describes each unknown or invalid option. */
+function getOptionProblems(kind: Kind, options: ComponentOptions): Problem[] {
   const validNames = [...COMPONENT_OPTIONS, "fixes", "schema", "stateVersion"];
   if (kind === "resource") validNames.push("alwaysPlan", "find", "renamedFrom");
 
   const unknownNames = findUnknownOptions(options, validNames);
   return [
-    ...unknownNames.map(formatUnknownOption),
+    ...unknownNames.map((option) => describeUnknownOption(option)),
     ...getFlagWarnings(options),
   ];
 }

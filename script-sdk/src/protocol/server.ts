@@ -29,10 +29,11 @@ import {
   type PlainObject,
   type Provider,
   type ProviderOptions,
+  REFUSES_LOSS,
   withWarnings,
 } from "../components/provider.ts";
-import { roundingWarnings } from "./rounded_integers.ts";
-import { observeFetch } from "../runtime/fetch_log.ts";
+import { roundingErrors, roundingWarnings } from "./rounded_integers.ts";
+import { observeFetch } from "../runtime/observed_fetch.ts";
 import {
   attributeRequests,
   enableHttpLog,
@@ -172,6 +173,7 @@ export async function serve(
     );
   }
 
+  observeFetch();
   const uncaught = new UncaughtErrors();
 
   // Errors must show the script's frames below those of client libraries.
@@ -210,6 +212,11 @@ function createHandler(
     params: unknown,
     incoming: Incoming,
   ): Promise<unknown> => {
+    if (options[REFUSES_LOSS] && !options.exactIntegers) {
+      const diagnostics = roundingErrors(method, incoming.line);
+      if (diagnostics.length > 0) return { diagnostics };
+    }
+
     const response = await uncaught.guard(method, incoming.signal, (signal) => {
       const caller = createHostCaller(getConnection(), { ...incoming, signal });
       if (method !== "create") {
@@ -245,7 +252,6 @@ function createHandler(
     }
     const httpLog = method === "health" && getChild(params, "httpLog");
     if (httpLog) {
-      observeFetch();
       logStart ??= enableHttpLog(
         httpLog === "bodies",
         (entry) => void getConnection().notify("httpRequest", entry),
@@ -253,7 +259,7 @@ function createHandler(
     }
 
     const invoke: Invoke = (served, name, fields) =>
-      attributeDeniedCommands(incoming.id, async () => {
+      attributeDeniedCommands(incoming.id, name, async () => {
         const schemas = logStart && await prepareHttpLog(logStart, served);
 
         try {

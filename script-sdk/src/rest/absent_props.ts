@@ -27,7 +27,7 @@ export function warnAboutAbsentProps(
   for (const name of getReadableProps(remote)) {
     // A secret is rarely returned, and many servers omit an empty value.
     const isExpected = layout.props.requires(name) &&
-      !layout.props.child(name).is("x-sensitive") &&
+      !layout.props.child(name).isSensitive &&
       Boolean(props?.[name]) && !isEmpty(props?.[name]);
     const hasOwnWarning = layout.replaceOnChangeProps.includes(name);
     if (!isExpected || hasOwnWarning || hasProp(remote, object, name)) continue;
@@ -59,7 +59,7 @@ export function findAbsentSecrets(
   object: PlainObject,
 ): string[] {
   return getReadableProps(remote).filter((name) =>
-    remote.layout.props.child(name).is("x-sensitive") &&
+    remote.layout.props.child(name).isSensitive &&
     remote.props?.[name] != null && !hasProp(remote, object, name)
   );
 }

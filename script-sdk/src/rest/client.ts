@@ -22,6 +22,7 @@ import { iterateItems, type Listing } from "./paging.ts";
 import { isWebPage } from "./reason.ts";
 import { collectStrings } from "./secrets.ts";
 import { Session } from "./session.ts";
+import { splitProblems } from "../components/known_options.ts";
 import { getApiWarnings } from "./validation.ts";
 import { getBackoffDelay, sleep, unlessAborted } from "./waiting.ts";
 
@@ -102,7 +103,7 @@ function warnAboutOptions(
   options: RestOptions,
   warn: CallContext["warn"] | undefined,
 ): void {
-  const warnings = getApiWarnings(options);
+  const warnings = Object.values(splitProblems(getApiWarnings(options))).flat();
   if (warnings.length === 0) return;
 
   const isAlreadyReported = Boolean(tryGetDefaultOptions(api));

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { splitProblems } from "../components/known_options.ts";
 import { addFacts } from "../protocol/describe.ts";
 import { isRecord } from "../errors/diagnostics.ts";
 import type { PlainObject } from "../components/provider.ts";
@@ -44,7 +45,7 @@ export function describeResource(
   if (options) warnings.push(...getApiWarnings(options));
 
   addFacts(response, {
-    warnings,
+    ...splitProblems(warnings),
     importId: id.template,
     sharesReads: definition.read === "collection",
     needsOrigin: layout.canRead,

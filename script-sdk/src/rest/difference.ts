@@ -37,7 +37,7 @@ function describeValue(
   if (actual == null) return "no value";
 
   const schema = layout.props.child(name);
-  const isSecret = schema.is("x-sensitive") || isCredentialName(name);
+  const isSecret = schema.isSensitive || isCredentialName(name);
   if (!isSecret && isQuotable(schema, actual)) return JSON.stringify(actual);
 
   const configured = props?.[name];

@@ -242,7 +242,7 @@ function isMaskable(schema: SchemaCursor): boolean {
   const types = schema.getAll("type");
   const isPublic = types.length > 0 &&
     types.every((type) => PUBLIC_TYPES.includes(type));
-  return !isPublic || schema.is("x-sensitive");
+  return !isPublic || schema.isSensitive;
 }
 
 /** Whether sending the props in `returned` would erase a value that is neither stored nor configured. */

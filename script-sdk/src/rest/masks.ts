@@ -147,7 +147,7 @@ function restore(
   if (!mayHaveMask(returned)) return returned;
 
   const { schema, path } = position;
-  const isSensitive = position.isSensitive || schema.is("x-sensitive");
+  const isSensitive = position.isSensitive || schema.isSensitive;
   if (typeof returned === "string") {
     return restoreString(
       returned,

@@ -21,7 +21,7 @@ export function warnAboutMisplacedProps(
   for (const name of layout.propNames) {
     const schema = layout.props.child(name);
     const value = props?.[name];
-    if (value == null || schema.is("x-sensitive")) continue;
+    if (value == null || schema.isSensitive) continue;
     if (layout.id.names.includes(name)) continue;
     if (fields.read(object, name) !== undefined) continue;
 

@@ -35,7 +35,7 @@ export function losesIdOrSecret(
   if (!schemas.some((it) => it.is("x-unreadable"))) return false;
 
   const fields = schema.fields.map((name) => schema.child(name));
-  const isMarked = [...schemas, ...fields].some((it) => it.is("x-sensitive"));
+  const isMarked = [...schemas, ...fields].some((it) => it.isSensitive);
   const isNamed = path[0] === "sensitive" ||
     path.map(String).some(isCredentialName);
   return isMarked || isNamed || collectSecrets(value, schema).length > 0;
@@ -50,7 +50,7 @@ export function stringifySecrets(
   isInSecret = false,
 ): unknown {
   const isSecret = isInSecret || path[0] === "sensitive" ||
-    schema.is("x-sensitive");
+    schema.isSensitive;
   if (!isContainer(value) && typeof value !== "boolean") return value;
 
   if (!hasDeclaredType(schema, value)) {

@@ -23,6 +23,7 @@ import {
   facts,
   lifecycle,
   type PlainObject,
+  REFUSES_LOSS,
 } from "../components/provider.ts";
 import { type ReadResult, ResourceProvider } from "../components/resource.ts";
 import type { Infer, Schema } from "../schema/schema.ts";
@@ -125,6 +126,7 @@ export class RestResource<TProps extends Schema, TState = void, TBody = Json>
       {
         getFixes,
         acceptsNewEnumValues: true,
+        refusesLoss: true,
         outputAdvice: MISTYPED_OUTPUT_ADVICE,
         failsCreate: (outputs, path) =>
           losesIdOrSecret(shared.layout, outputs, path),
@@ -132,7 +134,11 @@ export class RestResource<TProps extends Schema, TState = void, TBody = Json>
       },
     );
 
-    super(methods, { ...definition, schema: { props, state, list } });
+    super(methods, {
+      ...definition,
+      schema: { props, state, list },
+      [REFUSES_LOSS]: true,
+    });
     this.#shared = shared;
 
     if (!definition.modifyPlan) this[facts].plansDeletes = false;

@@ -4,7 +4,7 @@
  * @module
  */
 
-import { isLogged } from "../runtime/fetch_log.ts";
+import { isLogged } from "../runtime/observed_fetch.ts";
 import { type DecodedText, decodeText } from "./charset.ts";
 
 /** A longer delay would make a timer fire at once. */

@@ -241,8 +241,8 @@ function getField(layout: Layout, path: Step[]): SchemaCursor {
 
 /** Whether the value at `path` is write-only, or marked itself or by a parent. */
 function isSecret(layout: Layout, path: Step[]): boolean {
-  return path[0] === "writeOnly" || layout.props.is("x-sensitive") ||
+  return path[0] === "writeOnly" || layout.props.isSensitive ||
     path.some((_, index) =>
-      getField(layout, path.slice(0, index + 1)).is("x-sensitive")
+      getField(layout, path.slice(0, index + 1)).isSensitive
     );
 }

@@ -6,8 +6,10 @@
 
 import {
   COMPONENT_OPTIONS,
+  describeUnknownOption,
   findUnknownOptions,
-  formatUnknownOption,
+  type Problem,
+  type UnknownOption,
 } from "../components/known_options.ts";
 import type { SchemaCursor } from "../schema/schema_cursor.ts";
 import { ensureArray } from "../values/values.ts";
@@ -59,7 +61,7 @@ const PAGING_OPTIONS: (keyof Paging)[] = [
   "style",
   "total",
 ];
-const RESOURCE_OPTIONS: (keyof AnyDefinition)[] = [
+const RESOURCE_OPTIONS: (keyof AnyDefinition & string)[] = [
   ...COMPONENT_OPTIONS,
   "alwaysPlan",
   "collection",
@@ -126,7 +128,7 @@ const PROP_LISTS = [
 const MAX_DEPTH = 4;
 
 /** Returns warnings about the options of an API. */
-export function getApiWarnings(options: RestOptions): string[] {
+export function getApiWarnings(options: RestOptions): Problem[] {
   const optionPaths = [
     ...findUnknownOptions(options, API_OPTIONS),
     ...ensureArray(options.auth).flatMap((auth) =>
@@ -136,16 +138,16 @@ export function getApiWarnings(options: RestOptions): string[] {
     ...findUnknownOptions(options.paging, PAGING_OPTIONS, "paging."),
   ];
 
-  return optionPaths.map((path) =>
-    `in \`defineApi\`, ${formatUnknownOption(path)}`
+  return optionPaths.map((option) =>
+    describeUnknownOption(option, "in `defineApi`, ")
   );
 }
 
 /** Returns warnings about the parts of a definition that have no effect. */
-export function getDefinitionWarnings(layout: Layout): string[] {
+export function getDefinitionWarnings(layout: Layout): Problem[] {
   const { definition, props } = layout;
   const optionPaths = findUnknownDefinitionOptions(definition);
-  const warnings = optionPaths.map(formatUnknownOption);
+  const warnings = optionPaths.map((option) => describeUnknownOption(option));
 
   const hasCreateFunction = typeof definition.create === "function";
   if (definition.exists !== undefined && hasCreateFunction) {
@@ -205,7 +207,9 @@ function findUnsentProps(layout: Layout, step: "create" | "update"): string[] {
 }
 
 /** Returns the paths of the unknown options in a definition, at any depth. */
-function findUnknownDefinitionOptions(definition: AnyDefinition): string[] {
+function findUnknownDefinitionOptions(
+  definition: AnyDefinition,
+): UnknownOption[] {
   const optionPaths = [
     ...findUnknownOptions(definition, RESOURCE_OPTIONS),
     ...findUnknownOptions(definition.paging, PAGING_OPTIONS, "paging."),
@@ -348,7 +352,8 @@ function validateFieldNames({ definition, props, state, id }: Layout): void {
     ...id.names,
   ];
 
-  const [unknownName] = findUnknownOptions(definition.fields, declaredNames);
+  const unknownName = findUnknownOptions(definition.fields, declaredNames)[0]
+    ?.path;
   if (unknownName) {
     throw new Error(
       `\`fields.${unknownName}\` is not a prop, an output or a placeholder`,

@@ -71,7 +71,7 @@ function addMarkedFields(
 
 /** Whether a value is sensitive, or a list or a map of sensitive values. */
 function isMarked(schema: SchemaCursor, depth = 0): boolean {
-  return schema.is("x-sensitive") || depth < MAX_DEPTH &&
+  return schema.isSensitive || depth < MAX_DEPTH &&
       getElements(schema).some((element) => isMarked(element, depth + 1));
 }
 

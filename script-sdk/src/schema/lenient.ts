@@ -340,7 +340,10 @@ async function tryParse(
 }
 
 /** Unwraps a schema and chooses the branch of a union that matches best. */
-async function resolveBranch(schema: Schema, value: unknown): Promise<Schema> {
+export async function resolveBranch(
+  schema: Schema,
+  value: unknown,
+): Promise<Schema> {
   const unwrapped = unwrap(schema);
   const def = getDefinition(unwrapped);
   const options = def?.options ?? [];

@@ -7,6 +7,7 @@
 
 import { isRecord } from "../errors/diagnostics.ts";
 import type { JsonObject } from "../json_schema.ts";
+import { hasSecretMark } from "./secret_marks.ts";
 import { getAtPath, toArray, toRecord } from "../values/values.ts";
 
 const SENSITIVE = "x-sensitive";
@@ -54,10 +55,10 @@ export function copySensitiveMarks(
 
     const targets = expand(to, target);
     const sources = expand(from, source);
-    if (targets.some(isMarked)) return;
+    if (targets.some(hasSecretMark)) return;
 
     const children = targets.flatMap(getChildren);
-    if (sources.some(isMarked)) return mark(to);
+    if (sources.some(hasSecretMark)) return mark(to);
 
     const sourceChildren = sources.flatMap(getChildren);
     const sourceKeys = new Set(sourceChildren.map(([key]) => key));
@@ -83,17 +84,13 @@ function mark(schema: JsonObject): void {
   schema[SENSITIVE] ??= true;
 }
 
-function isMarked(schema: JsonObject): boolean {
-  return schema[SENSITIVE] === true;
-}
-
 /** Whether a schema marks its value, or any part of it, as sensitive. */
 function containsMark(schema: JsonObject, root: JsonObject): boolean {
   // Iterating over a set also visits the entries that the loop adds.
   const schemas = new Set([schema]);
   for (const next of schemas) {
     const parts = expand(next, root);
-    if (parts.some(isMarked)) return true;
+    if (parts.some(hasSecretMark)) return true;
 
     for (const [, child] of parts.flatMap(getChildren)) schemas.add(child);
   }

@@ -6,6 +6,7 @@
 
 import { isRecord } from "../errors/diagnostics.ts";
 import type { JsonObject } from "../json_schema.ts";
+import { GROUP_NAMES, hasSecretMark } from "./secret_marks.ts";
 import { getAtPath, getChild, toArray } from "../values/values.ts";
 
 /** Decides whether a branch of a union applies to a value. */
@@ -17,13 +18,17 @@ export class SchemaCursor {
   readonly #schemas = new Map<JsonObject, unknown>();
   /** The entries from which `#schemas` were collected. */
   readonly #starts: [schema: unknown, root: unknown][];
+  /** The key of the value in its parent. */
+  readonly #key: string | number | undefined;
 
   /** Collects the schemas at `starts`, and the branches that `accepts` keeps. */
   private constructor(
     starts: [schema: unknown, root: unknown][],
+    key?: string | number,
     accepts?: BranchFilter,
   ) {
     this.#starts = starts;
+    this.#key = key;
     for (const [schema, root] of starts) this.#add(schema, root, accepts);
   }
 
@@ -55,6 +60,16 @@ export class SchemaCursor {
   get isComputed(): boolean {
     if (this.is("x-computed") || this.is("x-stable")) return true;
     return this.get("x-reset") !== undefined;
+  }
+
+  /** Whether a keyword, or the name of an object, marks the value as secret. */
+  get isSensitive(): boolean {
+    const flags = this.getAll("x-sensitive");
+    if (flags.length > 0) return flags.includes(true);
+    if ([...this.#schemas.keys()].some(hasSecretMark)) return true;
+
+    return GROUP_NAMES.includes(this.#key) &&
+      [this, this.child(0)].some((it) => it.getAll("type").includes("object"));
   }
 
   /** The constant default, if there is one. */
@@ -107,6 +122,7 @@ export class SchemaCursor {
     const entries = [...this.#schemas];
     return new SchemaCursor(
       entries.map(([schema, root]) => [getSubschema(schema, key), root]),
+      key,
     );
   }
 
@@ -115,7 +131,7 @@ export class SchemaCursor {
    * all of its branches if none is accepted.
    */
   narrow(accepts: BranchFilter): SchemaCursor {
-    return new SchemaCursor(this.#starts, accepts);
+    return new SchemaCursor(this.#starts, this.#key, accepts);
   }
 
   /**

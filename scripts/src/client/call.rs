@@ -87,12 +87,22 @@ impl<'c> ScriptCall<'c> {
             self.add_stderr_excerpt(error);
         }
 
+        // The fallback of a write may have reached another account.
+        if matches!(self.method, ScriptMethod::Create | ScriptMethod::Update) {
+            diagnostics.extend(self.parse_denials(self.record.take_denied_commands()).map(|denied| denied.error()));
+        }
         diagnostics.extend(self.take_denied_commands().filter_map(|denied| denied.first_warning()));
         Ok((response, diagnostics.into_iter().collect()))
     }
 
     fn take_denied_commands(&self) -> impl Iterator<Item = DeniedCommand<'_>> {
-        let messages = self.record.take_denied_commands();
+        let mut messages = self.record.take_denied_commands();
+        let earlier = self.record.take_earlier_denials();
+        messages.extend(Vec::from_iter(earlier.into_iter().filter(|message| !messages.contains(message))));
+        self.parse_denials(messages)
+    }
+
+    fn parse_denials(&self, messages: Vec<String>) -> impl Iterator<Item = DeniedCommand<'_>> {
         messages.into_iter().filter_map(|message| DeniedCommand::new(self.script, self.method, self.redact(&message)))
     }
 

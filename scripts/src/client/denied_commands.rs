@@ -49,6 +49,10 @@ impl<'s> DeniedCommand<'s> {
         }
     }
 
+    pub(super) fn error(&self) -> Diagnostic {
+        Diagnostic::error(SUMMARY, self.describe())
+    }
+
     /// Returns the warning, unless the provider has already shown it for this script.
     pub(super) fn first_warning(&self) -> Option<Diagnostic> {
         let key = (self.script.spec.script.clone(), self.message.clone());

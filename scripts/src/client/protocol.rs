@@ -124,7 +124,7 @@ pub(crate) struct UpdateRequest {
     /// Whether the script must apply the write-only props. Omitted if it is `false` and none are configured.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub write_only_changed: Option<bool>,
-    /// How the object entered the state. Only recorded if the schema has `needsOrigin: true` in `x-component`.
+    /// How the object entered the state. Only recorded for the resources of a package.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,
     /// Set to `true` if the update finishes a failed `create` or an adoption. Otherwise omitted.
@@ -169,7 +169,7 @@ pub(crate) struct ModifyPlanRequest {
     /// The names of the configured write-only props. Only sent if `origin` is `import`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub write_only_names: Option<Vec<String>>,
-    /// How the object entered the state. Only recorded if the schema has `needsOrigin: true` in `x-component`.
+    /// How the object entered the state. Only recorded for the resources of a package.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub origin: Option<Origin>,
 }

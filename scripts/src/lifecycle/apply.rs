@@ -178,9 +178,12 @@ async fn call_update(
 
     let planned = resolve_write_only_version(planned, &prior, &config, private)?;
     let version_change = write_only::compare_version(attribute(&planned, WRITE_ONLY_VERSION), &prior);
-    let is_ignored = write_only::configured_version(&config).is_none()
-        && write_only_plan::is_ignored(private, attribute(&config, "write_only_props"));
+    let has_version = write_only::configured_version(&config).is_some();
+    let is_ignored = !has_version && write_only_plan::is_ignored(private, attribute(&config, "write_only_props"));
     let is_write_only_changed = is_new || (version_change != ChangeStatus::Unchanged && !is_ignored);
+    if is_write_only_changed && !is_new && !has_version {
+        write_only_plan::ensure_planned(private, attribute(&config, "write_only_props"))?;
+    }
 
     let next_write_only_props = write_only_json(&config);
     let reports_change = is_write_only_changed || next_write_only_props.is_some();

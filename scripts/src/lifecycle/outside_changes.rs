@@ -1,6 +1,7 @@
 //! Plans an object whose configuration is unchanged. With `alwaysPlan`, its script may still ask for a change.
 
 use denobridge_core::cty::{Type, Value};
+use denobridge_core::hinted::HintLine;
 use denobridge_core::{Diagnostic, Severity};
 use denobridge_framework::PlanEdit;
 use serde_json::Value as Json;
@@ -42,18 +43,17 @@ pub(crate) fn require_update(plan: &mut PlanEdit) {
     }
 }
 
-/// Converts an error to a warning.
+/// Adds the way to destroy a resource to an error of the check for outside changes.
 ///
-/// Terraform plans every configured resource before a destroy, and does not tell the provider why. An error would
-/// therefore block the destroy, for example once the folder that the script watches is gone.
-pub(crate) fn to_warning(diagnostic: Diagnostic) -> Diagnostic {
-    if diagnostic.severity != Severity::Error {
-        return diagnostic;
+/// Terraform plans every configured resource before a destroy, and does not tell the provider why. The error therefore
+/// blocks the destroy too, for example once the folder that the script watches is gone.
+pub(crate) fn with_destroy_hint(mut diagnostic: Diagnostic) -> Diagnostic {
+    if diagnostic.severity == Severity::Error {
+        let hint = HintLine("to destroy the resource without this check, run `terraform destroy -refresh=false`");
+        let detail = append_note(&diagnostic.detail, "denobridge cannot tell whether the resource needs a change.");
+        diagnostic.detail = format!("{detail}\n{hint}");
     }
-
-    let cause = format!("{}: {}", diagnostic.summary, diagnostic.detail);
-    let detail = append_note(&cause, "No change is planned for this resource, although it may need one.");
-    Diagnostic::warning("Failed to check for outside changes", detail).at(diagnostic.attribute)
+    diagnostic
 }
 
 #[cfg(test)]

@@ -138,7 +138,7 @@ pub(crate) async fn plan_with_script(
     Ok(response)
 }
 
-/// Calls `modifyPlan` for an unchanged configuration, if the script has the option `alwaysPlan`. Never fails.
+/// Calls `modifyPlan` for an unchanged configuration, if the script has the option `alwaysPlan`.
 async fn plan_unchanged(context: &Context, script: &Script, plan: &mut PlanEdit, edits: &ScriptEdits) -> PlanResponse {
     let mut edited = plan.clone();
     let result = match script.lifecycle(context, ScriptMethod::ModifyPlan).await {
@@ -158,7 +158,7 @@ async fn plan_unchanged(context: &Context, script: &Script, plan: &mut PlanEdit,
         return response;
     }
 
-    let diagnostics = response.diagnostics.into_iter().map(outside_changes::to_warning).collect();
+    let diagnostics = response.diagnostics.into_iter().map(outside_changes::with_destroy_hint).collect();
     PlanResponse { diagnostics, ..PlanResponse::default() }
 }
 

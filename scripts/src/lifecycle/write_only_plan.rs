@@ -17,6 +17,9 @@ use crate::client::ScriptMethod;
 
 const PLANNED_NAMES_KEY: &str = "planned_write_only_names";
 
+const LACKED_SUMMARY: &str = "The plan lacked a write-only value";
+const LACKED_MESSAGE: &str = "Terraform passed a write-only value to the apply, but not to the plan.";
+
 const FIRST_SEND_SUMMARY: &str = "The update will send the write-only values";
 const FIRST_RECORD_SUMMARY: &str = "The write-only values are only recorded";
 
@@ -73,14 +76,23 @@ pub(super) fn is_ignored(private: &PrivateData, props: &Value) -> bool {
     planned_names(private).is_some_and(|names| names.is_empty()) && !value_names(props).is_empty()
 }
 
+/// Fails if `props` has a value that the plan lacked. The update would write it, although the user may have ignored it.
+pub(super) fn ensure_planned(private: &mut PrivateData, props: &Value) -> Result<(), Diagnostic> {
+    if planned_names(private).is_none_or(|planned| value_names(props).is_subset(&planned)) {
+        return Ok(());
+    }
+
+    private.remove(PLANNED_NAMES_KEY);
+    let message = format!("{LACKED_MESSAGE} The update would send it, so nothing was changed.");
+    Err(Diagnostic::error(LACKED_SUMMARY, Hinted::new(message).or_hint(IGNORE_CHANGES_HINT).spaced()))
+}
+
 /// Removes the stored names. Returns a warning if `props` has a value that the plan lacked.
 pub(crate) fn finish_apply(private: &mut PrivateData, props: &Value) -> Option<Diagnostic> {
     let planned = planned_names(private)?;
     private.remove(PLANNED_NAMES_KEY);
 
-    let message = "Terraform passed a write-only value to the apply, but not to the plan.";
-    (!value_names(props).is_subset(&planned))
-        .then(|| ignore_changes_warning("The plan lacked a write-only value", message))
+    (!value_names(props).is_subset(&planned)).then(|| ignore_changes_warning(LACKED_SUMMARY, LACKED_MESSAGE))
 }
 
 fn planned_names(private: &PrivateData) -> Option<BTreeSet<String>> {
@@ -116,6 +128,7 @@ mod tests {
             private.set(PLANNED_NAMES_KEY, &planned).unwrap();
 
             assert_eq!(is_ignored(&private, &props), is_unchanged, "{planned:?}");
+            assert_eq!(ensure_planned(&mut private.clone(), &props).is_err(), warns, "{planned:?}");
             assert_eq!(finish_apply(&mut private, &props).is_some(), warns, "{planned:?}");
             assert!(!private.contains(PLANNED_NAMES_KEY));
         }

@@ -17,6 +17,8 @@ const MAX_NAMED_FILES: usize = 5;
 pub struct Facts {
     /// Problems in the script that do not prevent it from running.
     pub warnings: Vec<String>,
+    /// A message for each option that differs from a valid one by a letter.
+    pub misspellings: Vec<String>,
     /// The format of the ID, such as `{project}/{id}`.
     pub import_id: Option<String>,
     /// Whether a refresh passes `revision` to `read`.

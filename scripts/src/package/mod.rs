@@ -50,7 +50,7 @@ pub use edition::deserialize_stored_package;
 pub use error::{ProviderError, SchemaErrorKind};
 pub use location::{ScriptsRequest, is_url};
 pub use provider::{component_names, provider, type_prefix};
-pub use rules::{is_equal_by_rule, keyword_warnings, schema_warnings};
+pub use rules::{check_spelling, is_equal_by_rule, keyword_warnings, schema_warnings};
 
 /// Returns the deprecation message, which may be empty, or `None` if the item is not deprecated.
 fn deprecation_message(deprecation: Option<&Deprecation>) -> Option<String> {

@@ -70,7 +70,15 @@ const salt = z.string().default(() => crypto.randomUUID());
 export default resource(Props.extend({ name, salt })).methods(methods(() => crypto.randomUUID()));
 """
 
+TOKEN = """
+const State = z.object({ secret: z.string().meta({ "x-unreadable": true }) });
+const base = methods(() => crypto.randomUUID());
+const create = async (call) => ({ ...await base.create(call), state: { secret: "once" } });
+export default resource(Props, State).methods({ ...base, create });
+"""
+
 SCRIPTS = {
+    "token": TOKEN,
     "generated": GENERATED,
     "anonymous": "export default resource(Props).methods(methods(() => crypto.randomUUID()));",
     "named": 'export default resource(Props).options({ id: "{name}" }).methods(methods(({ name }) => name));',
@@ -224,7 +232,7 @@ def named_object_without_a_response_needs_the_flag(stack):
     stack.items = {"note": item("named")}
     kill(stack, "response-one")
 
-    refused(stack.apply(), REFUSAL)
+    refused(stack.apply(), REFUSAL, "DENOBRIDGE_ADOPT=interrupted")
     adopt_interrupted(stack).check()
     converged(stack)
 
@@ -499,6 +507,22 @@ export default new RestResource(defineApi(() => ({ baseUrl: "URL", verifyPath: f
   list: false,
 });
 """
+
+
+@pytest.mark.warns(ADOPTION)
+@pytest.mark.slow_variants("pulumi")
+@pytest.mark.parametrize("stack", ["terraform-package", "pulumi-package"], indirect=True)
+def test_object_without_its_secret_is_not_adopted(stack):
+    stack.reset()
+    stack.items = {"token": item("token")}
+    kill(stack, "reported-one")
+
+    refused(stack.apply(), STOP, "delete it")
+    refused(adopt_interrupted(stack), "a required output cannot be recovered")
+
+    path(stack, f"server/{next(iter(objects(stack)))}").unlink()
+    stack.apply().check()
+    converged(stack)
 
 
 def test_lost_response_of_a_rest_create_stops_once(host):

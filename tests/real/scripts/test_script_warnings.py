@@ -55,33 +55,6 @@ def test_mistaken_results_warn(host):
     assert "the object has a random ID" in diagnostics
 
 
-GROUPS = {
-    "props": "export default resource(z.object({ sensitive: GROUP })).methods({ create() {} });",
-    "outputs": "export default resource(z.object({}), z.object({ writeOnly: GROUP })).methods({ create() {} });",
-    "lookup": "export default dataSource(z.object({ writeOnly: GROUP }), z.object({})).methods({ read() {} });",
-}
-
-
-def plan_groups(host, group, setting):
-    scripts = {name: source.replace("GROUP", f"{group}.optional()") for name, source in GROUPS.items()}
-    install(host, scripts, config={"properties": {"writeOnly": setting}})
-
-    return printed(host.plan({"a": Instance("Props", {})}).check())
-
-
-@pytest.mark.warns("hides nothing")
-def test_group_that_hides_nothing_warns(host):
-    diagnostics = plan_groups(host, "z.object({ password: z.string() })", {"properties": {"key": {"type": "string"}}})
-
-    for path in ("props.sensitive", "state.writeOnly", "props.writeOnly", "config.writeOnly"):
-        assert f"`{path}` hides nothing" in diagnostics
-
-
-@pytest.mark.parametrize("group", ['z.object({ key: z.string().meta({ "x-sensitive": true }) })', "z.boolean()"])
-def test_marked_group_or_flag_is_quiet(host, group):
-    assert "hides nothing" not in plan_groups(host, group, {"type": "boolean"})
-
-
 FUNCTION = """\
 import { FunctionProvider } from "@denobridge/script-sdk";
 

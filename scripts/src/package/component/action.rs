@@ -53,9 +53,9 @@ impl TypedAction {
         let (input, _) = component.prepare_input(context, &self.schema, config).await?;
         let script = component.script.configured(context, ScriptMethod::Invoke)?;
 
-        let mut diagnostics = component.stale_default_warnings(context, config).await;
+        component.ensure_constant_defaults(context, config).await?;
+
         let reported = action::invoke(context, &script, &input, progress).await.unwrap_or_else(Into::into);
-        diagnostics.extend(component.layout.remap_diagnostics(reported));
-        Ok(diagnostics)
+        Ok(component.layout.remap_diagnostics(reported))
     }
 }

@@ -40,7 +40,7 @@ impl AttributeLayout {
         for (name, value) in converted.as_entries().into_iter().flatten() {
             object = object.with_attribute(Arc::clone(name), value.clone());
         }
-        self.with_changed_output_names(object, prior)
+        self.with_mirrors(self.with_changed_output_names(object, prior))
     }
 }
 
@@ -83,7 +83,7 @@ impl Component {
         // Rules are synchronous, so they only record the function calls that they need. Run those calls in the script
         // and repeat the rule until every result is cached.
         loop {
-            let result = rule(Comparator { functions: &functions }, &self.layout.rules.root());
+            let result = rule(Comparator::new(&functions), &self.layout.rules.root());
             let calls = functions.pending_calls();
             if calls.is_empty() {
                 return Ok(result);

@@ -51,6 +51,8 @@ pub(in crate::package) struct AttributeLayout {
     pub write_only_rules: LifecycleRules,
     /// The type of the props and outputs with their placeholders, if they have any.
     pub(super) padded_type: Option<Type>,
+    /// The former and the current attribute of each renamed output.
+    pub(super) mirrors: Vec<(Arc<str>, Arc<str>)>,
     kind: ComponentKind,
     /// Whether the script can change an object in place.
     updates: bool,
@@ -79,6 +81,7 @@ impl AttributeLayout {
                 .flatten()
                 .any(keeps_declared_names),
             padded_type: None,
+            mirrors: Vec::new(),
             kind: schemas.name.kind,
             updates: props_schema.is_none_or(|schema| Lifecycle::from_json(&schema["x-component"]).updates),
         };

@@ -1,4 +1,6 @@
-//! Keeps the former names of attributes in a resource's Terraform schema, as read-only attributes that are always null.
+//! Keeps the former names of attributes in a resource's Terraform schema, as deprecated, read-only attributes.
+//! That of a top-level output mirrors its value. Any other is always null, because a prop's value may be sensitive only
+//! in the configuration.
 //!
 //! Unless the schema version changes, Terraform and OpenTofu strip the undeclared attributes from a state before the
 //! provider can upgrade it. They leave the value of a placeholder alone, although it has another type.
@@ -18,15 +20,46 @@ impl AttributeLayout {
     /// Adds placeholders to the attributes of a resource, and to the objects that this layout builds from now on.
     pub(crate) fn add_placeholders(&mut self, attributes: &mut Vec<Attribute>, name: &ComponentName) {
         let shape = self.rules.shape();
+        let renamer = Renamer::new(name);
         let declared = attributes.len();
-        if !add_placeholders(attributes, shape, &Renamer::new(name), "") {
+        if !add_placeholders(attributes, shape, &renamer, "") {
             return;
+        }
+
+        let outputs = self.state.iter().chain(&self.sensitive);
+        for output in outputs.filter(|output| self.props.iter().all(|prop| prop.script != output.script)) {
+            let (fields, placeholders) = attributes.split_at_mut(declared);
+            let Some(current) = fields.iter().find(|field| field.name == output.terraform) else { continue };
+
+            let names = renamer.former_attributes(output, "");
+            for former in placeholders.iter_mut().filter(|former| names.iter().any(|name| *former.name == *name)) {
+                self.mirrors.push((Arc::clone(&former.name), Arc::clone(&current.name)));
+                *former = Attribute {
+                    name: Arc::clone(&former.name),
+                    description: markdown_description(Some(&format!("Renamed to `{}`.", current.name))),
+                    deprecation: former.deprecation.take(),
+                    ..current.clone()
+                };
+            }
         }
 
         let fields = shape.properties().cloned().unwrap_or_default();
         let is_field = |attribute: &&Attribute| fields.iter().any(|field| field.terraform == attribute.name);
         let padded = attributes.iter().filter(is_field).chain(attributes.iter().skip(declared));
         self.padded_type = Some(Type::object(padded.map(|field| (Arc::clone(&field.name), field.implied_type()))));
+    }
+
+    /// Copies the value of each renamed output to its former names.
+    pub(crate) fn with_mirrors(&self, object: Value) -> Value {
+        self.mirrors.iter().fold(object, |object, (former, current)| {
+            let value = client::attribute(&object, current).clone();
+            object.with_attribute(Arc::clone(former), value)
+        })
+    }
+
+    /// Returns `true` if a former name lacks the value of its output in the `stored` attributes.
+    pub(crate) fn lacks_mirror(&self, stored: &serde_json::Value) -> bool {
+        self.mirrors.iter().any(|(former, current)| stored[&**former] != stored[&**current])
     }
 }
 
@@ -52,7 +85,9 @@ fn add_placeholders(attributes: &mut Vec<Attribute>, shape: &Shape, renamer: &Re
         for name in names {
             if attributes.iter().all(|attribute| *attribute.name != name) {
                 let description = markdown_description(Some(&format!("Always null. Renamed to `{current}`.")));
-                attributes.push(Attribute { computed: true, description, ..Attribute::new(name, placeholder_type()) });
+                let deprecation = Some(format!("Use `{current}` instead."));
+                let placeholder = Attribute::new(name, placeholder_type());
+                attributes.push(Attribute { computed: true, description, deprecation, ..placeholder });
                 is_extended = true;
             }
         }

@@ -1,11 +1,11 @@
-//! Warns about a constant default that depends on the environment.
+//! Reports a constant default that depends on the environment.
 //!
 //! Schemas are loaded without environment variables, so `process.env.REGION ?? "eu"` yields the default `"eu"`. Only the
 //! running script, which has its permissions, can show that the author meant another value.
 
 use denobridge_core::cty::{Path, Value};
 use denobridge_core::hinted::Hinted;
-use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_core::{Diagnostic, Diagnostics, Severity};
 use denobridge_framework::Context;
 use serde_json::Value as Json;
 
@@ -15,6 +15,15 @@ use crate::package::rules::find_stale_defaults;
 use crate::package::schema::to_script;
 
 impl Component {
+    /// Fails if a write relies on such a default, because it would use a value that the author did not mean.
+    pub(super) async fn ensure_constant_defaults(&self, context: &Context, config: &Value) -> Result<(), Diagnostics> {
+        let warnings = self.stale_default_warnings(context, config).await;
+        if warnings.is_empty() {
+            return Ok(());
+        }
+        Err(warnings.into_iter().map(|warning| Diagnostic { severity: Severity::Error, ..warning }).collect())
+    }
+
     /// Returns a warning for each prop that `config` omits, if the running script declares another default for it.
     pub(super) async fn stale_default_warnings(&self, context: &Context, config: &Value) -> Diagnostics {
         let mut warnings = Diagnostics::new();
@@ -56,9 +65,8 @@ impl Component {
 
 fn stale_default_warning(file: &str, path: &Path) -> Diagnostic {
     let message = format!(
-        "Script {file} computes another default for `{path}` when it runs than when its schema was loaded. The loaded \
-         default is used. Schemas are loaded without environment variables, so `process.env` and `Deno.env` cannot \
-         supply a constant default."
+        "Script {file} computes another default for `{path}` when it runs than when its schema was loaded. Schemas \
+         are loaded without environment variables, so `process.env` and `Deno.env` cannot supply a constant default."
     );
     let hint = "set the prop in the configuration, or read the variable in a method. For a credential, use a provider \
                 setting with `x-env`";

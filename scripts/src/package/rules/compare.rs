@@ -11,6 +11,7 @@ use super::features::ElementFeatures;
 use super::matching::{maximum_matching, pair_similar};
 use super::tree::{ABSENT, ChildKey, child_keys, elements};
 use super::{FunctionCache, SchemaNode};
+use crate::package::schema::Property;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ComparisonMode {
@@ -26,9 +27,15 @@ pub(super) enum ComparisonMode {
 #[derive(Clone, Copy)]
 pub(in crate::package) struct Comparator<'f> {
     pub functions: &'f FunctionCache,
+    /// Whether denobridge created the object. The object then has no unreadable values besides the stored ones.
+    pub is_created: bool,
 }
 
-impl Comparator<'_> {
+impl<'f> Comparator<'f> {
+    pub(crate) fn new(functions: &'f FunctionCache) -> Self {
+        Self { functions, is_created: false }
+    }
+
     /// Returns `true` if two values differ only in ways that the schema ignores.
     pub(crate) fn equal(self, node: &SchemaNode<'_>, left: &Value, right: &Value) -> bool {
         self.compare_with_defaults(ComparisonMode::Equal, node, left, right)
@@ -68,7 +75,7 @@ impl Comparator<'_> {
 
         // A value that was never recorded in the state does not force a replacement.
         let is_update = mode == ComparisonMode::Updatable;
-        if is_update && left.is_null() && node.may_be_missing_from_state() {
+        if is_update && left.is_null() && node.may_be_missing_from_state() && !self.is_first_value(node, right) {
             return true;
         }
 
@@ -88,6 +95,15 @@ impl Comparator<'_> {
         // Try the script's equality functions last, because they require a call to the script.
         let are_present = are_known && !left.is_null() && !right.is_null();
         are_present && node.equality_functions().any(|name| self.functions.is_equal(name, left, right))
+    }
+
+    /// Returns `true` if `config` sets an unreadable prop that the object is known to lack. A default does not count,
+    /// and neither does a required prop, because the object must be older than both.
+    fn is_first_value(self, node: &SchemaNode<'_>, config: &Value) -> bool {
+        self.is_created
+            && !node.attribute.is_some_and(Property::is_required_in_config)
+            && node.default_function().is_none()
+            && node.default_value().is_none_or(|default| !same_value(&default, config))
     }
 
     fn compare_children(self, mode: ComparisonMode, node: &SchemaNode<'_>, left: &Value, right: &Value) -> bool {

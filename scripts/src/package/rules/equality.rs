@@ -115,7 +115,8 @@ mod tests {
 
     #[test]
     fn comparator_passes_shared_vectors() {
-        let comparator = Comparator { functions: &FunctionCache::default() };
+        let functions = FunctionCache::default();
+        let comparator = Comparator::new(&functions);
         let mut failures = Vec::new();
 
         for group in serde_json::from_str::<Vec<Json>>(VECTORS).unwrap() {

@@ -1,10 +1,9 @@
-//! Warns about the keywords that are misspelt, or that [`KEYWORDS`] does not allow with their value or in their place.
+//! Finds the keywords that are misspelt, or that [`KEYWORDS`] does not allow with their value or in their place.
 
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
 
 use denobridge_core::hinted::Hinted;
-use denobridge_core::suggest::similar;
 use denobridge_hosts::tool::Tool;
 use serde_json::Value as Json;
 
@@ -12,87 +11,106 @@ use super::cursor::SchemaCursor;
 use super::keywords::{
     EQUALITY, KEYWORDS, Keyword, Position, RENAMED_FROM, REPLACES, Section, ValueType, as_list, describe_places,
 };
-use super::secret_groups::secret_group_warnings;
 use super::tree::ChildKey;
 use crate::package::component::sensitive_function_warnings;
 use crate::package::facts::Facts;
-use crate::package::schema::{SchemaLocation, Shape, read_value};
+use crate::package::schema::{SECRET_KEYWORDS, SchemaLocation, Shape, WRITE_ONLY_KEYWORDS, read_value};
 use crate::package::{Description, Kind, ScriptPackage, former_names};
 
-/// JSON Schema's own keyword and its likely variants, none of which hides a value.
-const WRITE_ONLY_KEYWORDS: [&str; 3] = ["writeOnly", "x-write-only", "x-writeOnly"];
+const NO_EFFECT: &str = "has no effect";
 
 /// Common valid keywords outside the table, which skip the spelling check.
 const COMMON_KEYWORDS: [&str; 8] =
     ["enum", "examples", "maximum", "minimum", "required", "type", "x-component", "x-default-function"];
 
-/// Maps each keyword to its likely misspellings and synonyms, in lowercase and without separators.
-const MISSPELLINGS: [(&str, &[&str]); 17] = [
-    ("x-autonamed", &["autonamed"]),
-    ("x-computed", &["computed", "serverdefault"]),
-    ("x-contents", &["contents"]),
-    ("x-create-first", &["createfirst", "createbeforedestroy", "createbeforedelete"]),
-    ("x-create-only", &["createonly"]),
-    ("x-default-function", &["defaultfunction"]),
-    ("x-deprecated", &["deprecated"]),
+/// Maps each keyword to its synonyms, in lowercase and without separators.
+const SYNONYMS: [(&str, &[&str]); 17] = [
+    ("x-autonamed", &[]),
+    ("x-computed", &["serverdefault"]),
+    ("x-contents", &[]),
+    ("x-create-first", &["createbeforedestroy", "createbeforedelete"]),
+    ("x-create-only", &[]),
+    ("x-default-function", &[]),
+    ("x-deprecated", &[]),
     ("x-env", &["environment", "envvar", "fromenv"]),
-    ("x-equality", &["equality", "equals", "compare", "unordered", "caseinsensitive"]),
-    ("x-exact-types", &["exacttypes"]),
-    ("x-keep-names", &["keepnames"]),
-    ("x-renamed-from", &["renamedfrom", "formername", "formerly", "previousname", "movedfrom"]),
-    ("x-replaces", &["replaces", "replacement", "forcenew", "immutable", "requiresreplace", "replaceonchanges"]),
-    ("x-reset", &["reset"]),
-    ("x-sensitive", &["sensitive", "secret", "password"]),
-    ("x-stable", &["stable", "usestateforunknown"]),
-    ("x-unreadable", &["unreadable", "notreturned", "returnedonce", "inputonly"]),
+    ("x-equality", &["equals", "compare", "unordered", "caseinsensitive"]),
+    ("x-exact-types", &[]),
+    ("x-keep-names", &[]),
+    ("x-renamed-from", &["formername", "formerly", "previousname", "movedfrom"]),
+    ("x-replaces", &["replacement", "forcenew", "immutable", "requiresreplace", "replaceonchanges"]),
+    ("x-reset", &[]),
+    ("x-sensitive", &["secret", "password"]),
+    ("x-stable", &["usestateforunknown"]),
+    ("x-unreadable", &["notreturned", "returnedonce", "inputonly"]),
 ];
+
+/// A keyword or option that does not have the effect that its author expects.
+struct Problem {
+    message: String,
+    is_misspelling: bool,
+}
+
+/// Checks that no keyword or option of `package` is misspelled. Only an author's commands call this, so that the
+/// package's users can still manage their objects.
+///
+/// # Errors
+/// Returns a message with a hint for each misspelling.
+pub fn check_spelling(package: &ScriptPackage) -> Result<(), String> {
+    let misspellings = find_problems(package, Tool::Pulumi).into_iter().filter(|problem| problem.is_misspelling);
+    let messages = Vec::from_iter(misspellings.map(|problem| problem.message));
+    if messages.is_empty() { Ok(()) } else { Err(messages.join("\n\n")) }
+}
 
 /// Returns warnings about keywords that look like denobridge's but have no effect. Other tools' extensions are ignored.
 ///
 /// Warnings that do not concern `tool` are omitted.
 pub fn schema_warnings(package: &ScriptPackage, tool: Tool) -> Vec<String> {
+    find_problems(package, tool).into_iter().map(|problem| problem.message).collect()
+}
+
+fn find_problems(package: &ScriptPackage, tool: Tool) -> Vec<Problem> {
+    let to_problem = |message| Problem { message, is_misspelling: false };
+
     let location = SchemaLocation::new("denobridge.json", "config");
-    let mut warnings = check_schema(package.config.as_ref(), &location, Section::Settings, None);
-    warnings.extend(secret_group_warnings("denobridge.json", "config", package.config.as_ref()));
+    let mut problems = check_schema(package.config.as_ref(), &location, Section::Settings, None);
 
     for script in &package.scripts {
-        warnings.extend(keyword_warnings(&script.file, &script.description));
-
-        let Description { props, state, list, .. } = &script.description;
-        for (section, schema) in [("props", props), ("state", state), ("list", list)] {
-            warnings.extend(secret_group_warnings(&script.file, section, schema.as_ref()));
-        }
-
+        problems.extend(check_script(&script.file, &script.description));
         if tool != Tool::Pulumi {
-            warnings.extend(sensitive_function_warnings(script));
+            problems.extend(sensitive_function_warnings(script).into_iter().map(to_problem));
         }
     }
 
-    // Add the warnings that the scripts declare. Report each once, since scripts that share a module repeat its
-    // warnings.
+    // Add the problems that the scripts declare. Report each once, since scripts that share a module repeat them.
     let mut seen = BTreeSet::new();
     for script in &package.scripts {
-        for warning in Facts::of(&script.description).warnings {
-            if seen.insert(warning.clone()) {
-                warnings.push(format!("{}: {warning}", script.file));
+        let Facts { misspellings, warnings, .. } = Facts::of(&script.description);
+
+        for (messages, is_misspelling) in [(misspellings, true), (warnings, false)] {
+            for message in messages.into_iter().filter(|message| seen.insert(message.clone())) {
+                problems.push(Problem { message: format!("{}: {message}", script.file), is_misspelling });
             }
         }
     }
 
-    warnings.extend(former_names::warnings(package));
-    warnings
+    problems.extend(former_names::warnings(package).into_iter().map(to_problem));
+    problems
 }
 
 /// Returns a warning for each ignored keyword in the schemas of the script in `file`.
 pub fn keyword_warnings(file: &str, description: &Description) -> Vec<String> {
+    check_script(file, description).into_iter().map(|problem| problem.message).collect()
+}
+
+fn check_script(file: &str, description: &Description) -> Vec<Problem> {
     let (inputs, outputs) = match description.kind {
         Kind::Resource => (Section::Props, Section::Outputs),
         _ => (Section::OtherInputs, Section::Results),
     };
 
-    let mut warnings = Vec::new();
+    let mut problems = Vec::new();
     let mut check = |path: &str, schema: Option<&Json>, section: Section| {
-        warnings.extend(check_schema(schema, &SchemaLocation::new(file, path), section, description.props.as_ref()));
+        problems.extend(check_schema(schema, &SchemaLocation::new(file, path), section, description.props.as_ref()));
     };
 
     check("props", description.props.as_ref(), inputs);
@@ -107,7 +125,7 @@ pub fn keyword_warnings(file: &str, description: &Description) -> Vec<String> {
         }
         check(&format!("functions.{name}.returns"), Some(&function.returns), Section::Functions);
     }
-    warnings
+    problems
 }
 
 fn check_schema(
@@ -115,7 +133,7 @@ fn check_schema(
     location: &SchemaLocation<'_>,
     section: Section,
     props: Option<&Json>,
-) -> Vec<String> {
+) -> Vec<Problem> {
     let Some(root) = schema else { return Vec::new() };
 
     let mut checker = KeywordChecker {
@@ -127,10 +145,10 @@ fn check_schema(
         fields: Vec::new(),
         followed: BTreeSet::new(),
         reported: BTreeSet::new(),
-        warnings: Vec::new(),
+        problems: Vec::new(),
     };
     checker.visit(root, location, Position::Root);
-    checker.warnings
+    checker.problems
 }
 
 /// Checks the keywords of one schema document.
@@ -149,7 +167,7 @@ struct KeywordChecker<'s> {
     followed: BTreeSet<(*const Json, Option<&'s str>, Position)>,
     /// The values that have a warning, since several references can lead to one.
     reported: BTreeSet<*const Json>,
-    warnings: Vec<String>,
+    problems: Vec<Problem>,
 }
 
 impl<'s> KeywordChecker<'s> {
@@ -211,16 +229,25 @@ impl<'s> KeywordChecker<'s> {
     }
 
     fn check(&mut self, name: &str, value: &Json, location: &SchemaLocation<'_>, position: Position) {
-        let hint = match KEYWORDS.iter().find(|keyword| keyword.name == name) {
-            Some(keyword) => keyword.value.check(value).or_else(|| self.place_hint(keyword, value, position)),
-            None => write_only_hint(name, value, &location.path).or_else(|| spelling_hint(name)),
+        let keyword = KEYWORDS.iter().find(|keyword| keyword.name == name);
+        let (effect, hint, is_misspelling) = match keyword {
+            Some(keyword) => {
+                (NO_EFFECT, keyword.value.check(value).or_else(|| self.place_hint(keyword, value, position)), false)
+            }
+            None if WRITE_ONLY_KEYWORDS.contains(&name) => {
+                let hint = "to keep it out of the state, move the prop into the top-level `writeOnly` object. To store \
+                            it, use `x-sensitive` instead";
+                let is_stored = value == true && self.section == Section::Props;
+                ("hides the value, but the state still stores it", is_stored.then(|| hint.to_owned()), false)
+            }
+            None => (NO_EFFECT, spelling_hint(name), true),
         };
 
         if let Some(hint) = hint
             && self.reported.insert(value)
         {
-            let message = format!("{}: `{name}` on `{}` has no effect.", location.file, location.path);
-            self.warnings.push(Hinted::new(message).or_hint(hint).to_string());
+            let message = format!("{}: `{name}` on `{}` {effect}.", location.file, location.path);
+            self.problems.push(Problem { message: Hinted::new(message).or_hint(hint).to_string(), is_misspelling });
         }
     }
 
@@ -274,32 +301,22 @@ impl<'s> KeywordChecker<'s> {
     }
 }
 
-/// Returns a hint if `keyword` declares a value as write-only, which only the `writeOnly` object can do.
-fn write_only_hint(keyword: &str, value: &Json, path: &str) -> Option<String> {
-    if !WRITE_ONLY_KEYWORDS.contains(&keyword) || value != true {
+/// Returns a hint if `keyword` is a synonym of one in the table, or differs from one by a letter.
+fn spelling_hint(keyword: &str) -> Option<String> {
+    if COMMON_KEYWORDS.contains(&keyword) || SECRET_KEYWORDS.contains(&keyword) {
         return None;
     }
 
-    let hint = match path.split(['.', '[']).next()? {
-        "writeOnlyProps" | "sensitiveState" => return None,
-        "props" => {
-            "it hides nothing; use `x-sensitive` to hide the value in plans, or move a resource's prop into the \
-             `writeOnly` object to keep it out of the state"
-        }
-        _ => "it hides nothing; use `x-sensitive` instead",
-    };
-    Some(hint.to_owned())
+    let word = normalize(keyword);
+    let (suggestion, _) = SYNONYMS.iter().find(|(name, synonyms)| {
+        // Two swapped letters count as one difference.
+        synonyms.contains(&word.as_str()) || strsim::osa_distance(&word, &normalize(name)) <= 1
+    })?;
+    Some(format!("did you mean `{suggestion}`?"))
 }
 
-/// Returns a hint if `keyword` resembles one in the table, ignoring case, separators and the `x-` prefix.
-fn spelling_hint(keyword: &str) -> Option<String> {
-    if COMMON_KEYWORDS.contains(&keyword) {
-        return None;
-    }
-
+/// Returns a keyword in lowercase, without separators and the `x-` prefix.
+fn normalize(keyword: &str) -> String {
     let word = keyword.to_lowercase().replace(['-', '_'], "");
-    let words = MISSPELLINGS.iter().flat_map(|(_, words)| words.iter().copied());
-    let nearest = similar(word.strip_prefix('x').unwrap_or(&word), words)?;
-    let (suggestion, _) = MISSPELLINGS.iter().find(|(_, words)| words.contains(&nearest))?;
-    Some(format!("did you mean `{suggestion}`?"))
+    word.strip_prefix('x').unwrap_or(&word).to_owned()
 }

@@ -24,7 +24,6 @@ mod plan;
 mod positions;
 mod refresh;
 mod resets;
-mod secret_groups;
 mod spelling;
 mod stale_defaults;
 #[cfg(test)]
@@ -41,7 +40,7 @@ pub(super) use defaults::{
 pub(super) use dropped_fields::{DropCause, DroppedField, find_dropped_fields};
 pub use equality::is_equal_by_rule;
 pub(super) use functions::FunctionCache;
-pub use ignored_keywords::{keyword_warnings, schema_warnings};
+pub use ignored_keywords::{check_spelling, keyword_warnings, schema_warnings};
 pub(super) use kept::KeptRecord;
 pub(super) use keywords::{
     CONTENTS, CREATE_FIRST, CREATE_ONLY, ENVIRONMENT, KEEP_NAMES, RENAMED_FROM, RESET, UNREADABLE, parse_contents,

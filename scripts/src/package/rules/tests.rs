@@ -83,7 +83,7 @@ fn candidates_include_all_matching_pairs() {
     let mut samples = values::from_json(&samples).unwrap().as_elements().unwrap().to_vec();
     samples.push(Value::unknown(Type::Dynamic));
     let (rules, functions) = (sample_rules(), FunctionCache::default());
-    let (array, comparator) = (rules.root().nested_attribute("rules"), Comparator { functions: &functions });
+    let (array, comparator) = (rules.root().nested_attribute("rules"), Comparator::new(&functions));
     for field in ["name", "zone", "note", "host", "body", "time", "ports", "either", "undeclared"] {
         let base = Value::object([("other", Value::bool(true))]);
         let mut elements: Vec<_> = samples.iter().map(|it| base.clone().with_attribute(field, it.clone())).collect();
@@ -116,7 +116,7 @@ fn array_comparisons_scale_linearly() {
         ("repeated", |at| ["old", "new"].map(|note| json!({ "name": at % 2, "note": note }))),
     ];
     let (rules, functions) = (sample_rules(), FunctionCache::default());
-    let (array, comparator) = (rules.root().nested_attribute("rules"), Comparator { functions: &functions });
+    let (array, comparator) = (rules.root().nested_attribute("rules"), Comparator::new(&functions));
     for (name, versions) in cases {
         let [small, large] = [34, 340].map(|count| {
             let actual = values::from_json(&(0..count).rev().map(|at| versions(at)[0].clone()).collect()).unwrap();

@@ -26,7 +26,7 @@ pub(super) use convert::{
 };
 pub(super) use paths::{ResolvedPath, resolve_path};
 pub(super) use read::{read_object, read_value};
-pub(super) use sensitive::copy_marks;
+pub(super) use sensitive::{SECRET_KEYWORDS, WRITE_ONLY_KEYWORDS, copy_marks};
 pub(super) use shape::{Property, SchemaMetadata, Shape};
 
 use super::ProviderError;

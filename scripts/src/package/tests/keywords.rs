@@ -8,7 +8,7 @@ use denobridge_test_macros::needs;
 use serde_json::{Value as Json, json};
 
 use super::{PackageFixture, package, script, state_json};
-use crate::package::schema_warnings;
+use crate::package::{check_spelling, schema_warnings};
 
 pub(super) fn object(properties: Json) -> Json {
     json!({ "type": "object", "properties": properties })
@@ -208,8 +208,6 @@ fn suggests_fixes_only_for_misspelt_keywords() {
     }));
     let package = package(vec![script("vm.ts", "vm.ts", &[], json!({ "kind": "resource", "props": props }))]);
     insta::assert_snapshot!(schema_warnings(&package, Tool::Terraform).join("\n"), @r#"
-    vm.ts: `x-secret` on `props.secret` has no effect.
-    hint: did you mean `x-sensitive`?
     vm.ts: `x-replace` on `props.disks[]` has no effect.
     hint: did you mean `x-replaces`?
     vm.ts: `x-stable` on `props.disks[]` has no effect.
@@ -220,7 +218,22 @@ fn suggests_fixes_only_for_misspelt_keywords() {
 }
 
 #[test]
-fn warns_that_write_only_keywords_hide_nothing() {
+fn rejects_only_misspelled_keywords() {
+    let check = |keyword: &str| {
+        let props = object(json!({ "name": { "type": "string", keyword: true } }));
+        check_spelling(&package(vec![script("vm.ts", "vm.ts", &[], json!({ "kind": "resource", "props": props }))]))
+    };
+
+    for keyword in ["x-replace", "x-sensitvie", "sensitive", "x-force-new", "xReplaces", "secret", "x_stable"] {
+        assert!(check(keyword).unwrap_err().contains("did you mean"), "{keyword}");
+    }
+    for keyword in ["x-sortable", "x-nullable", "x-mutable", "x-secret", "x-enum", "readOnly", "writeOnly", "x-env"] {
+        assert_eq!(check(keyword), Ok(()), "{keyword}");
+    }
+}
+
+#[test]
+fn warns_that_write_only_keywords_are_stored() {
     let warnings = |group: &str, field: Json| {
         let mut description = json!({ "kind": "resource" });
         description[group] = object(json!({ "password": field }));
@@ -228,8 +241,8 @@ fn warns_that_write_only_keywords_hide_nothing() {
     };
 
     for keyword in ["writeOnly", "x-write-only"] {
-        assert!(warnings("props", json!({ keyword: true }))[0].contains("into the `writeOnly` object"));
-        assert!(warnings("state", json!({ keyword: true }))[0].contains("use `x-sensitive` instead"));
+        assert!(warnings("props", json!({ keyword: true }))[0].contains("into the top-level `writeOnly` object"));
+        assert!(warnings("state", json!({ keyword: true })).is_empty());
 
         assert!(warnings("props", json!({ keyword: false })).is_empty());
         assert!(warnings("writeOnlyProps", json!({ keyword: true })).is_empty());

@@ -183,7 +183,7 @@ impl TypedResource {
 
         self.check_response(&result, &change.omitted, operation.method().name(), &mut diagnostics);
         if let Some(id) = &adopted
-            && diagnostics.has_errors()
+            && (diagnostics.has_errors() || self.lacks_unreadable_output(&result))
         {
             return Err(self.lost_output_errors(id, &result, &change.omitted));
         }
@@ -203,11 +203,8 @@ impl TypedResource {
 
     /// Starts the private data of a created or adopted object.
     fn record_creation(&self, is_adopted: bool, private: &mut PrivateData, diagnostics: &mut Diagnostics) {
-        if self.needs_origin {
-            let origin = if is_adopted { Origin::Import } else { Origin::Create };
-            diagnostics.extend(origin.store(private).err());
-        }
-
+        let origin = if is_adopted { Origin::Import } else { Origin::Create };
+        diagnostics.extend(origin.store(private).err());
         diagnostics.extend(self.start_created_props(is_adopted, private).err());
     }
 
@@ -322,7 +319,8 @@ impl TypedResource {
             return result;
         }
 
-        let comparator = Comparator { functions: &FunctionCache::default() };
+        let functions = FunctionCache::default();
+        let comparator = Comparator::new(&functions);
         rule(comparator, &self.component.layout.rules.root())
     }
 

@@ -11,10 +11,12 @@ use denobridge_framework::erased::Update;
 use denobridge_framework::{Context, PlanEdit, PlanKind};
 
 use super::super::script::has_unknown_settings;
+use super::read::into_warning;
 use super::{TypedResource, attribute};
 use crate::client::protocol::HashContentsRequest;
 use crate::client::{Scope, ScriptMethod, values};
 use crate::lifecycle;
+use crate::lifecycle::outside_changes::with_destroy_hint;
 use crate::package::schema::Property;
 
 /// The result of comparing the current contents with the stored hashes.
@@ -41,7 +43,7 @@ impl TypedResource {
         }
 
         let is_edited = plan.has_changes();
-        let Comparison { changed, missing, mut warnings } = self.compare_contents(context, plan).await?;
+        let Comparison { changed, missing, warnings } = self.compare_contents(context, plan).await?;
         if !changed.is_empty() && !is_edited {
             self.plan_new_outputs(context, plan).await?;
         }
@@ -66,8 +68,8 @@ impl TypedResource {
 
         // An unknown prop shows that another resource runs first, which may build the contents.
         let deletes_object = self.lifecycle().deletes && !plan.requires_replace().is_empty();
-        if deletes_object && plan.config().is_wholly_known() {
-            warnings.extend(missing.into_iter().map(missing_replacement_warning));
+        if deletes_object && plan.config().is_wholly_known() && !missing.is_empty() {
+            return Err(missing.into_iter().map(missing_replacement_error).collect());
         }
         Ok(warnings)
     }
@@ -98,12 +100,11 @@ impl TypedResource {
                         comparison.missing.push(property);
                     }
                 }
-                // An error would block a destroy, for which Terraform plans every resource.
-                Err(error) if !plan.has_changes() => {
-                    comparison.warnings.push(lifecycle::outside_changes::to_warning(error))
+                // The permissions may be unknown until the apply, which hashes the contents again if it has a change.
+                Err(error) if has_unknown_settings(context) => {
+                    comparison.warnings.extend((!plan.has_changes()).then(|| into_warning(error)));
                 }
-                // The permissions may be unknown until the apply, which hashes the contents again.
-                Err(_) if has_unknown_settings(context) => {}
+                Err(error) if !plan.has_changes() => return Err(with_destroy_hint(error).into()),
                 Err(error) => return Err(error.into()),
             }
         }
@@ -225,12 +226,12 @@ fn missing_contents_error(property: &Property, path: &Value) -> Diagnostic {
         .at(Path::root().attribute(property.terraform.clone()))
 }
 
-fn missing_replacement_warning(property: &Property) -> Diagnostic {
-    let problem = "The file or folder does not exist yet. If it is still missing during the apply, the replacement may \
-                   delete the object and then fail.";
-    let hint = "build it first, or pass the `id` of the resource that builds it as a prop";
+fn missing_replacement_error(property: &Property) -> Diagnostic {
+    let problem = "The file or folder does not exist, so the replacement could delete the object and then fail.";
+    let hint = "build it first. If a resource builds it, apply that resource with `-target` (Pulumi: `--target`), or \
+                pass its `id` as a prop";
 
-    Diagnostic::warning("Replacement with missing contents", Hinted::new(problem).or_hint(hint).spaced())
+    Diagnostic::error("Replacement with missing contents", Hinted::new(problem).or_hint(hint).spaced())
         .at(Path::root().attribute(property.terraform.clone()))
 }
 

@@ -226,7 +226,8 @@ impl ErasedResource for TypedResource {
 
     async fn take_over(&self, context: &Context, request: Move<'_>) -> Outcome {
         if move_state::is_in_package(self, request.type_name) {
-            return move_state::move_within_package(self, context, request).await.unwrap_or_else(Outcome::failed);
+            let outcome = move_state::move_within_package(self, context, request).await;
+            return self.with_mirrors(outcome.unwrap_or_else(Outcome::failed));
         }
 
         let outcome = if request.type_name == generic::RESOURCE {
@@ -234,13 +235,14 @@ impl ErasedResource for TypedResource {
         } else {
             self.begin_takeover(request)
         };
-        outcome.unwrap_or_else(Outcome::failed)
+        self.with_mirrors(outcome.unwrap_or_else(Outcome::failed))
     }
 
     fn needs_upgrade(&self, call: &Call, stored: &serde_json::Value) -> bool {
         self.with_current_names(stored) != *stored
             || self.discards_values(call, stored)
             || self.has_outdated_output_names(stored)
+            || self.component.layout.lacks_mirror(stored)
     }
 
     fn tolerates_invalid_state(&self) -> bool {
@@ -248,7 +250,7 @@ impl ErasedResource for TypedResource {
     }
 
     async fn upgrade(&self, context: &Context, request: Upgrade) -> Outcome {
-        self.upgrade_state(context, request).await.unwrap_or_else(Outcome::failed)
+        self.with_mirrors(self.upgrade_state(context, request).await.unwrap_or_else(Outcome::failed))
     }
 }
 
@@ -270,6 +272,11 @@ impl TypedResource {
             description: "The ID that the script assigned to the object.".to_owned(),
         };
         IdentitySchema { version: 0, attributes: vec![id] }
+    }
+
+    fn with_mirrors(&self, outcome: Outcome) -> Outcome {
+        let state = outcome.state.map(|object| self.component.layout.with_mirrors(object));
+        Outcome { state, ..outcome }
     }
 
     fn lifecycle(&self) -> Lifecycle {

@@ -163,7 +163,7 @@ impl TypedResource {
             diagnostics.extend(self.unrecorded_default_warnings(context, plan).await);
         }
         if plan.has_changes() {
-            diagnostics.extend(self.component.stale_default_warnings(context, &config).await);
+            self.component.ensure_constant_defaults(context, &config).await?;
         }
         Ok(diagnostics)
     }

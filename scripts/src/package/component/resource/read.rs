@@ -92,7 +92,7 @@ impl TypedResource {
         self.store_settings(context, private)?;
         private_data::store_omitted_props(private, &omitted)?;
         private_data::store_hidden_values(private, &visible, &full)?;
-        if self.needs_origin && is_imported {
+        if is_imported {
             Origin::Import.store(private)?;
         }
 
@@ -167,7 +167,8 @@ impl TypedResource {
     /// Converts a script's object to typed attributes, without any prior state.
     pub(super) fn to_attributes(&self, script_object: &Value) -> Value {
         let layout = &self.component.layout;
-        let comparator = Comparator { functions: &FunctionCache::default() };
+        let functions = FunctionCache::default();
+        let comparator = Comparator::new(&functions);
 
         let remote = self.remote_fields(comparator, script_object, &OmittedProps::new());
         let fields = merge_remote(comparator, &layout.rules.root(), &Value::null(Type::Dynamic), &remote);

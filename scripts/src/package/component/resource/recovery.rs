@@ -99,6 +99,19 @@ impl TypedResource {
         Ok(Comparison { props, is_replaced, changed, unreadable, loses_outputs })
     }
 
+    /// Returns `true` if an adopted `object` lacks a required output that no later read can supply.
+    pub(super) fn lacks_unreadable_output(&self, object: &Value) -> bool {
+        let layout = &self.component.layout;
+
+        layout.output_properties().into_iter().any(|(field, outputs)| {
+            outputs.iter().any(|output| {
+                let is_prop = layout.props.iter().any(|prop| prop.script == output.script);
+                let is_missing = attribute(attribute(object, field), &output.script).is_null();
+                output.required && !output.nullable && output.metadata.unreadable && !is_prop && is_missing
+            })
+        })
+    }
+
     /// Returns the configuration of a create as its retry repeats it. The URN stands for each name that Pulumi may have
     /// generated.
     pub(super) fn without_autonames(&self, context: &Context, config: &Value) -> Value {

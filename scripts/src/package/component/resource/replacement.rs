@@ -6,6 +6,7 @@ use denobridge_core::planning::same_value;
 use denobridge_framework::{Context, PlanEdit, PrivateData};
 
 use super::{TypedResource, attribute, private_data};
+use crate::client::protocol::Origin;
 use crate::lifecycle::planned_defaults;
 use crate::package::rules::{Comparator, SchemaNode, with_fallback};
 
@@ -28,7 +29,8 @@ impl TypedResource {
             let replacements = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
                 let prior = with_fallback(comparator, root, &prior, fallback);
                 if self.lifecycle().updates {
-                    comparator.replace_paths(root, &prior, &next)
+                    Comparator { is_created: Origin::is_create(stored), ..comparator }
+                        .replace_paths(root, &prior, &next)
                 } else {
                     comparator.edited_paths(root, &prior, &next)
                 }

@@ -32,7 +32,8 @@ impl TypedResource {
     /// Warns about each default that `update` will receive in place of a value that the state lacks.
     pub(super) async fn unrecorded_default_warnings(&self, context: &Context, plan: &PlanEdit) -> Diagnostics {
         let is_updated = !plan.prior().is_null() && plan.requires_replace().is_empty() && self.lifecycle().updates;
-        let may_be_imported = self.lifecycle().reads && !created_props::is_recorded(&plan.private);
+        let is_created = Origin::is_create(&plan.private) || created_props::is_recorded(&plan.private);
+        let may_be_imported = self.lifecycle().reads && !is_created;
         if !is_updated || !may_be_imported || self.needs_origin {
             return Diagnostics::new();
         }

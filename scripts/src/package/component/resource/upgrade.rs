@@ -168,7 +168,8 @@ impl TypedResource {
     /// Fills the null values of `object` from `remote`, at any depth.
     fn with_remote_values(&self, object: &Value, remote: &Value) -> Value {
         let layout = &self.component.layout;
-        let comparator = Comparator { functions: &FunctionCache::default() };
+        let functions = FunctionCache::default();
+        let comparator = Comparator::new(&functions);
 
         let fields =
             with_fallback(comparator, &layout.rules.root(), &layout.to_fields(object), &layout.to_fields(remote));

@@ -1,9 +1,11 @@
 /**
- * Adds a script's own `fetch` requests to the HTTP log.
+ * Adds a script's own `fetch` requests to the HTTP log, and refuses those of a
+ * write whose command was denied.
  *
  * @module
  */
 
+import { hasDeniedWrite } from "../errors/denied_commands.ts";
 import {
   type Exchange,
   logExchange,
@@ -17,15 +19,20 @@ export const isLogged: unique symbol = Symbol("isLogged");
 
 type Init = RequestInit & { [isLogged]?: boolean };
 
+const REFUSAL =
+  "The request was not sent, because a command of this call was denied";
+
 let isObserved = false;
 
-/** Makes `fetch` log each request while the log is on. */
+/** Replaces `fetch`, unless an earlier call has. */
 export function observeFetch(): void {
   if (isObserved) return;
   isObserved = true;
 
   globalThis.fetch = new Proxy(globalThis.fetch, {
     apply(fetch, _receiver, parameters: Parameters<typeof globalThis.fetch>) {
+      if (hasDeniedWrite()) return Promise.reject(new Error(REFUSAL));
+
       const send = (): Promise<Response> => fetch(...parameters);
 
       const exchange = logsRequests() ? describe(...parameters) : undefined;

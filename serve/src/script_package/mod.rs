@@ -16,7 +16,7 @@ pub use denobridge_scripts::package::{
     component_names, folder, provider, type_prefix,
 };
 pub use dev::{DevPackage, marker, namesakes};
-pub use packages::{ScriptPackages, told_permissions};
+pub use packages::{ScriptPackages, request_lines, told_permissions};
 pub use parameter::ScriptParameter;
 pub use recorded::RecordedScripts;
 pub use release::Release;

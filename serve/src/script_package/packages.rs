@@ -15,7 +15,7 @@ mod source;
 mod stale_sdk;
 mod summary_cache;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::sync::Arc;
 
@@ -427,6 +427,26 @@ fn requested_permissions(package: &ScriptPackage) -> BTreeMap<String, Vec<String
         .collect()
 }
 
+/// Lists the permissions that a package requests. Scripts with equal requests share a line, and each line starts with a
+/// line break.
+#[must_use]
+pub fn request_lines(package: &ScriptPackage) -> String {
+    let mut groups: BTreeMap<BTreeSet<&str>, Vec<&str>> = BTreeMap::new();
+    for script in package.scripts.iter().filter(|script| !script.asks.is_empty()) {
+        let requests = script.asks.iter().map(String::as_str).collect();
+        groups.entry(requests).or_default().push(&script.file);
+    }
+
+    let mut lines = String::new();
+    for (requests, files) in groups {
+        let is_whole_package = files.len() > 1 && files.len() == package.scripts.len();
+        let label = if is_whole_package { "all scripts".to_owned() } else { files.join(", ") };
+
+        lines += &format!("\n  {label}: {}", Vec::from_iter(requests).join(", "));
+    }
+    lines
+}
+
 /// Returns a notice that lists the permissions that a package requests, or `None` if it requests none.
 #[must_use]
 pub fn told_permissions(package: &ScriptPackage) -> Option<String> {
@@ -435,11 +455,10 @@ pub fn told_permissions(package: &ScriptPackage) -> Option<String> {
         return None;
     }
 
-    let lines: String = requested.iter().map(|(file, entries)| format!("\n  {file}: {}", entries.join(", "))).collect();
-    let entries: std::collections::BTreeSet<_> = requested.values().flatten().collect();
+    let entries: BTreeSet<_> = requested.values().flatten().collect();
     let allow: Vec<_> = entries.into_iter().map(|entry| denobridge_core::hcl::quote(entry)).collect();
 
-    let message = format!("the package {} requests these permissions:{lines}", package.name);
+    let message = format!("the package {} requests these permissions:{}", package.name, request_lines(package));
     let hint = format!(
         "permissions are denied until you grant them in the provider configuration, for example with `permissions: \
          {{ allow: [{}] }}`",

@@ -1,11 +1,11 @@
 //! Shows how to grant exactly the permissions that a package requests.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use denobridge_core::hcl;
 use serde_json::Value as Json;
 
-use crate::script_package::ScriptPackage;
+use crate::script_package::{ScriptPackage, request_lines};
 
 /// Lists the requests, and the setting that grants them in each tool. A Pulumi entry can add its own requests.
 pub(super) fn notice(terraform: Option<&ScriptPackage>, pulumi: &[ScriptPackage]) -> String {
@@ -17,7 +17,8 @@ pub(super) fn notice(terraform: Option<&ScriptPackage>, pulumi: &[ScriptPackage]
     let mut notice = String::new();
     let mut previous = String::new();
     for (package, setting) in settings {
-        let requests = list_requests(package);
+        let requests =
+            format!("\nThe package {} requests these permissions:{}\n", package.name, request_lines(package));
         if requests != previous {
             notice += &requests;
             previous = requests;
@@ -33,24 +34,6 @@ fn requested(package: &ScriptPackage) -> BTreeSet<&str> {
     let is_covered = |entry: &str| entry.split_once('=').is_some_and(|(kind, _)| all.contains(kind));
 
     all.iter().copied().filter(|entry| !is_covered(entry)).collect()
-}
-
-/// Has one line for the scripts that have equal requests.
-fn list_requests(package: &ScriptPackage) -> String {
-    let mut groups: BTreeMap<BTreeSet<&str>, Vec<&str>> = BTreeMap::new();
-    for script in package.scripts.iter().filter(|script| !script.asks.is_empty()) {
-        let requests = script.asks.iter().map(String::as_str).collect();
-        groups.entry(requests).or_default().push(&script.file);
-    }
-
-    let mut text = format!("\nThe package {} requests these permissions:\n", package.name);
-    for (requests, files) in groups {
-        let is_whole_package = files.len() > 1 && files.len() == package.scripts.len();
-        let label = if is_whole_package { "all scripts".to_owned() } else { files.join(", ") };
-
-        text += &format!("  {label}: {}\n", Vec::from_iter(requests).join(", "));
-    }
-    text
 }
 
 fn terraform_setting(package: &ScriptPackage) -> String {

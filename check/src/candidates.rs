@@ -39,6 +39,7 @@ pub(crate) fn candidates(target: &Target, examples: &[Props], problem: &Problem)
         Cause::Overwritten | Cause::Cleared | Cause::NotUpdated => merges(target),
         Cause::UpdateFailed => failed_update(target, problem),
         Cause::LostOutput => vec![returned_once(target, path)],
+        Cause::CopiedSecret => hidden_copy(path),
         Cause::UnexpectedReplacement => vec![keyword(path, "x-stable", json!(true))],
         Cause::EmptyListFailed => vec![empty_list_status()],
         Cause::ReadFailed => vec![collection_read()],
@@ -89,6 +90,13 @@ fn returned_once(target: &Target, path: &str) -> Fix {
     let is_output = !target.fields.iter().any(|field| field.holds(path));
 
     if is_output { unreadable.and(keyword(path, "x-sensitive", json!(true))) } else { unreadable }
+}
+
+/// Returns the fixes for an output that repeats a secret. A field of a dynamic or shared schema cannot have a keyword of
+/// its own, so the second fix hides the whole output.
+fn hidden_copy(path: &str) -> Vec<Fix> {
+    let output = path.split_once('.').map(|(output, _)| output);
+    std::iter::once(path).chain(output).map(|path| keyword(path, "x-sensitive", json!(true))).collect()
 }
 
 /// Returns the fix for a prop that no update can change.
@@ -226,8 +234,14 @@ fn not_returned(target: &Target, example: &Props, problem: &Problem, path: &str)
     let is_masked = problem.actual.as_str().is_some_and(|text| text.chars().all(|letter| letter == '*'));
     let may_be_absent = target.fixes.options.contains_key(OMITS_EMPTY) && is_empty(&problem.actual);
     if is_absent || may_be_absent || is_masked {
-        let risk = "do so only if the server uses the value but hides it, because a refresh then cannot detect drift";
-        fixes.push(keyword(path, "x-unreadable", json!(true)).with_risk(risk));
+        // The keyword also silences a `read` that loses the value, so no probe can tell the two apart.
+        let fix = keyword(path, "x-unreadable", json!(true)).with_risk("a refresh then cannot detect drift");
+        let description = format!(
+            "if the server's response has the value, correct `read` or `fields` to return it. Only if the server uses \
+             the value but hides it, {}",
+            fix.description
+        );
+        fixes.push(Fix { description, ..fix });
     }
     fixes
 }

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use serde_json::Value as Json;
+
 use crate::field::Field;
 use crate::{Props, Target};
 
@@ -14,6 +16,8 @@ pub(crate) struct Coverage {
     changed: BTreeSet<String>,
     /// An update removed the value.
     removed: BTreeSet<String>,
+    /// The value was a list of several elements.
+    ordered: BTreeSet<String>,
     /// A change of the field replaced the object, so no update can be tested.
     pub replaced: BTreeSet<String>,
 }
@@ -24,6 +28,10 @@ impl Coverage {
         let values = field.values(props);
         if !values.is_empty() {
             self.set.insert(field.path.clone());
+        }
+
+        if values.iter().filter_map(|value| value.as_array()).any(|items| items.len() > 1) {
+            self.ordered.insert(field.path.clone());
         }
 
         let Some(previous) = previous else { return };
@@ -45,10 +53,22 @@ impl Coverage {
         self.removed.contains(path)
     }
 
+    /// Whether the field is a list whose order matters, but that no write gave two elements for the server to reorder.
+    pub(crate) fn lacks_order(&self, target: &Target, field: &Field) -> bool {
+        let path = &field.path;
+        let is_single = target.keyword(path, "maxItems").into_iter().filter_map(Json::as_u64).any(|limit| limit < 2);
+        let is_ordered =
+            target.has_keyword(path, "type", "array") && !target.has_keyword(path, "x-equality", "unordered");
+        let is_read = !field.is_write_only && !target.inherits(field, "x-unreadable");
+
+        is_ordered && is_read && !is_single && self.set.contains(path) && !self.ordered.contains(path)
+    }
+
     pub(crate) fn extend(&mut self, other: &Self) {
         self.set.extend(other.set.iter().cloned());
         self.changed.extend(other.changed.iter().cloned());
         self.removed.extend(other.removed.iter().cloned());
+        self.ordered.extend(other.ordered.iter().cloned());
         self.replaced.extend(other.replaced.iter().cloned());
     }
 
@@ -79,5 +99,28 @@ impl Coverage {
 
         let is_removable = !field.is_required && !target.is_chosen_by_server(field);
         if needs_removal && is_removable { self.is_removed(path) } else { self.changed.contains(path) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn order_needs_two_elements() {
+        let list = json!({ "type": "array" });
+        let unordered = json!({ "type": "array", "x-equality": "unordered" });
+        let target = Target::with_props(&json!({ "one": list, "two": list, "unordered": unordered, "unset": list }));
+        let props = json!({ "one": ["a"], "two": ["b", "a"], "unordered": ["a"] });
+
+        let mut coverage = Coverage::default();
+        for field in &target.fields {
+            coverage.record(field, None, props.as_object().unwrap());
+        }
+
+        let lacking = target.fields.iter().filter(|field| coverage.lacks_order(&target, field));
+        assert_eq!(Vec::from_iter(lacking.map(|field| field.path.as_str())), ["one"]);
     }
 }

@@ -1,6 +1,7 @@
 //! Edits the values of an earlier version to match a resource's schemas, as a user edits a configuration.
 
 use serde_json::Value as Json;
+use serde_json::value::Index;
 
 use crate::schema::{self, alternatives, fold_name};
 use crate::{Props, Target};
@@ -49,19 +50,25 @@ impl<'s> Editor<'s> {
     fn edit_value(&self, schemas: &[&'s Json], value: &Json, examples: &[&Json]) -> Json {
         match value {
             Json::Object(fields) => Json::Object(self.edit_object(schemas, fields, examples)),
-            Json::Array(items) => items.iter().map(|item| self.edit_element(schemas, item, examples)).collect(),
+            Json::Array(items) => items
+                .iter()
+                .enumerate()
+                .map(|(index, item)| self.edit_element(schemas, index, item, examples))
+                .collect(),
             _ => value.clone(),
         }
     }
 
-    /// Edits an element of a list or a map. Any element of the examples can supply its new fields.
-    fn edit_element(&self, schemas: &[&'s Json], element: &Json, examples: &[&Json]) -> Json {
+    /// Edits an element of a list or a map. Any element of the examples can supply its new fields, but those with the
+    /// same `key` come first.
+    fn edit_element(&self, schemas: &[&'s Json], key: impl Index, element: &Json, examples: &[&Json]) -> Json {
         let elements = schema::elements(schemas).into_iter();
         let schemas: Vec<_> = elements.flat_map(|schema| alternatives(self.root, schema)).collect();
 
+        let peers = examples.iter().filter_map(|example| example.get(&key));
         let items = examples.iter().filter_map(|example| example.as_array()).flatten();
         let entries = examples.iter().filter_map(|example| example.as_object()).flat_map(Props::values);
-        self.edit_value(&schemas, element, &Vec::from_iter(items.chain(entries)))
+        self.edit_value(&schemas, element, &Vec::from_iter(peers.chain(items).chain(entries)))
     }
 
     fn edit_object(&self, schemas: &[&'s Json], fields: &Props, examples: &[&Json]) -> Props {
@@ -79,7 +86,7 @@ impl<'s> Editor<'s> {
                 let examples = field_values(examples, name);
                 edited.insert(name.clone(), self.edit_value(&alternatives(self.root, schema), value, &examples));
             } else if is_open || self.edits == Edits::Renames {
-                edited.insert(key.clone(), self.edit_element(schemas, value, examples));
+                edited.insert(key.clone(), self.edit_element(schemas, key, value, examples));
             }
         }
 
@@ -151,6 +158,15 @@ mod tests {
 
         let result = edited(&properties, &props, example, Edits::All);
         assert_eq!(result, json!({ "rules": [{ "port": 80, "zone": "eu" }] }));
+    }
+
+    #[test]
+    fn element_takes_fields_from_its_peer() {
+        let properties = json!({ "hosts": { "items": { "properties": { "url": {} }, "required": ["url"] } } });
+        let example = json!({ "hosts": [{ "url": "a" }, { "url": "b" }] });
+
+        let result = edited(&properties, &json!({ "hosts": [{}, {}, {}] }), example, Edits::All);
+        assert_eq!(result, json!({ "hosts": [{ "url": "a" }, { "url": "b" }, { "url": "a" }] }));
     }
 
     #[test]

@@ -28,6 +28,13 @@ pub struct ResourceReport {
     pub retained: Vec<String>,
 }
 
+impl ResourceReport {
+    /// Whether an existing object has the values of an example.
+    pub fn is_blocked(&self) -> bool {
+        self.findings.iter().any(|finding| finding.code == Cause::AlreadyExists)
+    }
+}
+
 /// A step that did not run.
 #[derive(Debug, PartialEq, Eq, Serialize)]
 pub struct SkippedStep {

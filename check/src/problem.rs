@@ -19,6 +19,7 @@ pub(crate) enum Cause {
     Different,
     Cleared,
     LostOutput,
+    CopiedSecret,
     PlanNotEmpty,
     UnexpectedReplacement,
     ScriptReplacement,
@@ -63,6 +64,7 @@ impl Cause {
     fn advice(self) -> Option<&'static str> {
         Some(match self {
             Self::NotReturned | Self::LostOutput => "return the value from `read`, and check its name in responses",
+            Self::CopiedSecret => "mark the output \"x-sensitive\": true, or false if the match is a coincidence",
             Self::NotUpdated => "check how the update sends this prop, and whether it depends on another prop",
             Self::NotRemoved => "the update must clear the value in the way that the API expects",
             Self::Overwritten | Self::Cleared => "the update must send the values that it does not change",
@@ -76,7 +78,10 @@ impl Cause {
             Self::ImportFailed => {
                 "import calls `read` with only the ID and null props; handle that case, or pass --skip-import"
             }
-            Self::NotFound => "`create` must wait until the object exists and return an ID that `read` accepts",
+            Self::NotFound => {
+                "check how `read` looks for the object in the response, and that it accepts the object's ID. If the \
+                 server shows a new object only after a delay, `create` must wait for it"
+            }
             Self::NotDeleted => {
                 "`read` must report a deleted object as missing; for a REST API, see `isNotFound` and `isDeleted`"
             }

@@ -29,6 +29,20 @@ fn alternatives_within<'s>(root: &'s Json, schema: &'s Json, depth: usize) -> Ve
     schemas
 }
 
+/// Returns every schema that may apply to the field at `path`, following references and union branches.
+pub(crate) fn at_path<'s>(root: &'s Json, path: &[&str]) -> Vec<&'s Json> {
+    let expand = |schema| alternatives(root, schema);
+
+    let mut schemas = expand(root);
+    for name in path {
+        // Paths omit indexes and keys, so look for the field in the elements of lists and maps too.
+        let elements = elements(&schemas).into_iter().flat_map(expand);
+        let parents = schemas.iter().copied().chain(elements);
+        schemas = parents.filter_map(|schema| schema["properties"].get(name)).flat_map(expand).collect();
+    }
+    schemas
+}
+
 /// Whether a schema has several branches other than `null`.
 pub(crate) fn is_union(schema: &Json) -> bool {
     let branches = ["anyOf", "oneOf"].into_iter().filter_map(|keyword| schema[keyword].as_array()).flatten();

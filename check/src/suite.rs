@@ -270,7 +270,7 @@ impl Prover<'_> {
 
     /// Names the props for which the probes prove less than for the others.
     pub(crate) fn note_limits(&self) {
-        if !self.session.options.is_probing || !self.is_complete {
+        if !self.is_complete {
             return;
         }
 
@@ -282,6 +282,14 @@ impl Prover<'_> {
                 self.session.environment.report(Event::Note(&format!("{text}: {}", quote_all(&paths))));
             }
         };
+
+        note(
+            "give these lists an example with two unsorted elements, to test whether the server reorders them",
+            &|field| target.lifecycle.reads && self.coverage.lacks_order(target, field),
+        );
+        if !self.session.options.is_probing {
+            return;
+        }
 
         // The probes also run with the proposals, which `--fix` does not store.
         let proposals: Vec<_> = self.fixed.iter().map(|(_, fix)| fix).filter(|fix| !fix.is_safe).collect();

@@ -241,6 +241,19 @@ impl Target {
         self.facts.rest.as_ref()
     }
 
+    /// Returns the placeholders of the ID's template, which a REST resource and one with the option `id` have.
+    pub(crate) fn id_parts(&self) -> Option<Vec<String>> {
+        let template = self.facts.import_id.as_ref()?;
+        let placeholders = || template.split(['{', '}']).skip(1).step_by(2).map(str::to_owned).collect();
+
+        Some(self.rest().map_or_else(placeholders, |rest| rest.id_parts.clone()))
+    }
+
+    /// Whether the resource has the option `id`, so that its props name the object, and a create refuses an existing one.
+    pub(crate) fn has_key(&self) -> bool {
+        self.rest().is_none() && self.facts.import_id.is_some()
+    }
+
     /// Returns the names of the top-level props that are stored in state, which excludes write-only props.
     pub(crate) fn prop_names(&self) -> Vec<String> {
         let props = self.fields.iter().filter(|field| !field.is_nested() && !field.is_write_only);
@@ -333,9 +346,9 @@ impl Target {
             return true;
         }
 
-        let Some(rest) = self.rest() else { return false };
+        let Some(parts) = self.id_parts() else { return false };
         left.eq_ignore_ascii_case(right)
-            && rest.id_parts.iter().any(|part| self.has_keyword(part, "x-equality", "case-insensitive"))
+            && parts.iter().any(|part| self.has_keyword(part, "x-equality", "case-insensitive"))
     }
 
     pub(crate) fn replaces(&self, prop: &str) -> bool {
@@ -402,6 +415,15 @@ impl Target {
         self.fields.iter().any(|outer| field.is_within(&outer.path) && self.has_keyword(&outer.path, flag, true))
     }
 
+    /// Whether the output at the dotted `path`, or one that holds it, has `"x-sensitive": false`.
+    pub(crate) fn is_public_output(&self, path: &str) -> bool {
+        let Some(root) = &self.script.description.state else { return false };
+        let names: Vec<_> = path.split('.').collect();
+
+        let mut schemas = (1..=names.len()).flat_map(|length| schema::at_path(root, &names[..length]));
+        schemas.any(|schema| schema["x-sensitive"] == false)
+    }
+
     /// Whether a keyword appears anywhere in the schema of a top-level prop or output.
     pub(crate) fn mentions(&self, name: &str, keyword: &str) -> bool {
         let Description { state, sensitive_state, .. } = &self.script.description;
@@ -413,19 +435,8 @@ impl Target {
         self.schemas_at(&path.split_terminator('.').collect::<Vec<_>>())
     }
 
-    /// Returns every schema that may apply to the prop at `path`, following references and union branches.
     fn schemas_at(&self, path: &[&str]) -> Vec<&Json> {
-        let Some(root) = &self.script.description.props else { return Vec::new() };
-        let expand = |schema| schema::alternatives(root, schema);
-
-        let mut schemas = expand(root);
-        for name in path {
-            // Paths omit indexes and keys, so look for the field in the elements of lists and maps too.
-            let elements = schema::elements(&schemas).into_iter().flat_map(expand);
-            let parents = schemas.iter().copied().chain(elements);
-            schemas = parents.filter_map(|schema| schema["properties"].get(name)).flat_map(expand).collect();
-        }
-        schemas
+        self.script.description.props.as_ref().map(|root| schema::at_path(root, path)).unwrap_or_default()
     }
 }
 

@@ -108,7 +108,7 @@ impl<'c> Upgrade<'c> {
 
         for (number, example, earlier) in runs {
             if self.leftovers.is_empty() && self.retained.is_empty() {
-                self.upgrade_object(&example, earlier).await?;
+                self.upgrade_object(number, &example, earlier).await?;
             } else {
                 let reason = "the object of another example was not deleted";
                 self.next.environment.report(Event::Skipped { step: &format!("example {number}"), reason });
@@ -117,11 +117,16 @@ impl<'c> Upgrade<'c> {
         Ok(())
     }
 
-    async fn upgrade_object(&mut self, example: &Props, mut earlier: Version<'_>) -> Result<(), Box<Problem>> {
+    async fn upgrade_object(
+        &mut self,
+        number: usize,
+        example: &Props,
+        mut earlier: Version<'_>,
+    ) -> Result<(), Box<Problem>> {
         earlier.session.verify_absence(earlier.target, &earlier.hosts).await?;
 
         let resource = self.next_target.resource(self.next.host)?;
-        let next_examples = self.closest_examples(&resource, example);
+        let next_examples = self.closest_examples(&resource, number, example);
         let props = self.edit_configuration(&resource, example, &next_examples).await?;
         let (required_edits, optional_edits) = self.edits(&resource, &props, next_examples.first()).await;
         let transitions = Transitions {
@@ -203,14 +208,17 @@ impl<'c> Upgrade<'c> {
         start(self.earlier, self.earlier_target, &Json::Object(props)).await
     }
 
-    /// Returns the next version's examples, starting with the one that resembles `props` most.
-    fn closest_examples(&self, resource: &ResourceHost<'_>, props: &Props) -> Vec<Json> {
+    /// Returns the next version's examples, starting with the one that resembles `props` most. Among equally close
+    /// ones, that is the one with the same `number` as the earlier example.
+    fn closest_examples(&self, resource: &ResourceHost<'_>, number: usize, props: &Props) -> Vec<Json> {
         let target = self.next_target;
 
-        let mut examples: Vec<_> =
-            target.examples.iter().map(|example| Json::Object(target.normalize(resource, example))).collect();
-        examples.sort_by_key(|example| props.iter().filter(|(name, value)| example[name] != **value).count());
-        examples
+        let normalize = |example| Json::Object(target.normalize(resource, example));
+        let distance = |example: &Json| props.iter().filter(|(name, value)| example[name] != **value).count();
+
+        let mut examples: Vec<(usize, Json)> = (1..).zip(target.examples.iter().map(normalize)).collect();
+        examples.sort_by_key(|(other, example)| (distance(example), *other != number));
+        examples.into_iter().map(|(_, example)| example).collect()
     }
 
     /// Returns the configuration that is closest to `props`, and that the next version accepts.

@@ -104,9 +104,13 @@ impl Variants {
     }
 }
 
-/// Returns the values that the field's type offers, unless they could reach an object that the check does not own, or
-/// prevent the cleanup.
+/// Returns the values that the field's type offers, unless the author has chosen the values, or they could reach an
+/// object that the check does not own, or prevent the cleanup.
 fn declared_values(target: &Target, field: &Field) -> Vec<Json> {
+    if !field.examples.is_empty() {
+        return Vec::new();
+    }
+
     let path = &field.path;
     let is_risky_flag = names::affects_other_objects(field.name()) || names::prevents_deletion(field.name());
     if target.has_keyword(path, "type", "boolean") && !is_risky_flag {
@@ -151,4 +155,21 @@ pub(crate) fn with_prop(props: &Props, name: &str, value: Option<&Json>) -> Prop
         None => changed.shift_remove(name),
     };
     changed
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn own_examples_replace_derived_values() {
+        let target = Target::with_props(&json!({
+            "temporary": { "type": "boolean", "examples": [true] },
+            "tier": { "enum": ["free", "paid"], "examples": ["free"] },
+            "visible": { "type": "boolean" },
+        }));
+        let count = |path| declared_values(&target, target.field(path).unwrap()).len();
+
+        assert_eq!(["temporary", "tier", "visible"].map(count), [0, 0, 2]);
+    }
 }

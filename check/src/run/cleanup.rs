@@ -5,8 +5,13 @@ use denobridge_core::planning::Action;
 use denobridge_framework::host::ResourceState;
 
 use super::{Run, describe_object, id_of};
-use crate::problem::Problem;
+use crate::problem::{Problem, quote_all};
+use crate::target::{configuration, to_json};
+use crate::variants::with_prop;
 use crate::{Cause, Event};
+
+const PROTECTED_HINT: &str = "if the server protects such an object by design, give the prop `examples` with which it \
+                              can be deleted; otherwise, correct `delete`";
 
 impl Run<'_, '_> {
     pub(super) async fn clean_up(&mut self) {
@@ -44,7 +49,7 @@ impl Run<'_, '_> {
         }
     }
 
-    pub(super) async fn destroy(&mut self, state: ResourceState) -> Option<()> {
+    pub(super) async fn destroy(&mut self, mut state: ResourceState) -> Option<()> {
         if !self.target.lifecycle.deletes {
             self.retain(&state);
             return Some(());
@@ -53,14 +58,60 @@ impl Run<'_, '_> {
         // IDs can be reused, so drop any earlier record of this ID to verify it only once.
         self.deleted.retain(|other| id_of(&other.value) != id_of(&state.value));
 
-        let report = self.cleanup.destroy(&state).await.report;
+        let mut report = self.cleanup.destroy(&state).await.report;
+
+        // A value that the check has set may protect the object.
+        if report.failed()
+            && let Some(names) = self.return_to_first_example(&mut state).await
+        {
+            let refusal = std::mem::replace(&mut report, self.cleanup.destroy(&state).await.report);
+            if !report.failed() {
+                let message = format!("destroy failed until {} returned to the first example", quote_all(&names));
+                let problem = Problem::warning(Cause::DeleteFailed, message).with_hint(PROTECTED_HINT);
+                self.record(problem.with_details(refusal.diagnostics.errors()));
+            }
+        }
+
         if self.expect_success(&report, Problem::error(Cause::DeleteFailed, "destroy failed")).is_none() {
-            self.leave(&state, "");
+            if !self.session.has_read_object || self.cleanup.refresh(&state).await.value.is_some() {
+                self.leave(&state, "");
+            }
             return None;
         }
 
         self.deleted.push(state);
         Some(())
+    }
+
+    /// Updates an object in place with the first example's values. Returns the changed props, if there are any.
+    async fn return_to_first_example(&self, state: &mut ResourceState) -> Option<Vec<String>> {
+        // An upgrade must delete the object from the state that users have.
+        let target = self.target;
+        if target.is_in_upgrade {
+            return None;
+        }
+
+        // Keep the object's name, because another object of the check may have the example's.
+        let example = self.first_example();
+        let keys = target.key_props(&example);
+        let mut kept = target.prop_names();
+        kept.retain(|name| !target.is_updatable(name) || target.identifies_object(name) || keys.contains(name));
+
+        let current = target.normalize(&self.cleanup, &to_json(&self.props_of(&state.value)));
+        let props = kept.iter().fold(example, |props, name| with_prop(&props, name, current.get(name)));
+        let config = configuration(&self.cleanup, &props).await.ok()?;
+        let plan = self.cleanup.plan(&config, Some(&*state)).await.value?;
+
+        let mut names = self.planned_changes(&plan);
+        names.dedup();
+        if plan.action != Action::Update || names.is_empty() {
+            return None;
+        }
+
+        // Even a failed update can change the state.
+        let step = self.cleanup.apply(&plan, &config).await;
+        *state = step.value?;
+        (!step.report.failed()).then_some(names)
     }
 
     async fn verify_deleted(&mut self, state: &ResourceState) {
@@ -125,7 +176,7 @@ impl Run<'_, '_> {
     /// Records a leftover object that needs the user's attention.
     pub(super) fn leave(&mut self, state: &ResourceState, remark: &str) {
         let object = describe_object(self.target, state) + remark;
-        if !self.session.leftovers.contains(&object) {
+        if !self.session.leftovers.iter().any(|known| known.starts_with(&object)) {
             self.session.leftovers.push(object);
         }
     }

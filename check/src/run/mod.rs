@@ -4,6 +4,7 @@
 
 mod analysis;
 mod cleanup;
+mod copied_secrets;
 mod lifecycle;
 mod ownership;
 mod probes;
@@ -101,6 +102,8 @@ pub(crate) struct Session<'e> {
     /// A singleton that existed before, and its configuration. It is restored instead of deleted.
     pub borrowed: Option<(ResourceState, Value)>,
     inventory: Inventory,
+    /// Whether `read` has found an object of the check, which shows that it can tell whether one exists.
+    has_read_object: bool,
     /// The problem with which a probe encountered an object that the check did not create, or left one behind.
     pub halted_by: Option<Problem>,
 }
@@ -118,6 +121,7 @@ impl<'e> Session<'e> {
             own_ids: Vec::new(),
             borrowed: None,
             inventory: Inventory::default(),
+            has_read_object: false,
             halted_by: None,
         }
     }
@@ -247,7 +251,8 @@ impl<'r, 'e> Run<'r, 'e> {
         // A leftover ends the check, so its cause must be reported even if the caller ignores this outcome.
         if !self.session.leftovers.is_empty() && self.session.halted_by.is_none() {
             let is_cause = |fault: &&Problem| matches!(fault.cause, Cause::CreateFailed | Cause::DeleteFailed);
-            self.session.halted_by = self.outcome.faults().find(is_cause).cloned();
+            self.session.halted_by =
+                self.outcome.faults().filter(is_cause).min_by_key(|fault| fault.is_warning).cloned();
         }
         self.outcome
     }

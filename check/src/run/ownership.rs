@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use denobridge_core::cty::Value;
-use denobridge_framework::host::{Report, ResourceState};
+use denobridge_framework::host::{Report, ResourceState, Step};
 use denobridge_scripts::package::attribute_names::{attribute_name, declared_attributes, props_to_config};
 use serde_json::Value as Json;
 
 use super::{Run, describe_object, id_of};
 use crate::problem::{Problem, quote_all};
 use crate::target::{to_json, to_value};
-use crate::{Cause, Event, Props, parents};
+use crate::{Cause, Event, Props, Target, parents};
 
 /// The maximum number of objects to list. Larger collections are treated as unlistable.
 const MAX_LISTED: u16 = 10_000;
@@ -136,6 +136,10 @@ impl Run<'_, '_> {
             return self.halt(Cause::AlreadyExists, message);
         }
 
+        if self.target.has_key() {
+            return Some(());
+        }
+
         // The ID of a REST resource is exact rather than guessed, so a read that finds nothing proves its absence.
         let is_free = |id: &String| self.session.inventory.free_ids.contains(&id.to_lowercase());
         if self.target.rest().is_some() && self.possible_ids(props).iter().any(is_free) {
@@ -185,9 +189,9 @@ impl Run<'_, '_> {
 
     async fn find_by_id(&mut self, props: &Props) -> Option<String> {
         for id in self.possible_ids(props) {
-            // Once the probe has created an object, skip hand-written scripts: one that ignores IDs would return that
-            // object for any ID.
-            let is_ambiguous = self.current.is_some() && self.target.rest().is_none();
+            // Once the probe has created an object, skip guessed IDs: a script that ignores IDs would return that object
+            // for any of them.
+            let is_ambiguous = self.current.is_some() && self.target.id_parts().is_none();
             if is_ambiguous || !self.session.inventory.tried_ids.insert(id.clone()) {
                 continue;
             }
@@ -197,9 +201,7 @@ impl Run<'_, '_> {
                 return Some(id);
             }
 
-            // The ID is only known to be free if the script reported the object as missing, rather than failing.
-            let exchanges = &step.report.exchanges;
-            if exchanges.iter().all(|exchange| exchange.failure.is_none() && !exchange.diagnostics.has_errors()) {
+            if is_reported_missing(&step) {
                 self.session.inventory.free_ids.insert(id.to_lowercase());
             }
         }
@@ -249,11 +251,11 @@ impl Run<'_, '_> {
         Some((id.clone(), keys))
     }
 
-    /// Returns the IDs that an object with these props may have. For a hand-written script, the IDs are guesses and
-    /// are only used for reads.
+    /// Returns the IDs that an object with these props may have. Without an ID template, the IDs are guesses and are
+    /// only used for reads.
     fn possible_ids(&self, props: &Props) -> Vec<String> {
-        if let (Some(rest), Some(format)) = (self.target.rest(), &self.target.facts.import_id) {
-            return format_id(format, &rest.id_parts, props).into_iter().collect();
+        if self.target.id_parts().is_some() {
+            return format_id(self.target, props).into_iter().collect();
         }
 
         let mut names = self.target.prop_names();
@@ -343,6 +345,11 @@ impl Run<'_, '_> {
         listing.retain(|id, _| !initial.contains_key(id) && !is_own(id));
 
         for id in listing.keys() {
+            // A list may include deleted objects.
+            if self.session.has_read_object && is_reported_missing(&self.cleanup.import(id).await) {
+                continue;
+            }
+
             self.session
                 .leftovers
                 .push(format!("{} with id {id:?}, which appeared during the check", self.target.type_name));
@@ -401,18 +408,29 @@ impl Run<'_, '_> {
     }
 }
 
-/// Fills in an ID template such as `{owner}/{name}` from `props`. As in the script SDK, separator characters are
-/// percent-encoded in every value except the last.
-fn format_id(template: &str, parts: &[String], props: &Props) -> Option<String> {
+/// Whether the script reported the object of an import as missing, rather than failing.
+fn is_reported_missing(import: &Step<Option<ResourceState>>) -> bool {
+    let mut exchanges = import.report.exchanges.iter();
+    import.value.is_none() && exchanges.all(|exchange| exchange.failure.is_none() && !exchange.diagnostics.has_errors())
+}
+
+/// Fills in an ID template such as `{owner}/{name}` from `props` and their defaults. As in the script SDK, separator
+/// characters are percent-encoded in every value except the last.
+fn format_id(target: &Target, props: &Props) -> Option<String> {
+    let template = target.facts.import_id.as_ref()?;
+    let parts = target.id_parts()?;
+
     // Splitting at the braces alternates between literal text and placeholder names.
     let literals: Vec<_> = template.split(['{', '}']).step_by(2).collect();
 
-    // Escape the characters that appear between placeholders, and the escape character itself.
-    let reserved = literals.get(1..parts.len()).unwrap_or_default().concat() + "%";
+    // Escape the characters that appear between placeholders, and the escape character itself. The option `id` only
+    // escapes punctuation.
+    let mut reserved = literals.get(1..parts.len()).unwrap_or_default().concat() + "%";
+    reserved.retain(|letter| !(target.has_key() && letter.is_alphanumeric()));
 
     let mut id = (*literals.first()?).to_owned();
     for (index, part) in parts.iter().enumerate() {
-        let value = props.get(part)?;
+        let value = props.get(part).or_else(|| target.keyword(part, "default").pop())?;
         let text = match value {
             Json::String(text) => text.clone(),
             _ => value.to_string(),
@@ -433,6 +451,7 @@ fn format_id(template: &str, parts: &[String], props: &Props) -> Option<String> 
 
 #[cfg(test)]
 mod tests {
+    use denobridge_scripts::package::facts::RestFacts;
     use serde_json::json;
 
     use super::*;
@@ -440,14 +459,29 @@ mod tests {
     #[test]
     fn formats_ids_like_the_library() {
         let props = json!({ "zone": "a/b%", "name": "c/d", "port": 7 });
-        let format = |template, parts: &[&str]| {
-            let parts: Vec<_> = parts.iter().map(ToString::to_string).collect();
-            format_id(template, &parts, props.as_object().unwrap())
+        let format = |template: &str, parts: &[&str]| {
+            let id_parts = parts.iter().map(ToString::to_string).collect();
+
+            let mut target = Target::with_props(&json!({}));
+            target.facts.import_id = Some(template.to_owned());
+            target.facts.rest = Some(RestFacts { id_parts, ..RestFacts::default() });
+            format_id(&target, props.as_object().unwrap())
         };
 
         assert_eq!(format("{zone}/{+name}", &["zone", "name"]).unwrap(), "a%2Fb%25/c/d");
         assert_eq!(format("x-{zone}:{port}", &["zone", "port"]).unwrap(), "x-a/b%25:7");
         assert_eq!(format("/settings", &[]).unwrap(), "/settings");
         assert_eq!(format("{zone}/{id}", &["zone", "id"]), None);
+    }
+
+    #[test]
+    fn formats_keys_with_defaults() {
+        let mut target = Target::with_props(&json!({ "group": {}, "role": { "default": "guest" } }));
+        target.facts.import_id = Some("{group}/roles/{role}".to_owned());
+        let format = |props: Json| format_id(&target, props.as_object().unwrap());
+
+        assert_eq!(format(json!({ "group": "dev/ops" })).unwrap(), "dev%2Fops/roles/guest");
+        assert_eq!(format(json!({ "group": "web", "role": "admin" })).unwrap(), "web/roles/admin");
+        assert_eq!(format(json!({})), None);
     }
 }

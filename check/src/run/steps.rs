@@ -54,6 +54,7 @@ impl Run<'_, '_> {
         self.expect_empty_plan(&plan, Stage::Apply);
 
         if !self.target.lifecycle.reads {
+            self.find_copied_secrets(config, &state);
             self.record_coverage(applied, before.as_ref(), &props);
             self.current = Some(Object { observed: state.value.clone(), state, props });
             self.outcome.steps += 1;
@@ -65,6 +66,8 @@ impl Run<'_, '_> {
         let plan = self.plan(config, Some(&refreshed)).await?;
         self.expect_empty_plan(&plan, Stage::Refresh { updated });
         self.find_lost_outputs(config, &state, &refreshed);
+        self.find_copied_secrets(config, &state);
+        self.find_copied_secrets(config, &refreshed);
         if let Some(updated) = updated {
             self.find_ignored_resets(&props, updated, applied, &refreshed.value);
             self.find_cleared_props(&props, updated, &refreshed.value);
@@ -251,11 +254,10 @@ impl Run<'_, '_> {
         self.unless_interrupted()?;
         self.expect_success(&step.report, Problem::error(Cause::ReadFailed, "refresh failed"))?;
 
+        self.session.has_read_object |= step.value.is_some();
         if step.value.is_none() {
             self.record(Problem::error(Cause::NotFound, "`read` reports that the object does not exist"));
-
-            // If `read` cannot find the object by this ID, `delete` may miss it too, so report it as a leftover.
-            self.session.leftovers.push(describe_object(self.target, state));
+            self.leave(state, ", because `delete` may miss an object that `read` does not find");
         }
         step.value
     }

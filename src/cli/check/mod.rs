@@ -270,10 +270,19 @@ async fn check_resources(
         reports.push(report);
     }
 
+    // Skipping a singleton that the user has not named is the normal result, except for an upgrade.
     let is_all_skipped = reports.iter().all(|report| report.status == Status::Skipped);
-    if checker.next.is_some() && is_all_skipped && !terminal.is_interrupted() {
-        let hint = "remove the existing objects, or name a singleton with --resource";
-        return Err(Hinted::new("no upgrade was tested, because every resource was skipped")
+    let is_blocked = reports.iter().any(ResourceReport::is_blocked);
+    if is_all_skipped && (is_blocked || checker.next.is_some()) && !terminal.is_interrupted() {
+        let hint = if is_blocked {
+            "if a check left the existing objects, remove them from the server; otherwise use other values in the examples"
+        } else {
+            "name a singleton with --resource"
+        };
+
+        terminal.print_retained(reports);
+        printer.blank_line();
+        return Err(Hinted::new("nothing was tested, because every resource was skipped")
             .or_hint(hint)
             .indented()
             .into());

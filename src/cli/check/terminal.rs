@@ -94,6 +94,17 @@ impl Terminal<'_> {
         }
     }
 
+    pub(super) fn print_retained(&self, reports: &[ResourceReport]) {
+        let retained: Vec<_> = reports.iter().flat_map(|report| &report.retained).collect();
+        if !retained.is_empty() {
+            self.printer.blank_line();
+            self.printer.print_line("These objects remain, because their resources have no `delete`:");
+            for object in retained {
+                self.printer.note(object);
+            }
+        }
+    }
+
     /// Prints any leftover objects and the overall result. Returns `true` if the check passed.
     pub(super) fn print_summary(&self, reports: &[ResourceReport]) -> bool {
         let printer = self.printer;
@@ -115,14 +126,7 @@ impl Terminal<'_> {
             failures.push("cleanup");
         }
 
-        let retained: Vec<_> = reports.iter().flat_map(|report| &report.retained).collect();
-        if !retained.is_empty() {
-            printer.blank_line();
-            printer.print_line("These objects remain, because their resources have no `delete`:");
-            for object in retained {
-                printer.note(object);
-            }
-        }
+        self.print_retained(reports);
 
         let partial: Vec<_> = reports.iter().filter(|report| !report.untested.is_empty()).collect();
         if !partial.is_empty() {
@@ -145,11 +149,13 @@ impl Terminal<'_> {
         };
 
         printer.blank_line();
-        if failures.is_empty() {
-            let passed = with_status(Status::Passed).count();
-            printer.success(&format!("{passed} of {} resources passed{warnings}", reports.len()));
-        } else {
+        let passed = with_status(Status::Passed).count();
+        if !failures.is_empty() {
             printer.failure(&format!("failed: {}{warnings}", failures.join(", ")));
+        } else if passed == 0 {
+            printer.print_line(&format!("- every resource was skipped{warnings}"));
+        } else {
+            printer.success(&format!("{passed} of {} resources passed{warnings}", reports.len()));
         }
         failures.is_empty()
     }

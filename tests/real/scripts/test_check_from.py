@@ -146,6 +146,20 @@ def test_warns_about_newly_required_setting(project):
     assert summarize(report) == ("warning required-setting region",)
 
 
+@pytest.mark.warns("updated in place")
+def test_pairs_equally_close_examples(project):
+    def version(prop):
+        first, second = [{prop: value} for value in "ab"]
+        read = "read: store.readWith(base, ({ host, origin }) => ({ origin: origin ?? host })),"
+        return Version(f"{prop}: z.string().meta(replaces)", first, "", methods=read, later_examples=(second,))
+
+    project.write("old", {"note": replace(version("host"), methods="")})
+    project.write("new", {"note": version("origin")})
+
+    [resource] = project.check()["resources"]
+    assert resource["status"] == "passed", resource["findings"]
+
+
 @pytest.mark.warns("existing object")
 def test_fails_if_every_resource_is_skipped(project):
     kept = Version(NOTE.props, NOTE.example, methods="delete: undefined,", has_minimal_example=True)

@@ -60,6 +60,43 @@ export default resource(z.object({ group: z.string(), user: z.string() }).meta({
 });
 """
 
+KEYED = """
+const Props = z.object({ team: z.string(), user: z.string() }).meta({ examples: [{ team: "web", user: "bob" }] });
+const file = ({ team, user }) => `${team}-${user}`;
+const toObject = ({ name }) => ({ id: name.replace("-", "/") });
+
+export default resource(Props).options({ id: "{team}/{user}" }).methods({
+  create: ({ key }) => save(file(key), []),
+  read: ({ key }) => ({ exists: Boolean(load(file(key))) }),
+  delete: ({ key }) => load(file(key)) && Deno.removeSync(`data/${file(key)}`),
+  list: () => ({ objects: Array.from(Deno.readDirSync("data"), toObject) }),
+});
+"""
+
+# The placeholders are further props, the examples, the outputs and their values.
+STORE = """
+const Props = z.object({ name: z.string().meta({ "x-replaces": true }), %s }).meta({ examples: %s });
+const State = z.object({ %s });
+const toState = (props) => ({ %s });
+
+export default resource(Props, State).methods({
+  create({ props }) {
+    if (load(props.name)) throw new Error("exists");
+    save(props.name, props);
+    return { id: props.name, state: toState(props) };
+  },
+  read: ({ id }) => load(id) ? { props: load(id), state: toState(load(id)) } : { exists: false },
+  update({ id, props }) {
+    save(id, props);
+    return { state: toState(props) };
+  },
+  delete({ id }) {
+    if (load(id)?.temporary === false) throw new Error("not temporary");
+    if (load(id)) Deno.removeSync(`data/${id}`);
+  },
+});
+"""
+
 LOCK = "await call.lock(call.props.group);"
 
 
@@ -115,6 +152,63 @@ def test_locked_membership_passes(workspace: Workspace) -> None:
 
     assert (result.returncode, report["findings"], report.get("skipped")) == (0, [], None)
     assert "✓ probe: parallel writes" in result.stderr
+
+
+def check_script(workspace: Workspace, script: str, *flags: str) -> tuple[int, list[Any]]:
+    """Returns the exit code and the findings."""
+    (workspace.directory / "demo/thing.ts").write_text(HEADER + script)
+
+    result = check(workspace, "--resource=thing", *flags)
+    [report] = json.loads(result.stdout)["resources"]
+    assert report["leftovers"] == []
+    return result.returncode, report["findings"]
+
+
+@pytest.mark.parametrize("flags", [[], ["--probe"], ["--from=demo"]], ids=["plain", "probe", "upgrade"])
+def test_id_template_identifies_example(workspace: Workspace, flags: list[str]) -> None:
+    (workspace.directory / "data/web-ada").write_text("[]")
+    assert check_script(workspace, KEYED, *flags) == (0, [])
+
+    (workspace.directory / "data/web-bob").write_text("[]")
+    code, [finding] = check_script(workspace, KEYED, *flags)
+    assert (code, finding["code"]) == (1, "already-exists")
+
+
+@pytest.mark.warns("existing object")
+def test_fails_only_if_nothing_was_tested(workspace: Workspace) -> None:
+    kept = (PARENT % '[{ name: "kept" }]').replace("delete: ", "// delete: ")
+    (workspace.directory / "demo/kept.ts").write_text(HEADER + kept)
+    (workspace.directory / "data/kept").write_text("[]")
+    assert check(workspace).returncode == 0
+
+    result = check(workspace, "--resource=kept")
+    assert result.returncode == 1
+    assert "nothing was tested" in json.loads(result.stdout)["error"]
+
+
+@pytest.mark.warns("destroy failed until `temporary` returned", "not exercised")
+@pytest.mark.parametrize(("keywords", "expected"), [("", "delete-failed"), ("examples: [true]", "not-exercised")])
+def test_probe_leaves_no_protected_object(workspace: Workspace, keywords: str, expected: str) -> None:
+    script = STORE % (f"temporary: z.boolean().meta({{ {keywords} }})", '[{ name: "a", temporary: true }]', "", "")
+    code, findings = check_script(workspace, script, "--probe")
+
+    assert (code, [finding["code"] for finding in findings]) == (0, [expected])
+    assert list((workspace.directory / "data").iterdir()) == []
+
+
+@pytest.mark.warns("reveals the secret of `token`")
+def test_marks_outputs_that_repeat_a_secret(workspace: Workspace) -> None:
+    script = STORE % (
+        'token: z.string().meta({ "x-sensitive": true })',
+        '[{ name: "a", token: "first-secret" }, { name: "a", token: "second-secret" }]',
+        'url: z.string(), extra: z.unknown(), label: z.string(), shown: z.string().meta({ "x-sensitive": false })',
+        "url: `https://${props.token}@host`, extra: { copy: props.token }, label: props.name, shown: props.token",
+    )
+    code, findings = check_script(workspace, script, "--fix")
+
+    stored = json.loads((workspace.directory / "demo/thing.fixes.json").read_text())
+    assert (code, stored["keywords"]) == (0, {"extra": {"x-sensitive": True}, "url": {"x-sensitive": True}})
+    assert "first-secret" not in json.dumps(findings)
 
 
 def test_preserves_lock_file(workspace: Workspace) -> None:

@@ -113,7 +113,8 @@ def check(session, api):
             result = workspace.session.execute(command, env=workspace.env, succeeds=None)
 
             [report] = json.loads(result.stdout)["resources"]
-            assert result.returncode == (report["status"] == "failed")
+            is_blocked = "already-exists" in codes(report, "warning")
+            assert result.returncode == (report["status"] == "failed" or is_blocked)
             return report | {"stored": json.loads(fixes.read_text())}
 
         yield run
@@ -711,6 +712,18 @@ def test_untestable_fact_is_not_stored(api, check):
     report = check("--probe", "--fix", script=script)
 
     assert (codes(report), report["stored"]) == (["missing-option"] * 2, {"verified": False})
+
+
+@pytest.mark.parametrize("is_deleted", [False, True])
+def test_failed_delete_leaves_only_an_existing_object(api, check, is_deleted):
+    def delete(key):
+        if is_deleted:
+            api.things.pop(key)
+        return 422, {"message": "expired"}
+
+    api._delete = delete
+    report = check(script=resource(""))
+    assert (codes(report), bool(report["leftovers"])) == (["delete-failed"], not is_deleted)
 
 
 def test_output_that_is_returned_once_stays_hidden(api, check):

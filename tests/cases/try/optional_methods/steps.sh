@@ -33,7 +33,7 @@ run denobridge check pkg --yes --allow-requested --probe
 ls objects
 
 step "an object from an earlier check"
-run denobridge check pkg/kept.ts --yes --allow-requested | tail -n 5
+refused denobridge check pkg/kept.ts --yes --allow-requested | tail -n 5
 
 for options in "bare.ts" "bare.ts --no-schema" "gate.ts"; do
   step "try $options"

@@ -261,7 +261,7 @@ fn removals(target: &Target, path: &str) -> Vec<Fix> {
     };
 
     let fixes = [keyword(path, "x-equality", json!("empty-is-absent")), keyword(path, "default", empty)];
-    if target.has_keyword(path, "x-unreadable", true) || target.has_keyword(path, "x-sensitive", true) {
+    if target.has_keyword(path, "x-unreadable", true) || target.is_secret(path) {
         return fixes
             .map(|fix| fix.with_risk("removing it then sends an empty value, which may blank a credential"))
             .into();
@@ -274,7 +274,7 @@ fn empty_reset(target: &Target, path: &str) -> Option<Fix> {
     let field = target.field(path)?;
     let is_put = target.rest()?.update_method.as_deref() == Some("PUT");
     let is_hidden = ["x-unreadable", "x-sensitive"].iter().any(|keyword| target.mentions(path, keyword));
-    if !is_put || is_hidden || field.is_nested() || target.is_variant_field(path) {
+    if !is_put || is_hidden || target.is_secret(path) || field.is_nested() || target.is_variant_field(path) {
         return None;
     }
 

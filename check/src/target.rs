@@ -9,7 +9,7 @@ use denobridge_framework::host::{Host, ResourceHost};
 use denobridge_scripts::package::attribute_names::{props_to_config, script_path};
 use denobridge_scripts::package::facts::{Facts, RestFacts};
 use denobridge_scripts::package::{
-    Description, PackageScript, ProviderError, ScriptPackage, component_names, former_names,
+    Description, PackageScript, ProviderError, ScriptPackage, component_names, former_names, has_secret_mark,
 };
 use serde::Deserialize;
 use serde_json::{Value as Json, json};
@@ -407,7 +407,16 @@ impl Target {
 
     /// Whether no read can confirm a field's value, although it is neither a secret nor write-only.
     pub(crate) fn is_never_read(&self, field: &Field) -> bool {
-        self.inherits(field, "x-unreadable") && !self.inherits(field, "x-sensitive") && !field.is_write_only
+        self.inherits(field, "x-unreadable") && !self.is_secret(&field.path) && !field.is_write_only
+    }
+
+    /// Whether the prop at the dotted `path`, or one that holds it, has any mark of a secret.
+    pub(crate) fn is_secret(&self, path: &str) -> bool {
+        let names = Vec::from_iter(path.split_terminator('.'));
+        let is_marked = |length| self.schemas_at(&names[..length]).into_iter().any(has_secret_mark);
+        let is_in_group = names.iter().rev().skip(1).any(|name| ["sensitive", "writeOnly"].contains(name));
+
+        is_in_group || (0..=names.len()).any(is_marked)
     }
 
     /// Whether a flag is set on the field, or on one that holds it.

@@ -80,10 +80,11 @@ async function refusedPaths(
   props: Schema,
   nextProps: Json,
   currentProps?: Json,
+  unknownPaths: string[][] = [],
 ): Promise<string[]> {
   const provider = resource(props as typeof Empty).methods({ create() {} });
   const planType = currentProps ? "update" : "create";
-  const params = { planType, nextProps, currentProps };
+  const params = { planType, nextProps, currentProps, unknownPaths };
 
   const response: Json = await call(provider, "modifyPlan", params)
     .catch((error) => error);
@@ -139,4 +140,5 @@ Deno.test("a dropped key fails only once it changes", async () => {
 
   const changed = { ...extra, privat: false };
   deepEqual(await refusedPaths(Named, changed, extra), ["privat"]);
+  deepEqual(await refusedPaths(Named, extra, extra, [["unset"]]), ["unset"]);
 });

@@ -259,7 +259,7 @@ impl Run<'_, '_> {
         }
 
         let mut names = self.target.prop_names();
-        names.retain(|name| !self.target.mentions(name, "x-sensitive"));
+        names.retain(|name| !self.target.is_secret(name) && !self.target.mentions(name, "x-sensitive"));
 
         // Prefer the props that force replacement, and fall back to the required props.
         let string_value = |name: &String| props.get(name)?.as_str();

@@ -142,12 +142,19 @@ impl EngineRequest {
     async fn diff_refresh(&self, edit: &ResourceEdit<'_>) -> Result<DiffResponse, RequestError> {
         let stored = self.prior_state(edit.outputs, edit.old_inputs).await?;
 
+        let unknown = DiffResponse { changes: DiffChanges::DiffUnknown.into(), ..DiffResponse::default() };
+
         // Inputs that were stored under another schema cannot be planned, so let the engine compare them.
         if self.config_with_prior(edit.inputs.clone(), &stored.value, &[]).is_err() {
-            return Ok(DiffResponse { changes: DiffChanges::DiffUnknown.into(), ..DiffResponse::default() });
+            return Ok(unknown);
         }
 
-        Ok(self.diff_against_state(stored, edit).await?.response)
+        match self.diff_against_state(stored, edit).await {
+            Ok(diff) => Ok(diff.response),
+            // A refresh applies no plan, so a refused one must not block it.
+            Err(RequestError::Provider(_)) => Ok(unknown),
+            Err(error) => Err(error),
+        }
     }
 
     /// Compares the inputs with the object's state, reading the object first if the stored state may be outdated.

@@ -47,3 +47,6 @@ export function isUnanswered(thrown: unknown): boolean {
   }
   return false;
 }
+
+/** The errors of writes that may have taken effect, with the REST client's details. */
+export const uncertainWrites: WeakMap<object, object> = new WeakMap();

@@ -15,8 +15,7 @@ import {
 import { getScriptFrames } from "../errors/frames.ts";
 import { lines } from "./lines.ts";
 import { formatTrace, getCauses, getMessage } from "../errors/thrown.ts";
-import { getUncertainWrite } from "../rest/outcome.ts";
-import { isUnanswered } from "../errors/unanswered.ts";
+import { isUnanswered, uncertainWrites } from "../errors/unanswered.ts";
 
 /** A request ID, chosen by the sender. */
 export type RequestId = string | number;
@@ -428,7 +427,7 @@ function toInternalError(error: unknown, signal: AbortSignal): ErrorObject {
   if (signal.aborted || isUnanswered(error)) {
     data = { ...data, unanswered: true };
   }
-  if (getUncertainWrite(error)) data = { ...data, uncertain: true };
+  if (uncertainWrites.has(error as object)) data = { ...data, uncertain: true };
 
   return { code: code.internalError, message: getMessage(error), data };
 }

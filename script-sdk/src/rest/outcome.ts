@@ -5,6 +5,7 @@
  */
 
 import { isRecord } from "../errors/diagnostics.ts";
+import { uncertainWrites } from "../errors/unanswered.ts";
 import type { RestResponse } from "./options.ts";
 
 /** A write that failed, but may have taken effect. */
@@ -12,8 +13,6 @@ export interface UncertainWrite {
   /** A successful response, if only its body was lost. */
   response?: RestResponse;
 }
-
-const writesByError = new WeakMap<object, UncertainWrite>();
 
 /** Whether the server may have carried out a write that got this status. */
 export function mayFollowChange(status: number): boolean {
@@ -24,10 +23,10 @@ export function mayFollowChange(status: number): boolean {
 
 /** Records that the write which failed with `error` may have taken effect. */
 export function markUncertain(error: unknown, write: UncertainWrite): void {
-  if (isRecord(error)) writesByError.set(error, write);
+  if (isRecord(error)) uncertainWrites.set(error, write);
 }
 
 /** Returns the write that failed with `error`, if it may have taken effect. */
 export function getUncertainWrite(error: unknown): UncertainWrite | undefined {
-  return isRecord(error) ? writesByError.get(error) : undefined;
+  return isRecord(error) ? uncertainWrites.get(error) : undefined;
 }

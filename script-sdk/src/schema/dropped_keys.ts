@@ -47,9 +47,13 @@ export async function rejectDroppedKeys(
     ? await findInZod(schema, props, [], unknown)
     : await findInResult(schema, props, true);
 
-  const changed = dropped.filter((path) =>
-    !isSameJson(getAtPath(props, path), getAtPath(currentProps, path))
-  );
+  // An unknown value arrives as null. Its refusal must not follow a deletion.
+  const changed = dropped.filter((path) => {
+    const value = getAtPath(props, path);
+    if (value === null) return unknown.some((other) => isSameJson(other, path));
+
+    return !isSameJson(value, getAtPath(currentProps, path));
+  });
   if (changed.length === 0) return;
 
   throw new DiagnosticsError(changed.map((path) => ({
@@ -114,7 +118,7 @@ async function findInZod(
     const childPath = [...path, key];
 
     if (!childSchema) {
-      if (child !== null) dropped.push(childPath);
+      dropped.push(childPath);
     } else if (isContainer(child)) {
       dropped.push(
         ...await findInZod(childSchema, child, childPath, unknownPaths),
@@ -138,7 +142,7 @@ async function findInResult(
     protectedKeys.includes(path.at(-1)!);
 
   const keys = listKeys(props, []).filter((path) =>
-    includesFields || isProtected(path)
+    includesFields || (isProtected(path) && getAtPath(props, path) !== null)
   );
   if (keys.length === 0) return [];
 
@@ -164,13 +168,14 @@ async function findInResult(
   });
 }
 
-/** Returns the path of each key in `value` that is not null. */
+/** Returns the path of each key in `value`. */
 function listKeys(value: unknown, path: KeyPath): KeyPath[] {
   if (!isContainer(value)) return [];
 
-  return Object.entries(value).flatMap(([key, child]) =>
-    child === null ? [] : [[...path, key], ...listKeys(child, [...path, key])]
-  );
+  return Object.entries(value).flatMap(([key, child]) => {
+    const childPath = [...path, key];
+    return [childPath, ...listKeys(child, childPath)];
+  });
 }
 
 function startsWith(path: KeyPath, prefix: KeyPath): boolean {

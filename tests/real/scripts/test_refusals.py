@@ -7,6 +7,7 @@ import pytest
 from harness.sandbox import denobridge_binary
 from scripts.file_package import install, load, printed, save, write
 from scripts.host import Instance, Output
+from scripts.pulumi_host import PulumiHost
 from scripts.test_http import serve
 
 pytestmark = pytest.mark.slow_variants("opentofu", "pulumi")
@@ -178,6 +179,9 @@ def test_failed_check_for_outside_changes_fails_the_plan(host):
 
     (host.workspace.directory / "server/head").unlink()
     refused(host.plan(program), "cannot tell whether the resource needs a change")
+
+    refresh = ["refresh", "--yes", "--stack=dev"] if isinstance(host, PulumiHost) else ["plan", "-refresh-only"]
+    host.run(host.executable, *refresh)
     assert host.apply({}).check().applied == {"a": "delete"}
 
 
@@ -263,9 +267,10 @@ def test_first_unreadable_value_replaces_only_a_created_object(host):
     host.apply(program() | {"imported": Instance("Hook", {"name": "imported"}, import_id="imported")}).check()
     assert host.plan(program(secret="key")).check().planned == {"created": "replace", "imported": "update"}
 
-    added = 'salt: z.string().default("a").meta({ "x-unreadable": true, "x-replaces": true })'
+    # The objects are older than these props.
+    added = "pin: secret, boot: z.object({ size: z.number().default(1) }).prefault({}).meta(secret.meta())"
     install(host, {"hook": HOOK.replace("ADDED", added)}, version="1.1.0")
-    assert "replace" not in host.plan(program()).check().planned.values()
+    assert "replace" not in host.plan(program(pin="1234")).check().planned.values()
 
 
 DEEP = """\

@@ -1,8 +1,9 @@
 //! Compares values according to the rules of a schema.
 
 use std::cell::LazyCell;
+use std::sync::Arc;
 
-use denobridge_core::cty::{Value, ValueKind};
+use denobridge_core::cty::{PathStep, Value, ValueKind};
 use denobridge_core::planning::same_value;
 
 use super::defaults::{with_readable_defaults, with_static_defaults};
@@ -11,7 +12,6 @@ use super::features::ElementFeatures;
 use super::matching::{maximum_matching, pair_similar};
 use super::tree::{ABSENT, ChildKey, child_keys, elements};
 use super::{FunctionCache, SchemaNode};
-use crate::package::schema::Property;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum ComparisonMode {
@@ -27,13 +27,13 @@ pub(super) enum ComparisonMode {
 #[derive(Clone, Copy)]
 pub(in crate::package) struct Comparator<'f> {
     pub functions: &'f FunctionCache,
-    /// Whether denobridge created the object. The object then has no unreadable values besides the stored ones.
-    pub is_created: bool,
+    /// The names of the unreadable props for which a null in the state means that the object has no value.
+    pub tracked: &'f [Arc<str>],
 }
 
 impl<'f> Comparator<'f> {
     pub(crate) fn new(functions: &'f FunctionCache) -> Self {
-        Self { functions, is_created: false }
+        Self { functions, tracked: &[] }
     }
 
     /// Returns `true` if two values differ only in ways that the schema ignores.
@@ -75,7 +75,7 @@ impl<'f> Comparator<'f> {
 
         // A value that was never recorded in the state does not force a replacement.
         let is_update = mode == ComparisonMode::Updatable;
-        if is_update && left.is_null() && node.may_be_missing_from_state() && !self.is_first_value(node, right) {
+        if is_update && left.is_null() && node.may_be_missing_from_state() && !self.is_known_absent(node) {
             return true;
         }
 
@@ -97,13 +97,11 @@ impl<'f> Comparator<'f> {
         are_present && node.equality_functions().any(|name| self.functions.is_equal(name, left, right))
     }
 
-    /// Returns `true` if `config` sets an unreadable prop that the object is known to lack. A default does not count,
-    /// and neither does a required prop, because the object must be older than both.
-    fn is_first_value(self, node: &SchemaNode<'_>, config: &Value) -> bool {
-        self.is_created
-            && !node.attribute.is_some_and(Property::is_required_in_config)
-            && node.default_function().is_none()
-            && node.default_value().is_none_or(|default| !same_value(&default, config))
+    /// Returns `true` if the object lacks an unreadable prop that the state lacks. A prop that gets a value without
+    /// being configured does not count.
+    fn is_known_absent(self, node: &SchemaNode<'_>) -> bool {
+        let Some(PathStep::Attribute(name)) = node.path.steps().last() else { return false };
+        self.tracked.contains(name) && !node.is_chosen_at_apply() && node.default_value().is_none()
     }
 
     fn compare_children(self, mode: ComparisonMode, node: &SchemaNode<'_>, left: &Value, right: &Value) -> bool {

@@ -24,7 +24,7 @@ const COMMON_KEYWORDS: [&str; 8] =
     ["enum", "examples", "maximum", "minimum", "required", "type", "x-component", "x-default-function"];
 
 /// Maps each keyword to its synonyms, in lowercase and without separators.
-const SYNONYMS: [(&str, &[&str]); 17] = [
+const SYNONYMS: [(&str, &[&str]); 19] = [
     ("x-autonamed", &[]),
     ("x-computed", &["serverdefault"]),
     ("x-contents", &[]),
@@ -42,6 +42,8 @@ const SYNONYMS: [(&str, &[&str]); 17] = [
     ("x-sensitive", &["secret", "password"]),
     ("x-stable", &["usestateforunknown"]),
     ("x-unreadable", &["notreturned", "returnedonce", "inputonly"]),
+    ("x-secret", &["mssecret"]),
+    ("writeOnly", &[]),
 ];
 
 /// A keyword or option that does not have the effect that its author expects.
@@ -234,6 +236,10 @@ impl<'s> KeywordChecker<'s> {
             Some(keyword) => {
                 (NO_EFFECT, keyword.value.check(value).or_else(|| self.place_hint(keyword, value, position)), false)
             }
+            None if SECRET_KEYWORDS.contains(&name) => (NO_EFFECT, ValueType::Boolean.check(value), false),
+            None if WRITE_ONLY_KEYWORDS.contains(&name) && !value.is_boolean() => {
+                (NO_EFFECT, ValueType::Boolean.check(value), false)
+            }
             None if WRITE_ONLY_KEYWORDS.contains(&name) => {
                 let hint = "to keep it out of the state, move the prop into the top-level `writeOnly` object. To store \
                             it, use `x-sensitive` instead";
@@ -303,7 +309,7 @@ impl<'s> KeywordChecker<'s> {
 
 /// Returns a hint if `keyword` is a synonym of one in the table, or differs from one by a letter.
 fn spelling_hint(keyword: &str) -> Option<String> {
-    if COMMON_KEYWORDS.contains(&keyword) || SECRET_KEYWORDS.contains(&keyword) {
+    if COMMON_KEYWORDS.contains(&keyword) {
         return None;
     }
 

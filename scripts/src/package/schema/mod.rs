@@ -26,6 +26,7 @@ pub(super) use convert::{
 };
 pub(super) use paths::{ResolvedPath, resolve_path};
 pub(super) use read::{read_object, read_value};
+pub use sensitive::has_secret_mark;
 pub(super) use sensitive::{SECRET_KEYWORDS, WRITE_ONLY_KEYWORDS, copy_marks};
 pub(super) use shape::{Property, SchemaMetadata, Shape};
 

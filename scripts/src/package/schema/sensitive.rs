@@ -21,7 +21,7 @@ const GROUP_NAMES: [&str; 2] = ["sensitive", "writeOnly"];
 const MAX_GROUP_DEPTH: usize = 8;
 
 /// Returns `true` if the keywords of `schema` itself mark its value as secret.
-fn has_secret_mark(schema: &Json) -> bool {
+pub fn has_secret_mark(schema: &Json) -> bool {
     let has_keyword = SECRET_KEYWORDS.iter().chain(&WRITE_ONLY_KEYWORDS).any(|keyword| schema[keyword] == true);
     schema["x-sensitive"] != false && (has_keyword || schema["format"] == "password")
 }

@@ -143,10 +143,10 @@ async fn missing_contents_never_delete_the_object() {
 
 #[needs(deno)]
 #[tokio::test]
-async fn replacement_warns_unless_contents_can_be_expected() {
+async fn replacement_fails_unless_contents_can_be_expected() {
     let (fixture, created) = deploy(description(&["update"])).await;
 
-    for (hash, note, warns) in [
+    for (hash, note, fails) in [
         (None, Value::string("edited"), true),
         (None, Value::unknown(Type::String), false),
         (Some("first"), Value::string("edited"), false),
@@ -155,8 +155,8 @@ async fn replacement_warns_unless_contents_can_be_expected() {
         let config = fixture.config(&config()).with_attribute("note", note);
         let (plan, diagnostics) = fixture.plan(&config, Some(&created)).await;
 
-        assert_eq!(plan.unwrap().action, Action::Replace);
-        assert_eq!(fixture.render_diagnostics(&diagnostics).contains("missing contents"), warns);
+        assert_eq!(plan.map(|plan| plan.action), (!fails).then_some(Action::Replace));
+        assert_eq!(fixture.render_diagnostics(&diagnostics).contains("missing contents"), fails);
     }
 }
 
@@ -216,12 +216,12 @@ async fn adoption_only_stores_the_hash() {
 
 #[needs(deno)]
 #[tokio::test]
-async fn unreadable_contents_only_fail_a_change() {
+async fn unreadable_contents_fail_the_plan() {
     let (fixture, created) = deploy(description(&[])).await;
     fixture.set_responses(&json!({ "hashContents": { "error": { "code": 1, "message": "unreadable" } } }));
 
     let (_, unchanged) = fixture.plan(&fixture.config(&config()), Some(&created)).await;
-    assert!(fixture.render_diagnostics(&unchanged).starts_with("warning at [site]"));
+    assert!(fixture.render_diagnostics(&unchanged).starts_with("error at [site]"));
 
     let (_, new) = fixture.plan(&fixture.config(&config()), None).await;
     assert!(fixture.render_diagnostics(&new).starts_with("error at [site]"));

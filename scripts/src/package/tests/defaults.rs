@@ -65,7 +65,7 @@ async fn equal_default_avoids_replacement() {
 
 #[needs(deno)]
 #[tokio::test]
-async fn warns_when_running_script_has_another_default() {
+async fn fails_when_running_script_has_another_default() {
     for (nest_schema, nest) in NESTING_CASES {
         let schema = |region: &str| {
             let region = json!({ "type": "string", "default": region });
@@ -77,7 +77,7 @@ async fn warns_when_running_script_has_another_default() {
 
         let (_, diagnostics) = fixture.plan(&fixture.config(&json!({ "value": nest(json!({})) })), None).await;
         let text = fixture.render_diagnostics(&diagnostics);
-        assert!(text.starts_with("warning at [value") && text.contains("region"), "{running}: {text}");
+        assert!(text.starts_with("error at [value") && text.contains("region"), "{running}: {text}");
         assert!(!text.contains("size") && !text.contains("from-variable"), "{text}");
 
         // The default does not matter once the prop is set.

@@ -224,7 +224,7 @@ fn rejects_only_misspelled_keywords() {
         check_spelling(&package(vec![script("vm.ts", "vm.ts", &[], json!({ "kind": "resource", "props": props }))]))
     };
 
-    for keyword in ["x-replace", "x-sensitvie", "sensitive", "x-force-new", "xReplaces", "secret", "x_stable"] {
+    for keyword in ["x-replace", "x-sensitvie", "sensitive", "x-force-new", "xReplaces", "secret", "x-writeonly"] {
         assert!(check(keyword).unwrap_err().contains("did you mean"), "{keyword}");
     }
     for keyword in ["x-sortable", "x-nullable", "x-mutable", "x-secret", "x-enum", "readOnly", "writeOnly", "x-env"] {

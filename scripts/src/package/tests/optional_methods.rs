@@ -150,16 +150,15 @@ async fn always_plan_replaces_without_update() {
 
 #[needs(deno)]
 #[tokio::test]
-async fn failed_check_warns_unless_a_prop_changed() {
+async fn failed_check_fails_the_plan() {
     let fixture = PackageFixture::new(description(&json!({ "alwaysPlan": true }))).await;
     fixture.set_responses(&json!({ "modifyPlan": { "result": {} } }));
     let created = fixture.apply_ok(&json!({ "name": "a" }), None).await;
     fixture.set_responses(&json!({ "modifyPlan": { "error": { "code": -32603, "message": "no such folder" } } }));
 
-    let (plan, diagnostics) = fixture.plan(&fixture.config(&json!({ "name": "a" })), Some(&created)).await;
-    assert_eq!(plan.unwrap().action, Action::NoOp);
+    let (_, diagnostics) = fixture.plan(&fixture.config(&json!({ "name": "a" })), Some(&created)).await;
     let text = fixture.render_diagnostics(&diagnostics);
-    assert!(text.starts_with("warning") && text.contains("no such folder"), "{text}");
+    assert!(text.starts_with("error") && text.contains("no such folder") && text.contains("-refresh=false"), "{text}");
 
     let (_, diagnostics) = fixture.plan(&fixture.config(&json!({ "name": "b" })), Some(&created)).await;
     assert!(diagnostics.has_errors());

@@ -151,7 +151,7 @@ async fn create_only_prop_explains_replacement() {
 
 #[needs(deno)]
 #[tokio::test]
-async fn passes_origin_on_request() {
+async fn passes_origin_to_every_script() {
     for needs_origin in [true, false] {
         let facts = json!({ "needsOrigin": needs_origin });
         let props = json!({ "properties": { "name": { "type": "string" } }, "x-component": facts });
@@ -177,7 +177,7 @@ async fn passes_origin_on_request() {
             let calls = fixture.take_calls();
             for method in ["modifyPlan", "update"] {
                 let call = calls.iter().find(|call| call.starts_with(method)).unwrap();
-                assert_eq!(call.contains(origin), needs_origin, "{call}");
+                assert!(call.contains(origin), "{call}");
             }
         }
     }

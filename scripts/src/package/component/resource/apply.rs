@@ -205,6 +205,7 @@ impl TypedResource {
     fn record_creation(&self, is_adopted: bool, private: &mut PrivateData, diagnostics: &mut Diagnostics) {
         let origin = if is_adopted { Origin::Import } else { Origin::Create };
         diagnostics.extend(origin.store(private).err());
+        diagnostics.extend(self.record_unreadable_props(is_adopted, private).err());
         diagnostics.extend(self.start_created_props(is_adopted, private).err());
     }
 

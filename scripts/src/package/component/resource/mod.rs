@@ -5,6 +5,7 @@ mod apply;
 mod change;
 mod contents;
 mod created_props;
+mod first_values;
 mod lost_props;
 mod move_state;
 mod plan;
@@ -39,7 +40,7 @@ use denobridge_framework::erased::{
     Create, Delete, Import, ImportIdentity, ImportTarget, Move, MoveSource, Read, Update, Upgrade,
 };
 use denobridge_framework::model::FieldRules;
-use denobridge_framework::{Context, ErasedResource, Outcome, PlanEdit, PlanModifier, PrivateData};
+use denobridge_framework::{Context, ErasedResource, Outcome, PlanEdit, PlanKind, PlanModifier, PrivateData};
 
 use super::{Component, ComponentName};
 use crate::client::{ScriptMethod, UnconfiguredRunner, attribute};
@@ -103,6 +104,10 @@ impl ErasedResource for TypedResource {
         if self.component.layout.tracks_write_only_props() {
             let write_only_props = self.component.layout.write_only_props(plan.config());
             diagnostics.extend(lifecycle::write_only_plan::store_names(plan, &write_only_props).err());
+        }
+        if plan.kind() != PlanKind::Delete && plan.has_changes() {
+            let result = self.component.ensure_constant_defaults(context, plan.config()).await;
+            diagnostics.extend(result.err().unwrap_or_default());
         }
         self.plan_timeouts(plan);
 

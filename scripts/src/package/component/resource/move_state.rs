@@ -38,6 +38,7 @@ pub(super) async fn move_within_package(
 
     // A provider that the package replaced has the same prefix, and may have another format of private data.
     *private = PrivateData::decode(&source_private).unwrap_or_default();
+    private.remove(super::first_values::KEY);
     let is_foreign = resource.host_strips_attributes && !private.contains(PROP_RECORD_KEY);
 
     let mut outcome = resource.upgrade_state(context, Upgrade { version, state }).await?;

@@ -162,9 +162,6 @@ impl TypedResource {
         if props_change || script_plan.has_changes() {
             diagnostics.extend(self.unrecorded_default_warnings(context, plan).await);
         }
-        if plan.has_changes() {
-            self.component.ensure_constant_defaults(context, &config).await?;
-        }
         Ok(diagnostics)
     }
 

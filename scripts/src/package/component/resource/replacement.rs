@@ -6,7 +6,6 @@ use denobridge_core::planning::same_value;
 use denobridge_framework::{Context, PlanEdit, PrivateData};
 
 use super::{TypedResource, attribute, private_data};
-use crate::client::protocol::Origin;
 use crate::lifecycle::planned_defaults;
 use crate::package::rules::{Comparator, SchemaNode, with_fallback};
 
@@ -22,15 +21,16 @@ impl TypedResource {
     ) -> Result<Vec<Path>, Diagnostics> {
         let layout = &self.component.layout;
         let prior = planned_defaults(stored).apply_to(&private_data::load_fields(layout, plan.prior(), stored));
-        let next = planned_defaults(&plan.private).apply_to(&layout.to_fields(config));
+        let configured = layout.to_fields(config);
+        let next = planned_defaults(&plan.private).apply_to(&configured);
+        let tracked = self.tracked_unreadable_props(stored, &configured, &next);
 
         // Computes the paths that force a replacement, taking any value that the state lacks from `fallback`.
         let paths_with_fallback = async |fallback: &Value| {
             let replacements = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
                 let prior = with_fallback(comparator, root, &prior, fallback);
                 if self.lifecycle().updates {
-                    Comparator { is_created: Origin::is_create(stored), ..comparator }
-                        .replace_paths(root, &prior, &next)
+                    Comparator { tracked: &tracked, ..comparator }.replace_paths(root, &prior, &next)
                 } else {
                     comparator.edited_paths(root, &prior, &next)
                 }

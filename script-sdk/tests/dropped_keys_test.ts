@@ -140,5 +140,7 @@ Deno.test("a dropped key fails only once it changes", async () => {
 
   const changed = { ...extra, privat: false };
   deepEqual(await refusedPaths(Named, changed, extra), ["privat"]);
-  deepEqual(await refusedPaths(Named, extra, extra, [["unset"]]), ["unset"]);
+  deepEqual(await refusedPaths(Named, extra, extra, [["props", "unset"]]), [
+    "unset",
+  ]);
 });

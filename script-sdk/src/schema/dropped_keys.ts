@@ -60,7 +60,7 @@ export async function rejectDroppedKeys(
     severity: "error",
     summary: `The key "${path.at(-1)}" would be ignored`,
     detail:
-      "The schema drops this key, so the script would not receive it.\n\nhint: correct its name, or declare it in the schema. To accept any key, use a loose object, such as `z.looseObject`",
+      "The schema drops this key, so the script would not receive it.\n\nhint: correct its name, or declare it in the schema. To accept any key, use a loose object, such as `z.looseObject`. A Terraform destroy needs `-refresh=false` until then",
     propPath: ["props", ...path],
   })));
 }

@@ -49,7 +49,7 @@ pub(crate) fn require_update(plan: &mut PlanEdit) {
 /// blocks the destroy too, for example once the folder that the script watches is gone.
 pub(crate) fn with_destroy_hint(mut diagnostic: Diagnostic) -> Diagnostic {
     if diagnostic.severity == Severity::Error {
-        let hint = HintLine("to destroy the resource under Terraform or OpenTofu, pass `-refresh=false`");
+        let hint = HintLine("fix the cause, or destroy the resource. Under Terraform, that needs `-refresh=false`");
         let detail = append_note(&diagnostic.detail, "denobridge cannot tell whether the resource needs a change.");
         diagnostic.detail = format!("{detail}\n{hint}");
     }

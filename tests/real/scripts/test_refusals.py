@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from harness import terraform
 from harness.sandbox import denobridge_binary
 from scripts.file_package import install, load, printed, save, write
 from scripts.host import Instance, Output
@@ -154,6 +155,11 @@ def test_replacement_needs_its_contents(host):
 
     refused(host.apply({"site": Instance("Site", {"region": "us", "file": "server/index"})}), "-target")
     assert stored(host) == ["site"]
+
+    if not isinstance(host, PulumiHost):
+        host.plan({"site": Instance("Site", {"region": "eu", "file": "server/index"})}).check()
+        command = [host.executable, "plan", "-json", "-replace=site_site.site"]
+        refused(terraform.outcome(*host.workspace.run(command)), "-target")
 
     site = Instance("Site", {"region": Output("builder", "id"), "file": "server/index"})
     assert host.apply({"builder": Instance("Builder", {}), "site": site}).check().applied["site"] == "replace"

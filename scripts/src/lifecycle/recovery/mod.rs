@@ -128,6 +128,11 @@ pub(super) fn record_existence(context: &Context, script: &Script, object: &Valu
     if exists { replacements.add_read(scope, id) } else { replacements.remove(&scope, id) }
 }
 
+/// Returns `true` if Terraform plans a create that replaces an object, as after `-replace`.
+pub(crate) fn is_replacement(plan: &PlanEdit) -> bool {
+    plan.prior().is_null() && plan.private.contains(PLANNED_ID_KEY)
+}
+
 /// Removes the mark of [`record_plan`], and returns the ID of the object that was planned.
 pub(crate) fn take_planned_id(private: &mut PrivateData) -> Option<String> {
     let id = private.get(PLANNED_ID_KEY).ok().flatten();

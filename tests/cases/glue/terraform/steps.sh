@@ -54,8 +54,8 @@ rm broken
 quiet terraform apply -auto-approve
 journal
 
-step "a failed check does not block a destroy"
+step "a failed check fails the plan, but not a destroy without a refresh"
 rm -r site
-problems plan | grep '^Warning\|^No change'
-tf destroy -auto-approve | grep '^Destroy'
+refused problems plan | grep -o '^Error.*\|-refresh=false'
+tf destroy -auto-approve -refresh=false | grep '^Destroy'
 journal | cut -d ' ' -f 1,2

@@ -9,12 +9,12 @@ unset LD_LIBRARY_PATH DYLD_FALLBACK_LIBRARY_PATH
 attempt() {
   denobridge try login.ts --no-schema --kind resource --props "{\"outcome\": \"$1\"}" "${@:2}" > output 2>&1
   echo "exit code: $?"
-  echo "warnings: $(grep -c 'A command was denied' output)"
+  echo "reports: $(grep -c 'A command was denied' output)"
   echo "explanations: $(grep -c 'could not run' output)"
   echo "grant hints: $(grep -c 'add "run=true" to .permissions.allow.' output)"
 }
 
-step "several calls cause one warning"
+step "the create fails, and the delete warns"
 attempt ignore || true
 
 step "a granted command causes no warning"

@@ -10,8 +10,8 @@ create() {
 step "top-level code and default functions read variables quietly"
 STAGE=dev create '{}'
 
-step "a constant default that the environment changes is reported"
-STAGE=prod create '{}'
+step "a constant default that the environment changes is refused"
+STAGE=prod refused denobridge try queue.ts --allow env --props '{}' | grep '^error'
 
 step "unless the prop is set"
 STAGE=prod create '{"replicas": 5}'

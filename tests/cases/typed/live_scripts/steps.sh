@@ -9,8 +9,12 @@ note "$title" '"title"'
 cp notes/note.ts notes/memo.ts
 echo 'resource "notes_memo" "second" { title = "Second" }' > memo.tf
 
-step "install, with a misspelt keyword"
+step "a misspelled keyword is refused"
 note 'title: { type: "string", "x-replace": true }' '"title"'
+refused denobridge dev ./notes
+
+step "install, with an invalid keyword"
+note 'title: { type: "string", "x-replaces": "yes" }' '"title"'
 run denobridge dev ./notes
 quiet terraform init
 quiet terraform apply -auto-approve

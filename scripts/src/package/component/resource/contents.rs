@@ -67,7 +67,8 @@ impl TypedResource {
         }
 
         // An unknown prop shows that another resource runs first, which may build the contents.
-        let deletes_object = self.lifecycle().deletes && !plan.requires_replace().is_empty();
+        let is_replaced = !plan.requires_replace().is_empty() || lifecycle::recovery::is_replacement(plan);
+        let deletes_object = self.lifecycle().deletes && is_replaced;
         if deletes_object && plan.config().is_wholly_known() && !missing.is_empty() {
             return Err(missing.into_iter().map(missing_replacement_error).collect());
         }
@@ -228,8 +229,8 @@ fn missing_contents_error(property: &Property, path: &Value) -> Diagnostic {
 
 fn missing_replacement_error(property: &Property) -> Diagnostic {
     let problem = "The file or folder does not exist, so the replacement could delete the object and then fail.";
-    let hint = "build it first. If a resource builds it, apply that resource with `-target` (Pulumi: `--target`), or \
-                pass its `id` as a prop";
+    let hint = "build it first. If a resource builds it, apply that resource with `-target` (Pulumi: `--target`), and \
+                with `-replace` if it has run before. To destroy the object under Terraform, pass `-refresh=false`";
 
     Diagnostic::error("Replacement with missing contents", Hinted::new(problem).or_hint(hint).spaced())
         .at(Path::root().attribute(property.terraform.clone()))

@@ -194,7 +194,7 @@ fn presence<'d>(input: &Field<'d>) -> Presence<'d> {
     let may_have_default = input.variants == Variants::All;
 
     // The default of a secret would be a published credential, unless it is an empty collection.
-    let is_public = |value: &Json| !input.is_sensitive() || *value == json!({}) || *value == json!([]);
+    let is_public = |value: &Json| !input.suggests_secret() || *value == json!({}) || *value == json!([]);
     match input.schema.valid_default() {
         Some(value) if may_have_default && is_public(value) => Presence::Default(value),
         _ => Presence::Optional,

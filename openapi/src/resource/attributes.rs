@@ -98,6 +98,11 @@ impl<'d> Attribute<'d> {
         self.is_secret || self.field.is_sensitive()
     }
 
+    /// Like [`Self::is_sensitive`], except for a field that is only write-only, whose defaults and examples are usable.
+    pub(crate) fn suggests_secret(&self) -> bool {
+        self.is_secret || self.field.suggests_secret()
+    }
+
     /// Creates the attribute for a part of the ID. `input` is the matching field in the create request, if any.
     fn from_id_part(part: &IdPart<'d>, input: Option<&Field<'d>>) -> Self {
         let kind = if part.is_integer { Kind::Integer } else { Kind::String };
@@ -180,7 +185,7 @@ pub(super) fn props<'d>(
 
         // An API may accept an ID or name but return an object. Find the field that holds the sent value.
         prop.reference_field = prop.returned.as_ref().and_then(|returned| reference_field(&field.schema, returned));
-        if bodies.is_readable && prop.returned.is_none() && !field.is_sensitive() {
+        if bodies.is_readable && prop.returned.is_none() && !field.suggests_secret() {
             let text = format!(
                 "cannot detect drift of `{}`, because the document shows no such field in responses",
                 prop.name
@@ -214,7 +219,7 @@ pub(super) fn omitted_query_parameters<'d>(
 
 fn omission_reason<'d>(field: &Field<'d>, bodies: &Bodies<'d>, excluded: &[String]) -> Option<&'static str> {
     let is_command =
-        bodies.create.field(field.name).is_none() && bodies.returned(field).is_none() && !field.is_sensitive();
+        bodies.create.field(field.name).is_none() && bodies.returned(field).is_none() && !field.suggests_secret();
 
     if excluded.iter().any(|name| name == field.name) {
         Some("it is excluded")

@@ -242,7 +242,7 @@ impl<'d> IdPart<'d> {
         self.is_nested = definitions(bodies, name).next().is_none();
         self.is_marked_secret |= is_marked_secret(bodies, name);
         self.is_suspicious |= definitions(bodies, name)
-            .any(|field| field.is_sensitive() || describes_secret(name, field.schema.text("description")));
+            .any(|field| field.suggests_secret() || describes_secret(name, field.schema.text("description")));
         self
     }
 }

@@ -21,6 +21,11 @@ impl<'d> Schema<'d> {
         is_marked || self.element().is_some_and(Self::is_marked_secret)
     }
 
+    /// Whether the document marks the value or its elements as write-only.
+    fn is_write_only(&self) -> bool {
+        self.is("writeOnly") || self.is("x-write-only") || self.element().is_some_and(Self::is_write_only)
+    }
+
     /// Exempts the value from guesses, unless the document marks it as secret.
     pub(crate) fn mark_as_name(&mut self) {
         self.is_name = !self.is_marked_secret();
@@ -82,8 +87,13 @@ impl<'d> Schema<'d> {
 }
 
 impl Field<'_> {
-    /// Whether the value is likely to be a credential, or is untyped and may contain one.
+    /// Whether plans must hide the value.
     pub(crate) fn is_sensitive(&self) -> bool {
+        self.suggests_secret() || (self.schema.is_write_only() && !self.schema.is_name)
+    }
+
+    /// Whether the value is likely to be a credential, or is untyped and may contain one.
+    pub(crate) fn suggests_secret(&self) -> bool {
         let schema = self.schema.element().unwrap_or(&self.schema);
 
         // A part of an ID can lack a schema of its own.

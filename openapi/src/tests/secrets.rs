@@ -142,6 +142,17 @@ async fn patch_omits_optional_unreadable_props() {
 }
 
 #[tokio::test]
+async fn hides_write_only_fields() {
+    for (keyword, expected) in [("writeOnly", 2), ("x-write-only", 2), ("x-sortable", 0)] {
+        let field = json!({ "type": "string", keyword: true });
+        let document = pets(json!({ "hint": field, "home": { "properties": { "door": field } } }));
+
+        let script = Project::from(document).await.read("pet.ts");
+        assert_eq!(script.matches("x-sensitive").count(), expected, "{keyword}");
+    }
+}
+
+#[tokio::test]
 async fn hides_nested_credentials() {
     let text = json!({ "type": "string" });
     let body = json!({ "readOnly": true, "properties": { "key": text, "description": text } });

@@ -74,7 +74,7 @@ impl<'r, 'd> Examples<'r, 'd> {
 
         let noun = last_word(&resource.name);
         let sampler = Sampler { is_complete: true, is_optional: true, ..Sampler::new(self, resource, &noun, 2) };
-        Vec::from_iter(sampler.optional(prop.field.name, &prop.field.schema, prop.is_sensitive()))
+        Vec::from_iter(sampler.optional(prop.field.name, &prop.field.schema, prop.suggests_secret()))
     }
 
     /// Returns a warning for each cause of the values that the author must supply.
@@ -116,7 +116,7 @@ impl<'r, 'd> Examples<'r, 'd> {
             return reference;
         }
         if !prop.is_id_part {
-            return sampler.required(prop.field.name, &prop.field.schema, prop.is_sensitive());
+            return sampler.required(prop.field.name, &prop.field.schema, prop.suggests_secret());
         }
 
         // The last part of a membership's ID names the member, which has to exist.

@@ -379,9 +379,13 @@ impl<'e, 'r, 'd> Sampler<'e, 'r, 'd> {
             let value = if field.schema.is("readOnly") {
                 None
             } else if field.is_in_example() {
-                Some(Sampler { is_optional: false, ..*self }.required(field.name, &field.schema, field.is_sensitive()))
+                Some(Sampler { is_optional: false, ..*self }.required(
+                    field.name,
+                    &field.schema,
+                    field.suggests_secret(),
+                ))
             } else if self.is_complete && field.variants == Variants::All {
-                Sampler { is_optional: true, ..*self }.optional(field.name, &field.schema, field.is_sensitive())
+                Sampler { is_optional: true, ..*self }.optional(field.name, &field.schema, field.suggests_secret())
             } else {
                 None
             };

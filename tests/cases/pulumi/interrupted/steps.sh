@@ -25,6 +25,10 @@ grep '^    error: provider' -A 6 said.txt
 for ((deadline = SECONDS + 20; SECONDS < deadline; )); do [ -n "$(left)" ] || break; sleep 0.05; done
 same "$(left)" "" "left after Ctrl-C"
 
+step "the retry stops once"
+pulumi up --yes --skip-preview --non-interactive --color never > said.txt 2>&1 && fail "the retry did not stop"
+grep -o 'The object may already exist' said.txt | sort -u
+
 step "killed"
 begin
 kill -KILL "$engine"

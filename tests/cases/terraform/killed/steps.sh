@@ -12,6 +12,10 @@ begin() {
   until mine | grep -q '^sleep 600'; do sleep 0.1; done
   mine | grep -o -e 'terraform-provider-denobridge' -e 'deno run' -e '^sleep 600' | sort -u
 }
+stops_once() {
+  terraform apply -auto-approve -no-color -var ms=60000 > out.txt 2>&1 && fail "the retry did not stop"
+  grep -o 'The object may already exist' out.txt
+}
 
 step "the provider, in a call"
 begin
@@ -21,6 +25,7 @@ nothing_left
 sed -n '/^Error/,$p' out.txt | plugin_gone
 
 step "Terraform, in a call"
+stops_once
 rm -rf "$TMPDIR"/*
 begin
 # Not reported by the shell as a job that was killed.

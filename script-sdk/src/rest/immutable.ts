@@ -102,6 +102,17 @@ export async function ensureUpdatable(
   }
 
   await ensureNoReplacement(remote, storedProps);
+
+  // The planner keeps an object that may already have such a value.
+  for (const name of layout.propNames) {
+    const isAdded = storedProps[name] == null && plannedProps[name] != null;
+    if (!isAdded || layout.createOnly.includes(name)) continue;
+
+    const isUnreadable = layout.props.child(name).is("x-unreadable");
+    if (isUnreadable && layout.requiresReplacement(name)) {
+      warnAboutStoredOnly(remote, name);
+    }
+  }
 }
 
 /** Throws if a prop that only a replacement can change has a new value. */

@@ -160,6 +160,22 @@ promise(
 );
 
 promise(
+  "For an imported object, an unreadable `x-replaces` value is only stored, with one warning",
+  {
+    props: props({
+      password: text("x-unreadable").meta({ "x-replaces": true }),
+    }),
+  },
+  async ({ server, apply, importId }) => {
+    server.add({ name: "a" });
+    quiet(await importId("1"));
+
+    equal(warns(await apply(withPassword), "only stored").state.id, "1");
+    equal(quiet(await apply({ ...withPassword, name: "b" })).state.id, "1");
+  },
+);
+
+promise(
   "For an imported object, the masked value is only stored, with a warning",
   masked,
   async ({ server, apply, importId }) => {

@@ -232,14 +232,16 @@ impl<'s> KeywordChecker<'s> {
 
     fn check(&mut self, name: &str, value: &Json, location: &SchemaLocation<'_>, position: Position) {
         let keyword = KEYWORDS.iter().find(|keyword| keyword.name == name);
+        let is_secret_mark =
+            name == "x-sensitive" || SECRET_KEYWORDS.contains(&name) || WRITE_ONLY_KEYWORDS.contains(&name);
+
         let (effect, hint, is_misspelling) = match keyword {
+            // A value such as `"true"` would leave the secret visible.
+            _ if is_secret_mark && !value.is_boolean() => (NO_EFFECT, ValueType::Boolean.check(value), true),
             Some(keyword) => {
                 (NO_EFFECT, keyword.value.check(value).or_else(|| self.place_hint(keyword, value, position)), false)
             }
-            None if SECRET_KEYWORDS.contains(&name) => (NO_EFFECT, ValueType::Boolean.check(value), false),
-            None if WRITE_ONLY_KEYWORDS.contains(&name) && !value.is_boolean() => {
-                (NO_EFFECT, ValueType::Boolean.check(value), false)
-            }
+            None if SECRET_KEYWORDS.contains(&name) => return,
             None if WRITE_ONLY_KEYWORDS.contains(&name) => {
                 let hint = "to keep it out of the state, move the prop into the top-level `writeOnly` object. To store \
                             it, use `x-sensitive` instead";

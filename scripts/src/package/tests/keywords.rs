@@ -233,6 +233,19 @@ fn rejects_only_misspelled_keywords() {
 }
 
 #[test]
+fn rejects_secret_marks_that_are_not_booleans() {
+    let check = |keyword: &str, value: Json| {
+        let props = object(json!({ "name": { "type": "string", keyword: value } }));
+        check_spelling(&package(vec![script("vm.ts", "vm.ts", &[], json!({ "kind": "resource", "props": props }))]))
+    };
+
+    for keyword in ["x-sensitive", "x-secret", "x-ms-secret", "writeOnly", "x-write-only"] {
+        assert!(check(keyword, json!("true")).unwrap_err().contains("must be `true` or `false`"), "{keyword}");
+        assert_eq!(check(keyword, json!(false)), Ok(()), "{keyword}");
+    }
+}
+
+#[test]
 fn warns_that_write_only_keywords_are_stored() {
     let warnings = |group: &str, field: Json| {
         let mut description = json!({ "kind": "resource" });

@@ -230,7 +230,8 @@ fn missing_contents_error(property: &Property, path: &Value) -> Diagnostic {
 fn missing_replacement_error(property: &Property) -> Diagnostic {
     let problem = "The file or folder does not exist, so the replacement could delete the object and then fail.";
     let hint = "build it first. If a resource builds it, apply that resource with `-target` (Pulumi: `--target`), and \
-                with `-replace` if it has run before. To destroy the object under Terraform, pass `-refresh=false`";
+                with `-replace` if it has run before, or pass its `id` as a prop. To destroy the object under Terraform, \
+                pass `-refresh=false`";
 
     Diagnostic::error("Replacement with missing contents", Hinted::new(problem).or_hint(hint).spaced())
         .at(Path::root().attribute(property.terraform.clone()))

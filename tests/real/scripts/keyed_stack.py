@@ -67,6 +67,7 @@ class Stack:
         self.items = {}
         shutil.rmtree(self._path("server"), ignore_errors=True)
         self._path("server").mkdir()
+        shutil.rmtree(self._path("cache/creates"), ignore_errors=True)
         self.forget()
 
     def forget(self) -> None:

@@ -425,6 +425,7 @@ ROWS = [pytest.param(row, id=row.__name__, marks=pytest.mark.warns(*warnings)) f
 def stack(request, session):
     tool, provider = request.param.split("-")
     with Workspace(session, []) as workspace:
+        workspace.env["DENOBRIDGE_CACHE"] = str(workspace.directory / "cache")
         yield Stack(workspace, tool, is_generic=provider == "generic")
 
 

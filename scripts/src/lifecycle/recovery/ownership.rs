@@ -161,7 +161,15 @@ impl Ownership {
             return id;
         }
 
-        entries.into_iter().find(|entry| key.may_belong_to(entry, &id)).map_or(id, |entry| entry.id.clone())
+        // If the server ignores case without the script declaring it, the deletion of such an entry removes the object.
+        let scope = self.scope(call, script);
+        let is_respelled = |entry: &StoredObject| {
+            let is_marked = || scope.as_ref().is_some_and(|scope| self.records.replacements.contains(scope, &entry.id));
+            entry.id.to_lowercase() == id.to_lowercase() && (entry.is_replaced_by(call) || is_marked())
+        };
+
+        let owner = entries.into_iter().find(|entry| key.may_belong_to(entry, &id) || is_respelled(entry));
+        owner.map_or(id, |entry| entry.id.clone())
     }
 
     async fn stored_objects(&self, call: &Call) -> Result<&[StoredObject], Hinted> {

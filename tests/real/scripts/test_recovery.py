@@ -89,8 +89,8 @@ def queue_type(host):
     return "ci:Queue" if isinstance(host, PulumiHost) else "ci_queue"
 
 
-def adopt(host, program):
-    host.workspace.env["DENOBRIDGE_ADOPT"] = queue_type(host)
+def adopt(host, program, selection=None):
+    host.workspace.env["DENOBRIDGE_ADOPT"] = selection or queue_type(host)
     planned = host.plan(program)
     outcome = host.apply(program) if planned.ok else planned
 
@@ -168,9 +168,9 @@ def test_interrupted_creates_recover(host, api, fault):
         assert "The object may exist" in output
 
     plain = host.apply(program)
-    assert not plain.ok and f"DENOBRIDGE_ADOPT={queue_type(host)}" in plain.diagnostics
+    assert not plain.ok and "DENOBRIDGE_ADOPT=interrupted" in plain.diagnostics
 
-    adopt(host, program).check()
+    adopt(host, program, "interrupted").check()
     assert_converged(host, api, program)
     assert (len(api.queues), api.deleted) == (len(program), [])
 

@@ -491,7 +491,6 @@ def stack(request, session):
 @pytest.mark.slow_variants("terraform-generic", "pulumi")
 def test_table(stack, row):
     stack.reset()
-    shutil.rmtree(path(stack, "cache/creates"), ignore_errors=True)
     path(stack, "cache").mkdir(exist_ok=True)
 
     row(stack)

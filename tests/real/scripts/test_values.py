@@ -207,7 +207,7 @@ def assert_server_matches(api, before, objects, step):
 
 @pytest.mark.slow_variants("pulumi")
 @pytest.mark.parametrize("host", ["terraform", "pulumi"], indirect=True)
-@pytest.mark.warns("with a wrong base URL")
+@pytest.mark.warns("set `verifyPath` in _api.ts", "Missing option `verifyPath`")
 def test_server_holds_configuration(host):
     random = Random(SEED)
     names = [f"{collection}{index}" for collection in echo_api.UPDATES for index in range(OBJECTS_PER_COLLECTION)]

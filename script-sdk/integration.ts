@@ -24,8 +24,6 @@
  * [[integration]]
  * name = "no-public-buckets"
  * script = "no_public_buckets.ts"
- * fail_mode = "hard"
- * blind_spots = "undecided-unless-unset"
  * ```
  *
  * Importing this module wraps `Object.keys`, `structuredClone` and six similar

@@ -83,6 +83,7 @@ for await (const text of Deno.stdin.readable.pipeThrough(new TextDecoderStream()
     const INTEGRATION_CONFIG: &str = r#"
 [[integration]]
 name = "stubborn"
+fail_mode = "soft"
 command = ["sh", "-c", """
 trap '' TERM INT HUP
 read -r hello

@@ -67,6 +67,10 @@ pub enum DiffInputs {
     Probe,
 }
 
+/// An extension of a Create or Delete call for a resource that `--replace` names. The engine sends no Diff for such a resource.
+#[derive(Clone, Copy, Debug)]
+pub struct RequestedReplacement;
+
 /// The output of `pulumi preview --json`.
 #[derive(Default, Deserialize)]
 #[serde(default, rename_all = "camelCase", bound(deserialize = "P: Default + Deserialize<'de>"))]

@@ -41,4 +41,4 @@ pub use hook::{Hook, HookSubject};
 pub use hooks::{Hooks, HooksOptions};
 pub use layer::HookLayer;
 pub use recording::RunSecrets;
-pub use saved_plan::{OpenSchemaEntry, SchemaEntry, SchemaQuery, SchemaSections};
+pub use saved_plan::{OpenSchemaEntry, SchemaEntry, SchemaQuery, SchemaSections, WrapRequest};

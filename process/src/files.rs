@@ -71,6 +71,18 @@ pub fn relative(path: &Path, dir: &Path) -> Option<String> {
     Some(parts.join("/"))
 }
 
+/// Makes `executable` available as `name`.
+#[cfg(unix)]
+pub fn link_executable(executable: &Path, name: &Path) -> io::Result<()> {
+    std::os::unix::fs::symlink(executable, name)
+}
+
+/// Makes `executable` available as `name`. Symbolic links need a privilege on Windows.
+#[cfg(not(unix))]
+pub fn link_executable(executable: &Path, name: &Path) -> io::Result<()> {
+    std::fs::hard_link(executable, name).or_else(|_| std::fs::copy(executable, name).map(drop))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

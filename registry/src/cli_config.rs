@@ -9,6 +9,7 @@ mod hcl;
 mod installation;
 mod locate;
 mod oci;
+mod overrides;
 mod provider_search;
 
 use std::collections::BTreeMap;
@@ -24,6 +25,7 @@ pub(crate) use credentials::{Token, TokenStore, token_env_var};
 pub(crate) use installation::{DevOverrides, InstallationConfig, InstallationMethod, MethodKind};
 pub(crate) use locate::implied_mirrors;
 pub(crate) use oci::{OciCredentials, OciLogin, Repository};
+pub use overrides::JoinedConfig;
 pub use provider_search::ProviderSearch;
 
 use crate::address::normalize_hostname;

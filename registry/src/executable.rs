@@ -22,7 +22,10 @@ pub(crate) fn is_provider_file(file_name: &str, provider_type: &str) -> bool {
 }
 
 /// Finds the first provider executable in a folder, in name order.
-pub(crate) fn find(dir: &Path, provider_type: &str) -> Result<Option<PathBuf>, InstallError> {
+///
+/// # Errors
+/// Fails if the folder is unreadable.
+pub fn find(dir: &Path, provider_type: &str) -> Result<Option<PathBuf>, InstallError> {
     let entries = match fs::read_dir(dir) {
         Ok(entries) => entries,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),

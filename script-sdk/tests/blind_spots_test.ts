@@ -295,6 +295,9 @@ Deno.test("the setting decides the verdict", async () => {
 
   await using lenient = await startIntegration(
     integration({ name: "", hooks }),
+    {},
+    {},
+    { blind_spots: "warn" },
   );
   const result = await lenient.ask("postPlan", EVENT);
   deepEqual(result, pass());
@@ -363,73 +366,77 @@ Deno.test("reports the literals of a serialized configuration", async () => {
   }
 });
 
-/** The variable `tokens` is sensitive, and `stage` is inferred to be a secret. */
-const PLAN_EVENT = {
-  plan: { variables: { stage: {}, tokens: {}, region: { value: "eu" } } },
-  redacted: { plan: ["variables.stage.value", "variables.tokens.value"] },
-  inferred_secret_variables: ["stage"],
-};
-
-const STAGE = "plan.variables.stage.value";
-
-/** Returns the status of a hook that calls `read`, with the default settings. */
-async function checkPlan(read: (event: Values) => unknown): Promise<string> {
-  const hooks: Hooks = { planStageComplete: (event) => void read(event) };
-  await using policy = await startIntegration(integration({ name: "", hooks }));
-
-  const verdict = await policy.ask("planStageComplete", PLAN_EVENT);
-  return verdict.status;
-}
-
-Deno.test("reading an inferred variable is undecided", async () => {
-  const reads: ((event: Values) => unknown)[] = [
-    ({ plan }) => plan.variables.stage.value,
-    ({ plan }) => "value" in plan.variables.stage,
-    ({ plan }) => Object.values<Values>(plan.variables).map((v) => v.value),
-    ({ plan }) => ({ ...plan.variables.stage }),
-    ({ plan }) => JSON.stringify(plan.variables),
-    ({ plan }) => [JSON.stringify(plan), JSON.stringify(plan.variables)],
-    (event) => inspect(event, STAGE).value,
-    (event) => inspect(event, STAGE).status === "known",
-    (event) => inspect(event, "plan.variables").value,
+Deno.test("a copy reads only the unknown arguments", async () => {
+  const event = {
+    planned_state: { input: {}, ports: [null], name: "web" },
+    unknown: { planned_state: ["id", "input.acl", "ports[0]"] },
+    unknown_arguments: ["planned_state.input.acl", "planned_state.ports[0]"],
+  };
+  const reads: [string[], (state: Values) => unknown][] = [
+    [["input.acl"], ({ input }) => ({ acl: "private", ...input })],
+    [["input.acl"], ({ input }) => Object.assign({}, input)],
+    [["input.acl"], ({ input }) => JSON.stringify(input)],
+    [["ports[0]"], ({ ports }) => JSON.stringify(ports)],
+    [["input.acl", "ports[0]"], (state) => JSON.stringify(state)],
+    [["input.acl", "ports[0]"], (state) => structuredClone(state)],
+    [["input.acl"], (state) => ({ ...state }.input.acl)],
+    [[], (state) => ({ ...state }.name)],
   ];
 
-  for (const read of reads) {
-    equal(await checkPlan(read), "undecided", `${read}`);
+  for (const [paths, read] of reads) {
+    await using policy = await start({
+      postPlan({ planned_state }) {
+        read(planned_state);
+        return pass({ metadata: { planned_state } });
+      },
+      planStageComplete() {},
+    });
+
+    const { blind_spots = [] } = await policy.ask("postPlan", event);
+    const expected = paths.map((path) => `planned_state.${path}`);
+    deepEqual(blind_spots, expected, `${read}`);
+    deepEqual(await policy.ask("planStageComplete"), pass());
   }
 });
 
-Deno.test("other uses of a plan with an inferred variable pass", async () => {
-  const reads: ((event: Values) => unknown)[] = [
-    ({ plan }) => [plan.variables.region.value, plan.variables.tokens.value],
-    ({ plan }) => [Object.keys(plan.variables), { ...plan.variables }],
-    ({ plan }) => [JSON.stringify(plan), JSON.stringify(plan, null, 2)],
-    ({ plan }) => JSON.stringify({ ...plan, team: "a" }),
-    ({ plan }) => JSON.stringify(plan.variables.tokens),
-    (event) => [JSON.stringify(event), structuredClone(event)],
-    (event) => [Deno.inspect(event, { depth: 9 }), format("%O", event.plan)],
-    (event) => inspect(event, "plan.variables.tokens.value").value,
-  ];
-
-  for (const read of reads) equal(await checkPlan(read), "pass", `${read}`);
-});
-
-Deno.test("each read of a stored inferred variable is undecided", async () => {
-  let variables: Values;
-  const hooks: Hooks = {
-    planStageComplete({ plan }) {
-      variables = plan?.variables;
-      return pass({ metadata: { variables } });
-    },
-    applyStageStart() {},
-    preApply: () => variables.stage.value,
-  };
+Deno.test("by default, only an unset argument is no blind spot", async () => {
+  const hooks: Hooks = { postPlan: (event) => void event.planned_state?.acl };
   await using policy = await startIntegration(integration({ name: "", hooks }));
 
-  equal((await policy.ask("planStageComplete", PLAN_EVENT)).status, "pass");
-  deepEqual(await policy.ask("applyStageStart"), pass());
+  const unknown_causes = { "planned_state.acl": "unset" } as const;
+  equal((await policy.ask("postPlan", EVENT)).status, "undecided");
+  deepEqual(await policy.ask("postPlan", { ...EVENT, unknown_causes }), pass());
+});
 
-  const undecided = { status: "undecided", blind_spots: [STAGE] };
-  deepEqual(await policy.ask("preApply"), undecided);
-  deepEqual(await policy.ask("preApply"), undecided);
+Deno.test("reports whether a hook used an ambiguous address", async () => {
+  const reads: [boolean, (event: PostPlan) => unknown][] = [
+    [true, ({ resource }) => resource.name],
+    [true, ({ resource }) => resource.previous_name],
+    [true, ({ resource }) => ({ ...resource })],
+    [true, (event) => JSON.stringify(event)],
+    [false, ({ resource }) => resource.type],
+  ];
+
+  for (const [expected, read] of reads) {
+    await using policy = await start({ postPlan: (event) => void read(event) });
+
+    const verdict = await policy.ask("postPlan", { ambiguous_address: true });
+    equal(verdict.used_address, expected, `${read}`);
+    deepEqual(await policy.ask("postPlan"), pass());
+  }
+});
+
+Deno.test("each read of a stored hidden variable is undecided", async () => {
+  let variables: Values;
+  await using policy = await start({
+    planStageComplete: ({ plan }) => void (variables = plan?.variables),
+    preApply: () => variables.stage.value,
+  });
+  await policy.ask("planStageComplete", {
+    plan: { variables: { stage: {} } },
+    redacted: { plan: ["variables.stage.value"] },
+  });
+
+  equal((await policy.ask("preApply")).status, "undecided");
+  equal((await policy.ask("preApply")).status, "undecided");
 });

@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 use thiserror::Error;
 
 use crate::identity::PluginIdentity;
-use crate::integrations::{IntegrationCache, IntegrationLayer, Integrations};
+use crate::integrations::{IntegrationCache, IntegrationLayer, Integrations, UntrustedFile};
 use crate::recorder::{self, RecordError, recorded};
 
 /// Encodes and decodes every value if `DENOBRIDGE_REENCODE` is set, so that tests cover the wire format in process.
@@ -36,6 +36,7 @@ pub enum LayersError {
 pub(crate) struct Layers {
     recorder: Option<Arc<Recorder>>,
     integrations: Option<Arc<Integrations>>,
+    untrusted: Option<Arc<UntrustedFile>>,
     named: Option<Arc<IntegrationCache>>,
     /// The address of the provider that was wrapped last.
     latest_address: Arc<Mutex<Option<String>>>,
@@ -54,6 +55,7 @@ impl Layers {
         Ok(Self {
             recorder,
             integrations: Integrations::of_process(kind),
+            untrusted: UntrustedFile::of_process().map(Arc::new),
             named: Some(Arc::new(IntegrationCache::new(kind))),
             latest_address: Arc::default(),
         })
@@ -71,9 +73,10 @@ impl Layers {
         self.register_provider(address);
 
         let provider = recorded(provider, self.recorder.as_ref());
-        match &self.integrations {
-            Some(integrations) => integrations.wrap_provider(provider, address, self.recorder.as_ref()),
-            None => provider,
+        match (&self.integrations, &self.untrusted) {
+            (Some(integrations), _) => integrations.wrap_provider(provider, address, self.recorder.as_ref()),
+            (None, Some(file)) => file.guard(provider, address),
+            (None, None) => provider,
         }
     }
 
@@ -108,7 +111,7 @@ impl Layers {
     /// Returns `true` if no layer is enabled.
     #[must_use]
     pub(crate) fn is_empty(&self) -> bool {
-        self.recorder.is_none() && self.integrations.is_none()
+        self.recorder.is_none() && self.integrations.is_none() && self.untrusted.is_none()
     }
 
     /// Returns `true` if integrations need destroy plans, even from providers that do not support them.

@@ -26,3 +26,4 @@ pub mod role;
 pub mod script_package;
 pub mod sidecar;
 pub mod wrapped;
+mod wrapper_files;

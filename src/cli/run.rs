@@ -28,6 +28,9 @@ pub(super) struct RunArgs {
     /// Never constrain `pulumi up` with an update plan. Other plugins can then delete resources that the preview kept.
     #[arg(long)]
     no_update_plan: bool,
+    /// Accept a plan or preview whose unknown values the apply can check. You must then apply it through `denobridge run`.
+    #[arg(long)]
+    decide_at_apply: bool,
     /// Report the findings and the verdict after the command ends. The command owns stdout, so json, sarif, junit and
     /// markdown require --output.
     #[arg(long, value_enum)]
@@ -41,8 +44,8 @@ pub(super) struct RunArgs {
 }
 
 pub(super) async fn run(arguments: RunArgs) -> ExitCode {
-    let RunArgs { integrations, allow_unchecked, no_update_plan, format, output, command } = arguments;
-    let options = RunOptions { integrations, allow_unchecked, no_update_plan, command };
+    let RunArgs { integrations, allow_unchecked, no_update_plan, decide_at_apply, format, output, command } = arguments;
+    let options = RunOptions { integrations, allow_unchecked, no_update_plan, decide_at_apply, command };
 
     let Some(format) = format else {
         return enforcement::run(options, engine_options, &RecordedPackages::default()).await;

@@ -17,8 +17,6 @@ cat > integrations.toml <<'END'
 [[integration]]
 name = "private"
 script = "private.ts"
-fail_mode = "hard"
-blind_spots = "undecided-unless-unset"
 END
 export DENOBRIDGE_INTEGRATIONS=$PWD/integrations.toml
 

@@ -22,13 +22,13 @@ from __future__ import annotations
 
 import json
 import os
-import re
 import sys
 import threading
 import traceback
 from concurrent.futures import ThreadPoolExecutor
-from contextvars import ContextVar
-from typing import Any, BinaryIO, Callable, Dict, List, NamedTuple, Optional, Sequence, Tuple, TypedDict, Union
+from typing import Any, BinaryIO, Callable, Dict, List, NamedTuple, Optional, Sequence, TypedDict, Union
+
+from ._reads import Reads, parse_path, unwatched
 
 __all__ = [
     "HOOKS",
@@ -87,6 +87,8 @@ class Result(TypedDict, total=False):
     action: str
     #: The unknown or redacted values that the check needed, such as ``planned_state.tags``.
     blind_spots: List[str]
+    #: Whether the hook has read an ambiguous address. The library sets this.
+    used_address: bool
 
 
 class Filter(TypedDict, total=False):
@@ -140,93 +142,21 @@ class Inspection(_StatusAndValue):
     cause: Optional[str] = None
 
 
-#: The inferred variables that the hook in this thread has read.
-_hook_reads: ContextVar[List[str]] = ContextVar("reads")
-
-
-class _InferredVariable(Dict[str, Any]):
-    """The empty entry of a variable that is only inferred to be a secret. It records each use of ``value``."""
-
-    def __init__(self, name: str, reads: List[str]) -> None:
-        super().__init__()
-        self._name = name
-        self._reads = reads
-
-    def _record(self) -> None:
-        """Adds a read to the running hook, or to the event's own hook in a thread that the policy started."""
-        _hook_reads.get(self._reads).append(self._name)
-
-    def __contains__(self, key: object) -> bool:
-        is_present = super().__contains__(key)
-        if key == "value" and not is_present:
-            self._record()
-        return is_present
-
-    def __getitem__(self, key: str) -> Any:
-        if key not in self:
-            raise KeyError(key)
-        return super().__getitem__(key)
-
-    def get(self, key: str, default: Any = None) -> Any:
-        return self[key] if key in self else default
-
-    def __eq__(self, other: object) -> bool:
-        if isinstance(other, dict) and "value" in other:
-            self._record()
-        return super().__eq__(other)
-
-    def __ne__(self, other: object) -> bool:
-        return not self == other
-
-    def __bool__(self) -> bool:
-        # Otherwise, `(entry or {}).get("value")` would bypass this object.
-        return True
-
-    def __deepcopy__(self, memo: object) -> _InferredVariable:
-        return _InferredVariable(self._name, self._reads)
-
-    def __reduce__(self) -> Tuple[Any, ...]:
-        return dict, ()
-
-
-def _watch_variables(event: Dict[str, Any], reads: List[str]) -> Dict[str, Any]:
-    """Returns a copy of an event that records the reads of its inferred variables."""
-    watched = {name: _InferredVariable(name, reads) for name in event.get("inferred_secret_variables", [])}
-    if not watched:
-        return event
-
-    variables = {**event["plan"]["variables"], **watched}
-    return {**event, "plan": {**event["plan"], "variables": variables}}
-
-
-def _read_inferred_variables(event: Dict[str, Any], steps: List[Optional[str]]) -> None:
-    """Reads each watched variable that a path is part of or contains."""
-    if steps[:2] != ["plan", "variables"]:
-        return
-
-    for name in event.get("inferred_secret_variables", []):
-        if steps[2:3] in ([], [name]):
-            event["plan"]["variables"][name].get("value")
-
-
 #: The fields of an event that hold attribute values.
 _STATES = ("prior_state", "proposed_state", "planned_state", "new_state", "config", "provider_config", "plan")
-
-#: Matches ``["key"]``, ``[0]``, ``[]`` or a name.
-_STEP = re.compile(r'\[("(?:[^"\\]|\\.)*")\]|\[(\d*)\]|([^.\[\]]+)')
 
 
 def inspect(event: Dict[str, Any], path: str) -> Inspection:
     """Reads a path such as ``planned_state.tags.team``.
 
     A collection is ``known`` only if all of its contents are. A value that is null or absent is ``unset``.
-    Inspecting one of the event's ``inferred_secret_variables`` is a blind spot.
+    Inspecting a hidden value is no blind spot.
     """
-    steps = _parse_path(path)
+    steps = parse_path(path)
     if not steps or steps[0] not in _STATES:
         raise ValueError(f"invalid path {path!r}; start it with one of: {', '.join(_STATES)}")
 
-    _read_inferred_variables(event, steps)
+    event = unwatched(event)
 
     # Follow the path as far as the event has it.
     value: Any = event
@@ -242,7 +172,7 @@ def inspect(event: Dict[str, Any], path: str) -> Inspection:
     # Redaction takes precedence, because it outlasts the plan.
     for reason in ("redacted", "unknown"):
         for listed in event.get(reason, {}).get(steps[0], []):
-            hidden = [steps[0], *_parse_path(listed)]
+            hidden = [steps[0], *parse_path(listed)]
 
             # An event lists a map or a set that lacks elements, but the elements that it has are real.
             is_inside = hidden[: len(steps)] == steps
@@ -261,17 +191,12 @@ def inspect(event: Dict[str, Any], path: str) -> Inspection:
 def _find_cause(event: Dict[str, Any], steps: List[Optional[str]]) -> Optional[str]:
     causes: Dict[str, str] = event.get("unknown_causes", {})
     for path, cause in causes.items():
-        listed = _parse_path(path)
+        listed = parse_path(path)
 
         # A configured value can lack a field, but an unset value lacks all fields.
         if listed == steps or (cause == "unset" and listed == steps[: len(listed)]):
             return cause
     return None
-
-
-def _parse_path(path: str) -> List[Optional[str]]:
-    """Splits a path into its steps. ``None`` stands for an omitted set element."""
-    return [json.loads(key) if key else (index or name or None) for key, index, name in _STEP.findall(path)]
 
 
 class Context:
@@ -292,6 +217,10 @@ class Context:
 
 
 HookFunction = Callable[[Dict[str, Any], Context], Optional[Result]]
+
+
+#: The attribute of a hook's exception that lists the hidden values which the hook has read.
+_BLIND_SPOTS = "_denobridge_blind_spots"
 
 
 class _RpcError(Exception):
@@ -364,18 +293,19 @@ class Integration:
         if function is None:
             raise _RpcError(_METHOD_NOT_FOUND, f"Method not found: {hook}")
 
-        reads: List[str] = []
-        token = _hook_reads.set(reads)
-        try:
-            result = function(_watch_variables(event, reads), context) or passed()
-        finally:
-            _hook_reads.reset(token)
+        with Reads(event) as reads:
+            try:
+                result = function(reads.event, context) or passed()
+            except Exception as error:
+                # The host can call the hook again once an unknown value is known.
+                vars(error)[_BLIND_SPOTS] = list(dict.fromkeys(reads.paths))
+                raise
 
-        if not reads:
-            return result
-
-        paths = [f"plan.variables.{name}.value" for name in sorted(reads)]
-        return {**result, "blind_spots": list(dict.fromkeys([*(result.get("blind_spots") or []), *paths]))}
+        if reads.paths:
+            result = {**result, "blind_spots": list(dict.fromkeys([*(result.get("blind_spots") or []), *reads.paths]))}
+        if event.get("ambiguous_address"):
+            result = {**result, "used_address": reads.used_address}
+        return result
 
 
 class _Connection:
@@ -470,15 +400,18 @@ class _Connection:
         except (Exception, SystemExit) as error:
             # The host shows the message; where it was raised is for its log.
             traceback.print_exc(file=sys.stderr)
-            self._fail(id, _INTERNAL_ERROR, f"{type(error).__name__}: {error}")
+            self._fail(id, _INTERNAL_ERROR, f"{type(error).__name__}: {error}", vars(error).get(_BLIND_SPOTS))
         else:
             if len(line) > MAXIMUM_LINE:
                 self._fail(id, _INTERNAL_ERROR, f"the response is {len(line)} bytes; the limit is {MAXIMUM_LINE}")
             else:
                 self._write(line)
 
-    def _fail(self, id: Any, code: int, message: str) -> None:
-        self._write(_line({"jsonrpc": "2.0", "id": id, "error": {"code": code, "message": message}}))
+    def _fail(self, id: Any, code: int, message: str, blind_spots: Optional[List[str]] = None) -> None:
+        error: Dict[str, Any] = {"code": code, "message": message}
+        if blind_spots:
+            error["data"] = {"blind_spots": blind_spots}
+        self._write(_line({"jsonrpc": "2.0", "id": id, "error": error}))
 
     def _log(self, level: str, message: str) -> None:
         self._write(_line({"jsonrpc": "2.0", "method": "log", "params": {"level": level, "message": message}}))

@@ -8,6 +8,7 @@ There are no values in it, only the paths of what has changed. Whoever changes, 
     python3 audit.py verify audit.jsonl
 """
 
+import copy
 import getpass
 import hashlib
 import json
@@ -35,7 +36,8 @@ def stage(event, context):
 
 @integration.hook("pre_apply_resource", "post_apply_resource", "pre_invoke_action", "post_invoke_action")
 def instance(event, context):
-    return append(context, {"run": about_run(event["run"]), **instance_facts(event)})
+    # The log lists hidden values by path. Comparing a copy keeps them from counting as blind spots.
+    return append(context, {"run": about_run(event["run"]), **instance_facts(copy.deepcopy(event))})
 
 
 def about_run(run):

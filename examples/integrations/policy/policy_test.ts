@@ -49,14 +49,14 @@ Deno.test("types can be forbidden, or protected from deletion", async () => {
   equal((await under.ask("prePlan", server_gone)).status, "pass");
 });
 
-Deno.test("unknown and redacted values are checked at apply time", async () => {
+Deno.test("a required tag can be redacted, but not unknown", async () => {
   await using under = await startIntegration(policy);
   const { tags: _, ...untagged } = server;
   const unknown = {
     proposed_state: untagged,
     unknown: { proposed_state: ["tags"] },
   };
-  equal((await under.ask("prePlan", unknown)).status, "pass");
+  equal((await under.ask("prePlan", unknown)).status, "undecided");
   const redacted = {
     proposed_state: untagged,
     redacted: { proposed_state: ["tags.team"] },
@@ -69,8 +69,7 @@ Deno.test("unknown and redacted values are checked at apply time", async () => {
 });
 
 Deno.test("a rule that needs a hidden value is undecided", async () => {
-  const options = { blind_spots: "undecided" } as const;
-  await using under = await startIntegration(policy, {}, {}, options);
+  await using under = await startIntegration(policy);
 
   const ask = (state: Record<string, unknown>, path: string) =>
     under.ask("prePlan", {

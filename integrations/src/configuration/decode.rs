@@ -12,8 +12,8 @@ use serde_json::{Map, Value as Json};
 use super::document::{Table, TableEntry, Value, ValueKind};
 use super::error::{ConfigurationErrorKind, ErrorCollector};
 use super::{
-    BlindSpotMode, Configuration, DEFAULT_GIVE_UP_AFTER, DEFAULT_TIMEOUT, DynamicMode, FailMode, Inclusion,
-    Integration, MAXIMUM_TIMEOUT, Program, ValueMode, duration, permissions, scope,
+    BlindSpotMode, Configuration, DEFAULT_GIVE_UP_AFTER, DynamicMode, FailMode, Inclusion, Integration,
+    MAXIMUM_TIMEOUT, Program, ValueMode, duration, permissions, scope,
 };
 use crate::Hook;
 
@@ -37,6 +37,7 @@ const INTEGRATION_KEYS: &[&str] = &[
     "attributes",
     "dynamic",
     "include",
+    "variables",
     "pulumi_names",
     "replan_events",
     "settings",
@@ -142,10 +143,21 @@ fn decode_integration(
     }
     integration.program = decoder.decode_program(table, line)?;
 
+    let find = |key: &str| table.entries.iter().find(|entry| entry.key == key);
+    if find("timeout").is_none() {
+        integration.timeout = integration.fail_mode.default_timeout();
+    }
+
     // A repeated plan has the values that were unknown, so a strict policy can check them instead of blocking.
-    let is_strict = integration.fail_mode == FailMode::Hard && integration.blind_spots != BlindSpotMode::Warn;
-    if is_strict && !table.entries.iter().any(|entry| entry.key == "replan_events") {
-        integration.replan_events = true;
+    if find("replan_events").is_none() {
+        integration.replan_events = integration.is_strict();
+    }
+
+    // A rule that searches the whole document would pass without noticing the missing values.
+    let has_redacted_plan = integration.includes(Inclusion::Plan) && integration.values == ValueMode::Redacted;
+    if has_redacted_plan && integration.fail_mode == FailMode::Hard && find("variables").is_none() {
+        let line = find("include").map_or(line, |entry| entry.line);
+        decoder.errors.add(line, ConfigurationErrorKind::NoVariables(decoder.subject));
     }
 
     name.is_some().then_some(integration)
@@ -193,7 +205,7 @@ impl Decoder<'_> {
             // `decode_name` and `decode_program` handle these keys.
             "name" | "command" | "script" | "permissions" => {}
             "hooks" => integration.hooks = self.decode_hooks(entry, &label),
-            "timeout" => integration.timeout = self.decode_timeout(entry, &label),
+            "timeout" => integration.timeout = self.decode_timeout(entry, &label).unwrap_or_default(),
             "give_up_after" => integration.give_up_after = self.decode_count(entry, &label),
             "fail_mode" => {
                 let choices = &[("soft", FailMode::Soft), ("hard", FailMode::Hard)];
@@ -222,6 +234,7 @@ impl Decoder<'_> {
             "inherit_env" => integration.environment.only = expect_strings(entry, &label, self.errors),
             "attributes" => integration.attributes = expect_strings(entry, &label, self.errors),
             "include" => self.decode_inclusions(entry, &label, integration),
+            "variables" => integration.variables = expect_strings(entry, &label, self.errors).unwrap_or_default(),
             "pulumi_names" => integration.pulumi_names = self.decode_bool(entry, &label),
             "replan_events" => integration.replan_events = self.decode_bool(entry, &label),
             "settings" => integration.settings = self.decode_settings(entry, &label),
@@ -332,18 +345,18 @@ impl Decoder<'_> {
         Some(hooks)
     }
 
-    fn decode_timeout(&mut self, entry: &TableEntry, label: &str) -> Duration {
-        let Some(text) = expect_string(entry, label, self.errors) else { return DEFAULT_TIMEOUT };
+    fn decode_timeout(&mut self, entry: &TableEntry, label: &str) -> Option<Duration> {
+        let text = expect_string(entry, label, self.errors)?;
 
         let integration = self.subject.clone();
         let error = match duration::parse(&text) {
-            Ok(timeout) if timeout <= MAXIMUM_TIMEOUT => return timeout,
+            Ok(timeout) if timeout <= MAXIMUM_TIMEOUT => return Some(timeout),
             Ok(_) => ConfigurationErrorKind::LongTimeout { integration },
             Err(reason) => ConfigurationErrorKind::BadDuration { integration, text, reason },
         };
 
         self.errors.add(entry.line, error);
-        DEFAULT_TIMEOUT
+        None
     }
 
     fn decode_count(&mut self, entry: &TableEntry, label: &str) -> u32 {
@@ -376,7 +389,8 @@ impl Decoder<'_> {
             let providers_label = format!("`scope.providers` for {}", self.subject);
             for provider in expect_strings(setting, &providers_label, self.errors).unwrap_or_default() {
                 if scope::is_valid_provider(&provider) {
-                    providers.push(provider);
+                    // A mistake in the namespace must not exempt the provider from the policy.
+                    providers.extend(provider.rsplit('/').next().map(str::to_owned));
                 } else {
                     let error = ConfigurationErrorKind::BadProvider { integration: self.subject.clone(), provider };
                     self.errors.add(setting.value.line, error);

@@ -7,6 +7,7 @@ use denobridge_core::hinted::HintLine;
 use thiserror::Error;
 
 use super::document::FileFormat;
+use super::private_copy;
 
 /// The environment variable that selects a configuration file. An empty value disables integrations.
 pub const VARIABLE: &str = "DENOBRIDGE_INTEGRATIONS";
@@ -66,7 +67,7 @@ impl ConfigSearch<'_> {
         let explicit_path = match (self.variable)(VARIABLE) {
             // An empty variable disables integrations.
             Some(path) if path.is_empty() => return Ok(Discovery::Nothing),
-            Some(path) => Some(PathBuf::from(path)),
+            Some(path) => Some(private_copy::resolve(path.into())),
             None => self.named.map(Path::to_path_buf),
         };
         if let Some(path) = explicit_path {
@@ -83,7 +84,7 @@ impl ConfigSearch<'_> {
                 Ok(Some(path)) => return Ok(Discovery::Gated(path)),
                 // Multiple files are only an error for users who have opted in to discovery.
                 Err(error) if is_trusted => return Err(error),
-                Err(error) => return Ok(Discovery::Gated(error.folder)),
+                Err(error) => return Ok(Discovery::Gated(error.folder.join(&error.files[0]))),
             }
         }
 

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::path::{Path, PathBuf};
 
+use denobridge_core::hinted::HintLine;
 use thiserror::Error;
 
 use super::MAXIMUM_TIMEOUT;
@@ -193,6 +194,12 @@ pub enum ConfigurationErrorKind {
         /// The configured value.
         provider: String,
     },
+    /// A hard integration includes a redacted plan, but does not say which variables it needs.
+    #[error(
+        "{0} includes a redacted plan, so it must set `variables`\n{hint}",
+        hint = HintLine("list the input variables that the policy reads, or set `variables = []` if it reads none")
+    )]
+    NoVariables(String),
     /// An invalid environment variable name.
     #[error("invalid environment variable name {0:?}")]
     BadVariable(String),

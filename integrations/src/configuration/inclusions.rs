@@ -28,10 +28,10 @@ impl Inclusion {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum BlindSpotMode {
     /// Report a warning.
-    #[default]
     Warn,
     /// Treat the check as undecided.
     Undecided,
     /// Like `Undecided`, except for arguments that are provably unset.
+    #[default]
     UndecidedUnlessUnset,
 }

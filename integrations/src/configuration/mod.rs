@@ -12,6 +12,7 @@ mod hcl;
 mod inclusions;
 mod json;
 mod permissions;
+pub(crate) mod private_copy;
 mod scope;
 #[cfg(test)]
 mod tests;
@@ -33,9 +34,6 @@ pub use self::duration::InvalidDuration;
 pub use self::error::{ConfigurationError, ConfigurationErrorKind, ConfigurationErrors};
 pub use self::inclusions::{BlindSpotMode, Inclusion};
 pub(crate) use self::scope::matches_provider as names_provider;
-
-/// The default timeout for each hook call.
-pub const DEFAULT_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// The maximum configurable timeout.
 pub(crate) const MAXIMUM_TIMEOUT: Duration = Duration::from_secs(3_600);
@@ -106,6 +104,14 @@ impl Configuration {
         self.integrations.iter().any(|integration| integration.includes(inclusion))
     }
 
+    /// Returns `true` if a hard integration's scope includes `provider`.
+    #[must_use]
+    pub fn enforces(&self, provider: &str) -> bool {
+        self.integrations
+            .iter()
+            .any(|integration| integration.fail_mode == FailMode::Hard && integration.is_for(provider))
+    }
+
     pub(crate) fn needs_unset_arguments(&self) -> bool {
         self.integrations.iter().any(|integration| integration.blind_spots == BlindSpotMode::UndecidedUnlessUnset)
     }
@@ -128,7 +134,7 @@ pub struct Integration {
     pub give_up_after: u32,
     /// The environment of the process.
     pub environment: Environment,
-    /// The providers in scope, as names (`random`) or source addresses (`hashicorp/random`). Empty means all.
+    /// The providers in scope, by name. Empty means all.
     pub providers: Vec<String>,
     /// How denials and failures are handled.
     pub fail_mode: FailMode,
@@ -144,6 +150,8 @@ pub struct Integration {
     pub settings: Map<String, Json>,
     /// The additional data that the integration receives from a checked plan.
     pub include: BTreeSet<Inclusion>,
+    /// The input variables whose values a redacted plan document has.
+    pub variables: Vec<String>,
     /// The effect of an unknown or redacted value that a check needed.
     pub blind_spots: BlindSpotMode,
     /// Whether the integration recognizes Pulumi's type tokens.
@@ -159,7 +167,7 @@ impl Integration {
             program,
             directory: dir.into(),
             hooks: None,
-            timeout: DEFAULT_TIMEOUT,
+            timeout: FailMode::default().default_timeout(),
             give_up_after: DEFAULT_GIVE_UP_AFTER,
             environment: Environment::default(),
             providers: Vec::new(),
@@ -167,9 +175,10 @@ impl Integration {
             values: ValueMode::default(),
             attributes: None,
             dynamic: DynamicMode::default(),
-            replan_events: false,
+            replan_events: true,
             settings: Map::new(),
             include: BTreeSet::new(),
+            variables: Vec::new(),
             blind_spots: BlindSpotMode::default(),
             pulumi_names: false,
         }
@@ -177,6 +186,11 @@ impl Integration {
 
     pub(crate) fn includes(&self, inclusion: Inclusion) -> bool {
         self.include.contains(&inclusion)
+    }
+
+    /// Returns `true` if a blind spot can leave the integration's check undecided.
+    pub(crate) fn is_strict(&self) -> bool {
+        self.fail_mode == FailMode::Hard && self.blind_spots != BlindSpotMode::Warn
     }
 }
 
@@ -198,10 +212,17 @@ pub enum Program {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum FailMode {
     /// Report a warning and continue.
-    #[default]
     Soft,
     /// Report an error and block the operation.
+    #[default]
     Hard,
+}
+
+impl FailMode {
+    /// Returns the default timeout for each hook call. A hard integration gets longer, because its timeout stops the run.
+    pub(crate) fn default_timeout(self) -> Duration {
+        Duration::from_secs(if self == Self::Hard { 10 } else { 2 })
+    }
 }
 
 /// Which values an integration receives.
@@ -214,6 +235,18 @@ pub enum ValueMode {
     Redacted,
     /// Everything except write-only values. Produces a warning in every run.
     Full,
+}
+
+impl ValueMode {
+    /// Returns the value of the `values` setting.
+    #[must_use]
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::None => "none",
+            Self::Redacted => "redacted",
+            Self::Full => "full",
+        }
+    }
 }
 
 /// How dynamically typed values are sent to an integration.

@@ -17,14 +17,14 @@ impl Integration {
     /// Returns `true` if the scope includes a provider, given by its source address or, if that is unknown, by its
     /// name.
     ///
-    /// An empty scope includes every provider. If either side has no known publisher, the names alone are compared, so an
-    /// incomplete address never exempts a provider from a policy.
+    /// An empty scope includes every provider.
     #[must_use]
     pub fn is_for(&self, provider: &str) -> bool {
         self.providers.is_empty() || self.providers.iter().any(|entry| matches_provider(entry, provider))
     }
 }
 
+/// Compares two providers. If either has no known publisher, only their names count.
 pub(crate) fn matches_provider(entry: &str, provider: &str) -> bool {
     let entry = entry.to_lowercase();
     let entry = ProviderAddress::parse(&entry);

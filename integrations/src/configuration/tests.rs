@@ -152,7 +152,7 @@ fn toml_json_and_hcl_are_equivalent() {
     assert_eq!(policy.hooks, Some([Hook::PrePlan, Hook::PostPlan].into()));
     assert_eq!((policy.timeout, policy.give_up_after), (Duration::from_secs(90), 5));
     assert_eq!((policy.fail_mode, policy.values, policy.dynamic), (FailMode::Hard, ValueMode::Full, DynamicMode::Omit));
-    assert_eq!(policy.providers, ["random", "hashicorp/time"]);
+    assert_eq!(policy.providers, ["random", "time"]);
     assert_eq!(policy.environment.set, [("MODE".to_owned(), "ci".to_owned())].into());
     assert_eq!(policy.environment.only, Some(vec!["PATH".to_owned()]));
     assert_eq!(policy.attributes, Some(vec!["tags".to_owned(), "network.name".to_owned()]));
@@ -161,9 +161,29 @@ fn toml_json_and_hcl_are_equivalent() {
     assert_eq!(json!(policy.settings), json!({ "rules": "rules.json", "limits": limits }));
 
     assert_eq!(&*audit.name, "audit");
-    assert_eq!((audit.timeout, audit.fail_mode, audit.values), (DEFAULT_TIMEOUT, FailMode::Soft, ValueMode::Redacted));
+    assert_eq!((audit.timeout.as_secs(), audit.fail_mode, audit.values), (10, FailMode::Hard, ValueMode::Redacted));
     assert_eq!(audit.give_up_after, DEFAULT_GIVE_UP_AFTER);
-    assert_eq!((&audit.hooks, &audit.attributes, audit.replan_events), (&None, &None, false));
+    assert_eq!((&audit.hooks, &audit.attributes, audit.replan_events), (&None, &None, true));
+    assert_eq!(audit.blind_spots, BlindSpotMode::UndecidedUnlessUnset);
+}
+
+#[test]
+fn soft_integrations_have_their_own_defaults() {
+    let text = "[[integration]]\nname = 'a'\nscript = 'a.ts'\nfail_mode = 'soft'";
+    let integration = &parse_config("i.toml", text).unwrap().integrations[0];
+    assert_eq!((integration.timeout.as_secs(), integration.replan_events), (2, false));
+}
+
+#[test]
+fn redacted_plan_needs_variables() {
+    let parse = |extra| {
+        parse_config("i.toml", &format!("[[integration]]\nname = 'a'\nscript = 'a.ts'\ninclude = ['plan']\n{extra}"))
+    };
+
+    assert!(parse("").unwrap_err().to_string().contains("must set `variables`"));
+    for extra in ["variables = []", "values = 'full'", "fail_mode = 'soft'"] {
+        assert!(parse(extra).is_ok(), "{extra}");
+    }
 }
 
 #[test]

@@ -26,7 +26,7 @@ use rand::Rng as _;
 use thiserror::Error;
 
 use crate::ci_commands;
-use crate::configuration::{Configuration, ConfigurationErrors, FailMode, Inclusion};
+use crate::configuration::{Configuration, ConfigurationErrors, FailMode, Inclusion, private_copy};
 use crate::engine::{CheckOptions, EngineOptions, StageNotes};
 use crate::review::{Observer, Review};
 use crate::run_state::{HostProcess, RunFolder};
@@ -67,6 +67,8 @@ pub struct RunOptions {
     pub allow_unchecked: bool,
     /// Whether `--no-update-plan` is set.
     pub no_update_plan: bool,
+    /// Whether `--decide-at-apply` is set.
+    pub decide_at_apply: bool,
     pub command: Vec<OsString>,
 }
 
@@ -191,13 +193,22 @@ async fn run_command(
 
     // The supervisor runs the integrations for all providers of the command, which find it through the run folder.
     let dir = RunFolder::begin(&HostProcess::this_process()).map_err(RunError::Folder)?;
+    private_copy::write(&configuration, &policy.file, dir.path())
+        .inspect_err(|_| dir.remove())
+        .map_err(RunError::Folder)?;
+
     let supervisor_options = SupervisorOptions {
         engine: engine_options(configuration, dir.clone()),
         arguments: words[1..].to_vec(),
         token: format!("{:032x}", rand::rng().random::<u128>()),
         tell: diagnostic_reporter(observer.cloned()),
         stream: pipe.as_ref().map(Pipe::source),
-        checks: CheckOptions { observer: observer.cloned(), notes: Some(Arc::new(notes)), findings: None },
+        checks: CheckOptions {
+            observer: observer.cloned(),
+            notes: Some(Arc::new(notes)),
+            findings: None,
+            decides_at_apply: options.decide_at_apply,
+        },
     };
     let supervisor =
         Supervisor::start(supervisor_options).await.inspect_err(|_| dir.remove()).map_err(RunError::Folder)?;

@@ -14,7 +14,7 @@ use super::child::{self, SignalListener, Termination};
 use super::command_records::{CommandRecord, CommandRecords};
 use super::pipe::Pipe;
 use super::{CiWrapper, PulumiSupport, RunError, print_line, pulumi, shim, terraform};
-use crate::configuration::VARIABLE;
+use crate::configuration::{VARIABLE, private_copy};
 use crate::run_state::{COMMAND_ENV_VAR, CommandDir, RUN_VARIABLE, RunFolder, has_bypass};
 use crate::supervisor::{CheckResult, CheckSubject, CheckedCommand};
 
@@ -137,6 +137,7 @@ impl CommandRunner<'_> {
         }
 
         let mut command = self.original_command(None);
+        command.env(VARIABLE, &self.policy.file);
         let shims = shim::install(&mut command, self.run, self.policy).map_err(RunError::Folder)?;
         let termination = self.run_final_step(command, self.pipe).await?;
 
@@ -152,6 +153,7 @@ impl CommandRunner<'_> {
     /// Runs the user's command through a CI wrapper, which starts a shim in place of the real executable.
     async fn run_wrapper(mut self, wrapper: CiWrapper) -> Result<Termination, RunError> {
         let mut command = self.original_command(None);
+        command.env(VARIABLE, &self.policy.file);
         let shims = shim::install_behind(wrapper, &mut command, self.run, self.policy).map_err(RunError::Folder)?;
         let termination = self.run_final_step(command, self.pipe).await?;
 
@@ -193,7 +195,7 @@ impl CommandRunner<'_> {
         }
 
         // Pass the file explicitly, so that providers do not depend on discovery.
-        command.env(RUN_VARIABLE, self.run.path()).env(VARIABLE, &self.policy.file);
+        command.env(RUN_VARIABLE, self.run.path()).env(VARIABLE, private_copy::path(self.run.path()));
         if let Some(session) = session {
             command.env(COMMAND_ENV_VAR, session.dir.path());
         }
@@ -290,6 +292,20 @@ impl CommandRunner<'_> {
         let check = session.connection.check(subject);
         let decision = self.signals.run_interruptible(check, self.interrupt).await.map_err(EarlyExit::Terminated)?;
         Ok(decision.map_err(RunError::Decision)?)
+    }
+
+    /// Checks the plan of a command that applies nothing, and returns the command's final exit status.
+    pub(super) async fn finish_plan(
+        &mut self,
+        session: &mut Session,
+        subject: &CheckSubject,
+        termination: Termination,
+    ) -> Result<Termination, EarlyExit> {
+        let decision = self.check_plan(session, subject).await?;
+        if decision.is_accepted && decision.waits_for_apply {
+            print_line("note: some checks need unknown values, so apply this plan through `denobridge run`");
+        }
+        Ok(Termination::Code(super::final_exit_code(termination, !decision.is_accepted)))
     }
 
     /// Checks a plan that is about to be applied, and stops unless it is accepted.

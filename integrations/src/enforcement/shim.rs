@@ -8,6 +8,7 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use denobridge_process::files::link_executable;
 use denobridge_process::program;
 use serde::{Deserialize, Serialize};
 
@@ -50,7 +51,7 @@ impl ShimSettings {
 
         let executable = std::env::current_exe()?;
         for name in names {
-            link(&executable, &dir.join(name).with_extension(std::env::consts::EXE_EXTENSION))?;
+            link_executable(&executable, &dir.join(name).with_extension(std::env::consts::EXE_EXTENSION))?;
         }
         Ok(dir)
     }
@@ -234,16 +235,6 @@ pub(super) fn resolve_program(name: &Path) -> PathBuf {
 fn find_real_program(name: &OsStr) -> io::Result<PathBuf> {
     let path = std::env::join_paths(original_path_dirs()).map_err(io::Error::other)?;
     which::which_in(name, Some(path), std::env::current_dir()?).map_err(|_| io::ErrorKind::NotFound.into())
-}
-
-#[cfg(unix)]
-pub(super) fn link(executable: &Path, name: &Path) -> io::Result<()> {
-    std::os::unix::fs::symlink(executable, name)
-}
-
-#[cfg(not(unix))]
-pub(super) fn link(executable: &Path, name: &Path) -> io::Result<()> {
-    std::fs::hard_link(executable, name).or_else(|_| std::fs::copy(executable, name).map(drop))
 }
 
 #[cfg(test)]

@@ -13,8 +13,8 @@ use super::pipe::Pipe;
 use super::runner::{CommandRunner, EarlyExit, Session};
 use super::wrapper_flags::{FlagProbe, ensure_same_flags};
 use super::{EXIT_HAS_CHANGES, RunError, approval, print_line, shim};
-use crate::saved_plan::{Invocation, mute_step_outputs};
-use crate::supervisor::CheckSubject;
+use crate::saved_plan::{CLI_CONFIG_VARIABLE, Invocation, mute_step_outputs};
+use crate::supervisor::{CheckResult, CheckSubject};
 
 /// The flags of `apply` that `plan` rejects.
 const APPLY_FLAGS: [&str; 5] = ["auto-approve", "backup", "json-into", "state-out", "suppress-forget-errors"];
@@ -198,8 +198,7 @@ async fn write_plan(runner: &mut CommandRunner<'_>, line: CommandLine) -> Result
         return Ok(termination);
     }
 
-    let decision = runner.check_plan(&mut session, &subject).await?;
-    Ok(Termination::Code(super::final_exit_code(termination, !decision.is_accepted)))
+    runner.finish_plan(&mut session, &subject, termination).await
 }
 
 async fn apply_saved_plan(runner: &mut CommandRunner<'_>, line: CommandLine) -> Result<Termination, EarlyExit> {
@@ -207,7 +206,7 @@ async fn apply_saved_plan(runner: &mut CommandRunner<'_>, line: CommandLine) -> 
 
     // Another job can replace the file at any time, so check and apply one private copy.
     let original = line.operand.clone().filter(|_| runner.policy.enforces);
-    let command = if original.is_some() {
+    let mut command = if original.is_some() {
         let copy = session.dir.path().join(PRIVATE_PLAN);
         plan_copy_command(runner, &session, line, &copy).await?
     } else {
@@ -215,9 +214,21 @@ async fn apply_saved_plan(runner: &mut CommandRunner<'_>, line: CommandLine) -> 
     };
 
     let subject = CheckSubject::PlanFile(Invocation::from(&command).with_original_plan(original));
-    runner.enforce_plan(&mut session, &subject).await?;
+    let decision = runner.enforce_plan(&mut session, &subject).await?;
 
+    use_wrappers(&mut command, &decision);
     Ok(runner.run_final_step(command, runner.pipe).await?)
+}
+
+/// Makes an apply use the wrappers that the check of its plan relies on.
+fn use_wrappers(apply: &mut Command, decision: &CheckResult) {
+    let Some(wrappers) = &decision.wrappers else { return };
+    apply.env(CLI_CONFIG_VARIABLE, &wrappers.cli_config);
+
+    let providers = Vec::from_iter(wrappers.providers.iter().map(|provider| &**provider)).join(", ");
+    print_line(&format!(
+        "note: denobridge wraps {providers} to check unknown values, so you can ignore the warning about development overrides"
+    ));
 }
 
 async fn plan_and_apply(runner: &mut CommandRunner<'_>, mut line: CommandLine) -> Result<Termination, EarlyExit> {
@@ -281,7 +292,8 @@ async fn plan_and_apply(runner: &mut CommandRunner<'_>, mut line: CommandLine) -
         pipe.set_line_filter(Box::new(move |line| rewrite_apply_line(line, is_json, is_destroy)));
     }
 
-    let apply = build_apply(runner, &session, line, &file, decision.needs_variables);
+    let mut apply = build_apply(runner, &session, line, &file, decision.needs_variables);
+    use_wrappers(&mut apply, &decision);
     Ok(runner.run_final_step(apply, pipe).await?)
 }
 

@@ -1,6 +1,6 @@
 //! Assesses blind spots: unknown or redacted values that a hook needed.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::HashSet;
 use std::sync::Arc;
 
 use denobridge_core::hinted::{HintLine, Hinted};
@@ -8,15 +8,13 @@ use parking_lot::Mutex;
 use serde_json::Value as Json;
 
 use super::effect::{HookPosition, ResponseEffect};
-use super::inferred_variables::{self, InferredVariables};
 use super::unset_arguments::UnsetArguments;
-use super::{HookCall, Recheck};
-use crate::Hook;
+use super::waiting::Waiting;
+use super::{HookCall, candidates};
 use crate::configuration::{BlindSpotMode, DynamicMode, FailMode, Integration, ValueMode};
 use crate::process::redacted_line;
-use crate::protocol::{Action, HookResult, HostKind, RequestedAction, Status};
+use crate::protocol::{HookResult, HostKind};
 use crate::redaction::KnownSecrets;
-use crate::saved_plan::DeletionOrder;
 
 /// The maximum number of blind spots that are reported for one response.
 const MAX_REPORTED: usize = 20;
@@ -36,9 +34,18 @@ const PLAN_CONFIGURATION: &str = "plan.configuration";
 const WHOLE_PLAN_HINT: &str = "a rule about literals needs `values = \"full\"` and no `scope`, `attributes` or \
     `dynamic` limit, which also reveals the plan's secrets";
 
+const VARIABLE_HINT: &str = "list the variable in the integration's `variables`. A sensitive one, or one that is named \
+    like a credential, needs `values = \"full\"`";
+
+const AMBIGUOUS_HINT: &str = "run the command again: the next plan has the values that are now known. If the resources \
+    still look alike, apply them one at a time with `-target`";
+
 const WAITING_HINT: &str = "if the rule needs this value, first decide the case `inspect(event, PATH).cause === \
     \"unset\"`, then wait with `return { status: \"pass\", blind_spots: [PATH] }`; a review cannot wait (see \
     docs/guides/enforce-a-policy.md)";
+
+const STAGE_HOOK_HINT: &str = "a policy with `plan-stage-complete` cannot wait for the value, because that hook does \
+    not run again. Apply the resource's dependencies first, or move a rule about one resource to `pre-apply`";
 
 /// A blind spot to report.
 pub(super) struct BlindSpot {
@@ -51,12 +58,15 @@ pub(super) struct BlindSpot {
     hint: Option<String>,
     /// Whether the message covers a whole plan instead of one resource.
     pub(super) is_general: bool,
+    /// Whether the check is undecided only if the apply cannot repeat it.
+    pub(super) is_postponed: bool,
 }
 
 impl BlindSpot {
     fn general(message: String, hint: Option<&str>) -> Self {
         let hint = hint.map(str::to_owned);
-        Self { effect: ResponseEffect::Warning, finding_message: message.clone(), message, hint, is_general: true }
+        let effect = ResponseEffect::Warning;
+        Self { effect, finding_message: message.clone(), message, hint, is_general: true, is_postponed: false }
     }
 
     pub(super) fn is_undecided(&self) -> bool {
@@ -91,8 +101,8 @@ enum Reason<'a> {
     /// The value is unknown because the configuration does not set this argument.
     Unset(&'a str),
     Redacted,
-    /// The value is a variable that is redacted only because a secret argument refers to it.
-    Inferred,
+    /// The value is the address of a request that matches several planned changes.
+    Ambiguous,
     /// The event does not list the path, which may belong to an earlier event.
     Unlisted,
 }
@@ -100,6 +110,9 @@ enum Reason<'a> {
 impl<'a> Reason<'a> {
     /// Looks up `path` in the lists of an event. Redaction takes precedence, because it outlasts the plan.
     fn of_path(hidden: &HiddenPaths, unset: Option<&'a UnsetArguments>, path: &str) -> Self {
+        if path == candidates::BLIND_SPOT {
+            return Self::Ambiguous;
+        }
         if find_listed(&hidden.redacted, path).is_some() {
             return Self::Redacted;
         }
@@ -114,7 +127,9 @@ impl<'a> Reason<'a> {
             Self::Unknown => "unknown",
             Self::Unset(_) => "unknown, because the argument is not set",
             Self::Redacted => "redacted",
-            Self::Inferred => "redacted, because a sensitive provider setting or a write-only argument refers to it",
+            Self::Ambiguous => {
+                "ambiguous, and the policy denies the change for only some of the resources that match it"
+            }
             Self::Unlisted => "unknown or redacted",
         }
     }
@@ -154,10 +169,9 @@ struct Assessment<'a> {
     call: &'a HookCall<'a>,
     integration: &'a Integration,
     mode: BlindSpotMode,
+    waiting: Waiting,
     has_denied: bool,
     hidden: HiddenPaths,
-    /// The inferred variables of every plan that the integration has received, and may have stored.
-    received: InferredVariables,
     known: &'a KnownSecrets,
 }
 
@@ -166,21 +180,21 @@ impl Assessment<'_> {
     fn assess_read(&self, path: &str) -> Option<BlindSpot> {
         if LOCATION_FIELDS.contains(&path) {
             let message = format!("read `{path}`, which is null because the file is not in a root module or project");
-            return Some(BlindSpot::general(message, Some("pass --root-module or --plan-dir")));
+            let spot = BlindSpot::general(message, Some("pass --root-module or --plan-dir"));
+            return Some(BlindSpot { effect: self.effect(Reason::Unknown), ..spot });
         }
 
         let unset =
             self.call.context.unset.filter(|_| self.has_denied || self.mode == BlindSpotMode::UndecidedUnlessUnset);
         let reason = Reason::of_path(&self.hidden, unset, path);
 
-        let inferred = if reason == Reason::Unlisted { &self.received } else { &self.hidden.inferred };
-        if let Some(name) = inferred.find(path) {
-            return Some(self.describe(&format!("var.{name}"), Reason::Inferred));
-        }
-
         match reason {
             _ if self.has_denied => Some(self.describe(path, reason)),
-            Reason::Unknown if planned_attribute(path).is_some() && is_rechecked(self.call, self.integration) => None,
+            Reason::Unknown if planned_attribute(path).is_some() && self.waiting == Waiting::Possible => {
+                self.call.context.postponed?;
+                let spot = self.describe(path, reason);
+                Some(BlindSpot { is_postponed: spot.is_undecided() && !self.is_result(path), ..spot })
+            }
             Reason::Unset(argument) => {
                 let argument = self.printable(argument);
                 let type_name = self.call.type_name.unwrap_or_default();
@@ -193,9 +207,26 @@ impl Assessment<'_> {
         }
     }
 
+    /// Returns `true` if only the provider sets the attribute of `path`, so that a second plan is unlikely to know it.
+    fn is_result(&self, path: &str) -> bool {
+        let name = planned_attribute(path).and_then(|attribute| attribute.split(['.', '[']).next()).unwrap_or_default();
+        let Some(change) = self.call.context.change else { return false };
+
+        // A Pulumi preview has no schema, but it separates inputs from outputs.
+        if self.call.host.kind == HostKind::Pulumi {
+            return !change.may_configure(&[name]);
+        }
+
+        // Terraform's legacy plugin SDK declares `id` as optional.
+        change
+            .block
+            .attribute(name)
+            .is_some_and(|attribute| attribute.computed && (!attribute.optional || name == "id"))
+    }
+
     /// Returns the effect of a blind spot. An undecided check has the effect of a missing response.
     fn effect(&self, reason: Reason<'_>) -> ResponseEffect {
-        let is_strict = self.mode != BlindSpotMode::Warn || reason == Reason::Inferred;
+        let is_strict = self.mode != BlindSpotMode::Warn || reason == Reason::Ambiguous;
         if !is_strict || self.integration.fail_mode != FailMode::Hard || self.has_denied {
             return ResponseEffect::Warning;
         }
@@ -232,7 +263,8 @@ impl Assessment<'_> {
 
         let finding_message =
             if call.type_name.is_some() { format!("{problem} `{attribute}`: {cause}") } else { message.clone() };
-        BlindSpot { effect, message, finding_message, hint: self.hint(path, reason), is_general: false }
+        let hint = self.hint(path, reason);
+        BlindSpot { effect, message, finding_message, hint, is_general: false, is_postponed: false }
     }
 
     fn hint(&self, path: &str, reason: Reason<'_>) -> Option<String> {
@@ -244,17 +276,22 @@ impl Assessment<'_> {
 
         let hint = match reason {
             Reason::Unknown if self.has_denied => WAITING_HINT,
+            Reason::Unknown if self.waiting == Waiting::PreventedByStageHook => STAGE_HOOK_HINT,
             Reason::Unknown if lacks_proof && has_plan_file => {
                 "a JSON plan alone cannot prove that an argument is unset; review the saved plan, or pass the \
                  initialized root module as --root-module"
+            }
+            Reason::Unknown if path == "prior_state" || PLANNED_STATES.contains(&path) => {
+                "Pulumi sends providers only a part of this replacement; use `denobridge run`"
             }
             Reason::Unknown => unknown_hint(has_plan_file && host == HostKind::Pulumi),
             // The denial may be unrelated to this value.
             Reason::Unset(_) | Reason::Unlisted if self.has_denied => return None,
             Reason::Unset(_) => "set the argument",
             Reason::Redacted if is_literal(path) => WHOLE_PLAN_HINT,
+            Reason::Redacted if strip_parent(path, "plan.variables").is_some() => VARIABLE_HINT,
             Reason::Redacted => redacted_hint(self.integration, host),
-            Reason::Inferred => inferred_variables::HINT,
+            Reason::Ambiguous => AMBIGUOUS_HINT,
             Reason::Unlisted => "handle unknown and redacted values in the policy with `inspect`",
         };
         Some(hint.to_owned())
@@ -279,8 +316,6 @@ struct WarningKey {
 pub(super) struct BlindSpots {
     warned: Mutex<HashSet<WarningKey>>,
     shown_hints: Mutex<HashSet<String>>,
-    /// The inferred variables that each integration has received.
-    received: Mutex<HashMap<Arc<str>, InferredVariables>>,
 }
 
 impl BlindSpots {
@@ -289,6 +324,7 @@ impl BlindSpots {
         &self,
         call: &HookCall<'_>,
         integration: &Integration,
+        waiting: Waiting,
         response: &HookResult,
         payload: &str,
         known: &KnownSecrets,
@@ -298,22 +334,19 @@ impl BlindSpots {
             return Vec::new();
         }
 
-        let hidden = HiddenPaths::of_event(payload);
-        let received = self.add_received(integration, &hidden.inferred);
-
         let assessment = Assessment {
             call,
             integration,
             mode: integration.blind_spots,
-            has_denied: response.status == Status::Fail || response.action == Some(RequestedAction::Halt),
-            hidden,
-            received,
+            waiting,
+            has_denied: response.is_denial(),
+            hidden: HiddenPaths::of_event(payload),
             known,
         };
 
         // The limit must not drop the only blind spot that blocks the operation.
         let mut spots: Vec<_> = paths.iter().filter_map(|path| assessment.assess_read(path)).collect();
-        spots.sort_by_key(|spot| !spot.is_undecided());
+        spots.sort_by_key(|spot| (!spot.is_undecided(), spot.is_postponed));
         spots.truncate(MAX_REPORTED);
 
         // A policy that passes the document to another program reports no reads.
@@ -331,23 +364,6 @@ impl BlindSpots {
         spots
     }
 
-    /// Names the inferred variables of an event whose hook failed, since reading a missing value can cause that.
-    pub(super) fn explain_failure(call: &HookCall<'_>, payload: &str) -> Vec<BlindSpot> {
-        let variables = call.context.plan.and_then(|_| HiddenPaths::of_event(payload).inferred.describe());
-        let message = variables.map(|variables| format!("received the plan without {variables}"));
-
-        message.into_iter().map(|message| BlindSpot::general(message, Some(inferred_variables::HINT))).collect()
-    }
-
-    /// Records the inferred variables of an event, and returns all that `integration` has received.
-    fn add_received(&self, integration: &Integration, variables: &InferredVariables) -> InferredVariables {
-        let mut by_integration = self.received.lock();
-        let received = by_integration.entry(Arc::clone(&integration.name)).or_default();
-
-        received.extend(variables);
-        received.clone()
-    }
-
     fn is_new_warning(&self, call: &HookCall<'_>, integration: &Integration, spot: &BlindSpot) -> bool {
         self.warned.lock().insert(WarningKey {
             integration: Arc::clone(&integration.name),
@@ -358,52 +374,26 @@ impl BlindSpots {
     }
 }
 
-/// Returns `true` if this command is certain to call the same hook again before it applies the change.
-///
-/// Another hook does not count, because it may check other values.
-fn is_rechecked(call: &HookCall<'_>, integration: &Integration) -> bool {
-    let change = call.context.change;
-    let order = change.map(|change| change.deletion_order).unwrap_or_default();
-
-    // A check that follows the deletion of a replaced object comes too late.
-    match (call.context.recheck, call.hook) {
-        (Some(Recheck::Analyzer), Hook::PrePlan | Hook::PostPlan | Hook::PreApply) => {
-            order != DeletionOrder::BeforePlan
-        }
-        (Some(Recheck::Provider), Hook::PreApply) => order == DeletionOrder::AfterCreation,
-        (Some(Recheck::Provider), Hook::PrePlan | Hook::PostPlan) => {
-            let action = change.and_then(|change| change.action);
-            let is_planned_again = matches!(action, Some(Action::Create | Action::Update | Action::Replace));
-            integration.replan_events && is_planned_again && order != DeletionOrder::BeforePlan
-        }
-        _ => false,
-    }
-}
-
 /// The paths that an event hides. Each starts with its state.
 pub(super) struct HiddenPaths {
     unknown: HashSet<String>,
     redacted: HashSet<String>,
-    inferred: InferredVariables,
 }
 
 impl HiddenPaths {
     pub(super) fn of_event(payload: &str) -> Self {
         let event: Json = serde_json::from_str(payload).unwrap_or_default();
-        Self {
-            unknown: full_paths(&event["unknown"]),
-            redacted: full_paths(&event["redacted"]),
-            inferred: InferredVariables::of_event(&event),
-        }
+        Self { unknown: full_paths(&event["unknown"]), redacted: full_paths(&event["redacted"]) }
     }
 
-    /// Returns a warning if literals are withheld from the event's plan document. It also names the inferred variables,
-    /// because not every client reports its reads.
-    pub(super) fn literals_warning(&self) -> Option<BlindSpot> {
-        let variables = self.inferred.describe().map(|variables| format!(", and without {variables}"));
-        let variables = variables.unwrap_or_default();
-        let message = format!("received the plan without the literals of its `configuration`{variables}");
+    /// Returns `true` if `path` is a planned value that is unknown, but neither redacted nor unset.
+    pub(super) fn is_unknown_argument(&self, unset: Option<&UnsetArguments>, path: &str) -> bool {
+        planned_attribute(path).is_some() && Reason::of_path(self, unset, path) == Reason::Unknown
+    }
 
+    /// Returns a warning if literals are withheld from the event's plan document.
+    pub(super) fn literals_warning(&self) -> Option<BlindSpot> {
+        let message = "received the plan without the literals of its `configuration`".to_owned();
         let lacks_literals = self.redacted.iter().any(|path| is_literal(path));
         lacks_literals.then(|| BlindSpot::general(message, Some(WHOLE_PLAN_HINT)))
     }
@@ -449,12 +439,13 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+    use crate::Hook;
     use crate::configuration::Program;
-    use crate::engine::{CallContext, Label};
+    use crate::engine::{CallContext, Label, Recheck};
     use crate::protocol::{Host, Operation, Phase, Run, Stage};
 
     fn policy(fail_mode: FailMode) -> Integration {
-        Integration { fail_mode, ..Integration::new("policy", Program::Command(Vec::new()), "") }
+        Integration { fail_mode, replan_events: false, ..Integration::new("policy", Program::Command(Vec::new()), "") }
     }
 
     /// The state of one engine, and the mode of its integration.
@@ -470,7 +461,7 @@ mod tests {
 
     /// Assesses a response to an event in which `acl` is unknown, `zone` is unset and `key` is redacted.
     ///
-    /// The plan of `plan-stage-complete` lacks the sensitive variable `tokens` and the inferred variable `stage`.
+    /// The plan of `plan-stage-complete` lacks the variable `stage`.
     fn assess(
         (spots, mode): &Spots,
         integration: &Integration,
@@ -506,15 +497,15 @@ mod tests {
             "redacted": { "planned_state": ["key"] },
         });
         if hook == Hook::PlanStageComplete {
-            event["redacted"]["plan"] = json!(["variables.stage.value", "variables.tokens.value"]);
-            event[inferred_variables::FIELD] = json!(["stage"]);
+            event["redacted"]["plan"] = json!(["variables.stage.value"]);
         }
         let reads: Vec<_> = paths.split(' ').collect();
 
         let response = json!({ "status": status, "blind_spots": reads });
         let response = serde_json::from_value(response).unwrap();
         let integration = Integration { blind_spots: *mode, ..integration.clone() };
-        spots.assess(&call, &integration, &response, &event.to_string(), &KnownSecrets::default())
+        let waiting = Waiting::new(&call, &integration, false);
+        spots.assess(&call, &integration, waiting, &response, &event.to_string(), &KnownSecrets::default())
     }
 
     #[test]
@@ -574,48 +565,25 @@ mod tests {
     }
 
     #[test]
-    fn inferred_variable_blocks_in_every_mode() {
+    fn hidden_variable_names_its_setting() {
         let stage = (Hook::PlanStageComplete, None);
+        let found = assess(&strict(), &policy(FailMode::Hard), stage, "pass", "plan.variables.stage.value");
 
-        for mode in [BlindSpotMode::Warn, BlindSpotMode::Undecided, BlindSpotMode::UndecidedUnlessUnset] {
-            let found = assess(&with_mode(mode), &policy(FailMode::Hard), stage, "pass", "plan.variables.stage.value");
-
-            assert_eq!(found[0].effect, ResponseEffect::ApplyDenied, "{mode:?}");
-            assert!(found[0].message.starts_with("cannot decide without `var.stage`"));
-            assert!(found[0].hint_line().contains("local value"));
-        }
+        assert_eq!(found[0].effect, ResponseEffect::ApplyDenied);
+        assert!(found[0].hint_line().contains("`variables`"));
     }
 
     #[test]
-    fn other_variable_reads_only_warn() {
-        let table = [
-            (FailMode::Hard, "pass", "plan.variables.tokens.value"),
-            (FailMode::Hard, "fail", "plan.variables.stage.value"),
-            (FailMode::Soft, "pass", "plan.variables.stage.value"),
-        ];
-
-        for (fail_mode, status, path) in table {
-            let spots = with_mode(BlindSpotMode::Warn);
-            let found = assess(&spots, &policy(fail_mode), (Hook::PlanStageComplete, None), status, path);
-            assert!(!found[0].is_undecided(), "{fail_mode:?} {status} {path}");
-        }
-    }
-
-    #[test]
-    fn stored_inferred_variable_blocks_later_hooks() {
+    fn ambiguous_address_blocks_in_every_mode() {
         let spots = with_mode(BlindSpotMode::Warn);
-        let check = |hook, path| assess(&spots, &policy(FailMode::Hard), (hook, None), "pass", path);
-
-        check(Hook::PlanStageComplete, "plan.variables.tokens.value");
-
-        assert!(check(Hook::PreApply, "plan.variables.stage.value")[0].is_undecided());
-        assert!(!check(Hook::PreApply, "plan.variables.tokens.value")[0].is_undecided());
+        let found = assess(&spots, &policy(FailMode::Hard), (Hook::PreApply, None), "pass", candidates::BLIND_SPOT);
+        assert_eq!(found[0].effect, ResponseEffect::Denied);
     }
 
     #[test]
-    fn missing_root_module_only_warns() {
+    fn missing_root_module_is_undecided() {
         let found = assess(&strict(), &policy(FailMode::Hard), (Hook::PostPlan, None), "pass", "run.root_module");
-        assert!(!found[0].is_undecided());
+        assert!(found[0].is_undecided());
     }
 
     #[test]

@@ -2,11 +2,14 @@
 //!
 //! The fields are added to the JSON, because the code that builds an event knows neither the plan nor the recipient.
 
+use std::sync::Arc;
+
 use serde::Serialize;
 use serde_json::{Value as Json, json};
 
-use super::inferred_variables;
-use super::unset_arguments::UnsetArguments;
+use super::PostponedChecks;
+use super::blind_spots::PLANNED_STATES;
+use super::unset_arguments::{UnsetArguments, without_indices};
 use crate::configuration::{Inclusion, Integration};
 use crate::redaction::{self, KnownSecrets, View};
 use crate::saved_plan::{InstanceChange, ProviderSettings, SavedPlan};
@@ -28,6 +31,10 @@ pub(crate) struct CallContext<'a> {
     pub(crate) is_check: bool,
     /// The source of the events that this command sends for `change` once its inputs are known, if any.
     pub(crate) recheck: Option<Recheck>,
+    /// Collects the checks that rely on `recheck`, if that second check is not certain yet.
+    pub(crate) postponed: Option<&'a PostponedChecks>,
+    /// The planned changes that a provider's request may belong to, if it has no address.
+    pub(crate) candidates: &'a [Arc<InstanceChange>],
 }
 
 /// The source of a second check of a change, which precedes the change itself.
@@ -82,9 +89,6 @@ impl CallContext<'_> {
             let document = plan.visible_document(integration, includes_settings, known);
             event["plan"] = document.value;
             event["redacted"]["plan"] = document.redacted.into();
-            if !document.inferred_variables.is_empty() {
-                event[inferred_variables::FIELD] = document.inferred_variables.into();
-            }
             return Some(event);
         }
         if !includes_settings {
@@ -109,6 +113,24 @@ impl CallContext<'_> {
         event["redacted"]["provider_config"] = state.redacted.into();
         event["unknown"]["provider_config"] = state.unknown.into();
         Some(event)
+    }
+
+    /// Returns the unknown values of `event` that come from the configuration, as opposed to the provider.
+    pub(super) fn unknown_arguments(&self, event: &Json) -> Vec<String> {
+        // A provider has the evaluated configuration, but a finished plan often cannot prove that an argument is set.
+        let planned = self.change.filter(|_| self.is_check);
+        let is_argument = |path: &&str| match self.unset {
+            Some(unset) if unset.get(path).is_some() => false,
+            Some(unset) if unset.is_configured(path) => true,
+            _ => planned.is_some_and(|change| change.may_configure(&Vec::from_iter(without_indices(path).split('.')))),
+        };
+
+        let mut arguments = Vec::new();
+        for state in PLANNED_STATES {
+            let paths = event["unknown"][state].as_array().into_iter().flatten().filter_map(Json::as_str);
+            arguments.extend(paths.filter(is_argument).map(|path| format!("{state}.{path}")));
+        }
+        arguments
     }
 
     /// Prefixes `subject` with its root module, unless the root module is the working directory.

@@ -22,7 +22,8 @@ use super::deferred_log::DeferredLog;
 use super::effect::{HookPosition, ResponseEffect, response_effect};
 use super::label::{Label, ResponseFormatter};
 use super::metadata::MetadataBudget;
-use super::{CheckOptions, EngineOptions, HookCall, Outcome, Recipients, halt_error};
+use super::waiting::Waiting;
+use super::{CheckOptions, EngineOptions, HookCall, Outcome, Recipients, candidates, halt_error, replanned};
 use crate::Hook;
 use crate::configuration::{BlindSpotMode, Configuration, FailMode, Integration, ValueMode};
 use crate::process::{Client, Launcher, Limits};
@@ -36,7 +37,7 @@ pub(super) struct LocalEngine {
     configuration: Arc<Configuration>,
     pub(super) checks: CheckOptions,
     blind_spots: BlindSpots,
-    launcher: Arc<dyn Launcher>,
+    pub(super) launcher: Arc<dyn Launcher>,
     limits: Limits,
     version: String,
     /// The integrations' clients. They are created on the first hook call, which identifies the host.
@@ -171,12 +172,17 @@ impl LocalEngine {
         // Call the subscribers concurrently. After an interrupt, wait for them only until the grace period expires.
         let calls = subscribers.iter().map(|(client, payload)| async {
             let started = Instant::now();
-            let result = client.call(call.hook, payload).await;
-
             let known = call.secrets.unwrap_or(&self.known);
+            let waiting = Waiting::of(call, client);
+
+            let result = candidates::call_hook(client, call, payload, known).await;
+            let result = match result {
+                Err(failure) if client.integration().is_strict() => waiting.after_failure(call, failure, payload),
+                result => result,
+            };
             let blind_spots = match &result {
-                Ok(response) => self.blind_spots.assess(call, client.integration(), response, payload, known),
-                Err(_) => BlindSpots::explain_failure(call, payload),
+                Ok(response) => self.blind_spots.assess(call, client.integration(), waiting, response, payload, known),
+                Err(_) => Vec::new(),
             };
 
             // A denial must not release the gate until it has been saved.
@@ -277,7 +283,7 @@ impl LocalEngine {
             }
 
             // The gate waits for every hard integration, so one that will not be called counts as having responded.
-            match client.wants(call.hook, call.type_name, call.action).await {
+            match candidates::is_wanted(client, call).await {
                 Ok(true) => subscribers.push((client, self.payload(call, integration, &mut cache))),
                 Ok(false) => {
                     Self::emit_hook_warnings(client, position, outcome);
@@ -306,10 +312,26 @@ impl LocalEngine {
         let event = || (cache.params)(&view);
         let mut extended = call.context.with_inclusions(integration, known, event);
 
+        if let Some(change) = call.context.change.filter(|change| replanned::is_replacement(call, change)) {
+            replanned::restore(extended.get_or_insert_with(event), call, change, integration, known);
+        }
+
         let wants_causes = integration.blind_spots == BlindSpotMode::UndecidedUnlessUnset;
         if let Some(unset) = call.context.unset.filter(|_| wants_causes && call.type_name.is_some()) {
             let event = extended.get_or_insert_with(event);
             event["unknown_causes"] = unset.causes(event);
+        }
+
+        // The libraries report these values as blind spots if the hook copies or serializes them.
+        if integration.is_strict() && call.type_name.is_some() {
+            let event = extended.get_or_insert_with(event);
+            let arguments = call.context.unknown_arguments(event);
+            if !arguments.is_empty() {
+                event["unknown_arguments"] = arguments.into();
+            }
+        }
+        if candidates::is_ambiguous(call, integration) {
+            extended.get_or_insert_with(event)[candidates::EVENT_FIELD] = true.into();
         }
 
         match extended {
@@ -346,11 +368,17 @@ impl LocalEngine {
         self.report.as_ref()?.error()
     }
 
-    /// Warns about filter types that appear to belong to a provider but are missing from its schema.
+    /// Reports filter types that appear to belong to a provider but are missing from its schema.
     pub(super) fn check_filters(&self, types: &[Arc<str>]) -> Diagnostics {
         let mut outcome = Outcome::default();
         for client in self.clients.get().into_iter().flatten() {
-            client.check_filter(types);
+            for problem in client.check_filter(types) {
+                let summary = format!("[{}] {problem}", client.integration().name);
+                let hint = HintLine(
+                    "correct the name. For a type of another provider version, compare it in the hook instead",
+                );
+                outcome.diagnostics.push(Diagnostic::error(summary, hint.to_string()));
+            }
             Self::emit_hook_warnings(client, HookPosition::Before, &mut outcome);
         }
         outcome.diagnostics

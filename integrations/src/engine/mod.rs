@@ -3,20 +3,23 @@
 
 mod apply_gate;
 mod blind_spots;
+mod candidates;
 mod check_events;
 mod context;
 mod deferred_log;
 mod effect;
 mod in_flight;
-mod inferred_variables;
 mod label;
 mod local;
 mod metadata;
+mod postponed;
 mod pulumi_names;
+mod replanned;
 mod stage_notes;
 #[cfg(test)]
 mod tests;
 pub(crate) mod unset_arguments;
+mod waiting;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -45,6 +48,7 @@ use effect::HookPosition;
 use in_flight::{CallGuard, InFlightCalls};
 pub(crate) use label::Label;
 use local::LocalEngine;
+pub(crate) use postponed::{PostponedCheck, PostponedChecks};
 use pulumi_names::ReportedPackages;
 pub(crate) use stage_notes::StageNotes;
 
@@ -85,6 +89,8 @@ pub struct CheckOptions {
     pub(crate) observer: Option<Arc<Observer>>,
     /// Receives the messages of passing stage hooks, in place of the log.
     pub(crate) notes: Option<Arc<StageNotes>>,
+    /// Whether a plan may leave checks to its apply.
+    pub(crate) decides_at_apply: bool,
 }
 
 /// The integrations of one provider process, or of a whole run.
@@ -299,25 +305,6 @@ impl Engine {
         Some(Diagnostic::warning(summary, HintLine(&hint).to_string()))
     }
 
-    /// Returns the hard integrations of this process that would check a deletion in `post-plan`, but not in `pre-apply`.
-    pub(crate) async fn plan_only_deletion_checks(&self, provider: &str, type_name: &str) -> Vec<&str> {
-        let Dispatcher::Local(local) = &self.dispatcher else { return Vec::new() };
-
-        let mut names = Vec::new();
-        for integration in &self.configuration.integrations {
-            if integration.fail_mode != FailMode::Hard || !integration.is_for(provider) {
-                continue;
-            }
-            let Some(client) = local.client(&integration.name) else { continue };
-
-            let wants = |hook| client.wants(hook, Some(type_name), Some(Action::Delete));
-            if matches!(wants(Hook::PostPlan).await, Ok(true)) && matches!(wants(Hook::PreApply).await, Ok(false)) {
-                names.push(&*integration.name);
-            }
-        }
-        names
-    }
-
     /// Returns the values of an event that the report may contain, or `None` if there is no report.
     pub(crate) fn report_view(&self, call: &HookCall<'_>) -> Option<View<'_>> {
         self.configuration.report.as_ref()?;
@@ -329,6 +316,17 @@ impl Engine {
     pub(crate) fn observer(&self) -> Option<&Observer> {
         let Dispatcher::Local(local) = &self.dispatcher else { return None };
         local.checks.observer.as_deref()
+    }
+
+    /// Returns `true` under `denobridge run --decide-at-apply`.
+    pub(crate) fn decides_at_apply(&self) -> bool {
+        matches!(&self.dispatcher, Dispatcher::Local(local) if local.checks.decides_at_apply)
+    }
+
+    /// Returns the launcher of this process's integrations.
+    pub(crate) fn launcher(&self) -> Option<&Arc<dyn Launcher>> {
+        let Dispatcher::Local(local) = &self.dispatcher else { return None };
+        Some(&local.launcher)
     }
 
     /// Returns a warning if this process could not write the report.
@@ -349,7 +347,7 @@ impl Engine {
         local.client(name).is_none_or(|client| client.may_subscribe(hook))
     }
 
-    /// Warns about the types in integrations' filters that their provider does not have.
+    /// Reports the types in integrations' filters that their provider does not have.
     ///
     /// `types` must list every type of one or more providers.
     pub(crate) async fn check_filters(&self, types: Vec<Arc<str>>) -> Diagnostics {

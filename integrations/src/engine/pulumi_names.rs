@@ -1,4 +1,4 @@
-//! Warns about resources that reach integrations with Pulumi's type and property names.
+//! Reports resources that reach integrations with Pulumi's type and property names.
 //!
 //! Only scripts and bridged providers have Terraform's names. A policy that expects those names passes every resource of
 //! another Pulumi plugin.
@@ -12,7 +12,7 @@ use parking_lot::Mutex;
 
 use super::{Dispatcher, Engine};
 use crate::Hook;
-use crate::configuration::Integration;
+use crate::configuration::{FailMode, Integration};
 use crate::protocol::Resource;
 
 /// The hooks at which an integration can check a resource before it changes.
@@ -27,24 +27,28 @@ const RENAMED_PROVIDERS: [(&str, &str); 4] =
 pub(super) struct ReportedPackages(Mutex<BTreeSet<Arc<str>>>);
 
 impl Engine {
-    /// Returns a warning for each package whose `resources` an integration may not recognize, once per run.
-    pub(crate) fn pulumi_name_warnings<'a>(&self, resources: impl Iterator<Item = &'a Resource>) -> Vec<Diagnostic> {
+    /// Reports each package whose `resources` an integration may not recognize. A soft integration warns once per run.
+    pub(crate) fn check_pulumi_names<'a>(&self, resources: impl Iterator<Item = &'a Resource>) -> Vec<Diagnostic> {
         let mut tokens = BTreeMap::new();
         for resource in resources.filter(|resource| token_package(&resource.type_name).is_some()) {
             tokens.entry(&resource.provider).or_insert(&resource.type_name);
         }
 
-        let mut warnings = Vec::new();
+        let mut diagnostics = Vec::new();
         for (package, token) in tokens {
             let integrations = self.configuration.integrations.iter();
             let affected = integrations.filter(|integration| self.expects_terraform_names(integration, package));
-            let names: Vec<&str> = affected.map(|integration| &*integration.name).collect();
+            let (hard, soft): (Vec<_>, Vec<_>) =
+                affected.partition(|integration| integration.fail_mode == FailMode::Hard);
 
-            if !names.is_empty() && self.reported_packages.0.lock().insert(Arc::clone(package)) {
-                warnings.push(warning(&names, package, token));
+            if !hard.is_empty() {
+                diagnostics.push(describe(&hard, package, token, Diagnostic::error));
+            }
+            if !soft.is_empty() && self.reported_packages.0.lock().insert(Arc::clone(package)) {
+                diagnostics.push(describe(&soft, package, token, Diagnostic::warning));
             }
         }
-        warnings
+        diagnostics
     }
 
     fn expects_terraform_names(&self, integration: &Integration, package: &str) -> bool {
@@ -88,16 +92,21 @@ fn token_package(type_name: &str) -> Option<&str> {
     type_name.split_once(':').map(|(package, _)| package)
 }
 
-fn warning(integrations: &[&str], package: &str, token: &str) -> Diagnostic {
-    let summary =
-        format!("[{}] may not recognize the resources of the Pulumi package `{package}`", integrations.join(", "));
+fn describe(
+    integrations: &[&Arc<Integration>],
+    package: &str,
+    token: &str,
+    diagnostic: fn(String, String) -> Diagnostic,
+) -> Diagnostic {
+    let names: Vec<&str> = integrations.iter().map(|integration| &*integration.name).collect();
+    let summary = format!("[{}] may not recognize the resources of the Pulumi package `{package}`", names.join(", "));
     let cause = format!(
         "they have Pulumi's type and property names, such as `{token}`, so a rule with Terraform's names does not apply"
     );
     let hint = "add Pulumi's names to the rules and to any `filter`. If the integration needs no change, set \
                 `pulumi_names = true` or exclude the package with `scope`";
 
-    Diagnostic::warning(summary, Hinted::new(cause).or_hint(hint).to_string())
+    diagnostic(summary, Hinted::new(cause).or_hint(hint).to_string())
 }
 
 #[cfg(test)]

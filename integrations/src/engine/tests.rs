@@ -16,7 +16,15 @@ fn integration(fail_mode: FailMode) -> Integration {
 }
 
 fn hook_response(status: Status, action: Option<RequestedAction>) -> Result<HookResult, Failure> {
-    Ok(HookResult { status, message: None, messages: None, metadata: None, action, blind_spots: None })
+    Ok(HookResult {
+        status,
+        message: None,
+        messages: None,
+        metadata: None,
+        action,
+        blind_spots: None,
+        used_address: None,
+    })
 }
 
 /// The table of `integrations/spec/protocol.md`: for each of pass, warn, fail, halt and a fault, what becomes of it.

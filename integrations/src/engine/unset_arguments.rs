@@ -114,7 +114,7 @@ fn is_index(step: &str) -> bool {
     step.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-fn without_indices(path: &str) -> String {
+pub(super) fn without_indices(path: &str) -> String {
     let steps = path.split(['.', '[', ']']).filter(|step| !is_index(step));
     steps.map(|step| step.trim_matches('"')).collect::<Vec<_>>().join(".")
 }

@@ -74,12 +74,11 @@ impl Hooks {
             ..InstanceEvent::default()
         };
 
-        let mut pending = self.call_pre_hook(call, Hook::PreApply, subject, Some(action), diagnostics, event).await?;
         if action == Action::Delete {
-            let warnings = self.unplanned_deletion_warnings(call, &pending.subject).await;
-            pending.diagnostics.extend(warnings);
+            diagnostics.extend(self.check_unplanned_deletion(call, &subject, &prior).await?);
         }
 
+        let pending = self.call_pre_hook(call, Hook::PreApply, subject, Some(action), diagnostics, event).await?;
         Ok(PendingApply(PostHook::Call(ApplyContext { pending, prior, action })))
     }
 

@@ -73,12 +73,13 @@ impl Hooks {
         diagnostics.extend(stage_diagnostics);
         diagnostics.extend(self.engine.take_empty_warning());
 
-        // Warn about filters that name a type which this provider does not have.
-        if stage == Stage::Plan
-            && let Some(schema) = self.schema.get()
-        {
+        // Report filters that name a type which this provider does not have. An apply repeats only the errors.
+        if let Some(schema) = self.schema.get() {
             let types = SchemaKind::ALL.into_iter().flat_map(|kind| schema.names(kind)).cloned().collect();
-            diagnostics.extend(escape_diagnostics(self.engine.check_filters(types).await));
+            let problems = self.engine.check_filters(types).await;
+            if stage == Stage::Plan || problems.has_errors() {
+                diagnostics.extend(escape_diagnostics(problems));
+            }
         }
 
         diagnostics

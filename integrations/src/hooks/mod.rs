@@ -17,7 +17,7 @@ mod repeated_plans;
 mod secrets;
 mod stages;
 mod subject;
-mod unplanned_deletions;
+mod unplanned_steps;
 
 use std::collections::HashSet;
 use std::io;
@@ -96,8 +96,7 @@ pub struct Hooks {
     start_lock: tokio::sync::Mutex<()>,
     repeats: RepeatTracker,
     deferred: deferred_replacements::DeferredReplacements,
-    /// The URNs that Pulumi has planned. Their deletions belong to replacements.
-    planned_urns: Mutex<HashSet<String>>,
+    steps: unplanned_steps::PlannedSteps,
     /// Imported states that have not been refreshed yet.
     imported: Mutex<Vec<(Arc<str>, DynamicValue)>>,
     addresses: OnceLock<AddressIndex>,
@@ -164,7 +163,7 @@ impl Hooks {
             start_lock: tokio::sync::Mutex::default(),
             repeats: RepeatTracker::default(),
             deferred: Default::default(),
-            planned_urns: Mutex::default(),
+            steps: Default::default(),
             imported: Mutex::default(),
             addresses: OnceLock::new(),
             state_source,

@@ -14,7 +14,7 @@ use super::deferred_replacements::DeferredReplacement;
 use super::repeated_plans::RepeatKind;
 use super::{Hooks, PendingRequest, PostHook, RequestSubject, previews};
 use crate::Hook;
-use crate::protocol::{Action, HostKind, InstanceEvent, Phase};
+use crate::protocol::{Action, HostKind, InstanceEvent, Phase, State};
 use crate::redaction::{View, scrubbed_path};
 
 /// A plan request that the pre hook has allowed.
@@ -45,7 +45,8 @@ impl Hooks {
     ) -> Result<PendingPlan, Diagnostics> {
         let name = &request.type_name;
         let component = self.component_schema(SchemaKind::Resource, name);
-        self.record_planned_urn(call);
+        let is_speculative = call.extension::<Speculative>().is_some();
+        let replaced_update = if is_speculative { None } else { self.record_creation(call) };
 
         // Hosts plan the same change several times, so skip a plan that another event covers. For Pulumi, a hash
         // identifies the plan across requests.
@@ -53,7 +54,7 @@ impl Hooks {
             (Some(component), Some(urn)) => previews::hash_plan(urn, &component.ty, request),
             _ => None,
         };
-        if self.is_duplicate_plan(call, request, plan.as_ref()) {
+        if is_speculative || self.is_duplicate_plan(call, request, plan.as_ref()) {
             return Ok(PendingPlan(PostHook::Skip(Diagnostics::new())));
         }
 
@@ -65,7 +66,8 @@ impl Hooks {
 
         // The next creation after a deferred replacement is its new object. Any other plan supersedes the replacement.
         let urn = self.pulumi_urn(call);
-        let deferred = urn.and_then(|urn| self.deferred.take(urn)).filter(|_| request.prior_state.is_null());
+        let deferred = urn.and_then(|urn| self.deferred.take(urn)).or(replaced_update);
+        let deferred = deferred.filter(|_| request.prior_state.is_null());
         let old_object = deferred.as_ref().map_or(request, |deferred| &deferred.request);
 
         // The event omits the configuration, but decoding it registers its secrets.
@@ -149,11 +151,15 @@ impl Hooks {
             let paths = result.map(|response| response.requires_replace.as_slice()).unwrap_or_default();
             decide_action(subject.block(), &prior, planned, paths)
         });
+        let is_requested = self.is_requested_replacement(call) && deferred_causes.is_none();
         let (action, causes) = match (decision, deferred_causes) {
+            (Some(_), None) if is_requested => (Some(Action::Replace), Vec::new()),
             (Some(_), Some(causes)) => (Some(Action::Replace), causes),
             (Some(decision), None) => (Some(Action::from(decision.action)), decision.requires_replace),
             (None, _) => (None, Vec::new()),
         };
+
+        self.record_planned_step(call, request, action);
 
         // The provider planned a replacement as an update, so that plan can still hold values of the old object.
         let mut covers_creation = action == Some(Action::Create);
@@ -189,9 +195,15 @@ impl Hooks {
         let requires_replace: Vec<String> =
             causes.iter().map(|path| scrubbed_path(path, subject.known_secrets())).collect();
         let diagnostics = self.redacted_diagnostics(&subject, result, |response| &response.diagnostics);
+
+        // The engine does not send the old object of a requested replacement.
+        let prior_state = |view: &View<'_>| match is_requested {
+            true => State::unknown(),
+            false => self.redact_state(&subject, &prior, view),
+        };
         let event = |view: &View<'_>| InstanceEvent {
             action,
-            prior_state: Some(self.redact_state(&subject, &prior, view)),
+            prior_state: Some(prior_state(view)),
             planned_state: Some(self.redact_new_state(&subject, planned.as_ref(), view)),
             requires_replace: Some(requires_replace.clone()),
             diagnostics: Some(diagnostics.clone()),
@@ -252,8 +264,7 @@ impl Hooks {
 
     /// Returns `true` if another event already covers this plan.
     fn is_duplicate_plan(&self, call: &Call, request: &PlanResourceChangeRequest, plan: Option<&String>) -> bool {
-        let is_speculative = call.extension::<Speculative>().is_some();
-        if is_speculative || plan.is_some_and(|plan| self.previews.is_approved_in_walk(plan)) {
+        if plan.is_some_and(|plan| self.previews.is_approved_in_walk(plan)) {
             return true;
         }
 

@@ -150,7 +150,7 @@ impl Client {
         self.session().await.map(drop)
     }
 
-    /// Returns a failing result if this is a hard integration that would never be called, and so cannot enforce its
+    /// Returns a failing result if this is a hard integration whose subscriptions cannot enforce its
     /// policy. The caller treats the result as the integration's response.
     ///
     /// Starts a hard integration to read its subscriptions. A failure to start is left for its first hook to report.
@@ -169,23 +169,26 @@ impl Client {
 
         let (cause, hint) = self.lifecycle.lock().subscription.as_ref()?.unusable_reason()?;
         let messages = vec![format!("the integration cannot be enforced: {cause}"), HintLine(hint).to_string()];
-        Some(HookResult { status: Status::Fail, messages: Some(messages), ..default_hook_result() })
+        Some(HookResult { status: Status::Fail, messages: Some(messages), ..HookResult::pass() })
     }
 
-    /// Adds a warning for each unknown type in the integration's filter, and for each subscribed hook whose events the
-    /// filter excludes entirely.
-    ///
-    /// Adds no warnings if the integration would never be called at any hook.
-    pub(crate) fn check_filter(&self, types: &[Arc<str>]) {
+    /// Checks the filter against the `types` of some providers. Returns the unknown types in a hard integration's filter,
+    /// and adds warnings for the other problems.
+    pub(crate) fn check_filter(&self, types: &[Arc<str>]) -> Vec<String> {
         let mut lifecycle = self.lifecycle.lock();
-        let Some(subscription) = lifecycle.subscription.clone() else { return };
-        if subscription.unusable_reason().is_some() {
-            return;
+        let Some(subscription) = lifecycle.subscription.clone() else { return Vec::new() };
+        if subscription.usable_hooks().next().is_none() {
+            return Vec::new();
         }
 
-        for warning in subscription.filter_warnings(types) {
+        let unknown_types = subscription.unknown_types(types);
+        let is_hard = self.setup.integration.fail_mode == FailMode::Hard;
+        let (errors, warnings) = if is_hard { (unknown_types, Vec::new()) } else { (Vec::new(), unknown_types) };
+
+        for warning in warnings.into_iter().chain(subscription.excluded_hook_warnings()) {
             lifecycle.add_warning(warning);
         }
+        errors
     }
 
     /// Returns the types in the integration's filter, or `None` if it has not declared any.
@@ -263,9 +266,12 @@ impl Client {
             match reply {
                 Ok(Ok(result)) => return parse_hook_response(method, &result, known),
                 Ok(Err(error)) if error.code == METHOD_NOT_FOUND && self.drop_hook(hook) => {
-                    return Ok(default_hook_result());
+                    return Ok(HookResult::pass());
                 }
-                Ok(Err(error)) => return Err(Failure::Error { method, error: error.describe(known).into() }),
+                Ok(Err(error)) => {
+                    let blind_spots = error.blind_spots().into();
+                    return Err(Failure::Error { method, error: error.describe(known).into(), blind_spots });
+                }
                 Err(SessionError::TimedOut) => return Err(Failure::Timeout { method, limit: timeout }),
                 Err(SessionError::ProtocolViolation(description)) => {
                     return Err(Failure::Protocol { what: description });
@@ -351,13 +357,13 @@ impl Client {
         }
     }
 
-    /// Stops calling an unimplemented hook. Returns `false` for the last hook of a hard integration, which must fail instead.
+    /// Stops calling an unimplemented hook. Returns `false` for a hard integration, which must fail instead.
     fn drop_hook(&self, hook: Hook) -> bool {
-        let mut lifecycle = self.lifecycle.lock();
-        if self.setup.integration.fail_mode == FailMode::Hard && lifecycle.usable_hooks().all(|usable| usable == hook) {
+        if self.setup.integration.fail_mode == FailMode::Hard {
             return false;
         }
 
+        let mut lifecycle = self.lifecycle.lock();
         lifecycle.dropped.insert(hook);
         lifecycle.add_warning(subscription::unimplemented_hook_warning(hook));
         true
@@ -418,7 +424,9 @@ impl ClientLifecycle {
 
         match outcome {
             Ok(process) => {
-                if let Some(warning) = subscription::unknown_hooks_warning(&process.subscription.unknown) {
+                if setup.integration.fail_mode == FailMode::Soft
+                    && let Some(warning) = subscription::unknown_hooks_warning(&process.subscription.unknown)
+                {
                     self.add_warning(warning);
                 }
 
@@ -519,9 +527,4 @@ fn parse_hook_response(method: &str, response: &Json, known: &KnownSecrets) -> R
         let reason = excerpt(error.to_string().as_bytes(), known);
         Failure::Protocol { what: format!("invalid response to `{method}`: {reason}").into() }
     })
-}
-
-/// Returns the result for an unimplemented hook.
-fn default_hook_result() -> HookResult {
-    HookResult { status: Status::Pass, message: None, messages: None, metadata: None, action: None, blind_spots: None }
 }

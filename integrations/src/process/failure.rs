@@ -41,6 +41,8 @@ pub enum Failure {
         method: &'static str,
         /// The error message.
         error: Arc<str>,
+        /// The hidden values that the hook had read.
+        blind_spots: Arc<[String]>,
     },
     /// The integration violated the protocol.
     Protocol {
@@ -128,7 +130,7 @@ impl Failure {
                 restart_suffix(*restarts),
                 exit.stderr_suffix()
             )),
-            Self::Error { method, error } => Hinted::new(format!("`{method}` failed with {error}")),
+            Self::Error { method, error, .. } => Hinted::new(format!("`{method}` failed with {error}")),
             Self::Protocol { what } => Hinted::new(format!("protocol violation: {what}")),
             Self::TooLong { method, bytes, limit } => {
                 let message =

@@ -39,9 +39,16 @@ pub(super) struct RpcError {
     pub(super) code: i64,
     #[serde(default)]
     pub(super) message: String,
+    #[serde(default)]
+    pub(super) data: Json,
 }
 
 impl RpcError {
+    /// Returns the hidden values that a hook had read before it failed.
+    pub(super) fn blind_spots(&self) -> Vec<String> {
+        Vec::deserialize(&self.data["blind_spots"]).unwrap_or_default()
+    }
+
     /// Formats the code and the redacted message.
     pub(super) fn describe(&self, known: &KnownSecrets) -> String {
         format!("error {}: {}", self.code, redacted_line(&self.message, MAX_ERROR_CHARS, known))
@@ -144,7 +151,7 @@ mod tests {
         assert_eq!(parse(b" \r"), IncomingMessage::Blank);
         assert_eq!(parse(br#"{"jsonrpc":"2.0","id":3,"result":null,"more":1}"#), response(3, Json::Null));
         assert_eq!(parse(b"{\"id\":4,\"result\":{\"status\":\"pass\"}}\r"), response(4, json!({"status": "pass"})));
-        let error = RpcError { code: METHOD_NOT_FOUND, message: "no such method".into() };
+        let error = RpcError { code: METHOD_NOT_FOUND, message: "no such method".into(), data: json!({}) };
         let line = br#"{"id":5,"error":{"code":-32601,"message":"no such method","data":{}}}"#;
         assert_eq!(parse(line), IncomingMessage::Response { id: 5, result: Err(error) });
         let line = br#"{"method":"log","params":{"level":"info","message":"x"}}"#;

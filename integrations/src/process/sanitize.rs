@@ -134,6 +134,7 @@ mod tests {
             metadata: None,
             action: None,
             blind_spots: None,
+            used_address: None,
         }
     }
 

@@ -118,37 +118,48 @@ impl Subscription {
         })
     }
 
-    /// Returns a warning for each unknown type in the filter, and for each subscribed hook whose events the filter
-    /// excludes entirely.
+    /// Describes each type in the filter that its provider lacks.
     ///
     /// `types` lists every type of one or more providers. The types of other providers are not checked.
-    pub(super) fn filter_warnings(&self, types: &[Arc<str>]) -> Vec<String> {
+    pub(super) fn unknown_types(&self, types: &[Arc<str>]) -> Vec<String> {
+        let Some(filter_types) = &self.filter.types else { return Vec::new() };
         let prefixes: HashSet<_> = types.iter().map(|name| provider_prefix(name)).collect();
 
-        let mut warnings = Vec::new();
-        for name in self.filter.types.iter().flatten() {
-            let exists = types.iter().any(|type_name| **type_name == **name);
-            let is_misspelled = !exists && prefixes.contains(&provider_prefix(name));
-            if name.contains('*') || is_misspelled {
-                warnings.push(format!(
-                    "the filter's type `{name}` matches nothing: no provider has a type with that exact name"
-                ));
-            }
-        }
+        let is_unknown = |name: &&String| {
+            let exists = types.iter().any(|type_name| **type_name == ***name);
+            let prefix = provider_prefix(name);
 
-        for &hook in Hook::ALL.iter() {
-            if self.hooks.contains(hook) && !self.usable_hooks().any(|usable| usable == hook) {
-                warnings.push(format!("the filter matches no event of the hook `{hook}`"));
-            }
-        }
+            // A filter may list Pulumi's token for another plugin, but not in place of the provider's own types.
+            let is_token = name.contains(':');
+            let has_own_type = |other: &String| !other.contains(':') && provider_prefix(other) == prefix;
+            let is_alternative = is_token && filter_types.iter().any(has_own_type);
 
-        warnings
+            name.contains('*') || (!exists && !is_alternative && prefixes.contains(&prefix))
+        };
+        let describe =
+            |name| format!("the filter's type `{name}` matches nothing: no provider has a type with that exact name");
+        filter_types.iter().filter(is_unknown).map(describe).collect()
     }
 
-    /// Returns a cause and a hint if the integration would never be called at any hook.
+    /// Returns a warning for each subscribed hook whose events the filter excludes entirely.
+    pub(super) fn excluded_hook_warnings(&self) -> Vec<String> {
+        let is_excluded =
+            |hook: &&Hook| self.hooks.contains(**hook) && !self.usable_hooks().any(|usable| usable == **hook);
+        Hook::ALL
+            .iter()
+            .filter(is_excluded)
+            .map(|hook| format!("the filter matches no event of the hook `{hook}`"))
+            .collect()
+    }
+
+    /// Returns a cause and a hint if the integration names an unknown hook, or would never be called.
     pub(super) fn unusable_reason(&self) -> Option<(String, &'static str)> {
         const SUBSCRIBE: &str = "subscribe to a hook such as `pre-plan` or `pre-apply` in the response to `initialize`";
 
+        if !self.unknown.is_empty() {
+            let cause = format!("it subscribes to unknown hooks (`{}`)", self.unknown.join("`, `"));
+            return Some((cause, "correct the names. The request `initialize` lists them in `available_hooks`"));
+        }
         if self.usable_hooks().next().is_some() {
             return None;
         }
@@ -157,11 +168,6 @@ impl Subscription {
         if self.hooks != HookSet::default() {
             let hint = "list exact names in `types` and `actions`, without wildcards, or remove the filter";
             return Some(("its filter matches nothing".to_owned(), hint));
-        }
-
-        if !self.unknown.is_empty() {
-            let cause = format!("it subscribes to unknown hooks (`{}`)", self.unknown.join("`, `"));
-            return Some((cause, SUBSCRIBE));
         }
 
         if !self.excluded.is_empty() {
@@ -218,15 +224,19 @@ mod tests {
 
     #[test]
     fn reports_unmatchable_filter_entries() {
-        let filter = json!({"types": ["aws_db", "aws_dv", "aws:rds:Db", "gcp_db", "x*"], "actions": ["replace"]});
+        let filter = json!({"types": ["aws_db", "aws_dv", "aws:rds:Db", "gcp_db", "x*", "time:index:Clock"], "actions": ["replace"]});
         let hooks = ["post-plan", "pre-apply"];
         let response = json!({"name": "x", "version": "1", "subscribed_hooks": hooks, "filter": filter});
         let subscription =
             Subscription::from_response(Ok(response), Hook::ALL.iter().copied().collect(), &KnownSecrets::default())
                 .unwrap();
-        let warnings = subscription.filter_warnings(&["aws_db".into()]);
+        let warnings = [
+            subscription.unknown_types(&["aws_db".into(), "time_clock".into()]),
+            subscription.excluded_hook_warnings(),
+        ]
+        .concat();
         let named: Vec<_> = warnings.iter().filter_map(|warning| warning.split('`').nth(1)).collect();
-        assert_eq!(named, ["aws_dv", "aws:rds:Db", "x*", &Hook::PreApply.to_string()]);
+        assert_eq!(named, ["aws_dv", "x*", "time:index:Clock", &Hook::PreApply.to_string()]);
     }
 
     fn effective_hooks(subscription: &Subscription) -> Vec<Hook> {
@@ -273,7 +283,7 @@ mod tests {
         let failure = |result| {
             Subscription::from_response(result, HookSet::default(), &KnownSecrets::default()).unwrap_err().to_string()
         };
-        let error = RpcError { code: -32000, message: "no licence".into() };
+        let error = RpcError { code: -32000, message: "no licence".into(), data: Json::Null };
         let messages = [
             failure(Ok(json!({"name": "x", "version": "1", "subscribed_hooks": [], "protocol_version": 2}))),
             failure(Ok(json!({"name": "x", "version": "1", "subscribed_hooks": [], "protocol_version": "1.0"}))),

@@ -181,6 +181,13 @@ pub struct State {
     pub unknown: Vec<String>,
 }
 
+impl State {
+    /// Returns a state of which nothing is known.
+    pub(crate) fn unknown() -> Self {
+        Self { unknown: vec![String::new()], ..Self::default() }
+    }
+}
+
 /// The planned or applied change to a resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]

@@ -54,6 +54,27 @@ pub struct HookResult {
     /// The unknown or redacted values that the check needed, such as `planned_state.tags`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub blind_spots: Option<Vec<String>>,
+    /// Whether the check read the resource's name, address or module, if the event has `ambiguous_address`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub used_address: Option<bool>,
+}
+
+impl HookResult {
+    pub(crate) fn pass() -> Self {
+        Self {
+            status: Status::Pass,
+            message: None,
+            messages: None,
+            metadata: None,
+            action: None,
+            blind_spots: None,
+            used_address: None,
+        }
+    }
+
+    pub(crate) fn is_denial(&self) -> bool {
+        self.status == Status::Fail || self.action == Some(RequestedAction::Halt)
+    }
 }
 
 /// The result of an integration's check.

@@ -113,13 +113,6 @@ fn params_schema(hook: Hook, generator: &mut SchemaGenerator) -> Json {
                 ]);
                 fields.push(("removals", json!({ "type": "array", "items": removal }), Optional));
                 fields.push(("plan", json!({ "type": "object" }), Optional));
-
-                let inferred = json!({
-                    "description": "The variables in `plan` that are redacted only because a secret argument refers to them.",
-                    "type": "array",
-                    "items": { "type": "string" },
-                });
-                fields.push(("inferred_secret_variables", inferred, Optional));
             }
         }
         HookSubject::Instance => {
@@ -138,6 +131,8 @@ fn params_schema(hook: Hook, generator: &mut SchemaGenerator) -> Json {
 
             let causes = json!({ "type": "object", "additionalProperties": { "type": "string" } });
             fields.push(("unknown_causes", causes, Optional));
+            fields.push(("unknown_arguments", json!({ "type": "array", "items": { "type": "string" } }), Optional));
+            fields.push(("ambiguous_address", json!({ "type": "boolean" }), Optional));
 
             add_hook_fields(hook, generator, &mut fields);
         }

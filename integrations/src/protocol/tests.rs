@@ -111,8 +111,15 @@ fn hook_results_round_trip() {
             for messages in [None, Some(vec!["two".to_owned()])] {
                 for action in [None, Some(RequestedAction::Halt)] {
                     let (message, messages) = (message.clone(), messages.clone());
-                    let result =
-                        HookResult { status, message, messages, metadata: metadata.clone(), action, blind_spots: None };
+                    let result = HookResult {
+                        status,
+                        message,
+                        messages,
+                        metadata: metadata.clone(),
+                        action,
+                        blind_spots: None,
+                        used_address: None,
+                    };
                     assert_round_trip(&result, "hook.result");
                 }
             }

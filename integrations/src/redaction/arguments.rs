@@ -42,6 +42,12 @@ impl ConfiguredNames {
         self.0.get(name)
     }
 
+    /// Returns `false` if the configuration is known to omit `path`.
+    pub(crate) fn may_contain(&self, path: &[&str]) -> bool {
+        let [name, rest @ ..] = path else { return true };
+        self.0.is_empty() || self.get(name).is_some_and(|names| names.may_contain(rest))
+    }
+
     fn add_value(&mut self, value: &Value) {
         for element in value.as_elements().unwrap_or_default() {
             self.add_value(element);

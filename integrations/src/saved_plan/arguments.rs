@@ -12,6 +12,7 @@ pub(crate) enum PlanUsage {
 }
 
 /// The arguments that are needed to read a command's plan file.
+#[derive(Clone)]
 pub(super) struct PlanArgs {
     pub(super) usage: PlanUsage,
     pub(super) file: String,

@@ -31,6 +31,7 @@ const NULL_DEVICE: &str = if cfg!(windows) { "NUL" } else { "/dev/null" };
 type Environment = HashMap<OsString, OsString>;
 
 /// A Terraform or OpenTofu command that writes or applies a plan file.
+#[derive(Clone)]
 pub(crate) struct PlanCommand {
     program: PathBuf,
     dir: PathBuf,
@@ -218,8 +219,31 @@ impl PlanCommand {
         Sources::from_directory(&self.root_module_dir(), &self.data_dir())
     }
 
-    fn data_dir(&self) -> PathBuf {
+    pub(super) fn data_dir(&self) -> PathBuf {
         data_dir(&self.root_module_dir(), |name| env_var(&self.environment, name))
+    }
+
+    /// Returns the same command with one more environment variable.
+    pub(super) fn with_variable(&self, name: &str, value: &OsStr) -> Self {
+        let mut command = self.clone();
+        command.environment.insert(name.into(), value.to_owned());
+        command
+    }
+
+    /// Reads the plan file only to make the tool start its providers.
+    pub(super) async fn start_providers(&self) -> Result<(), String> {
+        self.query(&["show"], Some(&self.arguments.file)).await.map(drop)
+    }
+
+    /// Returns what the tool logs when it starts for `apply`, and the directory in which it starts.
+    pub(super) async fn startup_log(&self) -> Result<(String, &Path), String> {
+        let mut command = self.base_command();
+        command.args(self.arguments.chdir.iter().map(|dir| format!("-chdir={dir}"))).args(["apply", "-help"]);
+        command.env("TF_LOG", "debug").env("CHECKPOINT_DISABLE", "1");
+
+        // A shim may merge the two streams.
+        let output = command.output().await.map_err(|error| error.to_string())?;
+        Ok((String::from_utf8_lossy(&[output.stderr, output.stdout].concat()).into_owned(), &self.dir))
     }
 
     /// Explains the path of the private copy, if a message from the tool contains it.

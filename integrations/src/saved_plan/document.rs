@@ -10,7 +10,6 @@ use denobridge_hosts::terraform_plan::{ActionInvocation, Change, Plan, PlanActio
 use serde_json::Value as Json;
 
 use super::schemas::{ProviderSchemas, dynamic_block, inferred_block};
-use super::secret_variables;
 use super::values::{self, EncodedValue};
 use super::{DeletionOrder, InstanceChange, PreviousAddress, ProviderSettings, SavedPlan};
 use crate::enforcement::is_at_least;
@@ -40,7 +39,6 @@ impl SavedPlan {
         Ok(Self {
             version: plan.terraform_version.clone(),
             providers: providers.chain(changes.iter().map(|change| Arc::clone(&change.resource.provider))).collect(),
-            secret_variables: secret_variables::find(plan, schemas),
             changes,
             invocations: invocations.collect::<Result<_, _>>()?,
             other_values,

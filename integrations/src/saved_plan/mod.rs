@@ -12,12 +12,12 @@ mod preview;
 mod provider_settings;
 mod schema_cache;
 mod schemas;
-mod secret_variables;
 #[cfg(test)]
 mod tests;
 mod unset;
 mod values;
 mod visible_document;
+mod wrapping;
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -39,6 +39,8 @@ pub(crate) use masked_inputs::restore_inputs;
 pub use preview::{PreviewState, PreviewStep};
 pub(crate) use provider_settings::ProviderSettings;
 pub use schema_cache::{OpenSchemaEntry, SchemaEntry, SchemaQuery, SchemaSections};
+pub(crate) use wrapping::CLI_CONFIG_VARIABLE;
+pub use wrapping::WrapRequest;
 
 /// The contents of a plan file, or of a Pulumi preview.
 #[derive(Default)]
@@ -61,8 +63,6 @@ pub(crate) struct SavedPlan {
     pub(crate) other_values: Vec<Value>,
     /// The outputs and managed resources of the prior state, with their sensitivity marks.
     pub(crate) prior_values: Vec<Value>,
-    /// The input variables that feed a sensitive provider setting or a write-only argument.
-    pub(crate) secret_variables: BTreeSet<String>,
     /// The names of all types that the plan's providers declare, if known.
     pub(crate) types: Vec<Arc<str>>,
     /// Whether the apply needs the variable flags again.
@@ -155,6 +155,18 @@ impl InstanceChange {
         let configured = self.configured.as_ref().filter(|_| !self.is_removal);
         scoped.reveal(UnmarkedInputs::new(&self.block, state, configured));
         scoped
+    }
+
+    /// Returns `true` if the configuration may set the unknown value at `path`, which has no indices.
+    pub(crate) fn may_configure(&self, path: &[&str]) -> bool {
+        let [name, rest @ ..] = path else { return false };
+        let Some(value) = self.proposed.attribute(name).filter(|value| !value.is_wholly_known()) else { return false };
+
+        match self.configured.as_ref().and_then(|names| names.get(name)) {
+            Some(names) => names.may_contain(rest),
+            // A plan's configuration omits `dynamic` blocks.
+            None => value.is_known() || self.block.blocks.iter().any(|block| *block.name == **name),
+        }
     }
 
     /// Returns the URN or the Terraform address.

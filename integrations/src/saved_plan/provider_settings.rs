@@ -40,7 +40,7 @@ impl ProviderSettings {
 }
 
 /// Returns `true` if the name of a setting suggests a secret.
-pub(super) fn has_secret_name(name: &str) -> bool {
+fn has_secret_name(name: &str) -> bool {
     names_a_secret(name) || name.to_lowercase().ends_with("key")
 }
 

@@ -3,7 +3,7 @@
 //! The result keeps the host's structure. Only known fields are copied, because a future field could hold a secret.
 
 use std::cell::RefCell;
-use std::collections::{BTreeSet, HashMap};
+use std::collections::HashMap;
 
 use denobridge_core::cty::{Path, Type};
 use denobridge_core::schema::Block;
@@ -50,8 +50,6 @@ pub(crate) struct VisibleDocument {
     pub(crate) value: Json,
     /// The paths of the redacted values.
     pub(crate) redacted: Vec<String>,
-    /// The variables that are redacted only because a secret argument refers to them.
-    pub(crate) inferred_variables: Vec<String>,
 }
 
 impl SavedPlan {
@@ -64,16 +62,8 @@ impl SavedPlan {
     ) -> VisibleDocument {
         let view = View::from(integration);
         let changes = self.changes.iter().map(|change| (change.key(), &**change)).collect();
-        let filter = DocumentFilter {
-            integration,
-            includes_settings,
-            view,
-            known,
-            changes,
-            secret_variables: &self.secret_variables,
-            redacted: RefCell::default(),
-            inferred_variables: RefCell::default(),
-        };
+        let filter =
+            DocumentFilter { integration, includes_settings, view, known, changes, redacted: RefCell::default() };
 
         // Only a Pulumi preview has `steps`.
         let value = if self.document.get("steps").is_some() {
@@ -85,11 +75,7 @@ impl SavedPlan {
             filter.plan(&self.document)
         };
 
-        VisibleDocument {
-            value,
-            redacted: filter.redacted.into_inner(),
-            inferred_variables: filter.inferred_variables.into_inner(),
-        }
+        VisibleDocument { value, redacted: filter.redacted.into_inner() }
     }
 }
 
@@ -106,10 +92,8 @@ struct DocumentFilter<'a> {
     known: &'a KnownSecrets,
     /// The plan's changes, keyed by address or URN.
     changes: HashMap<&'a str, &'a InstanceChange>,
-    secret_variables: &'a BTreeSet<String>,
     /// The paths of the redacted values in the filtered document.
     redacted: RefCell<Vec<String>>,
-    inferred_variables: RefCell<Vec<String>>,
 }
 
 impl DocumentFilter<'_> {
@@ -138,7 +122,10 @@ impl DocumentFilter<'_> {
                 Some(copy_fields(change, &["actions"]))
             })),
             "variables" => Some(filter_fields(field, |name, variable| {
-                Some(self.input_variable(name, variable, declarations[name]["sensitive"] == true))
+                // Any variable can reach a secret argument, and the plan does not show which ones do.
+                let is_listed = self.integration.variables.iter().any(|listed| listed == name);
+                let is_hidden = !is_listed || declarations[name]["sensitive"] == true;
+                Some(self.named_value("variables", name, variable, is_hidden))
             })),
             _ if PLAN_FIELDS.contains(&name) => Some(field.clone()),
             _ => self.withhold(name.to_owned()),
@@ -291,18 +278,6 @@ impl DocumentFilter<'_> {
         known.prior().learn(block, &value);
 
         redaction::project(block, &value, &self.view, known)
-    }
-
-    /// Filters an input variable, and records it if only the inference hides it.
-    fn input_variable(&self, name: &str, entry: &Json, is_sensitive: bool) -> Json {
-        let is_inferred = !is_sensitive && self.view.values != ValueMode::Full && self.secret_variables.contains(name);
-
-        // The variable's name or the integration's settings may hide the value anyway.
-        if is_inferred && self.project_named(name, entry).value["value"].get(name).is_some() {
-            self.inferred_variables.borrow_mut().push(name.to_owned());
-        }
-
-        self.named_value("variables", name, entry, is_sensitive || is_inferred)
     }
 
     /// Filters a variable or an output. The value is omitted if it is secret or its name suggests a secret.
@@ -474,7 +449,7 @@ mod tests {
     use crate::configuration::{Configuration, Program};
 
     fn filter(document: Json) -> VisibleDocument {
-        let text = "[[integration]]\nname = 'policy'\ncommand = ['policy']";
+        let text = "[[integration]]\nname = 'policy'\ncommand = ['policy']\nvariables = ['db']";
         let file = Configuration::parse("integrations.toml".as_ref(), text).unwrap();
         let plan = SavedPlan { document, ..SavedPlan::default() };
         plan.visible_document(&file.integrations[0], false, &KnownSecrets::default())
@@ -505,23 +480,20 @@ mod tests {
     }
 
     #[test]
-    fn lists_variables_that_only_inference_hides() {
+    fn shows_only_listed_variables() {
         let entry = json!({"value": "canary"});
         let document = json!({
-            "variables": {"stage": entry, "logins": entry, "api_token": entry, "region": {"value": "eu"}},
-            "configuration": {"root_module": {"variables": {"logins": {"sensitive": true}}}},
+            "variables": {"login": entry, "marked": entry, "region": {"value": "eu"}},
+            "configuration": {"root_module": {"variables": {"marked": {"sensitive": true}}}},
         });
-        let secret_variables = ["stage", "logins", "api_token"].map(str::to_owned).into();
-        let plan = SavedPlan { document, secret_variables, ..SavedPlan::default() };
+        let plan = SavedPlan { document, ..SavedPlan::default() };
 
-        let table = [(ValueMode::Redacted, &["stage"][..]), (ValueMode::None, &[]), (ValueMode::Full, &[])];
-        for (values, expected) in table {
-            let integration = Integration { values, ..Integration::new("policy", Program::Command(Vec::new()), "") };
-            let visible = plan.visible_document(&integration, false, &KnownSecrets::default());
+        let variables = ["marked", "region"].map(str::to_owned).into();
+        let integration = Integration { variables, ..Integration::new("policy", Program::Command(Vec::new()), "") };
+        let visible = plan.visible_document(&integration, false, &KnownSecrets::default());
 
-            assert_eq!(visible.inferred_variables, expected, "{values:?}");
-            assert_eq!(visible.value.to_string().contains("canary"), values == ValueMode::Full);
-        }
+        assert_eq!(visible.value["variables"], json!({"login": {}, "marked": {}, "region": {"value": "eu"}}));
+        assert_eq!(visible.redacted, ["variables.login.value", "variables.marked.value"]);
     }
 
     #[test]

@@ -11,7 +11,7 @@ use serde_json::Value as Json;
 use tokio::io::AsyncWriteExt as _;
 
 use super::endpoint::{BoxedReader, BoxedWriter, Endpoint};
-use super::review::PlanReviewer;
+use super::review::{PlanReviewer, Wrappers};
 use super::wire::{ClientMessage, CommandHello, MAX_LINE_BYTES, encode_line};
 use crate::process::{Framing, Segment};
 use crate::protocol::Operation;
@@ -61,6 +61,10 @@ pub(crate) struct CheckResult {
     pub(crate) has_drift: bool,
     /// Whether a hard integration subscribes to the totals of a preview.
     pub(crate) has_checked_totals: bool,
+    /// Whether a check needs a value that only the apply has.
+    pub(crate) waits_for_apply: bool,
+    /// The wrappers that a Terraform apply must use.
+    pub(crate) wrappers: Option<Wrappers>,
 }
 
 /// A command that is registered with `denobridge run`. Its providers' plan events wait for [`Self::check`].
@@ -121,7 +125,7 @@ pub(super) async fn serve(
     {
         decision = match subject {
             CheckSubject::PlanFile(invocation) => match PlanCommand::from_invocation(invocation) {
-                Some(command) => reviews.check_plan_file(&host, &command, Some(&dir)).await,
+                Some(command) => reviews.check_plan_file(&host, &command, &dir).await,
                 None => CheckResult::default(),
             },
             CheckSubject::Preview(preview) => reviews.check_preview(&dir, preview).await,

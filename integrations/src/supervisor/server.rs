@@ -421,6 +421,9 @@ impl ServerState {
 
         let planned_change = self.reviews.planned_change(&peer.host, &request, address.as_ref());
         let mut context = CallContext { settings: plan_match.settings.as_deref(), ..CallContext::default() };
+        if address.is_none() {
+            context.candidates = &plan_match.candidates;
+        }
         if let Some((plan, change)) = &planned_change {
             context.unit = Some(&plan.unit);
             context.change = Some(change);

@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use crate::Hook;
-use crate::configuration::{Configuration, DynamicMode, FailMode, Integration, ValueMode};
+use crate::configuration::{Configuration, DynamicMode, FailMode, Integration};
 use crate::engine::Outcome;
 use crate::engine::unset_arguments::UnsetArguments;
 use crate::protocol::{Action, Counts, Host, Run};
@@ -221,11 +221,6 @@ impl From<&Configuration> for PolicySettings {
 
 impl From<&Integration> for IntegrationSettings {
     fn from(integration: &Integration) -> Self {
-        let values = match integration.values {
-            ValueMode::None => "none",
-            ValueMode::Redacted => "redacted",
-            ValueMode::Full => "full",
-        };
         let dynamic = match integration.dynamic {
             DynamicMode::Walk => "walk",
             DynamicMode::Omit => "omit",
@@ -236,7 +231,7 @@ impl From<&Integration> for IntegrationSettings {
             hooks: integration.hooks.clone(),
             providers: integration.providers.clone(),
             is_hard: integration.fail_mode == FailMode::Hard,
-            values: values.to_owned(),
+            values: integration.values.name().to_owned(),
             attributes: integration.attributes.clone(),
             dynamic: dynamic.to_owned(),
             replan_events: integration.replan_events,

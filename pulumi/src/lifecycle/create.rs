@@ -29,7 +29,7 @@ impl EngineRequest {
             self.flush_log().await;
         }
 
-        let plan = self.plan_creation(inputs.clone()).await?;
+        let plan = self.with_requested_replacement().plan_creation(inputs.clone()).await?;
         if self.is_preview() {
             let id = self.id_attribute(&plan.planned).unwrap_or_default();
             return Ok(AppliedResource { id, outputs: self.preview_outputs(&plan), output_errors: Vec::new() });

@@ -70,11 +70,11 @@ impl EngineRequest {
         if !is_gone && let Some(prior) = self.state_to_delete(&edit).await? {
             // Another resource may manage the same object, so guard the deletion unless it only affects the state.
             let result = if self.is_state_only() {
-                self.destroy(prior).await
+                self.with_requested_replacement().destroy(prior).await
             } else {
                 let fingerprint = keys.fingerprint(outputs, old_inputs);
                 let deletion = PendingDeletion { urn: keys.urn.to_owned(), key, fingerprint };
-                self.destroy_guarded(prior, old_inputs, deletion).await
+                self.with_requested_replacement().destroy_guarded(prior, old_inputs, deletion).await
             };
 
             let result = result.map_err(|failure| self.with_changed_id_hint(failure));

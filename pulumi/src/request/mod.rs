@@ -34,7 +34,7 @@ use denobridge_core::provider::ClientCapabilities;
 use denobridge_core::schema::Schema;
 use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
 use denobridge_core::{Call, Diagnostics, DynamicValue, Severity};
-use denobridge_hosts::pulumi_preview::DiffInputs;
+use denobridge_hosts::pulumi_preview::{DiffInputs, RequestedReplacement};
 use denobridge_hosts::pulumi_state::{is_default_provider, parse_urn};
 use denobridge_hosts::stored_objects::ProviderId;
 use denobridge_sdk_gen::{ComponentKind, ComponentNames, ObjectNames};
@@ -292,6 +292,15 @@ impl EngineRequest {
     pub(crate) fn with_diff_inputs(&self, inputs: DiffInputs) -> Self {
         let call = self.call.clone().with_extension(Arc::new(inputs));
         Self { call, ..self.clone() }
+    }
+
+    /// Returns a copy of this request that tells the provider's layers if `--replace` names the resource.
+    pub(crate) fn with_requested_replacement(&self) -> Self {
+        let mut request = self.clone();
+        if self.deployment.command.replaces(&self.subject.urn) {
+            request.call = request.call.with_extension(Arc::new(RequestedReplacement));
+        }
+        request
     }
 
     /// Omits the Pulumi context from error messages, for callers that add their own.

@@ -167,7 +167,7 @@ impl Body {
 }
 
 impl Value {
-    fn as_str(&self) -> Option<&str> {
+    pub(super) fn as_str(&self) -> Option<&str> {
         match self {
             Self::String(text) => Some(text),
             _ => None,

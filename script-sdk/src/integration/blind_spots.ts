@@ -31,6 +31,19 @@ const ATTRIBUTE_DEPTH = 2;
 /** The start of the path of a literal that is withheld from a plan document. */
 const LITERAL_PREFIX = "plan.configuration.";
 
+/** Whether the library itself is reading an event. */
+let isMuted = false;
+
+/** Copies a value from events as JSON, without reporting its blind spots. */
+export function copyUnwatched<T>(value: T): T {
+  isMuted = true;
+  try {
+    return JSON.parse(JSON.stringify(value));
+  } finally {
+    isMuted = false;
+  }
+}
+
 /** An event whose blind spots are reported. */
 export class WatchedEvent {
   /** The event to pass to the hook. */
@@ -38,15 +51,14 @@ export class WatchedEvent {
   readonly #watchers: Watcher[] = [];
   readonly #report: Report;
   readonly #planNode: PathNode | undefined;
-  /** The inferred variables that the current copy of the whole plan has read. */
-  #copiedVariables: Set<Hidden> | undefined;
-  #isFlushed = false;
 
   /** Starts watching `event`, which is modified in place. */
   constructor(event: unknown, report: Report) {
     const root = indexHiddenPaths(event);
 
-    this.#report = report;
+    this.#report = (hidden) => {
+      if (!isMuted) report(hidden);
+    };
     this.#planNode = root.children.get("plan");
     this.event = this.#watch(event, root, 0);
   }
@@ -54,17 +66,6 @@ export class WatchedEvent {
   /** Reports the reads that looked like the start of a copy, but were not. */
   flush(): void {
     for (const watcher of this.#watchers) watcher.abandonCopy();
-    this.#isFlushed = true;
-  }
-
-  /** Reports a copy of an inferred variable, except as part of the whole plan. */
-  #checkCopy(variable: Hidden): void {
-    // The library itself serializes the metadata that a hook has returned.
-    if (this.#isFlushed) return;
-
-    const copied = this.#copiedVariables;
-    if (copied === undefined || copied.has(variable)) this.#report(variable);
-    copied?.add(variable);
   }
 
   #watch(value: unknown, node: PathNode, depth: number): unknown {
@@ -95,13 +96,9 @@ export class WatchedEvent {
       watcher.onSerialize = () => {
         for (const part of this.#watchers) part.isInSerializedPlan = true;
       };
-      watcher.onList = () => this.#copiedVariables = new Set();
     }
 
-    const variable = hidden.get("value");
-    if (variable?.isInferred) watcher.onList = () => this.#checkCopy(variable);
-
-    const proxy = createProxy(value, watcher);
+    const proxy = createProxy(value, watcher, () => watcher.reportArguments());
     onIteration(proxy, (kind) => watcher.reportIteration(value, kind));
     return proxy;
   }
@@ -117,8 +114,6 @@ export class WatchedEvent {
 class Watcher implements ProxyHandler<Collection> {
   /** Called before `JSON.stringify` reads the collection. */
   onSerialize: () => void = () => this.#reportLiterals();
-  /** Called when a copy or an iteration lists the collection's keys. */
-  onList: (() => void) | undefined;
   /** Whether the next serialization is part of that of the whole plan. */
   isInSerializedPlan = false;
 
@@ -150,7 +145,10 @@ class Watcher implements ProxyHandler<Collection> {
 
   get(target: Collection, key: string | symbol): unknown {
     this.#hasJustListed = false;
-    if (key === "toJSON") this.onSerialize();
+    if (key === "toJSON") {
+      this.onSerialize();
+      this.reportArguments();
+    }
 
     const hidden = this.#findHidden(target, key);
     const [nextKey] = this.#expected;
@@ -189,7 +187,7 @@ class Watcher implements ProxyHandler<Collection> {
   ownKeys(target: Collection): (string | symbol)[] {
     const keys = Reflect.ownKeys(target);
 
-    this.onList?.();
+    this.reportArguments();
     this.abandonCopy();
     this.#listed = new Set(keys);
     this.#hasJustListed = true;
@@ -230,6 +228,13 @@ class Watcher implements ProxyHandler<Collection> {
     }
 
     if (this.#unnamed) this.#report(this.#unnamed);
+  }
+
+  /** Reports the unknown arguments, which a copy or a listing silently lacks. */
+  reportArguments(): void {
+    for (const hidden of [...this.#hidden.values(), this.#unnamed]) {
+      if (hidden?.isArgument) this.#report(hidden);
+    }
   }
 
   /** Reports the reads of an unfinished copy as reads by name. */

@@ -4,17 +4,14 @@
  * @module
  */
 
-import { toRecord } from "../values/values.ts";
 import type { InstanceEvent, StageComplete } from "./messages.ts";
 import {
   findUnnamedElements,
   type Hidden,
   indexHiddenPaths,
   isCollection,
-  listInferredVariables,
   parsePath,
   type PathNode,
-  selectVariables,
   type Step,
 } from "./paths.ts";
 import { unwrap } from "./proxies.ts";
@@ -27,7 +24,7 @@ export type Inspection =
     value?: undefined;
     /**
      * Whether the configuration sets an `unknown` argument. Absent without
-     * proof, or without `blind_spots = "undecided-unless-unset"`.
+     * proof, or with a `blind_spots` setting other than the default.
      */
     cause?: "unset" | "configured";
   };
@@ -36,8 +33,7 @@ export type Inspection =
  * Reads a path of an event without causing a blind spot.
  *
  * A collection is `known` only if all of its contents are. A value that is null
- * or absent is `unset`. Inspecting one of the event's
- * `inferred_secret_variables` is still a blind spot.
+ * or absent is `unset`.
  *
  * ```ts
  * import { fail, inspect, type PostPlan } from "@denobridge/script-sdk/integration";
@@ -61,13 +57,6 @@ export function inspect(
     throw new TypeError(
       `Invalid path "${path}"; start it with one of: ${STATES.join(", ")}`,
     );
-  }
-
-  const inferred = selectVariables(listInferredVariables(event), path);
-  for (const name of inferred) {
-    // Reading through the watched event reports the blind spot.
-    const variables = toRecord(toRecord(toRecord(event).plan).variables);
-    void toRecord(variables[name]).value;
   }
 
   const inspection = readPath(event, steps);

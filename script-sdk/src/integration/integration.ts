@@ -4,13 +4,19 @@
  * @module
  */
 
-import { Connection, type Handler, RpcError } from "../protocol/json_rpc.ts";
+import {
+  code,
+  Connection,
+  type Handler,
+  RpcError,
+} from "../protocol/json_rpc.ts";
 import { serveWhenLoaded, shutDown } from "../protocol/server.ts";
 import { getMessage } from "../errors/thrown.ts";
 import { toRecord } from "../values/values.ts";
 import { DENOBRIDGE_VERSION } from "../version.ts";
 import type { Awaitable } from "../protocol/wire.ts";
-import { WatchedEvent } from "./blind_spots.ts";
+import { watchAddress } from "./address.ts";
+import { copyUnwatched, WatchedEvent } from "./blind_spots.ts";
 import { type Hook, type HookEvents, methods } from "./hooks.ts";
 import type { Action, Initialize, Result, ShutdownReason } from "./messages.ts";
 import type { Hidden } from "./paths.ts";
@@ -50,7 +56,8 @@ export interface HookContext {
  *   `JSON.stringify` of `configuration` or a part of it. Serializing the whole
  *   plan only warns.
  *
- * Copying or serializing any other object is not reported. If a policy stores
+ * Spreading, cloning, listing or serializing a state or a value also reads the
+ * unknown arguments in it, but not its redacted or computed values. If a policy stores
  * an event and reads a hidden value in a later hook, the blind spot counts for
  * the later hook.
  */
@@ -169,12 +176,14 @@ export class Integration {
     context: HookContext,
   ): Promise<[Result, string[]]> {
     const { address, type } = toRecord(toRecord(event).resource);
+    const addressUsage = watchAddress(event);
     const reads = new Set<Hidden>();
     let hasReturned = false;
 
     const watched = new WatchedEvent(event, (hidden) => {
-      // Each read of an inferred variable must block its own operation.
-      if (hasReturned && (hidden.isInferred || !reads.has(hidden))) {
+      // Each read of a plan's variable must block its own operation.
+      const isVariable = hidden.path.startsWith("plan.variables");
+      if (hasReturned && (isVariable || !reads.has(hidden))) {
         const hasOwner = type !== undefined && !hidden.path.startsWith("run.");
         const owner = hasOwner ? `${address ?? type}: ` : "";
         this.#lateBlindSpots.add(owner + hidden.path);
@@ -183,9 +192,12 @@ export class Integration {
     });
 
     try {
-      const result = await handler(watched.event, context);
+      const result = { ...await handler(watched.event, context) ?? pass() };
       watched.flush();
-      return [result ?? pass(), Array.from(reads, ({ path }) => path)];
+
+      Object.assign(result, addressUsage);
+      if (result.metadata) result.metadata = copyUnwatched(result.metadata);
+      return [result, Array.from(reads, ({ path }) => path)];
     } catch (error) {
       watched.flush();
       throw explainError(error, reads);
@@ -264,6 +276,12 @@ function explainError(error: unknown, reads: Set<Hidden>): unknown {
 
   const paths = Array.from(reads, ({ path, reason }) => `${path} is ${reason}`);
   const note = ` (${paths.join(", ")})`;
+
+  // The host can call the hook again once an unknown argument is known.
+  if ([...reads].some(({ isArgument }) => isArgument)) {
+    const data = { blind_spots: Array.from(reads, ({ path }) => path) };
+    return new RpcError(code.internalError, getMessage(error) + note, data);
+  }
 
   // Preserve the error's class and code, unless its message is read-only.
   const isAmended = error instanceof Error &&

@@ -110,6 +110,13 @@ export interface InstanceEvent {
   unknown: Record<string, string[]>;
   /** The proven causes of unknown values, by full path. Read with `inspect`. */
   unknown_causes?: Record<string, "unset" | "configured">;
+  /** The full paths of the unknown values that the configuration sets. */
+  unknown_arguments?: string[];
+  /**
+   * Whether the event matches several planned changes, and so has no address. If
+   * the hook reads the address, it is called again for each of those changes.
+   */
+  ambiguous_address?: boolean;
 }
 
 /** The fields that a checked plan adds to the events of a change. */
@@ -253,11 +260,6 @@ export interface StageComplete extends StageStart {
   plan?: Record<string, unknown>;
   /** The paths of the redacted values in `plan`. */
   redacted?: { plan?: string[] };
-  /**
-   * The variables in `plan` that are redacted only because a secret argument
-   * refers to them. Reading one leaves the check undecided.
-   */
-  inferred_secret_variables?: string[];
 }
 
 /** A planned change, as reported by Terraform. */
@@ -287,6 +289,8 @@ export interface Result {
    * `planned_state.tags`. The library adds those that the hook has read.
    */
   blind_spots?: string[];
+  /** Whether the hook has read an ambiguous address. The library sets this. */
+  used_address?: boolean;
 }
 
 /** The parameters of `initialize`, the first request to an integration. */

@@ -18,8 +18,8 @@ export interface Hidden {
   path: string;
   /** Why the value is hidden. */
   reason: "unknown" | "redacted";
-  /** Whether the value is a variable that is only inferred to be a secret. */
-  isInferred?: boolean;
+  /** Whether the value is an unknown argument, which a copy reads too. */
+  isArgument?: boolean;
 }
 
 /** A value that is hidden, or that contains a hidden value. */
@@ -42,21 +42,6 @@ export function parsePath(path: string): Step[] {
   });
 }
 
-/** Returns the variables of an event that are only inferred to be secrets. */
-export function listInferredVariables(event: unknown): string[] {
-  return toRecord(event).inferred_secret_variables as string[] ?? [];
-}
-
-/** Returns the variables among `names` that `path` is part of or contains. */
-export function selectVariables(names: string[], path: string): string[] {
-  if (names.length === 0) return [];
-
-  const [state, field, selected] = parsePath(path);
-  if (state !== "plan" || field !== "variables") return [];
-
-  return names.filter((name) => selected === undefined || name === selected);
-}
-
 const indexes = new WeakMap<object, PathNode>();
 
 /** Returns an event's hidden paths as a tree whose root is the event. */
@@ -70,7 +55,7 @@ export function indexHiddenPaths(event: unknown): PathNode {
 
 function buildIndex(event: Record<string, unknown>): PathNode {
   const root: PathNode = { children: new Map() };
-  const inferred = listInferredVariables(event);
+  const unknownArguments = new Set(event.unknown_arguments as string[]);
 
   // Redaction comes last and takes precedence, because it outlasts the plan.
   for (const reason of ["unknown", "redacted"] as const) {
@@ -80,8 +65,8 @@ function buildIndex(event: Record<string, unknown>): PathNode {
       for (const path of paths as string[]) {
         const separator = path === "" || path.startsWith("[") ? "" : ".";
         const fullPath = state + separator + path;
-        const isInferred = selectVariables(inferred, fullPath).length > 0;
-        insert(root, { path: fullPath, reason, isInferred });
+        const isArgument = unknownArguments.has(fullPath);
+        insert(root, { path: fullPath, reason, isArgument });
       }
     }
   }

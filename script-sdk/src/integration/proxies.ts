@@ -10,14 +10,17 @@
 import { isCollection } from "./paths.ts";
 
 const targets = new WeakMap<object, object>();
+const cloneListeners = new WeakMap<object, () => void>();
 
 /** Creates a proxy that `structuredClone` and `postMessage` accept. */
 export function createProxy<T extends object>(
   target: T,
   handler: ProxyHandler<T>,
+  onClone: () => void,
 ): T {
   const proxy = new Proxy(target, handler);
   targets.set(proxy, target);
+  cloneListeners.set(proxy, onClone);
   return proxy;
 }
 
@@ -36,6 +39,7 @@ function copyWithoutProxies(
   if (!isCollection(value)) return value;
   if (copies.has(value)) return copies.get(value);
 
+  cloneListeners.get(original as object)?.();
   const copyChild = (child: unknown) => copyWithoutProxies(child, copies);
 
   if (value instanceof Map) {

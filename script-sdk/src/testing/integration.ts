@@ -8,15 +8,12 @@ import { type Hook, type HookEvents, methods } from "../integration/hooks.ts";
 import type { Integration } from "../integration/integration.ts";
 import type {
   Initialize,
+  InstanceEvent,
   Resource,
   Result,
   Run,
   ShutdownReason,
 } from "../integration/messages.ts";
-import {
-  listInferredVariables,
-  selectVariables,
-} from "../integration/paths.ts";
 import { DENOBRIDGE_VERSION } from "../version.ts";
 import { roundTrip } from "./call.ts";
 import { matchesFilter } from "./filter.ts";
@@ -29,8 +26,9 @@ export type PartOf<T> = {
 /** The entries of the configuration file that affect a verdict. */
 export interface IntegrationTestOptions {
   /**
-   * The `blind_spots` setting of a hard integration. Defaults to `"warn"`. A
-   * test has no configuration, so no unknown value counts as unset.
+   * The `blind_spots` setting of a hard integration. Defaults to
+   * `"undecided-unless-unset"`, for which the event's `unknown_causes` name the
+   * unset arguments.
    */
   blind_spots?: "warn" | "undecided" | "undecided-unless-unset";
 }
@@ -49,8 +47,7 @@ const AFTER_CHANGE: Hook[] = [
 ];
 
 /** A running integration under test. */
-export class IntegrationUnderTest<V extends Verdict = Result>
-  implements AsyncDisposable {
+export class IntegrationUnderTest implements AsyncDisposable {
   /** The response to `initialize`. */
   readonly initialized: {
     name: string;
@@ -62,8 +59,6 @@ export class IntegrationUnderTest<V extends Verdict = Result>
   readonly log: string[];
   readonly #integration: Integration;
   readonly #options: IntegrationTestOptions;
-  /** The inferred variables of all events so far, which a hook may store. */
-  readonly #inferredVariables: string[] = [];
   #seq = 0;
   #isShutDown = false;
 
@@ -92,14 +87,12 @@ export class IntegrationUnderTest<V extends Verdict = Result>
     hook: H,
     event: PartOf<HookEvents[H]> = {},
     signal: AbortSignal = new AbortController().signal,
-  ): Promise<V> {
+  ): Promise<Verdict> {
     const { subscribed_hooks, filter } = this.initialized;
     const isSubscribed = subscribed_hooks.includes(methods[hook]);
     if (isSubscribed && !matchesFilter(filter, hook, event)) {
-      return { status: "pass" } as V;
+      return { status: "pass" };
     }
-
-    this.#inferredVariables.push(...listInferredVariables(event));
 
     const params = completeEvent(hook, ++this.#seq, event);
     const response = await this.#call(methods[hook], params, signal);
@@ -108,19 +101,20 @@ export class IntegrationUnderTest<V extends Verdict = Result>
     if (status !== "pass" && status !== "warn" && status !== "fail") {
       throw new TypeError(`"${hook}" returned an invalid status: ${status}`);
     }
-    return this.#decide(hook, response as Result) as V;
+    return this.#decide(hook, params as InstanceEvent, response as Result);
   }
 
   /** Applies the `blind_spots` setting to a result. */
-  #decide(hook: Hook, result: Result): Verdict {
+  #decide(hook: Hook, event: InstanceEvent, result: Result): Verdict {
     if (!result.blind_spots?.length) return result;
 
-    const hasReadInferred = result.blind_spots.some((path) =>
-      selectVariables(this.#inferredVariables, path).length > 0
-    );
+    const { blind_spots: mode = "undecided-unless-unset" } = this.#options;
+    const isExempt = (path: string): boolean =>
+      mode === "warn" ||
+      (mode !== "undecided" && event.unknown_causes?.[path] === "unset");
 
     // A warning leaves the verdict equal to the result that the hook returned.
-    if ((this.#options.blind_spots ?? "warn") === "warn" && !hasReadInferred) {
+    if (result.blind_spots.every(isExempt)) {
       const descriptor = { enumerable: false };
       return Object.defineProperty(result, "blind_spots", descriptor);
     }
@@ -157,24 +151,6 @@ export class IntegrationUnderTest<V extends Verdict = Result>
 }
 
 /**
- * Starts an integration with the `blind_spots` setting, so that a verdict can be
- * `undecided`.
- *
- * ```ts
- * import { startIntegration } from "@denobridge/script-sdk/testing";
- * import naming from "./naming.ts";
- *
- * const options = { blind_spots: "undecided" } as const;
- * await using policy = await startIntegration(naming, {}, {}, options);
- * ```
- */
-export function startIntegration(
-  integration: Integration,
-  settings: Record<string, unknown> | undefined,
-  host: Partial<Initialize["host"]> | undefined,
-  options: IntegrationTestOptions,
-): Promise<IntegrationUnderTest<Verdict>>;
-/**
  * Starts an integration as the host does.
  *
  * ```ts
@@ -188,19 +164,15 @@ export function startIntegration(
  * @param integration The integration to start.
  * @param settings The integration's settings, as in the configuration file.
  * @param host The fields of the host that differ from those of Terraform.
+ * @param options The entries of the configuration file that affect a verdict.
  * @returns The integration, after its `initialize` hook has run.
  */
-export function startIntegration(
-  integration: Integration,
-  settings?: Record<string, unknown>,
-  host?: Partial<Initialize["host"]>,
-): Promise<IntegrationUnderTest>;
 export async function startIntegration(
   integration: Integration,
   settings: Record<string, unknown> = {},
   host: Partial<Initialize["host"]> = {},
   options: IntegrationTestOptions = {},
-): Promise<IntegrationUnderTest<Verdict>> {
+): Promise<IntegrationUnderTest> {
   const params: Initialize = {
     core_version: DENOBRIDGE_VERSION,
     protocol_version: 1,

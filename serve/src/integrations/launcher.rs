@@ -52,6 +52,10 @@ impl Launcher for ProcessLauncher {
         Some(crate::cache::open_plan_entry)
     }
 
+    fn wrap_providers(&self, request: &denobridge_integrations::WrapRequest) -> Result<std::path::PathBuf, String> {
+        crate::wrapper_files::automatic::install(request).map_err(|error| error.to_string())
+    }
+
     fn launch(&self, integration: Arc<Integration>) -> BoxFuture<'static, io::Result<LaunchedProcess>> {
         let watcher = Arc::clone(&self.watcher);
         let deno = self.deno.clone();

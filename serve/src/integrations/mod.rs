@@ -1,5 +1,6 @@
 //! Loads integrations, attaches them to this process's providers, and shuts them down.
 
+mod consent;
 mod fail_closed;
 mod launcher;
 mod provider_config;
@@ -12,7 +13,7 @@ use std::time::Duration;
 use denobridge_core::Provider;
 use denobridge_core::provider::Layered;
 use denobridge_core::recording::Recorder;
-use denobridge_integrations::configuration::{ConfigSearch, Configuration, Discovery};
+use denobridge_integrations::configuration::{AmbiguousConfigError, ConfigSearch, Configuration, Discovery};
 use denobridge_integrations::process::Limits;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
 use denobridge_integrations::run_state::{HostProcess, RunFolder};
@@ -24,6 +25,7 @@ use tokio::time::timeout;
 use crate::identity::VERSION;
 use denobridge_process::children::Watcher;
 
+pub(crate) use consent::UntrustedFile;
 use fail_closed::FailClosedLayer;
 pub use launcher::ProcessLauncher;
 pub(crate) use provider_config::{IntegrationCache, IntegrationLayer};
@@ -55,6 +57,12 @@ pub fn engine_options(configuration: Configuration, run: RunFolder) -> EngineOpt
     }
 }
 
+/// Locates the configuration file of this process.
+fn discover() -> Result<Discovery, AmbiguousConfigError> {
+    let dir = std::env::current_dir().unwrap_or_default();
+    ConfigSearch { variable: &|name| std::env::var_os(name), named: None, working_directory: &dir }.find()
+}
+
 /// The integrations of this process.
 pub struct Integrations {
     kind: HostKind,
@@ -70,10 +78,7 @@ impl Integrations {
     /// Loads the file that the environment selects or that discovery finds. Returns `None` if there is no such file.
     #[must_use]
     pub fn of_process(kind: HostKind) -> Option<Arc<Self>> {
-        let dir = std::env::current_dir().unwrap_or_default();
-        let search = ConfigSearch { variable: &|name| std::env::var_os(name), named: None, working_directory: &dir };
-
-        let file = match search.find() {
+        let file = match discover() {
             Ok(Discovery::Nothing | Discovery::Gated(_)) => return None,
             Ok(Discovery::File(file)) => Ok(file),
             Err(error) => Err(error.to_string()),

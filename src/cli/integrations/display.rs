@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 
 use denobridge_core::url::redact_urls;
-use denobridge_integrations::configuration::{FailMode, Integration, Program, ValueMode};
+use denobridge_integrations::configuration::{FailMode, Integration, Program};
 use denobridge_integrations::process::lines;
 use denobridge_integrations::protocol::{HookResult, RequestedAction, Status};
 
@@ -27,11 +27,7 @@ pub(super) fn format_integration(integration: &Integration) -> String {
         FailMode::Soft => "soft",
         FailMode::Hard => "hard",
     };
-    let values = match integration.values {
-        ValueMode::None => "none",
-        ValueMode::Redacted => "redacted",
-        ValueMode::Full => "full",
-    };
+    let values = integration.values.name();
 
     let hooks = match &integration.hooks {
         None => "all subscribed".to_owned(),

@@ -80,7 +80,7 @@ class Program(ABC):
     def enforce_policy(self) -> None:
         """Run every operation under `denobridge run`, with a hard policy that receives and allows every event."""
         command = [sys.executable, str(ROOT / "tests/real/policies/recorder.py")]
-        integration = {"name": "allow", "command": command, "fail_mode": "hard", "timeout": "120s"}
+        integration = {"name": "allow", "command": command, "pulumi_names": True, "timeout": "120s"}
 
         file = self._session.mkdir("policy") / "integrations.json"
         file.write_text(json.dumps({"integration": [integration]}))

@@ -41,7 +41,7 @@ class Project:
         self.configure(program | (options or {}), **settings)
 
     def configure(self, options, **settings):
-        integration = {"name": "policy", "fail_mode": "hard", "timeout": "120s", "settings": settings} | options
+        integration = {"name": "policy", "timeout": "120s", "pulumi_names": True, "settings": settings} | options
         (self.directory / "policy.json").write_text(json.dumps({"integration": [integration]}))
 
     def run(self, *command, flags=(), **options):
@@ -55,12 +55,16 @@ class Project:
         """Runs the tool without a policy, and returns its output."""
         return self.workspace.session.run([self.program, *arguments], cwd=self.directory, env=self.workspace.env | env)
 
-    def execute(self, *command, stdin="", env=None):
-        (self.directory / "events.jsonl").write_text("")
-        variables = self.workspace.env | (env or {})
-        result = self.workspace.session.execute(command, cwd=self.directory, env=variables, stdin=stdin, succeeds=None)
+    def execute(self, *command, **options):
+        result = self.execute_without_run(*command, **options)
         assert not list(self.temporary.glob("denobridge-runs-*/*")), "the run directory was not removed"
         return result
+
+    def execute_without_run(self, *command, stdin="", env=None):
+        """Without `denobridge run`, no process knows when the run directory can be removed."""
+        (self.directory / "events.jsonl").write_text("")
+        variables = self.workspace.env | (env or {})
+        return self.workspace.session.execute(command, cwd=self.directory, env=variables, stdin=stdin, succeeds=None)
 
     def run_script(self, *command, **options):
         return self.run("sh", "-c", f"{shlex.join(map(str, command))}; exit $?", **options)

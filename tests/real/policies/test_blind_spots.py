@@ -1,6 +1,4 @@
-"""A policy with `blind_spots = "undecided"` allows only the values that it has seen."""
-
-import json
+"""A hard policy allows only the values that it has seen."""
 
 import pytest
 
@@ -15,8 +13,6 @@ export default integration({
 });
 """
 
-UNDECIDED = "cannot decide without `content` of local_file.copy: the value is unknown"
-
 
 def open_with_unknown_content(open_project, program, sends_events):
     project = open_project(program, sends_events)
@@ -28,12 +24,8 @@ def open_with_unknown_content(open_project, program, sends_events):
     return project
 
 
-def test_blocks_a_value_that_is_never_checked(open_project):
+def test_review_cannot_wait(open_project):
     project = open_with_unknown_content(open_project, "terraform", sends_events=False)
-
-    result = project.run("terraform", *project.apply)
-    assert (result.returncode, project.objects()) == (1, {}), result
-    assert result.stderr.count(UNDECIDED) == 1
 
     project.host("plan", "-out=tfplan")
     result = project.review("tfplan")
@@ -42,29 +34,33 @@ def test_blocks_a_value_that_is_never_checked(open_project):
 
 
 @pytest.mark.warns("received the plan without")
-def test_inferred_secret_is_undecided_by_default(terraform):
-    file = terraform.directory / terraform.plan('variable "stage" { default = "prod" }')
-    plan = json.loads(file.read_text())
+def test_plan_has_only_listed_variables(terraform):
+    plan = terraform.plan('variable "stage" { default = "prod" }')
+    hook = "planStageComplete: ({ plan }) => void plan.variables.stage.value"
+    policy = POLICY.replace("postPlan: ({ planned_state }) => void planned_state?.content", hook)
+    (terraform.directory / "content.ts").write_text(policy)
 
-    token = {"references": ["var.tokens", "var.stage"]}
-    plan["configuration"]["provider_config"] = {"acme": {"name": "acme", "expressions": {"token": token}}}
-    file.write_text(json.dumps(plan))
-
-    terraform.configure({"script": "content.ts", "include": ["plan"]})
-    for read, code, message in [
-        ("plan.variables.stage.value", 2, "cannot decide without `var.stage`"),
-        ("plan.variables.stage.value.length", 2, "received the plan without `var.stage`"),
-        ("JSON.stringify(plan)", 0, "`configuration`, and without `var.stage`"),
+    for options, code, message in [
+        ({}, 2, "must set `variables`"),
+        ({"variables": []}, 2, "cannot decide without `plan.variables.stage.value`"),
+        ({"variables": ["stage"]}, 0, "Allowed"),
     ]:
-        hook = f"planStageComplete: ({{ plan }}) => void {read}"
-        policy = POLICY.replace("postPlan: ({ planned_state }) => void planned_state?.content", hook)
-        (terraform.directory / "content.ts").write_text(policy)
+        terraform.configure({"script": "content.ts", "include": ["plan"]} | options)
+        result = terraform.review(plan)
+        assert (result.returncode, message in result.stdout + result.stderr) == (code, True), result
 
-        result = terraform.review(file.name)
-        output = result.stdout + result.stderr
+
+@pytest.mark.parametrize("file", ["tfplan", "plan.json"])
+def test_copy_reads_only_arguments(terraform, file):
+    (terraform.directory / "content.ts").write_text(
+        POLICY.replace("planned_state?.content", "JSON.stringify(planned_state)")
+    )
+    terraform.configure({"script": "content.ts"})
+
+    for value, code in [('"private"', 0), ('uuid() == "" ? "a" : "b"', 2), ("{ acl = uuid() }", 2)]:
+        terraform.plan(f'resource "terraform_data" "a" {{ input = {value} }}')
+        result = terraform.review(file)
         assert result.returncode == code, result
-        assert message in output
-        assert ("local value" in output) == (code == 2)
 
 
 def use_reader(project, attribute, blind_spots="undecided-unless-unset"):
@@ -128,7 +124,6 @@ def test_allows_an_unset_argument_in_a_request(vault_project):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("program", "sends_events"), [("terraform", True), ("pulumi", True), ("pulumi", False)])
-@pytest.mark.warns("may not recognize the resources")
 def test_allows_a_value_that_is_checked_later(open_project, program, sends_events):
     project = open_with_unknown_content(open_project, program, sends_events)
 
@@ -138,7 +133,6 @@ def test_allows_a_value_that_is_checked_later(open_project, program, sends_event
 
 
 @pytest.mark.parametrize(("program", "sends_events"), [("terraform", True), ("pulumi", True), ("pulumi", False)])
-@pytest.mark.warns("may not recognize the resources")
 def test_blocks_a_value_that_stays_unknown(open_project, program, sends_events):
     project = open_with_unknown_content(open_project, program, sends_events)
     read_id = '(planned_state?.filename === "copy.object" && planned_state.id)'

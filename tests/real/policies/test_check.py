@@ -22,7 +22,7 @@ def fields_by_hook(events):
 @pytest.mark.warns("without the literals")
 def test_samples_have_the_fields_of_a_run(open_project, include):
     project = open_project("terraform")
-    project.record({"include": include})
+    project.record({"include": include, "variables": []})
     project.write(a="1")
 
     assert project.run("terraform", *project.apply).returncode == 0
@@ -56,6 +56,6 @@ def test_events_follow_visibility_settings(terraform):
 @pytest.mark.warns("without the literals")
 def test_warns_about_withheld_literals(terraform):
     for values, count in [("redacted", 1), ("full", 0)]:
-        terraform.record({"include": ["plan"], "values": values})
+        terraform.record({"include": ["plan"], "variables": [], "values": values})
         result = terraform.execute(denobridge_binary(), "integrations", "check", "policy.json")
         assert (result.returncode, result.stdout.count("without the literals")) == (0, count), result

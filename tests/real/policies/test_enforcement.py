@@ -30,7 +30,6 @@ def prepare(project, change):
 
 @pytest.mark.slow_variants("pulumi-False", "terraform-True", "tofu-True")
 @pytest.mark.parametrize(("host", "sends_events"), list(itertools.product(HOSTS, (True, False))))
-@pytest.mark.warns("may not recognize the resources")
 def test_denied_change_applies_nothing(open_project, host, sends_events):
     project, random = open_project(host, sends_events), Random(f"{host} {sends_events}")
     create(project)
@@ -56,7 +55,6 @@ def test_denied_change_applies_nothing(open_project, host, sends_events):
 
 @pytest.mark.slow_variants("tofu")
 @pytest.mark.parametrize(("host", "sends_events"), list(itertools.product(HOSTS, (True, False))))
-@pytest.mark.warns("may not recognize the resources")
 def test_each_change_is_reported_once(open_project, host, sends_events):
     project = open_project(host, sends_events)
     project.use_policy("test", hook="post-plan")
@@ -66,7 +64,8 @@ def test_each_change_is_reported_once(open_project, host, sends_events):
         result = project.run(host, *arguments)
         assert result.returncode == 0, result.stdout + result.stderr
         assert {event["resource"]["type"] for event in project.events()} == {type_name}
-        return sorted((event["resource"]["name"], event["action"]) for event in project.events())
+        planned = [event for event in project.events() if event["run"]["phase"] == "plan"]
+        return sorted((event["resource"]["name"], event["action"]) for event in planned)
 
     project.write(a="1", b="1", c="1")
     assert changes(*project.apply) == [("a", "create"), ("b", "create"), ("c", "create")]
@@ -81,7 +80,7 @@ def test_each_change_is_reported_once(open_project, host, sends_events):
 
 
 @pytest.mark.parametrize("host", HOSTS)
-@pytest.mark.warns("did not check the command", "may not recognize the resources")
+@pytest.mark.warns("did not check the command")
 def test_command_that_avoids_the_check_is_refused(open_project, host):
     project = open_project(host, False)
     create(project)
@@ -160,7 +159,6 @@ def test_soft_policy_leaves_the_command_unchanged(open_project):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("sends_events", [True, False])
-@pytest.mark.warns("may not recognize the resources")
 def test_update_may_skip_a_previewed_replacement(open_project, sends_events):
     project = open_project("pulumi", sends_events)
     project.use_policy("test", hook="post-plan")

@@ -42,7 +42,6 @@ def test_invalid_output_applies_nothing(terraform):
 
 
 @pytest.mark.parametrize("is_bridged", [True, False], ids=["denobridge", "other"])
-@pytest.mark.warns("may not recognize the resources")
 def test_reports_denial_during_update(open_project, is_bridged):
     project = open_project("pulumi", is_bridged)
     project.write(source="text", copy="${source.id}")

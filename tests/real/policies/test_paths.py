@@ -169,9 +169,6 @@ def compare(change, path_name, events, reference):
     post_plan = events["post_plan_resource"]
     action = ACTIONS.get(change.kind, change.kind)
 
-    # A provider sees only the creation of a replacement that the engine forces.
-    if path_name == UNCHECKED and change.kind in ("forced", "option"):
-        action = "create"
     if post_plan["action"] != action:
         yield f"the action is {post_plan['action']}"
 

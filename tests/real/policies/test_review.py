@@ -111,7 +111,7 @@ def test_provider_settings_are_opt_in(terraform):
         }
     """)
 
-    terraform.record({"include": ["plan"]})
+    terraform.record({"include": ["plan"], "variables": []})
     assert terraform.review("plan.json").returncode == 0
     assert "127.0.0.1" not in str(terraform.events())
 
@@ -147,7 +147,7 @@ def test_plan_document_is_redacted_by_default(terraform):
     terraform.plan(source.replace("zq!", "zq?"))
 
     def document(**options):
-        terraform.record({"include": ["plan"]} | options, hooks=["plan-stage-complete"])
+        terraform.record({"include": ["plan"], "variables": []} | options, hooks=["plan-stage-complete"])
         assert terraform.review("plan.json").returncode == 0
         return terraform.events()[0]["plan"]
 
@@ -208,13 +208,14 @@ def test_junit_keeps_text(terraform):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("is_bridged", "type_name"), [(True, "local_file"), (False, "local:index/file:File")])
-@pytest.mark.warns("may not recognize the resources")
 def test_preview_has_the_names_of_a_deployment(open_project, is_bridged, type_name):
     project = open_project("pulumi", is_bridged)
     project.write(database={"fn::secret": "hidden-value"}, other="kept")
     project.host(*project.apply)
     project.write(other="kept")
-    project.record({"include": ["plan"]}, hooks=["post-plan", "plan-stage-complete"], deny='"action": "delete"')
+    project.record(
+        {"include": ["plan"], "variables": []}, hooks=["post-plan", "plan-stage-complete"], deny='"action": "delete"'
+    )
 
     assert project.run("pulumi", "preview").returncode == 1
     deployed = project.events()
@@ -263,7 +264,7 @@ def test_copies_of_sensitive_outputs(terraform):
           sensitive = true
         }
     """)
-    terraform.record({"include": ["plan"]})
+    terraform.record({"include": ["plan"], "variables": []})
 
     assert terraform.review("plan.json").returncode == 0
     events = terraform.events()

@@ -57,7 +57,6 @@ def update_with_late_edit(project, previewed, deployed, *, hooks=("post-plan",),
 
 
 @both_plugins
-@pytest.mark.warns("may not recognize the resources")
 def test_denies_a_value_that_was_unknown(open_project, is_bridged):
     project = open_project("pulumi", is_bridged)
     project.write(source="text", copy="${source.id}")
@@ -69,7 +68,6 @@ def test_denies_a_value_that_was_unknown(open_project, is_bridged):
 
 
 @both_plugins
-@pytest.mark.warns("may not recognize the resources")
 def test_blocks_unpreviewed_deletions(open_project, is_bridged):
     project = open_project("pulumi", is_bridged)
     previewed = {"database": "orders", "other": "kept"}
@@ -84,7 +82,6 @@ def test_blocks_unpreviewed_deletions(open_project, is_bridged):
 
 
 @both_plugins
-@pytest.mark.warns("may not recognize the resources")
 def test_checks_unpreviewed_creations(open_project, is_bridged):
     project = open_project("pulumi", is_bridged)
 
@@ -102,7 +99,6 @@ def test_checks_unpreviewed_creations(open_project, is_bridged):
 
 @pytest.mark.slow
 @both_plugins
-@pytest.mark.warns("may not recognize the resources")
 def test_program_may_differ_from_its_preview(open_project, is_bridged):
     project = open_project("pulumi", is_bridged)
     project.record()

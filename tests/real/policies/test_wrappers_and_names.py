@@ -92,18 +92,19 @@ def test_cached_schemas_give_the_same_events(terraform):
     assert [warm[key] for key in ("planned_state", "redacted")] == [cold[key] for key in ("planned_state", "redacted")]
 
 
-@pytest.mark.warns("may not recognize the resources", "no plan has a provider", "omits the defaults")
-def test_pulumi_names_are_reported_once(open_project):
+@pytest.mark.warns("no plan has a provider", "omits the defaults")
+def test_pulumi_names_are_undecided(open_project):
     project = open_project("pulumi", False)
     project.write(a="1", b="2")
-    warning = "[policy] may not recognize the resources of the Pulumi package `local`"
+    error = "[policy] may not recognize the resources of the Pulumi package `local`"
 
-    project.record(hooks=["post-plan"])
-    assert project.run("pulumi", "preview").stderr.count(warning) == 1
+    project.record({"pulumi_names": False}, hooks=["post-plan"])
+    result = project.run("pulumi", "up", "--yes")
+    assert (result.returncode, result.stderr.count(error), project.objects()) == (1, 1, {}), result
 
     preview = project.preview()
-    assert project.review(preview).stdout.count("may not recognize") == 1
+    assert project.review(preview).returncode == 2
 
-    for options in [{"pulumi_names": True}, {"scope": {"providers": ["aws"]}}]:
+    for options in [{"pulumi_names": True}, {"pulumi_names": False, "scope": {"providers": ["aws"]}}]:
         project.record(options, hooks=["post-plan"])
         assert "may not recognize" not in project.review(preview).stdout

@@ -9,6 +9,7 @@ use std::process::{Command, ExitCode, Stdio};
 
 use denobridge_core::hinted::Hinted;
 use denobridge_hosts::pulumi_command::CommandLine;
+use denobridge_process::files::link_executable;
 use denobridge_process::{inspect, program};
 use serde_json::Value as Json;
 use tokio::sync::mpsc;
@@ -16,7 +17,7 @@ use tokio::sync::mpsc;
 use super::support::{AnalyzedResource, AnalyzerRequest};
 use super::update_plan::UNKNOWN;
 use crate::enforcement::runner::{CommandRunner, Session};
-use crate::enforcement::{is_at_least, print_line, shim};
+use crate::enforcement::{is_at_least, print_line};
 use crate::protocol::Action;
 use crate::pulumi_preview::{PreviewStep, ResourceChange};
 use crate::saved_plan::mute_step_outputs;
@@ -43,7 +44,7 @@ impl Analyzer {
         }
 
         let executable = session.dir.path().join(EXECUTABLE_NAME).with_extension(std::env::consts::EXE_EXTENSION);
-        shim::link(&std::env::current_exe()?, &executable)?;
+        link_executable(&std::env::current_exe()?, &executable)?;
 
         let (sender, requests) = mpsc::channel(1);
         let port = runner.pulumi.serve_analyzer(sender)?;

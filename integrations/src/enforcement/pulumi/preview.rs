@@ -14,7 +14,7 @@ use super::args::{NON_PREVIEW_FLAGS, preview_flags};
 use super::path_flag;
 use crate::enforcement::child::Termination;
 use crate::enforcement::runner::{CommandRunner, EarlyExit, Session};
-use crate::enforcement::{RunError, final_exit_code, print_line};
+use crate::enforcement::{RunError, print_line};
 use crate::protocol::Operation;
 use crate::pulumi_preview::{Preview, PreviewStep, read_event_log};
 use crate::saved_plan::mute_step_outputs;
@@ -57,8 +57,7 @@ pub(super) async fn run(runner: &mut CommandRunner<'_>, line: &CommandLine) -> R
         subject.operation = Operation::Plan;
     }
 
-    let result = runner.check_plan(&mut session, &CheckSubject::Preview(subject)).await?;
-    Ok(Termination::Code(final_exit_code(termination, !result.is_accepted)))
+    runner.finish_plan(&mut session, &CheckSubject::Preview(subject), termination).await
 }
 
 pub(super) fn log_events(command: &mut Command, log: &Path) {

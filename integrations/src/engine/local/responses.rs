@@ -15,7 +15,7 @@ use crate::configuration::{Integration, ValueMode};
 use crate::engine::blind_spots::BlindSpot;
 use crate::engine::effect::{HookPosition, ResponseEffect, response_effect};
 use crate::engine::label::ResponseText;
-use crate::engine::{HookCall, Outcome};
+use crate::engine::{HookCall, Outcome, PostponedCheck};
 use crate::process::{Client, Failure};
 use crate::protocol::{HookResult, Status};
 use crate::report::ResponseRecord;
@@ -129,7 +129,7 @@ impl LocalEngine {
                 subject,
                 integration: &integration.name,
                 status: if spot.is_undecided() { None } else { Some(Status::Warn) },
-                effect: spot.effect.name(),
+                effect: if spot.is_postponed { "postponed" } else { spot.effect.name() },
                 messages: &spot.to_lines(),
                 metadata: None,
                 duration: Duration::ZERO,
@@ -142,6 +142,17 @@ impl LocalEngine {
             finding = finding.without_resource();
         }
 
+        let summary = format!("[{}] {}", integration.name, spot.message);
+        let diagnostic = if spot.is_undecided() { Diagnostic::error } else { Diagnostic::warning };
+        let diagnostic = diagnostic(summary, spot.hint_line());
+
+        if spot.is_postponed
+            && let (Some(postponed), Some(change)) = (call.context.postponed, call.context.change)
+        {
+            let provider = Arc::clone(&change.resource.provider);
+            postponed.add(PostponedCheck { provider, finding, summary: diagnostic.summary });
+            return;
+        }
         if let Some(findings) = &self.checks.findings {
             findings.add(finding);
             outcome.denied |= spot.is_undecided();
@@ -154,10 +165,6 @@ impl LocalEngine {
             self.save_verdict(&verdict, RunFolder::deny_apply);
         }
         outcome.denied |= spot.effect.denies() || spot.effect == ResponseEffect::ApplyDenied;
-
-        let summary = format!("[{}] {}", integration.name, spot.message);
-        let diagnostic = if spot.is_undecided() { Diagnostic::error } else { Diagnostic::warning };
-        let diagnostic = diagnostic(summary, spot.hint_line());
 
         if let Some(observer) = &self.checks.observer {
             observer.add_finding(finding, [&diagnostic]);

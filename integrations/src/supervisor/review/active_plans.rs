@@ -7,7 +7,7 @@ use parking_lot::Mutex;
 use serde_json::json;
 
 use crate::configuration::{Configuration, ValueMode};
-use crate::protocol::{Phase, Stage};
+use crate::protocol::{Action, Phase, Stage};
 use crate::redaction::KnownSecrets;
 use crate::saved_plan::{InstanceChange, ProviderSettings, SavedPlan, restore_inputs};
 use crate::supervisor::json_output::ReportedAddress;
@@ -34,6 +34,8 @@ struct ChangeIndex {
 pub(in crate::supervisor) struct PlanMatch {
     pub(in crate::supervisor) address: Option<ReportedAddress>,
     pub(in crate::supervisor) settings: Option<Arc<ProviderSettings>>,
+    /// The changes that the event may belong to, if it precedes a change and has no address.
+    pub(in crate::supervisor) candidates: ChangeList,
 }
 
 impl ActivePlans {
@@ -98,10 +100,23 @@ impl ActivePlans {
             _ => None,
         };
 
+        let precedes_change = matches!(request.hook, Hook::PrePlan | Hook::PostPlan | Hook::PreApply);
+        let candidates = candidates.iter().filter(|change| precedes_change && may_cause(change, request.action));
+        let candidates = candidates.cloned().collect();
+
         if request.hook.moment() == HookTiming::Before {
             pending.insert(request_key, matches);
         }
-        Some(PlanMatch { address, settings })
+        Some(PlanMatch { address, settings, candidates })
+    }
+}
+
+/// Returns `true` if the apply of `change` can send an event with `action`.
+fn may_cause(change: &InstanceChange, action: Option<Action>) -> bool {
+    match (change.action, action) {
+        (Some(Action::NoOp), _) => false,
+        (Some(Action::Replace), _) | (_, None | Some(Action::NoOp | Action::Replace)) => true,
+        (planned, sent) => planned == sent,
     }
 }
 

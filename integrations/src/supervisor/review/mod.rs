@@ -7,6 +7,7 @@ mod active_plans;
 mod buffered_events;
 mod completion;
 mod offline;
+mod postponement;
 mod rejected_plan;
 mod replay;
 
@@ -25,7 +26,7 @@ use super::stages::{Peer, StageTracker};
 use super::wire::HookRequest;
 use crate::Hook;
 use crate::configuration::FailMode;
-use crate::engine::Engine;
+use crate::engine::{Engine, PostponedCheck};
 use crate::protocol::{Action, Host, HostKind, Operation};
 use crate::redaction::KnownSecrets;
 use crate::run_state::CommandDir;
@@ -36,6 +37,7 @@ use active_plans::{ActivePlans, set_apply_phase};
 use buffered_events::{BufferedEvents, PreviewedEvents};
 pub(super) use completion::complete_plans;
 pub(crate) use offline::check_plans;
+pub(crate) use postponement::Wrappers;
 use replay::PlanReplay;
 pub(crate) use replay::{PlanOrigin, Purpose};
 
@@ -46,8 +48,8 @@ pub(super) struct PlanReviewer {
     report: ReportFn,
     /// The running commands, by name.
     commands: Mutex<HashMap<Arc<str>, CommandState>>,
-    /// The contents of the plan files that this run has written and accepted.
-    accepted: Mutex<Vec<Vec<u8>>>,
+    /// The contents of the plan files that this run has written and accepted, with the checks that wait for the apply.
+    accepted: Mutex<HashMap<Vec<u8>, Vec<PostponedCheck>>>,
     applying: ActivePlans,
     interruption: CancellationToken,
 }
@@ -79,6 +81,8 @@ struct PlanVerdict {
     is_accepted: bool,
     /// Whether the hooks before `plan-stage-complete` passed.
     has_accepted_resources: bool,
+    /// The checks that the verdict assumes the apply will repeat.
+    postponed: Vec<PostponedCheck>,
 }
 
 impl PlanReviewer {
@@ -230,14 +234,15 @@ impl PlanReviewer {
         &self,
         host: &Arc<str>,
         command: &PlanCommand,
-        dir: Option<&CommandDir>,
+        dir: &CommandDir,
     ) -> CheckResult {
         let applies = command.usage() == PlanUsage::Applies;
         let mut checked_contents = None;
 
-        let (plan, verdict) = match self.read_plan(command).await {
+        let (plan, mut verdict) = match self.read_plan(command).await {
             Ok((plan, contents)) => {
-                let was_accepted = contents.as_ref().is_some_and(|contents| self.accepted.lock().contains(contents));
+                let earlier = contents.as_ref().and_then(|contents| self.accepted.lock().get(contents).cloned());
+                let earlier = earlier.filter(|_| applies);
                 let origin = PlanOrigin {
                     host: Host {
                         name: command.program_name(),
@@ -247,12 +252,13 @@ impl PlanReviewer {
                     operation: if applies { Operation::Apply } else { Operation::Plan },
                     purpose: if applies { Purpose::Apply } else { Purpose::Preview },
                     location: command.location(),
-                    participants: dir.map(CommandDir::participants).unwrap_or_default(),
+                    participants: dir.participants(),
                     reanalyzed: BTreeSet::new(),
                     // If this run already accepted the plan, sending its events again would count them twice.
-                    is_new: !(applies && was_accepted),
+                    is_new: earlier.is_none(),
                 };
                 let mut verdict = self.check(host, &plan, &origin, Vec::new()).await;
+                verdict.postponed.extend(earlier.into_iter().flatten());
 
                 // The verdict does not apply to a file that another job has replaced in the meantime.
                 if command.contents().await == contents {
@@ -266,12 +272,29 @@ impl PlanReviewer {
             Err(diagnostics) => {
                 // An unreadable plan is only a warning, and is therefore accepted, if no integration is hard.
                 let is_accepted = self.print_diagnostics(&diagnostics, &mut HashSet::new()).await;
-                (Arc::default(), PlanVerdict { is_accepted, has_accepted_resources: is_accepted })
+                (
+                    Arc::default(),
+                    PlanVerdict { is_accepted, has_accepted_resources: is_accepted, postponed: Vec::new() },
+                )
             }
         };
 
-        let is_private = dir.is_some_and(|dir| command.path().starts_with(dir.path()));
+        let mut result = CheckResult {
+            needs_variables: plan.needs_variables,
+            has_changes: plan.has_changes,
+            has_drift: plan.has_drift,
+            waits_for_apply: !verdict.postponed.is_empty(),
+            ..CheckResult::default()
+        };
+
+        let is_private = command.path().starts_with(dir.path());
         if applies {
+            if verdict.is_accepted {
+                let wrappers = self.wrap_for_apply(verdict.postponed, command, dir).await;
+                verdict.is_accepted = wrappers.is_ok();
+                result.wrappers = wrappers.unwrap_or_default();
+            }
+
             // Keep the plan, so that the providers' events during the apply can be matched to its changes.
             self.applying.begin(host, &plan);
             let applied = AppliedPlan::new(&plan, PreviewedEvents::default());
@@ -279,7 +302,7 @@ impl PlanReviewer {
         } else if verdict.is_accepted {
             // Store the file's contents, to recognize the plan if a later command in this run applies it.
             if let Some(contents) = checked_contents {
-                self.accepted.lock().push(contents);
+                self.accepted.lock().insert(contents, verdict.postponed);
             }
         } else if !verdict.has_accepted_resources
             && !is_private
@@ -289,13 +312,7 @@ impl PlanReviewer {
             (self.report)(&notice);
         }
 
-        CheckResult {
-            is_accepted: verdict.is_accepted,
-            needs_variables: plan.needs_variables,
-            has_changes: plan.has_changes,
-            has_drift: plan.has_drift,
-            ..CheckResult::default()
-        }
+        CheckResult { is_accepted: verdict.is_accepted, ..result }
     }
 
     /// Reviews the preview of a Pulumi command.
@@ -317,9 +334,14 @@ impl PlanReviewer {
             *state = CommandState::Applying(AppliedPlan::new(&plan, previewed));
         }
 
-        let is_accepted = self.check(&host, &plan, &origin, events).await.is_accepted;
+        let PlanVerdict { is_accepted, postponed, .. } = self.check(&host, &plan, &origin, events).await;
         let has_checked_totals = is_accepted && self.engine.enforces(Hook::PlanStageComplete, None).await;
-        CheckResult { is_accepted, has_checked_totals, ..CheckResult::default() }
+        CheckResult {
+            is_accepted,
+            has_checked_totals,
+            waits_for_apply: !postponed.is_empty(),
+            ..CheckResult::default()
+        }
     }
 
     /// Reviews resources that the Pulumi engine is about to change.
@@ -375,8 +397,13 @@ impl PlanReviewer {
         let has_accepted_run = self.operation.complete_saved_plan(host, Arc::clone(plan)).await;
         let has_accepted_apply = has_started && self.report_events(replay.send_apply_events(), &mut printed).await;
 
-        let is_accepted = has_accepted_run && has_accepted_apply && self.engine.run_dir().halted().is_none();
-        PlanVerdict { is_accepted, has_accepted_resources }
+        let postponed = replay.postponed.take();
+        let may_wait = origin.purpose == Purpose::Apply || self.leave_to_later_apply(&postponed).await;
+
+        let has_accepted_resources = has_accepted_resources && may_wait;
+        let is_halted = self.engine.run_dir().halted().is_some();
+        let is_accepted = has_accepted_resources && has_accepted_run && has_accepted_apply && !is_halted;
+        PlanVerdict { is_accepted, has_accepted_resources, postponed }
     }
 
     /// Sends events and prints the responses. Returns whether all events were accepted.

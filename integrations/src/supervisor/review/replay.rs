@@ -9,7 +9,7 @@ use serde::Serialize;
 
 use crate::Hook;
 use crate::configuration::{FailMode, Inclusion, Integration, names_provider};
-use crate::engine::{CallContext, Engine, HookCall, Label, Outcome, Recheck, Recipients};
+use crate::engine::{CallContext, Engine, HookCall, Label, Outcome, PostponedChecks, Recheck, Recipients};
 use crate::protocol::{
     Action, Event, Host, HostKind, InstanceEvent, Operation, Phase, Provider, Resource, Run, Stage, StageEvent, State,
 };
@@ -23,6 +23,9 @@ use crate::supervisor::wire::{HookRequest, StageRequest};
 
 /// How many resources are checked concurrently: Terraform's default parallelism.
 const PARALLELISM: usize = 10;
+
+/// The provider of `terraform_data`, which is part of the tool and cannot be wrapped.
+const BUILT_IN_PROVIDER: &str = "terraform.io/builtin/terraform";
 
 /// Why a plan is checked.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -73,6 +76,8 @@ pub(super) struct PlanReplay<'a> {
     operation: &'a StageTracker,
     pub(super) plan: &'a SavedPlan,
     pub(super) origin: &'a PlanOrigin,
+    /// The checks that wait for a second check which this command does not guarantee yet.
+    pub(super) postponed: PostponedChecks,
     run: Run,
 }
 
@@ -113,7 +118,7 @@ impl<'a> PlanReplay<'a> {
             provider: None,
         };
 
-        Self { engine, operation, plan, run, origin }
+        Self { engine, operation, plan, run, origin, postponed: PostponedChecks::default() }
     }
 
     /// Starts the stages of `host`. Integrations that a running provider has already notified are not notified again.
@@ -236,8 +241,8 @@ impl<'a> PlanReplay<'a> {
 
         // An integration declares its hooks and filter when it starts, which can be as late as these events.
         let resources = self.plan.changes.iter().map(|change| &change.resource);
-        for warning in self.engine.pulumi_name_warnings(resources) {
-            diagnostics.push(warning);
+        for diagnostic in self.engine.check_pulumi_names(resources) {
+            diagnostics.push(diagnostic);
         }
         diagnostics
     }
@@ -309,6 +314,20 @@ impl<'a> PlanReplay<'a> {
         self.provider_sends_events(change).then_some(Recheck::Provider)
     }
 
+    /// Returns the source of a second check that `denobridge run` could arrange for `change`, now or in a later apply.
+    fn possible_recheck(&self, change: &InstanceChange) -> Option<Recheck> {
+        // The second check learns nothing if every input is known already.
+        if change.proposed.is_wholly_known() || *change.resource.provider == *BUILT_IN_PROVIDER {
+            return None;
+        }
+
+        match (self.origin.host.kind, self.origin.purpose) {
+            (HostKind::Terraform, Purpose::Preview | Purpose::Apply) => Some(Recheck::Provider),
+            (HostKind::Pulumi, Purpose::Preview) => Some(Recheck::Analyzer),
+            _ => None,
+        }
+    }
+
     /// Returns `true` if the provider's own `pre-apply` event would come too late, or could lack facts from the plan.
     fn provider_event_falls_short(&self, integration: &Integration, action: Action, change: &InstanceChange) -> bool {
         // Only the plan has a resource's previous address and its provider's settings.
@@ -347,9 +366,17 @@ impl<'a> PlanReplay<'a> {
     }
 
     fn context<'c>(&'c self, change: Option<&'c InstanceChange>) -> CallContext<'c> {
-        let recheck = change.and_then(|change| self.recheck(change));
-        let unset = change.and_then(|change| change.unset.as_ref());
-        CallContext { unit: Some(&self.plan.unit), change, unset, recheck, is_check: true, ..CallContext::default() }
+        let certain = change.and_then(|change| self.recheck(change));
+
+        CallContext {
+            unit: Some(&self.plan.unit),
+            change,
+            unset: change.and_then(|change| change.unset.as_ref()),
+            recheck: certain.or_else(|| self.possible_recheck(change?)),
+            postponed: certain.is_none().then_some(&self.postponed),
+            is_check: true,
+            ..CallContext::default()
+        }
     }
 
     async fn call_hook(

@@ -58,7 +58,7 @@ denobridge run --integrations lonely.toml -- terraform plan -no-color 2>&1 > /de
 step "soft integrations that see nothing cause a warning"
 mkdir builtin
 echo 'resource "terraform_data" "unseen" {}' > builtin/main.tf
-sed '/fail_mode/d; /scope/d' lonely.toml > soft.toml
+sed 's/"hard"/"soft"/; /scope/d' lonely.toml > soft.toml
 env -u DENOBRIDGE_INTEGRATIONS denobridge run --integrations soft.toml -- terraform -chdir=builtin plan 2>&1 > /dev/null
 
 step "a review warns if the flag overrides the variable"

@@ -3,7 +3,7 @@
 # needs: go_providers, terraform
 host=${host:-terraform}
 cp "$PROJECT/tests/cases/integrations/saved_plan/gate.py" .
-export TF_CLI_CONFIG_FILE=$SANDBOX/cli.tfrc
+export TF_CLI_CONFIG_FILE=$SANDBOX/cli.tfrc DENOBRIDGE_INTEGRATIONS=
 printf 'provider_installation {\n  filesystem_mirror { path = "%s" }\n}\n' "$SANDBOX/mirror" > "$TF_CLI_CONFIG_FILE"
 flags=()
 [ "$host" = terraform ] || flags=(--tofu)

@@ -1,7 +1,7 @@
 # A provider that somebody else wrote, with this program before it: Terraform sees the provider and nothing else.
 # needs: go_providers, terraform
 provider=$PROGRAMS/terraform-provider-time
-export TF_CLI_CONFIG_FILE=$SANDBOX/cli.tfrc
+export TF_CLI_CONFIG_FILE=$SANDBOX/cli.tfrc DENOBRIDGE_INTEGRATIONS=
 wrap() { denobridge wrap "$provider" --as hashicorp/time --version 0.13.1 --dir "$SANDBOX/mirror" "$@"; }
 platform() { sed -E 's|/[a-z]+_[a-z0-9]+/terraform-provider|/PLATFORM/terraform-provider|; s|/[a-z]+_[a-z0-9]+"$|/PLATFORM"|'; }
 
@@ -37,7 +37,7 @@ step "it is asked about deletions, too"
 run tf destroy -auto-approve -var days=9
 grep -E 'delete|stage' asked.txt | sort
 quiet terraform apply -auto-approve -var days=8
-unset DENOBRIDGE_INTEGRATIONS
+export DENOBRIDGE_INTEGRATIONS=
 
 step "in development"
 wrap --dev | sed -n '/^provider_installation/,/^}/p' > "$TF_CLI_CONFIG_FILE"

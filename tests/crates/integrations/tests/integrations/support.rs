@@ -98,7 +98,14 @@ pub(crate) async fn wait_until(what: &str, is_true: impl Fn() -> bool) {
 
 pub(crate) fn test_integration(program: Program, dir: &Path) -> Integration {
     let settings = Map::from_iter([("strict".to_owned(), Json::Bool(true))]);
-    Integration { timeout: Duration::from_secs(30), settings, ..Integration::new("fake", program, dir) }
+    let fail_mode = denobridge_integrations::configuration::FailMode::Soft;
+    Integration {
+        timeout: Duration::from_secs(30),
+        settings,
+        fail_mode,
+        replan_events: false,
+        ..Integration::new("fake", program, dir)
+    }
 }
 
 pub(crate) fn initialize_params() -> Initialize {

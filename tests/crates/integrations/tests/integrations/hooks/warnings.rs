@@ -77,28 +77,24 @@ async fn outdated_page_is_marked_incomplete() {
 }
 
 #[tokio::test]
-async fn unplanned_pulumi_deletion_warns_once() {
-    for (hooks, actions, expected) in [
-        (json!(["post-plan"]), json!(["delete"]), [0, 1, 0]),
-        (json!(["post-plan"]), json!(["create"]), [0, 0, 0]),
-        (json!(["post-plan", "pre-apply"]), json!(["delete"]), [0, 0, 0]),
-    ] {
+async fn unplanned_pulumi_deletion_sends_plan_events() {
+    for (hooks, actions, expected) in
+        [(json!(["post-plan"]), json!(["delete"]), [1, 1]), (json!(["post-plan"]), json!(["create"]), [0, 0])]
+    {
         let result = json!({"name": "fake", "version": "1", "subscribed_hooks": hooks, "filter": {"actions": actions}});
-        let fake = hard_integration(json!({"initialize": {"result": result}}));
+        let denial = json!({"result": {"status": "fail", "message": "must stay"}});
+        let fake = hard_integration(json!({"initialize": {"result": result}, "post_plan_resource": denial}));
         let dir = Arc::new(tempfile::tempdir().unwrap());
         let process = Fixture::for_host(&[&fake], StubProvider::default(), dir, HostKind::Pulumi);
         process.configure(false).await;
 
-        // The deletion of `web` belongs to a planned replacement.
-        process.pulumi_plan(PulumiMethod::Diff, true, existing_state("b")).await;
-
         let mut counts = Vec::new();
-        for name in ["web", "database", "cache"] {
+        for name in ["database", "cache"] {
             let call = named_pulumi_call(name, PulumiMethod::Delete, false);
             let response = process.apply_with_call(&call, Some(existing_state("a")), None).await;
 
             let messages = format_diagnostics(&response.diagnostics);
-            assert!(messages.iter().all(|message| message.contains("deletions are not checked")), "{messages:?}");
+            assert!(messages.iter().all(|message| message.contains("must stay")), "{messages:?}");
             counts.push(messages.len());
         }
 

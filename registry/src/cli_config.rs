@@ -119,10 +119,10 @@ impl CliConfig {
         let file = path.display().to_string();
         let text = match user_file::read_text(path) {
             Ok(text) => text,
-            // As in Terraform, a missing file is only a warning.
+            // Terraform only warns, and then downloads from the registries that the file's mirror should replace.
             Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                self.warnings.push(format!("the CLI configuration file {file} does not exist"));
-                return Ok(());
+                let hint = "create the file, or correct or unset TF_CLI_CONFIG_FILE".to_owned();
+                return Err(ConfigurationError::new(file, "the CLI configuration does not exist").with_hint(hint));
             }
             Err(error) => return Err(ConfigurationError::new(file, error.to_string())),
         };
@@ -253,11 +253,13 @@ mod tests {
         assert!(configuration.tokens.for_host("a.example").is_some());
         assert!(configuration.warnings[0].starts_with("ignoring the credentials_helper \"vault\""));
 
-        // An explicitly specified file replaces all others, even if it is missing.
-        let named = load(&files, &[("TF_CLI_CONFIG_FILE", "gone"), ("TF_PLUGIN_CACHE_DIR", "/c")]).unwrap();
+        // An explicitly specified file replaces all others, and must exist.
+        let variables = [("TF_CLI_CONFIG_FILE", "named"), ("TF_PLUGIN_CACHE_DIR", "/c")];
+        assert!(load(&files, &variables).unwrap_err().contains("named: the CLI configuration does not exist"));
+
+        let named = load(&[&files[..], &[("named", "")]].concat(), &variables).unwrap();
         assert!(named.tokens.for_host("a.example").is_none(), "a named file is the only one");
         assert_eq!(named.plugin_cache.unwrap(), Path::new("/c"));
-        assert_eq!(named.warnings.len(), 1);
 
         let environment = Environment::new([(REQUEST_TIMEOUT.to_owned(), "7".to_owned())], ".");
         let limits = configuration.limits.with_overrides(&environment).unwrap();

@@ -139,7 +139,7 @@ fn terraform_config_files(environment: &Environment) -> Vec<PathBuf> {
     };
     let Some(base) = base else { return Vec::new() };
 
-    let mut files = vec![base.join(file_name)];
+    let mut files = Vec::from_iter(Some(base.join(file_name)).filter(|file| file.exists()));
     files.extend(list_config_files(&base.join(dir_name)));
     files
 }

@@ -8,7 +8,7 @@ use serde_json::{Value as Json, json};
 
 use super::CallContext;
 use super::blind_spots::HiddenPaths;
-use crate::configuration::{Configuration, Inclusion, Integration, ValueMode};
+use crate::configuration::{BlindSpotMode, Configuration, Inclusion, Integration, ValueMode};
 use crate::protocol::HostKind;
 use crate::redaction::{self, KnownSecrets, View};
 use crate::saved_plan::SavedPlan;
@@ -71,6 +71,9 @@ impl CheckEvents {
         if hook == Hook::PlanStageComplete {
             event["changes"] = self.sample_changes();
             event["removals"] = json!([]);
+        }
+        if hook.subject() == HookSubject::Instance && integration.blind_spots == BlindSpotMode::UndecidedUnlessUnset {
+            event["unknown_causes"] = json!({});
         }
         if integration.values == ValueMode::Full {
             self.reveal_sample_secret(&mut event);

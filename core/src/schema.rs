@@ -157,6 +157,9 @@ pub struct Annotations {
     pub default: Option<Value>,
     /// Whether plans reuse the prior value of this computed attribute (e.g., an ID) instead of marking it unknown.
     pub keeps_state: bool,
+    /// A script cannot read the value back from its server.
+    #[doc(hidden)]
+    pub unreadable: bool,
 }
 
 impl Attribute {

@@ -12,6 +12,7 @@ use serde_json::Value as Json;
 
 use crate::address::Address;
 use crate::credentials::is_credential_name;
+use crate::free_form::{TextKind, is_trivial};
 use crate::hcl_writer::{Body, Expression, TemplatePart, explicit_dependencies, format_traversal, is_identifier};
 use crate::names::{IdentifierAllocator, path_suffix, snake_case};
 use crate::portability::{MAX_INLINE_JSON_LENGTH, parse_json_document};
@@ -61,6 +62,8 @@ pub(crate) struct ImportDetails<'a> {
     pub key: Option<&'a ImportKey>,
     /// The comments in the `lifecycle` block.
     pub comments: Vec<String>,
+    /// Whether free-form text becomes variables.
+    pub hides_text: bool,
 }
 
 /// Finds the attributes of earlier resources that the arguments of one resource refer to.
@@ -86,13 +89,20 @@ impl References for () {
 /// A sensitive input variable.
 pub(crate) struct Variable {
     pub name: String,
-    value: Json,
+    /// `None` if only the user knows the value.
+    value: Option<Json>,
     /// Whether the generated code uses this variable. If not, the variable only supplies a value to the plan for code
     /// that an earlier run generated.
     pub is_new: bool,
     ty: Type,
     is_ephemeral: bool,
     origin: String,
+}
+
+impl Variable {
+    pub(crate) fn has_value(&self) -> bool {
+        self.value.is_some()
+    }
 }
 
 impl Display for Variable {
@@ -139,6 +149,10 @@ impl GeneratedCode {
             is_new: false,
             is_provider: true,
             is_write_only: false,
+            is_import: false,
+            hides_text: false,
+            text_kind: TextKind::Typed,
+            label: None,
             sources: &(),
             referenced: Vec::new(),
         };
@@ -221,7 +235,7 @@ impl GeneratedCode {
         self.variables
             .iter()
             .filter(|variable| !is_set(&variable.name))
-            .map(|variable| (variable.name.clone(), variable.value.clone()))
+            .filter_map(|variable| Some((variable.name.clone(), variable.value.clone()?)))
             .collect()
     }
 }
@@ -302,6 +316,12 @@ struct BlockWriter<'a> {
     is_new: bool,
     is_provider: bool,
     is_write_only: bool,
+    is_import: bool,
+    hides_text: bool,
+    /// The kind of text in the current attribute.
+    text_kind: TextKind,
+    /// The name in the current name-value pair.
+    label: Option<String>,
     sources: &'a dyn References,
     /// The path of each reference, and the resource that it refers to.
     referenced: Vec<(String, usize)>,
@@ -317,6 +337,8 @@ impl<'a> BlockWriter<'a> {
         self.owner = resource.address.to_string();
         self.is_new = !resource.is_declared;
         self.sources = resource.references;
+        self.is_import = resource.import.is_some();
+        self.hides_text = resource.import.as_ref().is_some_and(|import| import.hides_text);
 
         // Terraform infers the provider from the first word of the type, so only other providers must be named.
         let mut body = Body::default();
@@ -380,7 +402,7 @@ impl<'a> BlockWriter<'a> {
             let value = inherit_marks(value, object);
             let path = format!("{path}{name}");
             let FieldSource::Block(nesting) = field.source else {
-                body.add_attribute(name, &self.convert_argument(field, &value, &path));
+                body.add_attribute(name, &self.convert_argument(field, &value, object, &path));
                 continue;
             };
 
@@ -394,7 +416,9 @@ impl<'a> BlockWriter<'a> {
 
             for (label, block) in blocks {
                 let mut content = Body::default();
-                self.write_fields(&mut content, names, &inherit_marks(block, &value), &format!("{path}."));
+                self.with_text_kind(self.text_kind.of_attribute(name, &field.shape), |this| {
+                    this.write_fields(&mut content, names, &inherit_marks(block, &value), &format!("{path}."));
+                });
 
                 // An empty group block is equivalent to an omitted one.
                 if nesting != Nesting::Group || !content.is_empty() {
@@ -404,7 +428,15 @@ impl<'a> BlockWriter<'a> {
         }
     }
 
-    fn convert_argument(&mut self, field: &Field, value: &Value, path: &str) -> Expression {
+    fn with_text_kind<T>(&mut self, kind: TextKind, convert: impl FnOnce(&mut Self) -> T) -> T {
+        let outer = std::mem::replace(&mut self.text_kind, kind);
+        let converted = convert(self);
+        self.text_kind = outer;
+        converted
+    }
+
+    /// Converts an attribute of `object`.
+    fn convert_argument(&mut self, field: &Field, value: &Value, object: &Value, path: &str) -> Expression {
         let is_secret = field.sensitive
             || (self.is_provider && field.shape == Shape::String && is_credential_name(&field.terraform));
         let marks = if is_secret && !value.is_null() { Marks::SECRET } else { Marks::NONE };
@@ -412,7 +444,17 @@ impl<'a> BlockWriter<'a> {
 
         self.is_write_only = field.write_only;
         let omits_nulls = matches!(field.source, FieldSource::NestedAttribute(_));
-        self.convert_value(&value, &field.shape, omits_nulls, path)
+        self.label = if self.hides_text && &*field.terraform == "value" { self.pair_name(object) } else { None };
+
+        let kind = self.text_kind.of_attribute(&field.terraform, &field.shape);
+        self.with_text_kind(kind, |this| this.convert_value(&value, &field.shape, omits_nulls, path))
+    }
+
+    /// Returns the name of a name-value pair, if the code shows it.
+    fn pair_name(&self, pair: &Value) -> Option<String> {
+        let name = pair.attribute("name").or_else(|| pair.attribute("key")).filter(|name| !is_sensitive(name))?;
+        let is_shown = |text: &&str| !self.secrets.is_whole_in(text) && !TextKind::Typed.hides(text);
+        name.as_str().filter(is_shown).map(str::to_owned)
     }
 
     /// Converts a value to an expression. `omits_nulls` is set for nested attributes, since only those can be omitted
@@ -425,7 +467,8 @@ impl<'a> BlockWriter<'a> {
         }
 
         // Secrets become variables, so that they never appear in the code.
-        if is_sensitive(value) && !self.is_write_only {
+        let is_missing = self.is_import && !value.is_known();
+        if (is_sensitive(value) && !self.is_write_only) || is_missing {
             return self.add_variable(value, path);
         }
 
@@ -434,6 +477,12 @@ impl<'a> BlockWriter<'a> {
         if is_sensitive(value) || strings.any(|text| self.secrets.is_whole_in(text)) {
             // The state does not mark write-only values or copies of secrets, so the plan must not mark them either.
             return Expression::call("nonsensitive", [self.add_variable(value, path)]);
+        }
+
+        if self.hides_text
+            && let Some(expression) = self.hide_text(value, shape, path)
+        {
+            return expression;
         }
 
         let element = shape.element().unwrap_or(&Shape::Dynamic);
@@ -454,14 +503,17 @@ impl<'a> BlockWriter<'a> {
                 let mut attributes = Vec::new();
                 for (name, entry) in entries.iter().filter(|(_, entry)| !omits_nulls || !entry.is_null()) {
                     let Some(field) = names.by_terraform(name) else { continue };
-                    let expression = self.convert_argument(field, entry, &format!("{path}.{name}"));
+                    let expression = self.convert_argument(field, entry, value, &format!("{path}.{name}"));
                     attributes.push((name.to_string(), expression));
                 }
                 Expression::Object(attributes)
             }
             (ValueKind::Object(entries) | ValueKind::Map(_, entries), _) => {
                 let entries = entries.iter().map(|(key, entry)| {
-                    (key.to_string(), self.convert_value(entry, element, omits_nulls, &format!("{path}.{key}")))
+                    let kind = self.text_kind.of_entry(key, entry.as_entries().is_some());
+                    let convert =
+                        |this: &mut Self| this.convert_value(entry, element, omits_nulls, &format!("{path}.{key}"));
+                    (key.to_string(), self.with_text_kind(kind, convert))
                 });
                 Expression::Object(entries.collect())
             }
@@ -477,6 +529,38 @@ impl<'a> BlockWriter<'a> {
 
         // The state records the type of a dynamic value, so a literal of another type would show up as a change.
         if *shape == Shape::Dynamic { cast_literal(literal, &value.ty()) } else { literal }
+    }
+
+    /// Replaces free-form text with variables, apart from its references. Returns `None` for any other value.
+    fn hide_text(&mut self, value: &Value, shape: &Shape, path: &str) -> Option<Expression> {
+        let hides = |value: &Value| value.as_str().is_some_and(|text| self.text_kind.hides(text));
+
+        // A list of arguments is one variable, unless it has references.
+        let is_list = matches!(shape, Shape::List(element) if **element == Shape::String);
+        if is_list && value.children().any(hides) {
+            let has_reference = value.children().enumerate().any(|(index, item)| {
+                let path = format!("{path}[{index}]");
+                let text = item.as_str().unwrap_or_default();
+                self.sources.find_exact(&path, item).is_some() || self.sources.find_embedded(&path, text).is_some()
+            });
+            return (!has_reference).then(|| Expression::call("nonsensitive", [self.add_variable(value, path)]));
+        }
+
+        let text = value.as_str().filter(|_| hides(value))?;
+        let mut parts = self.template_parts(text, path);
+        if parts.len() == 1 {
+            return Some(Expression::call("nonsensitive", [self.add_variable(value, path)]));
+        }
+
+        for part in &mut parts {
+            if let TemplatePart::Text(text) = *part
+                && !is_trivial(text)
+            {
+                let name = self.declare_variable(&Value::string(text), path, "a part of ");
+                *part = TemplatePart::Code(format!("nonsensitive(var.{name})"));
+            }
+        }
+        Some(Expression::template(parts))
     }
 
     fn convert_json(&mut self, value: &Json, path: &str) -> Expression {
@@ -538,22 +622,29 @@ impl<'a> BlockWriter<'a> {
     }
 
     fn add_variable(&mut self, value: &Value, path: &str) -> Expression {
+        Expression::Code(format!("var.{}", self.declare_variable(value, path, "")))
+    }
+
+    /// Returns the name of a new variable. Its description starts with `qualifier`.
+    fn declare_variable(&mut self, value: &Value, path: &str, qualifier: &str) -> String {
         // Earlier releases put the whole path in variable names, so reuse such a name if it is already declared.
         let full_name = snake_case(&format!("{} {path}", self.owner));
-        let short_name = snake_case(&format!("{} {}", self.owner, path_suffix(path)));
+        let short_name = snake_case(&format!("{} {}", self.owner, self.label.as_deref().unwrap_or(path_suffix(path))));
         let name = self.identifiers.allocate(if self.declared.contains(&full_name) { &full_name } else { &short_name });
 
         let ty = value.ty();
+        let label = self.label.as_ref().map(|label| format!(" for {label}")).unwrap_or_default();
+        let is_missing = self.is_import && !value.is_known();
         self.variables.push(Variable {
             name: name.clone(),
-            value: json::to_json(value, &ty).unwrap_or_default(),
+            value: (!is_missing).then(|| json::to_json(value, &ty).unwrap_or_default()),
             is_new: self.is_new,
             is_ephemeral: self.is_write_only,
-            origin: format!("`{path}` of {}", self.owner),
+            origin: format!("{qualifier}`{path}`{label} of {}", self.owner),
             ty,
         });
 
-        Expression::Code(format!("var.{name}"))
+        name
     }
 }
 

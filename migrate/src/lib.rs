@@ -20,6 +20,7 @@ mod address;
 mod command;
 mod console;
 mod credentials;
+mod free_form;
 mod hcl_generator;
 mod hcl_writer;
 mod import;
@@ -88,6 +89,8 @@ pub struct Options {
 pub struct Overrides {
     /// Whether to write the state even if the rehearsal fails or shows changes.
     pub accept_changes: bool,
+    /// Whether to move resources with behavior that the destination cannot reproduce.
+    pub accept_losses: bool,
     /// The files to pass to Terraform with `-var-file`. The paths are absolute.
     pub variable_files: Vec<PathBuf>,
     /// The files and folders whose values stay readable although Git does not publish them. The paths are absolute.

@@ -46,10 +46,12 @@ pub(crate) struct MigrationReport {
     pub shared_constants: BTreeSet<String>,
     /// The parts of the source that the generated code lacks, by their kind.
     dropped: BTreeMap<String, BTreeSet<String>>,
+    /// The behavior that the destination cannot reproduce, each with the resources that lose it.
+    losses: BTreeMap<String, BTreeSet<String>>,
     /// The arguments that the generated code replaces with their current values, each with the inputs (such as
     /// variables) whose changes no longer affect it.
     frozen: BTreeMap<String, BTreeSet<Arc<str>>>,
-    /// Behavior that the destination cannot reproduce, and other things to review.
+    /// Other things to review.
     pub warnings: BTreeSet<String>,
     /// Warnings that are shared between resources, each with the resources that it applies to.
     pub affected: BTreeMap<String, BTreeSet<String>>,
@@ -66,6 +68,11 @@ impl MigrationReport {
 
     pub(crate) fn add_dropped(&mut self, kind: &str, subject: impl ToString) {
         self.dropped.entry(kind.to_owned()).or_default().insert(subject.to_string());
+    }
+
+    /// Adds behavior that a moving resource loses. Nothing is written until the user accepts that.
+    pub(crate) fn add_loss(&mut self, behavior: impl ToString, resource: impl ToString) {
+        self.losses.entry(behavior.to_string()).or_default().insert(resource.to_string());
     }
 
     /// Adds the findings of code generation from another report.
@@ -114,6 +121,7 @@ impl MigrationReport {
             format_list("Constants that stay in the code, and share text with a secret:", &self.shared_constants),
             format_list("Frozen arguments, with the inputs that they no longer follow:", self.frozen_lines(console)),
             format_list("Not carried over:", grouped_lines(&self.dropped)),
+            format_list("Behavior that these resources lose:", grouped_lines(&self.losses)),
             format_list("Warnings:", self.warnings.iter().cloned().chain(grouped_lines(&self.affected))),
             Some(totals),
         ];
@@ -136,6 +144,11 @@ impl MigrationReport {
         }
         if blocked > 0 && self.rows.is_empty() {
             return Err(Error::new("nothing was written, because no resource can move"));
+        }
+
+        if !self.losses.is_empty() && !options.overrides.accept_losses {
+            let error = Error::new("nothing was written, because some resources would lose the behavior listed above");
+            return Err(error.hint("replace that behavior, or pass --accept-losses to move the resources without it"));
         }
 
         Ok(!self.rows.is_empty())

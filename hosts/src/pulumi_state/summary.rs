@@ -37,6 +37,9 @@ pub(crate) struct EntrySummary {
     /// Pairs of an input and the URN of a resource that the input refers to.
     #[serde(deserialize_with = "dependency_pairs")]
     pub property_dependencies: Box<[(String, String)]>,
+    /// The URNs of all dependencies, including those of `dependsOn`.
+    pub dependencies: Option<Box<[String]>>,
+    pub parent: String,
     pub protect: bool,
     pub retain_on_delete: bool,
     pub external: bool,
@@ -53,12 +56,21 @@ pub(crate) struct Inputs {
     pub internal: Json,
     /// The props of a generic resource, whose outputs encrypt all of them if one is secret.
     pub scalars: Scalars,
+    /// The names of the inputs that are encrypted, in whole or in part.
+    pub secrets: Box<[String]>,
 }
 
 impl From<Shallow> for Inputs {
     fn from(Shallow(inputs): Shallow) -> Self {
-        Self { internal: inputs["__internal"].clone(), scalars: Scalars::of([&inputs["props"]]) }
+        let entries = inputs.as_object().into_iter().flatten();
+        let secrets = entries.filter(|(_, input)| has_ciphertext(input)).map(|(name, _)| name.clone()).collect();
+
+        Self { internal: inputs["__internal"].clone(), scalars: Scalars::of([&inputs["props"]]), secrets }
     }
+}
+
+fn has_ciphertext(value: &Json) -> bool {
+    value.as_object().is_some_and(|fields| fields.contains_key("ciphertext") || fields.values().any(has_ciphertext))
 }
 
 /// The outputs that denobridge reads. An encrypted one counts as absent.

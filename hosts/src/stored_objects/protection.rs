@@ -22,6 +22,10 @@ pub struct Protection {
     undeleted: HashSet<String>,
     /// The name of each resource's plugin.
     plugins: HashMap<String, String>,
+    /// For each URN, the protected resources whose provider uses it in a setting that is not secret.
+    setting_users: HashMap<String, BTreeSet<String>>,
+    /// For each URN, a protected resource of the same package that names it only in `dependsOn` or `parent`.
+    option_users: HashMap<String, String>,
 }
 
 impl Protection {
@@ -49,7 +53,44 @@ impl Protection {
             }
         }
 
+        protection.add_indirect_links(entries);
         protection
+    }
+
+    fn add_indirect_links(&mut self, entries: &[EntrySummary]) {
+        let by_urn: HashMap<_, _> = entries.iter().filter(|entry| !entry.delete).map(|e| (&*e.urn, e)).collect();
+
+        for entry in entries.iter().filter(|entry| entry.protect && is_managed(entry) && !entry.delete) {
+            // A secret is a credential, whose replacement removes nothing from the server.
+            if let Some(provider) = entry.provider.rsplit_once("::").and_then(|(urn, _)| by_urn.get(urn)) {
+                let settings = provider.property_dependencies.iter();
+                for (_, used) in settings.filter(|(setting, _)| !provider.inputs.secrets.contains(setting)) {
+                    self.setting_users.entry(used.clone()).or_default().insert(entry.urn.clone());
+                }
+            }
+
+            let is_input = |urn: &String| entry.property_dependencies.iter().any(|(_, dependency)| dependency == urn);
+            for urn in entry.dependencies.iter().flatten().chain([&entry.parent]).filter(|urn| !is_input(urn)) {
+                if by_urn.get(&**urn).is_some_and(|named| package(named) == package(entry)) {
+                    self.option_users.insert(urn.clone(), entry.urn.clone());
+                }
+            }
+        }
+    }
+
+    /// Returns the protected resources whose provider uses `urn` in a setting that is not secret.
+    pub fn protected_through_settings(&self, urn: &str) -> impl Iterator<Item = &str> {
+        self.setting_users.get(urn).into_iter().flatten().map(String::as_str)
+    }
+
+    /// Returns a protected resource of the same package that names `urn` only in `dependsOn` or `parent`.
+    pub fn protected_through_options(&self, urn: &str) -> Option<&str> {
+        self.option_users.get(urn).map(String::as_str)
+    }
+
+    /// Returns `true` if the plugin of `urn` is denobridge, or the same as that of `own`.
+    pub fn has_plugin_of(&self, urn: &str, own: &str) -> bool {
+        self.plugins.get(urn).is_some_and(|plugin| plugin == "denobridge" || self.plugins.get(own) == Some(plugin))
     }
 
     /// Returns `urn` if it is protected, or else its [protected user](Self::protected_user).
@@ -69,13 +110,11 @@ impl Protection {
 
     /// Returns the protected resources whose chain to `urn` continues in a plugin other than its own or denobridge.
     pub fn protected_through_other_plugins(&self, urn: &str) -> BTreeSet<&str> {
-        let own = self.plugins.get(urn);
-
         self.plugins
-            .iter()
-            .filter(|(_, plugin)| Some(*plugin) != own && *plugin != "denobridge")
-            .filter(|(user, _)| self.dependent_inputs(user).iter().any(|(_, dependency)| dependency == urn))
-            .filter_map(|(user, _)| self.nearest_protected(user))
+            .keys()
+            .filter(|user| !self.has_plugin_of(user, urn))
+            .filter(|user| self.dependent_inputs(user).iter().any(|(_, dependency)| dependency == urn))
+            .filter_map(|user| self.nearest_protected(user))
             .collect()
     }
 
@@ -83,6 +122,10 @@ impl Protection {
     pub fn skips_deletion(&self, urn: &str) -> bool {
         self.undeleted.contains(urn)
     }
+}
+
+fn package(entry: &EntrySummary) -> &str {
+    entry.token.split(':').next().unwrap_or_default()
 }
 
 /// Maps the URN of each resource to the name of its provider's plugin.
@@ -130,6 +173,42 @@ mod tests {
         assert_eq!(protection.protected_user("table"), None);
         assert_eq!(protection.dependent_inputs("table"), [("schema".to_owned(), "schema".to_owned())]);
         assert_eq!(["server", "role", "database"].map(|urn| protection.skips_deletion(urn)), [true, true, false]);
+    }
+
+    #[test]
+    fn finds_links_other_than_inputs() {
+        let entry = |urn, token| json!({ "urn": urn, "custom": true, "type": token });
+        let entries = json!([
+            entry("database", "sql:index:Database"),
+            entry("token", "sql:index:Token"),
+            entry("schema", "sql:index:Schema"),
+            entry("role", "sql:index:Role"),
+            entry("owner", "sql:index:Role"),
+            entry("network", "aws:index:Vpc"),
+            {
+                "urn": "login",
+                "inputs": { "database": "shop", "password": { "ciphertext": "" } },
+                "propertyDependencies": { "database": ["database"], "password": ["token"] },
+            },
+            {
+                "urn": "table",
+                "custom": true,
+                "type": "sql:index:Table",
+                "provider": "login::1",
+                "protect": true,
+                "parent": "schema",
+                "dependencies": ["role", "owner", "network"],
+                "propertyDependencies": { "owner": ["owner"] },
+            },
+        ]);
+        let protection = Protection::new(&serde_json::from_value::<Vec<_>>(entries).unwrap());
+
+        let through_settings = |urn| protection.protected_through_settings(urn).next();
+        assert_eq!(["database", "token"].map(through_settings), [Some("table"), None]);
+
+        let through_options =
+            ["schema", "role", "owner", "network"].map(|urn| protection.protected_through_options(urn));
+        assert_eq!(through_options, [Some("table"), Some("table"), None, None]);
     }
 
     #[test]

@@ -1,18 +1,17 @@
 //! Lists the objects in the stack of the running `pulumi` command.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::Stdio;
 use std::sync::LazyLock;
 
 use denobridge_core::hinted::Hinted;
-use denobridge_process::inspect;
+use denobridge_process::{inspect, program};
 use serde_json::{Value as Json, json};
 
 use super::{READ_ATTEMPTS, READ_RETRY_DELAY, StoredObject, read_with_retries};
 use crate::plugins::pulumi::home_dir;
 use crate::pulumi_command::CommandLine;
 use crate::pulumi_state::{EntrySummary, summarize};
-use crate::tool::Tool;
 
 /// The token of the generic resource, whose `path` is its script.
 const GENERIC_TOKEN: &str = "denobridge:index:Script";
@@ -48,7 +47,10 @@ fn logged_in_backend() -> Option<String> {
 
 /// Exports the stack, which takes no lock.
 pub(super) async fn read_entries(urn: &str) -> Result<Vec<EntrySummary>, Hinted> {
-    let engine = Engine::of_parent().ok_or_else(|| Hinted::new("the plugin was not started by `pulumi`"))?;
+    let engine = Engine::of_parent().ok_or_else(|| {
+        Hinted::new("the plugin was not started by `pulumi`")
+            .or_hint("let Pulumi start the plugin directly, or use `exec` in its wrapper script")
+    })?;
     read_with_retries(|| engine.export(), |state| parse(state, urn)).await
 }
 
@@ -66,16 +68,13 @@ impl Engine {
         let (name, arguments) = words.split_first()?;
 
         // No other program may be run with `stack export`.
-        if Tool::from_program(name.as_ref()) != Some(Tool::Pulumi) {
+        let program = inspect::executable(parent)?;
+        let line = CommandLine::parse(arguments, |name| std::env::var(name).ok());
+        if !is_engine(name.as_ref(), &line) && !is_engine(&program, &line) {
             return None;
         }
 
-        let line = CommandLine::parse(arguments, |name| std::env::var(name).ok());
-        Some(Self {
-            program: inspect::executable(parent)?,
-            dir: inspect::working_dir(parent)?,
-            stack: line.option("stack"),
-        })
+        Some(Self { program, dir: inspect::working_dir(parent)?, stack: line.option("stack") })
     }
 
     /// Retries a failed export. With a local backend, the command can fail while the engine rewrites the stack's files.
@@ -108,6 +107,12 @@ impl Engine {
         Err(Hinted::new(format!("`pulumi stack export` failed ({reason})"))
             .or_hint("run that command to see the error. If no stack is selected, pass `--stack`"))
     }
+}
+
+/// Returns `true` for `pulumi`, and for a program such as `pulumi-3` that runs one of its commands.
+fn is_engine(program: &Path, line: &CommandLine) -> bool {
+    let name = program::normalized_name(program).unwrap_or_default();
+    name == "pulumi" || (name.starts_with("pulumi") && line.subcommand().is_some())
 }
 
 fn parse(state: &[u8], urn: &str) -> Result<Vec<EntrySummary>, Hinted> {

@@ -1,6 +1,6 @@
-//! Describes the arguments that generated code ignores, because the provider cannot read or does not accept them.
+//! Describes the arguments that the provider cannot read or does not accept.
 
-use denobridge_pulumi::conversion::{IgnoredArgument, Verification};
+use denobridge_pulumi::conversion::{IgnoredArgument, MissingSecret, Verification};
 
 use crate::hcl_writer::format_traversal;
 use crate::terraform::lifecycle::Lifecycle;
@@ -8,8 +8,8 @@ use crate::terraform::lifecycle::Lifecycle;
 pub(super) fn lifecycle(verification: &Verification) -> Lifecycle {
     let mut lifecycle = Lifecycle::default();
     for argument in &verification.ignored {
-        // A replacement would create the new object from the placeholder.
-        lifecycle.prevent_destroy |= argument.has_placeholder;
+        // A replacement would create the new object from a value that nothing has confirmed.
+        lifecycle.prevent_destroy |= argument.has_placeholder || argument.is_secret;
 
         if !lifecycle.ignore_changes.contains(&argument.path) {
             lifecycle.ignore_changes.push(argument.path.clone());
@@ -26,10 +26,12 @@ pub(crate) fn comments(verification: &Verification) -> Vec<String> {
     if verification.ignored.iter().any(|argument| argument.has_placeholder) {
         lines.push("Set the real value, then stop ignoring it and remove the protection against deletion.".to_owned());
     }
-    if verification.ignored.iter().any(|argument| argument.is_secret) {
-        lines.push("An update may send an empty secret, so set it and stop ignoring it before other edits.".to_owned());
-    }
     lines
+}
+
+/// Returns the secrets that the first update writes, once the user has supplied them.
+pub(crate) fn written_secrets(verification: &Verification) -> impl Iterator<Item = &MissingSecret> {
+    verification.missing_secrets.iter().filter(|secret| !secret.is_ignored)
 }
 
 fn describe(argument: &IgnoredArgument) -> String {
@@ -37,7 +39,7 @@ fn describe(argument: &IgnoredArgument) -> String {
     if argument.has_placeholder {
         format!("The provider cannot read `{path}`, so it has a placeholder and is ignored.")
     } else if argument.is_secret {
-        format!("The provider returned no value for a secret in `{path}`, so it is unset and ignored.")
+        format!("The provider cannot read a secret in `{path}`. It is ignored, so that it does not replace the object.")
     } else {
         format!("The provider rejects a value that it read in `{path}`, so that value is omitted and ignored.")
     }

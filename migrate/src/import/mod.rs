@@ -85,6 +85,7 @@ pub struct ImportOptions {
     pub parallel: Option<NonZeroUsize>,
     pub timeout: Option<Duration>,
     pub secrets_file: Option<PathBuf>,
+    pub readable_text: bool,
     pub json: bool,
     pub write: bool,
     pub overrides: Overrides,
@@ -234,7 +235,7 @@ async fn run(host: &dyn Host, options: &ImportOptions, console: &mut Console) ->
     equivalents::leave_out(&mut resources, &managed, provider.converter(), &mut report);
     overlap::resolve(&mut resources, &managed, &mut provider, &defaults, &mut report, console).await?;
 
-    if options.write {
+    if options.write && options.readable_text {
         json_documents::normalize(&mut resources, &mut provider, console).await?;
     }
 

@@ -55,6 +55,8 @@ struct ObjectRow {
     updates: Vec<String>,
     /// The paths in `ignore_changes`.
     ignored: Vec<String>,
+    /// The paths of the unreadable secrets, which the user must supply.
+    missing_secrets: Vec<String>,
     created_by_cloud: bool,
     managed_by: Option<String>,
     reason: Option<String>,
@@ -98,6 +100,10 @@ impl ImportReport {
         let row = self.add_resource(resource, ObjectStatus::Import);
         row.updates.clone_from(&resource.verification.changes);
         row.ignored = ignored::lifecycle(&resource.verification).ignore_changes.iter().map(format_traversal).collect();
+
+        let secrets = resource.verification.missing_secrets.iter();
+        row.missing_secrets = secrets.map(|secret| format_traversal(&secret.path)).collect();
+        row.missing_secrets.dedup();
 
         let comments = ignored::comments(&resource.verification);
         if !comments.is_empty() {
@@ -162,6 +168,7 @@ impl ImportReport {
             identity,
             updates: Vec::new(),
             ignored: Vec::new(),
+            missing_secrets: Vec::new(),
             created_by_cloud: false,
             managed_by: None,
             reason: None,
@@ -212,7 +219,7 @@ impl ImportReport {
                 Json::Object(fields) => {
                     for (name, value) in fields {
                         // These fields hold only schema names and fixed keywords, which masking could corrupt.
-                        if !matches!(name.as_str(), "type" | "status" | "updates" | "ignored") {
+                        if !matches!(name.as_str(), "type" | "status" | "updates" | "ignored" | "missingSecrets") {
                             redact(value, console);
                         }
                     }
@@ -246,6 +253,9 @@ impl ImportReport {
             let mut notes = Vec::new();
             if !row.updates.is_empty() {
                 notes.push(format!("updates {}", row.updates.join(", ")));
+            }
+            if !row.missing_secrets.is_empty() {
+                notes.push(format!("needs {}", row.missing_secrets.join(", ")));
             }
             if row.created_by_cloud {
                 notes.push("created by the cloud".to_owned());

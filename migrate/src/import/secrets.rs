@@ -43,11 +43,6 @@ pub(super) fn register(
 
     let mut public = Vec::new();
     for resource in resources {
-        // Only the configuration has the placeholders, which must be variables even if the schema does not mark them.
-        if !resource.verification.ignored.is_empty() {
-            collect(&resource.verification.config, &Secrets::default(), &mut secrets);
-        }
-
         match &resource.key {
             ImportKey::Id(id) => public.push(id.as_str()),
             ImportKey::Identity(fields) => public.extend(fields.values().filter_map(|value| value.as_str())),

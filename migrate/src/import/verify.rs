@@ -221,7 +221,7 @@ impl Verifier<'_> {
             )));
         }
 
-        if !changes.is_empty() && ignored.iter().any(|argument| argument.is_secret && argument.has_placeholder) {
+        if !changes.is_empty() && ignored.iter().any(|argument| argument.is_secret) {
             let names = changes.join(", ");
             return Err(Error::new(format!(
                 "the first plan would update {names}, which may erase an unreadable secret"

@@ -5,6 +5,7 @@ use std::io::Write as _;
 use std::path::Path;
 
 use denobridge_core::cty::Value;
+use denobridge_core::hinted::HintLine;
 use denobridge_pulumi::conversion::Converter;
 
 use super::project::{Project, ProjectStates};
@@ -49,6 +50,7 @@ pub(super) async fn run(
             import: Some(ImportDetails {
                 key: if terraform.is_some() { Some(&resource.key) } else { None },
                 comments: ignored::comments(&resource.verification),
+                hides_text: !project.options.readable_text,
             }),
             is_declared: false,
             is_in_state: false,
@@ -105,7 +107,8 @@ async fn write_terraform(
     let program = workspace.flavor.program();
 
     // Never overwrite a secrets file. `symlink_metadata` also detects a dangling symbolic link.
-    let secrets_file = if code.variables.is_empty() { None } else { options.secrets_file.as_ref() };
+    let (known, missing): (Vec<_>, Vec<_>) = code.variables.iter().partition(|variable| variable.has_value());
+    let secrets_file = if known.is_empty() { None } else { options.secrets_file.as_ref() };
     if let Some(file) = secrets_file
         && file.symlink_metadata().is_ok()
     {
@@ -135,7 +138,15 @@ async fn write_terraform(
         None => "Set these variables to their current values before you plan. Another value would change the object:"
             .to_owned(),
     };
-    console.print_list(&title, code.variables.iter().map(ToString::to_string));
+    console.print_list(&title, known.iter().map(ToString::to_string));
+    if secrets_file.is_none() && !known.is_empty() {
+        let hint = "to get these values in a file, delete the new code and repeat the command with --secrets-file";
+        console.print(&HintLine(hint).to_string());
+    }
+
+    let title = "The provider cannot read these secrets. Set each variable to its current value, or to null if the \
+                 object has none:";
+    console.print_list(title, missing.iter().map(ToString::to_string));
 
     if target.needs_init {
         console.print_step(&format!("Running `{program} init`"));

@@ -150,10 +150,16 @@ pub(crate) async fn write_imported(
 
     // There is no Terraform plan to compare with, so the preview may only show the updates that verification found.
     let updates: HashMap<_, _> =
-        resources.iter().map(|(address, _, verification)| (*address, verification.changes.as_slice())).collect();
+        resources.iter().map(|(address, _, verification)| (*address, expected_updates(verification))).collect();
     let changes = write_stack(&setup, existing, Baseline::Updates(&updates), accepts_changes, console).await?;
     print_changes("pulumi preview", changes, console);
     Ok(())
+}
+
+/// Returns the attributes that the first update may change.
+fn expected_updates(verification: &Verification) -> Vec<String> {
+    let secrets = ignored::written_secrets(verification).filter_map(|secret| secret.path.first_attribute());
+    verification.changes.iter().cloned().chain(secrets.map(str::to_owned)).collect()
 }
 
 /// Evaluates the generated code, and stores the resulting arguments in each resource.

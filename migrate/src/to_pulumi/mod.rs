@@ -100,6 +100,7 @@ async fn migrate(
     let mut source = SourceWorkspace::read(host, options, &state, project.as_ref(), exclusions).await?;
     let mut report = MigrationReport::default();
     let mut plan = MigrationPlan::new(&source, existing.as_ref(), &mut report, console).await?;
+    dropped::report_losses(&plan, &source.configuration, &mut report);
     if !options.overrides.readable.is_empty() {
         source.conceal(sensitive_uses::find_variables(&plan, &source))?;
     }
@@ -185,7 +186,7 @@ async fn write_stack(
         None => setup.create_empty_stack(console).await?,
     };
     let mut deployment = stack.ensure_secrets_provider(deployment).await?;
-    let settings = &setup.apply_configuration(&project, &deployment, &mut rollback, console).await?;
+    let settings = &setup.apply_configuration(&project, &deployment, baseline, &mut rollback, console).await?;
 
     let mut builder = EntryBuilder {
         plan,

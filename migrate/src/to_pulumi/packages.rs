@@ -25,6 +25,8 @@ const LARGE_PROVIDER_THRESHOLD: usize = 100;
 /// types. Providers unroll recursive blocks, such as the statements of a WAF rule, into thousands of copies.
 const NESTED_TYPES_THRESHOLD: usize = 1000;
 
+const REFRESH_FLAG: &str = "--refresh-before-update";
+
 pub(super) struct Package {
     pub converter: Converter,
     /// The arguments for `pulumi package add`. The generic package has none.
@@ -80,6 +82,10 @@ impl Package {
 
     pub(super) fn version(&self) -> &str {
         &self.converter.package().version
+    }
+
+    pub(super) fn refreshes_before_update(&self) -> bool {
+        self.arguments.iter().any(|argument| argument == REFRESH_FLAG)
     }
 
     /// Loads a separate instance of the package.
@@ -227,6 +233,10 @@ async fn load_package(source: &str, context: &SourceWorkspace<'_>, report: &mut 
         // Keep Terraform's order of deleting and creating during a replacement, which the configuration was written
         // for.
         arguments.push("--replacement-order=terraform".to_owned());
+    }
+    if added.is_none() && name == "time" && !arguments.iter().any(|argument| argument == REFRESH_FLAG) {
+        // Only a read finds that a `time_rotating` has expired.
+        arguments.push(REFRESH_FLAG.to_owned());
     }
 
     let types = context.resource_types(source);

@@ -35,9 +35,6 @@ use crate::terraform::sensitivity;
 use crate::terraform::state::{self, Instance, ProviderAddress, TAINTED, instance_metadata, instance_provider};
 use crate::{Error, Result};
 
-const PROVISIONER_WARNING: &str = "Pulumi does not run provisioners, so a deployment that needs their result, such as a \
-    built archive, will fail. Move their commands to your build, or leave these resources and their dependents in Terraform";
-
 /// The resources to move.
 #[derive(Default)]
 pub(super) struct MigrationPlan {
@@ -180,11 +177,7 @@ impl Resource {
         }
 
         if body.is_some_and(|body| body.get("provisioner").is_some()) {
-            report.warn_for_resource(&block, PROVISIONER_WARNING.to_owned());
             comments.push("Terraform ran a provisioner for this resource. This program does not.".to_owned());
-        }
-        for setting in &lifecycle.unsupported {
-            report.warn_for_resource(&block, format!("`{setting}` is not carried over"));
         }
         for setting in &lifecycle.assumed {
             report.warn_for_resource(&block, format!("an expression in `lifecycle` is carried over as `{setting}`"));

@@ -22,7 +22,7 @@ pub(super) enum Baseline<'a> {
     /// The changes that the source workspace also plans.
     Plan(&'a Workspace<'a>),
     /// Updates of the attributes that an import has reported for each resource.
-    Updates(&'a HashMap<&'a Address, &'a [String]>),
+    Updates(&'a HashMap<&'a Address, Vec<String>>),
 }
 
 pub(super) struct Rehearsal<'a> {
@@ -145,12 +145,12 @@ fn is_expected(change: &PlannedChange, planned: &PlannedChange, resource: &Resou
 
 fn ensure_updates_reported(
     changes: &[(&PlannedChange, &Resource)],
-    reported: &HashMap<&Address, &[String]>,
+    reported: &HashMap<&Address, Vec<String>>,
     console: &Console,
 ) -> Result<()> {
     let mut unexpected = Vec::new();
     for (change, resource) in changes {
-        let attributes = reported.get(&resource.address).copied().unwrap_or_default();
+        let attributes = reported.get(&resource.address).map(Vec::as_slice).unwrap_or_default();
         let all_listed = change.properties.iter().all(|name| {
             let field = resource.converter.names().by_pulumi(name);
             field.is_some_and(|field| attributes.contains(&field.terraform.to_string()))

@@ -284,6 +284,7 @@ impl ProjectSetup<'_> {
         &self,
         project: &Project,
         deployment: &Deployment,
+        baseline: Baseline<'_>,
         rollback: &mut Rollback,
         console: &mut Console,
     ) -> Result<StackConfig> {
@@ -339,7 +340,16 @@ impl ProjectSetup<'_> {
 
         if !missing.is_empty() {
             let message = format!("no state was written, because these variables are not set:{}", missing.concat());
-            let hint = "set them, then run this command again. For provider settings, you can also pass --var-file";
+            let hint = match baseline {
+                Baseline::Plan(_) => {
+                    "set them, then run this command again. For provider settings, you can also pass --var-file"
+                }
+                Baseline::Updates(_) => {
+                    "the provider cannot read these secrets. Set each to its current value, or remove the key and its \
+                     argument from the program if the object has none. Then run this command again. Until then, do not \
+                     run `pulumi up`, which would create the resources a second time"
+                }
+            };
             return Err(Error::new(message).hint(hint));
         }
         Ok(settings)

@@ -25,9 +25,9 @@ use crate::terraform::sensitivity::sensitive_paths;
 use crate::terraform::state::State;
 use crate::{Error, Host, Options, Result};
 
-/// Resource options that Terraform has no counterpart for.
-const UNSUPPORTED_OPTIONS: [&str; 6] =
-    ["replaceOnChanges", "replaceWith", "replacementTrigger", "deletedWith", "customTimeouts", "resourceHooks"];
+/// The resource options that change an operation, and that Terraform has no counterpart for.
+const LOST_OPTIONS: [&str; 5] =
+    ["replaceOnChanges", "replaceWith", "replacementTrigger", "deletedWith", "resourceHooks"];
 
 /// The resources to move.
 pub(super) struct MigrationPlan<'d> {
@@ -406,10 +406,12 @@ fn add_to_report(
     }
 
     let is_set = |json: &Json| !json.is_null() && json.as_object().is_none_or(|fields| !fields.is_empty());
-    for option in UNSUPPORTED_OPTIONS {
-        if entry.other.get(option).is_some_and(is_set) {
-            report.warn(format!("`{option}` of {title} is not carried over"));
-        }
+    let has_option = |option: &str| entry.other.get(option).is_some_and(is_set);
+    for option in LOST_OPTIONS.into_iter().filter(|option| !resource.is_moved && has_option(option)) {
+        report.add_loss(format!("`{option}`"), &title);
+    }
+    if has_option("customTimeouts") {
+        report.warn(format!("`customTimeouts` of {title} is not carried over"));
     }
 
     if entry.other.contains_key("initErrors") && !object.tainted {

@@ -10,6 +10,7 @@ use denobridge_core::{Diagnostics, Severity};
 use denobridge_sdk_gen::{ComponentKind, Field, ObjectNames};
 use serde_json::Value as Json;
 
+use super::missing_secrets::MissingSecret;
 use super::unreadable::{Completion, IgnoredArgument};
 use super::{ConversionError, Converter, ResourceConverter, TerraformObject};
 use crate::changes::is_zero;
@@ -58,6 +59,8 @@ pub struct Verification {
     pub rejected: Vec<String>,
     /// The values that the plan ignores.
     pub ignored: Vec<IgnoredArgument>,
+    /// The secrets that the provider cannot read. `changes` does not include them.
+    pub missing_secrets: Vec<MissingSecret>,
 }
 
 impl Converter {
@@ -232,8 +235,14 @@ impl ResourceConverter {
             default.zip(object.value.attribute(name)).is_some_and(|(default, value)| same_value(default, value))
         };
 
-        let mut completion = Completion { request, prior: &prior, is_default: &is_default, ignored: Vec::new() };
-        let best = completion.search(all).await?;
+        let mut completion = Completion {
+            request,
+            prior: &prior,
+            is_default: &is_default,
+            ignored: Vec::new(),
+            secret_slots: Vec::new(),
+        };
+        let mut best = completion.search(all).await?;
 
         // The search returns its best attempt, which may still be incomplete or invalid.
         let missing: Vec<_> = names
@@ -257,9 +266,10 @@ impl ResourceConverter {
             None => request.speculative_plan(&prior, best.inputs.clone(), &completion.ignored_paths()).await?,
         };
         let changes = changed_attributes(&plan);
+        let missing_secrets = completion.require_secrets(&mut best.inputs).await?;
 
         // The plan's configuration has the stored values in place of the ignored ones.
-        let config = if completion.ignored.is_empty() {
+        let config = if completion.ignored.is_empty() && missing_secrets.is_empty() {
             plan.config
         } else {
             request.config_with_prior(best.inputs, &prior.value, &[])?
@@ -271,6 +281,7 @@ impl ResourceConverter {
             changes,
             rejected: rejected.map(|field| field.terraform.to_string()).collect(),
             ignored: completion.ignored,
+            missing_secrets,
             config,
             planned: plan.planned,
         })

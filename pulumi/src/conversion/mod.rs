@@ -3,6 +3,7 @@
 //! The conversions need no configured provider. They only validate inputs and upgrade outdated state.
 
 mod discovery;
+mod missing_secrets;
 mod slots;
 mod substitution;
 mod unreadable;
@@ -37,6 +38,7 @@ use crate::state::{self, ResourceStatus, StateMetadata};
 use crate::translate::align;
 
 pub use discovery::{ImportKey, Listing, Verification};
+pub use missing_secrets::MissingSecret;
 pub use unreadable::IgnoredArgument;
 
 /// The reason why a resource cannot be converted. The message contains no secret.

@@ -17,6 +17,11 @@ impl ResourceConverter {
         old: &str,
         new: &str,
     ) -> Option<Value> {
+        // A plan with an unknown secret confirms nothing.
+        if !verified.missing_secrets.is_empty() {
+            return None;
+        }
+
         let request = &self.0;
         let names = self.names();
         let identity = request.load_identity(object.kept.identity.clone()).await.ok()?;

@@ -15,13 +15,16 @@ use crate::property_value::{PropertyMap, PropertyValue};
 use crate::request::EngineRequest;
 use crate::request::prior_state::PriorState;
 
+/// Stands in for a secret in validations and plans. Generated code never has it.
+pub(super) const SECRET_WORD: &str = "Replace7c1e5b09d4a83f62e0b7c94d1";
+
 /// A value that generated code must list in `ignore_changes`.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct IgnoredArgument {
     /// The path, with Terraform's names.
     pub path: Path,
-    /// Whether the configuration has a placeholder at or below the path. Otherwise it omits the value.
+    /// Whether the configuration has a placeholder at or below the path.
     pub has_placeholder: bool,
     /// Whether the value is a secret that the provider did not return.
     pub is_secret: bool,
@@ -33,6 +36,8 @@ pub(super) struct Completion<'a> {
     pub prior: &'a PriorState,
     pub is_default: &'a (dyn Fn(&Field) -> bool + Sync),
     pub ignored: Vec<IgnoredArgument>,
+    /// The arguments of the secrets among the ignored values.
+    pub secret_slots: Vec<PropertyPath>,
 }
 
 impl Completion<'_> {
@@ -212,6 +217,7 @@ impl Completion<'_> {
             }
 
             slot.set(&mut result.inputs, PropertyValue::Null);
+            self.secret_slots.push(slot.location.property);
             self.ignored.push(IgnoredArgument {
                 path: slot.location.ignorable,
                 has_placeholder: false,
@@ -243,6 +249,10 @@ impl Completion<'_> {
     }
 
     fn record_placeholder(&mut self, slot: &Slot<'_>) {
+        if slot.is_secret() {
+            self.secret_slots.push(slot.location.property.clone());
+        }
+
         let path = slot.location.ignorable.clone();
         self.ignored.push(IgnoredArgument { path, has_placeholder: true, is_secret: slot.is_secret() });
     }
@@ -271,16 +281,8 @@ fn placeholders(slot: &Slot<'_>) -> Vec<PropertyValue> {
     let shape = &slot.field.shape;
     let shape = if slot.field.flattened { shape.element().unwrap_or(shape) } else { shape };
 
-    // The length of each placeholder word below is a multiple of four, which makes the word valid Base64.
-    if !slot.is_secret() {
-        return placeholders_for_shape(shape, "ReplaceThisValue");
-    }
-
-    // Randomize secrets, so that a copy of the generated code cannot create an object with a well-known password.
-    let hex_digits = 25;
-    let suffix = rand::random::<u128>() >> (u128::BITS as usize - 4 * hex_digits);
-    let word = format!("Replace{suffix:0hex_digits$x}");
-    let candidates = placeholders_for_shape(shape, &word);
+    // The length of each word is a multiple of four, which makes the word valid Base64.
+    let candidates = placeholders_for_shape(shape, if slot.is_secret() { SECRET_WORD } else { "ReplaceThisValue" });
     if slot.field.sensitive { candidates.into_iter().map(PropertyValue::into_secret).collect() } else { candidates }
 }
 

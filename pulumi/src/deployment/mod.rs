@@ -40,10 +40,12 @@ use self::digest::Digest;
 use self::journal::Journal;
 use self::live_objects::ObjectRegistry;
 use self::peers::PeerGroup;
+pub(crate) use self::preview::PreviewedStep;
 use self::preview::{PreviewRecord, RunPreview};
 use self::records::DependentRecords;
 use self::saved_plan::SavedPlan;
 use crate::engine::EngineLog;
+use crate::lifecycle::drift::ServerValues;
 use crate::lifecycle::removed_settings::SettingEntry;
 use crate::lifecycle::replacing_settings::ProviderRecord;
 use crate::options::{LifecycleOptions, PLAIN_RESULTS_ENV_VAR, REPLACEMENT_ORDER_ENV_VAR};
@@ -124,6 +126,8 @@ pub(crate) struct ProviderProgress {
     pub(crate) name: String,
     /// DiffConfig found a changed setting.
     pub(crate) has_changed_settings: bool,
+    /// Configure received an unknown value.
+    pub(crate) has_unknown_settings: bool,
     pub(crate) removed_entries: BTreeSet<SettingEntry>,
     /// The name of a resource whose ID differs from the one that the engine passes to its dependents.
     pub(crate) changed_id: Option<String>,
@@ -157,6 +161,8 @@ pub(crate) struct ResourceProgress {
     pub(crate) is_unpreviewed: bool,
     /// What Diff found, if a dependency's replacement has changed the object.
     pub(crate) damage: Option<Damage>,
+    /// The values that Diff has read, and that Update must not overwrite with the stored ones.
+    pub(crate) server_values: ServerValues,
     /// Diff found that the object no longer exists.
     pub(crate) is_gone: bool,
     /// The paths of the `ignoreChanges` option, which Create does not receive.

@@ -74,6 +74,15 @@ enum Entry {
     Changed(Digest),
     /// The hash of the stored URN of a dependent that is replaced with its parent. An alias changes the current URN.
     ReplacedWithParent(Digest),
+    /// The hash of the URN of a resource that its provider planned to keep.
+    Kept(Digest, PreviewedStep),
+}
+
+/// The step that a preview showed for a resource that it does not replace.
+#[derive(Clone, Copy, Deserialize, Eq, Hash, PartialEq, Serialize)]
+pub(crate) enum PreviewedStep {
+    Unchanged,
+    Update,
 }
 
 impl PreviewRecord {
@@ -133,6 +142,16 @@ impl PreviewRecord {
 
     pub(crate) fn mark_step(&self, urn: &str) {
         self.add(&Entry::Changed(Digest::from_parts([urn])));
+    }
+
+    /// In an update, returns the step with which the preview kept the resource.
+    pub(crate) fn kept_with(&self, urn: &str) -> Option<PreviewedStep> {
+        let steps = [PreviewedStep::Update, PreviewedStep::Unchanged];
+        steps.into_iter().find(|step| self.contains(&Entry::Kept(Digest::from_parts([urn]), *step)))
+    }
+
+    pub(crate) fn mark_kept(&self, urn: &str, step: PreviewedStep) {
+        self.add(&Entry::Kept(Digest::from_parts([urn]), step));
     }
 
     /// Returns `true` in an update whose preview replaced the dependent because of its parent.

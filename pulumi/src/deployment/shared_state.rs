@@ -76,6 +76,20 @@ pub(crate) struct Parent {
     /// versions omit the field.
     #[serde(default)]
     pub(crate) is_unpreviewed: bool,
+    /// Plugins of other versions omit the field.
+    #[serde(default)]
+    pub(crate) links: CheckedLinks,
+}
+
+/// The links, other than inputs, through which a protected resource prevents the deletion of a replaced object.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
+pub(crate) enum CheckedLinks {
+    #[default]
+    None,
+    /// The settings of the protected resource's provider.
+    Settings,
+    /// Also `dependsOn` and `parent`, because denobridge has chosen the order.
+    All,
 }
 
 /// The effect that a replacement can have on the dependents that are kept.
@@ -259,6 +273,12 @@ impl SharedState {
             .into_iter()
             .chain(with_equal_state)
             .find(|replacement| replacement.old.is_none_or(|key| key.matches(old)))
+    }
+
+    /// Returns `true` for the replacement that began its cascade.
+    pub(crate) fn is_parent(&self, replacement: Replacement) -> bool {
+        let parent = self.cascade(replacement.cascade).parent.urn.as_ref();
+        parent.and_then(|urn| self.replacement(urn)).is_some_and(|parent| parent.id.0 == replacement.id.0)
     }
 
     pub(crate) fn has_kept_dependents(&self) -> bool {

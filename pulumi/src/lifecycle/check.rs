@@ -13,7 +13,7 @@ use denobridge_sdk_gen::{ComponentKind, ObjectNames, PropertyPath, Shape};
 use crate::assets;
 use crate::deployment::DeleteFirstReason;
 use crate::deployment::forecast::ReplacedOutputs;
-use crate::deployment::shared_state::{DependentRisk, Parent};
+use crate::deployment::shared_state::{CheckedLinks, DependentRisk, Parent};
 use crate::errors::{RequestError, format_diagnostic};
 use crate::inputs::unknowns;
 use crate::naming::autoname::AutonamingOptions;
@@ -47,6 +47,11 @@ impl EngineRequest {
         // Diff warns for an existing resource, because only that request has its `ignoreChanges`.
         if naming.is_new() {
             self.warn_about_name_conflicts(&inputs, &[]);
+        }
+
+        // The second Check of a replacement has no old inputs.
+        if !self.progress().checked {
+            self.warn_about_rounded_inputs(&inputs, &naming.old_inputs);
         }
 
         let naming = &*self.with_renamed_names(naming, &inputs).await?;
@@ -202,6 +207,7 @@ impl EngineRequest {
             risk,
             order_is_explicit: deletes_first.is_none(),
             is_unpreviewed: false,
+            links: if self.progress().is_gone { CheckedLinks::None } else { self.checked_links(deletes_first) },
         }
     }
 

@@ -128,6 +128,8 @@ impl EngineRequest {
 
         *self.package.secret_settings.write() = SecretInputs::from_provider_config(&config);
 
+        self.deployment.provider_progress().has_unknown_settings = !config.is_wholly_known();
+
         // Many bridged providers cannot handle unknown settings, so they stay unconfigured.
         let is_unknown = !config.is_wholly_known() && !self.conventions().allows_unknown_settings();
         self.package.settings_unknown.store(is_unknown, Ordering::Relaxed);

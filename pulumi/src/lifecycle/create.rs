@@ -22,6 +22,9 @@ impl EngineRequest {
         // If this creation is part of a replacement, first report the dependents that may be lost with the old object.
         let replacement = self.cascades().replacement();
         if let Some(replacement) = replacement {
+            if self.is_preview() {
+                self.ensure_previewed_links_unprotected(replacement).await?;
+            }
             if self.progress().is_unpreviewed {
                 self.warn_about_unpreviewed_replacement();
             }

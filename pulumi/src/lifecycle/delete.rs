@@ -57,6 +57,7 @@ impl EngineRequest {
         let replacement = self.deployment.journal.state().replacement_of(keys.urn, &key);
         if let Some(replacement) = replacement.filter(|replacement| !replacement.is_created) {
             self.ensure_deletion_previewed(replacement.cascade)?;
+            self.ensure_links_unprotected(replacement).await?;
         }
 
         self.with_progress(|progress| progress.deleted = true);

@@ -62,6 +62,9 @@ impl EngineRequest {
         }
 
         self.report_deferred_failures(edit.ignored)?;
+        if progress.checked {
+            self.reject_misspelled_paths(edit.ignored)?;
+        }
         self.ensure_chain_unprotected(edit).await?;
 
         // The object may have been lost with a replaced dependency. If recreating that dependency changed the inputs,
@@ -78,10 +81,12 @@ impl EngineRequest {
             return Err(self.unpreviewed_change_error(urn_name(parent)));
         }
 
+        if progress.checked {
+            diff = self.limit_to_preview(diff, edit, exposure.as_ref()).await?;
+        }
+
         self.with_progress(|progress| progress.has_changes = Some(diff.has_changes()));
         if progress.checked {
-            self.warn_about_misspelled_paths(edit.ignored);
-
             if !diff.planned_defaults.is_empty() && !self.is_foreign(edit.outputs) {
                 let name = &self.subject.name;
                 let changes = diff.planned_defaults.join(", ");
@@ -138,6 +143,39 @@ impl EngineRequest {
         Ok(diff.response)
     }
 
+    /// Defers or stops a step that would do more than its preview shows.
+    async fn limit_to_preview(
+        &self,
+        diff: DiffOutcome,
+        edit: &ResourceEdit<'_>,
+        exposure: Option<&Exposure>,
+    ) -> Result<DiffOutcome, RequestError> {
+        // A dependent that may have been lost with its parent has its own rules.
+        if diff.is_replacement() {
+            let is_deferred = !diff.is_gone && exposure.is_none() && self.defers_replacement().await?;
+            return Ok(if is_deferred { DiffOutcome::unchanged(None) } else { diff });
+        }
+        self.record_kept(diff.has_changes());
+
+        // Once the parent is deleted, a difference may be the update's own doing, and stopping would prevent its repair.
+        let may_be_damaged = exposure.is_some_and(|exposure| exposure.has_new_risk) && self.deployment.is_applying();
+        if let Some(plan) = diff.plan.as_ref().filter(|_| diff.is_from_stored_state && !may_be_damaged) {
+            let values = self.check_drift(plan, edit).await?;
+            self.with_progress(|progress| progress.server_values = values);
+        }
+
+        let resent = diff.plan.iter().flat_map(ResourcePlan::resent_attributes);
+        let resent = resent.filter_map(|name| self.fields().by_terraform(name));
+        let names: Vec<_> = resent.map(|field| format!("`{}`", field.pulumi)).collect();
+        if !names.is_empty() {
+            let name = &self.subject.name;
+            self.info_once(&format!("{name:?} sends {} again, because its last update failed", names.join(", ")));
+            self.flush_log().await;
+        }
+
+        Ok(diff)
+    }
+
     /// Compares the stored inputs with the state that a refresh has just read.
     async fn diff_refresh(&self, edit: &ResourceEdit<'_>) -> Result<DiffResponse, RequestError> {
         let stored = self.prior_state(edit.outputs, edit.old_inputs).await?;
@@ -191,7 +229,7 @@ impl EngineRequest {
         let mut diff = match current {
             // The object was not refreshed, so a planned replacement may only be the result of outdated state.
             CurrentState::Stored(prior) => {
-                let diff = self.diff_against_state(prior, edit).await?;
+                let diff = DiffOutcome { is_from_stored_state: true, ..self.diff_against_state(prior, edit).await? };
                 self.confirm_replacement(diff, &stored, edit).await?
             }
             // The engine has not seen the result of this read.
@@ -207,7 +245,8 @@ impl EngineRequest {
         // The engine displays no difference for a property that is in neither the old nor the new inputs.
         // A script that asks for a replacement on purpose names only the ID.
         let is_requested = !self.is_bridged() && diff.response.replaces == ["id"];
-        if diff.is_replacement() && !diff.unedited_causes.is_empty() && !is_requested {
+        let is_displayed = diff.plan.as_ref().is_some_and(|plan| has_displayed_cause(plan, &stored));
+        if diff.is_replacement() && !diff.unedited_causes.is_empty() && !is_requested && !is_displayed {
             self.info_once(&format!(
                 "the provider requires a replacement of {:?} because of {}, which the program did not change",
                 self.subject.name,
@@ -223,6 +262,7 @@ impl EngineRequest {
 
             let has_detailed_diff = true;
             diff.response = state_only_update(has_detailed_diff);
+            diff.plan = None;
         }
 
         // Clearing a status mark or storing the state under a new type requires an update, even without changes.
@@ -431,7 +471,10 @@ impl EngineRequest {
             // Stop SDKv2 from planning a replacement because of the arguments inside an unknown block.
             config = unknowns::collapse_unknown_blocks(config, edit.inputs, self.fields());
         }
-        let plan = self.plan(prior, config).await?;
+        let mut plan = self.plan(prior, config).await?;
+        if self.progress().checked {
+            plan = self.with_unconfirmed_inputs(plan, edit).await?;
+        }
 
         let deletes_first = self.delete_first_reason(&plan.prior.value, &plan, edit.inputs);
         let unversioned_edits = changes::write_only::unversioned_edits(self.fields(), self.conventions(), &plan, edit);
@@ -479,9 +522,18 @@ impl EngineRequest {
             unedited_causes,
             planned_defaults,
             unversioned_edits,
+            plan: Some(plan),
             ..DiffOutcome::default()
         })
     }
+}
+
+/// Returns `true` if a configured value that forces the replacement differs from the `stored` one.
+fn has_displayed_cause(plan: &ResourcePlan, stored: &PriorState) -> bool {
+    plan.requires_replace.iter().any(|path| match (path.find(&plan.config), path.find(&stored.value)) {
+        (Some(configured), Some(stored)) => !configured.is_null() && !same_value(configured, stored),
+        _ => false,
+    })
 }
 
 /// Returns the quoted paths that force a replacement. Empty if the program changed any of them.
@@ -516,6 +568,10 @@ fn unedited_causes(plan: &ResourcePlan, edit: &ResourceEdit<'_>, fields: &Object
 pub(super) struct DiffOutcome {
     pub(super) response: DiffResponse,
     deletes_first: Option<DeleteFirstReason>,
+    /// The provider's plan, if the response lists its changes.
+    plan: Option<ResourcePlan>,
+    /// The plan starts from a state that no read has confirmed.
+    is_from_stored_state: bool,
     /// See [`unedited_causes`].
     unedited_causes: Vec<String>,
     /// See [`changes::planned_defaults`].

@@ -1,4 +1,4 @@
-//! Keeps the server's values of the properties in `ignoreChanges`, and warns about paths that match nothing.
+//! Keeps the server's values of the properties in `ignoreChanges`, and rejects paths that match nothing.
 
 use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::same_value;
@@ -59,13 +59,24 @@ impl EngineRequest {
         Ok(has_drifted.then(|| PriorState { value, ..stored.clone() }))
     }
 
-    /// Warns about each ignored path that has a Python or Terraform name. Python's SDK only translates whole names.
-    pub(super) fn warn_about_misspelled_paths(&self, ignored: &[PropertyPath]) {
+    /// Fails if an ignored path has a Python or Terraform spelling. Python's SDK only translates whole names.
+    pub(super) fn reject_misspelled_paths(&self, ignored: &[PropertyPath]) -> Result<(), RequestError> {
+        let mut errors = Vec::new();
         for path in ignored {
             let Some(correct) = python_names::translate_path(path, self.fields()) else { continue };
 
             let message = format!("`{path}` in `ignoreChanges` matches no property, so it has no effect.");
-            self.warn_once(&Hinted::new(message).or_hint(format!("write `{correct}`")));
+            let problem = Hinted::new(message).or_hint(format!("write `{correct}`"));
+
+            // The Go bridge accepts such a path.
+            if self.follows_go_bridge() {
+                self.warn_once(&problem);
+            } else {
+                errors.push(problem.to_string());
+            }
         }
+
+        // Without plain messages, the misspelled names would be translated too.
+        if errors.is_empty() { Ok(()) } else { Err(self.clone().with_plain_messages().provider_error(&errors)) }
     }
 }

@@ -28,7 +28,9 @@ impl EngineRequest {
         }
 
         let urn = &self.subject.urn;
-        let Some(protection) = self.protection_or_warn().await else { return Ok(()) };
+        let Some(protection) = self.required_protection(parent.urn.as_ref().unwrap_or(urn)).await? else {
+            return Ok(());
+        };
         let Some(protected) = self.protected_at_risk(protection) else { return Ok(()) };
         if parent.urn.as_ref().is_some_and(|parent| protection.skips_deletion(parent)) {
             return Ok(());

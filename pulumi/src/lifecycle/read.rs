@@ -18,7 +18,7 @@ use crate::request::plan::AppliedResource;
 use crate::request::prior_state::PriorState;
 use crate::request::recovery::CurrentState;
 use crate::request::{CAPABILITIES, EngineRequest, ResourceEdit, timeouts};
-use crate::state::{self, ResourceStatus};
+use crate::state::{self, ResourceStatus, unconfirmed_inputs};
 use crate::translate::inputs;
 
 /// The Go bridge's placeholder when `id` is missing or is not a string.
@@ -145,6 +145,9 @@ impl EngineRequest {
         if self.stored_status(properties)? == ResourceStatus::Tainted {
             ResourceStatus::Tainted.write_to(&mut applied.outputs)?;
         }
+
+        // A read confirms none of these values, so the next update must still send them.
+        unconfirmed_inputs::write(&mut applied.outputs, &unconfirmed_inputs::read(properties).unwrap_or_default())?;
 
         Ok(Some(ReadResult { applied, inputs }))
     }

@@ -79,6 +79,10 @@ impl EngineRequest {
             plan = self.plan_update(prior, edit).await?;
         }
 
+        if !refreshed && !only_state_changes && !self.is_preview() {
+            plan = self.with_server_values(plan, edit).await?;
+        }
+
         if plan.action == Action::Replace {
             return Err(self.unplanned_replacement_error(&plan));
         }
@@ -114,7 +118,26 @@ impl EngineRequest {
         assets::load(&mut inputs).await?;
 
         let config = self.config_with_prior(inputs, &prior.value, edit.ignored)?;
-        self.plan(prior, config).await
+        let plan = self.plan(prior, config).await?;
+        self.with_unconfirmed_inputs(plan, edit).await
+    }
+
+    /// Plans again with the values that Diff has read and that the program leaves to the server, as Terraform would.
+    async fn with_server_values(
+        &self,
+        plan: ResourcePlan,
+        edit: &ResourceEdit<'_>,
+    ) -> Result<ResourcePlan, RequestError> {
+        let values = self.with_progress(|progress| std::mem::take(&mut progress.server_values));
+        if values.is_empty() {
+            return Ok(plan);
+        }
+
+        let mut prior = plan.stored_prior();
+        for (name, value) in values {
+            prior.value = prior.value.with_attribute(name, value);
+        }
+        self.plan_update(prior, edit).await
     }
 
     fn unplanned_replacement_error(&self, plan: &ResourcePlan) -> RequestError {

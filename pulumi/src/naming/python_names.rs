@@ -47,28 +47,37 @@ pub(crate) fn translate_object(entries: &mut PropertyMap, names: &ObjectNames) {
     }
 }
 
-/// Returns `path` with Pulumi's names, or `None` if it has no other names to replace.
+/// Returns `path` in Pulumi's spelling, or `None` if it has no Python or Terraform spelling to replace.
 pub(crate) fn translate_path(path: &PropertyPath, root: &ObjectNames) -> Option<PropertyPath> {
-    let mut steps = path.steps().to_vec();
+    let mut translated = Vec::new();
+    let mut steps = path.steps().iter().peekable();
     let mut shape: Option<&Shape> = None;
 
-    for step in &mut steps {
-        let names = shape.map_or(Some(root), object_names);
-        let next = match (&mut *step, names) {
+    while let Some(step) = steps.next() {
+        shape = match (step, shape.map_or(Some(root), object_names)) {
             (PropertyStep::Name(name), Some(names)) if &**name != "*" => {
-                let field = names.by_pulumi(name).or_else(|| find_by_python_name(names, name))?;
-                *name = (*field.pulumi).into();
+                let other_spelling = || find_by_python_name(names, name).or_else(|| names.by_terraform(name));
+                let field = names.by_pulumi(name).or_else(other_spelling)?;
+                translated.push(PropertyStep::Name((*field.pulumi).into()));
+
+                // Terraform has an index for a block that Pulumi flattens to its single element.
+                steps.next_if(|step| field.flattened && **step == PropertyStep::Index(0));
                 Some(&field.shape)
             }
-            _ => shape.and_then(Shape::element),
+            _ => {
+                translated.push(step.clone());
+                shape.and_then(Shape::element)
+            }
         };
 
         // The keys of an untyped value are not property names.
-        let Some(next) = next else { break };
-        shape = Some(next);
+        if shape.is_none() {
+            break;
+        }
     }
 
-    (steps != path.steps()).then(|| steps.into_iter().collect())
+    translated.extend(steps.cloned());
+    (translated != path.steps()).then(|| translated.into_iter().collect())
 }
 
 /// Finds the field for a Python name. Ignores separators, because Python has its own rules for acronyms, digits and

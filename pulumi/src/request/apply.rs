@@ -12,7 +12,7 @@ use super::prior_state::PriorState;
 use super::{EngineRequest, timeouts};
 use crate::errors::{PartialState, RequestError};
 use crate::property_value::PropertyMap;
-use crate::state::{AttemptedChanges, ResourceStatus, attempted_secrets};
+use crate::state::{AttemptedChanges, ResourceStatus, attempted_secrets, unconfirmed_inputs};
 
 impl EngineRequest {
     /// Applies a plan. If the object exists after a failure, the error carries the state to store.
@@ -31,10 +31,9 @@ impl EngineRequest {
             Ok(response) => response,
             // A provider that crashed may have made part of the change.
             Err(failure) if needs_recovery => {
-                let Some((state, status)) = self.state_after_failed_update(&plan, None).await else {
-                    return Err(failure);
-                };
-                let applied = self.encode_state(&state)?;
+                let plan = ResourcePlan { prior: plan.stored_prior(), ..plan };
+                let outcome = self.state_after_failed_update(&plan, None).await;
+                let Some((applied, status)) = self.encode_failure(&plan, outcome).await? else { return Err(failure) };
                 return Err(self.partial_state_error(applied, &status, inputs, vec![failure.to_string()]));
             }
             Err(failure) => return Err(failure),
@@ -44,6 +43,9 @@ impl EngineRequest {
         let mut reasons = self.format_errors(&response.diagnostics);
         let returned = self.decode_new_state(self.schema()?, &plan, &response, &mut reasons);
         self.log_warnings(&response.diagnostics);
+
+        let returned = returned.map(|state| if provider_failed { plan.with_stored_values(state) } else { state });
+        let plan = ResourcePlan { prior: plan.stored_prior(), ..plan };
 
         // Choose the state to store and its status. With `None`, the engine keeps the state that it already has.
         let outcome = match returned {
@@ -59,9 +61,12 @@ impl EngineRequest {
             // The provider reported success, but its result failed validation.
             Some(state) => Some((state, ResourceStatus::Unconfirmed(AttemptedChanges::new()))),
         };
-        let Some((state, status)) = outcome else { return Err(self.provider_error(&reasons)) };
+        let encoded = match outcome {
+            Some((state, status)) if !provider_failed => Some((self.encode_state(&state)?, status)),
+            outcome => self.encode_failure(&plan, outcome).await?,
+        };
+        let Some((applied, status)) = encoded else { return Err(self.provider_error(&reasons)) };
 
-        let applied = self.encode_state(&state)?;
         reasons.extend(applied.output_errors.iter().cloned());
         if reasons.is_empty() {
             return Ok(applied);
@@ -69,6 +74,26 @@ impl EngineRequest {
 
         let reasons = reasons.iter().map(|reason| self.format_reason(reason)).collect();
         Err(self.partial_state_error(applied, &status, inputs, reasons))
+    }
+
+    /// Encodes the `outcome` of a failed operation, with a record of the values that the next update must send again.
+    /// Returns `None` if the engine can keep the state that it has.
+    async fn encode_failure(
+        &self,
+        plan: &ResourcePlan,
+        outcome: Option<(PriorState, ResourceStatus)>,
+    ) -> Result<Option<(AppliedResource, ResourceStatus)>, RequestError> {
+        let is_unchanged = outcome.is_none();
+        let (state, status) = outcome.unwrap_or_else(|| (plan.prior.clone(), ResourceStatus::Ready));
+
+        let unconfirmed = self.find_unconfirmed_inputs(plan, &state).await;
+        if is_unchanged && unconfirmed.is_empty() {
+            return Ok(None);
+        }
+
+        let mut applied = self.encode_state(&state)?;
+        unconfirmed_inputs::write(&mut applied.outputs, &unconfirmed)?;
+        Ok(Some((applied, status)))
     }
 
     /// Builds an error that makes the engine store `applied` with the given status.

@@ -8,6 +8,7 @@ use denobridge_hosts::pulumi_state::urn_name;
 
 use super::EngineRequest;
 use super::prior_state::PriorState;
+use crate::deployment::PreviewedStep;
 use crate::deployment::shared_state::CascadeId;
 use crate::errors::RequestError;
 use crate::lifecycle::read::GO_BRIDGE_MISSING_ID;
@@ -51,6 +52,38 @@ impl EngineRequest {
         !self.follows_go_bridge() && self.deployment.preview.omits(&self.subject.urn)
     }
 
+    /// Records the step of a resource that is not replaced. With unknown settings, a plan can miss a replacement.
+    pub(crate) fn record_kept(&self, has_changes: bool) {
+        if !self.deployment.provider_progress().has_unknown_settings {
+            let step = if has_changes { PreviewedStep::Update } else { PreviewedStep::Unchanged };
+            self.deployment.preview.mark_kept(&self.subject.urn, step);
+        }
+    }
+
+    /// Returns `true` if a replacement must wait for the next update, because the preview found no change.
+    ///
+    /// Fails if the preview showed an update in place, on which the steps of other resources may rely.
+    pub(crate) async fn defers_replacement(&self) -> Result<bool, RequestError> {
+        let name = &self.subject.name;
+        let hint = "run `pulumi up` again. Its preview will show the replacement";
+
+        match self.deployment.preview.kept_with(&self.subject.urn).filter(|_| self.is_unpreviewed()) {
+            None => Ok(false),
+            Some(PreviewedStep::Update) => {
+                let message =
+                    format!("the preview showed no replacement of {name:?}, but it now needs one. It was not changed.");
+                Err(self.hinted_error(Hinted::new(message).or_hint(hint)))
+            }
+            Some(PreviewedStep::Unchanged) => {
+                let message =
+                    format!("the preview showed {name:?} as unchanged, so its replacement waits for the next update.");
+                self.warn_once(&Hinted::new(message).or_hint(hint));
+                self.flush_log().await;
+                Ok(true)
+            }
+        }
+    }
+
     /// Returns `true` if an unpreviewed replacement may create first. Otherwise, it stops before it deletes first.
     pub(crate) fn may_create_first(&self) -> bool {
         self.is_bridged() && self.replacement_order() == ReplacementOrder::CreateFirst
@@ -59,8 +92,8 @@ impl EngineRequest {
     /// Warns that a replacement that deletes first cannot take the engine's options into account.
     pub(crate) fn warn_if_command_unreadable(&self) {
         if self.deployment.command.is_unreadable && !self.follows_go_bridge() {
-            let message = "failed to read Pulumi's command line, so a replacement is not checked against the preview \
-                or `protect`, and replaces no dependent before its deletion.";
+            let message = "failed to read Pulumi's command line, so a replacement is not checked against the preview, \
+                and replaces no dependent before its deletion.";
             let hint = "let Pulumi start the plugin directly. A wrapper script must use `exec`";
             self.engine_log().warn_once("", Hinted::new(message).or_hint(hint).to_string());
         }

@@ -9,6 +9,7 @@ use denobridge_core::provider::{ApplyResourceChangeRequest, PlanResourceChangeRe
 use denobridge_sdk_gen::{PropertyPath, ResourceId};
 
 use super::prior_state::PriorState;
+use super::resend::Resend;
 use super::{CAPABILITIES, EngineRequest, timeouts};
 use crate::assets;
 use crate::errors::RequestError;
@@ -32,6 +33,7 @@ pub(crate) struct ResourcePlan {
     /// The planned identity, which may be partly unknown.
     pub(crate) identity: Option<Value>,
     pub(crate) legacy: bool,
+    pub(crate) resend: Resend,
 }
 
 impl EngineRequest {
@@ -116,6 +118,7 @@ impl EngineRequest {
             private: response.planned_private,
             identity,
             legacy: response.legacy_type_system,
+            resend: Resend::default(),
         })
     }
 
@@ -154,6 +157,7 @@ impl EngineRequest {
             private: Bytes::new(),
             identity: None,
             legacy: true,
+            resend: Resend::default(),
         })
     }
 

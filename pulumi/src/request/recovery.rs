@@ -210,7 +210,7 @@ impl EngineRequest {
     }
 
     /// Returns the non-secret string inputs that differ in `desired`. Any of them may have renamed the object.
-    fn attempted_changes(&self, before: &Value, desired: &Value) -> AttemptedChanges {
+    pub(crate) fn attempted_changes(&self, before: &Value, desired: &Value) -> AttemptedChanges {
         let mut changes = AttemptedChanges::new();
 
         for field in self.fields().fields().filter(|field| field.is_input() && !field.sensitive) {
@@ -229,7 +229,7 @@ impl EngineRequest {
     }
 
     /// Reads the object. If it is missing, tries each attempted value and then all of them, in case it was renamed.
-    async fn find_object(
+    pub(crate) async fn find_object(
         &self,
         state: &PriorState,
         attempted: &AttemptedChanges,

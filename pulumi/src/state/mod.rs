@@ -18,6 +18,7 @@ pub mod own;
 mod raw;
 mod secrets;
 mod status;
+pub(crate) mod unconfirmed_inputs;
 
 use bytes::Bytes;
 use denobridge_core::cty::{Value, json};

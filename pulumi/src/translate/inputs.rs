@@ -153,7 +153,7 @@ pub(crate) fn field_value(
 }
 
 /// Returns the value of an unset attribute or block.
-fn unset_value(field: &Field) -> Value {
+pub(crate) fn unset_value(field: &Field) -> Value {
     let FieldSource::Block(nesting) = field.source else { return Value::null(field.ty.clone()) };
     match (nesting, &field.shape) {
         (Nesting::Group, Shape::Object(names)) => {

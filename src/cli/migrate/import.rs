@@ -38,6 +38,9 @@ pub(in crate::cli) struct ImportArgs {
     /// Generate the code. Without this option, the command only shows what it found.
     #[arg(long)]
     write: bool,
+    /// Write free-form text, such as policies and environment variables, in the code. Review it for secrets.
+    #[arg(long)]
+    readable_text: bool,
     /// Print the result as JSON.
     #[arg(long)]
     json: bool,
@@ -86,7 +89,7 @@ pub(in crate::cli) struct ImportArgs {
     /// Evaluate the provider's settings with this variable file. May be repeated.
     #[arg(long, value_name = "FILE", help_heading = TERRAFORM)]
     var_file: Vec<PathBuf>,
-    /// Write the values of the generated secret variables to this new .tfvars.json file, in plaintext.
+    /// Write the values of the generated variables to this new .tfvars.json file, in plaintext.
     #[arg(long, value_name = "FILE", help_heading = TERRAFORM)]
     secrets_file: Option<PathBuf>,
     /// Write `import` blocks with IDs, even if the installed tool can import by identity.
@@ -229,6 +232,7 @@ impl ImportArgs {
 
         options.by_id = self.by_id;
         options.secrets_file = self.secrets_file.as_ref().map(absolute);
+        options.readable_text = self.readable_text;
         options.json = self.json;
         options.write = self.write;
         options.overrides.accept_changes = self.accept_changes;

@@ -81,6 +81,9 @@ struct CommonArgs {
     /// Write the state even if the rehearsal fails or shows changes, or the stack's provider settings differ.
     #[arg(long)]
     accept_changes: bool,
+    /// Move resources although they lose behavior, such as a provisioner or `replaceOnChanges`.
+    #[arg(long)]
+    accept_losses: bool,
     /// Run no plan or preview.
     #[arg(long)]
     no_verify: bool,
@@ -206,6 +209,7 @@ impl CommonArgs {
             partial: self.partial,
             overrides: Overrides {
                 accept_changes: self.accept_changes,
+                accept_losses: self.accept_losses,
                 variable_files: self.var_file.iter().map(|file| absolute_path(system, file)).collect(),
                 readable: Vec::new(),
             },

@@ -59,7 +59,7 @@ def tools(tools_for, moto):
 def test_ignores_unreadable_arguments(tools, target):
     tools.write("ids.txt", IDS)
     importer = Importer(tools, "aws", target)
-    output = importer.write(*SETTINGS, "--ids=ids.txt")
+    output = importer.write(*SETTINGS, "--ids=ids.txt", "--readable-text")
 
     assert "4 to import" in output
     assert "cannot read `public_key`" in output

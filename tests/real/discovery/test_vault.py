@@ -1,11 +1,16 @@
 """Imports from a file of IDs, because the Vault provider cannot list."""
 
+import json
+import re
+
 import pytest
 
 from discovery.importer import Importer
 from harness.servers.vault import Vault
 
 SECRET = "hidden-database-password"
+LOGIN = "vault_kubernetes_auth_backend_config"
+TOKEN = "hidden.reviewer.token"
 SETTINGS = ["--setting=skip_child_token=true"]
 IDS = """
 # The line of the mount has a name.
@@ -16,6 +21,19 @@ vault_auth_backend approle
 vault_approle_auth_backend_role auth/approle/role/deploy
 vault_mount missing
 """
+
+
+def create_login(vault, name, token):
+    vault.call("POST", f"/v1/sys/auth/{name}", {"type": "kubernetes"})
+    settings = {"kubernetes_host": "https://cluster.invalid", "disable_local_ca_jwt": True, "issuer": "first-issuer"}
+    vault.call("POST", f"/v1/auth/{name}/config", settings | {"token_reviewer_jwt": token})
+    return f"auth/{name}/config"
+
+
+def has_token(vault, path):
+    settings = vault.call("GET", f"/v1/{path}")["data"]
+    assert settings["issuer"] == "second-issuer"
+    return settings["token_reviewer_jwt_set"]
 
 
 @pytest.fixture(scope="module")
@@ -94,19 +112,6 @@ def test_second_import_respects_managed_objects(tools, vault):
     assert importer.leaks(SECRET) == []
 
 
-@pytest.mark.parametrize("target", ["terraform", "yaml"])
-@pytest.mark.warns("no value for a secret")
-def test_imports_versioned_secret(tools, vault, target):
-    vault.call("POST", f"/v1/sys/mounts/{target}", {"type": "kv-v2"})
-    importer = Importer(tools, "vault", target)
-    vault.call("POST", f"/v1/{target}/data/database", {"data": {"password": SECRET}})
-    tools.write("ids.txt", f"vault_kv_secret_v2 {target}/data/database\n")
-
-    assert "no value for a secret in `data_json`" in importer.write(*SETTINGS, "--ids=ids.txt")
-    assert importer.leaks(SECRET) == []
-    assert importer.changes() == {}
-
-
 @pytest.mark.slow
 @pytest.mark.parametrize("target", ["terraform", "yaml"])
 def test_refers_to_managed_objects(tools, vault, target):
@@ -130,29 +135,64 @@ def test_refers_to_managed_objects(tools, vault, target):
 
 
 @pytest.mark.parametrize("target", ["terraform", "yaml"])
-@pytest.mark.warns("has a placeholder")
-def test_placeholder_never_reaches_the_server(tools, vault, target, monkeypatch):
-    mount = f"atlas-{target}"
-    vault.call("POST", f"/v1/sys/mounts/{mount}", {"type": "mongodbatlas"})
-    vault.call("POST", f"/v1/{mount}/config", {"public_key": "before", "private_key": SECRET})
-    tools.write("ids.txt", f"vault_mongodbatlas_secret_backend.atlas {mount}/config\n")
+def test_free_form_text_stays_out_of_the_code(tools, vault, target):
+    owner = vault.call("POST", "/v1/identity/entity", {"name": f"owner-{target}"})["data"]["id"]
+    metadata = {"salt": "hidden-salt", "owner": owner, "link": f"https://hidden-key@host/{owner}/*", "active": "true"}
+    group = vault.call("POST", "/v1/identity/group", {"name": f"team-{target}", "metadata": metadata})["data"]["id"]
+    tools.write("ids.txt", f"vault_identity_entity.owner {owner}\nvault_identity_group.team {group}\n")
     importer = Importer(tools, "vault", target)
-    assert "cannot read `private_key`" in importer.write(*SETTINGS, "--ids=ids.txt")
+
+    importer.write(*SETTINGS, "--ids=ids.txt")
+
+    code = importer.code()
+    assert importer.leaks("hidden-salt", "hidden-key") == []
+    assert f"team-{target}" in code
+    assert code.count("owner.id") == 2
     assert importer.changes() == {}
 
-    requests = []
-    send = vault.send
-    monkeypatch.setattr(vault, "send", lambda request: requests.append(request) or send(request))
 
-    # The update may fail, because it has no key.
-    edited = importer.code().replace("before", "after")
-    if importer.is_pulumi:
-        tools.write("project/Main.yaml", edited)
-        tools.workspace.run(["pulumi", "--non-interactive", "-C", "project", "-s", "dev", "up", "--yes"])
-    else:
-        tools.write("project/imported.tf", edited)
-        tools.workspace.run(["terraform", "-chdir=project", "apply", "-auto-approve"])
+def test_unreadable_secret_is_a_required_variable(tools, vault):
+    vault.call("POST", "/v1/sys/mounts/atlas", {"type": "mongodbatlas"})
+    vault.call("POST", "/v1/atlas/config", {"public_key": "public", "private_key": SECRET})
+    logins = {name: create_login(vault, name, token) for name, token in [("kept", TOKEN), ("none", "")]}
+    ids = [f"{LOGIN}.{name} {path}" for name, path in logins.items()]
+    tools.write("ids.txt", "\n".join([*ids, "vault_mongodbatlas_secret_backend.atlas atlas/config"]))
+    importer = Importer(tools, "vault")
 
-    sent = b"".join(request.body for request in requests)
-    assert b"after" in sent
-    assert b"Replace" not in sent
+    output = importer.write(*SETTINGS, "--ids=ids.txt")
+
+    assert "needs token_reviewer_jwt" in output
+    assert "ignore_changes" not in importer.code()
+    tools.run("terraform", "-chdir=project", "apply", "-auto-approve", "-input=false", succeeds=False)
+
+    values = {
+        f"{LOGIN}_kept_token_reviewer_jwt": TOKEN,
+        f"{LOGIN}_none_token_reviewer_jwt": None,
+        "vault_mongodbatlas_secret_backend_atlas_private_key": SECRET,
+    }
+    tools.write("project/own.auto.tfvars.json", json.dumps(values))
+    tools.write("project/imported.tf", importer.code().replace("first-issuer", "second-issuer"))
+    tools.terraform_outcome("project", "apply", "-auto-approve")
+
+    assert [has_token(vault, path) for path in logins.values()] == [True, False]
+
+
+def test_stack_waits_for_unreadable_secrets(tools, vault):
+    logins = {name: create_login(vault, f"stack-{name}", token) for name, token in [("kept", TOKEN), ("none", "")]}
+    tools.write("ids.txt", "".join(f"{LOGIN}.{name} {path}\n" for name, path in logins.items()))
+    importer = Importer(tools, "vault", "yaml")
+
+    output = importer.run("--write", *SETTINGS, "--ids=ids.txt", succeeds=False)
+
+    kept, none = re.findall(r"config set --secret (\S+)", output)
+    tools.pulumi("project", "config", "set", "--secret", kept, stdin=TOKEN)
+    with tools.edit_program("project") as program:
+        del program["resources"]["none"]["properties"]["tokenReviewerJwt"]
+        program["config"] = {key: entry for key, entry in program["config"].items() if key != none}
+    importer.write(*SETTINGS, "--ids=ids.txt")
+
+    tools.write("project/Main.yaml", importer.code().replace("first-issuer", "second-issuer"))
+    tools.pulumi_outcome("project", "up")
+
+    assert [has_token(vault, path) for path in logins.values()] == [True, False]
+    assert importer.leaks(TOKEN) == []

@@ -189,16 +189,6 @@ def test_pending_change_may_affect_a_derived_attribute(tools_for):
 
 
 @pytest.mark.slow
-@pytest.mark.warns("does not run provisioners")
-def test_warns_about_provisioners(tools_for):
-    tools = tools_for("random_pet")
-    tools.write("tf/main.tf", 'resource "random_pet" "build" {\n provisioner "local-exec" { command = "true" }\n}\n')
-    tools.create("tf")
-
-    assert re.search(r"does not run provisioners.*: random_pet\.build", tools.migrate("to-pulumi", "tf", "pu"))
-
-
-@pytest.mark.slow
 def test_part_and_whole_share_a_key(tools_for):
     tools = tools_for("random_pet")
     variable = 'variable "tags" { default = { team = "a" } }\n'

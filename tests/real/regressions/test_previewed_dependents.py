@@ -247,22 +247,21 @@ def test_protected_resource_with_an_updatable_property_allows_the_replacement(de
     assert sorted(pulumi.up(changed).check().deleted) == ["child", "parent"]
 
 
-@pytest.mark.warns("continuing without checking `protect`")
-def test_unreadable_state_only_warns(deploy, session):
-    pulumi, changed = deploy(BY_ID)
+@pytest.mark.parametrize("protected", [None, "child"])
+def test_renamed_engine_checks_protection(deploy, session, protected):
+    pulumi, changed = deploy(replace(BY_NAME, protected=protected))
 
-    # Only a parent that is called `pulumi` exports the state.
-    renamed = session.mkdir("renamed") / "engine"
+    renamed = session.mkdir("renamed") / "pulumi-3"
     renamed.symlink_to(tool("bin/pulumi"))
     pulumi.write_resources(changed)
-    ok, events, stderr = pulumi.workspace.run([renamed, "up", "--yes", "--json", "--stack=dev"])
+    ok, events, stderr = pulumi.workspace.run([renamed, "preview", "--json", "--stack=dev"])
 
-    assert ok, stderr
-    assert "without checking `protect`" in repr(events)
+    assert ok == (protected is None), stderr
+    assert ("has `protect`" in repr(events)) == (protected is not None)
 
 
-@pytest.mark.warns("continuing without checking `protect`", "through another plugin")
-def test_unreadable_state_warns_further_along_the_chain(project, session):
+@pytest.mark.warns("through another plugin")
+def test_unreadable_state_stops_further_along_the_chain(project, session):
     pulumi = project("postgresql_database", "postgresql_schema", "local_file")
     add_package(pulumi, "postgresql", plugin="denobridge")
     file = Resource("local_file", {"filename": "${child.name}", "content": "kept"}, {"protect": True})
@@ -275,7 +274,9 @@ def test_unreadable_state_warns_further_along_the_chain(project, session):
     pulumi.workspace.env["PATH"] = f"{wrapper.parent}:{pulumi.workspace.env['PATH']}"
 
     pulumi.write_resources(configure(BY_NAME, is_changed=True) | {"grandchild": file})
-    assert "without checking `protect`" in pulumi.preview().check().diagnostics
+    stopped = pulumi.preview()
+    assert not stopped.ok
+    assert 'DENOBRIDGE_ALLOW_DELETE="parent"' in stopped.diagnostics
 
 
 @pytest.mark.warns('the ID of "role" has changed')

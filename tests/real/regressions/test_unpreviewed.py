@@ -1,4 +1,4 @@
-"""denobridge chooses to delete first only if the preview showed that replacement."""
+"""An update only replaces the objects that its preview has replaced."""
 
 import pytest
 
@@ -28,35 +28,26 @@ def key(keeper=ENCODING, **options):
     return Resource("random_id", {"byte_length": 4, "keepers": {"source": keeper}}, options)
 
 
-@pytest.mark.warns("but the update replaces it")
+@pytest.mark.warns("its replacement waits")
 @pytest.mark.parametrize("order", ["create-first", "terraform"])
-def test_unpreviewed_deletion_waits_for_next_update(pulumi, order):
+def test_unpreviewed_replacement_waits_for_next_update(pulumi, order):
     pulumi.workspace.env["DENOBRIDGE_REPLACEMENT_ORDER"] = order
-    orders = resource("postgresql_database", name="@", encoding=ENCODING)
-    pulumi.up(stack("LATIN1", orders=orders), preview=False).check()
+    dependents = {
+        "orders": resource("postgresql_database", name="@", encoding=ENCODING),
+        "explicit": key(deleteBeforeReplace=True),
+    }
+    pulumi.up(stack("LATIN1", **dependents), preview=False).check()
 
-    stopped = pulumi.up(stack("UTF8", orders=orders))
+    deferred = pulumi.up(stack("UTF8", **dependents)).check()
 
-    assert not stopped.ok
-    assert 'the preview showed no replacement of "orders"' in stopped.diagnostics
-    assert ("already exists" in stopped.diagnostics) == (order == "create-first")
-    assert stopped.deleted == []
+    assert deferred.applied == {"settings": "update"}
+    assert 'the preview showed "orders" as unchanged' in deferred.diagnostics
 
     repeated = pulumi.deploy().check()
 
-    assert repeated.planned["orders"] == "replace"
-    assert repeated.deleted_first("orders")
-
-
-@pytest.mark.warns("but the update replaces it")
-def test_explicit_order_applies_without_a_preview(pulumi):
-    dependents = {"orders": key(deleteBeforeReplace=True), "child": key("${orders.hex}")}
-    pulumi.up(stack("LATIN1", **dependents), preview=False).check()
-
-    outcome = pulumi.up(stack("UTF8", **dependents)).check()
-
-    assert outcome.deleted == ["orders", "child"]
-    assert outcome.deleted_first("orders") and not outcome.deleted_first("child")
+    assert repeated.planned == repeated.applied == {"orders": "replace", "explicit": "replace"}
+    assert repeated.deleted_first("orders") and repeated.deleted_first("explicit")
+    assert "did not change" not in repeated.diagnostics
 
 
 @pytest.mark.warns("but the update replaces it")
@@ -80,7 +71,6 @@ def test_unknown_settings_hide_no_deletion(project):
     assert "shop" not in stopped.deleted
 
 
-@pytest.mark.warns("but the update replaces it")
 def test_previewed_update_does_not_become_a_deletion(pulumi):
     def orders(limit):
         return resource("postgresql_database", name="@", encoding=ENCODING, connection_limit=limit)
@@ -91,11 +81,11 @@ def test_previewed_update_does_not_become_a_deletion(pulumi):
 
     assert stopped.planned["orders"] == "update"
     assert 'the preview showed no replacement of "orders"' in stopped.diagnostics
-    assert stopped.deleted == []
+    assert stopped.applied == {"settings": "update"}
 
 
-@pytest.mark.warns('showed no replacement of "unseen", but the update replaces it')
-def test_only_unpreviewed_replacement_warns(pulumi):
+@pytest.mark.warns('showed "unseen" as unchanged')
+def test_only_unpreviewed_replacement_waits(pulumi):
     def keys(encoding):
         return stack(encoding, unseen=key(), edited=key(encoding), forced=key(deleteBeforeReplace=True))
 
@@ -103,8 +93,8 @@ def test_only_unpreviewed_replacement_warns(pulumi):
 
     outcome = pulumi.up(keys("UTF8"), flags=Flags(replace=("forced",))).check()
 
-    assert sorted(outcome.deleted) == ["edited", "forced", "unseen"]
-    assert outcome.diagnostics.count("showed no replacement") == 1
+    assert sorted(outcome.deleted) == ["edited", "forced"]
+    assert outcome.diagnostics.count("its replacement waits") == 1
 
 
 @pytest.mark.slow
@@ -129,10 +119,15 @@ def test_unreadable_command_replaces_no_dependent(pulumi, session):
 
     def up(encoding):
         orders = resource("postgresql_database", name="@", encoding=encoding)
-        return pulumi.up({"orders": orders, "child": key("${orders.encoding}")}, preview=False).check()
+        return pulumi.up({"orders": orders, "child": key("${orders.encoding}")}, preview=False)
 
-    assert "command line" not in up("LATIN1").diagnostics
+    assert "command line" not in up("LATIN1").check().diagnostics
 
-    outcome = up("UTF8")
+    stopped = up("UTF8")
+    assert (stopped.ok, stopped.deleted) == (False, [])
+    assert 'DENOBRIDGE_ALLOW_DELETE="orders"' in stopped.diagnostics
+
+    pulumi.workspace.env["DENOBRIDGE_ALLOW_DELETE"] = "orders"
+    outcome = up("UTF8").check()
     assert outcome.diagnostics.count("failed to read Pulumi's command line") == 1
     assert outcome.deleted_first("orders") and not outcome.deleted_first("child")

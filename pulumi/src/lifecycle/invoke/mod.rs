@@ -38,6 +38,7 @@ impl EngineRequest {
         self.register_secrets(&[arguments]);
         let arguments = &*self.with_pulumi_names(arguments);
         self.warn_about_name_conflicts(arguments, &[]);
+        self.warn_about_rounded_inputs(arguments, &PropertyMap::new());
 
         // Provider functions have no validation RPC and do not need a configured provider.
         if self.kind() == Some(ComponentKind::Function) {

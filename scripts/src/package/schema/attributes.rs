@@ -122,6 +122,7 @@ fn build_annotations(property: &Property, role: AttributeRole, has_default: bool
         } else {
             None
         },
+        unreadable: metadata.unreadable && is_stored_input,
         whole_number: matches!(property.shape, Shape::Number { integer: true }),
         ..Annotations::default()
     }

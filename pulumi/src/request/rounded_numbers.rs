@@ -4,9 +4,23 @@ use denobridge_core::cty::{Number, Value};
 use denobridge_core::hinted::Hinted;
 
 use super::EngineRequest;
+use crate::property_value::{PropertyMap, PropertyValue};
 use crate::translate::inputs;
 
+/// 2^53. Larger integers are rounded to a double, which may be this one.
+const FIRST_INEXACT_INTEGER: f64 = 9_007_199_254_740_992.0;
+
 impl EngineRequest {
+    /// Warns about each new or changed input that has a number which Pulumi may have rounded.
+    pub(crate) fn warn_about_rounded_inputs(&self, inputs: &PropertyMap, old_inputs: &PropertyMap) {
+        for (name, input) in inputs.iter().filter(|(_, input)| has_large_number(input)) {
+            if old_inputs.get(name).is_none_or(|old| old.without_secrets() != input.without_secrets()) {
+                let message = format!("`{name}` has a whole number above 2^53, which Pulumi may have rounded");
+                self.warn_once(&Hinted::new(message).or_hint("pass the exact number as a string"));
+            }
+        }
+    }
+
     /// Warns about each computed field of a state or a result that has a rounded integer.
     pub(crate) fn warn_about_rounded_outputs(&self, object: &Value) {
         for field in self.fields().fields().filter(|field| field.computed) {
@@ -28,6 +42,13 @@ impl EngineRequest {
         let message =
             format!("{subject} of {token} has an integer above 2^53, so the program receives a rounded value");
         self.warn_once(&Hinted::new(message).or_hint("make the script or provider return the value as a string"));
+    }
+}
+
+fn has_large_number(value: &PropertyValue) -> bool {
+    match value.plain() {
+        PropertyValue::Number(number) => number.abs() >= FIRST_INEXACT_INTEGER,
+        value => value.children().any(has_large_number),
     }
 }
 

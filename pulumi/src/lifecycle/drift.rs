@@ -1,0 +1,162 @@
+//! Stops an update in place that could undo a change made outside Pulumi.
+//!
+//! Pulumi plans from its state, but many providers write the whole object. The object is therefore read and planned
+//! again. That plan is only compared with the first, because applying it would add writes that nobody asked for.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use denobridge_core::cty::Value;
+use denobridge_core::hinted::Hinted;
+use denobridge_core::planning::{Action, same_value};
+use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
+
+use crate::changes::{self, object_names};
+use crate::deployment::RefreshStatus;
+use crate::errors::RequestError;
+use crate::property_value::PropertyValue;
+use crate::request::plan::ResourcePlan;
+use crate::request::prior_state::PriorState;
+use crate::request::{EngineRequest, ResourceEdit};
+
+/// The server's values of top-level attributes, by Terraform name.
+pub(crate) type ServerValues = Vec<(Arc<str>, Value)>;
+
+impl EngineRequest {
+    /// Fails if the object is missing, or if its current state calls for more changes than `plan`, which starts from
+    /// the stored state.
+    ///
+    /// Returns the changed values that the program leaves to the server. The update must not send the stored ones.
+    pub(super) async fn check_drift(
+        &self,
+        plan: &ResourcePlan,
+        edit: &ResourceEdit<'_>,
+    ) -> Result<ServerValues, RequestError> {
+        if !self.reads_before_update() {
+            return Ok(ServerValues::new());
+        }
+
+        let stored = plan.stored_prior();
+
+        // The object may have moved with a renamed dependency.
+        let new_names = self.attempted_changes(&stored.value, &plan.planned);
+        let current = match self.speculative().find_object(&stored, &new_names).await {
+            Ok(Some(current)) => current,
+            Ok(None) => return Err(self.missing_object_error()),
+            Err(RequestError::Provider(error)) => {
+                self.warn_once(&format!("could not check whether {:?} has changed: {error}", self.subject.name));
+                self.flush_log().await;
+                return Ok(ServerValues::new());
+            }
+            Err(failure) => return Err(failure),
+        };
+
+        let Some(fresh) = self.ensure_no_further_changes(plan, &current, edit).await? else {
+            return Ok(ServerValues::new());
+        };
+
+        let is_left_to_server = |field: &&Field| differs(field, &plan.planned, &fresh.planned);
+        let kept = self.changed_inputs(&stored, &current).filter(is_left_to_server);
+        let value = |field: &Field| current.value.attribute(&field.terraform).cloned();
+        Ok(kept.filter_map(|field| Some((Arc::clone(&field.terraform), value(field)?))).collect())
+    }
+
+    fn reads_before_update(&self) -> bool {
+        let is_refreshed = self.deployment.command.refreshes || self.progress().refresh == RefreshStatus::Done;
+        let has_unknown_settings = self.deployment.provider_progress().has_unknown_settings;
+
+        !(is_refreshed || has_unknown_settings || self.follows_go_bridge() || self.is_state_only())
+    }
+
+    fn missing_object_error(&self) -> RequestError {
+        let hint = "to create it again, run `pulumi up --refresh`. If the object exists, check the provider's settings";
+        self.hinted_error(Hinted::new("the object no longer exists, so it cannot be updated.").or_hint(hint))
+    }
+
+    /// Plans the edit from the `current` state. Returns that plan if it is another update in place.
+    async fn ensure_no_further_changes(
+        &self,
+        plan: &ResourcePlan,
+        current: &PriorState,
+        edit: &ResourceEdit<'_>,
+    ) -> Result<Option<ResourcePlan>, RequestError> {
+        let drifted: BTreeSet<_> =
+            self.changed_inputs(&plan.stored_prior(), current).map(|field| &*field.pulumi).collect();
+        if drifted.is_empty() {
+            return Ok(None);
+        }
+
+        let hint = "the object has changed outside Pulumi. To see how, run `pulumi refresh`";
+        let fresh = self.speculative_plan(current, edit.inputs.clone(), edit.ignored).await;
+        let fresh = fresh.map_err(|failure| failure.with_hint(hint))?;
+
+        let shown = changes::changed_paths(self.fields(), plan, edit);
+        let mut further = changes::changed_paths(self.fields(), &fresh, edit);
+        further.retain(|change| drifted.contains(change.property()) && !shown.iter().any(|shown| shown.covers(change)));
+
+        // A read can spell an edited value differently. The provider knows whether the old inputs still match it.
+        if !further.is_empty()
+            && let Ok(repair) = self.speculative_plan(current, edit.old_inputs.clone(), edit.ignored).await
+        {
+            let unedited = ResourceEdit { inputs: edit.old_inputs, ..*edit };
+            let repairs = changes::changed_paths(self.fields(), &repair, &unedited);
+            further.retain(|change| repairs.iter().any(|repair| repair.property() == change.property()));
+        }
+
+        if further.is_empty() {
+            return Ok((fresh.action == Action::Update).then_some(fresh));
+        }
+
+        let names: BTreeSet<_> = further.iter().map(|change| self.display_path(&change.path, edit)).collect();
+        Err(self.drift_error(&Vec::from_iter(names).join(", "), fresh.action))
+    }
+
+    /// Returns the inputs whose values differ between two states.
+    fn changed_inputs(&self, stored: &PriorState, current: &PriorState) -> impl Iterator<Item = &Field> + use<'_> {
+        let inputs = self.fields().fields().filter(|field| field.is_input());
+        Vec::from_iter(inputs.filter(|field| differs(field, &stored.value, &current.value))).into_iter()
+    }
+
+    /// Quotes a path for `ignoreChanges`. It leaves out a final index, and the map keys of a secret.
+    fn display_path(&self, path: &PropertyPath, edit: &ResourceEdit<'_>) -> String {
+        let property = path.first_property().unwrap_or_default();
+        let is_secret = self.fields().by_pulumi(property).is_some_and(|field| field.sensitive)
+            || edit.outputs.get(property).is_some_and(PropertyValue::contains_secret);
+
+        let mut path = if is_secret { declared_prefix(path, self.fields()) } else { path.clone() };
+        while matches!(path.steps().last(), Some(PropertyStep::Index(_))) {
+            path.pop();
+        }
+        format!("`{path}`")
+    }
+
+    fn drift_error(&self, names: &str, refreshed_action: Action) -> RequestError {
+        let message = format!("the update could undo a change that was made outside Pulumi, in {names}.");
+        let undo = match refreshed_action {
+            Action::Replace => "Undoing it replaces the object, which `pulumi preview --refresh` shows",
+            _ => "To preview and undo it, run `pulumi up --refresh`",
+        };
+
+        let hint = format!("to keep the change, copy it into the program or list it in `ignoreChanges`. {undo}");
+        self.hinted_error(Hinted::new(message).or_hint(hint))
+    }
+}
+
+fn differs(field: &Field, one: &Value, other: &Value) -> bool {
+    let values = one.attribute(&field.terraform).zip(other.attribute(&field.terraform));
+    values.is_some_and(|(one, other)| !same_value(one, other))
+}
+
+/// Returns the part of `path` before its first name that the schema does not declare.
+fn declared_prefix(path: &PropertyPath, root: &ObjectNames) -> PropertyPath {
+    let mut names = Some(root);
+    let is_declared = |step: &&PropertyStep| {
+        let PropertyStep::Name(name) = step else { return true };
+        let shape: Option<&Shape> = names.and_then(|names| names.by_pulumi(name)).map(|field| &field.shape);
+
+        names = shape.and_then(object_names);
+        shape.is_some()
+    };
+
+    path.steps().iter().take_while(is_declared).cloned().collect()
+}

@@ -1,0 +1,115 @@
+"""An update in place does only what its preview showed, or stops first."""
+
+import json
+
+import pytest
+
+from harness.config import Resource, resource
+from harness.servers.vault import Vault
+
+MEMBERSHIP = "select pg_has_role('@', '@_billing', 'member')"
+LIMIT = "select rolconnlimit from pg_roles where rolname = '@'"
+
+
+def role(limit, **options):
+    return {"role": Resource("postgresql_role", {"name": "@", "login": True, "connection_limit": limit}, options)}
+
+
+@pytest.fixture
+def drifted(project):
+    """A role that has become a member of another outside Pulumi."""
+    pulumi = project("postgresql_role")
+    pulumi.up(role(5), preview=False).check()
+    pulumi.workspace.sql("create role @_billing; grant @_billing to @")
+    return pulumi
+
+
+def test_update_stops_before_undoing_drift(drifted):
+    assert drifted.up(role(5)).check().applied == {}
+
+    for preview in (True, False):
+        stopped = drifted.up(role(10), preview=preview)
+        assert not stopped.ok
+        assert "outside Pulumi, in `roles`" in stopped.diagnostics
+    assert (drifted.workspace.sql(MEMBERSHIP), drifted.workspace.sql(LIMIT)) == ("t", "5")
+
+    drifted.up(role(10, ignoreChanges=["roles"])).check()
+    assert (drifted.workspace.sql(MEMBERSHIP), drifted.workspace.sql(LIMIT)) == ("t", "10")
+
+
+@pytest.mark.parametrize("way_out", ["refresh", "go-bridge"])
+def test_drift_is_undone_on_request(drifted, way_out):
+    drifted.write_resources(role(10))
+    if way_out == "go-bridge":
+        drifted.workspace.env["DENOBRIDGE_REPLACEMENT_ORDER"] = way_out
+
+    drifted.deploy(None, f"--refresh={way_out == 'refresh'}", preview=False).check()
+
+    assert (drifted.workspace.sql(MEMBERSHIP), drifted.workspace.sql(LIMIT)) == ("f", "10")
+
+
+def test_drift_in_the_edited_property_passes(project):
+    pulumi = project("postgresql_role")
+    pulumi.up(role(5), preview=False).check()
+    pulumi.workspace.sql("alter role @ connection limit 7")
+
+    assert pulumi.up(role(10)).check().applied == {"role": "update"}
+
+
+def test_update_of_a_missing_object_keeps_its_state(project):
+    pulumi = project("postgresql_role")
+    pulumi.up(role(5), preview=False).check()
+    pulumi.workspace.sql("drop role @")
+
+    stopped = pulumi.up(role(10))
+
+    assert "no longer exists" in stopped.diagnostics
+    assert not stopped.ok and "::role" in pulumi.export()
+    assert pulumi.deploy(None, "--refresh").check().applied == {"role": "create"}
+
+
+@pytest.mark.warns("has outdated values")
+@pytest.mark.parametrize("refreshes", [False, True])
+def test_revert_restores_an_unreadable_secret(project, session, refreshes):
+    pulumi = project("vault_kv_secret_v2")
+    path = pulumi.workspace.expand("/v1/secret/data/@")
+
+    def stored():
+        return session.shared(Vault).call("GET", path)["data"]["data"]["password"]
+
+    def up(password, note):
+        content = {"data_json": json.dumps({"password": password}), "custom_metadata": [{"data": {"note": note}}]}
+        return pulumi.up({"login": resource("vault_kv_secret_v2", mount="secret", name="@", **content)}, preview=False)
+
+    up("first", "short").check()
+    # Vault stores the data, and then rejects the long note.
+    assert not up("second", "x" * 600).ok
+    assert stored() == "second"
+    if refreshes:
+        pulumi.refresh().check()
+
+    assert up("first", "short").check().applied == {"login": "update"}
+    assert stored() == "first"
+    assert pulumi.preview().check().planned == {}
+
+
+def test_misspelled_ignored_path_fails(project):
+    pulumi = project("postgresql_role")
+    pulumi.up(role(5), preview=False).check()
+
+    stopped = pulumi.up(role(10, ignoreChanges=["connection_limit"]))
+
+    assert not stopped.ok
+    assert "write `connectionLimit`" in stopped.diagnostics
+    assert pulumi.up(role(10, ignoreChanges=["connectionLimit"])).check().applied == {}
+
+
+@pytest.mark.warns("above 2\\^53")
+def test_large_number_warns_once(project):
+    pulumi = project("random_integer")
+    numbers = {
+        name: resource("random_integer", min=value, max=value) for name, value in [("exact", 2**52), ("large", 2**54)]
+    }
+
+    assert pulumi.up(numbers, preview=False).check().diagnostics.count("`min` has a whole number above") == 1
+    assert "above" not in pulumi.preview().check().diagnostics

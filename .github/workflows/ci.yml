@@ -38,17 +38,6 @@ jobs:
       - run: cargo install --locked cargo-deny@0.19.0
       - run: cargo deny --locked check advisories
 
-  msrv:
-    runs-on: ubuntu-24.04
-    timeout-minutes: 45
-    steps:
-      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
-        with:
-          persist-credentials: false
-      - run: rustup toolchain install
-      - uses: ./.github/actions/rust-cache
-      - run: cargo xtask msrv
-
   smoke:
     strategy:
       fail-fast: false

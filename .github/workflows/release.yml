@@ -145,8 +145,7 @@ jobs:
           path: dist
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
-          # Trusted publishing needs npm 11.5.1, which Node.js includes since 24.5.
-          node-version: ^24.5.0
+          node-version: 26
           package-manager-cache: false
       - run: rustup toolchain install
       - run: cargo xtask release npm

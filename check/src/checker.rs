@@ -54,6 +54,7 @@ pub struct Checker<'e> {
 
 impl Checker<'_> {
     /// Validates the examples of a resource without creating any object. Returns the number of parents that it needs.
+    #[expect(clippy::result_large_err, reason = "the error is a finished report")]
     pub async fn prepare(&self, index: usize) -> Result<usize, ResourceReport> {
         let target = &self.targets[index];
         if let Some(next) = self.next {

@@ -12,7 +12,7 @@ use crate::{Credentials, OriginTokens};
 #[derive(Debug, thiserror::Error)]
 #[error("failed to fetch {url}: {failure}")]
 pub struct FetchError {
-    url: String,
+    url: Box<str>,
     /// The host and any non-default port of the last request.
     pub host: String,
     /// The credentials that the last request carried.
@@ -82,7 +82,7 @@ impl FetchError {
         };
 
         Self {
-            url: redact_url(url.as_str()),
+            url: redact_url(url.as_str()).into(),
             host,
             credentials: Box::new(access.credentials(url)),
             challenges: Box::default(),

@@ -1,8 +1,7 @@
 //! Parses the native syntax of Terraform configurations.
 //!
-//! `hcl_edit` rejects some valid files, such as those with a line break inside an object's `for` expression. A scanner
-//! therefore finds the blocks and attributes, and passes each expression to `hcl_edit` on one line. An expression that
-//! still cannot be parsed only loses its references.
+//! `hcl_edit` rejects a whole file for one expression. A scanner therefore finds the blocks and attributes, and passes
+//! each expression to `hcl_edit` on one line. An expression that cannot be parsed only loses its references.
 
 use std::ops::Range;
 

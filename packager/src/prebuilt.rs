@@ -143,7 +143,7 @@ impl PrebuiltRelease {
         })?;
 
         let content = self.location.read(name).await?;
-        let actual = format!("{:x}", Sha256::digest(&content));
+        let actual = hex::encode(Sha256::digest(&content));
         if !actual.eq_ignore_ascii_case(expected) {
             return Err(Hinted::new(format!(
                 "checksum mismatch for {name}: expected SHA-256 {expected}, found {actual}"

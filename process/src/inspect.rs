@@ -105,7 +105,7 @@ mod portable {
     }
 
     fn query_process<T>(id: u32, details: ProcessRefreshKind, select: impl FnOnce(&Process) -> T) -> Option<T> {
-        let (mut system, id) = (System::new(), Pid::from_u32(id));
+        let (mut system, id) = (System::new().ok()?, Pid::from_u32(id));
         system.refresh_processes_specifics(ProcessesToUpdate::Some(&[id]), true, details.without_tasks());
         system.process(id).map(select)
     }

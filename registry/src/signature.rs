@@ -56,7 +56,7 @@ pub enum KeyError {
 }
 
 impl KeyError {
-    /// Returns `true` if the signature could not be checked, as with a Brainpool key.
+    /// Returns `true` if the signature could not be checked, because the key's algorithm is unsupported.
     pub(crate) fn is_unsupported(&self) -> bool {
         matches!(self, Self::UnfitKey { why: UNSUPPORTED_ALGORITHM, .. })
     }
@@ -264,13 +264,8 @@ fn can_sign(signature: &Signature) -> bool {
     flags == pgp::packet::KeyFlags::default() || flags.sign()
 }
 
-/// Returns the expiry time. A duration of zero means no expiry.
-fn expiry_time(start: Timestamp, lifetime: Option<pgp::types::Duration>) -> Option<SystemTime> {
-    let seconds = u64::from(lifetime?.as_secs());
-    if seconds == 0 {
-        return None;
-    }
-
+fn expiry_time(start: Timestamp, lifetime: Option<pgp::types::ExpirationDuration>) -> Option<SystemTime> {
+    let seconds = u64::from(lifetime?.as_secs()?);
     SystemTime::from(start).checked_add(Duration::from_secs(seconds))
 }
 
@@ -357,9 +352,8 @@ mod tests {
     }
 
     #[test]
-    fn reports_brainpool_key_as_unsupported() {
-        let outcome = checked!("brainpool" by "brainpool");
-        assert!(outcome.ends_with(UNSUPPORTED_ALGORITHM), "{outcome}");
+    fn accepts_brainpool_key() {
+        assert_eq!(checked!("brainpool" by "brainpool"), "valid");
     }
 
     #[test]

@@ -12,7 +12,6 @@ use denobridge_core::provider::Layered;
 use denobridge_core::recording::Recorder;
 use denobridge_pulumi::REPLACEMENT_ORDER_ENV_VAR;
 use denobridge_terraform::recording::Recording as RecordingLayer;
-use rand::Rng as _;
 use serde_json::json;
 use thiserror::Error;
 
@@ -78,7 +77,7 @@ pub fn recorder(
     let path = path.to_owned();
     let has_failed = AtomicBool::new(false);
     // Several processes can append to the same file, so each labels its lines with a random ID.
-    let process = format!("{:016x}", rand::rng().random::<u64>());
+    let process = format!("{:016x}", rand::random::<u64>());
     let recorder = Recorder::new(process, move |line| {
         // A recording error must not fail the operation, so only print a warning, and only once.
         if let Err(error) = append_line(&file, line, max_bytes)

@@ -68,7 +68,7 @@ def run_steps(steps: list[Step], workspace: Workspace) -> bool:
         started = time.monotonic()
         try:
             step.run(workspace)
-        except (Failure, OSError):
+        except Failure, OSError:
             failures += 1
             print(f"FAILED   {step.name}\n{traceback.format_exc()}")
         else:

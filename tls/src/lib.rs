@@ -28,12 +28,10 @@ pub use rejection::{UNKNOWN_ISSUER, describe_error};
 pub use roots::Roots;
 pub use signatures::{verify_tls12_signature, verify_tls13_signature};
 
-/// The size of a P-521 field element in bytes.
-const P521_FIELD_BYTES: usize = 66;
-
 /// Returns the algorithms for a rustls client or server.
 pub fn provider() -> Arc<CryptoProvider> {
     static PROVIDER: LazyLock<Arc<CryptoProvider>> = LazyLock::new(|| {
+        #[expect(deprecated, reason = "aws-lc-rs, the alternative, delays the start of every process by 100 ms")]
         let mut provider = ring::default_provider();
         provider.signature_verification_algorithms = with_p521(provider.signature_verification_algorithms);
         Arc::new(provider)
@@ -72,10 +70,7 @@ impl SignatureVerificationAlgorithm for P521Verifier {
             Self::Sha512 => Sha512::digest(message).to_vec(),
         };
 
-        // ECDSA reads the hash as a big-endian integer, so leading zeros do not change it.
-        let mut padded = [0; P521_FIELD_BYTES];
-        padded[P521_FIELD_BYTES - hash.len()..].copy_from_slice(&hash);
-        key.verify_prehash(&padded, &signature).map_err(|_| InvalidSignature)
+        key.verify_prehash(&hash, &signature).map_err(|_| InvalidSignature)
     }
 
     fn public_key_alg_id(&self) -> AlgorithmIdentifier {

@@ -5,7 +5,7 @@
 use std::ops::Range;
 
 use p256::ecdsa::signature::hazmat::PrehashVerifier as _;
-use rsa::{BigUint, Pkcs1v15Sign, Pss, RsaPublicKey};
+use rsa::{BoxedUint, Pkcs1v15Sign};
 use rustls::client::danger::HandshakeSignatureValid;
 use rustls::pki_types::{AlgorithmIdentifier, CertificateDer, alg_id};
 use rustls::{DigitallySignedStruct, Error, PeerMisbehaved};
@@ -21,7 +21,7 @@ use crate::provider;
 use crate::rejection::{Rejection, RejectionReason};
 
 /// The sizes of RSA keys, in bits, that Go accepts and ring does not.
-const SHORT_RSA_KEY_BITS: Range<usize> = 1024..2048;
+const SHORT_RSA_KEY_BITS: Range<u32> = 1024..2048;
 
 /// Verifies that the owner of `certificate` signed a TLS 1.2 handshake.
 ///
@@ -194,29 +194,33 @@ impl<'a> CertificateKey<'a> {
             .is_some_and(|verifier| verifier.verify_signature(key, message, signature).is_ok())
     }
 
-    fn short_rsa_key(&self) -> Option<RsaPublicKey> {
+    fn short_rsa_key(&self) -> Option<rsa::PublicKey> {
         let Ok(PublicKey::RSA(key)) = self.info.parsed() else { return None };
 
-        let modulus = BigUint::from_bytes_be(key.modulus);
-        if !SHORT_RSA_KEY_BITS.contains(&modulus.bits()) {
+        let modulus = parse_integer(key.modulus);
+        if !SHORT_RSA_KEY_BITS.contains(&modulus.bit_width()) {
             return None;
         }
 
-        RsaPublicKey::new(modulus, BigUint::from_bytes_be(key.exponent)).ok()
+        rsa::PublicKey::new(modulus, parse_integer(key.exponent)).ok()
     }
 }
 
-fn verify_rsa(key: &RsaPublicKey, algorithm: AlgorithmIdentifier, message: &[u8], signature: &[u8]) -> bool {
+/// Parses a positive DER integer. The zero byte that marks its sign must not count toward the size of a key.
+fn parse_integer(bytes: &[u8]) -> BoxedUint {
+    BoxedUint::from_be_slice_vartime(bytes.strip_prefix(&[0]).unwrap_or(bytes))
+}
+
+fn verify_rsa(key: &rsa::PublicKey, algorithm: AlgorithmIdentifier, message: &[u8], signature: &[u8]) -> bool {
     let pkcs1 = |scheme: Pkcs1v15Sign, hash: &[u8]| key.verify(scheme, hash, signature).is_ok();
-    let pss = |scheme: Pss, hash: &[u8]| key.verify(scheme, hash, signature).is_ok();
 
     match algorithm {
         alg_id::RSA_PKCS1_SHA256 => pkcs1(Pkcs1v15Sign::new::<Sha256>(), &Sha256::digest(message)),
         alg_id::RSA_PKCS1_SHA384 => pkcs1(Pkcs1v15Sign::new::<Sha384>(), &Sha384::digest(message)),
         alg_id::RSA_PKCS1_SHA512 => pkcs1(Pkcs1v15Sign::new::<Sha512>(), &Sha512::digest(message)),
-        alg_id::RSA_PSS_SHA256 => pss(Pss::new::<Sha256>(), &Sha256::digest(message)),
-        alg_id::RSA_PSS_SHA384 => pss(Pss::new::<Sha384>(), &Sha384::digest(message)),
-        alg_id::RSA_PSS_SHA512 => pss(Pss::new::<Sha512>(), &Sha512::digest(message)),
+        alg_id::RSA_PSS_SHA256 => key.pss_verify::<Sha256>(message, signature).is_ok(),
+        alg_id::RSA_PSS_SHA384 => key.pss_verify::<Sha384>(message, signature).is_ok(),
+        alg_id::RSA_PSS_SHA512 => key.pss_verify::<Sha512>(message, signature).is_ok(),
         _ => false,
     }
 }

@@ -47,7 +47,7 @@ pub(crate) fn build(
     let mut cargo = zigbuild(project)?;
     cargo.envs(cargo_env.iter().copied());
     cargo.args(["rustc", "--locked", "--package", "denobridge", "--bin", "denobridge", "--profile", profile_name]);
-    cargo.arg("--target-dir").arg(&target_dir);
+    cargo.args(["--ignore-rust-version", "--target-dir"]).arg(&target_dir);
 
     match platform {
         Platform::LinuxAmd64 | Platform::LinuxArm64 => {

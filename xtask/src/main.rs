@@ -12,7 +12,6 @@ mod generate;
 mod installation;
 mod languages;
 mod links;
-mod msrv;
 mod newest;
 mod opentofu;
 mod package;
@@ -88,8 +87,6 @@ enum Task {
     Installation(installation::Options),
     /// Type-check the code for Windows and macOS. The first run installs a Rust toolchain.
     Cross,
-    /// Type-check the published crates with the minimum supported Rust version. The first run installs it.
-    Msrv,
     /// Run the smoke suite natively, under Wine and under qemu. The first run installs the emulators and cross-builds.
     Platforms(platforms::Options),
     /// Test with the newest Deno, Terraform, OpenTofu and Pulumi. Each new Pulumi release takes minutes to build.
@@ -140,7 +137,6 @@ fn run_task(arguments: Cli) -> Result<()> {
         Task::Package(options) => package::run(&project, &options),
         Task::Installation(options) => installation::run(&project, &options),
         Task::Cross => cross::run(&project),
-        Task::Msrv => msrv::run(&project),
         Task::Platforms(options) => platforms::run(&project, &options),
         Task::Newest(options) => newest::run(&project, &options),
         Task::Bench { arguments } => process::run(

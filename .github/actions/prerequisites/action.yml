@@ -10,7 +10,7 @@ runs:
         cache: false
     - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
       with:
-        node-version: 22
+        node-version: 26
         package-manager-cache: false
     - name: Install the other prerequisites
       shell: bash

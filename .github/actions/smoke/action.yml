@@ -6,10 +6,10 @@ runs:
   steps:
     - uses: actions/setup-python@ece7cb06caefa5fff74198d8649806c4678c61a1 # v6.3.0
       with:
-        python-version: "3.12"
+        python-version: "3.15"
     - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
       with:
-        node-version: 22
+        node-version: 26
         package-manager-cache: false
     - name: Run a script with the wheel and the npm package, before Deno is on PATH
       shell: bash

@@ -3,15 +3,13 @@
 A subclass of ``dict`` or ``list`` replaces each collection that contains a hidden value.
 """
 
-from __future__ import annotations
-
 import copy
 import json
 import re
 import sys
 from collections.abc import Callable, Iterable, Iterator
 from contextvars import ContextVar
-from typing import Any, Dict, List  # noqa: UP035 - Python 3.8 cannot subscript the built-in base classes.
+from typing import Any
 
 #: Matches ``["key"]``, ``[0]``, ``[]`` or a name.
 _STEP = re.compile(r'\[("(?:[^"\\]|\\.)*")\]|\[(\d*)\]|([^.\[\]]+)')
@@ -187,7 +185,7 @@ class _Watched:
         return type(self.original), (copy.deepcopy(self.original),)
 
 
-class _Dict(_Watched, Dict[str, Any]):  # noqa: UP006
+class _Dict(_Watched, dict[str, Any]):
     def read(self, key: Any, is_presence_test: bool = False) -> None:
         is_present = dict.__contains__(self, key)
         if key in self.hidden and not (is_present and is_presence_test):
@@ -257,7 +255,7 @@ class _Dict(_Watched, Dict[str, Any]):  # noqa: UP006
         return dict(self.items())
 
 
-class _List(_Watched, List[Any]):  # noqa: UP006
+class _List(_Watched, list[Any]):
     def iterate(self) -> None:
         if self.is_copied():
             self.report_arguments()
@@ -292,7 +290,7 @@ class _List(_Watched, List[Any]):  # noqa: UP006
         return [*other, *self]
 
     def __reversed__(self) -> Iterator[Any]:
-        return reversed([*self])
+        return iter([*self][::-1])
 
     def count(self, item: Any) -> int:
         return [*self].count(item)

@@ -11,6 +11,7 @@ use std::cmp::Ordering;
 use std::str::FromStr;
 use std::sync::Arc;
 
+use bigdecimal::num_bigint::Sign;
 use bigdecimal::{BigDecimal, ToPrimitive};
 use thiserror::Error;
 
@@ -46,7 +47,7 @@ pub enum NumberError {
 impl Number {
     fn from_decimal(decimal: BigDecimal) -> Result<Self, NumberError> {
         let (digits, scale) = decimal.as_bigint_and_scale();
-        if digits.sign() == num_bigint::Sign::NoSign {
+        if digits.sign() == Sign::NoSign {
             return Ok(Self(Repr::Small(0)));
         }
 
@@ -139,7 +140,7 @@ impl Number {
     /// The digits have no trailing zeros.
     pub(super) fn decimal_parts(&self) -> (bool, String, i64) {
         let (integer, scale) = self.to_decimal().as_bigint_and_exponent();
-        let negative = integer.sign() == num_bigint::Sign::Minus;
+        let negative = integer.sign() == Sign::Minus;
         let digits = integer.magnitude().to_string();
         let point = digits.len() as i64 - scale;
         (negative, digits.trim_end_matches('0').to_owned(), point)

@@ -8,6 +8,8 @@
 use std::cmp::Ordering;
 use std::fmt::Write;
 
+use unicode_properties::{GeneralCategoryGroup, UnicodeGeneralCategory as _};
+
 use super::{Number, Value, ValueKind};
 
 /// Sorts and deduplicates. Elements with unknown values are never merged, because they may turn out to differ.
@@ -269,12 +271,8 @@ fn append_quoted(text: &str, out: &mut String) {
 }
 
 /// Returns `true` if Go prints `character` without escaping it.
-///
-/// `str::escape_debug` follows the same rule, but also escapes a combining mark at the start of a string. The sample
-/// therefore starts with a letter.
 fn is_printable(character: char) -> bool {
-    let sample: String = ['a', character].into_iter().collect();
-    sample.escape_debug().nth(1) == Some(character)
+    !matches!(character.general_category_group(), GeneralCategoryGroup::Separator | GeneralCategoryGroup::Other)
 }
 
 #[cfg(test)]

@@ -1,8 +1,8 @@
 module denobridge.invalid/go-cty-vectors
 
-go 1.25.0
+go 1.27.0
 
-require github.com/zclconf/go-cty v1.20.0
+require github.com/zclconf/go-cty v1.20.1
 
 require (
 	github.com/apparentlymart/go-textseg/v15 v15.0.0 // indirect

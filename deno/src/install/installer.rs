@@ -7,6 +7,7 @@ use super::platform::{self, executable_name};
 use super::release::{ChecksumSource, Release, ReleaseResolver, parse_checksum};
 use super::{InstallError, ReleaseSource};
 use denobridge_download::{Downloader, progress};
+use digest_io::IoWrapper;
 use sha2::{Digest, Sha256};
 use std::fs::{self, File};
 use std::io;
@@ -119,9 +120,9 @@ pub(super) async fn download_and_verify(
 }
 
 fn sha256(path: &Path) -> io::Result<String> {
-    let mut hasher = Sha256::new();
+    let mut hasher = IoWrapper(Sha256::new());
     io::copy(&mut File::open(path)?, &mut hasher)?;
-    Ok(hex::encode(hasher.finalize()))
+    Ok(hex::encode(hasher.0.finalize()))
 }
 
 /// Unpacks the executable, the only file in a Deno archive.

@@ -27,9 +27,9 @@ fn build_archive(dir: &Path, program: &[u8]) -> (PathBuf, String) {
     zip.write_all(program).unwrap();
     let mut file = zip.finish().unwrap();
     file.rewind().unwrap();
-    let mut hasher = Sha256::new();
+    let mut hasher = digest_io::IoWrapper(Sha256::new());
     std::io::copy(&mut reopen_file(&path), &mut hasher).unwrap();
-    (path, format!("{:x}", hasher.finalize()))
+    (path, hex::encode(hasher.0.finalize()))
 }
 
 fn reopen_file(path: &Path) -> File {

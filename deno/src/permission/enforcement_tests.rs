@@ -10,7 +10,7 @@ use std::path::PathBuf;
 use denobridge_test_macros::needs;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 use serde_json::json;
 
 use crate::tests::{PoolFixture, deno, oldest_deno};

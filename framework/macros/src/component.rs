@@ -32,7 +32,7 @@ pub(crate) fn expand(kind: &ComponentSpec, arguments: &ComponentArgs, mut item: 
     let supported: &[&str] = if kind.is_value { &["name", "new", "capability"] } else { &["name", "capability"] };
     arguments.ensure_supported(supported)?;
 
-    let implemented_trait = item.trait_.as_ref().and_then(|(_, path, _)| path.segments.last());
+    let implemented_trait = item.trait_.as_ref().and_then(|(path, _)| path.segments.last());
     if implemented_trait.is_none_or(|segment| segment.ident != kind.trait_name) {
         let message = format!("this attribute must be applied to an `impl {} for …` block", kind.trait_name);
         return Err(Error::new_spanned(&item.self_ty, message));

@@ -22,6 +22,7 @@ struct MisspelledIdentity {
 }
 
 /// The job's name selects the failure.
+#[expect(clippy::result_large_err, reason = "the error contains the partial state")]
 async fn run_job(job: Job) -> Outcome<Job> {
     match job.name.as_str() {
         "anyhow" => Err(anyhow::anyhow!("cause").context("context"))?,

@@ -50,7 +50,7 @@ fn read_object(object: &Object<'_>, lines: &LineIndex, depth: Depth, errors: &mu
     let mut table = Table::default();
     for property in &object.properties {
         let key = property.name.as_str().to_owned();
-        let line = lines.line_at(property.range.start);
+        let line = lines.line_at(property.start());
         let value = read_value(&property.value, lines, depth, errors);
         table.insert(TableEntry { key, line, value }, errors);
     }

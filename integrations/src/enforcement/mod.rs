@@ -22,7 +22,6 @@ use std::sync::Arc;
 
 use denobridge_core::hinted::HintLine;
 use denobridge_core::{Diagnostic, Severity};
-use rand::Rng as _;
 use thiserror::Error;
 
 use crate::ci_commands;
@@ -200,7 +199,7 @@ async fn run_command(
     let supervisor_options = SupervisorOptions {
         engine: engine_options(configuration, dir.clone()),
         arguments: words[1..].to_vec(),
-        token: format!("{:032x}", rand::rng().random::<u128>()),
+        token: format!("{:032x}", rand::random::<u128>()),
         tell: diagnostic_reporter(observer.cloned()),
         stream: pipe.as_ref().map(Pipe::source),
         checks: CheckOptions {

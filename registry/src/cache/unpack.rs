@@ -9,6 +9,7 @@ use std::fs::{self, File};
 use std::io::{self, Read, Seek as _, SeekFrom, Write};
 use std::path::Path;
 
+use digest_io::IoWrapper;
 use sha2::{Digest as _, Sha256};
 use zip::read::Config;
 use zip::unstable::read::ZipIterable;
@@ -207,9 +208,9 @@ fn set_mode(_: &File, _: u32) -> io::Result<()> {
 /// Hashes a file from the start.
 pub(crate) fn hash_file(file: &mut File) -> io::Result<Checksum> {
     file.seek(SeekFrom::Start(0))?;
-    let mut hasher = Sha256::new();
+    let mut hasher = IoWrapper(Sha256::new());
     io::copy(file, &mut hasher)?;
-    Ok(Checksum(hasher.finalize().into()))
+    Ok(Checksum(hasher.0.finalize().into()))
 }
 
 #[cfg(test)]

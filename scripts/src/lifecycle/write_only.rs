@@ -12,7 +12,6 @@ use base64::engine::general_purpose::STANDARD;
 use denobridge_core::cty::{Number, Type, Value};
 use denobridge_core::planning::same_value;
 use denobridge_framework::{PlanEdit, PrivateData, PrivateDataError};
-use rand::RngCore as _;
 use ring::pbkdf2;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
@@ -173,7 +172,7 @@ pub(crate) fn store_hash(private: &mut PrivateData, props: &Value) -> Result<(),
     }
 
     let mut salt = [0; 16];
-    rand::rng().fill_bytes(&mut salt);
+    rand::fill(&mut salt);
 
     let hash = salted_hash(&salt, PBKDF2_ROUNDS, props);
     private.set(SALTED_HASH_KEY, &SaltedHash { salt: STANDARD.encode(salt), rounds: PBKDF2_ROUNDS, hash })

@@ -141,6 +141,7 @@ fn resolve_attached(requirement: Requirement, running: Reattach) -> ResolvedProv
     }
 }
 
+#[expect(clippy::result_large_err, reason = "errors are rare, and callers match on their fields")]
 async fn resolve_installed(
     call: &Call,
     requirement: Requirement,

@@ -45,7 +45,7 @@ pub(super) async fn connect(address: Address, tls: Option<Arc<ClientConfig>>) ->
 
 /// Connects `endpoint` to `address`.
 ///
-/// The future is boxed outside any `async` body, because Rust 1.90 cannot otherwise prove that it is `Send`.
+/// The future is boxed outside any `async` body, because the compiler cannot otherwise prove that it is `Send`.
 fn connect_endpoint(
     endpoint: &Endpoint,
     address: Address,

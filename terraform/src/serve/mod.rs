@@ -204,7 +204,6 @@ pub fn started_by_host() -> bool {
 }
 
 /// Prints usage instructions for a manually started plugin, and returns the exit code for `main`.
-#[must_use]
 pub fn refuse_direct_start(program: &str) -> ExitCode {
     let help = direct_start_help(program) + "\n";
     let _ = std::io::stderr().write_all(help.as_bytes());

@@ -3,7 +3,6 @@
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::PathBuf;
 
-use rand::Rng as _;
 use tokio::net::TcpListener;
 
 use super::environment::HostEnvironment;
@@ -113,7 +112,7 @@ impl Listener {
 /// The search starts at a random port, so that plugins started together do not compete for the same ports.
 async fn bind_in_range(min: u16, max: u16) -> Result<TcpListener, ServeError> {
     let count = u32::from(max - min) + 1;
-    let start = rand::rng().random_range(0..count);
+    let start = rand::random_range(0..count);
 
     for offset in 0..count {
         // The port never exceeds `max`, so the conversion cannot fail.

@@ -1,6 +1,6 @@
 module denobridge.test/languages
 
-go 1.26.6
+go 1.27.0
 
 require (
 	github.com/blang/semver v3.5.1+incompatible

@@ -1,6 +1,6 @@
 module denobridge.test/everything
 
-go 1.26.6
+go 1.27.0
 
 require (
 	github.com/hashicorp/terraform-plugin-framework v1.19.0

@@ -46,7 +46,7 @@ class StepResult:
     step: Step
     terraform: Record
     pulumi: Record
-    previous: "StepResult | None" = None
+    previous: StepResult | None = None
     # `None` if the Go bridge did not run this step.
     go_bridge: Record | None = None
     # The dependents that the server removes together with their parent, each with the name of that parent.
@@ -57,7 +57,7 @@ class StepResult:
         return self.terraform.outcome.ok and self.pulumi.outcome.ok
 
     @property
-    def failure(self) -> "StepResult | None":
+    def failure(self) -> StepResult | None:
         """The failed step from which this one recovers."""
         return self.previous if self.previous and not self.previous.ok else None
 
@@ -66,7 +66,7 @@ class StepResult:
         return self.ok and not self.step.partial
 
     @property
-    def attempts(self) -> "list[StepResult]":
+    def attempts(self) -> list[StepResult]:
         """This step, after the failed or partial step that it finishes."""
         return [self.previous, self] if self.previous and not self.previous.finished else [self]
 

@@ -18,7 +18,7 @@ class Pair:
     go_bridge: Record
     denobridge: Record
     # The earlier steps of the sequence.
-    earlier: tuple["Pair", ...] = ()
+    earlier: tuple[Pair, ...] = ()
 
 
 def differences(pair: Pair) -> Iterator[Difference]:

@@ -72,7 +72,9 @@ def test_text_is_exact_and_readable(own_session, tools_for, target, seed):
     tools = tools_for("vault_mount")
     tools.write("ids.txt", "".join(f"vault_identity_entity.item{index} {it}\n" for index, it in enumerate(ids)))
     importer = Importer(tools, "vault", target)
-    assert f"{len(ids)} to import" in importer.write("--setting=skip_child_token=true", "--ids=ids.txt", "--readable-text")
+    assert f"{len(ids)} to import" in importer.write(
+        "--setting=skip_child_token=true", "--ids=ids.txt", "--readable-text"
+    )
     assert importer.changes() == {}
 
     code = importer.code()

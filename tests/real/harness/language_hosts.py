@@ -21,7 +21,7 @@ class LanguageHosts:
             (self.bin / f"pulumi-language-{language}").symlink_to(TOOLS / f"peers/pulumi-language-{language}")
 
         if not shutil.which("node"):
-            raise SetupError("node is not on PATH\nhint: install Node.js 20 or later")
+            raise SetupError("node is not on PATH\nhint: install Node.js 26 or later")
         # A version manager's shim does not work with the sandbox's home folder.
         self.node = subprocess.check_output(["node", "--print", "process.execPath"], text=True).strip()
         (self.bin / "node").symlink_to(self.node)

@@ -49,7 +49,7 @@ class Outcome:
         operations = (operation for other, operation in self.completed if other == name and operation != "update")
         return next(operations, None) == "delete"
 
-    def check(self) -> "Outcome":
+    def check(self) -> Outcome:
         if not self.ok:
             raise AssertionError(self.diagnostics)
         return self

@@ -23,7 +23,7 @@ class Package:
         parameters = {"name": self.schema["name"], "version": self.schema["version"], "value": given["parameter"]}
         return {**given["baseProvider"], "packageDeclarationVersion": 1, "parameterization": parameters}
 
-    def released_as(self, address: str, version: str) -> "Package":
+    def released_as(self, address: str, version: str) -> Package:
         """The same package for a provider that is installed by address. This avoids generating the schema again."""
         given = self.schema["parameterization"]
         includes = json.loads(base64.b64decode(given["parameter"]))["includes"]

@@ -22,6 +22,6 @@ class Session(Sandbox):
                 self._values[key] = create()
             return cast(T, self._values[key])
 
-    def shared(self, kind: Callable[["Session"], T]) -> T:
+    def shared(self, kind: Callable[[Session], T]) -> T:
         """Return the session's instance of `kind`, such as a server, starting it on first use."""
         return self.once(kind, lambda: kind(self))

@@ -36,7 +36,7 @@ class State:
     redacted: list[Path]
 
     @classmethod
-    def of(cls, event: dict[str, Any], field: str) -> "State":
+    def of(cls, event: dict[str, Any], field: str) -> State:
         def normalize(path: Path) -> Path:
             # `disk` is a set, so its order is arbitrary. Identify its elements by name.
             match path:

@@ -20,10 +20,10 @@ class Schema(ABC):
     def sample(self, random: Random, complete: bool = False) -> Any:
         """A valid input. A `complete` one omits no field."""
 
-    def children(self, value: Any) -> Iterator[tuple[Key, "Field"]]:
+    def children(self, value: Any) -> Iterator[tuple[Key, Field]]:
         return iter(())
 
-    def resolve(self, value: Any) -> "Schema":
+    def resolve(self, value: Any) -> Schema:
         """The alternative that describes `value`, if this is a union."""
         return self
 

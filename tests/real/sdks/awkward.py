@@ -82,7 +82,7 @@ def write_package(seed: int, parent: Path) -> Package:
     return package
 
 
-def _write_components(folder: Path, name: str, props: Typed, generator: "_Generator") -> None:
+def _write_components(folder: Path, name: str, props: Typed, generator: _Generator) -> None:
     state = generator.object(depth=2, size=3, taken=list(props.value))
     resource = {"kind": "resource", "name": name, "props": props.schema, "state": state.schema}
     if generator.random.random() < 0.3:

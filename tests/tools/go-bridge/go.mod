@@ -1,6 +1,6 @@
 module denobridge.test/tools/go-bridge
 
-go 1.26.6
+go 1.27.0
 
 require github.com/pulumi/pulumi-terraform-bridge/v3 v3.120.0
 

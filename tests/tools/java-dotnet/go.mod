@@ -1,6 +1,6 @@
 module denobridge.test/tools/java-dotnet
 
-go 1.26.6
+go 1.27.0
 
 require (
 	github.com/pulumi/pulumi-dotnet/pulumi-language-dotnet/v3 v3.110.0

@@ -1,6 +1,6 @@
 module denobridge.test/tools/languages
 
-go 1.26.6
+go 1.27.0
 
 require github.com/pulumi/pulumi/pkg/v3 v3.274.1
 

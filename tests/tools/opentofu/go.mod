@@ -1,6 +1,6 @@
 module denobridge.test/tools/opentofu
 
-go 1.26.6
+go 1.27.0
 
 require github.com/opentofu/opentofu v1.12.6
 

@@ -1,6 +1,6 @@
 module denobridge.test/tools/pulumi-yaml
 
-go 1.26.6
+go 1.27.0
 
 require github.com/pulumi/pulumi-yaml v1.36.0
 

@@ -1,6 +1,6 @@
 module denobridge.test/tools/terraform-provider-time
 
-go 1.26.8
+go 1.27.0
 
 require github.com/hashicorp/terraform-provider-time v0.14.2
 

@@ -25,7 +25,7 @@ pub(crate) fn run(project: &Project) -> Result<()> {
         .context("ring is not a dependency")?;
 
     let mut check = toolchain::cargo(project, bin)?;
-    check.args(["check", "--locked", "--keep-going", "--target-dir", "target/cross-check"]);
+    check.args(["check", "--locked", "--ignore-rust-version", "--keep-going", "--target-dir", "target/cross-check"]);
     for target in TARGETS {
         // ring's build script compiles C with the target's SDK. A check links nothing, so an empty override replaces it.
         check.args(["--target", target, "--config", &format!("target.{target}.{ring}.rustc-link-lib=[]")]);

@@ -130,7 +130,7 @@ fn common_manifest(name: &str, version: &str, repository: Option<&str>) -> Value
         "version": version,
         "description": SUMMARY,
         "license": LICENCE,
-        "engines": { "node": ">=20" },
+        "engines": { "node": ">=26" },
     });
 
     // Trusted publishing requires this field to match the repository of the workflow.

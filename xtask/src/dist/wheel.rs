@@ -81,7 +81,7 @@ fn core_metadata(version: &str, repository: Option<&str>, licences: &[Entry]) ->
         format!("Version: {version}"),
         format!("Summary: {SUMMARY}"),
         // The `deno` wheel has the same requirement.
-        "Requires-Python: >=3.10".to_owned(),
+        "Requires-Python: >=3.15".to_owned(),
         format!("Requires-Dist: deno>={DENO_VERSION},<3"),
         "Description-Content-Type: text/markdown".to_owned(),
         format!("License-Expression: {LICENCE}"),

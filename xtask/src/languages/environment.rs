@@ -31,7 +31,7 @@ impl Environment {
 
     /// A command that runs an npm executable with Node.
     pub(super) fn node_command(&self, script: &str) -> Result<Command> {
-        let node = process::find_on_path("node").context("node is not on PATH: install Node.js 20 or newer")?;
+        let node = process::find_on_path("node").context("node is not on PATH: install Node.js 26 or newer")?;
         let mut command = Command::new(node);
         command.arg(self.dir.join("node_modules").join(script));
         Ok(command)

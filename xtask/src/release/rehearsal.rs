@@ -14,7 +14,7 @@ use crate::{process, tools};
 /// The package index, and the version of uv that the workflow installs.
 const PYTHON_PACKAGES: [&str; 2] = ["pypiserver==2.4.3", "uv==0.14.0"];
 
-/// The npm registry, in a version that runs on Node.js 20, and both major versions of npm.
+/// The npm registry, and two major versions of npm.
 const NPM_PACKAGES: [&str; 3] = ["verdaccio@6.2.9", "npm10@npm:npm@10.9.11", "npm11@npm:npm@11.21.3"];
 
 /// The dependency of the sample provider that each installation runs.

@@ -50,22 +50,18 @@ const PIPELINES_ENV: CondaEnvironment = CondaEnvironment {
 
 const DOTNET_ENV: CondaEnvironment = CondaEnvironment { dir: "dotnet", packages: &["dotnet-sdk==10.0.401"] };
 
-/// Rust with the standard libraries of other platforms.
+/// Rust with the standard libraries of other platforms. conda-forge is behind `rust-version`, so its builds ignore that.
 const CROSS_TOOLCHAIN: CondaEnvironment = CondaEnvironment {
     dir: "cross",
     packages: &[
-        "rust==1.94.0",
-        "rust-src==1.94.0",
-        "rust-std-aarch64-apple-darwin==1.94.0",
-        "rust-std-aarch64-unknown-linux-gnu==1.94.0",
-        "rust-std-x86_64-apple-darwin==1.94.0",
-        "rust-std-x86_64-pc-windows-msvc==1.94.0",
+        "rust==1.96.0",
+        "rust-src==1.96.0",
+        "rust-std-aarch64-apple-darwin==1.96.0",
+        "rust-std-aarch64-unknown-linux-gnu==1.96.0",
+        "rust-std-x86_64-apple-darwin==1.96.0",
+        "rust-std-x86_64-pc-windows-msvc==1.96.0",
     ],
 };
-
-/// Exactly the workspace's `rust-version`. For conda, `==1.90` means 1.90.0.
-const OLDEST_RUST: CondaEnvironment =
-    CondaEnvironment { dir: "rust-oldest", packages: &[concat!("rust==", env!("CARGO_PKG_RUST_VERSION"))] };
 
 /// Relocates Wine during its installation.
 pub(super) const PATCHELF: &str = "patchelf==0.19.2";
@@ -133,8 +129,6 @@ pub enum Tool {
     CondaEnvironment,
     /// The `bin` directory of a Rust toolchain that can compile for the other release platforms.
     CrossToolchain,
-    /// The `bin` directory of the minimum supported Rust version.
-    OldestRust,
     /// The interpreter of a virtual environment with Zig and cargo-zigbuild.
     Zig,
     /// The directory of Wine, qemu and the C library for ARM64.
@@ -257,7 +251,6 @@ impl Tool {
             Self::AwsProviderV2 => "terraform-provider-aws-2",
             Self::CondaEnvironment => "conda-environment",
             Self::CrossToolchain => "cross-environment",
-            Self::OldestRust => "rust-oldest-environment",
             Self::Zig => "zig-environment",
             Self::Emulators => "emulators-environment",
             Self::DenoFor(platform) => return format!("deno-{platform}"),
@@ -305,7 +298,6 @@ impl Tool {
             Self::OldestDeno => ToolSource::OldestDeno,
             Self::CondaEnvironment => ToolSource::CondaEnvironment(SERVERS_ENV),
             Self::CrossToolchain => ToolSource::CondaEnvironment(CROSS_TOOLCHAIN),
-            Self::OldestRust => ToolSource::CondaEnvironment(OLDEST_RUST),
             Self::Zig => ToolSource::Python(python::ZIG_ENV),
             Self::Emulators => ToolSource::Emulators,
             Self::DenoFor(platform) => ToolSource::DenoFor(platform),

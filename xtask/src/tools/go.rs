@@ -250,7 +250,7 @@ fn build_in(module: &Path, store: &ToolStore, tool: Tool, spec: &InstallSpec) ->
 
 pub(super) fn ensure_installed() -> Result<()> {
     if process::find_on_path("go").is_none() {
-        bail!("go is not on PATH\nhint: install Go 1.26.8 or newer from https://go.dev/dl/");
+        bail!("go is not on PATH\nhint: install Go 1.27 or newer from https://go.dev/dl/");
     }
 
     Ok(())

@@ -21,7 +21,8 @@ pub(super) fn install_spec(project: &Project, store: &ToolStore) -> Result<Insta
 
 /// Downloads the JAR files, and returns the directory that contains them.
 pub(super) fn install(project: &Project, store: &ToolStore, spec: &InstallSpec) -> Result<PathBuf> {
-    let maven = process::find_on_path("mvn").context("mvn is not on PATH\nhint: install Maven and JDK 17 or newer")?;
+    let maven =
+        process::find_on_path("mvn").context("mvn is not on PATH\nhint: install Maven 3.10 and JDK 25 or newer")?;
 
     store.create_environment(spec, DIR_NAME, |dir| {
         let mut copy = Command::new(&maven);

@@ -39,7 +39,7 @@ pub(super) fn install(project: &Project, store: &ToolStore, spec: &InstallSpec) 
 }
 
 fn install_npm(dir: &Path) -> Result<()> {
-    let npm = process::find_on_path("npm").context("npm is not on PATH\nhint: install Node.js 20 or newer")?;
+    let npm = process::find_on_path("npm").context("npm is not on PATH\nhint: install Node.js 26 or newer")?;
     let mut install = Command::new(npm);
     install.args(["ci", "--ignore-scripts", "--no-audit", "--no-fund", "--silent"]);
     process::run(install.current_dir(dir))

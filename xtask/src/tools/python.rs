@@ -47,7 +47,7 @@ impl VirtualEnv {
             let mut pip = Command::new(store.destination(&spec));
             pip.args(["-m", "pip", "install", "--quiet", "--no-compile", "--requirement"]);
             let installed = process::capture(pip.arg(project.path(self.requirements)))?.into_stdout();
-            installed.map(drop).context("pip failed; the pinned packages need Python 3.11 or newer")
+            installed.map(drop).context("pip failed; the pinned packages need Python 3.15 or newer")
         })
     }
 }

@@ -26,6 +26,7 @@ pub(crate) struct Client {
 /// Creates the client that every resource gets from `Context::data`.
 pub(crate) async fn configure(request: ConfigureRequest<ProviderConfig>) -> Result<Client, Failure> {
     // This fails only if a provider instance has installed it already.
+    #[expect(deprecated, reason = "ring starts faster than aws-lc-rs, but has no post-quantum algorithms")]
     let _ = rustls::crypto::ring::default_provider().install_default();
 
     // Gitea redirects the old path of a renamed object, which is no longer the object that the configuration names.

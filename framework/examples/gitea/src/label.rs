@@ -47,6 +47,7 @@ impl Label {
         Self { number: response.id.into(), name: response.name, color: response.color, ..self }
     }
 
+    #[expect(clippy::result_large_err, reason = "the error contains the partial state")]
     async fn save(self, context: &Context, method: Method, number: Option<&str>) -> Outcome<Self> {
         let body = json!({"name": self.name, "color": self.color});
 

@@ -47,6 +47,7 @@ impl OrganizationResponse {
     }
 }
 
+#[expect(clippy::result_large_err, reason = "the error contains the partial state")]
 async fn save(context: &Context, method: Method, path: &[&str], plan: &Organization) -> Outcome<Organization> {
     let name = plan.name.require()?;
     let visibility = plan.visibility.as_str();

@@ -91,7 +91,7 @@ fn fingerprint(finding: &Finding) -> String {
     let subject = finding.urn.as_deref().or(finding.address.as_deref()).or(finding.hook);
 
     let identity = json!([root_module, subject, finding.source()]);
-    format!("{:x}", Sha256::digest(identity.to_string()))
+    hex::encode(Sha256::digest(identity.to_string()))
 }
 
 fn rule(name: &str) -> Json {

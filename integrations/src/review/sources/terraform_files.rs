@@ -6,6 +6,7 @@ use std::path::Path;
 use denobridge_process::user_file;
 use hcl_edit::Span as _;
 use jsonc_parser::ast::Value as Ast;
+use jsonc_parser::common::Ranged as _;
 use jsonc_parser::{CollectOptions, ParseOptions, parse_to_ast};
 
 use super::{Dialect, Position};
@@ -103,7 +104,7 @@ impl ModuleFile<'_> {
             (Ast::Object(object), _) => {
                 for property in &object.properties {
                     let header = [header, &[property.name.as_str()]].concat();
-                    self.read_json_labels(&property.value, &header, property.range.start);
+                    self.read_json_labels(&property.value, &header, property.start());
                 }
             }
             _ => {}

@@ -218,9 +218,8 @@ fn proves_configured_arguments() {
 }
 
 #[test]
-fn reads_files_that_hcl_edit_rejects() {
+fn reads_multiline_for_expression() {
     let unusual = "rules = {\n  for key, item in var.empty : key =>\n  key == 1\n  ? 2\n  : 3\n}";
-    assert!(hcl_edit::parser::parse_body(unusual).is_err());
 
     assert!(is_unset(document(), &sources(&format!("zone = var.omitted\n{unusual}")), "zone"));
     assert!(!is_unset(document(), &sources("zone = var.omitted ?? var.empty"), "zone"));

@@ -233,8 +233,8 @@ fn apply(function: FileFunction, bytes: Vec<u8>) -> Option<String> {
         }
         FileFunction::Base64 => STANDARD.encode(bytes),
         FileFunction::Base64Sha256 => STANDARD.encode(Sha256::digest(bytes)),
-        FileFunction::Sha256 => format!("{:x}", Sha256::digest(bytes)),
-        FileFunction::Md5 => format!("{:x}", Md5::digest(bytes)),
+        FileFunction::Sha256 => hex::encode(Sha256::digest(bytes)),
+        FileFunction::Md5 => hex::encode(Md5::digest(bytes)),
     })
 }
 

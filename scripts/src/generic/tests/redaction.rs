@@ -9,7 +9,7 @@ use denobridge_terraform::recording::Recording;
 use denobridge_test_macros::needs;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
-use rand::{Rng as _, SeedableRng as _};
+use rand::{RngExt as _, SeedableRng as _};
 
 use super::*;
 use crate::generic::tests::captured_log::CapturedLog;

@@ -10,7 +10,6 @@ use denobridge_core::Call;
 use denobridge_core::call::LogLevel;
 use denobridge_core::hinted::Hinted;
 use denobridge_core::url::redact_urls;
-use rand::Rng as _;
 use serde::Deserialize;
 use serde_json::Value as Json;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWriteExt};
@@ -213,7 +212,7 @@ impl CollectorProcess {
         let mut spawned = children::spawn(command, Arc::clone(&options.watcher)).await.map_err(not_started)?;
 
         // A random prefix distinguishes the collector's reports from anything that the scripts print.
-        let mark = format!("{:032x} ", rand::rng().random::<u128>());
+        let mark = format!("{:032x} ", rand::random::<u128>());
         let source = render_entry_module(&mark, options.limit, scripts);
         if let Some(mut stdin) = spawned.child.stdin.take() {
             // Write from a separate task, since the write blocks until Deno reads. A write error is ignored: if Deno

@@ -23,6 +23,8 @@ pub(super) fn describe_violation(error: &ValidationError<'_>, schema: &Json, sen
         Kind::UnevaluatedItems { .. } => "has too many elements".to_owned(),
         Kind::UniqueItems => "must not contain duplicate elements".to_owned(),
         Kind::Contains => "does not contain a required element".to_owned(),
+        Kind::MinContains { limit } => format!("must have at least {}", pluralize(*limit, "matching element")),
+        Kind::MaxContains { limit } => format!("must have at most {}", pluralize(*limit, "matching element")),
         Kind::MinProperties { limit } => format!("must have at least {}", format_entry_count(*limit)),
         Kind::MaxProperties { limit } => format!("must have at most {}", format_entry_count(*limit)),
         Kind::AdditionalProperties { unexpected } | Kind::UnevaluatedProperties { unexpected } => {
@@ -45,9 +47,7 @@ pub(super) fn describe_violation(error: &ValidationError<'_>, schema: &Json, sen
         Kind::ContentMediaType { content_media_type } => format!("must have the media type {content_media_type}"),
         Kind::FromUtf8 { .. } => "must decode to valid UTF-8".to_owned(),
         Kind::Custom { message, .. } => format!("is invalid: {message}"),
-        Kind::BacktrackLimitExceeded { .. } | Kind::RegexEngineFailure { .. } => {
-            "could not be validated: the pattern is too complex".to_owned()
-        }
+        Kind::BacktrackLimitExceeded { .. } => "could not be validated: the pattern is too complex".to_owned(),
         Kind::Referencing(_) => "could not be validated: the schema has an unresolved reference".to_owned(),
     }
 }

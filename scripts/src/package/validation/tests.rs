@@ -110,8 +110,8 @@ fn errors_have_paths_and_omit_values() {
     assert_eq!(
         messages,
         [
-            "[main_zone[\"host_names\"]] `main_zone.host_names[1]` must have at least 9 characters.",
             "[api_token] `api_token` must match the pattern `^t-`.",
+            "[main_zone[\"host_names\"]] `main_zone.host_names[1]` must have at least 9 characters.",
         ]
     );
 }
@@ -128,7 +128,7 @@ fn skips_constraints_on_unknown_values() {
     let zone = Value::object([("a", Value::unknown(Type::String)), ("b", Value::string("x"))]);
     let given = Value::object([("zone", zone), ("other", Value::string("y"))]);
     let messages: Vec<String> = checker.check(&given).iter().map(|problem| problem.path.to_string()).collect();
-    assert_eq!(messages, ["zone.b", "other"], "neither of the whole, nor of the zone, nor of a");
+    assert_eq!(messages, ["other", "zone.b"], "neither of the whole, nor of the zone, nor of a");
     let unknown = Value::object([("zone", Value::unknown(Type::Dynamic)), ("other", Value::string("long"))]);
     assert_eq!(checker.check(&unknown), []);
     assert_eq!(checker.check(&Value::unknown(Type::Dynamic)), []);

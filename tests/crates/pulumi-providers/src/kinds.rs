@@ -156,7 +156,7 @@ impl ErasedListResource for BoxResource {
         for size in BOX_SIZES.into_iter().filter(|size| *size >= min) {
             let object = box_state(size);
             let identity = Value::object([("id", object.attribute("id").cloned().expect("id"))]);
-            let object = Some(object).filter(|_| query.include_object);
+            let object = query.include_object.then_some(object);
             let display_name = format!("Box of size {size}");
             if !sink.push(ListItem { identity, display_name, object, diagnostics: Diagnostics::new() }).await {
                 break;

@@ -23,7 +23,6 @@ impl Default for CertificateAuthority {
     }
 }
 
-#[expect(clippy::unwrap_used, reason = "a test that cannot make certificates cannot run")]
 impl CertificateAuthority {
     /// Generates a new, untrusted authority.
     #[must_use]
@@ -62,6 +61,7 @@ impl CertificateAuthority {
                 (params.signed_by(&key, &self.issuer).unwrap().into(), key.serialize_der())
             }
         };
+        #[expect(deprecated, reason = "the tests use the same library as the product")]
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         let config = ServerConfig::builder_with_provider(provider).with_safe_default_protocol_versions().unwrap();
         let key = PrivatePkcs8KeyDer::from(key);

@@ -7,8 +7,8 @@ use pgp::composed::{
 use pgp::crypto::hash::HashAlgorithm;
 use pgp::packet::{KeyFlags, SignatureConfig, SignatureType, Subpacket, SubpacketData};
 use pgp::ser::Serialize as _;
-use pgp::types::{Duration, KeyDetails as _, KeyVersion, Password, SignedUser, Tag, Timestamp};
-use rand_for_pgp::thread_rng;
+use pgp::types::{ExpirationDuration, KeyDetails as _, KeyVersion, Password, SignedUser, Tag, Timestamp};
+use rand::rng;
 
 /// A key to sign lists of checksums with.
 pub struct SigningKey {
@@ -20,7 +20,6 @@ pub struct SigningKey {
 
 /// In 2020.
 const CREATION_TIME: u32 = 1_600_000_000;
-const SECONDS_PER_DAY: u32 = 24 * 60 * 60;
 
 impl Default for SigningKey {
     fn default() -> Self {
@@ -28,7 +27,6 @@ impl Default for SigningKey {
     }
 }
 
-#[expect(clippy::unwrap_used, reason = "a test that cannot make keys cannot run")]
 impl SigningKey {
     /// A valid key.
     #[must_use]
@@ -61,7 +59,7 @@ impl SigningKey {
     pub fn with_past_expiration(self) -> Self {
         let mut flags = KeyFlags::default();
         flags.set_sign(true);
-        let end = SubpacketData::KeyExpirationTime(Duration::from_secs(SECONDS_PER_DAY));
+        let end = SubpacketData::KeyExpirationTime(ExpirationDuration::from_days(std::num::NonZero::<u32>::MIN));
         self.with_self_signature(vec![SubpacketData::KeyFlags(flags), end])
     }
 
@@ -107,7 +105,7 @@ impl SigningKey {
             subkey.version(KeyVersion::V4).key_type(KeyType::Ed25519Legacy).can_sign(true);
             builder.subkey(subkey.build().unwrap());
         }
-        let secret = builder.build().unwrap().generate(thread_rng()).unwrap();
+        let secret = builder.build().unwrap().generate(&mut rng()).unwrap();
         let public = secret.to_public_key();
         Self { secret, public, with_subkey, hash: HashAlgorithm::Sha256 }
     }
@@ -141,7 +139,7 @@ impl SigningKey {
     /// A detached signature, binary.
     #[must_use]
     pub fn sign(&self, document: &[u8]) -> Vec<u8> {
-        let (rng, password, hash) = (thread_rng(), Password::empty(), self.hash);
+        let (rng, password, hash) = (&mut rng(), Password::empty(), self.hash);
         let signature = match self.with_subkey {
             true => {
                 let subkey = &self.secret.secret_subkeys[0].key;

@@ -31,7 +31,6 @@ pub fn current_platform() -> String {
     format!("{system}_{architecture}")
 }
 
-#[expect(clippy::unwrap_used, reason = "a test that cannot make archives cannot run")]
 impl Package {
     /// A provider whose executable is a script that prints its version.
     ///

@@ -23,7 +23,6 @@ pub struct Proxy {
     task: tokio::task::JoinHandle<()>,
 }
 
-#[expect(clippy::unwrap_used, reason = "a test that cannot listen cannot run")]
 impl Proxy {
     /// Forwards all connections to a port. The first byte selects HTTP or SOCKS 5.
     ///

@@ -53,7 +53,6 @@ impl Response {
 
     /// Compresses the body with gzip.
     #[must_use]
-    #[expect(clippy::unwrap_used, reason = "writing to memory cannot fail")]
     pub fn gzip(self) -> Self {
         let mut encoder = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::fast());
         encoder.write_all(&self.body).unwrap();
@@ -103,7 +102,6 @@ pub struct Server {
     task: tokio::task::JoinHandle<()>,
 }
 
-#[expect(clippy::unwrap_used, reason = "a test that cannot listen cannot run")]
 impl Server {
     /// Listens, with a certificate of the authority.
     ///

@@ -48,7 +48,6 @@ pub fn find_tool(relative: &str) -> Result<PathBuf> {
 /// # Panics
 /// Deno is not installed.
 #[must_use]
-#[expect(clippy::panic, reason = "a missing tool fails the test")]
 pub fn deno() -> PathBuf {
     find_tool("bin/deno").unwrap_or_else(|error| panic!("{error}"))
 }

@@ -13,14 +13,14 @@ use denobridge_terraform::recording::Tape;
 
 /// Wraps a replay provider to supply the responses that `tape`, recorded by `version`, may lack.
 pub(super) fn supply(inner: Arc<dyn Provider>, tape: &Arc<Tape>, version: &str) -> Arc<dyn Provider> {
-    let lacks_reads = matches!(version, "0.1.0" | "0.2.0");
+    let lacks_reads = semver::Version::parse(version).is_ok_and(|version| version < semver::Version::new(0, 10, 0));
     Arc::new(Layered(MissingResponses { inner, tape: Arc::clone(tape), lacks_reads }))
 }
 
 struct MissingResponses {
     inner: Arc<dyn Provider>,
     tape: Arc<Tape>,
-    /// Whether the recorded version planned a replacement without reading the resource.
+    /// Whether the recorded version planned some changes without reading the resource.
     lacks_reads: bool,
 }
 

@@ -170,9 +170,15 @@ fn run_updating(project: &Project, binary: &TestBinary, is_selected: impl Fn(&Te
 
     let mut command = binary.command(project, &binary.filter_arguments(is_selected))?;
     test::set_test_env(command.arg("--include-ignored"));
+    command.envs(UPDATE_ENV_VARS);
+
+    // Cases build helper programs, and the build script of the `bitfields` crate fails if this variable is set.
+    if binary.target == END_TO_END {
+        command.env_remove("UPDATE_DOCS");
+    }
 
     // The command line names every skipped test, so it is too long for an error message.
-    let status = command.envs(UPDATE_ENV_VARS).status()?;
+    let status = command.status()?;
     ensure!(status.success(), "the tests of {} failed with {status}, so some files may be outdated", binary.label());
 
     Ok(())

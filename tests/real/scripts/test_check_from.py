@@ -112,6 +112,7 @@ def statuses(report):
     "now replaces",
     "now leaves",
 )
+@pytest.mark.slow
 def test_reports_each_change(project):
     string = {"type": "string"}
     earlier_config = {"properties": {"key": string, "legacy": string}, "required": ["legacy"]}
@@ -135,6 +136,7 @@ def test_reports_each_change(project):
 
 
 @pytest.mark.warns("is now required")
+@pytest.mark.slow
 def test_warns_about_newly_required_setting(project):
     properties = {"key": {"type": "string"}, "region": {"type": "string"}}
     project.write("old", {"note": PLAIN}, config={"properties": properties, "required": ["key"]})
@@ -147,6 +149,7 @@ def test_warns_about_newly_required_setting(project):
 
 
 @pytest.mark.warns("updated in place")
+@pytest.mark.slow
 def test_pairs_equally_close_examples(project):
     def version(prop):
         first, second = [{prop: value} for value in "ab"]
@@ -161,6 +164,7 @@ def test_pairs_equally_close_examples(project):
 
 
 @pytest.mark.warns("existing object")
+@pytest.mark.slow
 def test_fails_if_every_resource_is_skipped(project):
     kept = Version(NOTE.props, NOTE.example, methods="delete: undefined,", has_minimal_example=True)
     project.write("new", {"note": kept})
@@ -175,6 +179,7 @@ def test_fails_if_every_resource_is_skipped(project):
 
 
 @pytest.mark.warns("no example omits", "now replaces")
+@pytest.mark.slow
 def test_only_object_gets_fullest_example(project):
     kept = Version(NOTE.props, methods="delete: undefined,", later_examples=(NOTE.example,))
     project.write("old", {"note": kept})
@@ -229,6 +234,7 @@ def test_new_server_filled_prop_replaces_nothing(project):
         assert summarize(resource) == ()
 
 
+@pytest.mark.slow
 def test_revision_without_node_modules_suggests_folder(project):
     project.write("repository", {"note": PLAIN})
     package = project.directory / "repository"
@@ -249,6 +255,7 @@ def test_revision_without_node_modules_suggests_folder(project):
     assert "pass that folder to --from" in project.check(package="repository", earlier="HEAD")["error"]
 
 
+@pytest.mark.slow
 def test_lists_changes_without_failing(project):
     project.write("old", {"note": NOTE}, permissions={"*": ["read", "write", "net"]})
     permissions = {"*": ["read", "write", "net=127.0.0.1"], "label.ts": ["env=TOKEN"]}
@@ -265,6 +272,7 @@ def test_lists_changes_without_failing(project):
 
 
 @pytest.mark.parametrize("name", ["topic", "channel"])
+@pytest.mark.slow
 def test_selects_resource_by_either_name(project, name):
     project.write("old", {"topic": PLAIN, "removed": PLAIN})
     project.write("new", {"topic": Version(options='renamedFrom: "Topic"', stem="channel")})
@@ -290,6 +298,7 @@ def test_reads_git_revision_without_changes(project):
     assert project.git("-C", "repository", "status", "--porcelain", "--ignored") == status
 
 
+@pytest.mark.slow
 def test_rejects_invalid_input(project):
     project.write("old", {"note": PLAIN}, name="other")
     project.write("new", {"note": PLAIN})
@@ -335,6 +344,7 @@ def test_existing_singleton_keeps_its_new_props(project):
         assert api.things["theirs"] == {"id": "theirs", "name": "theirs", "wiki": True}
 
 
+@pytest.mark.slow
 def test_earlier_version_inherits_examples(project):
     project.write("old", {"note": PLAIN})
     project.write("new", {"note": NOTE})

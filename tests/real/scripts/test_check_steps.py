@@ -128,6 +128,7 @@ def probe_membership(workspace: Workspace, users: list[str], lock: str) -> Any:
     return result
 
 
+@pytest.mark.slow
 def test_reports_skipped_steps(workspace: Workspace) -> None:
     result = check(workspace, "--probe", "--skip-import")
     [report] = json.loads(result.stdout)["resources"]
@@ -165,6 +166,7 @@ def check_script(workspace: Workspace, script: str, *flags: str) -> tuple[int, l
 
 
 @pytest.mark.parametrize("flags", [[], ["--probe"], ["--from=demo"]], ids=["plain", "probe", "upgrade"])
+@pytest.mark.slow
 def test_id_template_identifies_example(workspace: Workspace, flags: list[str]) -> None:
     (workspace.directory / "data/web-ada").write_text("[]")
     assert check_script(workspace, KEYED, *flags) == (0, [])
@@ -175,6 +177,7 @@ def test_id_template_identifies_example(workspace: Workspace, flags: list[str]) 
 
 
 @pytest.mark.warns("existing object")
+@pytest.mark.slow
 def test_fails_only_if_nothing_was_tested(workspace: Workspace) -> None:
     kept = (PARENT % '[{ name: "kept" }]').replace("delete: ", "// delete: ")
     (workspace.directory / "demo/kept.ts").write_text(HEADER + kept)
@@ -230,6 +233,7 @@ def test_preserves_lock_file(workspace: Workspace) -> None:
     assert "lockfile is out of date" in json.loads(check(workspace).stdout)["error"]
 
 
+@pytest.mark.slow
 def test_interrupt_removes_revision(workspace: Workspace, tmp_path: Path) -> None:
     # The committed version never finishes loading.
     hanging = workspace.directory / "demo/hanging.ts"

@@ -8,6 +8,7 @@ from harness.sandbox import ROOT
 
 
 @pytest.mark.parametrize("host", ["terraform"], indirect=True)
+@pytest.mark.slow
 def test_check_has_no_findings(host):
     shutil.copytree(ROOT / "examples/infra", host.package, dirs_exist_ok=True)
 

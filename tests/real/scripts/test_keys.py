@@ -430,7 +430,7 @@ def stack(request, session):
 
 
 @pytest.mark.parametrize("row", ROWS)
-@pytest.mark.slow_variants("terraform-generic", "pulumi-package")
+@pytest.mark.slow_variants("terraform-generic", "pulumi")
 def test_table(stack, row):
     stack.reset()
     stack.install(scripts())

@@ -143,7 +143,7 @@ const CORE: Scope = Scope {
 /// The directories in `tests/real` that `cargo xtask test` runs, the longest to run first. `cargo xtask languages` runs
 /// `sdks`, whose tests need the compiler of every language.
 pub(super) const REAL_PROVIDER_DIRS: [&str; 9] =
-    ["migrate", "policies", "regressions", "scripts", "discovery", "differential", "framework", "programs", "harness"];
+    ["scripts", "migrate", "regressions", "policies", "discovery", "differential", "framework", "programs", "harness"];
 
 impl Area {
     /// Returns `true` if the area has a Rust test or an end-to-end case.

@@ -90,6 +90,8 @@ def test_terraform_state_and_sidecars(box):
     # Only private data shows whether a write-only value has changed.
     database = json.loads(box.read("data/databases/people.json"))
     box.edit("main.tf", "first password", "second password")
+    # The upgrade step for a project whose policies only `denobridge run` starts.
+    box.env["DENOBRIDGE_INTEGRATIONS"] = ""
     assert "0 added, 2 changed, 0 destroyed" in box.run("terraform apply -auto-approve -no-color")
     assert json.loads(box.read("record.json"))["passwordLength"] == len("second password")
     assert json.loads(box.read("data/databases/people.json"))["key"] == database["key"]

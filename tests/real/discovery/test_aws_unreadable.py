@@ -2,6 +2,7 @@
 
 import io
 import json
+import re
 import zipfile
 
 import pytest
@@ -13,6 +14,8 @@ from harness.servers.moto import Moto
 
 TRUST = {"Effect": "Allow", "Principal": {"Service": "lambda.amazonaws.com"}, "Action": "sts:AssumeRole"}
 ENVIRONMENT = {"DB_PASS": "hidden-database-pass", "STRIPE_KEY": "hidden-stripe-key"}
+CLIENT_SECRET = "hidden-client-secret"
+SECRET_VARIABLE = "aws_cloudwatch_event_connection_billing_oauth_client_parameters_client_secret"
 IDS = """
 aws_lambda_function.worker worker
 aws_key_pair.deploy "deploy"  # The server only returns a fingerprint.
@@ -41,7 +44,7 @@ def moto(own_session):
     oauth = {
         "AuthorizationEndpoint": "https://login.invalid/token",
         "HttpMethod": "POST",
-        "ClientParameters": {"ClientID": "billing-client", "ClientSecret": "hidden-client-secret"},
+        "ClientParameters": {"ClientID": "billing-client", "ClientSecret": CLIENT_SECRET},
         "OAuthHttpParameters": {"BodyParameters": [{"Key": "scope", "Value": "invoices", "IsValueSecret": False}]},
     }
     authorization = {"AuthorizationType": "OAUTH_CLIENT_CREDENTIALS", "AuthParameters": {"OAuthParameters": oauth}}
@@ -59,7 +62,14 @@ def tools(tools_for, moto):
 def test_ignores_unreadable_arguments(tools, target):
     tools.write("ids.txt", IDS)
     importer = Importer(tools, "aws", target)
-    output = importer.write(*SETTINGS, "--ids=ids.txt", "--readable-text")
+    flags = [*SETTINGS, "--ids=ids.txt", "--readable-text"]
+
+    if importer.is_pulumi:
+        [key] = re.findall(r"config set --secret (\S+)", importer.run("--write", *flags, succeeds=False))
+        tools.pulumi("project", "config", "set", "--secret", key, stdin=CLIENT_SECRET)
+    output = importer.write(*flags)
+    if not importer.is_pulumi:
+        tools.write("project/own.auto.tfvars.json", json.dumps({SECRET_VARIABLE: CLIENT_SECRET}))
 
     assert "4 to import" in output
     assert "cannot read `public_key`" in output
@@ -67,7 +77,7 @@ def test_ignores_unreadable_arguments(tools, target):
     assert "https://ci.example.test" in importer.code()
     assert "sha256" not in importer.code().lower()
     assert importer.leaks(*ENVIRONMENT.values()) == []
-    assert importer.changes() == {}
+    assert [(name.rpartition(".")[2], action) for name, action in importer.changes().items()] == [("billing", "update")]
 
 
 def test_scan_reports_denied_objects_and_respects_ranges(tools, moto, monkeypatch):

@@ -137,7 +137,7 @@ def test_refers_to_managed_objects(tools, vault, target):
 @pytest.mark.parametrize("target", ["terraform", "yaml"])
 def test_free_form_text_stays_out_of_the_code(tools, vault, target):
     owner = vault.call("POST", "/v1/identity/entity", {"name": f"owner-{target}"})["data"]["id"]
-    metadata = {"salt": "hidden-salt", "owner": owner, "link": f"https://hidden-key@host/{owner}/*", "active": "true"}
+    metadata = {"salt": "hidden-salt", "owner": owner, "link": f"hidden-note {owner}/*", "active": "true"}
     group = vault.call("POST", "/v1/identity/group", {"name": f"team-{target}", "metadata": metadata})["data"]["id"]
     tools.write("ids.txt", f"vault_identity_entity.owner {owner}\nvault_identity_group.team {group}\n")
     importer = Importer(tools, "vault", target)
@@ -145,7 +145,7 @@ def test_free_form_text_stays_out_of_the_code(tools, vault, target):
     importer.write(*SETTINGS, "--ids=ids.txt")
 
     code = importer.code()
-    assert importer.leaks("hidden-salt", "hidden-key") == []
+    assert importer.leaks("hidden-salt", "hidden-note") == []
     assert f"team-{target}" in code
     assert code.count("owner.id") == 2
     assert importer.changes() == {}
@@ -188,7 +188,7 @@ def test_stack_waits_for_unreadable_secrets(tools, vault):
     tools.pulumi("project", "config", "set", "--secret", kept, stdin=TOKEN)
     with tools.edit_program("project") as program:
         del program["resources"]["none"]["properties"]["tokenReviewerJwt"]
-        program["config"] = {key: entry for key, entry in program["config"].items() if key != none}
+        program["config"] = {key: entry for key, entry in program["config"].items() if entry["name"] != none}
     importer.write(*SETTINGS, "--ids=ids.txt")
 
     tools.write("project/Main.yaml", importer.code().replace("first-issuer", "second-issuer"))

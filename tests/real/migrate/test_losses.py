@@ -30,7 +30,9 @@ def test_lost_behavior_needs_consent(tools_for):
     with tools.edit_program("pu") as program:
         program["resources"]["plain"]["options"] = {"replaceOnChanges": ["length"]}
     tools.pulumi_outcome("pu", "up")
-    assert "`replaceOnChanges`: plain" in tools.migrate("to-terraform", "pu", "back", "--write", succeeds=False)
+    assert "`replaceOnChanges`: random:index/pet:Pet plain" in tools.migrate(
+        "to-terraform", "pu", "back", "--write", succeeds=False
+    )
     tools.migrate("to-terraform", "pu", "back", "--write", "--accept-losses")
 
 

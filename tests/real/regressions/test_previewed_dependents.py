@@ -260,8 +260,8 @@ def test_renamed_engine_checks_protection(deploy, session, protected):
     assert ("has `protect`" in repr(events)) == (protected is not None)
 
 
-@pytest.mark.warns("through another plugin")
-def test_unreadable_state_stops_further_along_the_chain(project, session):
+@pytest.mark.warns("continuing without checking `protect`", "through another plugin")
+def test_unreadable_state_warns_further_along_the_chain(project, session):
     pulumi = project("postgresql_database", "postgresql_schema", "local_file")
     add_package(pulumi, "postgresql", plugin="denobridge")
     file = Resource("local_file", {"filename": "${child.name}", "content": "kept"}, {"protect": True})
@@ -274,9 +274,7 @@ def test_unreadable_state_stops_further_along_the_chain(project, session):
     pulumi.workspace.env["PATH"] = f"{wrapper.parent}:{pulumi.workspace.env['PATH']}"
 
     pulumi.write_resources(configure(BY_NAME, is_changed=True) | {"grandchild": file})
-    stopped = pulumi.preview()
-    assert not stopped.ok
-    assert 'DENOBRIDGE_ALLOW_DELETE="parent"' in stopped.diagnostics
+    assert "without checking `protect`" in pulumi.preview().check().diagnostics
 
 
 @pytest.mark.warns('the ID of "role" has changed')

@@ -5,6 +5,7 @@ import json
 import pytest
 
 from harness.config import Resource, resource
+from harness.faults import Reject
 from harness.servers.vault import Vault
 
 MEMBERSHIP = "select pg_has_role('@', '@_billing', 'member')"
@@ -113,3 +114,20 @@ def test_large_number_warns_once(project):
 
     assert pulumi.up(numbers, preview=False).check().diagnostics.count("`min` has a whole number above") == 1
     assert "above" not in pulumi.preview().check().diagnostics
+
+
+def test_retry_keeps_its_removals(project, session):
+    vault = session.shared(Vault)
+    pulumi = project("vault_identity_group_policies")
+    group = vault.call("POST", "/v1/identity/group", {"name": pulumi.workspace.expand("@")})["data"]["id"]
+
+    def grant(*policies):
+        arguments = {"group_id": group, "exclusive": False, "policies": list(policies)}
+        return {"grant": resource("vault_identity_group_policies", **arguments)}
+
+    pulumi.up(grant("reader", "admin"), preview=False).check()
+    assert not pulumi.up(grant("reader"), Reject(), preview=False).ok
+
+    pulumi.up(grant("reader"), preview=False).check()
+
+    assert vault.call("GET", f"/v1/identity/group/id/{group}")["data"]["policies"] == ["reader"]

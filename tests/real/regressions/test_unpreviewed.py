@@ -125,9 +125,10 @@ def test_unreadable_command_replaces_no_dependent(pulumi, session):
 
     stopped = up("UTF8")
     assert (stopped.ok, stopped.deleted) == (False, [])
-    assert 'DENOBRIDGE_ALLOW_DELETE="orders"' in stopped.diagnostics
+    urn = stopped.diagnostics.split("DENOBRIDGE_ALLOW_DELETE='")[1].split("'")[0]
+    assert urn.endswith("::orders")
 
-    pulumi.workspace.env["DENOBRIDGE_ALLOW_DELETE"] = "orders"
+    pulumi.workspace.env["DENOBRIDGE_ALLOW_DELETE"] = urn
     outcome = up("UTF8").check()
     assert outcome.diagnostics.count("failed to read Pulumi's command line") == 1
     assert outcome.deleted_first("orders") and not outcome.deleted_first("child")

@@ -57,7 +57,9 @@ impl CertificateAuthority {
             Some(certificate) => (certificate.clone(), self.issuer.key().serialize_der()),
             None => {
                 let key = KeyPair::generate().unwrap();
-                let params = CertificateParams::new(SERVER_NAMES.map(str::to_owned)).unwrap();
+                let mut params = CertificateParams::new(SERVER_NAMES.map(str::to_owned)).unwrap();
+                // Python requires this extension.
+                params.use_authority_key_identifier_extension = true;
                 (params.signed_by(&key, &self.issuer).unwrap().into(), key.serialize_der())
             }
         };

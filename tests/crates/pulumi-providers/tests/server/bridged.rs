@@ -81,6 +81,16 @@ impl BridgedServer {
     }
 
     pub(crate) async fn diff(&mut self, olds: &Struct, old_inputs: Json, news: Json, ignored: &[&str]) -> DiffResponse {
+        self.try_diff(olds, old_inputs, news, ignored).await.expect("diffs")
+    }
+
+    pub(crate) async fn try_diff(
+        &mut self,
+        olds: &Struct,
+        old_inputs: Json,
+        news: Json,
+        ignored: &[&str],
+    ) -> Result<DiffResponse, Box<tonic::Status>> {
         let request = DiffRequest {
             urn: self.urn.clone(),
             olds: Some(olds.clone()),
@@ -89,7 +99,7 @@ impl BridgedServer {
             ignore_changes: ignored.iter().map(ToString::to_string).collect(),
             ..Default::default()
         };
-        self.server.client.diff(request).await.expect("diffs").into_inner()
+        Ok(self.server.client.diff(request).await?.into_inner())
     }
 
     pub(crate) async fn update(

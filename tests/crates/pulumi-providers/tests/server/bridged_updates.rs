@@ -60,16 +60,16 @@ async fn ignored_set_index_follows_the_program() {
 }
 
 #[tokio::test]
-async fn warns_about_python_names_in_ignored_paths() {
+async fn rejects_python_names_in_ignored_paths() {
     let mut server = BridgedServer::start_default().await;
     let inputs = json!({ "name": "a" });
     let outputs = server.create(inputs.clone()).await;
 
     server.check(inputs.clone()).await;
-    server.diff(&outputs, inputs.clone(), inputs, &["labels", "sizeGb", "rules[0].rule_id"]).await;
+    server.diff(&outputs, inputs.clone(), inputs.clone(), &["labels", "sizeGb"]).await;
 
-    server.server.wait_for_log("write `rules[0].ruleId`").await;
-    assert!(!has_logged(&server, "`labels`") && !has_logged(&server, "`sizeGb`"));
+    let error = server.try_diff(&outputs, inputs.clone(), inputs, &["rules[0].rule_id"]).await.unwrap_err();
+    assert!(error.message().contains("write `rules[0].ruleId`"), "{error}");
 }
 
 #[tokio::test]

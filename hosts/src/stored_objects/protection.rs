@@ -5,7 +5,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use denobridge_core::hinted::Hinted;
 
 use super::pulumi::{is_managed, read_entries};
-use crate::pulumi_state::EntrySummary;
+use crate::pulumi_state::{EntrySummary, urn_token};
 
 /// The text that identifies a plugin's warning about a protected resource. Pulumi's events have no field for a kind.
 pub const PROTECT_MARK: &str = "has `protect`, and depends on";
@@ -26,6 +26,8 @@ pub struct Protection {
     setting_users: HashMap<String, BTreeSet<String>>,
     /// For each URN, a protected resource of the same package that names it only in `dependsOn` or `parent`.
     option_users: HashMap<String, String>,
+    /// The URNs of the entries with each ID.
+    urns_by_id: HashMap<String, Vec<String>>,
 }
 
 impl Protection {
@@ -45,6 +47,7 @@ impl Protection {
                 protection.protected.insert(entry.urn.clone());
             }
 
+            protection.urns_by_id.entry(entry.id.clone()).or_default().push(entry.urn.clone());
             protection.inputs.insert(entry.urn.clone(), entry.property_dependencies.to_vec());
 
             let Some(protected) = protection.nearest_protected(&entry.urn).map(str::to_owned) else { continue };
@@ -75,6 +78,16 @@ impl Protection {
                     self.option_users.insert(urn.clone(), entry.urn.clone());
                 }
             }
+        }
+    }
+
+    /// Returns the URN that the state has for a resource. After a rename, that is the only entry with its type and ID.
+    pub fn stored_urn<'a>(&'a self, urn: &'a str, id: &str) -> &'a str {
+        let entries = self.urns_by_id.get(id).into_iter().flatten();
+
+        match Vec::from_iter(entries.filter(|stored| urn_token(stored) == urn_token(urn)))[..] {
+            [stored] => stored,
+            _ => urn,
         }
     }
 

@@ -148,6 +148,8 @@ pub(crate) struct ResourceProgress {
     pub(crate) auto_named: bool,
     /// The stored outputs of the registered resource, until the engine decides to replace it.
     pub(crate) stored: Option<Arc<PropertyMap>>,
+    /// The ID that belongs to `stored`.
+    pub(crate) stored_id: String,
     pub(crate) refresh: RefreshStatus,
     /// Whether the Diff of the registered resource reported changes. `None` before that Diff.
     pub(crate) has_changes: Option<bool>,

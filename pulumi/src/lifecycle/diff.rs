@@ -125,6 +125,7 @@ impl EngineRequest {
             // Save the outcome for the requests that follow, and protect the object from other resources' deletions.
             self.with_progress(|progress| {
                 progress.stored = Some(Arc::new(edit.outputs.clone()));
+                progress.stored_id.clone_from(&self.stored_id);
                 progress.requires_replacement = diff.is_replacement();
                 progress.deletes_first = diff.deletes_first.take();
                 progress.only_encrypts = diff.only_encrypts;

@@ -49,6 +49,7 @@ impl EngineRequest {
             _ => self.required_protection(urn).await?,
         };
         let Some(protection) = protection else { return Ok(()) };
+        let urn = protection.stored_urn(urn, &self.progress().stored_id);
 
         // A provider of denobridge reports its probe, so its silence means `deleteBeforeReplace: false`.
         let is_relevant = |protected: &str| has_provider_probe || !protection.has_plugin_of(protected, urn);

@@ -135,7 +135,7 @@ pub(crate) struct EngineRequest {
     pub(crate) package: Arc<LoadedPackage>,
     pub(crate) subject: Subject,
     /// The ID that the engine has stored for the resource. Empty if the request has none.
-    stored_id: String,
+    pub(crate) stored_id: String,
     /// Terraform's name of the component; empty for the provider itself.
     pub(crate) type_name: Arc<str>,
     /// The target component, or `None` for the provider itself.

@@ -1,5 +1,7 @@
 """`protect` stops a deletion that reaches a resource through `dependsOn` or its provider's settings."""
 
+from dataclasses import replace
+
 import pytest
 
 from harness.config import Resource, resource
@@ -37,6 +39,14 @@ def test_depends_on_stops_the_deletion(pulumi, session):
     urn = stopped.diagnostics.split("DENOBRIDGE_ALLOW_DELETE='")[1].split("'")[0]
     pulumi.workspace.env["DENOBRIDGE_ALLOW_DELETE"] = f"other, {urn}"
     assert pulumi.deploy().check().deleted == ["store"]
+
+
+def test_preview_stops_for_a_renamed_parent(pulumi):
+    pulumi.up(store(False), preview=False).check()
+    changed = store(True)
+    pulumi.write_resources(changed | {"store": replace(changed["store"], renames=1)})
+
+    assert '"signing" has `protect`' in pulumi.preview().diagnostics
 
 
 @pytest.mark.parametrize(("order", "protect"), [("create-first", False), ("terraform", True)])

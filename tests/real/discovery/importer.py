@@ -1,6 +1,7 @@
 """Runs `denobridge import` for one tool, and checks the result with that tool."""
 
 import json
+import re
 from typing import Any
 
 from migrate.tools import Tools
@@ -31,6 +32,18 @@ class Importer:
     def write(self, *flags: str) -> str:
         own = f"--language={self.target}" if self.is_pulumi else f"--secrets-file={self.folder}/{_SECRETS_FILE}"
         return self.run("--write", own, *flags)
+
+    def write_with_secret(self, variable: str, value: str, *flags: str) -> str:
+        """Write the code, and supply its only unreadable secret. `variable` is the name for Terraform."""
+        if not self.is_pulumi:
+            output = self.write(*flags)
+            self.tools.write(f"{self.folder}/own.{_SECRETS_FILE}", json.dumps({variable: value}))
+            return output
+
+        stopped = self.run("--write", f"--language={self.target}", *flags, succeeds=False)
+        [key] = re.findall(r"config set --secret (\S+)", stopped)
+        self.tools.pulumi(self.folder, "config", "set", "--secret", key, stdin=value)
+        return self.write(*flags)
 
     def code(self) -> str:
         return self.tools.read(f"{self.folder}/{_PROGRAMS.get(self.target, 'imported.tf')}")

@@ -2,7 +2,6 @@
 
 import io
 import json
-import re
 import zipfile
 
 import pytest
@@ -62,14 +61,7 @@ def tools(tools_for, moto):
 def test_ignores_unreadable_arguments(tools, target):
     tools.write("ids.txt", IDS)
     importer = Importer(tools, "aws", target)
-    flags = [*SETTINGS, "--ids=ids.txt", "--readable-text"]
-
-    if importer.is_pulumi:
-        [key] = re.findall(r"config set --secret (\S+)", importer.run("--write", *flags, succeeds=False))
-        tools.pulumi("project", "config", "set", "--secret", key, stdin=CLIENT_SECRET)
-    output = importer.write(*flags)
-    if not importer.is_pulumi:
-        tools.write("project/own.auto.tfvars.json", json.dumps({SECRET_VARIABLE: CLIENT_SECRET}))
+    output = importer.write_with_secret(SECRET_VARIABLE, CLIENT_SECRET, *SETTINGS, "--ids=ids.txt", "--readable-text")
 
     assert "4 to import" in output
     assert "cannot read `public_key`" in output

@@ -41,10 +41,11 @@ def test_code_plans_no_change(tools_for, gitea, target):
     assert type_statuses(importer.scan(*flags))["gitea_access_token"] == "not-searched"
 
     flags.append(f"--list-arg=gitea_access_token.user={USERNAME}")
-    output = importer.write(*flags)
+    output = importer.write_with_secret("gitea_webhook_acme_app_1_secret", HOOK_SECRET, *flags)
     # The package does not accept the permissions of the built-in `Owners` teams.
     assert "Searched 6 of 6 selected types. 9 to import, 0 already managed, 0 excluded, 2 left out." in output
-    assert importer.changes() == {}
+    # The first update writes the secret of the webhook.
+    assert list(importer.changes().values()) == ["update"]
     assert importer.leaks(PASSWORD, HOOK_SECRET) == []
     # Each label refers to the repository of its own organization.
     assert importer.code().count("gitea_repository.app_" if target != "yaml" else "repository: ${app") >= 3

@@ -72,13 +72,13 @@ def test_existing_program_must_declare_new_resources(tools):
     importer = Importer(tools, "vault", "yaml")
     importer.write(*SETTINGS, "--ids=ids.txt", "--name=store")
     before = importer.code()
-    output = importer.run("--write", "--ids=ids.txt", "--name=read_apps", succeeds=False)
+    output = importer.run("--write", "--ids=ids.txt", "--name=read_apps", "--readable-text", succeeds=False)
     assert "no state was written" in output
     assert (importer.code(), "read_apps" in tools.stack("project")) == (before, False)
 
     added = tools.read("project/.denobridge-migrate/program/Main.yaml").partition("resources:\n")[2]
     tools.write("project/Main.yaml", before + added)
-    importer.write("--ids=ids.txt", "--name=read_apps")
+    importer.write("--ids=ids.txt", "--name=read_apps", "--readable-text")
     assert importer.changes() == {}
 
 

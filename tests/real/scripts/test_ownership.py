@@ -253,9 +253,7 @@ def follow_hint(error, queue, program, api, stored_paths):
 
 
 @pytest.mark.warns("Adopting the existing object", "An existing object may be adopted", "partial|failed")
-@pytest.mark.parametrize(
-    "host", ["terraform", "pulumi", pytest.param("opentofu", marks=pytest.mark.slow)], indirect=True
-)
+@pytest.mark.slow_variants("opentofu", "pulumi")
 def test_hints_recover_every_combination(host, api):
     tool = Pulumi(host) if isinstance(host, PulumiHost) else Terraform(host, api)
     install(host, api, {"type": "string"})

@@ -25,8 +25,8 @@ ROOT = isolation.REPOSITORY
 TOOLS = ROOT / ".tools"
 # `cargo xtask newest` selects other versions of Deno and the hosts.
 TOOLS_BIN = Path(os.environ.get("DENOBRIDGE_TEST_TOOLS_BIN", TOOLS / "bin"))
-# The providers that are built from `tests/providers`.
-_TEST_PROVIDERS = ("classic", "everything")
+# The providers that are built from Go modules.
+_TEST_PROVIDERS = ("classic", "everything", "time")
 
 
 class SetupError(Exception):

@@ -151,6 +151,7 @@ def tools(tools_for):
 
 @pytest.mark.slow
 @pytest.mark.parametrize("language", PROGRAMS)
+@pytest.mark.warns(r"above 2\^53")
 def test_program_evaluates_to_the_input(tools, language, seed):
     # Pulumi's Node.js runtime drops this key when it serializes an object.
     estate = Estate(seed, omitted=["__proto__"] if language == "typescript" else [])

@@ -6,6 +6,7 @@ import pytest
 
 from harness.config import Resource, resource
 from harness.faults import Reject
+from harness.servers.moto import Moto
 from harness.servers.vault import Vault
 
 MEMBERSHIP = "select pg_has_role('@', '@_billing', 'member')"
@@ -131,3 +132,22 @@ def test_retry_keeps_its_removals(project, session):
     pulumi.up(grant("reader"), preview=False).check()
 
     assert vault.call("GET", f"/v1/identity/group/id/{group}")["data"]["policies"] == ["reader"]
+
+
+@pytest.mark.warns("removed from `defaultTags`", "has outdated values")
+def test_former_default_tags_are_not_drift(project, session):
+    pulumi = project("aws_cloudwatch_log_group")
+    workspace = pulumi.workspace
+    settings = workspace.providers["aws"]
+
+    def up(days, **tags):
+        workspace.providers["aws"] = settings | {"default_tags": [{"tags": tags}]}
+        pulumi.configure()
+        logs = resource("aws_cloudwatch_log_group", name="@", retention_in_days=days, tags={"use": "audit"})
+        return pulumi.up({"logs": logs}, preview=False)
+
+    up(1, team="platform", budget="42").check()
+    assert up(3, team="core").check().applied == {"logs": "update"}
+
+    session.shared(Moto).aws("logs", "tag_log_group", logGroupName=workspace.prefix, tags={"owner": "ops"})
+    assert "outside Pulumi, in `tags.owner`" in up(5, team="core").diagnostics

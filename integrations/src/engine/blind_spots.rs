@@ -1,6 +1,6 @@
 //! Assesses blind spots: unknown or redacted values that a hook needed.
 
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use denobridge_core::hinted::{HintLine, Hinted};
@@ -376,9 +376,12 @@ impl BlindSpots {
 
 /// The paths that an event hides. Each starts with its state.
 pub(super) struct HiddenPaths {
-    unknown: HashSet<String>,
-    redacted: HashSet<String>,
+    unknown: PathList,
+    redacted: PathList,
 }
+
+/// Maps the [`dotted`] form of each path to the event's spelling.
+type PathList = HashMap<String, String>;
 
 impl HiddenPaths {
     pub(super) fn of_event(payload: &str) -> Self {
@@ -394,27 +397,43 @@ impl HiddenPaths {
     /// Returns a warning if literals are withheld from the event's plan document.
     pub(super) fn literals_warning(&self) -> Option<BlindSpot> {
         let message = "received the plan without the literals of its `configuration`".to_owned();
-        let lacks_literals = self.redacted.iter().any(|path| is_literal(path));
+        let lacks_literals = self.redacted.values().any(|path| is_literal(path));
         lacks_literals.then(|| BlindSpot::general(message, Some(WHOLE_PLAN_HINT)))
     }
 }
 
-fn full_paths(lists: &Json) -> HashSet<String> {
-    let mut paths = HashSet::new();
+fn full_paths(lists: &Json) -> PathList {
+    let mut paths = PathList::new();
 
     for (state, listed) in lists.as_object().into_iter().flatten() {
         for path in listed.as_array().into_iter().flatten().filter_map(Json::as_str) {
             let separator = if path.is_empty() || path.starts_with('[') { "" } else { "." };
-            paths.insert(format!("{state}{separator}{path}"));
+            let path = format!("{state}{separator}{path}");
+            paths.insert(dotted(&path), path);
         }
     }
     paths
 }
 
 /// Returns `path` or its ancestor, if `listed` has one of them.
-fn find_listed<'a>(listed: &HashSet<String>, path: &'a str) -> Option<&'a str> {
+fn find_listed<'a>(listed: &'a PathList, path: &str) -> Option<&'a str> {
+    let path = &*dotted(path);
     let ancestors = path.match_indices(['.', '[']).map(|(end, _)| &path[..end]);
-    ancestors.chain([path]).find(|candidate| listed.contains(*candidate))
+    ancestors.chain([path]).find_map(|candidate| listed.get(candidate)).map(String::as_str)
+}
+
+/// Spells `tags["owner"]` as `tags.owner`, because `inspect` accepts both.
+fn dotted(path: &str) -> String {
+    let mut parts = path.split("[\"");
+    let mut result = parts.next().unwrap_or_default().to_owned();
+
+    for part in parts {
+        match part.split_once("\"]").filter(|(key, _)| !key.contains(['.', '[', '\\'])) {
+            Some((key, rest)) => result.extend([".", key, rest]),
+            None => result.extend(["[\"", part]),
+        }
+    }
+    result
 }
 
 fn planned_attribute(path: &str) -> Option<&str> {
@@ -529,6 +548,16 @@ mod tests {
             messages(Hook::PostPlan, "planned_state.acls\u{1b}[0m"),
             ["could not check `acls` of bucket.logs: the value is unknown or redacted"]
         );
+    }
+
+    #[test]
+    fn finds_a_key_in_either_spelling() {
+        let event = json!({ "unknown": { "planned_state": ["tags[\"owner\"]", "tags[\"a.b\"]"] } });
+        let hidden = HiddenPaths::of_event(&event.to_string());
+        let is_unknown = |path| hidden.is_unknown_argument(None, &format!("planned_state.tags{path}"));
+
+        assert_eq!([".owner", "[\"owner\"]", "[\"a.b\"]"].map(is_unknown), [true; 3]);
+        assert_eq!([".owners", ".a.b", ""].map(is_unknown), [false; 3]);
     }
 
     #[test]

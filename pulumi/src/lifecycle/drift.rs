@@ -137,7 +137,10 @@ impl EngineRequest {
             _ => "To preview and undo it, run `pulumi up --refresh`",
         };
 
-        let hint = format!("to keep the change, copy it into the program or list it in `ignoreChanges`. {undo}");
+        let hint = format!(
+            "to keep the change, copy it into the program or list it in `ignoreChanges`. Use that option if another \
+             resource made the change. {undo}"
+        );
         self.hinted_error(Hinted::new(message).or_hint(hint))
     }
 }

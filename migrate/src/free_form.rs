@@ -63,8 +63,9 @@ impl TextKind {
     pub(crate) fn hides(self, text: &str) -> bool {
         let text = text.trim();
         let is_document = text.contains('\n') || text.starts_with(['{', '[', '<']);
+        let is_url = text.contains("://") || text.split_once('?').is_some_and(|(_, query)| query.contains('='));
 
-        !is_trivial(text) && (self == Self::FreeForm || is_document || text.contains("://"))
+        !is_trivial(text) && (self == Self::FreeForm || is_document || is_url)
     }
 }
 
@@ -98,8 +99,8 @@ mod tests {
             assert!(!hides(path, &Shape::String, "true"), "{path}");
         }
         for path in ["env.name", "tag.value", "selector.match_expressions.values", "description", "transcript"] {
-            assert!(!hides(path, &Shape::String, "plain"), "{path}");
-            for text in ["https://host/path", "first\nsecond", r#"{"a":1}"#] {
+            assert!(!hides(path, &Shape::String, "Is it plain?"), "{path}");
+            for text in ["https://host/path", "/health?key=a", "first\nsecond", r#"{"a":1}"#] {
                 assert!(hides(path, &Shape::String, text), "{path}: {text}");
             }
         }

@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use denobridge_core::cty::Value;
+use denobridge_core::cty::{Type, Value};
 use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::{Action, same_value};
 use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
@@ -41,7 +41,7 @@ impl EngineRequest {
         // The object may have moved with a renamed dependency.
         let new_names = self.attempted_changes(&stored.value, &plan.planned);
         let current = match self.speculative().find_object(&stored, &new_names).await {
-            Ok(Some(current)) => current,
+            Ok(Some(current)) => self.without_known_entries(&stored, current),
             Ok(None) => return Err(self.missing_object_error()),
             Err(RequestError::Provider(error)) => {
                 self.warn_once(&format!("could not check whether {:?} has changed: {error}", self.subject.name));
@@ -66,6 +66,32 @@ impl EngineRequest {
         let has_unknown_settings = self.deployment.provider_progress().has_unknown_settings;
 
         !(is_refreshed || has_unknown_settings || self.follows_go_bridge() || self.is_state_only())
+    }
+
+    /// Removes the new entries of an input map that the state already has in a computed map.
+    ///
+    /// After an edit of the provider's default tags, a read moves the former ones from `tags_all` into `tags`.
+    fn without_known_entries(&self, stored: &PriorState, mut current: PriorState) -> PriorState {
+        let maps = || self.fields().fields().filter(|field| matches!(field.shape, Shape::Map(_)));
+        let stored_entry = |field: &Field, key: &str| stored.value.attribute(&field.terraform)?.as_entries()?.get(key);
+        let is_known = |key: &str, value: &Value| {
+            let mut known = maps().filter(|field| field.computed).filter_map(|field| stored_entry(field, key));
+            known.any(|known| same_value(known, value))
+        };
+
+        for field in maps().filter(|field| field.is_input()) {
+            let Type::Map(element) = &field.ty else { continue };
+            let Some(read) = current.value.attribute(&field.terraform).and_then(Value::as_entries) else { continue };
+
+            let mut kept = read.clone();
+            kept.retain(|key, value| stored_entry(field, key).is_some() || !is_known(key, value));
+            if kept.len() < read.len() {
+                let kept = Value::map(Type::clone(element), kept);
+                current.value = current.value.with_attribute(Arc::clone(&field.terraform), kept);
+            }
+        }
+
+        current
     }
 
     fn missing_object_error(&self) -> RequestError {

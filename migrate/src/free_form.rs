@@ -29,6 +29,9 @@ const FREE_FORM_WORDS: [&str; 20] = [
     "base64",
 ];
 
+/// The last words of the strings that hold a query or a pattern. Blocks with these names have typed arguments.
+const QUERY_WORDS: [&str; 5] = ["query", "sql", "statement", "statements", "search_string"];
+
 /// The maximum length of the punctuation that stays in the code, such as `/*` after a reference.
 const MAX_PUNCTUATION: usize = 8;
 
@@ -45,9 +48,12 @@ pub(crate) enum TextKind {
 impl TextKind {
     /// Returns the kind of an attribute in an object of this kind.
     pub(crate) fn of_attribute(self, name: &str, shape: &Shape) -> Self {
+        let is_text = *shape == Shape::String || shape.element().is_some_and(|element| *element == Shape::String);
+        let is_query = is_text && ends_with_any(name, &QUERY_WORDS);
+
         if self == Self::Label || name == "tags_all" || ends_with_any(name, &LABEL_WORDS) {
             Self::Label
-        } else if has_undeclared_keys(shape) || ends_with_any(name, &FREE_FORM_WORDS) {
+        } else if is_query || has_undeclared_keys(shape) || ends_with_any(name, &FREE_FORM_WORDS) {
             Self::FreeForm
         } else {
             Self::Typed
@@ -94,7 +100,9 @@ mod tests {
             path.split('.').fold(TextKind::Typed, |kind, name| kind.of_attribute(name, shape)).hides(text)
         };
 
-        for path in ["env.value", "container.args", "header.custom_value", "user_data_base64"] {
+        for path in
+            ["env.value", "container.args", "header.custom_value", "user_data_base64", "creation_statements", "query"]
+        {
             assert!(hides(path, &Shape::String, "plain"), "{path}");
             assert!(!hides(path, &Shape::String, "true"), "{path}");
         }
@@ -105,6 +113,7 @@ mod tests {
             }
         }
 
+        assert!(!hides("metric_query", &Shape::List(Shape::Number.into()), "plain"));
         assert!(hides("annotations", &map, "plain"));
         assert!(!hides("user_labels", &map, "plain"));
     }

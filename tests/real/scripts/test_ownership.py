@@ -253,7 +253,9 @@ def follow_hint(error, queue, program, api, stored_paths):
 
 
 @pytest.mark.warns("Adopting the existing object", "An existing object may be adopted", "partial|failed")
-@pytest.mark.slow_variants("opentofu", "pulumi")
+@pytest.mark.parametrize(
+    "host", ["terraform", "pulumi", pytest.param("opentofu", marks=pytest.mark.slow)], indirect=True
+)
 def test_hints_recover_every_combination(host, api):
     tool = Pulumi(host) if isinstance(host, PulumiHost) else Terraform(host, api)
     install(host, api, {"type": "string"})

@@ -29,7 +29,7 @@ const FREE_FORM_WORDS: [&str; 20] = [
     "base64",
 ];
 
-/// The last words of the strings that hold a query or a pattern. Blocks with these names have typed arguments.
+/// The name suffixes of string attributes that hold a query or a pattern. They do not apply to nested blocks.
 const QUERY_WORDS: [&str; 5] = ["query", "sql", "statement", "statements", "search_string"];
 
 /// The maximum length of the punctuation that stays in the code, such as `/*` after a reference.

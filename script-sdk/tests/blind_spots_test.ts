@@ -440,3 +440,56 @@ Deno.test("each read of a stored hidden variable is undecided", async () => {
   equal((await policy.ask("preApply")).status, "undecided");
   equal((await policy.ask("preApply")).status, "undecided");
 });
+
+Deno.test("a read by name ends a hook that can wait", async () => {
+  const event = {
+    planned_state: { name: "web" },
+    unknown: { planned_state: ["id", "size"] },
+    unknown_arguments: ["planned_state.size"],
+    can_wait: true,
+  };
+  let read: (state: Values) => unknown;
+  let hasFinished: boolean;
+
+  await using policy = await start({
+    postPlan({ planned_state }) {
+      hasFinished = false;
+      try {
+        read(planned_state);
+      } catch {
+        return fail("The size is invalid.");
+      }
+      hasFinished = true;
+    },
+  });
+
+  read = (state) => state.size;
+  await rejects(policy.ask("postPlan", event), /planned_state.size is unknown/);
+  equal(hasFinished!, false);
+
+  read = (state) => JSON.stringify(state);
+  const { blind_spots } = await policy.ask("postPlan", event);
+  deepEqual([blind_spots, hasFinished!], [["planned_state.size"], true]);
+});
+
+Deno.test("reports whether a hook met an unknown value", async () => {
+  const event = {
+    planned_state: { name: "web" },
+    unknown: { planned_state: ["id"] },
+    can_wait: true,
+  };
+  const reads: [boolean, (event: PostPlan) => unknown][] = [
+    [false, (event) => event.planned_state?.name],
+    [false, (event) => inspect(event, "planned_state.name")],
+    [true, (event) => inspect(event, "planned_state.id")],
+    [true, (event) => event.planned_state?.id],
+    [true, (event) => ({ ...event.planned_state })],
+    [true, (event) => event.unknown],
+  ];
+
+  for (const [expected, read] of reads) {
+    await using policy = await start({ postPlan: (event) => void read(event) });
+    const verdict = await policy.ask("postPlan", event);
+    equal(verdict.used_unknown, expected, `${read}`);
+  }
+});

@@ -28,7 +28,7 @@ import traceback
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any, BinaryIO, Callable, Dict, List, NamedTuple, Optional, Sequence, TypedDict, Union
 
-from ._reads import Reads, parse_path, unwatched
+from ._reads import Reads, Waiting, note_unknown, parse_path, unwatched
 
 __all__ = [
     "HOOKS",
@@ -89,6 +89,8 @@ class Result(TypedDict, total=False):
     blind_spots: List[str]
     #: Whether the hook has read an ambiguous address. The library sets this.
     used_address: bool
+    #: Whether the hook has met an unknown value. The library sets this.
+    used_unknown: bool
 
 
 class Filter(TypedDict, total=False):
@@ -156,6 +158,7 @@ def inspect(event: Dict[str, Any], path: str) -> Inspection:
     if not steps or steps[0] not in _STATES:
         raise ValueError(f"invalid path {path!r}; start it with one of: {', '.join(_STATES)}")
 
+    watched = event
     event = unwatched(event)
 
     # Follow the path as far as the event has it.
@@ -179,6 +182,7 @@ def inspect(event: Dict[str, Any], path: str) -> Inspection:
             is_ancestor = steps[: len(hidden)] == hidden and len(hidden) >= depth
             lacks_element = not is_present and hidden == [*steps[:depth], None]
             if is_inside or is_ancestor or lacks_element:
+                note_unknown(watched)
                 inspection = Inspection(reason)
                 inspection.cause = _find_cause(event, steps) if reason == "unknown" else None
                 return inspection
@@ -296,6 +300,8 @@ class Integration:
         with Reads(event) as reads:
             try:
                 result = function(reads.event, context) or passed()
+                if reads.is_waiting:
+                    raise Waiting(reads.paths[0])
             except Exception as error:
                 # The host can call the hook again once an unknown value is known.
                 vars(error)[_BLIND_SPOTS] = list(dict.fromkeys(reads.paths))
@@ -305,6 +311,8 @@ class Integration:
             result = {**result, "blind_spots": list(dict.fromkeys([*(result.get("blind_spots") or []), *reads.paths]))}
         if event.get("ambiguous_address"):
             result = {**result, "used_address": reads.used_address}
+        if "can_wait" in event:
+            result = {**result, "used_unknown": reads.used_unknown}
         return result
 
 

@@ -23,6 +23,12 @@ _ADDRESS_FIELDS = ("address", "address_source", "module_path", "name", "previous
 #: Stands for the path of those fields.
 _ADDRESS = "resource.address"
 
+#: The fields of an event from which a hook learns that a value is unknown.
+_UNKNOWN_FIELDS = ("unknown", "unknown_arguments", "unknown_causes")
+
+#: Stands for those fields, and for a hidden value that a copy omits. Neither is a blind spot.
+_UNKNOWN = "unknown"
+
 #: The hook that runs in this thread.
 _current: ContextVar[Reads] = ContextVar("reads")
 
@@ -35,6 +41,12 @@ def parse_path(path: str) -> list[str | None]:
 def unwatched(event: dict[str, Any]) -> dict[str, Any]:
     """Returns an event whose reads are not tracked."""
     return event.original if isinstance(event, _Dict) else event
+
+
+def note_unknown(event: dict[str, Any]) -> None:
+    """Records that a hook has learned that a value of ``event`` is unknown."""
+    if isinstance(event, _Dict):
+        event.report(_UNKNOWN)
 
 
 class _Node:
@@ -82,12 +94,20 @@ def _index(event: dict[str, Any]) -> _Node:
     return root
 
 
+class Waiting(Exception):
+    """Ends a hook that has read an unknown argument, if the host can call it again once the value is known."""
+
+
 class Reads:
     """The hidden values that one call of a hook reads, including those of events that earlier calls have stored."""
 
     def __init__(self, event: dict[str, Any]) -> None:
         self.paths: list[str] = []
         self.used_address = False
+        self.used_unknown = False
+        #: Whether a read has raised ``Waiting``, which the hook may have caught.
+        self.is_waiting = False
+        self._awaited = set(event.get("unknown_arguments", [])) if event.get("can_wait") else set()
 
         resource = event.get("resource") or {}
         self._owner = resource.get("address") or resource.get("type")
@@ -100,10 +120,15 @@ class Reads:
 
     def __exit__(self, *_: object) -> None:
         _current.reset(self._token)
+        self._awaited.clear()
 
-    def _report(self, path: str) -> None:
+    def _report(self, path: str, is_copy: bool = False) -> None:
         # A thread that the policy has started belongs to the event's own hook.
         hook = _current.get(self)
+
+        self.used_unknown |= path != _ADDRESS
+        if path == _UNKNOWN:
+            return
 
         if path == _ADDRESS:
             self.used_address = True
@@ -112,8 +137,13 @@ class Reads:
         else:
             hook.paths.append(f"{self._owner}: {path}")
 
+        # The hook would mistake the value for a missing one, and could deny it or add it to a total.
+        if hook is self and path in self._awaited and not is_copy:
+            self.is_waiting = True
+            raise Waiting(path)
 
-def _watch(value: Any, node: _Node, depth: int, report: Callable[[str], None]) -> Any:
+
+def _watch(value: Any, node: _Node, depth: int, report: Callable[..., None]) -> Any:
     if not isinstance(value, (dict, list)):
         return value
 
@@ -136,7 +166,7 @@ class _Watched:
     original: Any
     node: _Node
     depth: int
-    report: Callable[[str], None]
+    report: Callable[..., None]
     #: The paths of the hidden children, by key or index.
     hidden: dict[str, str]
 
@@ -152,9 +182,13 @@ class _Watched:
             if node.path is not None:
                 self.report(node.path)
 
+    def report_copy(self, nodes: Iterable[_Node]) -> None:
+        for node in nodes:
+            self.report(node.path if node.is_argument else _UNKNOWN, is_copy=True)
+
     def report_arguments(self) -> None:
         """Reports the unknown arguments at any depth, which a copy silently lacks."""
-        self.report_all(node for node in self.node.descendants() if node.is_argument)
+        self.report_copy(self.node.descendants())
 
     def is_copied(self) -> bool:
         """Whether the iteration that the caller starts is a serialization, or covers a whole state or event."""
@@ -187,6 +221,9 @@ class _Watched:
 
 class _Dict(_Watched, dict[str, Any]):
     def read(self, key: Any, is_presence_test: bool = False) -> None:
+        if self.depth == 0 and key in _UNKNOWN_FIELDS:
+            self.report(_UNKNOWN)
+
         is_present = dict.__contains__(self, key)
         if key in self.hidden and not (is_present and is_presence_test):
             self.report(self.hidden[key])
@@ -195,7 +232,7 @@ class _Dict(_Watched, dict[str, Any]):
 
     def iterate(self, reads_values: bool) -> None:
         if self.is_copied():
-            self.report_all(child for child in self.node.children.values() if child.is_argument)
+            self.report_copy(self.node.children.values())
             return
 
         for key in self.hidden:

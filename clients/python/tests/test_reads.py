@@ -1,5 +1,6 @@
 """Reads of hidden values."""
 
+import contextlib
 import copy
 import json
 import sys
@@ -69,6 +70,33 @@ class Reads(unittest.TestCase):
         for index, (paths, read) in enumerate(table):
             result = ask(lambda event, read=read: read(event["planned_state"]))
             self.assertEqual(set(result.get("blind_spots", [])), {f"planned_state.{path}" for path in paths}, index)
+
+    def test_read_by_name_ends_a_hook_that_can_wait(self):
+        def read_and_catch(event):
+            with contextlib.suppress(Exception):
+                event["planned_state"]["input"].get("acl")
+
+        event = EVENT | {"can_wait": True}
+        with self.assertRaisesRegex(Exception, "planned_state.input.acl"):
+            ask(read_and_catch, event)
+
+        self.assertEqual(set(ask(json.dumps, event)["blind_spots"]), set(EVENT["unknown_arguments"]))
+
+    def test_reports_whether_a_hook_met_an_unknown_value(self):
+        table = [
+            (False, lambda event: event["planned_state"]["name"]),
+            (False, lambda event: inspect(event, "planned_state.name")),
+            (True, lambda event: inspect(event, "planned_state.id")),
+            (True, lambda event: event["planned_state"].get("id")),
+            (True, lambda event: json.dumps(event["planned_state"]["disk"])),
+            (True, lambda event: event["unknown"]),
+        ]
+
+        for index, (expected, read) in enumerate(table):
+            self.assertIs(ask(read, EVENT | {"can_wait": True})["used_unknown"], expected, index)
+
+    def test_event_that_can_wait_may_have_no_unknown_argument(self):
+        self.assertEqual(ask(lambda _: None, {"can_wait": True}), {"status": "pass", "used_unknown": False})
 
     def test_inspect_is_no_read(self):
         self.assertEqual(ask(lambda event: inspect(event, "planned_state.input.acl")), {"status": "pass"})

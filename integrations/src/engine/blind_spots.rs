@@ -15,6 +15,7 @@ use crate::configuration::{BlindSpotMode, DynamicMode, FailMode, Integration, Va
 use crate::process::redacted_line;
 use crate::protocol::{HookResult, HostKind};
 use crate::redaction::KnownSecrets;
+use crate::saved_plan::DeletionOrder;
 
 /// The maximum number of blind spots that are reported for one response.
 const MAX_REPORTED: usize = 20;
@@ -46,6 +47,9 @@ const WAITING_HINT: &str = "if the rule needs this value, first decide the case 
 
 const STAGE_HOOK_HINT: &str = "a policy with `plan-stage-complete` cannot wait for the value, because that hook does \
     not run again. Apply the resource's dependencies first, or move a rule about one resource to `pre-apply`";
+
+const DELETES_FIRST_HINT: &str = "the replacement deletes the old object before the value is known. Let it create \
+    first, with `create_before_destroy` or `deleteBeforeReplace: false`, or apply its dependencies first";
 
 /// A blind spot to report.
 pub(super) struct BlindSpot {
@@ -273,10 +277,13 @@ impl Assessment<'_> {
         let lacks_proof = host == HostKind::Terraform
             && self.mode == BlindSpotMode::UndecidedUnlessUnset
             && self.call.context.unset.is_none();
+        let deletes_before_recheck = self.call.context.recheck.is_some()
+            && self.call.context.change.is_some_and(|change| change.deletion_order != DeletionOrder::AfterCreation);
 
         let hint = match reason {
             Reason::Unknown if self.has_denied => WAITING_HINT,
             Reason::Unknown if self.waiting == Waiting::PreventedByStageHook => STAGE_HOOK_HINT,
+            Reason::Unknown if deletes_before_recheck && self.waiting == Waiting::Impossible => DELETES_FIRST_HINT,
             Reason::Unknown if lacks_proof && has_plan_file => {
                 "a JSON plan alone cannot prove that an argument is unset; review the saved plan, or pass the \
                  initialized root module as --root-module"
@@ -385,13 +392,25 @@ type PathList = HashMap<String, String>;
 
 impl HiddenPaths {
     pub(super) fn of_event(payload: &str) -> Self {
-        let event: Json = serde_json::from_str(payload).unwrap_or_default();
+        Self::of_json(&serde_json::from_str(payload).unwrap_or_default())
+    }
+
+    pub(super) fn of_json(event: &Json) -> Self {
         Self { unknown: full_paths(&event["unknown"]), redacted: full_paths(&event["redacted"]) }
+    }
+
+    pub(super) fn is_unknown(&self, path: &str) -> bool {
+        find_listed(&self.unknown, path).is_some()
     }
 
     /// Returns `true` if `path` is a planned value that is unknown, but neither redacted nor unset.
     pub(super) fn is_unknown_argument(&self, unset: Option<&UnsetArguments>, path: &str) -> bool {
         planned_attribute(path).is_some() && Reason::of_path(self, unset, path) == Reason::Unknown
+    }
+
+    /// Returns `true` if `path` is unknown because the configuration does not set its argument.
+    pub(super) fn is_unset_argument(&self, unset: Option<&UnsetArguments>, path: &str) -> bool {
+        matches!(Reason::of_path(self, unset, path), Reason::Unset(_))
     }
 
     /// Returns a warning if literals are withheld from the event's plan document.

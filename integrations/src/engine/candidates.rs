@@ -1,6 +1,7 @@
-//! Checks a provider's request that matches several planned changes.
+//! Checks an event once for each address that its resource may have.
 //!
-//! Terraform sends providers no address, so such an event has none, and a rule about a name would pass it.
+//! Terraform sends providers no address, so a request that matches several planned changes has none, and a rule about a
+//! name would pass it.
 
 use std::sync::Arc;
 
@@ -46,7 +47,7 @@ pub(super) async fn call_hook(
     known: &KnownSecrets,
 ) -> Result<HookResult, Failure> {
     if !is_ambiguous(call, client.integration()) {
-        return client.call(call.hook, payload).await;
+        return call_with_former_addresses(client, call, payload).await;
     }
 
     // Without an address, the event of a replacement lacks its old object.
@@ -77,6 +78,35 @@ pub(super) async fn call_hook(
         responses.push(client.call(call.hook, &extended.unwrap_or(event).to_string().into()).await?);
     }
     Ok(combine(responses))
+}
+
+/// Calls a hook. Until it denies the change, calls it again for each other former address that the object may have.
+async fn call_with_former_addresses(
+    client: &Client,
+    call: &HookCall<'_>,
+    payload: &Arc<str>,
+) -> Result<HookResult, Failure> {
+    let mut response = client.call(call.hook, payload).await?;
+
+    let can_deny = client.integration().fail_mode == FailMode::Hard && call.context.is_check;
+    let former = call.context.change.filter(|_| can_deny).map_or(&[][..], |change| &change.former);
+    for (index, address) in former.iter().enumerate() {
+        if index > 0 {
+            let mut event: Json = serde_json::from_str(payload).unwrap_or_default();
+            address.annotate(&mut event);
+
+            let other = client.call(call.hook, &event.to_string().into()).await?;
+            response = if other.is_denial() { other } else { combine(vec![other, response]) };
+        }
+
+        if response.is_denial() {
+            let note =
+                format!("A `moved` block renames it from {}. If that is applied, remove the block.", address.address);
+            response.messages.get_or_insert_default().push(note);
+            break;
+        }
+    }
+    Ok(response)
 }
 
 fn may_use_address(result: &Result<HookResult, Failure>) -> bool {

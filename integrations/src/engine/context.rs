@@ -61,8 +61,7 @@ impl CallContext<'_> {
 
         let Some(change) = self.change else { return event };
         if let Some(previous) = &change.previous {
-            event["resource"]["previous_address"] = json!(previous.address);
-            event["resource"]["previous_name"] = json!(previous.name);
+            previous.annotate(&mut event);
         }
         if change.is_import {
             event["import"] = true.into();

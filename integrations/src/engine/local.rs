@@ -18,6 +18,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::apply_gate::{ApplyGate, record_hard_response};
 use super::blind_spots::{BlindSpot, BlindSpots};
+use super::decided::DecidedChecks;
 use super::deferred_log::DeferredLog;
 use super::effect::{HookPosition, ResponseEffect, response_effect};
 use super::label::{Label, ResponseFormatter};
@@ -37,6 +38,7 @@ pub(super) struct LocalEngine {
     configuration: Arc<Configuration>,
     pub(super) checks: CheckOptions,
     blind_spots: BlindSpots,
+    decided: DecidedChecks,
     pub(super) launcher: Arc<dyn Launcher>,
     limits: Limits,
     version: String,
@@ -75,6 +77,7 @@ impl LocalEngine {
         Self {
             configuration,
             blind_spots: BlindSpots::default(),
+            decided: DecidedChecks::default(),
             lines: ResponseFormatter::new(checks.findings.is_some()),
             checks,
             launcher,
@@ -181,7 +184,13 @@ impl LocalEngine {
                 result => result,
             };
             let blind_spots = match &result {
-                Ok(response) => self.blind_spots.assess(call, client.integration(), waiting, response, payload, known),
+                Ok(response) => {
+                    // No apply follows a review.
+                    if self.checks.findings.is_none() {
+                        self.decided.record(call, client.integration(), response, payload);
+                    }
+                    self.blind_spots.assess(call, client.integration(), waiting, response, payload, known)
+                }
                 Err(_) => Vec::new(),
             };
 
@@ -284,7 +293,12 @@ impl LocalEngine {
 
             // The gate waits for every hard integration, so one that will not be called counts as having responded.
             match candidates::is_wanted(client, call).await {
-                Ok(true) => subscribers.push((client, self.payload(call, integration, &mut cache))),
+                Ok(true) => {
+                    let payload = self.payload(call, client, &mut cache);
+                    if !self.decided.covers(call, integration, &payload) {
+                        subscribers.push((client, payload));
+                    }
+                }
                 Ok(false) => {
                     Self::emit_hook_warnings(client, position, outcome);
                     record_hard_response(gate, integration);
@@ -303,9 +317,10 @@ impl LocalEngine {
     fn payload<'a>(
         &self,
         call: &HookCall<'_>,
-        integration: &'a Integration,
+        client: &'a Client,
         cache: &mut PayloadCache<'a, impl Fn(&View<'_>) -> Json>,
     ) -> Arc<str> {
+        let integration = &**client.integration();
         let view = View::from(integration);
         let known = call.secrets.unwrap_or(&self.known);
 
@@ -326,6 +341,10 @@ impl LocalEngine {
         if integration.is_strict() && call.type_name.is_some() {
             let event = extended.get_or_insert_with(event);
             let arguments = call.context.unknown_arguments(event);
+            let can_wait = Waiting::of(call, client) == Waiting::Possible;
+            if can_wait || !arguments.is_empty() {
+                event["can_wait"] = can_wait.into();
+            }
             if !arguments.is_empty() {
                 event["unknown_arguments"] = arguments.into();
             }

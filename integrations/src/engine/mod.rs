@@ -6,6 +6,7 @@ mod blind_spots;
 mod candidates;
 mod check_events;
 mod context;
+mod decided;
 mod deferred_log;
 mod effect;
 mod in_flight;

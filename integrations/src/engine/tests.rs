@@ -24,6 +24,7 @@ fn hook_response(status: Status, action: Option<RequestedAction>) -> Result<Hook
         action,
         blind_spots: None,
         used_address: None,
+        used_unknown: None,
     })
 }
 

@@ -135,6 +135,7 @@ mod tests {
             action: None,
             blind_spots: None,
             used_address: None,
+            used_unknown: None,
         }
     }
 

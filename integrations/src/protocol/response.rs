@@ -57,6 +57,9 @@ pub struct HookResult {
     /// Whether the check read the resource's name, address or module, if the event has `ambiguous_address`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub used_address: Option<bool>,
+    /// Whether the check met an unknown value in any way, if the event has `can_wait`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub used_unknown: Option<bool>,
 }
 
 impl HookResult {
@@ -69,6 +72,7 @@ impl HookResult {
             action: None,
             blind_spots: None,
             used_address: None,
+            used_unknown: None,
         }
     }
 

@@ -132,6 +132,7 @@ fn params_schema(hook: Hook, generator: &mut SchemaGenerator) -> Json {
             let causes = json!({ "type": "object", "additionalProperties": { "type": "string" } });
             fields.push(("unknown_causes", causes, Optional));
             fields.push(("unknown_arguments", json!({ "type": "array", "items": { "type": "string" } }), Optional));
+            fields.push(("can_wait", json!({ "type": "boolean" }), Optional));
             fields.push(("ambiguous_address", json!({ "type": "boolean" }), Optional));
 
             add_hook_fields(hook, generator, &mut fields);

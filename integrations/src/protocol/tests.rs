@@ -119,6 +119,7 @@ fn hook_results_round_trip() {
                         action,
                         blind_spots: None,
                         used_address: None,
+                        used_unknown: None,
                     };
                     assert_round_trip(&result, "hook.result");
                 }

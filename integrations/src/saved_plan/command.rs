@@ -1,5 +1,6 @@
 //! Runs `show -json` with the program, directory and environment of the command that uses a plan file.
 
+use std::cell::LazyCell;
 use std::collections::HashMap;
 use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
@@ -188,11 +189,23 @@ impl PlanCommand {
         if configuration.includes(Inclusion::Plan) {
             plan.document = document.parse()?;
         }
+
+        let sources =
+            LazyCell::new(|| Sources::from_archive(&self.argument_path()).unwrap_or_else(|| self.read_sources()));
+        if plan.only_deletes() {
+            plan.add_former_addresses(&sources);
+        }
         if configuration.needs_unset_arguments() {
-            let sources = Sources::from_archive(&self.argument_path()).unwrap_or_else(|| self.read_sources());
             plan.find_unset_arguments(&parsed, &schemas, &sources);
         }
         Ok(plan)
+    }
+
+    /// Adds the former addresses that a JSON plan of a destroy lacks, from the source files of the root module.
+    pub(crate) fn add_former_addresses(&self, plan: &mut SavedPlan) {
+        if plan.only_deletes() {
+            plan.add_former_addresses(&self.read_sources());
+        }
     }
 
     /// Finds the unset arguments of a JSON plan. Returns `false` if the program cannot read the root module's schemas.

@@ -229,10 +229,8 @@ fn decode_resource(
         reason: resource.action_reason.clone(),
         proposed: reconstruct_proposed_state(&block, has_schema, &prior, &planned, expressions),
         requires_replace: diff.replace_paths.iter().map(|steps| values::decode_path(steps, &ty)).collect(),
-        previous: resource.previous_address.as_ref().map(|address| PreviousAddress {
-            name: without_instance_keys(address).rsplit('.').next().unwrap_or_default().into(),
-            address: Arc::clone(address),
-        }),
+        previous: resource.previous_address.as_deref().map(PreviousAddress::parse),
+        former: Vec::new(),
         is_import: diff.importing.is_some(),
         is_removal,
         deletion_order,

@@ -8,6 +8,7 @@ mod command;
 mod document;
 mod masked_inputs;
 mod matching;
+mod moves;
 mod preview;
 mod provider_settings;
 mod schema_cache;
@@ -89,9 +90,23 @@ impl SavedPlan {
 }
 
 /// The identity of a resource before a `moved` block or an alias changed it.
+#[derive(Clone)]
 pub(crate) struct PreviousAddress {
     pub(crate) address: Arc<str>,
     pub(crate) name: Arc<str>,
+}
+
+impl PreviousAddress {
+    /// Parses a Terraform address.
+    fn parse(address: &str) -> Self {
+        let name = without_instance_keys(address).rsplit('.').next().unwrap_or_default().into();
+        Self { address: address.into(), name }
+    }
+
+    pub(crate) fn annotate(&self, event: &mut Json) {
+        event["resource"]["previous_address"] = Json::from(&*self.address);
+        event["resource"]["previous_name"] = Json::from(&*self.name);
+    }
 }
 
 /// When a replacement deletes its old object, relative to the provider's events about the new object.
@@ -127,6 +142,8 @@ pub(crate) struct InstanceChange {
     pub(crate) requires_replace: Vec<Path>,
     pub(crate) deletion_order: DeletionOrder,
     pub(crate) previous: Option<PreviousAddress>,
+    /// The addresses that a destroy plan's `moved` blocks name, starting with `previous`. The state may have any of them.
+    pub(crate) former: Vec<PreviousAddress>,
     pub(crate) is_import: bool,
     /// Whether the object leaves the state without being destroyed. The action is then `no-op`.
     pub(crate) is_removal: bool,

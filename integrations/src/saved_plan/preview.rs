@@ -127,6 +127,7 @@ impl From<PreviewStep> for InstanceChange {
         let proposed = step.proposed.decode(&ty);
 
         Self {
+            former: Vec::new(),
             previous: previous
                 .map(|(token, name)| PreviousAddress { address: format!("{token} {name}").into(), name: name.into() }),
             is_import: step.is_import,

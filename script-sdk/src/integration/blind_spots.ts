@@ -19,8 +19,14 @@ import { createProxy } from "./proxies.ts";
 
 type Collection = Record<string, unknown>;
 
+/**
+ * How a hook met a hidden value. A copy reads the unknown arguments, but has
+ * only `omitted` the other values, which is no blind spot.
+ */
+type Read = "direct" | "copy" | "omitted";
+
 /** Receives each read of a hidden value. */
-type Report = (hidden: Hidden) => void;
+type Report = (hidden: Hidden, read?: Read) => void;
 
 /** Keys that the runtime reads from any object that it awaits or serializes. */
 const RUNTIME_KEYS = ["then", "toJSON"];
@@ -56,8 +62,8 @@ export class WatchedEvent {
   constructor(event: unknown, report: Report) {
     const root = indexHiddenPaths(event);
 
-    this.#report = (hidden) => {
-      if (!isMuted) report(hidden);
+    this.#report = (hidden, read = "direct") => {
+      if (!isMuted) report(hidden, read);
     };
     this.#planNode = root.children.get("plan");
     this.event = this.#watch(event, root, 0);
@@ -233,13 +239,13 @@ class Watcher implements ProxyHandler<Collection> {
   /** Reports the unknown arguments, which a copy or a listing silently lacks. */
   reportArguments(): void {
     for (const hidden of [...this.#hidden.values(), this.#unnamed]) {
-      if (hidden?.isArgument) this.#report(hidden);
+      if (hidden) this.#report(hidden, hidden.isArgument ? "copy" : "omitted");
     }
   }
 
   /** Reports the reads of an unfinished copy as reads by name. */
   abandonCopy(): void {
-    for (const hidden of this.#copied) this.#report(hidden);
+    for (const hidden of this.#copied) this.#report(hidden, "copy");
 
     this.#copied = [];
     this.#expected.clear();

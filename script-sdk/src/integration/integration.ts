@@ -15,11 +15,11 @@ import { getMessage } from "../errors/thrown.ts";
 import { toRecord } from "../values/values.ts";
 import { DENOBRIDGE_VERSION } from "../version.ts";
 import type { Awaitable } from "../protocol/wire.ts";
-import { watchAddress } from "./address.ts";
 import { copyUnwatched, WatchedEvent } from "./blind_spots.ts";
 import { type Hook, type HookEvents, methods } from "./hooks.ts";
 import type { Action, Initialize, Result, ShutdownReason } from "./messages.ts";
 import type { Hidden } from "./paths.ts";
+import { watchUsage } from "./usage.ts";
 
 /** The protocol version that this library implements. */
 export const PROTOCOL_VERSION = 1;
@@ -176,11 +176,15 @@ export class Integration {
     context: HookContext,
   ): Promise<[Result, string[]]> {
     const { address, type } = toRecord(toRecord(event).resource);
-    const addressUsage = watchAddress(event);
     const reads = new Set<Hidden>();
+    const canWait = toRecord(event).can_wait;
     let hasReturned = false;
+    let interruption: Error | undefined;
 
-    const watched = new WatchedEvent(event, (hidden) => {
+    const watched = new WatchedEvent(event, (hidden, read) => {
+      if ("used_unknown" in usage) usage.used_unknown = true;
+      if (read === "omitted") return;
+
       // Each read of a plan's variable must block its own operation.
       const isVariable = hidden.path.startsWith("plan.variables");
       if (hasReturned && (isVariable || !reads.has(hidden))) {
@@ -189,13 +193,22 @@ export class Integration {
         this.#lateBlindSpots.add(owner + hidden.path);
       }
       reads.add(hidden);
+
+      // The hook would mistake the value for a missing one, and could deny it or
+      // add it to a total.
+      if (canWait && hidden.isArgument && read === "direct" && !hasReturned) {
+        interruption ??= new Error("Waiting for a value");
+        throw interruption;
+      }
     });
+    const usage = watchUsage(event);
 
     try {
       const result = { ...await handler(watched.event, context) ?? pass() };
+      if (interruption) throw interruption;
       watched.flush();
 
-      Object.assign(result, addressUsage);
+      Object.assign(result, usage);
       if (result.metadata) result.metadata = copyUnwatched(result.metadata);
       return [result, Array.from(reads, ({ path }) => path)];
     } catch (error) {

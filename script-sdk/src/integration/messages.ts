@@ -113,6 +113,11 @@ export interface InstanceEvent {
   /** The full paths of the unknown values that the configuration sets. */
   unknown_arguments?: string[];
   /**
+   * Whether the hook can be called again once those values are known. Reading
+   * one by name then ends this call.
+   */
+  can_wait?: boolean;
+  /**
    * Whether the event matches several planned changes, and so has no address. If
    * the hook reads the address, it is called again for each of those changes.
    */
@@ -291,6 +296,8 @@ export interface Result {
   blind_spots?: string[];
   /** Whether the hook has read an ambiguous address. The library sets this. */
   used_address?: boolean;
+  /** Whether the hook has met an unknown value. The library sets this. */
+  used_unknown?: boolean;
 }
 
 /** The parameters of `initialize`, the first request to an integration. */

@@ -1,5 +1,8 @@
 """A change fails if a hard policy cannot be asked about it."""
 
+import itertools
+import json
+
 import pytest
 
 POLICY = """
@@ -101,3 +104,32 @@ def test_misspelling_stops_the_run(terraform):
     terraform.configure({"script": "keep.ts", "scope": {"providers": ["hashicrop/local"]}})
     result = terraform.run("terraform", *terraform.destroy)
     assert (result.returncode, "must stay" in result.stderr) == (1, True), result
+
+
+@pytest.mark.slow_variants("tofu")
+@pytest.mark.parametrize("program", ["terraform", "tofu"])
+def test_destroy_sees_pending_renames(open_project, program):
+    project = open_project(program, False)
+    project.use_policy("guide")
+    project.write(database="data", cache="data")
+    project.host(*project.apply)
+
+    def rename(*names):
+        moves = [{"from": f"local_file.{old}", "to": f"local_file.{new}"} for old, new in itertools.pairwise(names)]
+        (project.directory / f"{names[0]}.tf.json").write_text(json.dumps({"moved": moves}))
+
+    rename("database", "orders", "sales")
+    rename("cache", "scratch")
+    project.write(sales="data", scratch="data")
+
+    result = project.run(program, *project.destroy)
+    assert (result.returncode, "must not be deleted" in result.stderr, len(project.objects())) == (1, True, 2), result
+
+    project.host("plan", "-destroy", "-out=tfplan")
+    (project.directory / "plan.json").write_text(project.host("show", "-json", "tfplan"))
+    assert project.review("plan.json").returncode == 1
+
+    project.host("state", "mv", "local_file.database", "local_file.sales")
+    (project.directory / "database.tf.json").unlink()
+    result = project.run(program, *project.destroy)
+    assert (result.returncode, project.objects()) == (0, {}), result

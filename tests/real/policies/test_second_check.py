@@ -32,6 +32,40 @@ export default integration({
 });
 """
 
+RUNNING_TOTAL_POLICY = """
+import { fail, integration } from "@denobridge/script-sdk/integration";
+
+let total = 0;
+export default integration({
+  name: "content",
+  filter: { types: ["local_file"] },
+  hooks: {
+    postPlan({ planned_state }) {
+      const size = Number(planned_state.content);
+      if ((total += size) > 100) return fail("over the budget");
+    },
+  },
+});
+"""
+
+# The sizes are known and alike, known beside an unknown name, and unknown.
+SIZES = """
+resource "terraform_data" "late" { input = { name = "b", size = "%d" } }
+resource "local_file" "a" {
+  count    = 2
+  filename = "a.object"
+  content  = "20"
+}
+resource "local_file" "b" {
+  filename = "${terraform_data.late.output.name}.object"
+  content  = "30"
+}
+resource "local_file" "c" {
+  filename = "c.object"
+  content  = terraform_data.late.output.size
+}
+"""
+
 REPLACEMENT_POLICY = """
 import { fail, integration } from "@denobridge/script-sdk/integration";
 
@@ -186,8 +220,14 @@ def test_rule_about_a_name_sees_every_candidate(terraform):
     assert "cannot decide without `resource.address`" in result.stderr
 
 
-def test_hook_that_throws_waits_for_the_value(terraform):
-    condition = 'resource.type === "local_file" && planned_state?.content.includes("public")'
+@pytest.mark.slow_variants("throws")
+@pytest.mark.parametrize(
+    "rule",
+    ['{ ...planned_state }.content.includes("public")', 'planned_state.content !== "private"'],
+    ids=["throws", "denies"],
+)
+def test_hook_waits_for_the_value(terraform, rule):
+    condition = f'resource.type === "local_file" && ({rule})'
 
     prepare(terraform, condition=condition)
     result = terraform.run("terraform", *terraform.apply)
@@ -196,6 +236,34 @@ def test_hook_that_throws_waits_for_the_value(terraform):
     prepare(terraform, a="public", condition=condition)
     result = terraform.run("terraform", *terraform.apply)
     assert (result.returncode, "too public" in result.stderr, "a.object" in terraform.objects()) == (1, True, False), (
+        result
+    )
+
+
+@pytest.mark.slow_variants("tofu")
+@pytest.mark.parametrize("program", ["terraform", "tofu"])
+@pytest.mark.parametrize(("size", "is_allowed"), [(30, True), (31, False)])
+def test_running_total_counts_each_change_once(open_project, program, size, is_allowed):
+    project = open_project(program, False)
+    (project.directory / "content.ts").write_text(RUNNING_TOTAL_POLICY)
+    project.configure({"script": "content.ts"})
+    (project.directory / "main.tf").write_text(SIZES % size)
+
+    result = project.run(program, *project.apply)
+    outcome = (result.returncode == 0, "over the budget" not in result.stderr, "c.object" in project.objects())
+    assert outcome == (is_allowed,) * 3, result
+
+
+def test_inspected_value_is_checked_again(open_project):
+    project = open_project("terraform")
+    prepare(project, a="public", condition='inspect(event, "planned_state.content").value === "public"')
+
+    policy = project.directory / "content.ts"
+    policy.write_text(
+        policy.read_text().replace("{ fail,", "{ fail, inspect,").replace("{ run, resource, planned_state }", "event")
+    )
+    result = project.run("terraform", *project.apply)
+    assert (result.returncode, "too public" in result.stderr, "a.object" in project.objects()) == (1, True, False), (
         result
     )
 
@@ -281,3 +349,18 @@ def test_bucket_policy_names_its_bucket(session, program):
         assert (result.returncode, "too public" in result.stderr) == (1, True), result
         with pytest.raises(Exception, match="NoSuchBucketPolicy"):
             read_policy("public")
+
+
+@pytest.mark.slow
+def test_replacement_that_deletes_first_names_a_way_out(terraform):
+    prepare(terraform)
+    assert terraform.run("terraform", *terraform.apply).returncode == 0
+
+    program = LATE % ("new", "private")
+    (terraform.directory / "main.tf").write_text(program)
+    result = terraform.run("terraform", *terraform.apply)
+    assert (result.returncode, "`create_before_destroy`" in result.stderr) == (1, True), result
+
+    lifecycle = "  lifecycle { create_before_destroy = true }\n  filename ="
+    (terraform.directory / "main.tf").write_text(program.replace("  filename =", lifecycle))
+    assert terraform.run("terraform", *terraform.apply).returncode == 0

@@ -8,18 +8,25 @@ use std::path::Path;
 use denobridge_hosts::terraform_syntax::{self, Content, Item};
 use denobridge_process::user_file;
 use hcl_edit::Ident;
+use hcl_edit::expr::{Expression, TraversalOperator};
 use hcl_edit::parser::parse_expr;
 use hcl_edit::structure::{Attribute, Block, BlockLabel, Body};
 use serde_json::Value as Json;
+
+use crate::saved_plan::moves::Move;
 
 const MAX_FILE_BYTES: u64 = 16 * 1024 * 1024;
 
 /// Stands for an expression that cannot be parsed. A reference to an unknown resource proves nothing.
 const UNPARSED: &str = "unparsed.expression.value";
 
-/// The top-level blocks of each module, or `None` if some are unreadable. `module.a.module.b` has the key `a.b`.
+/// The configuration of a plan's modules.
 #[derive(Default)]
-pub(in crate::saved_plan) struct Sources(HashMap<String, Option<Vec<Block>>>);
+pub(in crate::saved_plan) struct Sources {
+    /// The top-level blocks of each module, or `None` if some are unreadable. `module.a.module.b` has the key `a.b`.
+    modules: HashMap<String, Option<Vec<Block>>>,
+    moves: Vec<Move>,
+}
 
 impl Sources {
     /// Reads the copy of the configuration in a saved plan. Returns `None` for a JSON or encrypted plan.
@@ -63,28 +70,37 @@ impl Sources {
         sources
     }
 
-    pub(super) fn add(&mut self, module: &str, name: &str, read: impl FnOnce() -> Option<String>) {
+    pub(in crate::saved_plan) fn add(&mut self, module: &str, name: &str, read: impl FnOnce() -> Option<String>) {
         let has_suffix = |suffixes: [&str; 2]| suffixes.iter().any(|suffix| name.ends_with(suffix));
         let body = if name.starts_with('.') {
             return;
         } else if has_suffix([".tf", ".tofu"]) {
             read().and_then(|text| convert_body(terraform_syntax::parse(&text).ok()?))
         } else if has_suffix([".tf.json", ".tofu.json"]) {
+            let file: Json = read().and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default();
+            self.moves.extend(json_moves(module, &file["moved"]));
             None
         } else {
             return;
         };
 
+        let moved = body.iter().flat_map(|body| body.get_blocks("moved"));
+        self.moves.extend(moved.filter_map(|block| read_move(module, &block.body)));
+
         // A file that is not parsed could override any block of its module.
-        match (self.0.entry(module.to_owned()).or_insert_with(|| Some(Vec::new())), body) {
+        match (self.modules.entry(module.to_owned()).or_insert_with(|| Some(Vec::new())), body) {
             (Some(blocks), Some(body)) => blocks.extend(body.into_blocks()),
             (blocks, _) => *blocks = None,
         }
     }
 
+    pub(in crate::saved_plan) fn moves(&self) -> &[Move] {
+        &self.moves
+    }
+
     /// Returns the blocks of one type in a module.
     pub(super) fn blocks(&self, module: &[&str], kind: &'static str) -> impl Iterator<Item = &Block> + use<'_> {
-        let blocks = self.0.get(&module.join(".")).into_iter().flatten().flatten();
+        let blocks = self.modules.get(&module.join(".")).into_iter().flatten().flatten();
         blocks.filter(move |block| block.has_ident(kind))
     }
 
@@ -101,7 +117,7 @@ impl Sources {
         let root_key = key.filter(|key| !key.contains(':'));
 
         (0..=module.len()).map(|length| &module[..length]).any(|ancestor| {
-            let is_readable = self.0.get(&ancestor.join(".")).is_some_and(Option::is_some);
+            let is_readable = self.modules.get(&ancestor.join(".")).is_some_and(Option::is_some);
             let key = root_key.filter(|_| ancestor.is_empty());
 
             let providers = self.blocks(ancestor, "provider");
@@ -110,6 +126,38 @@ impl Sources {
             !is_readable || nested.any(|block| nested_name(block) == name)
         })
     }
+}
+
+fn read_move(module: &str, body: &Body) -> Option<Move> {
+    let address = |name| spell_address(&body.get_attribute(name)?.value);
+    Some(Move { module: module.to_owned(), from: address("from")?, to: address("to")? })
+}
+
+/// Reads the value of `moved` in a JSON file, which is one block or a list.
+fn json_moves<'a>(module: &'a str, moved: &'a Json) -> impl Iterator<Item = Move> + 'a {
+    let blocks = moved.as_array().map_or(std::slice::from_ref(moved), Vec::as_slice);
+
+    blocks.iter().filter_map(move |block| {
+        let address = |name| spell_address(&parse_expr(block.get(name)?.as_str()?).ok()?);
+        Some(Move { module: module.to_owned(), from: address("from")?, to: address("to")? })
+    })
+}
+
+/// Spells an address as a plan does, without spaces or comments.
+fn spell_address(expression: &Expression) -> Option<String> {
+    let traversal = expression.as_traversal()?;
+    let mut address = traversal.expr.as_variable()?.to_string();
+
+    for operator in &traversal.operators {
+        address += &match operator.value() {
+            TraversalOperator::GetAttr(name) => format!(".{}", name.as_str()),
+            TraversalOperator::LegacyIndex(index) => format!("[{}]", index.value()),
+            TraversalOperator::Index(Expression::String(key)) => format!("[{}]", Json::from(key.as_str())),
+            TraversalOperator::Index(index) => format!("[{}]", index.as_number()?),
+            _ => return None,
+        };
+    }
+    Some(address)
 }
 
 fn convert_body(items: Vec<Item>) -> Option<Body> {

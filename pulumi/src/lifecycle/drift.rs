@@ -42,6 +42,7 @@ impl EngineRequest {
         let new_names = self.attempted_changes(&stored.value, &plan.planned);
         let current = match self.speculative().find_object(&stored, &new_names).await {
             Ok(Some(current)) => self.without_known_entries(&stored, current),
+            Ok(None) if self.is_refreshed() => return Ok(ServerValues::new()),
             Ok(None) => return Err(self.missing_object_error()),
             Err(RequestError::Provider(error)) => {
                 self.warn_once(&format!("could not check whether {:?} has changed: {error}", self.subject.name));
@@ -51,21 +52,57 @@ impl EngineRequest {
             Err(failure) => return Err(failure),
         };
 
-        let Some(fresh) = self.ensure_no_further_changes(plan, &current, edit).await? else {
-            return Ok(ServerValues::new());
-        };
+        let mut values = self.without_released_entries(plan, &stored, &current);
+        if self.is_refreshed() {
+            // A refresh is the way out of a refusal, so it must not lead to another.
+            return Ok(values);
+        }
+
+        let Some(fresh) = self.ensure_no_further_changes(plan, &current, edit).await? else { return Ok(values) };
 
         let is_left_to_server = |field: &&Field| differs(field, &plan.planned, &fresh.planned);
         let kept = self.changed_inputs(&stored, &current).filter(is_left_to_server);
         let value = |field: &Field| current.value.attribute(&field.terraform).cloned();
-        Ok(kept.filter_map(|field| Some((Arc::clone(&field.terraform), value(field)?))).collect())
+        values.extend(kept.filter_map(|field| Some((Arc::clone(&field.terraform), value(field)?))));
+        Ok(values)
+    }
+
+    /// Returns the stored computed maps without the entries that both the plan and the read lack.
+    ///
+    /// A tag that moves from the provider's default tags to its ignored ones is such an entry. An update from the stored
+    /// `tags_all` would delete it.
+    fn without_released_entries(&self, plan: &ResourcePlan, stored: &PriorState, current: &PriorState) -> ServerValues {
+        let narrow = |field: &Field| {
+            let Type::Map(element) = &field.ty else { return None };
+            let [stored, planned, read] = [&stored.value, &plan.planned, &current.value]
+                .map(|state| state.attribute(&field.terraform).filter(|map| map.is_known()));
+
+            let has = |map: &Value, key: &str| map.as_entries().is_some_and(|entries| entries.contains_key(key));
+            let stored = stored?.as_entries()?;
+            let read = read?;
+
+            let mut kept = stored.clone();
+            kept.retain(|key, _| has(read, key) || planned.is_some_and(|planned| has(planned, key)));
+            (kept.len() < stored.len()).then(|| (Arc::clone(&field.terraform), Value::map(Type::clone(element), kept)))
+        };
+
+        let is_unset = |field: &&Field| plan.config.attribute(&field.terraform).is_some_and(Value::is_null);
+        self.fields().fields().filter(|field| field.computed).filter(is_unset).filter_map(narrow).collect()
     }
 
     fn reads_before_update(&self) -> bool {
-        let is_refreshed = self.deployment.command.refreshes || self.progress().refresh == RefreshStatus::Done;
-        let has_unknown_settings = self.deployment.provider_progress().has_unknown_settings;
+        let (has_unknown_settings, has_changed_settings) = {
+            let provider = self.deployment.provider_progress();
+            (provider.has_unknown_settings, provider.has_changed_settings)
+        };
 
-        !(is_refreshed || has_unknown_settings || self.follows_go_bridge() || self.is_state_only())
+        // A refresh uses the stored settings, so it cannot see the effect of new ones.
+        let is_current = self.is_refreshed() && !has_changed_settings;
+        !(is_current || has_unknown_settings || self.follows_go_bridge() || self.is_state_only())
+    }
+
+    fn is_refreshed(&self) -> bool {
+        self.deployment.command.refreshes || self.progress().refresh == RefreshStatus::Done
     }
 
     /// Removes the new entries of an input map that the state already has in a computed map.

@@ -1,11 +1,12 @@
 """An update in place does only what its preview showed, or stops first."""
 
 import json
+from unittest import mock
 
 import pytest
 
 from harness.config import Resource, resource
-from harness.faults import Reject
+from harness.faults import Gate, Reject
 from harness.servers.moto import Moto
 from harness.servers.vault import Vault
 
@@ -151,3 +152,40 @@ def test_former_default_tags_are_not_drift(project, session):
 
     session.shared(Moto).aws("logs", "tag_log_group", logGroupName=workspace.prefix, tags={"owner": "ops"})
     assert "outside Pulumi, in `tags.owner`" in up(5, team="core").diagnostics
+
+
+@pytest.mark.warns("removed from `defaultTags`", "has outdated values")
+def test_update_keeps_a_default_tag_that_is_now_ignored(project, session):
+    pulumi = project("aws_cloudwatch_log_group")
+    workspace = pulumi.workspace
+    settings = workspace.providers["aws"]
+
+    def up(days, tags, ignored, *flags):
+        workspace.providers["aws"] = settings | {"default_tags": [{"tags": tags}], "ignore_tags": [{"keys": ignored}]}
+        pulumi.configure()
+        pulumi.write_resources({"logs": resource("aws_cloudwatch_log_group", name="@", retention_in_days=days)})
+        pulumi.deploy(None, *flags, preview=False).check()
+        return session.shared(Moto).aws("logs", "list_tags_log_group", logGroupName=workspace.prefix)["tags"]
+
+    up(1, {"team": "core", "budget": "42", "owner": "ops", "old": "x"}, ["other"])
+    assert up(1, {"team": "core", "owner": "ops", "old": "x"}, ["budget"]).keys() == {"team", "budget", "owner", "old"}
+    assert up(3, {"team": "core"}, ["budget", "owner"], "--refresh").keys() == {"team", "budget", "owner"}
+
+    session.shared(Moto).aws("logs", "tag_log_group", logGroupName=workspace.prefix, tags={"cost": "7"})
+    assert up(3, {"team": "core"}, ["budget", "owner", "cost"], "--refresh")["cost"] == "7"
+    assert up(3, {"team": "data"}, ["budget", "cost"], "--refresh")["team"] == "data"
+
+
+@pytest.mark.slow
+def test_only_the_preview_of_an_update_reads(project, monkeypatch):
+    pulumi = project("vault_policy")
+    policies = [f'path "{path}" {{ capabilities = ["read"] }}' for path in "ab"]
+    pulumi.up({"reader": resource("vault_policy", name="@", policy=policies[0])}, preview=False).check()
+
+    admit = mock.Mock(return_value=True)
+    monkeypatch.setattr(Gate, "admit", admit)
+
+    for policy, reads in zip(policies, [False, True], strict=True):
+        pulumi.write_resources({"reader": resource("vault_policy", name="@", policy=policy)})
+        pulumi.run("preview")
+        assert admit.called == reads

@@ -1,4 +1,4 @@
-# Publishes the manual and the API references to GitHub Pages. See xtask/README.md.
+# Publishes the manual and the API references to GitHub Pages. See crates/xtask/README.md.
 name: Docs
 
 on:

@@ -1,4 +1,4 @@
-# Builds a draft release from a version tag. See xtask/README.md.
+# Builds a draft release from a version tag. See crates/xtask/README.md.
 # Keep the logic in `cargo xtask release`, so that `cargo xtask rehearse` tests it.
 # Other workflows can write to caches, so this workflow and its actions use none.
 name: Release

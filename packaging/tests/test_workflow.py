@@ -29,4 +29,4 @@ class WorkflowTest(unittest.TestCase):
     def test_rehearsal_uses_same_uv(self) -> None:
         [requirement] = re.findall(r"pipx install (uv\S*)", WORKFLOW)
 
-        self.assertIn(f'"{requirement}"', (ROOT / "xtask/src/release/rehearsal.rs").read_text())
+        self.assertIn(f'"{requirement}"', (ROOT / "crates/xtask/src/release/rehearsal.rs").read_text())

@@ -6,11 +6,11 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use clap::Args;
+use denobridge_archive::{Platform, Target, UNSIGNED_NOTICE};
+use denobridge_build::{BuildOptions, BuildOutput, ExecutableOptions, PackageOptions};
 use denobridge_core::Call;
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_core::hinted::Hinted;
-use denobridge_packager::{BuildOptions, BuildOutput, ExecutableOptions, PackageOptions};
-use denobridge_release::{Platform, Target, UNSIGNED_NOTICE};
 
 use super::print_result;
 use crate::script_package;
@@ -137,7 +137,7 @@ pub(super) async fn run(arguments: BuildArgs) -> ExitCode {
     let options = arguments.into_options();
     let call = Call::new().with_log(Arc::new(StderrLogger));
 
-    let result = denobridge_packager::build(&call, &options, print_warning).await;
+    let result = denobridge_build::build(&call, &options, print_warning).await;
     print_result(result.map(|output| format_summary(&output, &options)).map_err(|error| error.to_string()))
 }
 

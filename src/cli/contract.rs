@@ -3,7 +3,7 @@
 use std::process::ExitCode;
 
 use clap::Args;
-use denobridge_scripts::contracts::Contract;
+use denobridge_script_provider::contracts::Contract;
 
 /// Arguments of `denobridge contract`.
 #[derive(Debug, Args)]

@@ -5,10 +5,10 @@ use std::path::{Path, PathBuf};
 
 use regex::Regex;
 
-/// The crates that may spell the label: the development tools, and `release`, which `xtask` builds without `core`.
-const EXEMPT_CRATES: [&str; 5] = ["bench", "fuzz", "release", "tests", "xtask"];
+/// The crates that may spell the label: the development tools, and `archive`, which `xtask` builds without `core`.
+const EXEMPT_CRATES: [&str; 3] = ["archive", "bench", "xtask"];
 
-const WRITER: &str = "core/src/hinted.rs";
+const WRITER: &str = "crates/core/src/hinted.rs";
 
 /// Matches the label at the start of a string literal, of a line in it, or of a continuation line.
 const LABEL_PATTERN: &str = r#"("|\\n|\\\r?\n) *hint: "#;
@@ -18,8 +18,8 @@ fn product_code_spells_no_hint_label() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let label = Regex::new(LABEL_PATTERN).unwrap();
 
-    let mut files = product_files(&root.join("src"));
-    for entry in fs::read_dir(root).unwrap() {
+    let mut files = ["src", "proto", "sdk-gen"].map(|dir| product_files(&root.join(dir))).concat();
+    for entry in fs::read_dir(root.join("crates")).unwrap() {
         let dir = entry.unwrap().path();
         let is_exempt = EXEMPT_CRATES.iter().any(|name| dir.ends_with(name));
         if dir.join("Cargo.toml").is_file() && !is_exempt {

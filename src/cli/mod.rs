@@ -38,7 +38,7 @@ use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
 use denobridge_core::hinted::Hinted;
 use denobridge_core::url::redact_urls;
 use denobridge_pulumi::Invocation;
-use denobridge_scripts::generic::PROVIDER_NAME;
+use denobridge_script_provider::generic::PROVIDER_NAME;
 
 /// Write infrastructure providers in TypeScript and use them from Terraform and Pulumi.
 #[derive(Debug, Parser)]
@@ -148,7 +148,7 @@ fn run_command(arguments: Vec<OsString>) -> ExitCode {
         return print_result(Err(format!("failed to resolve the path of the Terraform CLI configuration: {error}")));
     }
 
-    denobridge_download::progress::always_use_stderr();
+    denobridge_http::progress::always_use_stderr();
     match command_line.command {
         Command::Try(arguments) => block_on(try_script::run(&arguments)),
         Command::Check(arguments) => block_on(check::run(&arguments)),

@@ -7,14 +7,14 @@ use std::fs;
 use std::io::{self, Error, ErrorKind};
 use std::path::{Path, PathBuf};
 
+use denobridge_archive::ExecutableHeader;
 use denobridge_core::hinted::Hinted;
 use denobridge_deno::packaged::PackagedDeno;
 use denobridge_process::files::copy_atomically;
 use denobridge_registry::Platform;
-use denobridge_release::ExecutableHeader;
 
 use super::format_warning;
-pub(super) use denobridge_release::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
+pub(super) use denobridge_archive::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
 
 /// The executable for this platform in an unpacked filesystem mirror. `dir` ends in the provider's address.
 pub(super) fn provider_path(dir: &Path, name: &str, version: &str) -> PathBuf {

@@ -88,7 +88,7 @@ impl TestCase {
         [RunMode::Plain].into_iter().chain(reencoded).chain(oldest)
     }
 
-    /// The provider of `framework/examples/` that the case is about: `sqlite` for `framework/sqlite/life_cycle`.
+    /// The provider of `crates/framework/examples/` that the case is about: `sqlite` for `framework/sqlite/life_cycle`.
     pub(crate) fn example_name(&self) -> Option<&str> {
         self.name.strip_prefix("framework/")?.split('/').next()
     }

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Context as _, Result, bail};
-use denobridge_scripts::contracts::Contract;
+use denobridge_script_provider::contracts::Contract;
 use serde_json::Value as Json;
 
 use crate::rpc_traffic::find_schema_violation;
@@ -13,7 +13,7 @@ use crate::rpc_traffic::find_schema_violation;
 /// # Errors
 /// Lists every violation.
 pub(crate) fn check(project: &Path, recorded: &str) -> Result<()> {
-    let file = project.join("scripts/spec").join(Contract::Http.file_name());
+    let file = project.join("crates/script-provider/spec").join(Contract::Http.file_name());
     let text = std::fs::read_to_string(&file).with_context(|| format!("failed to read {}", file.display()))?;
     let document: Json = serde_json::from_str(&text)?;
     let mut wrong = Vec::new();

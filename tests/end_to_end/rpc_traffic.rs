@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use anyhow::{Context as _, Result, bail};
-use denobridge_scripts::contracts::Contract;
+use denobridge_script_provider::contracts::Contract;
 use serde_json::{Map, Value as Json, json};
 
 /// The module of the log lines with traffic.
@@ -35,7 +35,7 @@ impl ContractValidator {
     pub(crate) fn read(project: &std::path::Path) -> Result<Self> {
         let mut methods = BTreeMap::new();
         for contract in Contract::ALL.into_iter().filter(|contract| *contract != Contract::Http) {
-            let file = project.join("scripts/spec").join(contract.file_name());
+            let file = project.join("crates/script-provider/spec").join(contract.file_name());
             let text = std::fs::read_to_string(&file).with_context(|| format!("failed to read {}", file.display()))?;
             let document: Arc<Json> = Arc::new(serde_json::from_str(&text)?);
             for method in document["methods"].as_array().into_iter().flatten() {

@@ -15,11 +15,17 @@ import manual
 from sandbox import HERE, LIBRARY, ORDER, RELEASES, REPOSITORY, ROOT, Sandbox
 from scenarios import SCENARIOS
 
-SOURCES = ["examples", "script-sdk", "tests/scripts/record.ts", "tests/scripts/rpc.ts", "tests/support/parrot.py"]
+SOURCES = [
+    "examples",
+    "libraries/typescript",
+    "tests/scripts/record.ts",
+    "tests/scripts/rpc.ts",
+    "tests/support/parrot.py",
+]
 
 # denobridge reads these checksums to distinguish an older copy of the script library from an edited one.
-RELEASED_MODULES = REPOSITORY / "deno/src/imports/released_modules.txt"
-MODULE_PATH = re.compile(r"script-sdk/(src/.*|[^/]*)\.ts")
+RELEASED_MODULES = REPOSITORY / "crates/deno/src/imports/released_modules.txt"
+MODULE_PATH = re.compile(r"libraries/typescript/(src/.*|[^/]*)\.ts")
 CHECKSUM_LENGTH = 12
 
 

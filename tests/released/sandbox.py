@@ -66,7 +66,8 @@ class Sandbox(isolation.Sandbox):
         for prefix in ("", "terraform-provider-", "pulumi-resource-"):
             (self.root / f"bin/{prefix}denobridge").symlink_to(self.binary)
         self._extract("sources", self.root)
-        self.library = self.root / "script-sdk"
+        # The releases up to 0.9.0 have their library in `script-sdk`.
+        self.library = next(filter(Path.exists, [self.root / "script-sdk", self.root / "libraries/typescript"]))
 
         overrides = {f"acme/{name}": self.work / "plugins" for name in ("infra", "classic", "demo")}
         overrides["brad-jones/denobridge"] = self.root / "bin"

@@ -1,6 +1,6 @@
 # Sourced by cases that use the package `infra`. Copies it to ./infra, beside the files of the case, with the
 # script library and a cached Zod, so that nothing is downloaded.
-cp -R "$PROJECT/script-sdk" "$SANDBOX"
+cp -R "$PROJECT/libraries" "$SANDBOX"
 cp -R "$PROJECT/tests/fixtures/packages/infra" "$PROJECT/examples/deno.json" .
 . "$SUPPORT/zod.sh"
 # Where descriptions are remembered.

@@ -18,7 +18,7 @@ from datetime import datetime, timezone
 from pathlib import Path
 
 # Here the library is in this repository; in your project it is installed, or copied beside this file.
-sys.path.append(str(Path(__file__).resolve().parent / "../../../clients/python"))
+sys.path.append(str(Path(__file__).resolve().parent / "../../../libraries/python"))
 
 from denobridge_integration import Integration, passed, warn  # noqa: E402
 

@@ -18,7 +18,7 @@ use denobridge_check::{
 };
 use denobridge_core::hinted::Hinted;
 use denobridge_deno::dev_tools::DevTools;
-use denobridge_scripts::generic::{GenericOptions, Runtime};
+use denobridge_script_provider::generic::{GenericOptions, Runtime};
 use serde_json::json;
 
 use self::earlier::{Changes, EarlierVersion};

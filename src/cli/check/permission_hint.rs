@@ -6,9 +6,9 @@ use denobridge_core::hinted::HintLine;
 use denobridge_deno::permission::PermissionRule;
 use denobridge_deno::{ScriptError, ScriptErrorKind};
 use denobridge_process::shell;
-use denobridge_scripts::generic::HintProvider;
-use denobridge_scripts::package::folder::PackageRoot;
-use denobridge_scripts::package::net_placeholders;
+use denobridge_script_provider::generic::HintProvider;
+use denobridge_script_provider::package::folder::PackageRoot;
+use denobridge_script_provider::package::net_placeholders;
 
 use crate::cli::local::permissions::PermissionFlags;
 use crate::script_package::PackageScript;

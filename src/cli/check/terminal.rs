@@ -8,7 +8,7 @@ use async_trait::async_trait;
 use denobridge_check::{Environment, Event, Finding, Hosts, ResourceReport, Severity, SkippedStep, Status};
 use denobridge_core::Diagnostic;
 use denobridge_core::cty::Value;
-use denobridge_scripts::generic::{GenericOptions, Runtime};
+use denobridge_script_provider::generic::{GenericOptions, Runtime};
 use serde_json::json;
 
 use super::permission_hint::PermissionHints;

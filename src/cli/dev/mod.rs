@@ -17,9 +17,9 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use clap::Args;
+use denobridge_build::{BuildError, PackageOptions, load_package, load_schema};
 use denobridge_core::Call;
 use denobridge_core::hinted::{Hint, Hinted};
-use denobridge_packager::{BuildError, PackageOptions, load_package, load_schema};
 use denobridge_process::files::{relative, without_dots};
 use thiserror::Error;
 

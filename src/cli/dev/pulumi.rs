@@ -4,13 +4,13 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use denobridge_build::PackageOptions;
 use denobridge_core::Call;
 use denobridge_core::hinted::Hinted;
 use denobridge_deno::imports::library_copy;
-use denobridge_packager::PackageOptions;
 use denobridge_process::shell::Shell;
-use denobridge_scripts::generic::PROVIDER_NAME;
-use denobridge_scripts::package::schema_warnings;
+use denobridge_script_provider::generic::PROVIDER_NAME;
+use denobridge_script_provider::package::schema_warnings;
 use semver::Version;
 
 use super::print_report;

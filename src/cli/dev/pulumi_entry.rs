@@ -2,14 +2,14 @@
 
 use std::path::{Path, PathBuf};
 
+use denobridge_build::PackageOptions;
 use denobridge_core::hinted::Hinted;
-use denobridge_packager::PackageOptions;
 use denobridge_process::files::{relative, without_dots};
 use denobridge_process::shell;
 use denobridge_pulumi::Parameter;
 use denobridge_registry::Environment;
-use denobridge_scripts::generic::PROVIDER_NAME;
-use denobridge_scripts::package::location::{is_local, local};
+use denobridge_script_provider::generic::PROVIDER_NAME;
+use denobridge_script_provider::package::location::{is_local, local};
 use semver::Version;
 
 use crate::bridged::parameters_command;

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use denobridge_scripts::generic::PROVIDER_NAME;
+use denobridge_script_provider::generic::PROVIDER_NAME;
 
 use super::{CheckResult, CheckStatus};
 use crate::cli::hosts::pulumi::{Plugin, installed_versions, plugins_dir};

@@ -2,7 +2,7 @@
 
 use denobridge_deno::imports::library_copy::edit_warning;
 use denobridge_deno::library::VENDOR_DIR;
-use denobridge_scripts::generic::PROVIDER_NAME;
+use denobridge_script_provider::generic::PROVIDER_NAME;
 
 use super::{CheckResult, CheckStatus};
 use crate::cli::dev::checkout::Checkout;

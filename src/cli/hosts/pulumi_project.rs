@@ -4,7 +4,7 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use denobridge_hosts::plugins::pulumi_requirements::{package_requirement, sdk_declarations, sdk_requirement};
 use denobridge_hosts::pulumi_project::{self, ProjectFile};
 use denobridge_pulumi::{LifecycleOptions, PLAIN_RESULTS_ENV_VAR, Parameter};
-use denobridge_scripts::generic::PROVIDER_NAME;
+use denobridge_script_provider::generic::PROVIDER_NAME;
 use semver::Version;
 use serde_json::Value as Json;
 use yaml_serde::Value as Yaml;

@@ -9,7 +9,7 @@ use denobridge_core::hcl;
 pub(in crate::cli) use denobridge_hosts::plugins::terraform::{data_dir, user_mirror_dir};
 use denobridge_process::user_file;
 use denobridge_registry::{EXECUTABLE_PREFIX, PackageHash, Platform, ProviderAddress, ProviderSearch};
-use denobridge_scripts::generic::PROVIDER_NAME;
+use denobridge_script_provider::generic::PROVIDER_NAME;
 
 use super::lock_file::{LockFile, LockedProvider};
 use super::{

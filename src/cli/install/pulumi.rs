@@ -6,7 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use denobridge_core::hinted::Hinted;
-use denobridge_scripts::generic::PROVIDER_NAME;
+use denobridge_script_provider::generic::PROVIDER_NAME;
 use semver::Version;
 
 use super::{InstallArgs, bridge_alias, copy_report, uninstall_hint};

@@ -1,6 +1,6 @@
 //! Installs the generic provider in the user's local mirror, under its local address and the Go provider's address.
 
-use denobridge_scripts::generic::PROVIDER_NAME;
+use denobridge_script_provider::generic::PROVIDER_NAME;
 use semver::Version;
 
 use super::{InstallArgs, copy_report, uninstall_hint};

@@ -138,7 +138,8 @@ fn parse_line(text: &[u8]) -> Result<Option<HookEvent>, String> {
     }
 
     let name = line["hook"].as_str().ok_or("expected `hook` to be a string such as \"pre_plan_resource\"")?;
-    let hook = Hook::parse(name).ok_or_else(|| format!("unknown hook {name:?} (see integrations/spec/protocol.md)"))?;
+    let hook =
+        Hook::parse(name).ok_or_else(|| format!("unknown hook {name:?} (see crates/integrations/spec/protocol.md)"))?;
     let label = line["subject"].as_str().map(str::to_owned);
     let params = &line["params"];
 

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use denobridge_core::cty::{self, Value};
 use denobridge_process::user_file;
-pub(crate) use denobridge_scripts::package::attribute_names::object_fields;
+pub(crate) use denobridge_script_provider::package::attribute_names::object_fields;
 use serde_json::Value as Json;
 
 /// Parses JSON. `origin` names the flag or file in errors.

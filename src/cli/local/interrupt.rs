@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use denobridge_process::signals::Signals;
-use denobridge_scripts::generic::Runtime;
+use denobridge_script_provider::generic::Runtime;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::AbortOnDropHandle;
 

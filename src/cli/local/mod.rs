@@ -17,7 +17,7 @@ use std::sync::Arc;
 use denobridge_core::hinted::Hinted;
 use denobridge_core::{Call, Diagnostic, Diagnostics, Provider};
 use denobridge_framework::host::{Host, HostOptions};
-pub(super) use denobridge_scripts::package::attribute_names as names;
+pub(super) use denobridge_script_provider::package::attribute_names as names;
 use tokio_util::sync::CancellationToken;
 
 use printer::Printer;

@@ -8,7 +8,7 @@ use denobridge_core::hinted::Hinted;
 use denobridge_deno::program::DenoSearch;
 use denobridge_deno::{Deno, DenoSource, ScriptError, ScriptErrorKind};
 use denobridge_framework::host::Host;
-use denobridge_scripts::generic::{GenericOptions, HintProvider, Runtime};
+use denobridge_script_provider::generic::{GenericOptions, HintProvider, Runtime};
 use serde_json::{Value as Json, json};
 
 use super::printer::Printer;

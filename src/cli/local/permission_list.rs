@@ -8,7 +8,7 @@ use denobridge_core::hcl;
 use denobridge_core::hinted::{HintLine, Hinted};
 use denobridge_deno::dev_tools::PermissionRecorder;
 use denobridge_deno::permission::PermissionRule;
-use denobridge_scripts::package::net_placeholders;
+use denobridge_script_provider::package::net_placeholders;
 use serde_json::{Value as Json, json};
 
 use super::package::{ProviderSettings, find_package_root};

@@ -9,7 +9,7 @@ use denobridge_core::diagnostics::{Diagnostic, Diagnostics, Severity};
 use denobridge_core::planning::Action;
 use denobridge_core::url::redact_urls;
 use denobridge_framework::host::{Exchange, Observer, Plan, ResourceHost};
-use denobridge_scripts::generic::traffic;
+use denobridge_script_provider::generic::traffic;
 use parking_lot::{Mutex, MutexGuard};
 use serde_json::Value as Json;
 

@@ -8,7 +8,7 @@ use denobridge_core::Call;
 use denobridge_core::hinted::Hinted;
 use denobridge_migrate::{Error, Host, Result};
 use denobridge_pulumi::{PackageSource as _, Parameter, ServedPackage};
-use denobridge_scripts::generic::{PROVIDER_NAME, Runtime};
+use denobridge_script_provider::generic::{PROVIDER_NAME, Runtime};
 use parking_lot::Mutex;
 
 use super::list_log::ListLog;

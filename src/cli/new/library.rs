@@ -9,7 +9,7 @@ use denobridge_deno::imports::{ScriptImports, relative_url};
 use denobridge_deno::library::{self, EXPORTS, PACKAGE_NAME, VENDOR_DIR};
 use denobridge_process::files::{without_dots, write_if_changed};
 use denobridge_process::user_file;
-use denobridge_scripts::package::config_type;
+use denobridge_script_provider::package::config_type;
 use jsonc_parser::ParseOptions;
 use jsonc_parser::cst::{CstInputValue, CstRootNode};
 use reqwest::Url;

@@ -123,7 +123,7 @@ fn invalid_names_are_rejected() {
 
 #[test]
 fn updates_committed_library_only_on_request() {
-    let dir = temp_project(&[("denobridge-sdk/mod.ts", include_str!("../../../script-sdk/mod.ts"))]);
+    let dir = temp_project(&[("denobridge-sdk/mod.ts", include_str!("../../../libraries/typescript/mod.ts"))]);
     let module = || fs::read_to_string(dir.path().join("denobridge-sdk/src/components/zod.ts")).unwrap_or_default();
     assert!(!new(dir.path(), &["action", "one"]).unwrap().contains("warning"));
     assert_eq!(module(), "");

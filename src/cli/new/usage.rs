@@ -6,7 +6,7 @@ use denobridge_core::hcl;
 use denobridge_core::hinted::Hinted;
 use denobridge_process::files::relative;
 use denobridge_process::shell;
-use denobridge_scripts::generic::PROVIDER_NAME;
+use denobridge_script_provider::generic::PROVIDER_NAME;
 use serde_json::{Value as Json, json};
 
 use crate::cli::format_warning;

@@ -5,7 +5,7 @@
 use std::path::{Path, PathBuf};
 
 use denobridge_registry::{EXECUTABLE_PREFIX, Platform, ProviderSearch};
-use denobridge_scripts::generic::PROVIDER_NAME;
+use denobridge_script_provider::generic::PROVIDER_NAME;
 
 use crate::cli::hosts::lock_file::LockedProvider;
 use crate::cli::hosts::terraform::{find_executable, package_dir, provider_dir};

@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use denobridge_core::hinted::{HintLine, Hinted};
 use denobridge_process::{files, user_file};
-use denobridge_scripts::generic::PROVIDER_NAME;
+use denobridge_script_provider::generic::PROVIDER_NAME;
 
 use super::shared_mirror::{LockedPackage, add_locked_version};
 use super::slot::{PluginSlot, remove_empty_parents};

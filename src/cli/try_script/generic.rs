@@ -1,6 +1,6 @@
 //! Runs a script through the generic provider, as `denobridge_resource` and its siblings do.
 
-use denobridge_scripts::generic::{self, GenericOptions};
+use denobridge_script_provider::generic::{self, GenericOptions};
 use serde_json::{Value as Json, json};
 
 use super::args::ScriptKind;

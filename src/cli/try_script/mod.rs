@@ -26,7 +26,7 @@ use denobridge_deno::command::{ConfigurationFile, Location};
 use denobridge_deno::imports::Project;
 use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_framework::host::Host;
-use denobridge_scripts::generic::{RESOURCE, Runtime};
+use denobridge_script_provider::generic::{RESOURCE, Runtime};
 
 use super::local::interrupt::InterruptHandler;
 use super::local::printer::Printer;

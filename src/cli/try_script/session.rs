@@ -5,7 +5,7 @@ use denobridge_core::hinted::{HintLine, Hinted};
 use denobridge_core::planning::{Action, same_value};
 use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_framework::host::{Plan, Report, ResourceHost, ResourceState};
-use denobridge_scripts::generic::Runtime;
+use denobridge_script_provider::generic::Runtime;
 
 use super::ScriptTarget;
 use crate::cli::local::printer::Printer;

@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 
 use clap::Parser;
 use denobridge_process::children::{Watcher, WatcherProgram};
-use denobridge_scripts::generic::Runtime;
+use denobridge_script_provider::generic::Runtime;
 use denobridge_test_macros::needs;
 use denobridge_test_support::deno;
 use serde_json::{Value as Json, json};

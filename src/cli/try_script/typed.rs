@@ -9,7 +9,7 @@ use denobridge_core::{Diagnostic, Provider};
 use denobridge_deno::command::Location;
 use denobridge_framework::host::Host;
 use denobridge_process::shell;
-use denobridge_scripts::package::facts::Facts;
+use denobridge_script_provider::package::facts::Facts;
 use serde_json::{Value as Json, json};
 
 use super::args::{ScriptKind, TryArgs};

@@ -1,4 +1,4 @@
-import { ResourceProvider } from "../../../script-sdk/mod.ts";
+import { ResourceProvider } from "../../../libraries/typescript/mod.ts";
 
 interface Props {
   path: string;

@@ -1,7 +1,7 @@
 """Compares the plans of the Rust framework and terraform-plugin-framework over seeded edit sequences.
 
 Both providers plan each edit from the same state, and the Rust provider then applies it. The intended differences are
-those in framework/src/model/reference.md.
+those in crates/framework/src/model/reference.md.
 """
 
 import copy

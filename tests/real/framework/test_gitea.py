@@ -23,7 +23,7 @@ def release(session, providers):
     session.run(["strip", "-o", program, providers["gitea"]])
     sign = f"""--sign={sys.executable} -c 'import sys; open(sys.argv[1] + ".sig", "w").write("signature")'"""
     session.run(
-        [program, "package", f"--root={ROOT / 'framework/examples/gitea'}", "--mirror=mirror", sign], cwd=folder
+        [program, "package", f"--root={ROOT / 'crates/framework/examples/gitea'}", "--mirror=mirror", sign], cwd=folder
     )
     return folder
 

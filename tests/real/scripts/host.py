@@ -85,7 +85,7 @@ def write_package(workspace: Workspace, folder: Path) -> None:
     """Create an empty package whose imports work offline."""
     workspace.env |= workspace.session.shared(deno_environment)
     imports = {"zod": _ZOD, "@denobridge/script-sdk": "./_sdk/mod.ts", "@denobridge/script-sdk/rest": "./_sdk/rest.ts"}
-    shutil.copytree(ROOT / "script-sdk", folder / "_sdk", ignore=shutil.ignore_patterns("tests", "deno.*"))
+    shutil.copytree(ROOT / "libraries/typescript", folder / "_sdk", ignore=shutil.ignore_patterns("tests", "deno.*"))
     (folder / "deno.json").write_text(json.dumps({"imports": imports, "lock": False}))
 
 

@@ -1,5 +1,5 @@
 // The baseline of `cargo xtask bench framework`, written with terraform-plugin-framework.
-// It does no work, and its schema must match that of bench/programs/src/provider.rs.
+// It does no work, and its schema must match that of crates/bench/programs/src/provider.rs.
 package main
 
 import (

@@ -1,6 +1,6 @@
 """Install conda-forge packages into a directory, without conda or micromamba.
 
-`cargo xtask tools` runs this script. The versions are pinned in `xtask/src/tools/catalog.rs`.
+`cargo xtask tools` runs this script. The versions are pinned in `crates/xtask/src/tools/catalog.rs`.
 """
 
 import argparse

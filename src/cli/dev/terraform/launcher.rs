@@ -6,9 +6,9 @@
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
+use denobridge_archive::{Content, Entry, write_zip};
 use denobridge_process::files::write_if_changed;
 use denobridge_registry::{Checksum, PackageHash, Platform};
-use denobridge_release::{Content, Entry, write_zip};
 
 use crate::cli::hosts::{check_writable, file_name, sorted_entries};
 use crate::cli::plugin_files::provider_path;

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use denobridge_packager::BuildError;
+use denobridge_archive::writing;
+use denobridge_build::BuildError;
 use denobridge_process::files::{relative, without_dots, write_if_changed};
-use denobridge_release::writing;
 
 use super::{Installation, PROJECT_MIRROR, SNAPSHOT_FILE};
 use crate::cli::hosts::check_writable;

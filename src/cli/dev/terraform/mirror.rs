@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
-use denobridge_packager::{BuildError, ensure_no_conflicts};
+use denobridge_archive::writing;
+use denobridge_build::{BuildError, ensure_no_conflicts};
 use denobridge_process::files::{relative, write_if_changed};
 use denobridge_registry::Platform;
-use denobridge_release::writing;
 
 use super::Installation;
 use super::launcher::{self, Layout};

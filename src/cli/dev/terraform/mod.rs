@@ -13,10 +13,10 @@ mod tests;
 
 use std::path::{Path, PathBuf};
 
+use denobridge_archive::writing;
+use denobridge_build::{BuildError, PackageOptions, SourceAddress, installable_version};
 use denobridge_core::hinted::Hinted;
-use denobridge_packager::{BuildError, PackageOptions, SourceAddress, installable_version};
 use denobridge_process::files::{relative, without_dots};
-use denobridge_release::writing;
 
 use self::installed::Installed;
 use self::launcher::Layout;

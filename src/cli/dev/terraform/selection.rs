@@ -15,7 +15,7 @@ use std::path::{Path, PathBuf};
 use denobridge_process::files::without_dots;
 use denobridge_process::user_file;
 use denobridge_registry::{ProviderAddress, ProviderSearch};
-use denobridge_scripts::generic::PROVIDER_NAME;
+use denobridge_script_provider::generic::PROVIDER_NAME;
 use hcl_edit::structure::Block;
 
 use super::installed::{Installed, always_uses_cache};

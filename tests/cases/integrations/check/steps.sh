@@ -1,6 +1,6 @@
 # `denobridge integrations check`: what is said of a configuration, and what its integrations answer.
 # needs: deno
-cp -R "$PROJECT/examples" "$PROJECT/script-sdk" "$PROJECT/clients" "$SANDBOX"
+cp -R "$PROJECT/examples" "$PROJECT/libraries" "$SANDBOX"
 here=$PWD
 
 # What integrations write into the log comes at any time: only what the command itself says is looked at.

@@ -2,4 +2,4 @@
 # needs: deno, pulumi, terraform, tofu
 # shellcheck source=tests/support/manual.sh
 . "$SUPPORT/manual.sh"
-manual_examples ../scripts/spec/protocol.md
+manual_examples ../crates/script-provider/spec/protocol.md

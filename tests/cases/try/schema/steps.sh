@@ -1,8 +1,8 @@
 # What a script says of itself: by the library from its schemas, by hand, or not.
 # needs: deno
-cp -R "$PROJECT/script-sdk" .
+cp -R "$PROJECT/libraries" .
 cat > note.ts <<'END'
-import { ResourceProvider } from "./script-sdk/mod.ts";
+import { ResourceProvider } from "./libraries/typescript/mod.ts";
 
 export default new ResourceProvider<{ path: string; writeOnly?: { key: string } }, { length: number }>({
   create: ({ path }) => ({ id: path, state: { length: 0 } }),

@@ -3,7 +3,7 @@
 . "$SUPPORT/infra.sh"
 mkdir data
 quiet denobridge build ./infra --pulumi
-rm -r infra deno.json "$SANDBOX/script-sdk"
+rm -r infra deno.json "$SANDBOX/libraries"
 # Nothing of ours but that plugin.
 mkdir "$SANDBOX/bin"
 for name in deno pulumi pulumi-language-yaml; do ln -s "$(readlink -f "$PROGRAMS/$name")" "$SANDBOX/bin/$name"; done

@@ -28,7 +28,7 @@ step "the recording is its owner's, and has no secret"
 without_secrets canary- Y2FuYXJ5 key-of- a2V5LW9m "$key" "$digest"
 
 # What is left has no scripts, no SDK and no environment.
-rm -r infra sdks data deno.json "$SANDBOX/script-sdk"
+rm -r infra sdks data deno.json "$SANDBOX/libraries"
 
 step "it is played without the scripts"
 played

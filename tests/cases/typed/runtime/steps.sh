@@ -2,8 +2,8 @@
 # Failed creates and provider settings in a typed package, under Terraform and Pulumi.
 # needs: deno, pulumi, terraform
 export XDG_CACHE_HOME=$SANDBOX/cache TF_CLI_CONFIG_FILE=$PWD/tfrc
-cp -R "$PROJECT/script-sdk" "$SANDBOX"
-sed -i "s|\"[./]*/script-sdk|\"$(realpath --relative-to=pkg "$SANDBOX")/script-sdk|" pkg/*.ts
+cp -R "$PROJECT/libraries" "$SANDBOX"
+sed -i "s|\"[./]*/libraries/typescript|\"$(realpath --relative-to=pkg "$SANDBOX")/libraries/typescript|" pkg/*.ts
 calls() {
   sort calls
   : > calls

@@ -23,7 +23,7 @@ refused denobridge build ./infra
 
 step "the provider, from the mirror"
 # The scripts are no longer where they were built.
-rm -r "$SANDBOX/script-sdk" infra deno.json
+rm -r "$SANDBOX/libraries" infra deno.json
 printf 'provider_installation {\n  filesystem_mirror { path = "%s" }\n}\n' "$PWD/mirror" > mirror.rc
 export TF_CLI_CONFIG_FILE=$PWD/mirror.rc
 run terraform init -no-color | grep -E "^- |success|Error"

@@ -1,5 +1,5 @@
 // Manages a text file.
-import { ResourceProvider } from "../../../../script-sdk/mod.ts";
+import { ResourceProvider } from "../../../../libraries/typescript/mod.ts";
 
 type Props = { filePath: string; text: string };
 

@@ -1,5 +1,5 @@
 // Returns its props as outputs. The output `label` is always absent.
-import { ResourceProvider } from "../../../../script-sdk/mod.ts";
+import { ResourceProvider } from "../../../../libraries/typescript/mod.ts";
 
 type Props = { size: number; stripes: { disk: string }[][] };
 type State = { capacity: number; firstDisk: string; label?: string };

@@ -1,5 +1,5 @@
 // Reports its ID, and then fails in the way that the file `failure` names.
-import { ResourceProvider } from "../../../../../script-sdk/mod.ts";
+import { ResourceProvider } from "../../../../../libraries/typescript/mod.ts";
 
 const log = (line: string): void =>
   Deno.writeTextFileSync("calls", `${line}\n`, { append: true });

@@ -1,5 +1,5 @@
 // A different token in every run.
-import { EphemeralResourceProvider } from "../../../../../script-sdk/mod.ts";
+import { EphemeralResourceProvider } from "../../../../../libraries/typescript/mod.ts";
 
 export default new EphemeralResourceProvider<unknown, { value: string }>({
   open: () => ({ result: { value: crypto.randomUUID() } }),

@@ -4,6 +4,4 @@
 
 pub mod cli;
 
-use denobridge_serve::{
-    bridged, cache, identity, integrations, packages, plugins, recording, script_package, sidecar, wrapped,
-};
+use denobridge_serve::{integrations, packages, plugins, recording, wrapped};

@@ -13,7 +13,7 @@ use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_core::hinted::Hinted;
 
 use super::print_result;
-use crate::script_package;
+use denobridge_script_package as script_package;
 
 /// The license files of denobridge, which every release includes because it contains the denobridge executable.
 const LICENSES: &[(&str, &str)] =

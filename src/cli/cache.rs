@@ -37,7 +37,7 @@ fn execute(command: &CacheCommand) -> Result<String, Hinted> {
     match command {
         CacheCommand::Dir => Ok(format!("{dir}\n")),
         CacheCommand::Clean => {
-            let sizes = crate::cache::clean(&root).map_err(|error| {
+            let sizes = denobridge_bridge::cache::clean(&root).map_err(|error| {
                 let message = format!("failed to clean {dir}: {error}");
                 Hinted::new(message).or_hint("check that the cache is a writable directory")
             })?;

@@ -9,9 +9,9 @@ use denobridge_deno::imports::library_copy::{
 };
 use denobridge_deno::library::{self, CONFIG_MODULE, VENDOR_DIR};
 use denobridge_process::files::{relative, write_if_changed};
+use denobridge_script_package::folder::manifest_schema;
 
 use super::build::print_warning;
-use crate::script_package::folder::manifest_schema;
 
 /// The JSON Schema to which the `$schema` of a new package's manifest refers.
 const MANIFEST_SCHEMA: &str = "denobridge.schema.json";

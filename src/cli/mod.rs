@@ -109,7 +109,7 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
 /// Returns `true` if the arguments are the address of Pulumi's engine and its flags, without any command.
 fn is_started_by_pulumi(arguments: &[OsString]) -> bool {
     let words: Vec<_> = arguments.iter().skip(1).map(|argument| argument.to_string_lossy()).collect();
-    let invocation = Invocation::of(PROVIDER_NAME, crate::identity::VERSION, &words);
+    let invocation = Invocation::of(PROVIDER_NAME, denobridge_package_support::identity::VERSION, &words);
     matches!(invocation, Invocation::Serve { engine_address: Some(_) })
 }
 

@@ -21,7 +21,7 @@ fn render_reference() -> String {
     let mut root = Cli::command().disable_help_subcommand(true);
     root.build();
 
-    let mut parameters = crate::bridged::parameters_command("denobridge", true, &Environment::new([], "/"))
+    let mut parameters = denobridge_bridge::parameters_command("denobridge", true, &Environment::new([], "/"))
         .bin_name("pulumi package add denobridge");
     parameters.build();
 

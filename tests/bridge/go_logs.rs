@@ -5,10 +5,11 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use base64::Engine as _;
+use denobridge_bridge::RecordedPackage;
 use denobridge_core::Call;
 use denobridge_core::recording::Recorder;
+use denobridge_package_support::identity::PluginIdentity;
 use denobridge_pulumi::{Options, PackageError, PackageSource, Parameter, Player, ServedPackage};
-use denobridge_serve::bridged::{PluginIdentity, RecordedPackage};
 use denobridge_serve::recording::{self, CallOutcome, Outcome, RecordingFile};
 use denobridge_terraform::recording::{Tape, go_log, replay};
 use serde_json::{Value as Json, json};

@@ -6,9 +6,9 @@ use denobridge_archive::{Content, Entry, Packager, Target, require_empty};
 use denobridge_core::Call;
 use denobridge_framework::documentation;
 use denobridge_process::files::without_dots;
+use denobridge_script_package::staging::{self, StagingDir};
+use denobridge_script_package::{Collector, CollectorOptions, Release, ScriptPackage, folder};
 use denobridge_script_provider::package::pages;
-use denobridge_serve::script_package::staging::{self, StagingDir};
-use denobridge_serve::script_package::{Collector, CollectorOptions, Release, ScriptPackage, folder};
 
 use crate::error::{BuildError, failed_to};
 use crate::executables::{ExecutableOptions, verify_executables};

@@ -4,8 +4,8 @@ use std::path::Path;
 
 use denobridge_archive::{Content, Entry};
 use denobridge_deno::release::BUNDLED_DENO_PATH;
-use denobridge_serve::script_package::Release;
-use denobridge_serve::script_package::staging::{NPMRC, StagingDir, list_relative_files, to_slash_path};
+use denobridge_script_package::Release;
+use denobridge_script_package::staging::{NPMRC, StagingDir, list_relative_files, to_slash_path};
 
 use crate::error::BuildError;
 

@@ -3,9 +3,9 @@
 use denobridge_core::hinted::HintLine;
 use denobridge_deno::FindError;
 use denobridge_framework::documentation;
-use denobridge_serve::script_package::folder::FolderError;
-use denobridge_serve::script_package::staging::{self, StagingError};
-use denobridge_serve::script_package::{CollectError, ProviderError};
+use denobridge_script_package::folder::FolderError;
+use denobridge_script_package::staging::{self, StagingError};
+use denobridge_script_package::{CollectError, ProviderError};
 use thiserror::Error;
 
 /// An error from `denobridge build` or `denobridge dev`.

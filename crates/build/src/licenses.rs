@@ -9,8 +9,8 @@ use denobridge_core::url::redact_url;
 use denobridge_deno::release::BUNDLED_CACHE_DIR;
 use denobridge_http::{Downloader, Limits, OriginTokens};
 use denobridge_process::user_file;
-use denobridge_serve::script_package::staging::lock::{self, Lockfile};
-use denobridge_serve::script_package::staging::{StagingDir, copy_file, read_error, to_slash_path};
+use denobridge_script_package::staging::lock::{self, Lockfile};
+use denobridge_script_package::staging::{StagingDir, copy_file, read_error, to_slash_path};
 use reqwest::Url;
 use serde_json::Value as Json;
 

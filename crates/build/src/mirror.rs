@@ -4,9 +4,9 @@ use std::fs::{DirEntry, File};
 use std::path::{Path, PathBuf};
 
 use denobridge_archive::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY, writing};
+use denobridge_package_support::identity::{LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST};
 use denobridge_process::files::copy_atomically;
-use denobridge_serve::identity::{LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST};
-use denobridge_serve::script_package::{Release, marker};
+use denobridge_script_package::{Release, marker};
 use semver::Version;
 
 use crate::error::BuildError;

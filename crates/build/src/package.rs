@@ -8,12 +8,12 @@ use denobridge_core::hinted::Hinted;
 use denobridge_core::provider::schema_of;
 use denobridge_core::schema::ProviderSchema;
 use denobridge_hosts::tool::Tool;
+use denobridge_script_package::folder::{self, LoadOptions, LoadedPackage};
+use denobridge_script_package::{self as script_package, Collector};
 use denobridge_script_provider::generic::{GenericOptions, Runtime};
 use denobridge_script_provider::package::facts::missing_fact_warnings;
 use denobridge_script_provider::package::facts::{Facts, Verification};
 use denobridge_script_provider::package::{check_spelling, schema_warnings};
-use denobridge_serve::script_package::folder::{self, LoadOptions, LoadedPackage};
-use denobridge_serve::script_package::{self, Collector};
 
 use crate::WarningHandler;
 use crate::error::BuildError;

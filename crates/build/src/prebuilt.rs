@@ -10,7 +10,7 @@ use denobridge_archive::{ExecutableHeader, Platform, Target};
 use denobridge_core::hinted::Hinted;
 use denobridge_core::url::redact_url;
 use denobridge_http::{Downloader, Limits, OriginTokens, progress};
-use denobridge_serve::identity::{DOWNLOAD_URL, VERSION};
+use denobridge_package_support::identity::{DOWNLOAD_URL, VERSION};
 use flate2::read::GzDecoder;
 use reqwest::Url;
 use sha2::{Digest as _, Sha256};

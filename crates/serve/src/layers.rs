@@ -4,24 +4,16 @@ use std::sync::Arc;
 
 use denobridge_core::Provider;
 use denobridge_core::provider::Layered;
-use denobridge_core::provider::reencode::Reencode;
 use denobridge_core::recording::Recorder;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
 use denobridge_integrations::run_state::CommandDir;
+use denobridge_package_support::identity::PluginIdentity;
+use denobridge_package_support::middleware::Middleware;
 use parking_lot::Mutex;
 use thiserror::Error;
 
-use crate::identity::PluginIdentity;
 use crate::integrations::{IntegrationCache, IntegrationLayer, Integrations, UntrustedFile};
 use crate::recorder::{self, RecordError, recorded};
-
-/// Encodes and decodes every value if `DENOBRIDGE_REENCODE` is set, so that tests cover the wire format in process.
-pub(crate) fn with_reencoding(provider: Arc<dyn Provider>) -> Arc<dyn Provider> {
-    match std::env::var_os("DENOBRIDGE_REENCODE") {
-        Some(_) => Arc::new(Layered(Reencode::new(provider))),
-        None => provider,
-    }
-}
 
 /// An error while setting up a layer.
 #[derive(Debug, Error)]
@@ -59,25 +51,6 @@ impl Layers {
             named: Some(Arc::new(IntegrationCache::new(kind))),
             latest_address: Arc::default(),
         })
-    }
-
-    /// Returns the recorder, if recording is enabled.
-    #[must_use]
-    pub(crate) fn recorder(&self) -> Option<&Arc<Recorder>> {
-        self.recorder.as_ref()
-    }
-
-    /// Wraps the provider with the source address `address` in all layers.
-    #[must_use]
-    pub(crate) fn around(&self, provider: Arc<dyn Provider>, address: &str) -> Arc<dyn Provider> {
-        self.register_provider(address);
-
-        let provider = recorded(provider, self.recorder.as_ref());
-        match (&self.integrations, &self.untrusted) {
-            (Some(integrations), _) => integrations.wrap_provider(provider, address, self.recorder.as_ref()),
-            (None, Some(file)) => file.guard(provider, address),
-            (None, None) => provider,
-        }
     }
 
     /// Tells `denobridge run` that the provider sends events.
@@ -131,5 +104,22 @@ impl Layers {
     pub(crate) async fn end(&self, reason: ShutdownReason) {
         let shutdowns = self.all_integrations().map(|integrations| async move { integrations.shutdown(reason).await });
         futures::future::join_all(shutdowns).await;
+    }
+}
+
+impl Middleware for Layers {
+    fn recorder(&self) -> Option<&Arc<Recorder>> {
+        self.recorder.as_ref()
+    }
+
+    fn around(&self, provider: Arc<dyn Provider>, address: &str) -> Arc<dyn Provider> {
+        self.register_provider(address);
+
+        let provider = recorded(provider, self.recorder.as_ref());
+        match (&self.integrations, &self.untrusted) {
+            (Some(integrations), _) => integrations.wrap_provider(provider, address, self.recorder.as_ref()),
+            (None, Some(file)) => file.guard(provider, address),
+            (None, None) => provider,
+        }
     }
 }

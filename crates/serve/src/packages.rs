@@ -5,21 +5,20 @@ use std::path::Path;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use denobridge_bridge::{self as bridged, AddRequest, AnyProvider, Bridge};
 use denobridge_core::call::LogLevel;
 use denobridge_core::hinted::Hinted;
 use denobridge_core::{Call, Provider};
 use denobridge_hosts::pulumi_project::ProjectFile;
+use denobridge_package_support::identity::{DOWNLOAD_URL, PluginIdentity};
 use denobridge_pulumi::{
     LifecycleOptions, PackageError, PackageSource, Parameter, SdkContext, ServedPackage, StaticPackage,
 };
 use denobridge_registry::{Environment, local_candidates};
+use denobridge_script_package::generic_package::generic_plugin;
+use denobridge_script_package::{ScriptPackages, ScriptParameter};
 
-use crate::bridged::{self, AddRequest, AnyProvider, Bridge};
-use crate::generic_package::generic_plugin;
-use crate::identity::{DOWNLOAD_URL, PluginIdentity};
-use crate::script_package::{ScriptPackages, ScriptParameter};
-
-pub use crate::identity::VERSION;
+pub use denobridge_package_support::identity::VERSION;
 
 /// The package that the plugin serves without parameters.
 pub enum BasePackage {

@@ -9,29 +9,33 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
+use denobridge_bridge::Bridge;
 use denobridge_core::Provider;
 use denobridge_core::hinted::HintLine;
 use denobridge_framework::BuildError;
 use denobridge_integrations::protocol::{HostKind, ShutdownReason};
 use denobridge_integrations::run_state::CommandDir;
+use denobridge_package_support::identity::PluginIdentity;
+use denobridge_package_support::middleware::{Middleware as _, with_reencoding};
+use denobridge_package_support::sidecar::SidecarError;
 use denobridge_pulumi::{Invocation, Options, PackageSource, StopReason};
 use denobridge_registry::Environment;
+use denobridge_script_package::generic_package::generic_resource_type;
+use denobridge_script_package::{
+    self as script_package, DevPackage, ProviderError, RecordedScripts, Release, ReleaseSource, ScriptPackages,
+};
 use denobridge_script_provider::generic::{self, GenericOptions, PROVIDER_NAME, Runtime};
 use denobridge_terraform::{ServeError, ServeOptions};
 use thiserror::Error;
 
-use crate::bridged::{Bridge, PluginIdentity};
-use crate::generic_package::generic_resource_type;
 use crate::host_state::ParentState;
-use crate::layers::{Layers, LayersError, with_reencoding};
+use crate::layers::{Layers, LayersError};
 use crate::packages::{BasePackage, Packages, VERSION};
-use crate::script_package::{self, DevPackage, ProviderError, RecordedScripts, Release, ReleaseSource, ScriptPackages};
-use crate::sidecar::SidecarError;
 use crate::wrapped::{self, WrapError, WrappedProvider};
 pub use preview_names::{NamedPackage, to_preview_steps};
 pub use pulumi_support::RecordedPackages;
 
-pub(crate) use crate::identity::TERRAFORM_ADDRESS;
+pub(crate) use denobridge_package_support::identity::TERRAFORM_ADDRESS;
 pub(crate) use records::PackageRecord;
 use records::RecordingSource;
 

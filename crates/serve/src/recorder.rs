@@ -10,12 +10,11 @@ use std::time::SystemTime;
 use denobridge_core::Provider;
 use denobridge_core::provider::Layered;
 use denobridge_core::recording::Recorder;
+use denobridge_package_support::identity::{PluginIdentity, VERSION};
 use denobridge_pulumi::REPLACEMENT_ORDER_ENV_VAR;
 use denobridge_terraform::recording::Recording as RecordingLayer;
 use serde_json::json;
 use thiserror::Error;
-
-use crate::identity::{PluginIdentity, VERSION};
 
 /// The environment variable that enables recording and specifies the file.
 pub(crate) const RECORD: &str = "DENOBRIDGE_RECORD";

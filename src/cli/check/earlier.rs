@@ -5,7 +5,9 @@ use std::path::{Path, PathBuf};
 
 use denobridge_check::{Target, fold_name};
 use denobridge_core::hinted::Hinted;
-use denobridge_serve::git::Revision;
+use denobridge_package_support::git::Revision;
+use denobridge_script_package::folder::{self, LoadOptions, Manifest};
+use denobridge_script_package::{ScriptPackage, api_changes};
 use serde::Serialize;
 use serde_json::Value as Json;
 
@@ -15,8 +17,6 @@ use super::target::{self, Selection};
 use crate::cli::local::package::ProviderSettings;
 use crate::cli::local::permissions::PermissionFlags;
 use crate::cli::local::printer::Printer;
-use crate::script_package::folder::{self, LoadOptions, Manifest};
-use crate::script_package::{ScriptPackage, api_changes};
 
 /// The location of an earlier version.
 pub(super) struct EarlierVersion {

@@ -122,7 +122,7 @@ async fn check(
     if selection.selected.is_empty() {
         // Building the provider validates the schemas.
         let options = GenericOptions { runtime: runtime.clone(), deno: None };
-        crate::script_package::provider(&selection.package, options).map_err(|error| error.to_string())?;
+        denobridge_script_package::provider(&selection.package, options).map_err(|error| error.to_string())?;
 
         printer.success("the schemas are valid, and there are no resources to check");
         printer.note("run other scripts with `denobridge try`");

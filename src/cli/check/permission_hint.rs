@@ -6,12 +6,12 @@ use denobridge_core::hinted::HintLine;
 use denobridge_deno::permission::PermissionRule;
 use denobridge_deno::{ScriptError, ScriptErrorKind};
 use denobridge_process::shell;
+use denobridge_script_package::PackageScript;
+use denobridge_script_package::folder::PackageRoot;
 use denobridge_script_provider::generic::HintProvider;
-use denobridge_script_provider::package::folder::PackageRoot;
 use denobridge_script_provider::package::net_placeholders;
 
 use crate::cli::local::permissions::PermissionFlags;
-use crate::script_package::PackageScript;
 
 /// The requests and grants that decide which hint applies.
 pub(super) struct PermissionHints {

@@ -5,12 +5,12 @@ use std::path::{Path, PathBuf};
 use denobridge_check::Target;
 use denobridge_core::Call;
 use denobridge_core::hinted::Hinted;
+use denobridge_script_package::folder::{self, LoadOptions, MANIFEST};
+use denobridge_script_package::{Kind, PackageScript, ScriptPackage};
 
 use super::CheckArgs;
 use crate::cli::local::package::{ProviderSettings, find_package_root};
 use crate::cli::local::permissions::PermissionFlags;
-use crate::script_package::folder::{self, LoadOptions, MANIFEST};
-use crate::script_package::{Kind, PackageScript, ScriptPackage};
 
 /// The resources of a package.
 pub(super) struct Selection {

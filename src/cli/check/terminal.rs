@@ -8,6 +8,7 @@ use async_trait::async_trait;
 use denobridge_check::{Environment, Event, Finding, Hosts, ResourceReport, Severity, SkippedStep, Status};
 use denobridge_core::Diagnostic;
 use denobridge_core::cty::Value;
+use denobridge_script_package::{self as script_package, ScriptPackage};
 use denobridge_script_provider::generic::{GenericOptions, Runtime};
 use serde_json::json;
 
@@ -18,7 +19,6 @@ use crate::cli::local::permissions::PermissionFlags;
 use crate::cli::local::printer::{Printer, Verbosity};
 use crate::cli::local::style::Style;
 use crate::cli::local::{self, SetupError, permission_list};
-use crate::script_package::{self, ScriptPackage};
 
 #[derive(Clone)]
 pub(super) struct Terminal<'a> {

@@ -2,10 +2,10 @@
 
 use denobridge_core::hinted::HintLine;
 use denobridge_deno::dev_tools::PermissionRecorder;
+use denobridge_script_package::{Kind, ScriptPackage};
 
 use super::terminal::Terminal;
 use crate::cli::local::permission_list::{self, UsedPermissions};
-use crate::script_package::{Kind, ScriptPackage};
 
 /// Prints and returns the permissions of each script that ran.
 pub(super) fn report(

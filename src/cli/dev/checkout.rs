@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use denobridge_script_package::marker;
+
 use crate::cli::hosts::{SystemEnv, file_name};
-use crate::script_package::marker;
 
 /// Bounds the search in a folder that holds more than a project.
 const MAX_DEPTH: usize = 10;

@@ -12,12 +12,12 @@ use denobridge_deno::imports::library_copy::take_edit_warning;
 use denobridge_deno::library::PACKAGE_NAME;
 use denobridge_process::files::without_dots;
 use denobridge_process::shell;
+use denobridge_script_package::folder::{self, MANIFEST};
 
 use super::import_map::ImportMap;
 use super::node_link;
 use crate::cli::library_copy::{LibraryCopy, display};
 use crate::cli::new::library::{config_module, find_modules};
-use crate::script_package::folder::{self, MANIFEST};
 
 /// The uses of the library in a package.
 pub(super) struct LibraryUse {

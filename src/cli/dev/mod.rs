@@ -21,6 +21,8 @@ use denobridge_build::{BuildError, PackageOptions, load_package, load_schema};
 use denobridge_core::Call;
 use denobridge_core::hinted::{Hint, Hinted};
 use denobridge_process::files::{relative, without_dots};
+use denobridge_script_package::folder::LoadedPackage;
+use denobridge_script_package::{Collector, CollectorOptions};
 use thiserror::Error;
 
 use self::library::LibraryUse;
@@ -29,8 +31,6 @@ use super::build::{PackageArgs, StderrLogger, print_warning};
 use super::hosts::{SystemEnv, Tool, tool_parser};
 use super::plugin_files::copy_packaged_deno;
 use super::print_result;
-use crate::script_package::folder::LoadedPackage;
-use crate::script_package::{Collector, CollectorOptions};
 
 /// Arguments of `denobridge dev`.
 #[derive(Debug, Args)]

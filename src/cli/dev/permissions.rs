@@ -3,9 +3,8 @@
 use std::collections::BTreeSet;
 
 use denobridge_core::hcl;
+use denobridge_script_package::{ScriptPackage, request_lines};
 use serde_json::Value as Json;
-
-use crate::script_package::{ScriptPackage, request_lines};
 
 /// Lists the requests, and the setting that grants them in each tool. A Pulumi entry can add its own requests.
 pub(super) fn notice(terraform: Option<&ScriptPackage>, pulumi: &[ScriptPackage]) -> String {

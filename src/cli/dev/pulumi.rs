@@ -8,7 +8,10 @@ use denobridge_build::PackageOptions;
 use denobridge_core::Call;
 use denobridge_core::hinted::Hinted;
 use denobridge_deno::imports::library_copy;
+use denobridge_package_support::identity::VERSION;
 use denobridge_process::shell::Shell;
+use denobridge_script_package::folder::{self, LoadOptions};
+use denobridge_script_package::{Collector, CollectorOptions, ScriptPackage, told_permissions};
 use denobridge_script_provider::generic::PROVIDER_NAME;
 use denobridge_script_provider::package::schema_warnings;
 use semver::Version;
@@ -21,9 +24,6 @@ use crate::cli::hosts::pulumi_project::Project;
 use crate::cli::hosts::{SystemEnv, Tool, read_error, write_error};
 use crate::cli::install::parse_version;
 use crate::cli::install::pulumi::install_versions;
-use crate::identity::VERSION;
-use crate::script_package::folder::{self, LoadOptions};
-use crate::script_package::{Collector, CollectorOptions, ScriptPackage, told_permissions};
 
 /// Sets up the project and prints the report. Returns the package with the name and permissions of each of its entries.
 pub(super) async fn set_up(

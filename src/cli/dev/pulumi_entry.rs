@@ -2,21 +2,21 @@
 
 use std::path::{Path, PathBuf};
 
+use denobridge_bridge::parameters_command;
 use denobridge_build::PackageOptions;
 use denobridge_core::hinted::Hinted;
 use denobridge_process::files::{relative, without_dots};
 use denobridge_process::shell;
 use denobridge_pulumi::Parameter;
 use denobridge_registry::Environment;
+use denobridge_script_package::ScriptParameter;
+use denobridge_script_package::folder::{MANIFEST, is_absent};
 use denobridge_script_provider::generic::PROVIDER_NAME;
 use denobridge_script_provider::package::location::{is_local, local};
 use semver::Version;
 
-use crate::bridged::parameters_command;
 use crate::cli::hosts::pulumi_project::{DeclaredPackage, Project};
 use crate::cli::hosts::{SystemEnv, terraform_env};
-use crate::script_package::ScriptParameter;
-use crate::script_package::folder::{MANIFEST, is_absent};
 
 /// An entry of `packages` in the project file.
 pub(super) struct Entry {

@@ -6,17 +6,17 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use denobridge_deno::install::cache_folder;
+use denobridge_package_support::identity::VERSION;
 use denobridge_process::files::write_if_changed;
 use denobridge_registry::Checksum;
+use denobridge_script_package::ScriptPackage;
+use denobridge_script_package::folder::MANIFEST;
 use serde_json::json;
 
 use super::checkout::is_skipped;
 use super::pulumi_entry::Entry;
 use crate::cli::hosts::pulumi_project::Project;
 use crate::cli::hosts::{file_name, sorted_entries};
-use crate::identity::VERSION;
-use crate::script_package::ScriptPackage;
-use crate::script_package::folder::MANIFEST;
 
 /// The files in which a program declares its SDKs, by the end of their names.
 const DEPENDENCY_FILES: [&str; 6] =

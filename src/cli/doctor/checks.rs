@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 use denobridge_deno::install::InstallError;
 use denobridge_deno::version::query_version;
 use denobridge_deno::{Deno, FindError};
+use denobridge_package_support::identity::VERSION;
 use denobridge_registry::Platform;
 
 use super::probe::{capture_stdout, deno_search, parse_version};
 use super::{CheckResult, CheckStatus, dev_builds, plugins, project};
 use crate::cli::dev::checkout::Checkout;
 use crate::cli::hosts::{SystemEnv, Tool, check_writable};
-use crate::identity::VERSION;
 
 /// Runs all checks in dependency order.
 pub(super) async fn run_all(system: &SystemEnv) -> Vec<CheckResult> {

@@ -3,13 +3,14 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use denobridge_script_package::folder::is_absent;
+use denobridge_script_package::{DevPackage, marker};
+
 use super::{CheckResult, CheckStatus};
 use crate::cli::dev::checkout::Checkout;
 use crate::cli::hosts::lock_file::{LOCK_FILE_NAME, LockFile};
 use crate::cli::hosts::terraform::{data_dir, package_dir};
 use crate::cli::hosts::{BinaryKind, SystemEnv, file_name, sorted_entries};
-use crate::script_package::folder::is_absent;
-use crate::script_package::{DevPackage, marker};
 
 /// A marker or an unpacked provider, which `dev` may have written.
 struct Candidate {

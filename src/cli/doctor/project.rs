@@ -2,6 +2,9 @@
 
 use denobridge_deno::imports::library_copy::edit_warning;
 use denobridge_deno::library::VENDOR_DIR;
+use denobridge_package_support::identity::{LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST};
+use denobridge_script_package::DevPackage;
+use denobridge_script_package::folder::is_absent;
 use denobridge_script_provider::generic::PROVIDER_NAME;
 
 use super::{CheckResult, CheckStatus};
@@ -11,9 +14,6 @@ use crate::cli::hosts::{
     BinaryKind, HostError, PluginStatus, ResolvedPlugin, SystemEnv, Tool, file_name, pulumi, pulumi_project,
     required_plugins, sorted_entries, terraform,
 };
-use crate::identity::{LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST};
-use crate::script_package::DevPackage;
-use crate::script_package::folder::is_absent;
 
 const LABEL: &str = "  project";
 

@@ -7,6 +7,7 @@ use std::path::{Path, PathBuf};
 
 use denobridge_core::hcl;
 pub(in crate::cli) use denobridge_hosts::plugins::terraform::{data_dir, user_mirror_dir};
+use denobridge_package_support::identity::{GO_PROVIDER_NAMESPACE, LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST};
 use denobridge_process::user_file;
 use denobridge_registry::{EXECUTABLE_PREFIX, PackageHash, Platform, ProviderAddress, ProviderSearch};
 use denobridge_script_provider::generic::PROVIDER_NAME;
@@ -16,7 +17,6 @@ use super::{
     HostError, PluginStatus, ResolvedPlugin, SystemEnv, Tool, file_name, read_error, sorted_entries, terraform_env,
 };
 use crate::cli::plugin_files::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
-use crate::identity::{GO_PROVIDER_NAMESPACE, LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST};
 
 /// The address that only a local installation can provide.
 pub(in crate::cli) fn local_address() -> ProviderAddress {

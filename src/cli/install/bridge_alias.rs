@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
+use denobridge_package_support::identity::RELEASES;
 use semver::Version;
 
 use crate::cli::hosts::pulumi::{Plugin, installed_versions};
 use crate::cli::hosts::{BinaryKind, HostError};
-use crate::identity::RELEASES;
 
 pub(super) const NAME: &str = "terraform-bridge";
 

@@ -9,13 +9,13 @@ use std::process::ExitCode;
 
 use clap::Args;
 use denobridge_core::hinted::Hinted;
+use denobridge_package_support::identity::VERSION;
 use denobridge_process::shell::Shell;
 use semver::Version;
 
 use super::hosts::{SystemEnv, Tool, tool_parser};
 use super::plugin_files::copy_packaged_deno;
 use super::print_result;
-use crate::identity::VERSION;
 
 /// Arguments of `denobridge install`.
 #[derive(Debug, Args)]
@@ -75,7 +75,7 @@ mod tests {
     use super::*;
     use crate::cli::hosts::pulumi::{Plugin, installed_versions};
     use crate::cli::hosts::system_with_home;
-    use crate::identity::RELEASES;
+    use denobridge_package_support::identity::RELEASES;
 
     fn install_args(tool: Tool) -> InstallArgs {
         InstallArgs { tool, copy: false, as_version: VERSION.to_owned(), dir: None }

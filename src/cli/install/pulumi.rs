@@ -6,6 +6,7 @@
 use std::path::{Path, PathBuf};
 
 use denobridge_core::hinted::Hinted;
+use denobridge_package_support::identity::RELEASES;
 use denobridge_script_provider::generic::PROVIDER_NAME;
 use semver::Version;
 
@@ -15,7 +16,6 @@ use crate::cli::hosts::pulumi::{Plugin, installed_versions, plugins_dir, resolve
 use crate::cli::hosts::pulumi_project::Project;
 use crate::cli::hosts::{BinaryKind, HostError, PluginStatus, SystemEnv, required_plugins, write_error};
 use crate::cli::plugin_files::SharedCopies;
-use crate::identity::RELEASES;
 
 const NEXT_STEPS: &str = "\nTo add a package or a Terraform provider, run `pulumi package add denobridge -- PATH_OR_ADDRESS`.\n\
     To run a generic script in Pulumi YAML, declare a resource of type `denobridge:Script`. In other languages, run \

@@ -11,14 +11,14 @@ use denobridge_integrations::configuration::{
 use denobridge_integrations::process::{self, Client, Limits};
 use denobridge_integrations::protocol::{Host, Initialize, PROTOCOL_VERSION, ShutdownReason};
 use denobridge_integrations::{CheckEvents, Hook, ci_commands};
+use denobridge_package_support::identity::VERSION;
+use denobridge_process::children::Watcher;
 use denobridge_process::shell;
 use thiserror::Error;
 
 use super::events::{EventSet, HookEvent, LoadEventsError};
 use super::{CheckArgs, display};
-use crate::identity::VERSION;
 use crate::integrations::ProcessLauncher;
-use denobridge_process::children::Watcher;
 
 const MISSING_PLAN_WARNING: &str =
     "  warning: the next event lacks `plan`, because a report does not store the plan document";

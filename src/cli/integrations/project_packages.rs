@@ -9,12 +9,12 @@ use denobridge_core::well_known::PLUGIN_NAME;
 use denobridge_integrations::pulumi_preview::{PreviewStep, ResourceChange};
 use denobridge_integrations::review::ProjectPackages;
 use denobridge_pulumi::Parameter;
+use denobridge_script_package::Release;
 
 use crate::cli::hosts::pulumi::resolve_plugin;
 use crate::cli::hosts::pulumi_project::{DeclaredPackage, Project};
 use crate::cli::hosts::{BinaryKind, PluginStatus, SystemEnv};
 use crate::plugins::{NamedPackage, to_preview_steps};
-use crate::script_package::Release;
 
 /// The engine's own resources and dynamic providers, which have no plugin to install.
 const BUILT_IN_PACKAGES: [&str; 3] = ["pulumi", "pulumi-nodejs", "pulumi-python"];

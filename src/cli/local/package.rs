@@ -8,13 +8,13 @@ use denobridge_core::hinted::Hinted;
 use denobridge_deno::program::DenoSearch;
 use denobridge_deno::{Deno, DenoSource, ScriptError, ScriptErrorKind};
 use denobridge_framework::host::Host;
+use denobridge_script_package::folder::{self, MANIFEST, Manifest, PackageRoot};
+use denobridge_script_package::{self as script_package, Collector, CollectorOptions, ScriptPackage};
 use denobridge_script_provider::generic::{GenericOptions, HintProvider, Runtime};
 use serde_json::{Value as Json, json};
 
 use super::printer::Printer;
 use super::{SetupError, input, names};
-use crate::script_package::folder::{self, MANIFEST, Manifest, PackageRoot};
-use crate::script_package::{self, Collector, CollectorOptions, ScriptPackage};
 
 /// The nearest directory above `script` that has a manifest.
 pub(crate) fn find_package_root(script: &Path) -> Option<PathBuf> {

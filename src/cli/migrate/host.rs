@@ -4,22 +4,23 @@ use std::path::Path;
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use denobridge_bridge::Bridge;
 use denobridge_core::Call;
 use denobridge_core::hinted::Hinted;
 use denobridge_migrate::{Error, Host, Result};
+use denobridge_package_support::identity::PluginIdentity;
 use denobridge_pulumi::{PackageSource as _, Parameter, ServedPackage};
+use denobridge_script_package::{DevPackage, ScriptPackages};
 use denobridge_script_provider::generic::{PROVIDER_NAME, Runtime};
 use parking_lot::Mutex;
 
 use super::list_log::ListLog;
-use crate::bridged::{Bridge, PluginIdentity};
 use crate::cli::dev;
 use crate::cli::hosts::lock_file::LockFile;
 use crate::cli::hosts::terraform::{data_dir, package_dir};
 use crate::cli::hosts::{SystemEnv, pulumi, terraform_env};
 use crate::packages::{BasePackage, Packages, VERSION};
 use crate::plugins::embedded;
-use crate::script_package::{DevPackage, ScriptPackages};
 
 /// Owns the processes of the loaded packages. Integrations are not started, because nothing is planned or applied.
 #[derive(Default)]

@@ -9,6 +9,7 @@ use denobridge_deno::imports::{ScriptImports, relative_url};
 use denobridge_deno::library::{self, EXPORTS, PACKAGE_NAME, VENDOR_DIR};
 use denobridge_process::files::{without_dots, write_if_changed};
 use denobridge_process::user_file;
+use denobridge_script_package::folder::Manifest;
 use denobridge_script_provider::package::config_type;
 use jsonc_parser::ParseOptions;
 use jsonc_parser::cst::{CstInputValue, CstRootNode};
@@ -17,7 +18,6 @@ use reqwest::Url;
 use super::{NewError, write_error};
 use crate::cli::format_warning;
 use crate::cli::library_copy::LibraryCopy;
-use crate::script_package::folder::Manifest;
 
 /// `denobridge new sdk`: brings the copy in `dir` and the import map up to date. An edited copy is kept.
 /// Returns the report.

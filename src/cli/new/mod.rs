@@ -18,11 +18,11 @@ use std::process::ExitCode;
 use clap::{Args, Subcommand};
 use denobridge_core::hinted::Hint;
 use denobridge_deno::library::VENDOR_DIR as LIBRARY_FOLDER;
+use denobridge_script_package::ProviderError;
+use denobridge_script_package::folder::FolderError;
 use thiserror::Error;
 
 use super::{block_on, print_result};
-use crate::script_package::ProviderError;
-use crate::script_package::folder::FolderError;
 
 /// Arguments of `denobridge new`.
 #[derive(Debug, Args)]

@@ -9,9 +9,9 @@ use denobridge_openapi::{
     Change, Document, Generated, SKIPPED_FILE, Settings, format_scripts, generate, update_package,
 };
 use denobridge_process::shell;
+use denobridge_script_package::folder::MANIFEST;
 
 use super::{NewError, library, package};
-use crate::script_package::folder::MANIFEST;
 
 #[derive(Debug, Args)]
 pub(super) struct OpenApiArgs {

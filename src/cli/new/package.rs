@@ -3,9 +3,9 @@
 use std::path::Path;
 
 use denobridge_process::shell;
+use denobridge_script_package::{ScriptPackage, type_prefix};
 
 use super::{LIBRARY_FOLDER, NewError, ensure_absent, library, write_new_file};
-use crate::script_package::{ScriptPackage, type_prefix};
 
 /// Templates, in which NAME stands for the package, PREFIX for the prefix of its Terraform types and VARIABLE for that of
 /// its environment variables.

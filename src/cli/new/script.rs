@@ -4,9 +4,9 @@ use std::path::Path;
 
 use denobridge_deno::library::{EXPORTS, PACKAGE_NAME, VENDOR_DIR};
 use denobridge_process::shell;
+use denobridge_script_package::Kind;
 
 use super::{NewError, ensure_absent, library, usage, write_new_file};
-use crate::script_package::Kind;
 
 /// The import of Zod in a project that does not map it.
 const ZOD: &str = "npm:zod@^4.2";

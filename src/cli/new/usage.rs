@@ -4,16 +4,16 @@ use std::path::Path;
 
 use denobridge_core::hcl;
 use denobridge_core::hinted::Hinted;
+use denobridge_package_support::identity::{LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST};
 use denobridge_process::files::relative;
 use denobridge_process::shell;
+use denobridge_script_package::folder::{self, MANIFEST, Manifest};
+use denobridge_script_package::{Kind, PackageScript, ScriptPackage, component_names};
 use denobridge_script_provider::generic::PROVIDER_NAME;
 use serde_json::{Value as Json, json};
 
 use crate::cli::format_warning;
 use crate::cli::local::package::find_package_root;
-use crate::identity::{LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST};
-use crate::script_package::folder::{self, MANIFEST, Manifest};
-use crate::script_package::{Kind, PackageScript, ScriptPackage, component_names};
 
 /// The function of the function starter that the configuration calls.
 const FUNCTION: &str = "slug";

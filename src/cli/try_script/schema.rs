@@ -6,10 +6,10 @@ use denobridge_core::call::Call;
 use denobridge_core::hinted::Hinted;
 use denobridge_core::url::redact_urls;
 use denobridge_deno::command::{Location, NO_CONFIG};
+use denobridge_script_package::Outcome;
 use tokio_util::sync::CancellationToken;
 
 use crate::cli::local::package::ProviderSettings;
-use crate::script_package::Outcome;
 
 /// A script and the result of requesting its schema.
 pub(super) struct ScriptSchemaResult {

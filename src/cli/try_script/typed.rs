@@ -9,6 +9,8 @@ use denobridge_core::{Diagnostic, Provider};
 use denobridge_deno::command::Location;
 use denobridge_framework::host::Host;
 use denobridge_process::shell;
+use denobridge_script_package::folder::Manifest;
+use denobridge_script_package::{self as script_package, Description, Outcome, PackageScript, ScriptPackage};
 use denobridge_script_provider::package::facts::Facts;
 use serde_json::{Value as Json, json};
 
@@ -17,8 +19,6 @@ use super::schema::{ScriptSchemaResult, file_name};
 use super::{ScriptTarget, TryContext};
 use crate::cli::local::package::{PermissionHint, ProviderSettings, find_package_root, requested_permissions};
 use crate::cli::local::{self, SetupError, input, names};
-use crate::script_package::folder::Manifest;
-use crate::script_package::{self, Description, Outcome, PackageScript, ScriptPackage};
 
 /// The package name when no manifest declares one.
 const DEFAULT_NAME: &str = "script";

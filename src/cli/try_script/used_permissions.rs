@@ -4,12 +4,12 @@ use std::path::{MAIN_SEPARATOR, Path};
 
 use denobridge_core::url::redact_urls;
 use denobridge_deno::dev_tools::PermissionRecorder;
+use denobridge_script_package::folder::Manifest;
 
 use super::args::ScriptKind;
 use super::schema::file_name;
 use super::{ScriptTarget, TryContext};
 use crate::cli::local::permission_list::{self, UsedPermissions};
-use crate::script_package::folder::Manifest;
 
 /// Prints the permissions for a manifest, or for the generic provider if the script ran without a schema.
 pub(super) fn print(run: &TryContext<'_>, recorder: &PermissionRecorder, target: &ScriptTarget, has_passed: bool) {

@@ -3,12 +3,12 @@
 use std::path::PathBuf;
 
 use denobridge_core::hcl::quote_for_cli_config;
+use denobridge_package_support::sidecar::Sidecar;
 use denobridge_process::files;
 use denobridge_process::shell::Shell;
 
 use super::{WrapArgs, WrapError};
 use crate::cli::plugin_files::{copy_program, provider_path};
-use crate::sidecar::Sidecar;
 use crate::wrapped::WrappedProvider;
 
 /// The paths of an installed wrapper.

@@ -8,6 +8,7 @@ use std::process::ExitCode;
 use clap::Args;
 use denobridge_core::hinted::Hint;
 use denobridge_core::well_known::DEFAULT_VERSION;
+use denobridge_package_support::sidecar::SidecarError;
 use denobridge_registry::{
     Environment, InstallError, Installer, LocalProvider, ProviderAddress, Requirement, is_local_path, parse_version,
 };
@@ -15,7 +16,6 @@ use thiserror::Error;
 
 use super::plugin_files::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY, copy_packaged_deno};
 use super::print_result;
-use crate::sidecar::SidecarError;
 use crate::wrapped::WrappedProvider;
 
 /// The default mirror, relative to the working directory.

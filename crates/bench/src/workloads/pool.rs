@@ -102,7 +102,7 @@ fn measure(bench: &BenchContext, tools: &ToolPaths, order: &[usize], limit: Opti
 
 fn write_project(bench: &BenchContext, dir: &Path, order: &[usize]) -> Result<()> {
     bench.link_pulumi_plugin(dir)?;
-    let script = SCRIPT.replace("../../..", &bench.project.root().to_string_lossy());
+    let script = SCRIPT.replace("../../../..", &bench.project.root().to_string_lossy());
 
     let mut resources = json!({});
     for (index, script_number) in order.iter().enumerate() {

@@ -8,8 +8,8 @@ use denobridge_archive::{Content, Entry, Target, writing};
 use denobridge_core::hinted::Hinted;
 use denobridge_deno::release::{BUNDLED_CACHE_DIR, NPM_REGISTRY_HOST};
 use denobridge_process::user_file;
-use denobridge_serve::script_package::staging::graph::{EntryPoint, capture_stdout};
-use denobridge_serve::script_package::staging::{StagingDir, list_relative_files, read_error, write};
+use denobridge_script_package::staging::graph::{EntryPoint, capture_stdout};
+use denobridge_script_package::staging::{StagingDir, list_relative_files, read_error, write};
 use serde_json::{Value as Json, json};
 
 use crate::entries::archive_entry;

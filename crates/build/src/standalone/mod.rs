@@ -12,7 +12,7 @@ use std::path::Path;
 use denobridge_archive::{Content, Entry, Target};
 use denobridge_core::hinted::Hinted;
 use denobridge_deno::release::{BUNDLED_CACHE_DIR, BUNDLED_DENO_PATH, BundledRuntime, LOCK_FILE, ReleaseDescriptor};
-use denobridge_serve::script_package::staging::{NPMRC, StagingDir};
+use denobridge_script_package::staging::{NPMRC, StagingDir};
 use reqwest::Url;
 
 use self::dependencies::DependencyCache;

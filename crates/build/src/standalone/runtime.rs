@@ -8,8 +8,8 @@ use denobridge_core::hinted::Hinted;
 use denobridge_deno::install::{ReleaseSource, download_for_platform};
 use denobridge_deno::release::BUNDLED_DENO_PATH;
 use denobridge_deno::{DenoSearch, VersionRequest};
-use denobridge_serve::script_package::staging::StagingDir;
-use denobridge_serve::script_package::staging::graph::{capture_stdout, deno_command};
+use denobridge_script_package::staging::StagingDir;
+use denobridge_script_package::staging::graph::{capture_stdout, deno_command};
 use serde::Deserialize;
 
 use crate::error::{BuildError, failed_to};

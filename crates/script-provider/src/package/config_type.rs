@@ -4,13 +4,13 @@ use std::path::Path;
 
 use denobridge_core::cty::{Type, json};
 use denobridge_core::hinted::Hinted;
+use denobridge_deno::imports::library_copy;
+use denobridge_deno::library;
 use serde_json::Value as Json;
 
 use super::ProviderError;
-use super::folder::{MANIFEST, Manifest};
+use super::manifest::{MANIFEST, Manifest};
 use super::schema::{Property, SchemaLocation, Shape, read_object};
-use denobridge_deno::imports::library_copy;
-use denobridge_deno::library;
 
 const HEADER: &str = "// Generated from denobridge.json by `denobridge new sdk`. Do not edit.";
 
@@ -33,7 +33,7 @@ pub fn generate_module(manifest: &Manifest) -> Result<Option<String>, ProviderEr
 }
 
 /// Returns a warning if the generated type in a package folder no longer matches the manifest.
-pub(super) fn outdated_warning(dir: &Path) -> Option<String> {
+pub fn outdated_warning(dir: &Path) -> Option<String> {
     let path = dir.join(library::VENDOR_DIR).join(library::CONFIG_MODULE);
     let stored = std::fs::read_to_string(path).ok().filter(|text| text.starts_with(HEADER))?;
 

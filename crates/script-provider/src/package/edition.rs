@@ -14,7 +14,7 @@ use serde::de::Error as _;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value as Json;
 
-use super::folder::{FolderError, MANIFEST};
+use super::manifest::{FolderError, MANIFEST};
 use super::respelled::find_respelled_fields;
 use super::rules::KEEP_NAMES;
 use super::{Description, ScriptPackage};
@@ -28,7 +28,7 @@ const DECLARED_NAMES: u64 = 1;
 
 /// The edition that a package declares.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Edition {
+pub enum Edition {
     /// The package has no `edition`.
     #[default]
     Unset,
@@ -56,7 +56,7 @@ impl Edition {
     ///
     /// # Errors
     /// The package needs an upgrade step, and is not stored.
-    pub(super) fn apply(self, package: &mut ScriptPackage, is_stored: bool) -> Result<(), FolderError> {
+    pub fn apply(self, package: &mut ScriptPackage, is_stored: bool) -> Result<(), FolderError> {
         let fields = if self == Self::Current { BTreeSet::new() } else { find_respelled_fields(package) };
         let needs_upgrade = matches!(self, Self::Earlier(_)) || !fields.is_empty();
         if needs_upgrade && !is_stored {

@@ -4,15 +4,15 @@
 use denobridge_core::hinted::{HintLine, Hinted};
 use denobridge_core::schema::Attribute;
 use denobridge_core::{Diagnostic, hcl};
+use denobridge_deno::{ScriptError, ScriptErrorKind};
 use denobridge_process::files::relative;
 use denobridge_process::shell;
 use reqwest::Url;
 
-use super::folder::{Manifest, PackageRoot};
+use super::manifest::{Manifest, PackageRoot};
 use super::permissions::{PermissionGrant, covers_entry, missing_grants};
 use super::{ScriptPackage, env_fallback};
 use crate::generic::{HintProvider, provider_schema};
-use denobridge_deno::{ScriptError, ScriptErrorKind};
 
 #[derive(Clone, Debug)]
 pub(super) struct PackageHints {

@@ -1,7 +1,7 @@
-//! Typed packages: turns a directory of scripts with schemas into one provider, with an attribute for every prop.
+//! Typed packages: turns the descriptions of scripts into one provider, with an attribute for every prop.
 //!
 //! ```text
-//! folder ─► collect ─► Description of each script ─► component ─► provider ─► either tool
+//! Description of each script ─► component ─► provider ─► either tool
 //! ```
 //!
 //! A typed component converts its attributes for the matching generic component ([`crate::generic`]), which implements
@@ -9,7 +9,6 @@
 
 pub mod attribute_names;
 mod bundled_deno;
-mod collect;
 mod component;
 mod component_factory;
 pub mod config_type;
@@ -19,11 +18,11 @@ mod edition;
 mod env_fallback;
 mod error;
 pub mod facts;
-pub mod folder;
 pub mod former_names;
 mod guarantees;
 mod hints;
 pub mod location;
+pub mod manifest;
 mod names;
 pub mod net_placeholders;
 pub mod pages;
@@ -31,7 +30,6 @@ mod permissions;
 mod process_mode;
 mod provider;
 mod provider_config;
-pub mod remote;
 mod respelled;
 mod rules;
 mod schema;
@@ -42,14 +40,14 @@ pub mod unavailable;
 mod validation;
 
 pub use crate::lifecycle::write_only_plan::MISSING_RECORD_SUMMARIES;
-pub use collect::{CollectError, CollectedScript, Collector, CollectorOptions, LIMIT_VARIABLE, Outcome};
 pub use component::KEPT_VALUE_SUMMARY;
 pub use definition::{PackageScript, ScriptPackage};
 pub use description::{Deprecation, Description, FunctionDescription, Kind, ParameterDescription};
-pub use edition::deserialize_stored_package;
+pub use edition::{Edition, deserialize_stored_package};
 pub use error::{ProviderError, SchemaErrorKind};
 pub use location::{ScriptsRequest, is_url};
-pub use provider::{component_names, provider, type_prefix};
+pub use process_mode::ProcessMode;
+pub use provider::{component_names, names_of_scripts, provider, type_prefix};
 pub use rules::{check_spelling, is_equal_by_rule, keyword_warnings, schema_warnings};
 pub use schema::has_secret_mark;
 

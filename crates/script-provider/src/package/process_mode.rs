@@ -23,7 +23,7 @@ const IS_SUPPORTED: &str = "canShareProcess";
 /// The manifest's `process`.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum ProcessMode {
+pub enum ProcessMode {
     /// Each script has its own process.
     #[default]
     Isolated,
@@ -33,7 +33,7 @@ pub(crate) enum ProcessMode {
 
 impl ProcessMode {
     /// Stores the mode in the schemas of the package.
-    pub(super) fn store(self, package: &mut ScriptPackage) {
+    pub fn store(self, package: &mut ScriptPackage) {
         for PackageScript { description, .. } in &mut package.scripts {
             let results = description.functions.values_mut().map(|function| &mut function.returns);
             let schemas = description.props.iter_mut().chain(results);
@@ -48,7 +48,7 @@ impl ProcessMode {
     }
 
     /// Returns `true` if `package` was loaded with this mode.
-    pub(super) fn is_stored_in(self, package: &ScriptPackage) -> bool {
+    pub fn is_stored_in(self, package: &ScriptPackage) -> bool {
         let mut updated = package.clone();
         self.store(&mut updated);
         updated == *package

@@ -143,7 +143,7 @@ fn prepare(package: &Arc<ScriptPackage>, options: GenericOptions) -> Result<Prep
 pub fn type_prefix(package: &ScriptPackage) -> Result<String, ProviderError> {
     let name = &package.name;
     match snake_case(name) {
-        Some(prefix) if super::folder::check_name(name).is_ok() => Ok(prefix),
+        Some(prefix) if super::manifest::check_name(name).is_ok() => Ok(prefix),
         _ => Err(ProviderError::PackageName { name: name.clone() }),
     }
 }
@@ -158,7 +158,7 @@ pub fn component_names(package: &ScriptPackage) -> Result<BTreeMap<(ComponentKin
 }
 
 /// Like [`component_names`], but only for `scripts`.
-pub(super) fn names_of_scripts(
+pub fn names_of_scripts(
     package: &ScriptPackage,
     scripts: &[PackageScript],
 ) -> Result<BTreeMap<(ComponentKind, String), String>, ProviderError> {

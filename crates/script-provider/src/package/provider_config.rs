@@ -7,6 +7,7 @@ use denobridge_core::cty::{Path, Type, Value};
 use denobridge_core::planning::{empty_block, mark_sensitive};
 use denobridge_core::schema::{Attribute, Block, Nesting, Schema};
 use denobridge_core::{Diagnostic, Diagnostics};
+use denobridge_deno::Permissions;
 use denobridge_framework::ConfigureContext;
 use denobridge_framework::provider::Configured;
 use denobridge_framework::schema::{SchemaKind, is_reserved};
@@ -16,8 +17,8 @@ use super::bundled_deno::BundledDeno;
 use super::component::{ACCEPT_VARIABLE, PackageData, account_settings, server_settings};
 use super::env_fallback::{self, EnvAccess};
 use super::error::SchemaErrorKind;
-use super::folder::PackageRoot;
 use super::hints::{PackageHints, rewrite_setting_names};
+use super::manifest::PackageRoot;
 use super::names::camel_case;
 use super::permissions::{PermissionGrant, covers_entry, effective_permissions};
 use super::process_mode::shared_scripts;
@@ -30,7 +31,6 @@ use super::validation::ObjectValidator;
 use super::{Kind, ProviderError, ScriptPackage, net_placeholders};
 use crate::client::{Settings, version_conflict_warning};
 use crate::generic::{Runtime, permissions_schema, provider_schema};
-use denobridge_deno::Permissions;
 
 /// The attribute that grants permissions.
 const PERMISSIONS_ATTRIBUTE: &str = "permissions";

@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use serde_json::Value as Json;
 
 use super::component::to_plain_shape;
-use super::folder::MANIFEST;
 use super::guarantees::read_properties;
+use super::manifest::MANIFEST;
 use super::names::snake_case;
 use super::rules::DeclaredFields;
 use super::schema::{Property, SchemaLocation, Shape, read_value};

@@ -11,11 +11,11 @@ use denobridge_sdk_gen::{Collection, ElementStyle, Package, PackageOptions, Refi
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
-pub(crate) use self::names::DeclaredSdkNames;
+pub use self::names::DeclaredSdkNames;
 use super::component::ComponentName;
 use super::facts::Facts;
-use super::folder::Manifest;
 use super::guarantees::read_properties;
+use super::manifest::Manifest;
 use super::rules::CREATE_FIRST;
 use super::schema::{AttributeRole, Property, SchemaLocation, read_object};
 use super::{ProviderError, ScriptPackage, component_names, guarantees, type_prefix};

@@ -15,10 +15,12 @@ use denobridge_core::{Call, CallError, Diagnostic, Diagnostics, Provider};
 use denobridge_deno::imports::library_copy::take_nearest_edit_warning;
 use denobridge_sdk_gen::ComponentKind;
 
-use super::folder::SkippedFiles;
 use super::provider::on_demand_provider;
 use super::{Kind, PackageScript, ProviderError, ScriptPackage, component_names};
 use crate::generic::{GenericOptions, Runtime};
+
+/// The files that were left out of a package, with an error message for each.
+pub type SkippedFiles = BTreeMap<String, String>;
 
 type ComponentKey = (ComponentKind, String);
 

@@ -10,19 +10,18 @@ use std::process::{Command, Stdio};
 use std::sync::Arc;
 
 use denobridge_core::hinted::Hinted;
-use denobridge_integrations::OpenSchemaEntry;
-use denobridge_integrations::configuration::{Integration, Program};
-use denobridge_integrations::process::{LaunchedProcess, Launcher};
-use denobridge_process::program;
-use futures::future::BoxFuture;
-use serde_json::Value as Json;
-
 use denobridge_deno::certificates::share_trust;
 use denobridge_deno::command::{ConfigurationFile, Location, RunMode};
 use denobridge_deno::imports::{library_copy, script_arguments};
 use denobridge_deno::sandbox::Sandbox;
 use denobridge_deno::{Deno, DenoSearch, Permissions, environment};
+use denobridge_integrations::OpenSchemaEntry;
+use denobridge_integrations::configuration::{Integration, Program};
+use denobridge_integrations::process::{LaunchedProcess, Launcher};
 use denobridge_process::children::{self, Watcher};
+use denobridge_process::program;
+use futures::future::BoxFuture;
+use serde_json::Value as Json;
 
 /// Starts integrations.
 pub struct ProcessLauncher {
@@ -49,7 +48,7 @@ impl ProcessLauncher {
 
 impl Launcher for ProcessLauncher {
     fn schema_cache(&self) -> Option<OpenSchemaEntry> {
-        Some(crate::cache::open_plan_entry)
+        Some(denobridge_bridge::cache::open_plan_entry)
     }
 
     fn wrap_providers(&self, request: &denobridge_integrations::WrapRequest) -> Result<std::path::PathBuf, String> {

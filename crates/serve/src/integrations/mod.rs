@@ -19,11 +19,10 @@ use denobridge_integrations::protocol::{HostKind, ShutdownReason};
 use denobridge_integrations::run_state::{HostProcess, RunFolder};
 use denobridge_integrations::supervisor::{Endpoint, PATIENCE};
 use denobridge_integrations::{Engine, EngineOptions, HookLayer, Hooks, HooksOptions, RemoteEngineOptions, RunSecrets};
+use denobridge_package_support::identity::VERSION;
+use denobridge_process::children::Watcher;
 use parking_lot::Mutex;
 use tokio::time::timeout;
-
-use crate::identity::VERSION;
-use denobridge_process::children::Watcher;
 
 pub(crate) use consent::UntrustedFile;
 use fail_closed::FailClosedLayer;

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use denobridge_core::Call;
 use denobridge_core::cty::{Marks, Type, Value, json};
 use denobridge_integrations::pulumi_preview::{PreviewState, PreviewStep, Properties, ResourceChange, UnsetArguments};
+use denobridge_package_support::identity::{PluginIdentity, VERSION};
 use denobridge_pulumi::property_value::PropertyValue;
 use denobridge_pulumi::property_value::json::{decode, encode_value};
 use denobridge_pulumi::property_value::wire::{SIGNATURE_KEY, UNKNOWN, is_unknown};
@@ -13,14 +14,13 @@ use denobridge_pulumi::translate::inputs::{self, Origin};
 use denobridge_pulumi::translate::outputs;
 use denobridge_pulumi::{ComponentKind, Conventions, Parameter};
 use denobridge_registry::Environment;
+use denobridge_script_package::Release;
 use denobridge_sdk_gen::{ObjectNames, Package, Shape};
 use serde_json::Value as Json;
 
 use super::PluginPackages;
 use super::preview_states::{self, Defaults, is_hidden};
-use crate::identity::{PluginIdentity, VERSION};
 use crate::layers::Layers;
-use crate::script_package::Release;
 
 /// The inputs that the engine adds to a provider's settings.
 const ENGINE_INPUTS: [&str; 3] = ["__internal", "pluginDownloadURL", "version"];

@@ -11,13 +11,13 @@ use async_trait::async_trait;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use denobridge_core::Call;
 use denobridge_integrations::run_state::CommandDir;
+use denobridge_package_support::identity::PluginIdentity;
 use denobridge_pulumi::{LifecycleOptions, PackageError, PackageSource, Parameter, ServedPackage};
+use denobridge_script_package::Release;
 use serde::{Deserialize, Serialize};
 
 use super::NamedPackage;
-use crate::identity::PluginIdentity;
 use crate::layers::Layers;
-use crate::script_package::Release;
 
 const RECORD_KIND: &str = "package";
 

@@ -3,13 +3,17 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use denobridge_bridge::{AnyProvider, RecordedPackage, options_from_parameter};
 use denobridge_core::provider::{GetProviderSchemaRequest, GetProviderSchemaResponse};
 use denobridge_core::recording::{Difference, differences};
 use denobridge_core::{Call, Provider};
+use denobridge_package_support::identity::PluginIdentity;
+use denobridge_package_support::identity::RELEASES;
 use denobridge_pulumi::state::META;
 use denobridge_pulumi::{
     LifecycleOptions, Options, PackageError, PackageSource, Parameter, Player, ReplacementOrder, ServedPackage,
 };
+use denobridge_script_package::RecordedScripts;
 use denobridge_script_provider::generic::{self, GenericOptions, PROVIDER_NAME, Runtime};
 use denobridge_terraform::recording::go_log::Log;
 use denobridge_terraform::recording::replay;
@@ -18,10 +22,7 @@ use serde_json::{Value as Json, json};
 
 use super::missing_responses;
 use super::read::Process;
-use crate::bridged::{AnyProvider, PluginIdentity, RecordedPackage, options_from_parameter};
-use crate::identity::RELEASES;
 use crate::packages::{VERSION, lifecycle_options, scripts_package};
-use crate::script_package::RecordedScripts;
 
 /// The result of replaying one host call.
 #[derive(Debug)]

@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use denobridge_bridge::RecordedPackage;
 use denobridge_core::recording::FORMAT;
+use denobridge_package_support::identity::PluginIdentity;
+use denobridge_script_package::RecordedScripts;
 use denobridge_terraform::recording::go_log::{self, Log};
 use denobridge_terraform::recording::{RecordedCall, RecordedResponse};
 use serde_json::Value as Json;
 use thiserror::Error;
-
-use crate::bridged::{PluginIdentity, RecordedPackage};
-use crate::script_package::RecordedScripts;
 
 /// An error while parsing a recording.
 #[derive(Debug, Error)]

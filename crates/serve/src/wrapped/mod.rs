@@ -12,10 +12,10 @@ use denobridge_registry::Environment;
 use denobridge_terraform::{LaunchOptions, ProxyError, ProxyOptions, proxy};
 use thiserror::Error;
 
-use crate::bridged::{WatchedSpawner, start_timeout};
 use crate::layers::{Layers, LayersError};
 pub use crate::wrapper_files::WrappedProvider;
 use crate::wrapper_files::automatic;
+use denobridge_bridge::{WatchedSpawner, start_timeout};
 use observer::LayerObserver;
 
 /// An error while proxying a provider.

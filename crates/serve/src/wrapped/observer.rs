@@ -5,6 +5,7 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use denobridge_core::Provider;
 use denobridge_integrations::protocol::ShutdownReason;
+use denobridge_package_support::middleware::Middleware as _;
 use denobridge_terraform::Observer;
 
 use crate::layers::Layers;

@@ -7,11 +7,11 @@ use std::path::{Path, PathBuf};
 use denobridge_core::well_known::DEFAULT_VERSION;
 use denobridge_integrations::WrapRequest;
 use denobridge_integrations::run_state::{CommandDir, HostProcess};
+use denobridge_package_support::sidecar::Sidecar;
 use denobridge_process::files::link_executable;
 use denobridge_registry::{EXECUTABLE_PREFIX, JoinedConfig, find_executable, verified_package};
 
 use super::WrappedProvider;
-use crate::sidecar::Sidecar;
 
 /// The CLI configuration of the apply.
 const ACTIVE_CONFIG: &str = "cli.tfrc";

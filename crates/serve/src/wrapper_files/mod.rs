@@ -11,9 +11,8 @@ pub(crate) mod automatic;
 
 use std::path::{Path, PathBuf};
 
+use denobridge_package_support::sidecar::{FORMAT_VERSION, Sidecar, SidecarError};
 use serde::{Deserialize, Serialize};
-
-use crate::sidecar::{FORMAT_VERSION, Sidecar, SidecarError};
 
 /// A provider that denobridge proxies.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

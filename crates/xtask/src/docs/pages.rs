@@ -21,10 +21,10 @@ pub(super) struct Link {
     range: Range<usize>,
 }
 
-/// The files in each `*/spec` folder, as sorted paths from the repository root.
+/// The files in the `spec` folder of each crate, as sorted paths from the repository root.
 pub(crate) fn specifications(project: &Project) -> Result<BTreeSet<String>> {
     let mut paths = BTreeSet::new();
-    for entry in fs::read_dir(project.root())? {
+    for entry in fs::read_dir(project.root())?.chain(fs::read_dir(project.path("crates"))?) {
         let folder = entry?.path().join("spec");
         if folder.is_dir() {
             paths.extend(files_below(project, &folder)?);

@@ -47,6 +47,8 @@ const SCRIPTS: Scope = Scope {
         "crates/build",
         "libraries/typescript",
         "crates/script-provider",
+        "crates/package-support",
+        "crates/script-package",
         "crates/serve",
     ],
     executable: &["cli::build", "cli::check", "cli::dev", "cli::new", "cli::try_script", "children_die"],
@@ -67,6 +69,8 @@ const SCRIPTS: Scope = Scope {
 
 const BRIDGE: Scope = Scope {
     crates: &[
+        "crates/bridge",
+        "crates/package-support",
         "crates/pulumi",
         "crates/registry",
         "sdk-gen",

@@ -9,13 +9,13 @@ use std::path::{Path, PathBuf};
 
 use denobridge_core::hinted::Hinted;
 use denobridge_registry::Platform;
+use denobridge_script_package::marker;
 
 use super::mirror::{Content, Mirror, is_complete_provider, is_from_dev};
 use super::{Installation, launcher};
 use crate::cli::format_warning;
 use crate::cli::hosts::terraform::{data_dir, load_provider_search};
 use crate::cli::hosts::{SystemEnv, Tool, sorted_entries};
-use crate::script_package::marker;
 
 const TOOLS: [Tool; 2] = [Tool::Terraform, Tool::OpenTofu];
 

@@ -7,13 +7,13 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use denobridge_archive::{Content, Entry, write_zip};
+use denobridge_package_support::sidecar::Sidecar;
 use denobridge_process::files::write_if_changed;
 use denobridge_registry::{Checksum, PackageHash, Platform};
+use denobridge_script_package::marker;
 
 use crate::cli::hosts::{check_writable, file_name, sorted_entries};
 use crate::cli::plugin_files::provider_path;
-use crate::script_package::marker;
-use crate::sidecar::Sidecar;
 
 /// The folder for unpacked launchers, which the tools do not search.
 const UNPACKED_DIR: &str = ".unpacked";

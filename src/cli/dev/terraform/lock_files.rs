@@ -7,6 +7,8 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use denobridge_core::hinted::Hinted;
+use denobridge_package_support::identity::LOCAL_REGISTRY_HOST;
+use denobridge_script_package::marker;
 
 use super::installed::configured_caches;
 use super::mirror::{Content, Mirror, has_release};
@@ -15,8 +17,6 @@ use crate::cli::format_warning;
 use crate::cli::hosts::HostError;
 use crate::cli::hosts::lock_file::{LOCK_FILE_NAME, LockFile, LockedProvider};
 use crate::cli::hosts::terraform::{data_dir, package_dir, package_hash, provider_dir};
-use crate::identity::LOCAL_REGISTRY_HOST;
-use crate::script_package::marker;
 
 /// The provider's entries in the lock files of a checkout.
 pub(super) struct LockFiles<'a> {

@@ -6,14 +6,14 @@ use std::{fs, io};
 
 use denobridge_archive::writing;
 use denobridge_build::BuildError;
+use denobridge_package_support::sidecar::Sidecar;
 use denobridge_process::files::{relative, without_dots, write_if_changed};
+use denobridge_script_package::namesakes::is_package_named;
+use denobridge_script_package::{DevPackage, folder, marker};
 
 use super::{Installation, PROJECT_MIRROR, SNAPSHOT_FILE};
 use crate::cli::hosts::check_writable;
 use crate::cli::plugin_files::SharedCopies;
-use crate::script_package::namesakes::is_package_named;
-use crate::script_package::{DevPackage, folder, marker};
-use crate::sidecar::Sidecar;
 
 pub(super) fn write(installation: &Installation<'_>, copies: &mut SharedCopies<'_>) -> Result<(), BuildError> {
     for project in select_projects(installation) {

@@ -6,8 +6,10 @@ use std::{fs, io};
 
 use denobridge_archive::writing;
 use denobridge_build::{BuildError, ensure_no_conflicts};
+use denobridge_package_support::sidecar::Sidecar;
 use denobridge_process::files::{relative, write_if_changed};
 use denobridge_registry::Platform;
+use denobridge_script_package::{DevPackage, marker};
 
 use super::Installation;
 use super::launcher::{self, Layout};
@@ -15,8 +17,6 @@ use crate::cli::hosts::lock_file::LockedProvider;
 use crate::cli::hosts::terraform::{package_dir, package_hash};
 use crate::cli::hosts::{HostError, sorted_entries};
 use crate::cli::plugin_files::{SharedCopies, provider_path};
-use crate::script_package::{DevPackage, marker};
-use crate::sidecar::Sidecar;
 
 /// Ignores the files that this module writes, but not the archives of releases in the same folder.
 const GITIGNORE: &str = "/.gitignore\n/schemas.json\n/*/\n";

@@ -17,6 +17,8 @@ use denobridge_archive::writing;
 use denobridge_build::{BuildError, PackageOptions, SourceAddress, installable_version};
 use denobridge_core::hinted::Hinted;
 use denobridge_process::files::{relative, without_dots};
+use denobridge_script_package::folder::{SkippedFiles, is_absent};
+use denobridge_script_package::{DevPackage, ScriptPackage};
 
 use self::installed::Installed;
 use self::launcher::Layout;
@@ -27,8 +29,6 @@ use super::checkout::Checkout;
 use crate::cli::format_warning;
 use crate::cli::hosts::SystemEnv;
 use crate::cli::plugin_files::SharedCopies;
-use crate::script_package::folder::{SkippedFiles, is_absent};
-use crate::script_package::{DevPackage, ScriptPackage};
 
 /// The mirror that the tools search in the folder in which they start.
 const PROJECT_MIRROR: &str = "terraform.d/plugins";

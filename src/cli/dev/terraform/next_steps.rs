@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 use std::path::Path;
 
+use denobridge_package_support::identity::LOCAL_NAMESPACE;
 use denobridge_process::files::relative;
 use denobridge_process::{shell, user_file};
 
 use super::selection::Selection;
 use super::{Installation, PROJECT_MIRROR};
 use crate::cli::dev::projects::is_configuration_file;
-use crate::identity::LOCAL_NAMESPACE;
 
 const INIT: &str = "Next, run `terraform init` or `tofu init`.\n";
 

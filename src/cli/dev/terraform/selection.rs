@@ -12,9 +12,11 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
+use denobridge_package_support::identity::{LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST};
 use denobridge_process::files::without_dots;
 use denobridge_process::user_file;
 use denobridge_registry::{ProviderAddress, ProviderSearch};
+use denobridge_script_package::marker;
 use denobridge_script_provider::generic::PROVIDER_NAME;
 use hcl_edit::structure::Block;
 
@@ -26,8 +28,6 @@ use crate::cli::dev::projects::is_configuration_file;
 use crate::cli::hosts::terraform::{hidden_mirror_hint, load_provider_search, user_mirror_dir};
 use crate::cli::hosts::{SystemEnv, Tool, check_writable, file_name, sorted_entries};
 use crate::cli::plugin_files::{OPENTOFU_REGISTRY, TERRAFORM_REGISTRY};
-use crate::identity::{LOCAL_NAMESPACE, LOCAL_REGISTRY_HOST};
-use crate::script_package::marker;
 
 /// The places to install into.
 #[derive(Default)]

@@ -2,12 +2,12 @@ use std::fs;
 
 use denobridge_process::files::write_if_changed;
 use denobridge_registry::Platform;
+use denobridge_script_package::marker;
 use serde_json::json;
 
 use super::*;
 use crate::cli::hosts::system_with_home;
 use crate::cli::hosts::terraform::package_hash;
-use crate::script_package::marker;
 
 const ADDRESS: &str = "denobridge.invalid/local/infra";
 const USER_MIRROR: &str = ".terraform.d/plugins";

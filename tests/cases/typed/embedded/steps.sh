@@ -95,7 +95,7 @@ deploy
 
 step "an SDK with the stored parameter of format 2"
 rm -r scripts
-stored=$(base64 -w0 "$PROJECT/crates/serve/src/script_package/testdata/parameter-format-2.json")
+stored=$(base64 -w0 "$PROJECT/crates/script-package/src/testdata/parameter-format-2.json")
 sed -i "s|^\( *value:\).*|\1 $stored|" sdks/*/*.yaml
 deploy
 

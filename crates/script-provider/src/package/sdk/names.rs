@@ -25,7 +25,7 @@ enum Language {
 /// The field `sdk` of `denobridge.json`.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(try_from = "BTreeMap<Language, String>")]
-pub(crate) struct DeclaredSdkNames(BTreeMap<Language, String>);
+pub struct DeclaredSdkNames(BTreeMap<Language, String>);
 
 impl TryFrom<BTreeMap<Language, String>> for DeclaredSdkNames {
     type Error = String;
@@ -47,7 +47,7 @@ impl TryFrom<BTreeMap<Language, String>> for DeclaredSdkNames {
 
 impl DeclaredSdkNames {
     /// Stores the names in one schema of each script.
-    pub(crate) fn store(&self, package: &mut ScriptPackage) {
+    pub fn store(&self, package: &mut ScriptPackage) {
         if self.0.is_empty() {
             return;
         }

@@ -11,9 +11,9 @@ use denobridge_build::{BuildOptions, BuildOutput, ExecutableOptions, PackageOpti
 use denobridge_core::Call;
 use denobridge_core::call::{LogLevel, LogSink};
 use denobridge_core::hinted::Hinted;
+use denobridge_script_package as script_package;
 
 use super::print_result;
-use denobridge_script_package as script_package;
 
 /// The license files of denobridge, which every release includes because it contains the denobridge executable.
 const LICENSES: &[(&str, &str)] =
@@ -70,7 +70,7 @@ pub(super) struct BuildArgs {
     #[arg(long, value_name = "URL", requires = "pulumi")]
     download_url: Option<String>,
     /// Sign the checksums with this command. It receives the checksum file as its last argument and must write a
-    /// detached signature to FILE.sig. Quote arguments that contain spaces.
+    /// detached signature to FILE.sig. Quote arguments as in a POSIX shell.
     #[arg(long, value_name = "COMMAND")]
     sign: Option<String>,
 }

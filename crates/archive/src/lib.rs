@@ -6,7 +6,6 @@
 //! that xtask builds without the product.
 
 mod archive;
-mod command_line;
 mod header;
 mod platform;
 mod target;
@@ -185,8 +184,8 @@ impl<'a> SignCommand<'a> {
     fn parse(command: &'a str) -> Result<Self, Error> {
         let invalid = |reason: String| Error::Sign(command.to_owned(), reason);
 
-        let backslash_escapes = !cfg!(windows);
-        let mut words = command_line::split(command, backslash_escapes).map_err(invalid)?.into_iter();
+        let words = shlex::split(command).ok_or_else(|| invalid("a quote is not closed".to_owned()))?;
+        let mut words = words.into_iter();
         let program = words.next().ok_or_else(|| invalid("the command is empty".to_owned()))?;
         Ok(Self { command, program, arguments: words.collect() })
     }

@@ -74,18 +74,7 @@ pub(crate) fn split_chunks(mut line: &str) -> Vec<&str> {
 
 /// Removes ANSI escape sequences. Deno colours its errors even when stderr is a pipe.
 fn strip_ansi(line: &str) -> String {
-    let mut plain = String::with_capacity(line.len());
-    let mut parts = line.split("\u{1b}[");
-    plain.push_str(parts.next().unwrap_or_default());
-
-    for part in parts {
-        // A sequence has parameters and intermediate characters, and ends with a character from `@` to `~`.
-        if let Some((_, text)) = part.split_once(|character| matches!(character, '@'..='~')) {
-            plain.push_str(text);
-        }
-    }
-
-    plain.trim_end().to_owned()
+    anstream::adapter::strip_str(line).to_string().trim_end().to_owned()
 }
 
 #[cfg(test)]

@@ -10,7 +10,6 @@ use std::sync::OnceLock;
 use std::{fmt, fs, io};
 
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use denobridge_process::user_file;
 use denobridge_tls::{Roots, provider, verify_tls12_signature, verify_tls13_signature};
 use rustls::client::danger::{HandshakeSignatureValid, ServerCertVerified, ServerCertVerifier};
 use rustls::pki_types::pem::PemObject as _;
@@ -161,7 +160,7 @@ fn encode_pem(certificate: &[u8]) -> String {
 fn read_pem_file(path: impl AsRef<Path>) -> io::Result<Certificates> {
     // Decode leniently, because comments in a PEM file may use any encoding.
     let bytes = fs::read(path)?;
-    let text = user_file::decode(bytes.clone()).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned());
+    let (text, ..) = encoding_rs::UTF_8.decode(&bytes);
 
     let certificates = text
         .split(PEM_BEGIN)

@@ -32,7 +32,7 @@ pub(crate) struct PackageArgs {
     #[arg(long, value_name = "FOLDER")]
     mirror: Option<PathBuf>,
     /// Sign the checksums with this command. It receives the checksum file as its last argument and must write a
-    /// detached signature to FILE.sig. Quote arguments that contain spaces.
+    /// detached signature to FILE.sig. Quote arguments as in a POSIX shell.
     #[arg(long, value_name = "COMMAND")]
     sign: Option<String>,
 }

@@ -11,7 +11,7 @@ use jsonc_parser::{Scanner, ScannerOptions};
 
 /// Reads a text file. See [`decode`] for the encodings.
 pub fn read_text(path: impl AsRef<Path>) -> io::Result<String> {
-    decode(std::fs::read(path)?)
+    decode(&std::fs::read(path)?)
 }
 
 /// Reads a JSON configuration file and returns its [`standard_json`] text.
@@ -19,37 +19,17 @@ pub fn read_json(path: impl AsRef<Path>) -> io::Result<String> {
     read_text(path).map(|text| standard_json(&text))
 }
 
-/// Decodes UTF-8 or UTF-16 and removes the byte order mark. Other encodings are an [`io::ErrorKind::InvalidData`]
-/// error.
-pub fn decode(bytes: Vec<u8>) -> io::Result<String> {
-    let text = match bytes.as_slice() {
-        [0xff, 0xfe, 0, 0, ..] | [0, 0, 0xfe, 0xff, ..] => {
-            return Err(encoding_error("the file is encoded as UTF-32"));
-        }
-        // Without a byte order mark, the zero byte of the first ASCII character identifies UTF-16.
-        [0xff, 0xfe, ..] | [1..=0x7f, 0, ..] => decode_utf16(&bytes, u16::from_le_bytes)?,
-        [0xfe, 0xff, ..] | [0, 1..=0x7f, ..] => decode_utf16(&bytes, u16::from_be_bytes)?,
-        _ => String::from_utf8(bytes).map_err(|error| {
-            let valid = &error.as_bytes()[..error.utf8_error().valid_up_to()];
-            let line = valid.split(|byte| *byte == b'\n').count();
-            encoding_error(&format!("line {line} is not valid UTF-8"))
-        })?,
-    };
-
-    Ok(if text.starts_with('\u{feff}') { text.trim_start_matches('\u{feff}').to_owned() } else { text })
-}
-
-fn decode_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> io::Result<String> {
-    let (pairs, rest) = bytes.as_chunks();
-    let text = char::decode_utf16(pairs.iter().copied().map(unit)).collect::<Result<String, _>>();
-    match text {
-        Ok(text) if rest.is_empty() => Ok(text),
-        _ => Err(encoding_error("the file is not valid UTF-16")),
+/// Decodes UTF-8, or UTF-16 with a byte order mark, and removes the mark. Invalid text is an
+/// [`io::ErrorKind::InvalidData`] error.
+pub fn decode(bytes: &[u8]) -> io::Result<String> {
+    let (text, encoding, is_malformed) = encoding_rs::UTF_8.decode(bytes);
+    if is_malformed {
+        let line = text.split('\n').take_while(|line| !line.contains(char::REPLACEMENT_CHARACTER)).count() + 1;
+        let message = format!("line {line} is not valid {}; save the file as UTF-8", encoding.name());
+        return Err(io::Error::new(io::ErrorKind::InvalidData, message));
     }
-}
 
-fn encoding_error(problem: &str) -> io::Error {
-    io::Error::new(io::ErrorKind::InvalidData, format!("{problem}; save the file as UTF-8"))
+    Ok(text.into_owned())
 }
 
 /// Replaces comments and trailing commas with spaces, so that a strict parser accepts the text and reports errors at
@@ -99,14 +79,14 @@ mod tests {
     #[test]
     fn decodes_supported_encodings() {
         let text = "{\"name\": \"Zoë 🦕\"}\r\n";
-        for source in [text.to_owned(), format!("\u{feff}{text}")] {
-            let little = source.encode_utf16().flat_map(u16::to_le_bytes).collect();
-            let big = source.encode_utf16().flat_map(u16::to_be_bytes).collect();
-            for bytes in [source.into_bytes(), little, big] {
-                assert_eq!(decode(bytes).unwrap(), text);
-            }
+        let marked = format!("\u{feff}{text}");
+        let little = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        let big = marked.encode_utf16().flat_map(u16::to_be_bytes).collect();
+
+        for bytes in [text.into(), marked.into_bytes(), little, big] {
+            assert_eq!(decode(&bytes).unwrap(), text);
         }
-        assert_eq!(decode(Vec::new()).unwrap(), "");
+        assert_eq!(decode(&[]).unwrap(), "");
     }
 
     #[test]
@@ -115,9 +95,8 @@ mod tests {
             (&b"a\nZo\xeb"[..], "line 2 is not valid UTF-8"),
             (b"\xff\xfea\0b", "not valid UTF-16"),
             (b"\xff\xfe\x00\xd8a\0", "not valid UTF-16"),
-            (b"\xff\xfe\0\0a\0\0\0", "UTF-32"),
         ] {
-            let error = decode(bytes.to_vec()).unwrap_err().to_string();
+            let error = decode(bytes).unwrap_err().to_string();
             assert!(error.contains(reason) && error.ends_with("save the file as UTF-8"), "{error}");
         }
     }

@@ -192,7 +192,7 @@ async fn resolve_url(url: &str) -> Result<ResolvedPackage, FolderError> {
 
     let bytes = fetch_manifest(&parsed).await.map_err(|reason| remote_error(url, &reason))?;
     let digest = Some(sha256_hex(&bytes));
-    let text = user_file::decode(bytes).map_err(|error| remote_error(url, &error.to_string()))?;
+    let text = user_file::decode(&bytes).map_err(|error| remote_error(url, &error.to_string()))?;
     let manifest = Manifest::parse(url, &text)?;
 
     let scripts_error =

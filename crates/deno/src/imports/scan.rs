@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
-use denobridge_process::user_file;
+use denobridge_process::files::without_dots;
 use reqwest::Url;
 
 use super::import_map::ImportMap;
@@ -13,7 +13,6 @@ use super::library_copy;
 use super::project::Project;
 use crate::command::Location;
 use crate::library;
-use denobridge_process::files::without_dots;
 
 /// An import in a local module.
 pub(super) struct Import {
@@ -132,7 +131,7 @@ fn read_without_comments(module: &Url) -> Option<String> {
 
     // Deno also accepts UTF-16, and replaces invalid UTF-8.
     let bytes = std::fs::read(path).ok()?;
-    let source = user_file::decode(bytes.clone()).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned());
+    let (source, ..) = encoding_rs::UTF_8.decode(&bytes);
 
     Some(source.split_inclusive(['\n', '\r']).filter(|line| !is_comment_line(line)).collect())
 }

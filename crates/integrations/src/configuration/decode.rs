@@ -13,7 +13,7 @@ use super::document::{Table, TableEntry, Value, ValueKind};
 use super::error::{ConfigurationErrorKind, ErrorCollector};
 use super::{
     BlindSpotMode, Configuration, DEFAULT_GIVE_UP_AFTER, DynamicMode, FailMode, Inclusion, Integration,
-    MAXIMUM_TIMEOUT, Program, ValueMode, duration, permissions, scope,
+    MAXIMUM_TIMEOUT, Program, ValueMode, permissions, scope,
 };
 use crate::Hook;
 
@@ -349,10 +349,15 @@ impl Decoder<'_> {
         let text = expect_string(entry, label, self.errors)?;
 
         let integration = self.subject.clone();
-        let error = match duration::parse(&text) {
+        let error = match humantime::parse_duration(&text) {
+            Ok(Duration::ZERO) => ConfigurationErrorKind::BadDuration {
+                integration,
+                text,
+                reason: "it must be greater than zero".to_owned(),
+            },
             Ok(timeout) if timeout <= MAXIMUM_TIMEOUT => return Some(timeout),
             Ok(_) => ConfigurationErrorKind::LongTimeout { integration },
-            Err(reason) => ConfigurationErrorKind::BadDuration { integration, text, reason },
+            Err(error) => ConfigurationErrorKind::BadDuration { integration, text, reason: error.to_string() },
         };
 
         self.errors.add(entry.line, error);

@@ -7,7 +7,6 @@ use denobridge_core::hinted::HintLine;
 use thiserror::Error;
 
 use super::MAXIMUM_TIMEOUT;
-use super::duration::InvalidDuration;
 use crate::Hook;
 
 /// All errors in a configuration file, sorted by line.
@@ -146,7 +145,7 @@ pub enum ConfigurationErrorKind {
         /// The configured value.
         text: String,
         /// The cause.
-        reason: InvalidDuration,
+        reason: String,
     },
     /// The timeout exceeds the maximum, which bounds how long the host waits.
     #[error("the timeout for {integration} exceeds the maximum of {MAXIMUM_TIMEOUT:?}")]

@@ -5,7 +5,6 @@
 mod decode;
 mod discovery;
 mod document;
-mod duration;
 mod environment;
 mod error;
 mod hcl;
@@ -30,7 +29,6 @@ use self::error::ErrorCollector;
 use crate::Hook;
 
 pub use self::discovery::{AmbiguousConfigError, ConfigSearch, Discovery, GATE, VARIABLE};
-pub use self::duration::InvalidDuration;
 pub use self::error::{ConfigurationError, ConfigurationErrorKind, ConfigurationErrors};
 pub use self::inclusions::{BlindSpotMode, Inclusion};
 pub(crate) use self::scope::matches_provider as names_provider;
@@ -85,8 +83,6 @@ impl Configuration {
         let absolute = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
         let dir = absolute.parent().unwrap_or(Path::new(""));
 
-        // Some Windows editors write a byte order mark.
-        let text = text.strip_prefix('\u{feff}').unwrap_or(text);
         let mut file = match format.parse(text, &mut errors) {
             Some(table) => decode::decode(&table, dir, &mut errors),
             None => Self::default(),

@@ -1,8 +1,5 @@
 //! Sanitizes text from integrations for display, so it cannot control the terminal.
 
-use std::iter::Peekable;
-use std::str::Chars;
-
 use crate::protocol::HookResult;
 use crate::redaction::KnownSecrets;
 
@@ -11,9 +8,6 @@ const MAX_LINE_CHARS: usize = 2000;
 
 /// The maximum number of lines per result.
 const MAX_LINES: usize = 20;
-
-const ESCAPE: char = '\u{1b}';
-const BELL: char = '\u{7}';
 
 /// Returns `message` followed by `messages`, each as one line of at most 2,000 characters without escape sequences. If
 /// there are more than 20, the last line counts the omitted ones.
@@ -61,14 +55,9 @@ pub(super) fn to_single_line(text: &str, max_chars: usize) -> String {
     let max_bytes = max_chars * char::MAX.len_utf8();
     let mut line = String::with_capacity(text.len().min(max_bytes));
     let mut count = 0;
-    let mut characters = text.chars().peekable();
 
-    while let Some(character) = characters.next() {
+    for character in anstream::adapter::strip_str(text).flat_map(str::chars) {
         let character = match character {
-            ESCAPE => {
-                skip_escape_sequence(&mut characters);
-                continue;
-            }
             '\n' | '\r' | '\t' | '\u{2028}' | '\u{2029}' => ' ',
             other if is_control_or_bidi(other) => continue,
             other => other,
@@ -89,29 +78,6 @@ pub(super) fn to_single_line(text: &str, max_chars: usize) -> String {
 
     line.truncate(line.trim_end().len());
     line
-}
-
-/// Skips the rest of a CSI, OSC or single-character escape sequence.
-fn skip_escape_sequence(characters: &mut Peekable<Chars<'_>>) {
-    match characters.next() {
-        // A CSI sequence ends with a character in the range from `@` to `~`.
-        Some('[') => {
-            for character in characters {
-                if matches!(character, '@'..='~') {
-                    break;
-                }
-            }
-        }
-        // An OSC sequence ends with BEL or with `ESC \`.
-        Some(']') => {
-            while let Some(character) = characters.next() {
-                if character == BELL || (character == ESCAPE && characters.next_if_eq(&'\\').is_some()) {
-                    break;
-                }
-            }
-        }
-        _ => {}
-    }
 }
 
 /// Returns `true` for control characters, and for characters that change the direction of the surrounding text.

@@ -64,7 +64,7 @@ impl PlanReader<'_> {
         let mut input = if is_archive {
             self.read_saved_plan(path, &dir).await?
         } else {
-            let text = user_file::decode(bytes).map_err(|error| format!("{error}\n{FORMAT_HINT}"))?;
+            let text = user_file::decode(&bytes).map_err(|error| format!("{error}\n{FORMAT_HINT}"))?;
             self.read_json(&text, path, file, &dir).await?
         };
 

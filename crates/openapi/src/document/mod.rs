@@ -125,7 +125,7 @@ impl Loader {
         };
         self.remaining_bytes = self.remaining_bytes.saturating_sub(bytes.len() as u64);
 
-        let text = user_file::decode(bytes).map_err(|error| error.to_string())?;
+        let text = user_file::decode(&bytes).map_err(|error| error.to_string())?;
         let mut content = parse(&text, &mut self.yaml)?;
         self.link(&mut content, url);
         Ok(content)

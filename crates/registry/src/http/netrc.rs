@@ -4,7 +4,6 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use denobridge_http::{OriginTokens, Token};
-use denobridge_process::user_file;
 use reqwest::Url;
 
 use crate::environment::Environment;
@@ -24,7 +23,7 @@ pub(super) fn path(environment: &Environment) -> Option<PathBuf> {
 /// OpenTofu never reads the file, so an unreadable file or unknown syntax is not an error.
 pub(super) fn find_credentials(path: &Path, url: &Url) -> Option<OriginTokens> {
     let bytes = fs::read(path).ok()?;
-    let text = user_file::decode(bytes.clone()).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned());
+    let (text, ..) = encoding_rs::UTF_8.decode(&bytes);
 
     let entry = find_entry(&text, url)?;
     let token = Token::basic(entry.login, entry.password, path.display().to_string());

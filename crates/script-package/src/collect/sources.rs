@@ -26,7 +26,7 @@ struct Fixes {
 pub(crate) fn encoding_warnings(dir: &Path, files: &[String]) -> Vec<String> {
     let mut warnings = Vec::new();
     for (path, content) in local_modules(files.iter().map(|file| dir.join(file))) {
-        if let Err(error) = user_file::decode(content) {
+        if let Err(error) = user_file::decode(&content) {
             warnings.push(format!("Deno garbles the text of {}: {error}", display_path(&path, dir)));
         }
     }
@@ -50,7 +50,7 @@ fn json_error(path: &Path, content: Vec<u8>) -> Option<serde_json::Error> {
         return None;
     }
 
-    let text = user_file::decode(content).ok()?;
+    let text = user_file::decode(&content).ok()?;
     if path.to_string_lossy().ends_with(".fixes.json") {
         serde_json::from_str::<Fixes>(&text).err()
     } else {

@@ -4,7 +4,7 @@
 save() { python3 -c 'import sys; open(sys.argv[1], "wb").write(sys.stdin.read().encode(sys.argv[2]))' "$@"; }
 try() { denobridge try "$SCRIPTS/answers.ts" --kind datasource --props-file props.json; }
 
-for encoding in utf-8-sig utf-16 utf-16-be; do
+for encoding in utf-8-sig utf-16; do
   step "$encoding"
   printf '// A comment.\r\n{"name": "Zoë",}\r\n' | save props.json "$encoding"
   try 2>&1 | grep -m1 -o 'Zoë'

@@ -50,6 +50,23 @@ mkdir "$HOME/tutorial"
 cd "$HOME/tutorial" || exit
 quiet bash -eux "$SANDBOX/tutorial.sh"
 edit_and_destroy
+cp infra/denobridge.json "$SANDBOX/tutorial.json"
+
+step "the tutorial's provider setting reaches a script, and both projects grant its variable"
+python3 "$SUPPORT/manual_example.py" script "$PROJECT/docs/guides/write-a-package.md" > "$SANDBOX/setting.sh"
+(
+  use_local_stack
+  # shellcheck source=/dev/null
+  . "$SANDBOX/setting.sh"
+
+  sed -i 's/"write"]/"write", "env=INFRA_KEY"]/' main.tf
+  sed -i 's/write]/write, env=INFRA_KEY]/' Pulumi.yaml
+  echo 'data "infra_signature" "it" { text = "one" }' > signature.tf
+  quiet terraform apply -auto-approve
+  quiet pu up --yes
+  grep -o '"hmac": .*"' terraform.tfstate
+  nowhere "$INFRA_KEY" terraform.tfstate .pulumi
+) || exit
 
 step "the example of the readme"
 # Neither the tutorial's plugins nor a mirror may help. Terraform uses its default folders, and no host offers a registry.
@@ -62,16 +79,17 @@ edit_and_destroy
 step "the examples have the settings of a new package"
 quiet denobridge new package demo
 settings='it["process"]'
-for page in readme tutorial; do
-  same "$(pick "$settings" < "$HOME/$page/infra/denobridge.json")" "$(pick "$settings" < demo/denobridge.json)"
-done
+same "$(pick "$settings" < infra/denobridge.json)" "$(pick "$settings" < demo/denobridge.json)"
+cmp infra/denobridge.json "$SANDBOX/tutorial.json" || fail "the README and the tutorial have different manifests"
 
-step "the manual's start page shows lines of a new package's script, and its picture shows that package's check"
+step "the README and the manual's start page show the tutorial's script"
+cmp "$HOME"/{readme,tutorial}/infra/note.ts || fail "the README has another script"
 # shellcheck disable=SC2016
-sed -n '/^```ts$/,/^```$/{/^```\|^\/\/ /d; s| */\* ….*||; p}' "$PROJECT/docs/README.md" | while IFS= read -r line; do
-  grep -qF -- "$line" demo/note.ts || fail "demo/note.ts lacks «$line»"
+sed -n '/^```ts$/,/^```$/{/^```/!p}' "$PROJECT/docs/README.md" | while IFS= read -r line; do
+  grep -qxF -- "$line" infra/note.ts || fail "the tutorial's script lacks «$line»"
 done
 
+step "the start page's picture shows a new package's check"
 denobridge check demo --probe --allow-requested --yes > check.txt 2>&1 || fail "$(cat check.txt)"
 sed -n 's/^<text[^>]*>\([^$].*\)<.text>$/\1/p' "$PROJECT/docs/check.svg" | grep -vx '…' | while IFS= read -r line; do
   grep -qxF -- "$line" check.txt || fail "check does not print «$line»; run \`cargo xtask docs --record\`"

@@ -2,6 +2,11 @@
 # needs: deno, pulumi, terraform, tofu
 # shellcheck source=tests/support/manual.sh
 . "$SUPPORT/manual.sh"
+
+# Prints the first script of the tutorial.
+# shellcheck disable=SC2016
+tutorial_script() { sed -n '/^```ts$/,/^```$/{/^```$/q;/^```/!p;}' "$PROJECT/docs/guides/write-a-package.md"; }
+
 manual_examples scripts/generic-provider.md
 
 # A new path replaces the file.

@@ -43,8 +43,15 @@ END
   printf 'data "infra_label" "it" {\nproject = "big"\nname = "bug"\n}\n' > lookup.tf
 }
 
-# Creates and destroys one object of each recipe. The plan between them must be empty.
+# Creates and destroys one object of each recipe, and a team whose reads lag. The plan between them must be empty.
 check_recipes() {
+  cat > infra/team.ts <<'END'
+import { RestResource } from "@denobridge/script-sdk/rest";
+import { z } from "npm:zod@4";
+import { api } from "./_api.ts";
+
+export default new RestResource(api, { path: "/teams/{id}", props: z.object({ name: z.string() }), lag: 120_000 });
+END
   cat > main.tf <<'END'
 resource "infra_team" "it" { name = "web" }
 resource "infra_volume" "it" { labels = { team = "web" } }

@@ -54,3 +54,6 @@ impl Conventions {
         self == Self::GoBridge
     }
 }
+
+/// The Go bridge's placeholder when `id` is missing or is not a string.
+pub(crate) const GO_BRIDGE_MISSING_ID: &str = "missing ID";

@@ -11,12 +11,10 @@ use prost::Message as _;
 use thiserror::Error;
 use tonic::{Code, Status};
 
-use crate::package::PackageError;
 use crate::property_value::{PropertyMap, wire};
 use crate::proto::google::rpc;
-use crate::proto::pulumirpc::{
-    ConfigureErrorMissingKeys, ErrorResourceInitFailed, configure_error_missing_keys::MissingKey,
-};
+use crate::proto::pulumirpc::configure_error_missing_keys::MissingKey;
+use crate::proto::pulumirpc::{ConfigureErrorMissingKeys, ErrorResourceInitFailed};
 use crate::state::StateError;
 
 /// Formats a timeout: `1 second`, `0.5 seconds`.
@@ -181,6 +179,17 @@ pub(crate) fn join_messages(texts: &[String]) -> String {
         [only] => only.clone(),
         several => several.iter().map(|text| format!("\n- {text}")).collect(),
     }
+}
+
+/// An error resolving a package.
+#[derive(Clone, Debug, Error, PartialEq, Eq)]
+pub enum PackageError {
+    /// The parameter is invalid. The message describes the expected value.
+    #[error("{0}")]
+    InvalidParameter(String),
+    /// The package could not be found or loaded, or its schema could not be generated.
+    #[error("{0}")]
+    Unavailable(String),
 }
 
 #[cfg(test)]

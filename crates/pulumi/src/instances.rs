@@ -16,8 +16,8 @@ use tonic::transport::server::Connected;
 
 use crate::deployment::EngineEnvironment;
 use crate::package::PackageSource;
-use crate::server::Options;
-use crate::service::InstanceState;
+use crate::service::options::Options;
+use crate::service::{InstanceHandle, InstanceState};
 
 /// The provider instances of a process.
 pub(crate) enum InstanceRegistry {
@@ -83,10 +83,6 @@ impl InstanceRegistry {
         }
     }
 }
-
-/// A request extension that identifies the provider instance.
-#[derive(Clone)]
-pub(crate) struct InstanceHandle(pub(crate) Arc<InstanceState>);
 
 /// A connection and its provider instance.
 pub(crate) struct Connection {

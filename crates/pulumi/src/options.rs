@@ -1,6 +1,6 @@
 //! Package options that change how resources are replaced and refreshed, and how functions return secrets.
 
-use crate::package::PackageError;
+use crate::errors::PackageError;
 
 /// The environment variable that selects the replacement order if the generated SDK does not specify one.
 pub const REPLACEMENT_ORDER_ENV_VAR: &str = "DENOBRIDGE_REPLACEMENT_ORDER";

@@ -13,13 +13,13 @@ use denobridge_core::schema::{Schema, SchemaCatalog};
 use denobridge_core::{Call, Provider};
 use denobridge_sdk_gen::{ComponentNames, Package};
 use parking_lot::{Mutex, RwLock};
-use thiserror::Error;
 
 use crate::conventions::Conventions;
+pub use crate::errors::PackageError;
 use crate::last_config::LastConfig;
 use crate::options::LifecycleOptions;
-use crate::recording::SecretNames;
 use crate::secrets::copies::SecretInputs;
+use crate::secrets::schema_names::SecretNames;
 
 /// Selects the package that a plugin serves.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -87,17 +87,6 @@ pub struct FormerType {
     pub provider_address: String,
     /// The names of the type and its properties.
     pub names: Arc<ComponentNames>,
-}
-
-/// An error resolving a package.
-#[derive(Clone, Debug, Error, PartialEq, Eq)]
-pub enum PackageError {
-    /// The parameter is invalid. The message describes the expected value.
-    #[error("{0}")]
-    InvalidParameter(String),
-    /// The package could not be found or loaded, or its schema could not be generated.
-    #[error("{0}")]
-    Unavailable(String),
 }
 
 /// Resolves parameters to packages.

@@ -11,10 +11,12 @@ use denobridge_core::{Call, Provider};
 use denobridge_sdk_gen::{PackageOptions, Refinements, SdkNames, generate};
 
 use crate::conventions::Conventions;
+use crate::errors::PackageError;
 use crate::invocation::Invocation;
 use crate::options::LifecycleOptions;
-use crate::package::{FormerType, PackageError, PackageSource, Parameter, ServedPackage};
-use crate::server::{Options, ServeError, serve_packages};
+use crate::package::{FormerType, PackageSource, Parameter, ServedPackage};
+use crate::server::{ServeError, serve_packages};
+use crate::service::options::Options;
 
 /// Defines the plugin `pulumi-resource-NAME` and a package of the same name. The version is MAJOR.MINOR.PATCH.
 ///

@@ -10,7 +10,7 @@ use denobridge_core::mask::Secrets;
 use parking_lot::RwLock;
 
 use crate::errors::PROPERTY_LABEL;
-use crate::property_value::{PropertyMap, PropertyValue};
+use crate::property_value::{PropertyMap, PropertyValue, collect_secrets};
 use crate::state::META;
 use crate::state::go_bridge::DELTA;
 use crate::state::own::SENSITIVE_META;
@@ -79,20 +79,6 @@ impl Redactor {
 
         redacted.push_str(&long.mask_with(&short, rest));
         redacted
-    }
-}
-
-/// Collects the strings and numbers in secrets, at any depth.
-pub(crate) fn collect_secrets(value: &PropertyValue, inside_secret: bool, secrets: &mut Secrets) {
-    let secret = inside_secret || value.is_secret();
-    match value.plain() {
-        PropertyValue::String(text) if secret => secrets.add_text(text),
-        PropertyValue::Number(number) if secret => secrets.add_text(&number.to_string()),
-        plain => {
-            for child in plain.children() {
-                collect_secrets(child, secret, secrets);
-            }
-        }
     }
 }
 

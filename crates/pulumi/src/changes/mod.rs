@@ -31,8 +31,7 @@ pub(crate) use self::paths::changed_paths;
 pub(crate) use self::planned_defaults::planned_defaults;
 use crate::conventions::Conventions;
 use crate::property_value::{PropertyMap, PropertyValue};
-use crate::request::ResourceEdit;
-use crate::request::plan::ResourcePlan;
+use crate::resource::{ResourceEdit, ResourcePlan};
 use crate::translate::outputs;
 
 pub(crate) fn detailed_diff(

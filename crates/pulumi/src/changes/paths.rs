@@ -5,8 +5,7 @@ use denobridge_sdk_gen::{ObjectNames, PropertyPath, PropertyStep};
 use super::detailed_diff::ChangeKind;
 use super::diff_property;
 use super::differ::DiffCause;
-use crate::request::ResourceEdit;
-use crate::request::plan::ResourcePlan;
+use crate::resource::{ResourceEdit, ResourcePlan};
 
 pub(crate) struct PathChange {
     pub(crate) path: PropertyPath,

@@ -5,8 +5,7 @@ use denobridge_sdk_gen::{ObjectNames, PropertyPath, PropertyStep, Shape};
 use super::matching::{array_items, is_zero, object_entry, object_names};
 use super::write_only::WRITE_ONLY_VERSION;
 use crate::property_value::{PropertyValue, json};
-use crate::request::ResourceEdit;
-use crate::request::plan::ResourcePlan;
+use crate::resource::{ResourceEdit, ResourcePlan};
 use crate::translate::outputs::{self, element_shape};
 
 /// The values at one path.

@@ -5,8 +5,7 @@ use denobridge_sdk_gen::{Field, ObjectNames};
 
 use crate::conventions::Conventions;
 use crate::property_value::{PropertyMap, PropertyValue};
-use crate::request::ResourceEdit;
-use crate::request::plan::ResourcePlan;
+use crate::resource::{ResourceEdit, ResourcePlan};
 
 /// The counter that denobridge adds to a script's resource. An import leaves it null.
 pub(super) const WRITE_ONLY_VERSION: &str = "write_only_props_version";

@@ -18,9 +18,8 @@ use crate::errors::{RequestError, format_diagnostic, join_messages};
 use crate::lifecycle::invoke::has_result;
 use crate::property_value::PropertyMap;
 use crate::proto::pulumirpc::CheckFailure;
-use crate::request::plan::ResourcePlan;
-use crate::request::prior_state::PriorState;
-use crate::request::{EngineRequest, Subject};
+use crate::request::EngineRequest;
+use crate::resource::{PriorState, ResourcePlan, Subject};
 use crate::state::StateMetadata;
 
 /// Identifies the object to import.

@@ -15,7 +15,7 @@ use crate::changes::is_zero;
 use crate::errors::RequestError;
 use crate::inputs::derived::derived_inputs;
 use crate::property_value::{PropertyMap, PropertyValue};
-use crate::request::prior_state::PriorState;
+use crate::resource::PriorState;
 
 /// A secret that the user must supply. The configuration has an unknown value in its place.
 #[derive(Clone, Debug)]

@@ -5,7 +5,7 @@ use denobridge_core::planning::{Action, same_value};
 
 use super::{ResourceConverter, TerraformObject, Verification};
 use crate::property_value::PropertyValue;
-use crate::request::prior_state::PriorState;
+use crate::resource::PriorState;
 
 impl ResourceConverter {
     /// Replaces each string that equals `old` in a verified configuration. Returns the new configuration if it is valid

@@ -9,11 +9,11 @@ use denobridge_sdk_gen::{Field, PropertyPath, Shape};
 use super::slots::{Slot, list_slots};
 use crate::changes::is_zero;
 use crate::errors::RequestError;
+use crate::import_inputs::search::{SearchResult, TrialResult, search_minimal_inputs, try_inputs};
 use crate::inputs::derived::derived_inputs;
-use crate::inputs::search::{SearchResult, TrialResult, search_minimal_inputs, try_inputs};
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::request::EngineRequest;
-use crate::request::prior_state::PriorState;
+use crate::resource::PriorState;
 
 /// Stands in for a secret in validations and plans. Generated code never has it.
 pub(super) const SECRET_WORD: &str = "Replace7c1e5b09d4a83f62e0b7c94d1";

@@ -21,6 +21,7 @@ mod preview;
 pub(crate) mod reach;
 pub(crate) mod records;
 mod saved_plan;
+pub(crate) mod settings;
 pub(crate) mod shared_state;
 pub(crate) mod snapshot;
 
@@ -28,6 +29,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
+use denobridge_core::cty::Value;
 use denobridge_core::hinted::Hinted;
 use denobridge_hosts::plugins::pulumi;
 use denobridge_hosts::stored_objects::protection::Protection;
@@ -44,12 +46,10 @@ pub(crate) use self::preview::PreviewedStep;
 use self::preview::{PreviewRecord, RunPreview};
 use self::records::DependentRecords;
 use self::saved_plan::SavedPlan;
+use self::settings::{ProviderRecord, SettingEntry};
 use crate::engine::EngineLog;
-use crate::lifecycle::drift::ServerValues;
-use crate::lifecycle::removed_settings::SettingEntry;
-use crate::lifecycle::replacing_settings::ProviderRecord;
+use crate::errors::PackageError;
 use crate::options::{LifecycleOptions, PLAIN_RESULTS_ENV_VAR, REPLACEMENT_ORDER_ENV_VAR};
-use crate::package::PackageError;
 use crate::property_value::PropertyMap;
 use crate::proto::pulumirpc::CheckFailure;
 use crate::sdk_context::SdkContext;
@@ -264,6 +264,11 @@ impl Deployment {
         self.provider.lock()
     }
 
+    /// Returns a copy of the provider's record, so that the caller holds no lock.
+    pub(crate) fn provider_record(&self) -> ProviderRecord {
+        self.provider_progress().record.clone()
+    }
+
     /// Disconnects from the other processes, and releases the objects, which refer back to the deployment.
     pub(crate) fn close(&self) {
         self.peers.close(&self.journal);
@@ -276,3 +281,6 @@ impl Deployment {
 fn stack_digest(urn: &str) -> Digest {
     Digest::from_parts(urn.split("::").take(2))
 }
+
+/// The server's values of top-level attributes, by Terraform name.
+pub(crate) type ServerValues = Vec<(Arc<str>, Value)>;

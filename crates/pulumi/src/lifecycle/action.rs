@@ -10,10 +10,9 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning::rules;
 use denobridge_core::provider::{InvokeActionEvent, InvokeActionRequest, PlanActionRequest};
 use denobridge_core::{CallError, Diagnostics, DynamicValue};
-use denobridge_sdk_gen::{ComponentKind, Field, PropertyPath, PropertyStep};
+use denobridge_sdk_gen::{Field, PropertyPath, PropertyStep};
 use futures::StreamExt as _;
 
-use super::check::take_pulumi_inputs;
 use super::read::ReadResult;
 use crate::changes::detailed_diff::{ChangeKind, DetailedDiff};
 use crate::errors::RequestError;
@@ -21,17 +20,13 @@ use crate::naming::legacy_names;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::DiffResponse;
 use crate::proto::pulumirpc::diff_response::DiffChanges;
-use crate::request::plan::AppliedResource;
-use crate::request::prior_state::PriorState;
+use crate::request::validate::take_pulumi_inputs;
 use crate::request::{CAPABILITIES, EngineRequest};
+use crate::resource::{AppliedResource, PriorState};
 use crate::translate::{inputs, outputs};
 use crate::{assets, state};
 
 impl EngineRequest {
-    pub(crate) fn is_action(&self) -> bool {
-        self.kind() == Some(ComponentKind::Action)
-    }
-
     /// Runs the action, unless this is a preview.
     pub(crate) async fn create_action(&self, inputs: PropertyMap) -> Result<AppliedResource, RequestError> {
         let inputs = self.action_inputs(inputs).await?;

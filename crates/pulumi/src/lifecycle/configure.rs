@@ -8,7 +8,6 @@ use denobridge_core::planning;
 use denobridge_core::provider::ConfigureProviderRequest;
 use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
-use super::check::{CheckedInputs, check_failure, mark_secret_inputs};
 use super::removed_settings::removed_entries;
 use super::removed_types::RESOURCE_TYPES;
 use crate::assets;
@@ -20,8 +19,10 @@ use crate::property_value::{PropertyMap, PropertyValue, json};
 use crate::proto::pulumirpc::diff_response::DiffChanges;
 use crate::proto::pulumirpc::{CheckFailure, DiffResponse};
 use crate::replacement::cascade::CascadeTracker;
+use crate::request::validate::{CheckedInputs, check_failure};
 use crate::request::{CAPABILITIES, EngineRequest};
 use crate::secrets::copies::SecretInputs;
+use crate::secrets::sensitive_inputs::mark_secret_inputs;
 use crate::translate::{TranslateError, TranslateErrorKind};
 
 /// Configuration keys that belong to the engine.

@@ -5,8 +5,8 @@ use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
 use crate::replacement::guard::{self, ObjectOrigin};
 use crate::replacement::{exposure, order};
-use crate::request::plan::AppliedResource;
-use crate::request::{EngineRequest, ResourceEdit};
+use crate::request::EngineRequest;
+use crate::resource::{AppliedResource, ResourceEdit};
 
 /// The hint for a failed creation in a replacement that the preview did not show.
 const UNPREVIEWED_CONFLICT_HINT: &str =

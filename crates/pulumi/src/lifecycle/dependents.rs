@@ -8,9 +8,9 @@ use crate::deployment::reach::Reach;
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
 use crate::replacement::exposure::Exposure;
-use crate::request::prior_state::PriorState;
+use crate::request::EngineRequest;
 use crate::request::recovery::CurrentState;
-use crate::request::{EngineRequest, ResourceEdit};
+use crate::resource::{PriorState, ResourceEdit};
 use crate::translate::outputs;
 
 impl EngineRequest {

@@ -24,10 +24,9 @@ use crate::replacement::conflict::ConflictDetector;
 use crate::replacement::exposure::Exposure;
 use crate::replacement::guard::{self, ObjectOrigin};
 use crate::replacement::order::OrderRules;
-use crate::request::plan::ResourcePlan;
-use crate::request::prior_state::PriorState;
+use crate::request::EngineRequest;
 use crate::request::recovery::{CurrentState, UNTAINT_ENV_VAR};
-use crate::request::{EngineRequest, ResourceEdit};
+use crate::resource::{PriorState, ResourceEdit, ResourcePlan};
 use crate::state::ResourceStatus;
 use crate::translate::{inputs, outputs};
 
@@ -203,7 +202,7 @@ impl EngineRequest {
         exposure: Option<&Exposure>,
     ) -> Result<DiffOutcome, RequestError> {
         // This provider cannot read the object, and both objects can exist at once.
-        if self.progress().checked && self.belongs_to_replaced_provider(edit.outputs) {
+        if self.progress().checked && self.deployment.provider_record().replaces_provider_of(edit.outputs) {
             self.info_once(&format!("{:?} still belongs to its provider's previous settings", self.subject.name));
             self.plan_creation(edit.inputs.clone()).await?;
             return Ok(DiffOutcome::forced_replacement(None));

@@ -12,15 +12,11 @@ use denobridge_core::planning::{Action, same_value};
 use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
 use crate::changes::{self, object_names};
-use crate::deployment::RefreshStatus;
+use crate::deployment::{RefreshStatus, ServerValues};
 use crate::errors::RequestError;
 use crate::property_value::PropertyValue;
-use crate::request::plan::ResourcePlan;
-use crate::request::prior_state::PriorState;
-use crate::request::{EngineRequest, ResourceEdit};
-
-/// The server's values of top-level attributes, by Terraform name.
-pub(crate) type ServerValues = Vec<(Arc<str>, Value)>;
+use crate::request::EngineRequest;
+use crate::resource::{PriorState, ResourceEdit, ResourcePlan};
 
 impl EngineRequest {
     /// Fails if the object is missing, or if its current state calls for more changes than `plan`, which starts from

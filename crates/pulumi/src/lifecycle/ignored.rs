@@ -7,8 +7,8 @@ use denobridge_sdk_gen::PropertyPath;
 use crate::errors::RequestError;
 use crate::inputs::ignore_changes;
 use crate::naming::python_names;
-use crate::request::prior_state::PriorState;
-use crate::request::{EngineRequest, ResourceEdit};
+use crate::request::EngineRequest;
+use crate::resource::{PriorState, ResourceEdit};
 
 /// The hint for a failed read before an update with ignored properties.
 const UNREADABLE_HINT: &str = "the object must be read so that the properties in `ignoreChanges` keep their values. To \

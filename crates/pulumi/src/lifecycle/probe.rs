@@ -8,8 +8,9 @@ use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::DiffResponse;
 use crate::proto::pulumirpc::diff_response::DiffChanges;
 use crate::replacement::exposure;
+use crate::request::EngineRequest;
 use crate::request::recovery::CurrentState;
-use crate::request::{EngineRequest, ResourceEdit};
+use crate::resource::ResourceEdit;
 use crate::state::ResourceStatus;
 
 impl EngineRequest {

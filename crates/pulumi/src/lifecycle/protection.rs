@@ -8,7 +8,8 @@ use denobridge_hosts::stored_objects::protection::{PROTECT_MARK, Protection};
 use crate::deployment::reach::Reach;
 use crate::errors::RequestError;
 use crate::property_value::PropertyValue;
-use crate::request::{EngineRequest, ResourceEdit};
+use crate::request::EngineRequest;
+use crate::resource::ResourceEdit;
 
 impl EngineRequest {
     /// Fails if deleting the parent can also delete a protected resource. `edit` has the probe's inputs.

@@ -8,21 +8,13 @@ use denobridge_core::hinted::Hinted;
 
 use super::configure::{decoded_setting, is_engine_key};
 use crate::deployment::RefreshStatus;
+use crate::deployment::settings::SettingEntry;
 use crate::property_value::{PropertyMap, PropertyValue};
-use crate::request::{EngineRequest, ResourceEdit};
+use crate::request::EngineRequest;
+use crate::resource::ResourceEdit;
 
-/// A string that was nested in a provider setting, such as a default tag.
-#[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd)]
-pub(crate) struct SettingEntry {
-    setting: String,
-    key: String,
-    value: String,
-}
-
-impl SettingEntry {
-    fn is_in(&self, properties: &PropertyMap) -> bool {
-        properties.values().flat_map(string_entries).any(|(key, value)| key == self.key && value == self.value)
-    }
+fn has_entry(properties: &PropertyMap, entry: &SettingEntry) -> bool {
+    properties.values().flat_map(string_entries).any(|(key, value)| key == entry.key && value == entry.value)
 }
 
 /// Returns the entries of the `old` settings that the `new` ones lack.
@@ -67,7 +59,7 @@ impl EngineRequest {
 
         let message = {
             let provider = self.deployment.provider_progress();
-            let is_kept = |entry: &&SettingEntry| entry.is_in(edit.outputs) && !entry.is_in(edit.inputs);
+            let is_kept = |entry: &&SettingEntry| has_entry(edit.outputs, entry) && !has_entry(edit.inputs, entry);
             let Some(entry) = provider.removed_entries.iter().find(is_kept) else { return };
 
             format!(

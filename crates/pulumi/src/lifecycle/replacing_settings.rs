@@ -6,70 +6,25 @@
 use std::collections::BTreeMap;
 
 use denobridge_sdk_gen::{Field, Shape};
-use serde::{Deserialize, Serialize};
 
 use super::configure::decoded_setting;
 use crate::ServedPackage;
 use crate::deployment::digest::Digest;
+use crate::deployment::settings::ProviderRecord;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::DiffResponse;
 use crate::proto::pulumirpc::property_diff::Kind;
-use crate::request::EngineRequest;
-use crate::state;
 use crate::translate::outputs;
-
-/// The field of `__meta` that holds a [`ProviderRecord`].
-const RECORD_FIELD: &str = "provider";
 
 /// The replacing values that are set, by their paths.
 type Values = BTreeMap<String, PropertyValue>;
 
-/// The provider under which a resource was last written.
-#[derive(Clone, Default, Serialize, Deserialize)]
-pub(crate) struct ProviderRecord {
-    /// The ID of the provider resource.
-    pub(crate) id: String,
-    /// The hash of each replacing value that is neither secret nor unknown.
-    settings: BTreeMap<String, Digest>,
-}
+/// Creates the record of the provider resource `id`.
+pub(crate) fn provider_record(id: String, served: &ServedPackage, settings: &PropertyMap) -> ProviderRecord {
+    let values = replacing_settings(served).flat_map(|field| replacing_values(field, settings));
+    let plain = values.filter(|(_, value)| !value.contains_secret() && !value.contains_unknown());
 
-impl ProviderRecord {
-    pub(crate) fn new(id: String, served: &ServedPackage, settings: &PropertyMap) -> Self {
-        let values = replacing_settings(served).flat_map(|field| replacing_values(field, settings));
-        let plain = values.filter(|(_, value)| !value.contains_secret() && !value.contains_unknown());
-
-        Self { id, settings: plain.map(|(path, value)| (path, Digest::from_value(&value))).collect() }
-    }
-
-    /// Returns `true` if `other` is another provider, in which a replacing value differs.
-    fn is_replaced_by(&self, other: &Self) -> bool {
-        let is_changed = |(path, digest)| other.settings.get(path).is_some_and(|other| other != digest);
-        self.id != other.id && self.settings.iter().any(is_changed)
-    }
-}
-
-impl EngineRequest {
-    /// Adds this provider to a resource's outputs, if it has replacing settings.
-    pub(crate) fn record_provider(&self, outputs: &mut PropertyMap) -> Result<(), state::StateError> {
-        let record = self.deployment.provider_progress().record.clone();
-        if record.settings.is_empty() {
-            return Ok(());
-        }
-
-        state::set_meta_field(outputs, RECORD_FIELD, serde_json::json!(record))
-    }
-
-    /// Returns `true` if the stored object belongs to a provider that this one has replaced.
-    pub(super) fn belongs_to_replaced_provider(&self, outputs: &PropertyMap) -> bool {
-        let current = self.deployment.provider_progress().record.clone();
-        if current.settings.is_empty() {
-            return false;
-        }
-
-        let meta = state::parse_metadata(outputs, state::META).ok().flatten();
-        let stored = meta.and_then(|mut meta| ProviderRecord::deserialize(meta.remove(RECORD_FIELD)?).ok());
-        stored.is_some_and(|stored| stored.is_replaced_by(&current))
-    }
+    ProviderRecord { id, settings: plain.map(|(path, value)| (path, Digest::from_value(&value))).collect() }
 }
 
 /// Marks the changed settings in `response` that require a replacement.

@@ -9,10 +9,9 @@ use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
 use crate::replacement::exposure;
 use crate::replacement::guard::{self, ObjectOrigin};
-use crate::request::plan::ResourcePlan;
-use crate::request::prior_state::PriorState;
+use crate::request::EngineRequest;
 use crate::request::recovery::CurrentState;
-use crate::request::{EngineRequest, ResourceEdit};
+use crate::resource::{PriorState, ResourceEdit, ResourcePlan};
 use crate::state::ResourceStatus;
 
 impl EngineRequest {

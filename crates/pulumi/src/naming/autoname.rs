@@ -12,7 +12,7 @@ use sha2::{Digest as _, Sha256};
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::check_request::autonaming_options::Mode;
 use crate::proto::pulumirpc::{CheckFailure, CheckRequest};
-use crate::request::Subject;
+use crate::resource::Subject;
 
 /// The maximum length of a generated name. Providers enforce any lower limit themselves.
 const MAX_NAME_LENGTH: usize = 255;

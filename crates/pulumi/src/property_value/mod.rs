@@ -7,6 +7,7 @@ pub mod wire;
 
 use std::collections::BTreeMap;
 
+use denobridge_core::mask::Secrets;
 use denobridge_sdk_gen::{PropertyPath, PropertyStep};
 
 /// An object's properties by name. Names can be empty or contain dots and quotes.
@@ -283,6 +284,20 @@ impl std::fmt::Debug for AssetContent {
             Self::Text(text) => write!(f, "Text({} bytes)", text.len()),
             Self::Path(path) => write!(f, "Path({path:?})"),
             Self::Uri(uri) => write!(f, "Uri({uri:?})"),
+        }
+    }
+}
+
+/// Collects the strings and numbers in secrets, at any depth.
+pub(crate) fn collect_secrets(value: &PropertyValue, inside_secret: bool, secrets: &mut Secrets) {
+    let secret = inside_secret || value.is_secret();
+    match value.plain() {
+        PropertyValue::String(text) if secret => secrets.add_text(text),
+        PropertyValue::Number(number) if secret => secrets.add_text(&number.to_string()),
+        plain => {
+            for child in plain.children() {
+                collect_secrets(child, secret, secrets);
+            }
         }
     }
 }

@@ -18,6 +18,7 @@ use super::{
     ResourceReferenceId,
 };
 use crate::proto::Struct;
+pub use crate::proto::object::MAX_RECORD_NESTING;
 
 /// The key that identifies a special object.
 pub const SIGNATURE_KEY: &str = "4dabf18193072939515e22adb298388d";
@@ -28,10 +29,6 @@ pub const SIGNATURE_KEY: &str = "4dabf18193072939515e22adb298388d";
 /// The raw state of a dynamic value includes its type, which takes two JSON levels per value level. The JSON parser
 /// accepts 128 levels.
 pub const MAX_NESTING: usize = 60;
-
-/// The maximum depth of state metadata (names with two leading underscores), which can take several levels per value
-/// level. Go's protobuf decoder accepts more than 3,000.
-pub const MAX_RECORD_NESTING: usize = 400;
 
 pub(super) mod signature {
     pub(crate) const SECRET: &str = "1b47061264138c4ac30d75fd1eb44270";

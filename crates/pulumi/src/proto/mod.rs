@@ -1,6 +1,6 @@
 //! Wire types of Pulumi's plugin protocol, generated from `proto/pulumi`. Nothing outside this crate sees them.
 
-mod object;
+pub(crate) mod object;
 
 pub use object::Struct;
 

@@ -59,7 +59,7 @@ fn to_json(descriptor: MessageDescriptor, bytes: &[u8]) -> Result<Json, String> 
 }
 
 /// Returns the bytes of a recorded request.
-pub(super) fn request_from_json(procedure: &str, request: &Json) -> Result<Vec<u8>, String> {
+pub(crate) fn request_from_json(procedure: &str, request: &Json) -> Result<Vec<u8>, String> {
     let descriptor = method_descriptor(procedure)?.input();
     let message = DynamicMessage::deserialize(descriptor, request.clone())
         .map_err(|error| format!("failed to decode the recorded request: {error}"))?;
@@ -67,7 +67,7 @@ pub(super) fn request_from_json(procedure: &str, request: &Json) -> Result<Vec<u
 }
 
 /// Converts a status and its recognized details to JSON.
-pub(super) fn status_to_json(status: &Status) -> Json {
+pub(crate) fn status_to_json(status: &Status) -> Json {
     let decoded = rpc::Status::decode(status.details()).unwrap_or_default();
 
     let mut details = Vec::new();

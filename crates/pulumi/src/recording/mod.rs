@@ -3,9 +3,8 @@
 //! Messages use protobuf JSON with the original field names. Property values keep their wire format, including
 //! signatures.
 
-mod messages;
+pub(crate) mod messages;
 mod metadata;
-mod player;
 mod secrets;
 
 use std::sync::Arc;
@@ -14,12 +13,8 @@ use denobridge_core::recording::{CallProtocol, CallStart, Exchange, Recorder};
 use serde_json::{Value as Json, json};
 use tonic::Status;
 
+use self::secrets::MessageRedactor;
 use crate::package::LoadedPackage;
-use crate::service::ListPage;
-use secrets::MessageRedactor;
-
-pub use player::Player;
-pub(crate) use secrets::SecretNames;
 
 /// A response that a recording can hold.
 pub(crate) trait RecordedResponse {
@@ -29,13 +24,6 @@ pub(crate) trait RecordedResponse {
 impl<T: prost::Message> RecordedResponse for T {
     fn to_json(&self, procedure: &str) -> Result<Json, String> {
         messages::response_to_json(procedure, &self.encode_to_vec())
-    }
-}
-
-impl RecordedResponse for ListPage {
-    fn to_json(&self, procedure: &str) -> Result<Json, String> {
-        let messages: Result<Vec<_>, _> = self.0.iter().map(|message| message.to_json(procedure)).collect();
-        Ok(json!({"messages": messages?}))
     }
 }
 

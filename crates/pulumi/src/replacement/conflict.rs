@@ -9,7 +9,7 @@ use denobridge_core::schema::IdentitySchema;
 use denobridge_sdk_gen::{Field, ObjectNames};
 
 use crate::deployment::forecast::{ReplacedOutputs, find_word};
-use crate::request::plan::ResourcePlan;
+use crate::resource::ResourcePlan;
 
 /// The minimum length of an ID that counts as server-generated. A shorter ID, such as a serial number, can equal a
 /// constant by coincidence.

@@ -6,7 +6,7 @@ use crate::deployment::Deployment;
 use crate::deployment::digest::ResourceKey;
 use crate::deployment::records::DependentRecords;
 use crate::deployment::shared_state::{Cascade, DependentRisk};
-use crate::request::ResourceEdit;
+use crate::resource::ResourceEdit;
 
 /// The reason to check whether a resource's object still exists.
 pub(crate) struct Exposure {

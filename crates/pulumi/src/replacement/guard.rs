@@ -23,9 +23,8 @@ use crate::deployment::live_objects::{
 use crate::deployment::snapshot::{AttributeSnapshot, ObjectSnapshot};
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
-use crate::request::plan::ResourcePlan;
-use crate::request::prior_state::PriorState;
-use crate::request::{EngineRequest, ResourceEdit};
+use crate::request::EngineRequest;
+use crate::resource::{PriorState, ResourceEdit, ResourcePlan};
 
 /// How long to wait before confirming that an object is missing. A server can briefly fail to find a new object.
 const CONFIRMATION_DELAY: Duration = Duration::from_secs(1);

@@ -6,7 +6,7 @@ use denobridge_core::schema::IdentitySchema;
 use super::conflict::{Conflict, ConflictDetector};
 use crate::deployment::DeleteFirstReason;
 use crate::options::ReplacementOrder;
-use crate::request::plan::ResourcePlan;
+use crate::resource::ResourcePlan;
 
 /// Attributes that make a provider generate a unique name.
 const NAME_PREFIX_ATTRIBUTES: [&str; 2] = ["name_prefix", "generate_name"];

@@ -7,11 +7,10 @@ use denobridge_core::planning::{self, Action, rules};
 use denobridge_core::provider::{ApplyResourceChangeRequest, ApplyResourceChangeResponse};
 use denobridge_core::schema::{Block, Schema};
 
-use super::plan::{AppliedResource, ResourcePlan};
-use super::prior_state::PriorState;
 use super::{EngineRequest, timeouts};
 use crate::errors::{PartialState, RequestError};
 use crate::property_value::PropertyMap;
+use crate::resource::{AppliedResource, PriorState, ResourcePlan};
 use crate::state::{AttemptedChanges, ResourceStatus, attempted_secrets, unconfirmed_inputs};
 
 impl EngineRequest {

@@ -7,12 +7,12 @@ use denobridge_core::hinted::Hinted;
 use denobridge_hosts::pulumi_state::urn_name;
 
 use super::EngineRequest;
-use super::prior_state::PriorState;
+use crate::conventions::GO_BRIDGE_MISSING_ID;
 use crate::deployment::PreviewedStep;
 use crate::deployment::shared_state::CascadeId;
 use crate::errors::RequestError;
-use crate::lifecycle::read::GO_BRIDGE_MISSING_ID;
 use crate::options::ReplacementOrder;
+use crate::resource::PriorState;
 
 impl EngineRequest {
     /// Warns if an update gave the `stored` object another ID, because the response to Update cannot carry one.

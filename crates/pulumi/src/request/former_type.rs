@@ -13,12 +13,12 @@ use denobridge_core::provider::{MoveResourceStateRequest, RawState};
 use denobridge_core::well_known::PLUGIN_NAME;
 
 use super::EngineRequest;
-use super::prior_state::PriorState;
 use crate::conventions::Conventions;
 use crate::errors::RequestError;
 use crate::naming::legacy_names;
 use crate::package::FormerType;
 use crate::property_value::PropertyMap;
+use crate::resource::PriorState;
 use crate::{state, translate};
 
 /// Returns `true` if a typed script wrote outputs that resemble the generic resource's, such as a renamed `path`.

@@ -10,11 +10,11 @@ use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::Action;
 use denobridge_sdk_gen::Shape;
 
-use super::prior_state::PriorState;
-use super::{EngineRequest, ResourceEdit};
+use super::EngineRequest;
 use crate::changes::object_names;
 use crate::deployment::digest::Digest;
 use crate::property_value::PropertyValue;
+use crate::resource::{PriorState, ResourceEdit};
 use crate::translate::outputs::element_shape;
 
 impl EngineRequest {

@@ -12,7 +12,7 @@ use denobridge_sdk_gen::ResourceId;
 use serde_json::{Map, Value as Json};
 
 use super::EngineRequest;
-use super::prior_state::PriorState;
+use crate::resource::PriorState;
 use crate::secrets::copies::scalar_to_string;
 
 impl EngineRequest {

@@ -3,17 +3,18 @@
 //! The submodules make the provider calls that several RPC handlers share.
 
 pub(crate) mod apply;
+mod destroy;
 mod divergence;
-mod edit;
 mod former_type;
 mod hidden_replacement;
 mod identity;
 mod identity_id;
 mod invalid_utf8;
 mod new_secrets;
-pub(crate) mod plan;
-pub(crate) mod prior_state;
+mod plan;
+mod prior_state;
 mod provider_call;
+mod read;
 pub(crate) mod recovery;
 mod resend;
 mod rounded_numbers;
@@ -21,6 +22,7 @@ mod takeover;
 pub(crate) mod timeouts;
 mod upgrade_input;
 mod valid_inputs;
+pub(crate) mod validate;
 
 use std::collections::HashSet;
 use std::fmt::Display;
@@ -33,15 +35,13 @@ use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::rules::Violation;
 use denobridge_core::provider::ClientCapabilities;
 use denobridge_core::schema::Schema;
-use denobridge_core::well_known::PROVIDER_TOKEN_PREFIX;
 use denobridge_core::{Call, Diagnostics, DynamicValue, Severity};
 use denobridge_hosts::pulumi_preview::{DiffInputs, RequestedReplacement};
-use denobridge_hosts::pulumi_state::{is_default_provider, parse_urn};
 use denobridge_hosts::stored_objects::ProviderId;
 use denobridge_sdk_gen::{ComponentKind, ComponentNames, ObjectNames};
+use futures::StreamExt as _;
 use tokio_util::sync::CancellationToken;
 
-pub(crate) use self::edit::ResourceEdit;
 use self::timeouts::CustomTimeout;
 use crate::conventions::Conventions;
 use crate::deployment::{Deployment, ResourceProgress};
@@ -54,6 +54,7 @@ use crate::property_value::PropertyMap;
 use crate::proto::pulumirpc::LogSeverity;
 use crate::replacement::cascade::CascadeTracker;
 use crate::replacement::keys::ResourceKeys;
+use crate::resource::Subject;
 use crate::secrets::ResourceSecrets;
 
 /// The client capabilities sent with every request.
@@ -69,44 +70,6 @@ const STATE_ONLY_PREFIXES: [&str; 4] = ["null_", "random_", "time_", "tls_"];
 
 /// The maximum time that a request waits for its log messages to be delivered.
 const LOG_FLUSH_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// The resource that a request targets.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Subject {
-    pub(crate) urn: String,
-    /// The logical name. Derived from the URN if the engine leaves it empty.
-    pub(crate) name: String,
-    /// The type token. Derived from the URN if the engine leaves it empty.
-    pub(crate) token: String,
-}
-
-impl Subject {
-    pub(crate) fn new(urn: String, name: String, token: String) -> Self {
-        let (urn_token, urn_name) = parse_urn(&urn).unwrap_or_default();
-
-        let name = if name.is_empty() { urn_name.to_owned() } else { name };
-        let token = if token.is_empty() { urn_token.to_owned() } else { token };
-        Self { urn, name, token }
-    }
-
-    /// Returns `true` if the target is a provider. An unspecified target is assumed to be one.
-    pub(crate) fn is_provider(&self) -> bool {
-        self.token.is_empty() || self.token.starts_with(PROVIDER_TOKEN_PREFIX)
-    }
-
-    /// Returns `true` if the target is the default provider, which uses the stack configuration.
-    pub(crate) fn is_default_provider(&self) -> bool {
-        is_default_provider(&self.name)
-    }
-
-    /// Returns the token's package, such as `acme` for `acme:index:Server` or `pulumi:providers:acme`.
-    pub(crate) fn package(&self) -> &str {
-        match self.token.strip_prefix(PROVIDER_TOKEN_PREFIX) {
-            Some(package) => package,
-            None => self.token.split(':').next().unwrap_or_default(),
-        }
-    }
-}
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Timeouts {
@@ -562,6 +525,10 @@ impl EngineRequest {
 
         self.warn_about_invalid_utf8(value, &decoded);
         Ok(decoded)
+    }
+
+    pub(crate) fn is_action(&self) -> bool {
+        self.kind() == Some(ComponentKind::Action)
     }
 }
 

@@ -3,11 +3,11 @@
 //! The engine keeps the outputs of an unchanged resource. It only encrypts an output that the SDK lists, or whose whole
 //! input is secret, so nested secrets and their copies need an update.
 
-use super::prior_state::PriorState;
-use super::{EngineRequest, ResourceEdit};
+use super::EngineRequest;
 use crate::errors::RequestError;
-use crate::lifecycle::check::mark_secret_inputs;
 use crate::property_value::{PropertyMap, PropertyValue};
+use crate::resource::{PriorState, ResourceEdit};
+use crate::secrets::sensitive_inputs::mark_secret_inputs;
 use crate::state::go_bridge::DELTA;
 use crate::translate::outputs;
 

@@ -3,38 +3,19 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use denobridge_core::cty::{Path, Value, ValueKind};
+use denobridge_core::cty::{Value, ValueKind};
 use denobridge_core::planning::{self, Action, rules};
 use denobridge_core::provider::{ApplyResourceChangeRequest, PlanResourceChangeRequest};
 use denobridge_sdk_gen::{PropertyPath, ResourceId};
 
-use super::prior_state::PriorState;
-use super::resend::Resend;
 use super::{CAPABILITIES, EngineRequest, timeouts};
 use crate::assets;
 use crate::errors::RequestError;
 use crate::inputs::unknowns;
 use crate::property_value::{PropertyMap, wire};
+use crate::resource::{AppliedResource, PriorState, Resend, ResourcePlan};
 use crate::state::{self, StateMetadata};
 use crate::translate::outputs;
-
-/// A provider's plan for one resource, validated against the protocol rules.
-#[derive(Clone, Debug)]
-pub(crate) struct ResourcePlan {
-    pub(crate) prior: PriorState,
-    pub(crate) config: Value,
-    pub(crate) planned: Value,
-    pub(crate) action: Action,
-    /// The subset of the provider's `requires_replace` paths that force a replacement.
-    pub(crate) requires_replace: Vec<Path>,
-    /// The program's original `timeouts`, if `customTimeouts` was merged into it.
-    pub(crate) timeouts: Option<Value>,
-    pub(crate) private: Bytes,
-    /// The planned identity, which may be partly unknown.
-    pub(crate) identity: Option<Value>,
-    pub(crate) legacy: bool,
-    pub(crate) resend: Resend,
-}
 
 impl EngineRequest {
     /// Plans the change from `prior` to `config`.
@@ -213,7 +194,7 @@ impl EngineRequest {
 
         let settings = self.secrets().settings.read().long().clone();
         let mut encoded = state::write(self.conventions(), &state.value, self.fields(), &metadata, &settings);
-        self.record_provider(&mut encoded.outputs)?;
+        self.deployment.provider_record().add_to(&mut encoded.outputs)?;
 
         let omitted = encoded.left_out.iter().map(|name| {
             format!(
@@ -256,12 +237,4 @@ impl EngineRequest {
 
         if text.is_empty() { None } else { Some(text) }
     }
-}
-
-#[derive(Clone, Debug)]
-pub(crate) struct AppliedResource {
-    pub(crate) id: String,
-    pub(crate) outputs: PropertyMap,
-    /// An error message for each output that had to be omitted.
-    pub(crate) output_errors: Vec<String>,
 }

@@ -13,13 +13,12 @@ use denobridge_core::cty::{Marks, Value};
 use denobridge_core::planning::{Action, same_value, unknowns_as_null};
 use denobridge_sdk_gen::Field;
 
-use super::plan::ResourcePlan;
-use super::prior_state::PriorState;
-use super::{EngineRequest, ResourceEdit};
+use super::EngineRequest;
 use crate::changes::state_matches_input;
 use crate::deployment::RefreshStatus;
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
+use crate::resource::{PriorState, ResourceEdit, ResourcePlan};
 use crate::state::{self, AttemptedChanges, ResourceStatus, attempted_secrets};
 use crate::translate::outputs;
 

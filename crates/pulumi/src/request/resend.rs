@@ -10,44 +10,12 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::{Action, same_value};
 use denobridge_sdk_gen::{Field, PropertyPath, PropertyStep, Shape};
 
-use super::plan::ResourcePlan;
-use super::prior_state::PriorState;
-use super::{EngineRequest, ResourceEdit};
+use super::EngineRequest;
 use crate::changes::is_zero;
 use crate::errors::RequestError;
+use crate::resource::{PriorState, Resend, ResourceEdit, ResourcePlan, is_same_attribute};
 use crate::state::unconfirmed_inputs;
 use crate::translate::{inputs, outputs};
-
-/// The part of a plan that results from an earlier failure.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Resend {
-    /// The attributes that the failure has recorded.
-    recorded: BTreeSet<String>,
-    /// The stored values of the attributes that the plan's prior state lacks.
-    stored: Vec<(Arc<str>, Value)>,
-}
-
-impl ResourcePlan {
-    /// Returns the prior state with the stored values of the attributes that the plan sends again.
-    pub(crate) fn stored_prior(&self) -> PriorState {
-        self.with_stored_values(self.prior.clone())
-    }
-
-    /// Restores the stored values that `state`, the result of a failed update, has not changed.
-    pub(crate) fn with_stored_values(&self, mut state: PriorState) -> PriorState {
-        for (name, stored) in &self.resend.stored {
-            if is_same_attribute(name, &state.value, &self.prior.value) {
-                state.value = state.value.with_attribute(Arc::clone(name), stored.clone());
-            }
-        }
-        state
-    }
-
-    /// Returns the Terraform names of the attributes that the plan sends again.
-    pub(crate) fn resent_attributes(&self) -> impl Iterator<Item = &str> {
-        self.resend.stored.iter().map(|(name, _)| &**name)
-    }
-}
 
 impl EngineRequest {
     /// Adds the attributes that a failed update has left unconfirmed to `plan`. Never causes a replacement.
@@ -199,10 +167,6 @@ fn without_unreadable_fields(shape: &Shape, value: &Value) -> Value {
     };
 
     rest.with_marks(value.marks())
-}
-
-fn is_same_attribute(name: &str, one: &Value, other: &Value) -> bool {
-    one.attribute(name).zip(other.attribute(name)).is_none_or(|(one, other)| same_value(one, other))
 }
 
 /// Returns `true` if any part of the property is ignored. Such a part takes its value from the prior state.

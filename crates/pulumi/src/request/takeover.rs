@@ -12,10 +12,10 @@ use denobridge_core::well_known::FOREIGN_PULUMI_RESOURCE;
 use denobridge_sdk_gen::{Field, ObjectNames, Shape};
 
 use super::EngineRequest;
-use super::prior_state::PriorState;
 use crate::conventions::Conventions;
 use crate::errors::RequestError;
 use crate::property_value::{PropertyMap, PropertyValue};
+use crate::resource::PriorState;
 use crate::state;
 use crate::translate::align;
 

@@ -8,7 +8,7 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning;
 
 use super::EngineRequest;
-use crate::lifecycle::check::CheckedInputs;
+use super::validate::CheckedInputs;
 use crate::property_value::PropertyMap;
 
 impl EngineRequest {

@@ -1,6 +1,8 @@
 //! Restores secret marks on the values that a provider returns, since Terraform's protocol does not carry them.
 
 pub(crate) mod copies;
+pub(crate) mod schema_names;
+pub(crate) mod sensitive_inputs;
 mod stored;
 
 use denobridge_core::schema::Block;

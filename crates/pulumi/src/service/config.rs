@@ -10,7 +10,7 @@ use super::subjects::HasSubject as _;
 use super::{InstanceState, NO_TIMEOUT};
 use crate::errors::RequestError;
 use crate::lifecycle::configure::{diff_config, track_changed_settings};
-use crate::lifecycle::replacing_settings::{ProviderRecord, mark_replacements};
+use crate::lifecycle::replacing_settings::{mark_replacements, provider_record};
 use crate::property_value::wire;
 use crate::proto::pulumirpc::{
     CheckRequest, CheckResponse, ConfigureRequest, ConfigureResponse, DiffRequest, DiffResponse,
@@ -59,7 +59,7 @@ pub(super) async fn configure(
     let operation = instance.engine_request(PulumiMethod::Configure, token, &request, NO_TIMEOUT).await?;
     let settings = wire::decode(request.args)?;
 
-    let record = ProviderRecord::new(request.id.unwrap_or_default(), &operation.package.served, &settings);
+    let record = provider_record(request.id.unwrap_or_default(), &operation.package.served, &settings);
     instance.deployment.provider_progress().record = record;
 
     operation.configure(settings).await?;

@@ -4,13 +4,15 @@ use std::collections::HashMap;
 use std::sync::Arc;
 
 use denobridge_core::hinted::Hinted;
+use serde_json::{Value as Json, json};
 use tokio_util::sync::CancellationToken;
 
 use super::{InstanceState, NO_TIMEOUT};
 use crate::errors::RequestError;
 use crate::property_value::wire;
-use crate::proto::pulumirpc::list_response::{self, Computed, Continuation, Response};
-use crate::proto::pulumirpc::{ListRequest, ListResponse};
+use crate::proto::pulumirpc::list_response::{Computed, Continuation, Response};
+use crate::proto::pulumirpc::{ListRequest, ListResponse, list_response};
+use crate::recording::RecordedResponse;
 use crate::request::EngineRequest;
 
 /// The messages of one response stream.
@@ -83,6 +85,13 @@ pub(super) async fn list(
         // The query or the provider's settings are unknown, so the results are unknown too.
         None => ListPage(vec![ListResponse { response: Some(Response::Computed(Computed {})) }]),
     })
+}
+
+impl RecordedResponse for ListPage {
+    fn to_json(&self, procedure: &str) -> Result<Json, String> {
+        let messages: Result<Vec<_>, _> = self.0.iter().map(|message| message.to_json(procedure)).collect();
+        Ok(json!({"messages": messages?}))
+    }
 }
 
 #[cfg(test)]

@@ -8,6 +8,7 @@ mod functions;
 mod listing;
 mod mappings;
 mod methods;
+pub(crate) mod options;
 mod packages;
 mod resources;
 mod schemas;
@@ -28,10 +29,12 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tonic::{Request, Response, Status};
 
+use self::listing::ListPage;
+use self::options::Options;
+use self::packages::PackageRegistry;
 use crate::deployment::{Deployment, EngineEnvironment};
 use crate::engine::EngineLog;
 use crate::errors::{RequestError, format_seconds};
-use crate::instances::InstanceHandle;
 use crate::lease::LeaseManager;
 use crate::package::{PackageSource, Parameter};
 use crate::proto::pulumirpc::parameterize_request::Parameters;
@@ -40,10 +43,6 @@ use crate::proto::pulumirpc::*;
 use crate::recording::{RecordedCall, RecordedResponse};
 use crate::replacement::cascade::CascadeTracker;
 use crate::request::{OperationContext, Timeouts};
-use crate::server::Options;
-
-pub(crate) use listing::ListPage;
-use packages::PackageRegistry;
 
 /// How long Cancel waits for logs to flush. The engine allows five seconds for Cancel.
 const FLUSH_TIMEOUT: Duration = Duration::from_secs(1);
@@ -207,6 +206,10 @@ impl InstanceState {
         }
     }
 }
+
+/// A request extension that identifies the provider instance.
+#[derive(Clone)]
+pub(crate) struct InstanceHandle(pub(crate) Arc<InstanceState>);
 
 /// The stateless gRPC service. Each request carries its connection's instance.
 #[derive(Clone)]

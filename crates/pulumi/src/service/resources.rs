@@ -16,7 +16,7 @@ use crate::proto::pulumirpc::{
     CheckRequest, CheckResponse, CreateRequest, CreateResponse, DeleteRequest, DiffRequest, DiffResponse, ReadRequest,
     ReadResponse, UpdateRequest, UpdateResponse,
 };
-use crate::request::ResourceEdit;
+use crate::resource::ResourceEdit;
 
 fn parse_paths(texts: &[String]) -> Result<Vec<PropertyPath>, RequestError> {
     texts

@@ -6,7 +6,8 @@ use tokio_util::sync::CancellationToken;
 use super::InstanceState;
 use crate::errors::RequestError;
 use crate::proto::pulumirpc::*;
-use crate::request::{EngineRequest, Subject};
+use crate::request::EngineRequest;
+use crate::resource::Subject;
 
 /// A request about a resource or a provider.
 pub(super) trait HasSubject {

@@ -3,8 +3,7 @@
 use denobridge_core::mask::Secrets;
 use serde_json::Value as Json;
 
-use crate::property_value::{PropertyMap, PropertyValue};
-use crate::redactor::collect_secrets;
+use crate::property_value::{PropertyMap, PropertyValue, collect_secrets};
 
 /// The secrets that a state's plaintext metadata must not contain.
 pub(super) struct StateSecrets<'a> {

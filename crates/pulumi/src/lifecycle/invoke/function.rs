@@ -10,10 +10,10 @@ use denobridge_sdk_gen::{Field, PropertyPath, PropertyStep, ReturnKind};
 use super::InvokeOutcome;
 use crate::assets;
 use crate::errors::RequestError;
-use crate::lifecycle::check::check_failure;
 use crate::property_value::PropertyMap;
 use crate::proto::pulumirpc::CheckFailure;
 use crate::request::EngineRequest;
+use crate::request::validate::check_failure;
 use crate::translate::{inputs, outputs};
 
 impl EngineRequest {

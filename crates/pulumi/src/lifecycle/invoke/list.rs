@@ -9,10 +9,10 @@ use denobridge_sdk_gen::{Field, ObjectNames, ReturnKind, Shape, native};
 use futures::StreamExt as _;
 
 use crate::errors::RequestError;
-use crate::lifecycle::check::CheckedInputs;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::{CheckFailure, list_response};
 use crate::request::EngineRequest;
+use crate::request::validate::CheckedInputs;
 use crate::translate::outputs;
 
 impl EngineRequest {

@@ -7,7 +7,7 @@ use crate::changes::is_zero;
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
 use crate::request::EngineRequest;
-use crate::request::prior_state::PriorState;
+use crate::resource::PriorState;
 
 /// Returns the `candidates` that `inputs` can omit without changing the `stored` object or a future replacement.
 pub(crate) async fn default_inputs<'f>(

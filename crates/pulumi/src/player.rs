@@ -6,13 +6,12 @@ use prost::Message;
 use serde_json::Value as Json;
 use tonic::{Request, Response, Status};
 
-use super::{RecordedResponse, messages};
 use crate::deployment::EngineEnvironment;
-use crate::instances::InstanceHandle;
 use crate::package::PackageSource;
 use crate::proto::pulumirpc::resource_provider_server::ResourceProvider as _;
-use crate::server::Options;
-use crate::service::{InstanceState, Service};
+use crate::recording::{RecordedResponse, messages};
+use crate::service::options::Options;
+use crate::service::{InstanceHandle, InstanceState, Service};
 
 /// A provider instance that receives recorded requests.
 pub struct Player(InstanceHandle);

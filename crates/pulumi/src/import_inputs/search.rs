@@ -18,8 +18,7 @@ use crate::errors::RequestError;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::CheckFailure;
 use crate::request::EngineRequest;
-use crate::request::plan::ResourcePlan;
-use crate::request::prior_state::PriorState;
+use crate::resource::{PriorState, ResourcePlan};
 use crate::translate::outputs::{self, element_shape};
 
 /// The maximum number of candidates that one import sends to the provider.

@@ -56,7 +56,7 @@ pub mod translate;
 pub use conventions::Conventions;
 pub use denobridge_sdk_gen::{ComponentKind, PackageOptions, SdkNames};
 pub use invocation::{Invocation, plugin_name, started_as_plugin};
-pub use lifecycle::removed_types::RESOURCE_TYPES;
+pub use lifecycle::RESOURCE_TYPES;
 pub use options::{LifecycleOptions, ReplacementOrder};
 pub use options::{PLAIN_RESULTS_ENV_VAR, REPLACEMENT_ORDER_ENV_VAR};
 pub use package::{FormerType, PackageError, PackageSource, Parameter, ServedPackage};

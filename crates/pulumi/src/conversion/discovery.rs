@@ -15,7 +15,7 @@ use super::unreadable::{Completion, IgnoredArgument};
 use super::{ConversionError, Converter, ResourceConverter, TerraformObject};
 use crate::changes::is_zero;
 use crate::errors::{RequestError, format_diagnostic, join_messages};
-use crate::lifecycle::invoke::has_result;
+use crate::lifecycle::{self, has_result};
 use crate::property_value::PropertyMap;
 use crate::proto::pulumirpc::CheckFailure;
 use crate::request::EngineRequest;
@@ -106,7 +106,7 @@ impl Converter {
             .map_err(|failures| ConversionError(describe_failures(&request, &failures)))?;
 
         let include_resource = false;
-        let events = request.list_events(checked.config, include_resource, limit).await?;
+        let events = lifecycle::list_events(&request, checked.config, include_resource, limit).await?;
         let diagnostics: Diagnostics = events.iter().flat_map(|event| event.diagnostics.iter().cloned()).collect();
 
         // Collect errors instead of failing, so that the caller still gets the objects that were listed.
@@ -133,7 +133,7 @@ impl Converter {
         let package = Arc::clone(&self.package);
         let context = self.context.clone();
         let request = EngineRequest::for_provider(PulumiMethod::CheckConfig, package, Subject::default(), context);
-        request.speculative().check_config(settings).await.is_ok()
+        lifecycle::check_config(&request.speculative(), settings).await.is_ok()
     }
 
     fn list_request(&self, type_name: &str) -> Result<Option<EngineRequest>, RequestError> {

@@ -27,10 +27,12 @@ use crate::errors::RequestError;
 use crate::import_inputs::defaults::default_inputs;
 use crate::import_inputs::search::{RejectedInput, find_valid_inputs};
 use crate::inputs::derived::derived_inputs;
+use crate::lifecycle;
 use crate::naming::legacy_names;
 use crate::package::{LoadedPackage, ServedPackage};
 use crate::property_value::{AssetContent, PropertyMap, PropertyValue};
 use crate::request::apply::has_write_only;
+use crate::request::former_type::former_type;
 use crate::request::{EngineRequest, OperationContext, Timeouts};
 use crate::resource::{PriorState, Subject};
 use crate::secrets::sensitive_inputs::mark_secret_inputs;
@@ -131,12 +133,12 @@ impl Converter {
         let context = self.context.clone();
         let request = EngineRequest::for_provider(PulumiMethod::Configure, package, Subject::default(), context);
 
-        let (settings, failures) = request.speculative().check_config(settings).await?;
+        let (settings, failures) = lifecycle::check_config(&request.speculative(), settings).await?;
         if let Some(failure) = failures.first() {
             return Err(ConversionError(failure.reason.clone()));
         }
 
-        Ok(request.speculative().configure(settings).await?)
+        Ok(lifecycle::configure(&request.speculative(), settings).await?)
     }
 
     /// Converts the inputs of a provider resource to the provider's configuration.
@@ -148,7 +150,7 @@ impl Converter {
         let context = self.context.clone();
         let request = EngineRequest::for_provider(PulumiMethod::CheckConfig, package, Subject::default(), context);
 
-        let (config, errors) = request.provider_config(inputs).await?;
+        let (config, errors) = lifecycle::provider_config(&request, inputs).await?;
         match errors.first() {
             Some(error) => Err(ConversionError(format!("invalid provider setting `{}`: {error}", error.path()))),
             None => Ok(config),
@@ -309,7 +311,7 @@ impl ResourceConverter {
         // Decode state that matches the current schema directly. Any other state has to be upgraded first.
         let is_current = stored.kept.schema_version == schema.version
             && stored.problems.is_empty()
-            && request.former_type(&object.outputs).is_none();
+            && former_type(request, &object.outputs).is_none();
         let (value, kept) = if is_current && let Ok(value) = json::decode(&stored.raw, &request.state_type(schema)) {
             (align::with_marks_of(&value, &stored.value), stored.kept)
         } else {

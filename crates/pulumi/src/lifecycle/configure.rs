@@ -8,6 +8,7 @@ use denobridge_core::planning;
 use denobridge_core::provider::ConfigureProviderRequest;
 use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
+use super::check::warn_about_name_conflicts;
 use super::removed_settings::removed_entries;
 use super::removed_types::RESOURCE_TYPES;
 use crate::assets;
@@ -31,218 +32,218 @@ const ENGINE_KEYS: [&str; 4] = ["version", "pluginDownloadURL", "pluginChecksums
 /// The Terraform version reported to providers: the first that supports every feature of the `Provider` trait.
 const TERRAFORM_VERSION: &str = "1.14.0";
 
-impl EngineRequest {
-    /// Validates the configuration and returns it in its original encoding.
-    pub(crate) async fn check_config(
-        &self,
-        properties: PropertyMap,
-    ) -> Result<(PropertyMap, Vec<CheckFailure>), RequestError> {
-        self.register_secrets(&[&properties]);
+/// Validates the configuration and returns it in its original encoding.
+pub(crate) async fn check_config(
+    request: &EngineRequest,
+    properties: PropertyMap,
+) -> Result<(PropertyMap, Vec<CheckFailure>), RequestError> {
+    request.register_secrets(&[&properties]);
 
-        // Tell Configure that the settings come from the program and not from the state.
-        self.deployment.provider_progress().checked = true;
+    // Tell Configure that the settings come from the program and not from the state.
+    request.deployment.provider_progress().checked = true;
 
-        let (config, errors) = self.provider_config(&properties).await?;
-        let mut failures: Vec<_> =
-            errors.iter().map(|error| check_failure(&error.path(), &error.to_string())).collect();
+    let (config, errors) = provider_config(request, &properties).await?;
+    let mut failures: Vec<_> = errors.iter().map(|error| check_failure(&error.path(), &error.to_string())).collect();
 
-        // Do not report a setting as missing if it already failed to convert.
-        let invalid_settings: BTreeSet<_> = failures.iter().map(|failure| failure.property.clone()).collect();
-        for field in self.missing_settings(&config) {
-            if invalid_settings.contains(&*field.pulumi) {
-                continue;
-            }
-
-            // A default provider reads the stack configuration, whereas an explicit one takes constructor arguments.
-            let reason = if self.subject.is_default_provider() {
-                format!("missing required configuration value; set it with `{}`", self.config_set_command(field))
-            } else {
-                "missing required configuration value; pass it to the provider's constructor".to_owned()
-            };
-            failures.push(CheckFailure { property: field.pulumi.to_string(), reason });
+    // Do not report a setting as missing if it already failed to convert.
+    let invalid_settings: BTreeSet<_> = failures.iter().map(|failure| failure.property.clone()).collect();
+    for field in missing_settings(request, &config) {
+        if invalid_settings.contains(&*field.pulumi) {
+            continue;
         }
 
-        if failures.is_empty() {
-            let checked = CheckedInputs { config, own: Value::object::<&str>([]) };
-            let diagnostics = self.validate(&checked).await?;
-            for failure in self.report_diagnostics(&diagnostics) {
-                failures.push(self.with_setting_source(failure));
-            }
-        }
-
-        Ok((mark_secret_settings(properties, self.fields()), failures))
-    }
-
-    pub(super) fn is_sensitive_setting(&self, field: &Field) -> bool {
-        let attribute = self.package.schema.provider().block.attribute(&field.terraform);
-        field.sensitive || attribute.is_some_and(planning::is_sensitive)
-    }
-
-    /// Returns the command that sets a configuration key of the default provider.
-    fn config_set_command(&self, field: &Field) -> String {
-        let flag = if self.is_sensitive_setting(field) { " --secret" } else { "" };
-        format!("pulumi config set{flag} {}:{} VALUE", self.package.served.name, field.pulumi)
-    }
-
-    /// Adds the source of the configuration value to a failure.
-    fn with_setting_source(&self, failure: CheckFailure) -> CheckFailure {
-        let CheckFailure { property, reason } = failure;
-        let location = match &*property {
-            "" if self.subject.is_default_provider() => format!("configuration keys `{}:…`", self.package.served.name),
-            "" => return CheckFailure { property, reason },
-            name if self.subject.is_default_provider() => {
-                format!("see `pulumi config get {}:{name}`", self.package.served.name)
-            }
-            name => format!("argument `{name}` of provider {:?}", self.subject.name),
+        // A default provider reads the stack configuration, whereas an explicit one takes constructor arguments.
+        let reason = if request.subject.is_default_provider() {
+            format!("missing required configuration value; set it with `{}`", config_set_command(request, field))
+        } else {
+            "missing required configuration value; pass it to the provider's constructor".to_owned()
         };
-        CheckFailure { reason: format!("{reason} ({location})"), property }
+        failures.push(CheckFailure { property: field.pulumi.to_string(), reason });
     }
 
-    /// Configures the provider. Refresh and destroy take the configuration from state without calling CheckConfig
-    /// first.
-    pub(crate) async fn configure(&self, properties: PropertyMap) -> Result<(), RequestError> {
-        self.register_secrets(&[&properties]);
-        self.track_settings(&properties);
-
-        let (config, errors) = self.provider_config(&properties).await?;
-        if !errors.is_empty() {
-            let reasons: Vec<_> =
-                errors.iter().map(|error| format!("configuration key `{}`: {error}", error.path())).collect();
-            return Err(self.provider_error(&reasons));
+    if failures.is_empty() {
+        let checked = CheckedInputs { config, own: Value::object::<&str>([]) };
+        let diagnostics = request.validate(&checked).await?;
+        for failure in request.report_diagnostics(&diagnostics) {
+            failures.push(with_setting_source(request, failure));
         }
+    }
 
-        let missing = self.missing_settings(&config);
-        if !missing.is_empty() {
-            let block = &self.package.schema.provider().block;
-            let describe = |field: &&Field| {
-                let attribute = block.attribute(&field.terraform);
-                let mut description = attribute.map(|attribute| attribute.description.text.clone()).unwrap_or_default();
-                if self.is_sensitive_setting(field) {
-                    // The engine's own hint would store the value in plaintext.
-                    let command = self.config_set_command(field);
-                    description = format!("{description} This value is sensitive; set it with `{command}`");
-                }
-                MissingSetting { name: format!("{}:{}", self.package.served.name, field.pulumi), description }
-            };
-            return Err(RequestError::MissingKeys(missing.iter().map(describe).collect()));
+    Ok((mark_secret_settings(properties, request.fields()), failures))
+}
+
+fn is_sensitive_setting(request: &EngineRequest, field: &Field) -> bool {
+    let attribute = request.package.schema.provider().block.attribute(&field.terraform);
+    field.sensitive || attribute.is_some_and(planning::is_sensitive)
+}
+
+/// Returns the command that sets a configuration key of the default provider.
+fn config_set_command(request: &EngineRequest, field: &Field) -> String {
+    let flag = if is_sensitive_setting(request, field) { " --secret" } else { "" };
+    format!("pulumi config set{flag} {}:{} VALUE", request.package.served.name, field.pulumi)
+}
+
+/// Adds the source of the configuration value to a failure.
+fn with_setting_source(request: &EngineRequest, failure: CheckFailure) -> CheckFailure {
+    let CheckFailure { property, reason } = failure;
+    let location = match &*property {
+        "" if request.subject.is_default_provider() => {
+            format!("configuration keys `{}:…`", request.package.served.name)
         }
-
-        *self.package.secret_settings.write() = SecretInputs::from_provider_config(&config);
-
-        self.deployment.provider_progress().has_unknown_settings = !config.is_wholly_known();
-
-        // Many bridged providers cannot handle unknown settings, so they stay unconfigured.
-        let is_unknown = !config.is_wholly_known() && !self.conventions().allows_unknown_settings();
-        self.package.settings_unknown.store(is_unknown, Ordering::Relaxed);
-        if is_unknown {
-            return Ok(());
+        "" => return CheckFailure { property, reason },
+        name if request.subject.is_default_provider() => {
+            format!("see `pulumi config get {}:{name}`", request.package.served.name)
         }
+        name => format!("argument `{name}` of provider {:?}", request.subject.name),
+    };
+    CheckFailure { reason: format!("{reason} ({location})"), property }
+}
 
-        let request = ConfigureProviderRequest {
-            terraform_version: TERRAFORM_VERSION.to_owned(),
-            config: config.into(),
-            client_capabilities: CAPABILITIES,
+/// Configures the provider. Refresh and destroy take the configuration from state without calling CheckConfig
+/// first.
+pub(crate) async fn configure(request: &EngineRequest, properties: PropertyMap) -> Result<(), RequestError> {
+    request.register_secrets(&[&properties]);
+    track_settings(request, &properties);
+
+    let (config, errors) = provider_config(request, &properties).await?;
+    if !errors.is_empty() {
+        let reasons: Vec<_> =
+            errors.iter().map(|error| format!("configuration key `{}`: {error}", error.path())).collect();
+        return Err(request.provider_error(&reasons));
+    }
+
+    let missing = missing_settings(request, &config);
+    if !missing.is_empty() {
+        let block = &request.package.schema.provider().block;
+        let describe = |field: &&Field| {
+            let attribute = block.attribute(&field.terraform);
+            let mut description = attribute.map(|attribute| attribute.description.text.clone()).unwrap_or_default();
+            if is_sensitive_setting(request, field) {
+                // The engine's own hint would store the value in plaintext.
+                let command = config_set_command(request, field);
+                description = format!("{description} This value is sensitive; set it with `{command}`");
+            }
+            MissingSetting { name: format!("{}:{}", request.package.served.name, field.pulumi), description }
         };
-        let response = self.call_provider(|provider, call| provider.configure_provider(call, request)).await?;
-        self.check_diagnostics(&response.diagnostics).or_else(|failure| self.defer_stored_settings_error(failure))
+        return Err(RequestError::MissingKeys(missing.iter().map(describe).collect()));
     }
 
-    /// Records the settings that Configure received.
-    fn track_settings(&self, settings: &PropertyMap) {
-        let settings_digest = Digest::from_properties(settings.iter().filter(|(name, _)| !is_engine_key(name)));
+    *request.package.secret_settings.write() = SecretInputs::from_provider_config(&config);
 
-        // The `envVarMappings` option gives an instance its own environment, which can select another server.
-        let mut environment: Vec<_> = std::env::vars_os().map(|(name, value)| format!("{name:?}={value:?}")).collect();
-        environment.sort();
+    request.deployment.provider_progress().has_unknown_settings = !config.is_wholly_known();
 
-        // The name of a default provider contains its version.
-        let name = if self.subject.is_default_provider() { "default" } else { &self.subject.name };
-
-        let mut provider = self.deployment.provider_progress();
-        provider.error = None;
-        provider.settings = Some(Digest::from_parts([settings_digest, Digest::from_parts(environment)]));
-        provider.name = name.to_owned();
-        provider.instance = Digest::from_parts([self.subject.package(), name]);
-        provider.follows_go_bridge = self.follows_go_bridge();
+    // Many bridged providers cannot handle unknown settings, so they stay unconfigured.
+    let is_unknown = !config.is_wholly_known() && !request.conventions().allows_unknown_settings();
+    request.package.settings_unknown.store(is_unknown, Ordering::Relaxed);
+    if is_unknown {
+        return Ok(());
     }
 
-    /// Defers a Configure error if an update is using the stored settings, whose credentials may have expired.
-    ///
-    /// The engine uses the stored settings to probe dependents and to refresh, before the program has registered the
-    /// provider. Both steps work without the provider. Any request that needs the provider fails with `failure`.
-    fn defer_stored_settings_error(&self, failure: RequestError) -> Result<(), RequestError> {
-        let mut provider = self.deployment.provider_progress();
-        if provider.checked || !self.deployment.command.is_update {
-            return Err(failure);
+    let provider_request = ConfigureProviderRequest {
+        terraform_version: TERRAFORM_VERSION.to_owned(),
+        config: config.into(),
+        client_capabilities: CAPABILITIES,
+    };
+    let response = request.call_provider(|provider, call| provider.configure_provider(call, provider_request)).await?;
+    request.check_diagnostics(&response.diagnostics).or_else(|failure| defer_stored_settings_error(request, failure))
+}
+
+/// Records the settings that Configure received.
+fn track_settings(request: &EngineRequest, settings: &PropertyMap) {
+    let settings_digest = Digest::from_properties(settings.iter().filter(|(name, _)| !is_engine_key(name)));
+
+    // The `envVarMappings` option gives an instance its own environment, which can select another server.
+    let mut environment: Vec<_> = std::env::vars_os().map(|(name, value)| format!("{name:?}={value:?}")).collect();
+    environment.sort();
+
+    // The name of a default provider contains its version.
+    let name = if request.subject.is_default_provider() { "default" } else { &request.subject.name };
+
+    let mut provider = request.deployment.provider_progress();
+    provider.error = None;
+    provider.settings = Some(Digest::from_parts([settings_digest, Digest::from_parts(environment)]));
+    provider.name = name.to_owned();
+    provider.instance = Digest::from_parts([request.subject.package(), name]);
+    provider.follows_go_bridge = request.follows_go_bridge();
+}
+
+/// Defers a Configure error if an update is using the stored settings, whose credentials may have expired.
+///
+/// The engine uses the stored settings to probe dependents and to refresh, before the program has registered the
+/// provider. Both steps work without the provider. Any request that needs the provider fails with `failure`.
+fn defer_stored_settings_error(request: &EngineRequest, failure: RequestError) -> Result<(), RequestError> {
+    let mut provider = request.deployment.provider_progress();
+    if provider.checked || !request.deployment.command.is_update {
+        return Err(failure);
+    }
+
+    provider.error = Some(failure.to_string());
+    Ok(())
+}
+
+pub(crate) async fn provider_config(
+    request: &EngineRequest,
+    properties: &PropertyMap,
+) -> Result<(Value, Vec<TranslateError>), RequestError> {
+    let mut settings = PropertyMap::new();
+    let mut errors = Vec::new();
+    for (name, value) in properties {
+        if is_engine_setting(request, name, value) {
+            continue;
         }
 
-        provider.error = Some(failure.to_string());
-        Ok(())
-    }
-
-    pub(crate) async fn provider_config(
-        &self,
-        properties: &PropertyMap,
-    ) -> Result<(Value, Vec<TranslateError>), RequestError> {
-        let mut settings = PropertyMap::new();
-        let mut errors = Vec::new();
-        for (name, value) in properties {
-            if self.is_engine_setting(name, value) {
-                continue;
+        // Non-string settings may arrive as JSON text. Keep undeclared names for the conversion below to report.
+        let decoded = match request.fields().by_pulumi(name) {
+            Some(field) => decode_typed_setting(value, request.fields().sdk_shape(field)),
+            None => Ok(value.clone()),
+        };
+        match decoded {
+            Ok(value) => {
+                settings.insert(name.clone(), value);
             }
-
-            // Non-string settings may arrive as JSON text. Keep undeclared names for the conversion below to report.
-            let decoded = match self.fields().by_pulumi(name) {
-                Some(field) => decode_typed_setting(value, self.fields().sdk_shape(field)),
-                None => Ok(value.clone()),
-            };
-            match decoded {
-                Ok(value) => {
-                    settings.insert(name.clone(), value);
-                }
-                Err(problem) => errors.push(TranslateError::at_property(name, TranslateErrorKind::Setting(problem))),
-            }
+            Err(problem) => errors.push(TranslateError::at_property(name, TranslateErrorKind::Setting(problem))),
         }
-
-        // Secrets inside JSON strings are only visible after decoding.
-        self.register_secrets(&[&settings]);
-        self.warn_about_name_conflicts(&settings, &[]);
-        assets::load(&mut settings).await?;
-
-        let (config, config_errors) = self.inputs_to_config(&settings);
-        errors.extend(config_errors);
-
-        let block = &self.package.schema.provider().block;
-        Ok((planning::unset_computed_blocks(block, &config), errors))
     }
 
-    /// Returns `true` if a configuration key belongs to the engine.
-    ///
-    /// If the provider has its own `version` setting, the key is the engine's only when it is null or equals the
-    /// package version.
-    fn is_engine_setting(&self, name: &str, value: &PropertyValue) -> bool {
-        if !ENGINE_KEYS.contains(&name) {
-            return false;
-        }
-        if name != "version" || self.fields().by_pulumi(name).is_none() {
-            return true;
-        }
+    // Secrets inside JSON strings are only visible after decoding.
+    request.register_secrets(&[&settings]);
+    warn_about_name_conflicts(request, &settings, &[]);
+    assets::load(&mut settings).await?;
 
-        value.is_null() || matches!(value.plain(), PropertyValue::String(text) if *text == self.package.served.version)
+    let (config, config_errors) = request.inputs_to_config(&settings);
+    errors.extend(config_errors);
+
+    let block = &request.package.schema.provider().block;
+    Ok((planning::unset_computed_blocks(block, &config), errors))
+}
+
+/// Returns `true` if a configuration key belongs to the engine.
+///
+/// If the provider has its own `version` setting, the key is the engine's only when it is null or equals the
+/// package version.
+fn is_engine_setting(request: &EngineRequest, name: &str, value: &PropertyValue) -> bool {
+    if !ENGINE_KEYS.contains(&name) {
+        return false;
+    }
+    if name != "version" || request.fields().by_pulumi(name).is_none() {
+        return true;
     }
 
-    /// Returns the required settings that are null or an empty collection.
-    fn missing_settings(&self, config: &Value) -> Vec<&Field> {
-        self.fields()
-            .fields()
-            .filter(|field| field.required)
-            .filter(|field| {
-                let Some(value) = config.attribute(&field.terraform) else { return true };
-                let is_empty = value.is_known() && value.as_elements().is_some_and(<[Value]>::is_empty);
-                value.is_null() || is_empty
-            })
-            .collect()
-    }
+    value.is_null() || matches!(value.plain(), PropertyValue::String(text) if *text == request.package.served.version)
+}
+
+/// Returns the required settings that are null or an empty collection.
+fn missing_settings<'a>(request: &'a EngineRequest, config: &Value) -> Vec<&'a Field> {
+    request
+        .fields()
+        .fields()
+        .filter(|field| field.required)
+        .filter(|field| {
+            let Some(value) = config.attribute(&field.terraform) else { return true };
+            let is_empty = value.is_known() && value.as_elements().is_some_and(<[Value]>::is_empty);
+            value.is_null() || is_empty
+        })
+        .collect()
 }
 
 /// Returns `true` if a configuration key is the engine's bookkeeping.

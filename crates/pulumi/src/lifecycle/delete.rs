@@ -5,6 +5,7 @@ use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::same_value;
 use denobridge_hosts::pulumi_state::urn_name;
 
+use super::protected_links::ensure_links_unprotected;
 use crate::deployment::live_objects::{DeletionOutcome, DeletionWatch, PendingDeletion, RelatedResource};
 use crate::deployment::snapshot::ObjectSnapshot;
 use crate::errors::RequestError;
@@ -12,7 +13,9 @@ use crate::property_value::PropertyMap;
 use crate::replacement::exposure::{self, Exposure};
 use crate::replacement::guard;
 use crate::request::EngineRequest;
-use crate::request::recovery::CurrentState;
+use crate::request::divergence::{ensure_deletion_previewed, with_changed_id_hint};
+use crate::request::recovery::{CurrentState, current_state, read_or_warn, stored_status};
+use crate::request::takeover::{foreign_deletion_error, is_foreign};
 use crate::resource::{PriorState, ResourceEdit};
 use crate::state::ResourceStatus;
 
@@ -20,213 +23,214 @@ use crate::state::ResourceStatus;
 const DELETE_BLOCKED_HINT: &str = "if another resource prevents the deletion and may be deleted too, add this resource to its \
     `replaceWith` option, and run `pulumi up` once before the change that replaces this one";
 
-impl EngineRequest {
-    /// Deletes an object.
-    ///
-    /// `in_deployment` is `false` for clients other than the engine, which may delete an object that they just created.
-    /// From the engine, a Delete after a Create always refers to the replaced object.
-    pub(crate) async fn delete(
-        &self,
-        outputs: &PropertyMap,
-        old_inputs: &PropertyMap,
-        in_deployment: bool,
-    ) -> Result<(), RequestError> {
-        if self.is_action() {
-            // An action cannot be undone.
-            return Ok(());
-        }
-        self.secrets().register(outputs, old_inputs);
-        self.require_configured()?;
+/// Deletes an object.
+///
+/// `in_deployment` is `false` for clients other than the engine, which may delete an object that they just created.
+/// From the engine, a Delete after a Create always refers to the replaced object.
+pub(crate) async fn delete(
+    request: &EngineRequest,
+    outputs: &PropertyMap,
+    old_inputs: &PropertyMap,
+    in_deployment: bool,
+) -> Result<(), RequestError> {
+    if request.is_action() {
+        // An action cannot be undone.
+        return Ok(());
+    }
+    request.secrets().register(outputs, old_inputs);
+    request.require_configured()?;
 
-        if self.is_foreign(outputs) {
-            return Err(self.foreign_deletion_error());
-        }
-
-        let edit = ResourceEdit::unchanged(outputs, old_inputs);
-        if !in_deployment {
-            // Skip the guard, which would stop this client from deleting an object that it just created.
-            let Some(prior) = self.state_to_delete(&edit).await? else { return Ok(()) };
-            return self.destroy(prior).await;
-        }
-
-        // If this deletion is part of a replacement, report the resources that may be lost with the old object.
-        let keys = self.keys();
-        let key = keys.stored(outputs);
-        let replacement = self.deployment.journal.state().replacement_of(keys.urn, &key);
-        if let Some(replacement) = replacement.filter(|replacement| !replacement.is_created) {
-            self.ensure_deletion_previewed(replacement.cascade)?;
-            self.ensure_links_unprotected(replacement).await?;
-        }
-
-        self.with_progress(|progress| progress.deleted = true);
-        if let Some(replacement) = replacement {
-            self.cascades().begin_deletion(replacement);
-            self.flush_log().await;
-        }
-
-        // There is nothing to destroy if Diff or a new read finds that the object no longer exists.
-        let is_gone = replacement.is_some_and(|replacement| replacement.is_gone);
-        if !is_gone && let Some(prior) = self.state_to_delete(&edit).await? {
-            // Another resource may manage the same object, so guard the deletion unless it only affects the state.
-            let result = if self.is_state_only() {
-                self.with_requested_replacement().destroy(prior).await
-            } else {
-                let fingerprint = keys.fingerprint(outputs, old_inputs);
-                let deletion = PendingDeletion { urn: keys.urn.to_owned(), key, fingerprint };
-                self.with_requested_replacement().destroy_guarded(prior, old_inputs, deletion).await
-            };
-
-            let result = result.map_err(|failure| self.with_changed_id_hint(failure));
-
-            // In a delete-first replacement, a dependent that was kept may be blocking the deletion.
-            let deletes_first = replacement.is_some_and(|replacement| !replacement.is_created);
-            result.map_err(|failure| if deletes_first { failure.with_hint(DELETE_BLOCKED_HINT) } else { failure })?;
-        }
-
-        // Later updates no longer need to check whether this object was lost with a dependency.
-        exposure::remove_record(&self.deployment, keys, &edit);
-        Ok(())
+    if is_foreign(request, outputs) {
+        return Err(foreign_deletion_error(request));
     }
 
-    /// Returns the object's current state, or `None` if a read finds that it no longer exists.
-    async fn state_to_delete(&self, edit: &ResourceEdit<'_>) -> Result<Option<PriorState>, RequestError> {
-        let stored = self.prior_state(edit.outputs, edit.old_inputs).await?;
+    let edit = ResourceEdit::unchanged(outputs, old_inputs);
+    if !in_deployment {
+        // Skip the guard, which would stop this client from deleting an object that it just created.
+        let Some(prior) = state_to_delete(request, &edit).await? else { return Ok(()) };
+        return request.destroy(prior).await;
+    }
 
-        let may_be_lost = !self.is_state_only() && Exposure::find(&self.deployment, self.keys(), edit).is_some();
-        let force_refresh = false;
-        let current = match self.current_state(&stored, edit, force_refresh).await {
-            Ok(CurrentState::Stored(_)) if may_be_lost => self.read_or_warn(&stored).await?,
-            // A half-created object may be unreadable. That must not make it impossible to delete.
-            Err(RequestError::Provider(_)) if self.stored_status(edit.outputs)? == ResourceStatus::Tainted => {
-                CurrentState::Stored(stored)
-            }
-            current => current?,
+    // If this deletion is part of a replacement, report the resources that may be lost with the old object.
+    let keys = request.keys();
+    let key = keys.stored(outputs);
+    let replacement = request.deployment.journal.state().replacement_of(keys.urn, &key);
+    if let Some(replacement) = replacement.filter(|replacement| !replacement.is_created) {
+        ensure_deletion_previewed(request, replacement.cascade)?;
+        ensure_links_unprotected(request, replacement).await?;
+    }
+
+    request.with_progress(|progress| progress.deleted = true);
+    if let Some(replacement) = replacement {
+        request.cascades().begin_deletion(replacement);
+        request.flush_log().await;
+    }
+
+    // There is nothing to destroy if Diff or a new read finds that the object no longer exists.
+    let is_gone = replacement.is_some_and(|replacement| replacement.is_gone);
+    if !is_gone && let Some(prior) = state_to_delete(request, &edit).await? {
+        // Another resource may manage the same object, so guard the deletion unless it only affects the state.
+        let result = if request.is_state_only() {
+            request.with_requested_replacement().destroy(prior).await
+        } else {
+            let fingerprint = keys.fingerprint(outputs, old_inputs);
+            let deletion = PendingDeletion { urn: keys.urn.to_owned(), key, fingerprint };
+            destroy_guarded(&request.with_requested_replacement(), prior, old_inputs, deletion).await
         };
 
-        Ok(match current {
-            CurrentState::Stored(prior) | CurrentState::Refreshed(prior) | CurrentState::Verified(prior) => Some(prior),
-            CurrentState::Gone => None,
-        })
+        let result = result.map_err(|failure| with_changed_id_hint(request, failure));
+
+        // In a delete-first replacement, a dependent that was kept may be blocking the deletion.
+        let deletes_first = replacement.is_some_and(|replacement| !replacement.is_created);
+        result.map_err(|failure| if deletes_first { failure.with_hint(DELETE_BLOCKED_HINT) } else { failure })?;
     }
 
-    /// Deletes the object unless another resource manages it, then checks the related resources.
-    async fn destroy_guarded(
-        &self,
-        prior: PriorState,
-        inputs: &PropertyMap,
-        mut deletion: PendingDeletion,
-    ) -> Result<(), RequestError> {
-        let is_ambiguous = |watches: &[DeletionWatch]| watches.iter().any(|watch| watch.report.is_ambiguous);
-        let mut watches = self.watch_related(&deletion).await?;
-        let stored = ObjectSnapshot::stored(deletion.fingerprint.attributes);
-        let mut owner = find_owner(&watches, &stored);
+    // Later updates no longer need to check whether this object was lost with a dependency.
+    exposure::remove_record(&request.deployment, keys, &edit);
+    Ok(())
+}
 
-        // A creation may have overwritten the object, which then differs from its stored state.
-        let has_related = watches.iter().any(|watch| !watch.report.related.is_empty());
-        if owner.is_none() && (has_related || is_ambiguous(&watches)) {
-            match self.read_state(&prior).await {
-                Ok(None) => return Ok(()),
-                Ok(Some(current)) => {
-                    let current = guard::snapshot(self, &current, inputs)?;
-                    // Too many objects share the ID to check them all, so search again by the current attributes.
-                    if is_ambiguous(&watches) {
-                        drop(watches);
-                        deletion.fingerprint.attributes = current.attributes;
-                        watches = self.watch_related(&deletion).await?;
-                    }
-                    owner = find_owner(&watches, &current);
-                }
-                // An object that cannot be read can often still be deleted.
-                Err(_) => {}
-            }
+/// Returns the object's current state, or `None` if a read finds that it no longer exists.
+async fn state_to_delete(request: &EngineRequest, edit: &ResourceEdit<'_>) -> Result<Option<PriorState>, RequestError> {
+    let stored = request.prior_state(edit.outputs, edit.old_inputs).await?;
+
+    let may_be_lost = !request.is_state_only() && Exposure::find(&request.deployment, request.keys(), edit).is_some();
+    let force_refresh = false;
+    let current = match current_state(request, &stored, edit, force_refresh).await {
+        Ok(CurrentState::Stored(_)) if may_be_lost => read_or_warn(request, &stored).await?,
+        // A half-created object may be unreadable. That must not make it impossible to delete.
+        Err(RequestError::Provider(_)) if stored_status(request, edit.outputs)? == ResourceStatus::Tainted => {
+            CurrentState::Stored(stored)
         }
+        current => current?,
+    };
 
-        let (mut result, outcome) = match owner {
-            Some(owner) if owner.is_forced => return Err(self.same_object_error(urn_name(&owner.urn))),
-            Some(owner) => {
-                let name = urn_name(&owner.urn);
-                self.info_once(&format!("kept the remote object, because {name:?} now manages it"));
-                (Ok(()), DeletionOutcome::KeptFor(owner.urn))
-            }
-            None => {
+    Ok(match current {
+        CurrentState::Stored(prior) | CurrentState::Refreshed(prior) | CurrentState::Verified(prior) => Some(prior),
+        CurrentState::Gone => None,
+    })
+}
+
+/// Deletes the object unless another resource manages it, then checks the related resources.
+async fn destroy_guarded(
+    request: &EngineRequest,
+    prior: PriorState,
+    inputs: &PropertyMap,
+    mut deletion: PendingDeletion,
+) -> Result<(), RequestError> {
+    let is_ambiguous = |watches: &[DeletionWatch]| watches.iter().any(|watch| watch.report.is_ambiguous);
+    let mut watches = watch_related(request, &deletion).await?;
+    let stored = ObjectSnapshot::stored(deletion.fingerprint.attributes);
+    let mut owner = find_owner(&watches, &stored);
+
+    // A creation may have overwritten the object, which then differs from its stored state.
+    let has_related = watches.iter().any(|watch| !watch.report.related.is_empty());
+    if owner.is_none() && (has_related || is_ambiguous(&watches)) {
+        match request.read_state(&prior).await {
+            Ok(None) => return Ok(()),
+            Ok(Some(current)) => {
+                let current = guard::snapshot(request, &current, inputs)?;
+                // Too many objects share the ID to check them all, so search again by the current attributes.
                 if is_ambiguous(&watches) {
-                    self.warn_ambiguous_id();
+                    drop(watches);
+                    deletion.fingerprint.attributes = current.attributes;
+                    watches = watch_related(request, &deletion).await?;
                 }
-                (self.destroy(prior).await, DeletionOutcome::Attempted)
+                owner = find_owner(&watches, &current);
             }
-        };
-
-        // Check the related objects even if the deletion failed, because it may have been partially applied.
-        for watch in watches {
-            let checked = (watch.finish)(outcome.clone()).await;
-            result = result.and(checked.map_err(|reason| self.provider_error(&[reason])));
+            // An object that cannot be read can often still be deleted.
+            Err(_) => {}
         }
-        result
     }
 
-    /// Requests that every instance of the provider watches the objects that the deletion could affect.
-    async fn watch_related(&self, deletion: &PendingDeletion) -> Result<Vec<DeletionWatch>, RequestError> {
-        let deployment = &self.deployment;
-        deployment
-            .peers
-            .watch_deletion(self.keys().type_prefix(), &deployment.journal, &deployment.objects, deletion)
-            .await
-            .map_err(|reason| self.provider_error(&[reason]))
-    }
-
-    /// Fails if applying a guarded object again changed its outputs, because Delete cannot return a new state.
-    ///
-    /// A read and an apply can spell one value differently. An output therefore counts as unchanged if it equals either
-    /// the stored one or the one that was read `before` the apply.
-    pub(crate) async fn ensure_same_outputs(
-        &self,
-        stored: &PropertyMap,
-        inputs: &PropertyMap,
-        before: &PriorState,
-        applied: &PropertyMap,
-    ) -> Result<(), String> {
-        let old = self.prior_state(stored, inputs).await.map_err(|error| error.to_string())?;
-        let new = self.prior_state(applied, inputs).await.map_err(|error| error.to_string())?;
-
-        let is_same_in = |state: &PriorState, name: &str| {
-            let values = state.value.attribute(name).zip(new.value.attribute(name));
-            values.is_none_or(|(old, new)| same_value(old, new))
-        };
-        let changed: Vec<_> = self
-            .fields()
-            .fields()
-            .filter(|field| !is_same_in(&old, &field.terraform) && !is_same_in(before, &field.terraform))
-            .map(|field| format!("`{}`", field.pulumi))
-            .collect();
-        if changed.is_empty() {
-            return Ok(());
+    let (mut result, outcome) = match owner {
+        Some(owner) if owner.is_forced => return Err(same_object_error(request, urn_name(&owner.urn))),
+        Some(owner) => {
+            let name = urn_name(&owner.urn);
+            request.info_once(&format!("kept the remote object, because {name:?} now manages it"));
+            (Ok(()), DeletionOutcome::KeptFor(owner.urn))
         }
+        None => {
+            if is_ambiguous(&watches) {
+                warn_ambiguous_id(request);
+            }
+            (request.destroy(prior).await, DeletionOutcome::Attempted)
+        }
+    };
 
-        let message = format!(
-            "applying {:?} again changed {}, but its state and its dependents still have the old values",
-            self.subject.name,
-            changed.join(", ")
-        );
-        Err(Hinted::new(message).or_hint("run `pulumi up --refresh` to update them").to_string())
+    // Check the related objects even if the deletion failed, because it may have been partially applied.
+    for watch in watches {
+        let checked = (watch.finish)(outcome.clone()).await;
+        result = result.and(checked.map_err(|reason| request.provider_error(&[reason])));
+    }
+    result
+}
+
+/// Requests that every instance of the provider watches the objects that the deletion could affect.
+async fn watch_related(
+    request: &EngineRequest,
+    deletion: &PendingDeletion,
+) -> Result<Vec<DeletionWatch>, RequestError> {
+    let deployment = &request.deployment;
+    deployment
+        .peers
+        .watch_deletion(request.keys().type_prefix(), &deployment.journal, &deployment.objects, deletion)
+        .await
+        .map_err(|reason| request.provider_error(&[reason]))
+}
+
+/// Fails if applying a guarded object again changed its outputs, because Delete cannot return a new state.
+///
+/// A read and an apply can spell one value differently. An output therefore counts as unchanged if it equals either
+/// the stored one or the one that was read `before` the apply.
+pub(crate) async fn ensure_same_outputs(
+    request: &EngineRequest,
+    stored: &PropertyMap,
+    inputs: &PropertyMap,
+    before: &PriorState,
+    applied: &PropertyMap,
+) -> Result<(), String> {
+    let old = request.prior_state(stored, inputs).await.map_err(|error| error.to_string())?;
+    let new = request.prior_state(applied, inputs).await.map_err(|error| error.to_string())?;
+
+    let is_same_in = |state: &PriorState, name: &str| {
+        let values = state.value.attribute(name).zip(new.value.attribute(name));
+        values.is_none_or(|(old, new)| same_value(old, new))
+    };
+    let changed: Vec<_> = request
+        .fields()
+        .fields()
+        .filter(|field| !is_same_in(&old, &field.terraform) && !is_same_in(before, &field.terraform))
+        .map(|field| format!("`{}`", field.pulumi))
+        .collect();
+    if changed.is_empty() {
+        return Ok(());
     }
 
-    fn same_object_error(&self, name: &str) -> RequestError {
-        let message = format!("{name:?} was not replaced, because its creation returned the existing object");
-        let hint = "to delete the object and its data and create a new one, set `deleteBeforeReplace: true` and run \
-                    `pulumi up --replace URN`. To keep the object, run `pulumi up`";
-        self.hinted_error(Hinted::new(message).or_hint(hint))
-    }
+    let message = format!(
+        "applying {:?} again changed {}, but its state and its dependents still have the old values",
+        request.subject.name,
+        changed.join(", ")
+    );
+    Err(Hinted::new(message).or_hint("run `pulumi up --refresh` to update them").to_string())
+}
 
-    fn warn_ambiguous_id(&self) {
-        let problem = format!(
-            "several new `{}` resources have the same ID as a deleted one, so they were not checked after the \
-             deletion",
-            self.subject.token
-        );
-        let hint = "if they share parts of an object with the deleted resource, run `pulumi up --refresh`";
-        let message = Hinted::new(problem).or_hint(hint);
-        self.engine_log().warn_once("", message);
-    }
+fn same_object_error(request: &EngineRequest, name: &str) -> RequestError {
+    let message = format!("{name:?} was not replaced, because its creation returned the existing object");
+    let hint = "to delete the object and its data and create a new one, set `deleteBeforeReplace: true` and run \
+                `pulumi up --replace URN`. To keep the object, run `pulumi up`";
+    request.hinted_error(Hinted::new(message).or_hint(hint))
+}
+
+fn warn_ambiguous_id(request: &EngineRequest) {
+    let problem = format!(
+        "several new `{}` resources have the same ID as a deleted one, so they were not checked after the \
+         deletion",
+        request.subject.token
+    );
+    let hint = "if they share parts of an object with the deleted resource, run `pulumi up --refresh`";
+    let message = Hinted::new(problem).or_hint(hint);
+    request.engine_log().warn_once("", message);
 }
 
 /// Returns the resource that manages `object` now, preferring a forced replacement.

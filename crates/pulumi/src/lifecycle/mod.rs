@@ -1,21 +1,33 @@
 //! The RPC handlers. Each maps one Pulumi request to the `Provider` calls that Terraform core would make.
 
 mod action;
-pub(crate) mod check;
-pub(crate) mod configure;
+mod check;
+mod configure;
 mod create;
 mod deferred_failures;
 mod delete;
 mod dependents;
 mod diff;
-pub(crate) mod drift;
+mod drift;
 mod ignored;
-pub(crate) mod invoke;
+mod invoke;
 mod probe;
 mod protected_links;
 mod protection;
-pub(crate) mod read;
-pub(crate) mod removed_settings;
-pub(crate) mod removed_types;
-pub(crate) mod replacing_settings;
+mod read;
+mod removed_settings;
+mod removed_types;
+mod replacing_settings;
 mod update;
+
+pub(crate) use self::check::{check, warn_about_name_conflicts};
+pub(crate) use self::configure::{check_config, configure, diff_config, provider_config, track_changed_settings};
+pub(crate) use self::create::create;
+pub(crate) use self::delete::{delete, ensure_same_outputs};
+pub(crate) use self::diff::diff;
+pub(crate) use self::invoke::{InvokeOutcome, has_result, invoke, list_events, list_import_ids};
+pub(crate) use self::read::read;
+pub use self::removed_types::RESOURCE_TYPES;
+pub(crate) use self::removed_types::record_resource_types;
+pub(crate) use self::replacing_settings::{mark_replacements, provider_record};
+pub(crate) use self::update::update;

@@ -1,6 +1,8 @@
 //! Decides whether a dependent is deleted before its parent. See [`crate::replacement::cascade`].
 
-use super::diff::{DiffOutcome, empty_diff};
+use super::check::replaced_outputs;
+use super::diff::{DiffOutcome, diff_against_state, diff_edit, empty_diff};
+use super::protection::ensure_unprotected;
 use crate::deployment::DeleteFirstReason;
 use crate::deployment::shared_state::{DependentRisk, Event, KeptDependent};
 use crate::errors::RequestError;
@@ -9,168 +11,167 @@ use crate::proto::pulumirpc::DiffResponse;
 use crate::proto::pulumirpc::diff_response::DiffChanges;
 use crate::replacement::exposure;
 use crate::request::EngineRequest;
-use crate::request::recovery::CurrentState;
+use crate::request::divergence::{
+    ensure_deletion_previewed, is_unpreviewed, may_create_first, unpreviewed_deletion_error, warn_if_command_unreadable,
+};
+use crate::request::recovery::{CurrentState, current_state, stored_status};
 use crate::resource::ResourceEdit;
 use crate::state::ResourceStatus;
 
-impl EngineRequest {
-    /// Responds to a probe, in which `properties` depend on a resource that the engine deletes first.
-    pub(super) async fn diff_probe(
-        &self,
-        edit: &ResourceEdit<'_>,
-        properties: Vec<String>,
-    ) -> Result<DiffResponse, RequestError> {
-        let probing = self.deployment.journal.state().probing;
-        if let Some(cascade) = probing {
-            self.ensure_deletion_previewed(cascade)?;
-        }
+/// Responds to a probe, in which `properties` depend on a resource that the engine deletes first.
+pub(super) async fn diff_probe(
+    request: &EngineRequest,
+    edit: &ResourceEdit<'_>,
+    properties: Vec<String>,
+) -> Result<DiffResponse, RequestError> {
+    let probing = request.deployment.journal.state().probing;
+    if let Some(cascade) = probing {
+        ensure_deletion_previewed(request, cascade)?;
+    }
 
-        let risk = self.cascades().risk();
-        if risk != DependentRisk::Unpreviewed && self.follows_go_bridge() {
-            let diff = self.diff_edit(edit, None).await?;
-            if diff.is_replacement() {
-                self.replace_with_parent(edit.outputs, edit.inputs, &diff).await;
-            }
+    let risk = request.cascades().risk();
+    if risk != DependentRisk::Unpreviewed && request.follows_go_bridge() {
+        let diff = diff_edit(request, edit, None).await?;
+        if diff.is_replacement() {
+            replace_with_parent(request, edit.outputs, edit.inputs, &diff).await;
+        }
+        return Ok(diff.response);
+    }
+
+    warn_if_command_unreadable(request);
+
+    // Never replace a resource that the command skips, because the engine would recreate it with its old inputs.
+    let is_skipped = request.deployment.command.may_skip_dependent(&request.subject.urn);
+    if !is_skipped {
+        let predicted = request.cascades().predict(edit.old_inputs, &properties);
+
+        if let Some(diff) = find_replacement(request, edit, &predicted, &properties).await? {
+            replace_with_parent(request, edit.outputs, &predicted, &diff).await;
             return Ok(diff.response);
         }
-
-        self.warn_if_command_unreadable();
-
-        // Never replace a resource that the command skips, because the engine would recreate it with its old inputs.
-        let is_skipped = self.deployment.command.may_skip_dependent(&self.subject.urn);
-        if !is_skipped {
-            let predicted = self.cascades().predict(edit.old_inputs, &properties);
-
-            if let Some(diff) = self.find_replacement(edit, &predicted, &properties).await? {
-                self.replace_with_parent(edit.outputs, &predicted, &diff).await;
-                return Ok(diff.response);
-            }
-        }
-
-        self.ensure_unprotected(edit, &properties).await?;
-
-        // The dependent is kept. Record it, so that a later request can check whether it was lost with its parent.
-        if risk != DependentRisk::None {
-            self.deployment.preview.mark_shown(&self.subject.urn);
-
-            let keys = self.keys();
-            self.deployment.journal.append(Event::DependentKept(KeptDependent {
-                name: self.subject.name.clone(),
-                token: Some(self.subject.token.clone()),
-                key: keys.stored(edit.outputs),
-                record: (!self.is_state_only()).then(|| keys.record(edit.outputs, edit.old_inputs)),
-                was_recorded: exposure::is_recorded(&self.deployment, keys, edit),
-                is_skipped,
-                properties,
-                ..KeptDependent::default()
-            }));
-        }
-        Ok(empty_diff())
     }
 
-    /// Returns the reason for a preview's Diff to delete first, if the update will do so in its parent's probe. The
-    /// engine then probes the same chain of dependents in both phases.
-    pub(super) fn deletion_with_parent(
-        &self,
-        edit: &ResourceEdit<'_>,
-        response: &DiffResponse,
-    ) -> Option<DeleteFirstReason> {
-        let may_delete_first = match self.deployment.saved_plan() {
-            Some(plan) => plan.deletes_first(&self.subject.urn),
-            None => !self.deployment.is_applying(),
-        };
-        if !may_delete_first || self.package.served.package.names.creates_first(&self.type_name) {
-            return None;
-        }
+    ensure_unprotected(request, edit, &properties).await?;
 
-        let probes = self.cascades().probes_before_deletion(&self.keys().stored(edit.outputs));
-        let is_probed = |name: &String| probes.iter().any(|probe| probe.properties.contains(name));
+    // The dependent is kept. Record it, so that a later request can check whether it was lost with its parent.
+    if risk != DependentRisk::None {
+        request.deployment.preview.mark_shown(&request.subject.urn);
 
-        // Neither `replaceOnChanges` nor a script that requests a replacement names the cause.
-        let is_forced_by_parent = if response.replaces.iter().all(|name| name == "id") {
-            edit.changed_inputs().any(is_probed)
-        } else {
-            response.replaces.iter().any(is_probed)
-        };
+        let keys = request.keys();
+        request.deployment.journal.append(Event::DependentKept(KeptDependent {
+            name: request.subject.name.clone(),
+            token: Some(request.subject.token.clone()),
+            key: keys.stored(edit.outputs),
+            record: (!request.is_state_only()).then(|| keys.record(edit.outputs, edit.old_inputs)),
+            was_recorded: exposure::is_recorded(&request.deployment, keys, edit),
+            is_skipped,
+            properties,
+            ..KeptDependent::default()
+        }));
+    }
+    Ok(empty_diff())
+}
 
-        let probe = probes.first().filter(|_| is_forced_by_parent)?;
-        Some(DeleteFirstReason::WithParent(probe.key.urn))
+/// Returns the reason for a preview's Diff to delete first, if the update will do so in its parent's probe. The
+/// engine then probes the same chain of dependents in both phases.
+pub(super) fn deletion_with_parent(
+    request: &EngineRequest,
+    edit: &ResourceEdit<'_>,
+    response: &DiffResponse,
+) -> Option<DeleteFirstReason> {
+    let may_delete_first = match request.deployment.saved_plan() {
+        Some(plan) => plan.deletes_first(&request.subject.urn),
+        None => !request.deployment.is_applying(),
+    };
+    if !may_delete_first || request.package.served.package.names.creates_first(&request.type_name) {
+        return None;
     }
 
-    /// Returns the replacement that the `predicted` inputs force, or that the preview showed.
-    async fn find_replacement(
-        &self,
-        edit: &ResourceEdit<'_>,
-        predicted: &PropertyMap,
-        properties: &[String],
-    ) -> Result<Option<DiffOutcome>, RequestError> {
-        // A preview must repeat the requests that saved the plan, or the engine compares the inputs differently.
-        let saved_plan = self.deployment.saved_plan().filter(|_| self.deployment.is_applying());
-        let is_previewed = match saved_plan {
-            Some(plan) => plan.deletes_first(&self.subject.urn),
-            None => self.deployment.preview.replaces_with_parent(self.keys().stored(edit.outputs).urn),
-        };
-        if is_previewed {
-            match self.previewed_replacement(edit, properties).await {
-                // The engine has started this provider with the stored settings, whose credentials may have expired.
-                Err(RequestError::Provider(_)) if !self.deployment.provider_progress().checked => {}
-                result => return result.map(Some),
-            }
-        }
+    let probes = request.cascades().probes_before_deletion(&request.keys().stored(edit.outputs));
+    let is_probed = |name: &String| probes.iter().any(|probe| probe.properties.contains(name));
 
-        // A dependent that the preview did not list waits for its own Diff, which can still create first.
-        let is_unlisted = self.is_unpreviewed() && self.may_create_first();
-        let may_change = predicted != edit.old_inputs || self.stored_status(edit.outputs)? == ResourceStatus::Tainted;
-        if is_unlisted || !may_change || self.cascades().risk() == DependentRisk::Unpreviewed {
-            return Ok(None);
-        }
+    // Neither `replaceOnChanges` nor a script that requests a replacement names the cause.
+    let is_forced_by_parent = if response.replaces.iter().all(|name| name == "id") {
+        edit.changed_inputs().any(is_probed)
+    } else {
+        response.replaces.iter().any(is_probed)
+    };
 
-        match self.diff_edit(&ResourceEdit { inputs: predicted, ..*edit }, None).await {
-            Ok(diff) if diff.is_replacement() && self.is_unpreviewed() => {
-                Err(self.unpreviewed_deletion_error(&self.subject.name))
-            }
-            Ok(diff) => Ok(diff.is_replacement().then_some(diff)),
-            // A probe uses the stored inputs and settings, which the program may have corrected since.
-            Err(RequestError::Provider(_)) => Ok(None),
-            Err(failure) => Err(failure),
+    let probe = probes.first().filter(|_| is_forced_by_parent)?;
+    Some(DeleteFirstReason::WithParent(probe.key.urn))
+}
+
+/// Returns the replacement that the `predicted` inputs force, or that the preview showed.
+async fn find_replacement(
+    request: &EngineRequest,
+    edit: &ResourceEdit<'_>,
+    predicted: &PropertyMap,
+    properties: &[String],
+) -> Result<Option<DiffOutcome>, RequestError> {
+    // A preview must repeat the requests that saved the plan, or the engine compares the inputs differently.
+    let saved_plan = request.deployment.saved_plan().filter(|_| request.deployment.is_applying());
+    let is_previewed = match saved_plan {
+        Some(plan) => plan.deletes_first(&request.subject.urn),
+        None => request.deployment.preview.replaces_with_parent(request.keys().stored(edit.outputs).urn),
+    };
+    if is_previewed {
+        match previewed_replacement(request, edit, properties).await {
+            // The engine has started this provider with the stored settings, whose credentials may have expired.
+            Err(RequestError::Provider(_)) if !request.deployment.provider_progress().checked => {}
+            result => return result.map(Some),
         }
     }
 
-    /// Reads the object and plans the probe's inputs, so that policies see the replacement before the deletion.
-    async fn previewed_replacement(
-        &self,
-        edit: &ResourceEdit<'_>,
-        properties: &[String],
-    ) -> Result<DiffOutcome, RequestError> {
-        let stored = self.state_before(edit).await?;
-        let force_refresh = true;
-        let (prior, is_gone) = match self.current_state(&stored, edit, force_refresh).await? {
-            CurrentState::Stored(prior) | CurrentState::Refreshed(prior) | CurrentState::Verified(prior) => {
-                (prior, false)
-            }
-            CurrentState::Gone => (stored, true),
-        };
+    // A dependent that the preview did not list waits for its own Diff, which can still create first.
+    let is_unlisted = is_unpreviewed(request) && may_create_first(request);
+    let may_change = predicted != edit.old_inputs || stored_status(request, edit.outputs)? == ResourceStatus::Tainted;
+    if is_unlisted || !may_change || request.cascades().risk() == DependentRisk::Unpreviewed {
+        return Ok(None);
+    }
 
-        let mut diff = self.diff_against_state(prior, edit).await?;
-        diff.is_gone = is_gone;
-
-        // The cause was `replaceOnChanges`, or a property that uses another parent.
-        if !diff.is_replacement() {
-            let changes = DiffChanges::DiffSome.into();
-            diff.response = DiffResponse { changes, replaces: properties.to_vec(), ..DiffResponse::default() };
+    match diff_edit(request, &ResourceEdit { inputs: predicted, ..*edit }, None).await {
+        Ok(diff) if diff.is_replacement() && is_unpreviewed(request) => {
+            Err(unpreviewed_deletion_error(request, &request.subject.name))
         }
+        Ok(diff) => Ok(diff.is_replacement().then_some(diff)),
+        // A probe uses the stored inputs and settings, which the program may have corrected since.
+        Err(RequestError::Provider(_)) => Ok(None),
+        Err(failure) => Err(failure),
+    }
+}
 
-        Ok(diff)
+/// Reads the object and plans the probe's inputs, so that policies see the replacement before the deletion.
+async fn previewed_replacement(
+    request: &EngineRequest,
+    edit: &ResourceEdit<'_>,
+    properties: &[String],
+) -> Result<DiffOutcome, RequestError> {
+    let stored = request.state_before(edit).await?;
+    let force_refresh = true;
+    let (prior, is_gone) = match current_state(request, &stored, edit, force_refresh).await? {
+        CurrentState::Stored(prior) | CurrentState::Refreshed(prior) | CurrentState::Verified(prior) => (prior, false),
+        CurrentState::Gone => (stored, true),
+    };
+
+    let mut diff = diff_against_state(request, prior, edit).await?;
+    diff.is_gone = is_gone;
+
+    // The cause was `replaceOnChanges`, or a property that uses another parent.
+    if !diff.is_replacement() {
+        let changes = DiffChanges::DiffSome.into();
+        diff.response = DiffResponse { changes, replaces: properties.to_vec(), ..DiffResponse::default() };
     }
 
-    /// Records that the engine deletes the resource before its parent, and forecasts its outputs from `inputs`.
-    async fn replace_with_parent(&self, outputs: &PropertyMap, inputs: &PropertyMap, diff: &DiffOutcome) {
-        // If the new object cannot be planned, record the replacement without a forecast.
-        let replaced = self.speculative().replaced_outputs(outputs, inputs.clone()).await.ok();
+    Ok(diff)
+}
 
-        let key = self.keys().stored(outputs);
-        self.cascades().replace_dependent(key, self.deletes_remote_object(), diff.is_gone, replaced);
-    }
+/// Records that the engine deletes the resource before its parent, and forecasts its outputs from `inputs`.
+async fn replace_with_parent(request: &EngineRequest, outputs: &PropertyMap, inputs: &PropertyMap, diff: &DiffOutcome) {
+    // If the new object cannot be planned, record the replacement without a forecast.
+    let replaced = replaced_outputs(&request.speculative(), outputs, inputs.clone()).await.ok();
+
+    let key = request.keys().stored(outputs);
+    request.cascades().replace_dependent(key, request.deletes_remote_object(), diff.is_gone, replaced);
 }
 
 /// Returns the unknown inputs if this Diff is a probe. A probe differs from the old inputs only in top-level unknown

@@ -49,29 +49,27 @@ fn string_entries(value: &PropertyValue) -> Vec<(&str, &str)> {
     entries
 }
 
-impl EngineRequest {
-    /// Checks a resource whose diff is empty. Warns once for each setting of a provider instance.
-    pub(super) async fn warn_about_removed_settings(&self, edit: &ResourceEdit<'_>) {
-        let is_read = self.package.options.refresh_before_update || self.progress().refresh == RefreshStatus::Done;
-        if is_read || !self.is_bridged() || self.is_unconfigured() {
-            return;
-        }
-
-        let message = {
-            let provider = self.deployment.provider_progress();
-            let is_kept = |entry: &&SettingEntry| has_entry(edit.outputs, entry) && !has_entry(edit.inputs, entry);
-            let Some(entry) = provider.removed_entries.iter().find(is_kept) else { return };
-
-            format!(
-                "existing resources still have a value that was removed from `{}` of the {} provider {:?}.",
-                entry.setting, self.package.served.name, provider.name
-            )
-        };
-
-        let hint = "to remove it, run `pulumi up --refresh` after this update";
-        self.engine_log().warn_once("", Hinted::new(message).or_hint(hint));
-        self.flush_log().await;
+/// Checks a resource whose diff is empty. Warns once for each setting of a provider instance.
+pub(super) async fn warn_about_removed_settings(request: &EngineRequest, edit: &ResourceEdit<'_>) {
+    let is_read = request.package.options.refresh_before_update || request.progress().refresh == RefreshStatus::Done;
+    if is_read || !request.is_bridged() || request.is_unconfigured() {
+        return;
     }
+
+    let message = {
+        let provider = request.deployment.provider_progress();
+        let is_kept = |entry: &&SettingEntry| has_entry(edit.outputs, entry) && !has_entry(edit.inputs, entry);
+        let Some(entry) = provider.removed_entries.iter().find(is_kept) else { return };
+
+        format!(
+            "existing resources still have a value that was removed from `{}` of the {} provider {:?}.",
+            entry.setting, request.package.served.name, provider.name
+        )
+    };
+
+    let hint = "to remove it, run `pulumi up --refresh` after this update";
+    request.engine_log().warn_once("", Hinted::new(message).or_hint(hint));
+    request.flush_log().await;
 }
 
 #[cfg(test)]

@@ -13,41 +13,38 @@ use crate::request::EngineRequest;
 /// The provider input that lists the tokens of a script package's resources. The engine never displays it.
 pub const RESOURCE_TYPES: &str = "__types";
 
-impl EngineRequest {
-    /// Adds the package's resource types to `inputs`, and warns about those that only `old_inputs` has.
-    pub(crate) fn record_resource_types(&self, old_inputs: &PropertyMap, inputs: &mut PropertyMap) {
-        let served = &self.package.served;
-        if !served.is_script_package() {
-            return;
-        }
+/// Adds the package's resource types to `inputs`, and warns about those that only `old_inputs` has.
+pub(crate) fn record_resource_types(request: &EngineRequest, old_inputs: &PropertyMap, inputs: &mut PropertyMap) {
+    let served = &request.package.served;
+    if !served.is_script_package() {
+        return;
+    }
 
-        // The engine would store the input without an update, and version 0.6.0 would then preview one.
-        let lacks_record = !old_inputs.is_empty() && !old_inputs.contains_key(RESOURCE_TYPES);
-        if lacks_record && !self.subject.is_default_provider() && diff_config(old_inputs, inputs).changes() == DiffNone
+    // The engine would store the input without an update, and version 0.6.0 would then preview one.
+    let lacks_record = !old_inputs.is_empty() && !old_inputs.contains_key(RESOURCE_TYPES);
+    if lacks_record && !request.subject.is_default_provider() && diff_config(old_inputs, inputs).changes() == DiffNone {
+        return;
+    }
+
+    let names = &served.package.names;
+    let resources = names.tokens().filter(|(kind, _)| kind.is_resource());
+    let tokens = resources.map(|(_, token)| PropertyValue::from(&**token)).collect();
+    inputs.insert(RESOURCE_TYPES.to_owned(), PropertyValue::Array(tokens));
+
+    let Some(PropertyValue::Array(stored)) = old_inputs.get(RESOURCE_TYPES) else { return };
+    let mut removed = Vec::new();
+    for token in stored {
+        // A former name still resolves.
+        if let PropertyValue::String(token) = token
+            && names.resource(token).is_none()
         {
-            return;
+            removed.push(token.as_str());
         }
+    }
 
-        let names = &served.package.names;
-        let resources = names.tokens().filter(|(kind, _)| kind.is_resource());
-        let tokens = resources.map(|(_, token)| PropertyValue::from(&**token)).collect();
-        inputs.insert(RESOURCE_TYPES.to_owned(), PropertyValue::Array(tokens));
-
-        let Some(PropertyValue::Array(stored)) = old_inputs.get(RESOURCE_TYPES) else { return };
-        let mut removed = Vec::new();
-        for token in stored {
-            // A former name still resolves.
-            if let PropertyValue::String(token) = token
-                && names.resource(token).is_none()
-            {
-                removed.push(token.as_str());
-            }
-        }
-
-        // An update reports the failed deletion itself.
-        if !removed.is_empty() && !self.deployment.is_applying() {
-            self.warn_once(&removed_types_warning(&served.name, &removed));
-        }
+    // An update reports the failed deletion itself.
+    if !removed.is_empty() && !request.deployment.is_applying() {
+        request.warn_once(&removed_types_warning(&served.name, &removed));
     }
 }
 

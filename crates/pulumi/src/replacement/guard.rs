@@ -15,7 +15,6 @@ use futures::FutureExt as _;
 use tokio::sync::Mutex;
 use tokio_util::sync::DropGuard;
 
-use crate::assets;
 use crate::deployment::digest::Digest;
 use crate::deployment::live_objects::{
     DeletionOutcome, Fingerprint, FinishFn, LiveObject, Observation, PendingDeletion, RelatedResource,
@@ -25,6 +24,7 @@ use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
 use crate::request::EngineRequest;
 use crate::resource::{PriorState, ResourceEdit, ResourcePlan};
+use crate::{assets, lifecycle};
 
 /// How long to wait before confirming that an object is missing. A server can briefly fail to find a new object.
 const CONFIRMATION_DELAY: Duration = Duration::from_secs(1);
@@ -258,7 +258,7 @@ impl GuardedResource {
                                 object and its data";
                     Hinted::new(message).or_hint(hint).to_string()
                 })?;
-                self.request.ensure_same_outputs(&self.outputs, &self.inputs, &before, &outputs).await?;
+                lifecycle::ensure_same_outputs(&self.request, &self.outputs, &self.inputs, &before, &outputs).await?;
             }
             Err(error) => self.warn_unchecked(&error),
         }
@@ -311,7 +311,7 @@ impl GuardedResource {
         self.request.warn_once(&format!(
             "deleting an old object also {damage} the object of {name:?}, so denobridge {action} it again"
         ));
-        self.request.ensure_same_outputs(&self.outputs, &self.inputs, before, &outputs).await
+        lifecycle::ensure_same_outputs(&self.request, &self.outputs, &self.inputs, before, &outputs).await
     }
 
     async fn apply_update(&self, plan: ResourcePlan) -> Result<PropertyMap, RequestError> {

@@ -7,6 +7,9 @@ use denobridge_core::planning::{self, Action, rules};
 use denobridge_core::provider::{ApplyResourceChangeRequest, ApplyResourceChangeResponse};
 use denobridge_core::schema::{Block, Schema};
 
+use super::invalid_utf8::warn_about_invalid_utf8;
+use super::recovery::{recovers_from_failure, state_after_failed_update};
+use super::resend::find_unconfirmed_inputs;
 use super::{EngineRequest, timeouts};
 use crate::errors::{PartialState, RequestError};
 use crate::property_value::PropertyMap;
@@ -20,7 +23,7 @@ impl EngineRequest {
         plan: ResourcePlan,
         inputs: &PropertyMap,
     ) -> Result<AppliedResource, RequestError> {
-        let needs_recovery = self.recovers_from_failure(plan.action);
+        let needs_recovery = recovers_from_failure(self, plan.action);
 
         let request = ApplyResourceChangeRequest {
             planned_identity: plan.identity.clone().map(Into::into),
@@ -31,7 +34,7 @@ impl EngineRequest {
             // A provider that crashed may have made part of the change.
             Err(failure) if needs_recovery => {
                 let plan = ResourcePlan { prior: plan.stored_prior(), ..plan };
-                let outcome = self.state_after_failed_update(&plan, None).await;
+                let outcome = state_after_failed_update(self, &plan, None).await;
                 let Some((applied, status)) = self.encode_failure(&plan, outcome).await? else { return Err(failure) };
                 return Err(self.partial_state_error(applied, &status, inputs, vec![failure.to_string()]));
             }
@@ -50,7 +53,7 @@ impl EngineRequest {
         let outcome = match returned {
             Some(state) if reasons.is_empty() => Some((state, ResourceStatus::Ready)),
             returned if needs_recovery && (provider_failed || returned.is_none()) => {
-                self.state_after_failed_update(&plan, returned).await
+                state_after_failed_update(self, &plan, returned).await
             }
             None => None,
             Some(state) if state.is_same_state(&plan.prior) => None,
@@ -85,7 +88,7 @@ impl EngineRequest {
         let is_unchanged = outcome.is_none();
         let (state, status) = outcome.unwrap_or_else(|| (plan.prior.clone(), ResourceStatus::Ready));
 
-        let unconfirmed = self.find_unconfirmed_inputs(plan, &state).await;
+        let unconfirmed = find_unconfirmed_inputs(self, plan, &state).await;
         if is_unchanged && unconfirmed.is_empty() {
             return Ok(None);
         }
@@ -145,7 +148,7 @@ impl EngineRequest {
             state
         });
         self.register_value_secrets(&actual);
-        self.warn_about_invalid_utf8(&response.new_state, &actual);
+        warn_about_invalid_utf8(self, &response.new_state, &actual);
 
         // An apply without changes must still return an object.
         let expected = if plan.action == Action::NoOp { Action::Update } else { plan.action };

@@ -4,6 +4,7 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning::{self, Action, rules};
 use denobridge_core::provider::ApplyResourceChangeRequest;
 
+use super::recovery::outdated_inputs;
 use super::{CAPABILITIES, EngineRequest};
 use crate::errors::RequestError;
 use crate::resource::PriorState;
@@ -20,7 +21,7 @@ impl EngineRequest {
             && self.is_bridged()
             && self.timeout_message().is_none()
             && let Ok(Some(current)) = self.read_state(&prior).await
-            && self.outdated_inputs(&prior, &current).count() > 0
+            && outdated_inputs(self, &prior, &current).count() > 0
         {
             return self.destroy_once(current).await;
         }

@@ -13,6 +13,7 @@ use denobridge_core::provider::{MoveResourceStateRequest, RawState};
 use denobridge_core::well_known::PLUGIN_NAME;
 
 use super::EngineRequest;
+use super::takeover::is_foreign;
 use crate::conventions::Conventions;
 use crate::errors::RequestError;
 use crate::naming::legacy_names;
@@ -32,98 +33,104 @@ fn is_typed_script_state(former: &FormerType, outputs: &PropertyMap) -> bool {
         && identity.is_some_and(|identity| identity.raw.is_object() && identity.raw.get("path").is_none())
 }
 
-impl EngineRequest {
-    /// Returns the type that wrote these outputs, if it differs from the resource's type.
-    pub(crate) fn former_type(&self, outputs: &PropertyMap) -> Option<&FormerType> {
-        let matches_outputs = |names: &denobridge_sdk_gen::ObjectNames| {
-            outputs.keys().all(|name| name.starts_with("__") || names.by_pulumi(name).is_some())
-        };
+/// Returns the type that wrote these outputs, if it differs from the resource's type.
+pub(crate) fn former_type<'a>(request: &'a EngineRequest, outputs: &PropertyMap) -> Option<&'a FormerType> {
+    let matches_outputs = |names: &denobridge_sdk_gen::ObjectNames| {
+        outputs.keys().all(|name| name.starts_with("__") || names.by_pulumi(name).is_some())
+    };
 
-        self.package
-            .served
-            .takes_over
-            .iter()
-            .find(|former| !matches_outputs(self.fields()) && matches_outputs(&former.names.fields))
-            .filter(|former| !is_typed_script_state(former, outputs))
+    request
+        .package
+        .served
+        .takes_over
+        .iter()
+        .find(|former| !matches_outputs(request.fields()) && matches_outputs(&former.names.fields))
+        .filter(|former| !is_typed_script_state(former, outputs))
+}
+
+/// Returns `true` if an update must rewrite the stored outputs.
+///
+/// This is the case if the outputs have a former type or old property names, or if a native provider's state
+/// upgrade changed them. Until they are rewritten, the engine passes the old outputs to dependent resources.
+pub(crate) fn needs_rewrite(request: &EngineRequest, outputs: &PropertyMap, upgraded: &Value) -> bool {
+    let has_other_type = is_foreign(request, outputs) || former_type(request, outputs).is_some();
+    if has_other_type || legacy_names::has_legacy_names(request.fields(), outputs) {
+        return true;
+    }
+    if request.is_bridged() {
+        return false;
+    }
+    if translate::declared::has_outdated_names(outputs, request.fields()) {
+        return true;
     }
 
-    /// Returns `true` if an update must rewrite the stored outputs.
-    ///
-    /// This is the case if the outputs have a former type or old property names, or if a native provider's state
-    /// upgrade changed them. Until they are rewritten, the engine passes the old outputs to dependent resources.
-    pub(crate) fn needs_rewrite(&self, outputs: &PropertyMap, upgraded: &Value) -> bool {
-        let has_other_type = self.is_foreign(outputs) || self.former_type(outputs).is_some();
-        if has_other_type || legacy_names::has_legacy_names(self.fields(), outputs) {
-            return true;
-        }
-        if self.is_bridged() {
-            return false;
-        }
-        if translate::declared::has_outdated_names(outputs, self.fields()) {
-            return true;
-        }
-
-        let Ok(stored) = state::read(Conventions::Own, outputs, self.fields()) else { return false };
-        let is_older = self.schema().is_ok_and(|schema| stored.kept.schema_version < schema.version);
-        if is_older || !stored.problems.is_empty() {
-            return !same_value(&stored.value, upgraded);
-        }
-
-        // A script can rename a prop without a new version.
-        let to_outputs = |value: &Value| translate::outputs::root(&value.clone().without_marks_deep(), self.fields());
-        self.package.served.is_script_package() && to_outputs(&stored.value) != to_outputs(upgraded)
+    let Ok(stored) = state::read(Conventions::Own, outputs, request.fields()) else { return false };
+    let is_older = request.schema().is_ok_and(|schema| stored.kept.schema_version < schema.version);
+    if is_older || !stored.problems.is_empty() {
+        return !same_value(&stored.value, upgraded);
     }
 
-    /// Calls the provider to convert the state that `former` stored.
-    pub(crate) async fn migrate_state(
-        &self,
-        former: &FormerType,
-        outputs: &PropertyMap,
-    ) -> Result<PriorState, RequestError> {
-        let stored = state::read(Conventions::Own, outputs, &former.names.fields)?;
-        let identity = stored.kept.identity.unwrap_or_default();
-        let raw_identity = match &identity.raw {
-            serde_json::Value::Null => RawState::default(),
-            raw => RawState { json: raw.to_string().into(), ..RawState::default() },
-        };
+    // A script can rename a prop without a new version.
+    let to_outputs = |value: &Value| translate::outputs::root(&value.clone().without_marks_deep(), request.fields());
+    request.package.served.is_script_package() && to_outputs(&stored.value) != to_outputs(upgraded)
+}
 
-        let request = MoveResourceStateRequest {
-            source_provider_address: former.provider_address.clone(),
-            source_type_name: former.names.type_name.to_string(),
-            source_schema_version: stored.kept.schema_version,
-            source_state: RawState { json: stored.raw, ..RawState::default() },
-            target_type_name: Arc::clone(&self.type_name),
-            source_private: stored.kept.private,
-            source_identity: raw_identity,
-            source_identity_schema_version: identity.schema_version,
-        };
+/// Calls the provider to convert the state that `former` stored.
+pub(super) async fn migrate_state(
+    request: &EngineRequest,
+    former: &FormerType,
+    outputs: &PropertyMap,
+) -> Result<PriorState, RequestError> {
+    let stored = state::read(Conventions::Own, outputs, &former.names.fields)?;
+    let identity = stored.kept.identity.unwrap_or_default();
+    let raw_identity = match &identity.raw {
+        serde_json::Value::Null => RawState::default(),
+        raw => RawState { json: raw.to_string().into(), ..RawState::default() },
+    };
 
-        let moved = self.move_state(request).await?;
-        Ok(PriorState { private_is_secret: stored.kept.private_is_secret, ..moved })
-    }
+    let provider_request = MoveResourceStateRequest {
+        source_provider_address: former.provider_address.clone(),
+        source_type_name: former.names.type_name.to_string(),
+        source_schema_version: stored.kept.schema_version,
+        source_state: RawState { json: stored.raw, ..RawState::default() },
+        target_type_name: Arc::clone(&request.type_name),
+        source_private: stored.kept.private,
+        source_identity: raw_identity,
+        source_identity_schema_version: identity.schema_version,
+    };
 
-    /// Sends a state move to the provider, and validates the response.
-    pub(super) async fn move_state(&self, request: MoveResourceStateRequest) -> Result<PriorState, RequestError> {
-        let response = self.call_provider(|provider, call| provider.move_resource_state(call, request)).await?;
-        self.check_diagnostics(&response.diagnostics)?;
+    let moved = move_state(request, provider_request).await?;
+    Ok(PriorState { private_is_secret: stored.kept.private_is_secret, ..moved })
+}
 
-        let schema = self.schema()?;
-        let value = self.decode(&response.target_state, &schema.implied_type())?;
-        self.ensure_no_violations(&rules::moved_state(&schema.block, &value))?;
+/// Sends a state move to the provider, and validates the response.
+pub(super) async fn move_state(
+    request: &EngineRequest,
+    provider_request: MoveResourceStateRequest,
+) -> Result<PriorState, RequestError> {
+    let response = request.call_provider(|provider, call| provider.move_resource_state(call, provider_request)).await?;
+    request.check_diagnostics(&response.diagnostics)?;
 
-        let may_be_unknown = false;
-        let identity = self.decode_valid_identity(response.target_identity.as_ref(), may_be_unknown)?;
-        Ok(PriorState { identity, ..PriorState::new(value, response.target_private) })
-    }
+    let schema = request.schema()?;
+    let value = request.decode(&response.target_state, &schema.implied_type())?;
+    request.ensure_no_violations(&rules::moved_state(&schema.block, &value))?;
 
-    /// Writes the state of a no-op plan without calling the provider.
-    pub(crate) fn rewrite_outputs(&self, prior: &PriorState, config: &Value) -> Result<PropertyMap, RequestError> {
-        let value = self.secrets().copy_marks(&prior.value, config, &prior.value);
-        let applied = self.encode_state(&PriorState { value, ..prior.clone() })?;
-        if applied.output_errors.is_empty() {
-            Ok(applied.outputs)
-        } else {
-            Err(self.provider_error(&applied.output_errors))
-        }
+    let may_be_unknown = false;
+    let identity = request.decode_valid_identity(response.target_identity.as_ref(), may_be_unknown)?;
+    Ok(PriorState { identity, ..PriorState::new(value, response.target_private) })
+}
+
+/// Writes the state of a no-op plan without calling the provider.
+pub(crate) fn rewrite_outputs(
+    request: &EngineRequest,
+    prior: &PriorState,
+    config: &Value,
+) -> Result<PropertyMap, RequestError> {
+    let value = request.secrets().copy_marks(&prior.value, config, &prior.value);
+    let applied = request.encode_state(&PriorState { value, ..prior.clone() })?;
+    if applied.output_errors.is_empty() {
+        Ok(applied.outputs)
+    } else {
+        Err(request.provider_error(&applied.output_errors))
     }
 }

@@ -17,38 +17,36 @@ use crate::property_value::PropertyValue;
 use crate::resource::{PriorState, ResourceEdit};
 use crate::translate::outputs::element_shape;
 
-impl EngineRequest {
-    /// Warns about each property whose unknown values can turn a planned update into a replacement.
-    pub(crate) async fn warn_of_hidden_replacements(&self, prior: &PriorState, edit: &ResourceEdit<'_>) {
-        for field in self.fields().fields() {
-            let name = &*field.pulumi;
-            let Some(input) = edit.inputs.get(name).filter(|input| input.contains_unknown()) else { continue };
-            let Some(old_input) = edit.old_inputs.get(name) else { continue };
+/// Warns about each property whose unknown values can turn a planned update into a replacement.
+pub(crate) async fn warn_of_hidden_replacements(request: &EngineRequest, prior: &PriorState, edit: &ResourceEdit<'_>) {
+    for field in request.fields().fields() {
+        let name = &*field.pulumi;
+        let Some(input) = edit.inputs.get(name).filter(|input| input.contains_unknown()) else { continue };
+        let Some(old_input) = edit.old_inputs.get(name) else { continue };
 
-            // If the elements differ in an immutable value, at least one of two neighbouring rotations moves it.
-            let outcomes = [0, 1].map(|rotation| fill_unknowns(input, old_input, &field.shape, rotation));
-            if outcomes[0] == outcomes[1] {
-                continue;
-            }
+        // If the elements differ in an immutable value, at least one of two neighbouring rotations moves it.
+        let outcomes = [0, 1].map(|rotation| fill_unknowns(input, old_input, &field.shape, rotation));
+        if outcomes[0] == outcomes[1] {
+            continue;
+        }
 
-            for outcome in outcomes {
-                let mut inputs = edit.inputs.clone();
-                inputs.insert(name.to_owned(), outcome);
+        for outcome in outcomes {
+            let mut inputs = edit.inputs.clone();
+            inputs.insert(name.to_owned(), outcome);
 
-                let plan = self.speculative_plan(prior, inputs, edit.ignored).await;
-                if plan.is_ok_and(|plan| plan.action == Action::Replace) {
-                    self.warn_of_possible_replacement(&format!("`{name}` has unknown values"));
-                    break;
-                }
+            let plan = request.speculative_plan(prior, inputs, edit.ignored).await;
+            if plan.is_ok_and(|plan| plan.action == Action::Replace) {
+                warn_of_possible_replacement(request, &format!("`{name}` has unknown values"));
+                break;
             }
         }
     }
+}
 
-    /// Warns that `cause` can turn the planned update into a replacement.
-    pub(crate) fn warn_of_possible_replacement(&self, cause: &str) {
-        let message = format!("{cause}, so the update of {:?} may require a replacement.", self.subject.name);
-        self.warn_once(&Hinted::new(message).or_hint("set the `protect` option to prevent a replacement"));
-    }
+/// Warns that `cause` can turn the planned update into a replacement.
+pub(crate) fn warn_of_possible_replacement(request: &EngineRequest, cause: &str) {
+    let message = format!("{cause}, so the update of {:?} may require a replacement.", request.subject.name);
+    request.warn_once(&Hinted::new(message).or_hint("set the `protect` option to prevent a replacement"));
 }
 
 /// Replaces the unknown values in `new` with those of `old`. The changed elements of a set take their values from the

@@ -9,47 +9,45 @@ use super::EngineRequest;
 
 const REPLACEMENT: &str = "\u{fffd}";
 
-impl EngineRequest {
-    /// Warns if `decoded` has replacement characters that the provider did not send.
-    pub(super) fn warn_about_invalid_utf8(&self, encoded: &DynamicValue, decoded: &Value) {
-        // Go providers send MessagePack, the only format in which they can keep invalid bytes.
-        let DynamicValue::MessagePack(bytes) = encoded else { return };
-        let found = count_replacements(decoded);
-        if found == 0 {
-            return;
-        }
-
-        let sent = bytes.windows(REPLACEMENT.len()).filter(|window| *window == REPLACEMENT.as_bytes()).count();
-        if found <= sent {
-            return;
-        }
-
-        let source = match self.kind() {
-            Some(kind) if kind.is_resource() => format!("{:?}", self.subject.name),
-            _ => self.function_name().to_owned(),
-        };
-        let properties = self.properties_with_replacements(decoded);
-        let location = if properties.is_empty() { "the result".to_owned() } else { properties.join(", ") };
-
-        let message = format!(
-            "the provider returned invalid UTF-8 in {location} of {source}, so each invalid byte became U+FFFD"
-        );
-        self.warn_once(&Hinted::new(message).or_hint("to get the original bytes, use a base64 property"));
+/// Warns if `decoded` has replacement characters that the provider did not send.
+pub(super) fn warn_about_invalid_utf8(request: &EngineRequest, encoded: &DynamicValue, decoded: &Value) {
+    // Go providers send MessagePack, the only format in which they can keep invalid bytes.
+    let DynamicValue::MessagePack(bytes) = encoded else { return };
+    let found = count_replacements(decoded);
+    if found == 0 {
+        return;
     }
 
-    /// Returns the quoted names of the properties that contain a replacement character.
-    fn properties_with_replacements(&self, object: &Value) -> Vec<String> {
-        // The fields of these components are only their arguments.
-        if matches!(self.kind(), Some(ComponentKind::Function | ComponentKind::ListResource)) {
-            return Vec::new();
-        }
-
-        self.fields()
-            .fields()
-            .filter(|field| object.attribute(&field.terraform).is_some_and(|value| count_replacements(value) > 0))
-            .map(|field| format!("`{}`", field.pulumi))
-            .collect()
+    let sent = bytes.windows(REPLACEMENT.len()).filter(|window| *window == REPLACEMENT.as_bytes()).count();
+    if found <= sent {
+        return;
     }
+
+    let source = match request.kind() {
+        Some(kind) if kind.is_resource() => format!("{:?}", request.subject.name),
+        _ => request.function_name().to_owned(),
+    };
+    let properties = properties_with_replacements(request, decoded);
+    let location = if properties.is_empty() { "the result".to_owned() } else { properties.join(", ") };
+
+    let message =
+        format!("the provider returned invalid UTF-8 in {location} of {source}, so each invalid byte became U+FFFD");
+    request.warn_once(&Hinted::new(message).or_hint("to get the original bytes, use a base64 property"));
+}
+
+/// Returns the quoted names of the properties that contain a replacement character.
+fn properties_with_replacements(request: &EngineRequest, object: &Value) -> Vec<String> {
+    // The fields of these components are only their arguments.
+    if matches!(request.kind(), Some(ComponentKind::Function | ComponentKind::ListResource)) {
+        return Vec::new();
+    }
+
+    request
+        .fields()
+        .fields()
+        .filter(|field| object.attribute(&field.terraform).is_some_and(|value| count_replacements(value) > 0))
+        .map(|field| format!("`{}`", field.pulumi))
+        .collect()
 }
 
 /// Counts the replacement characters in strings and map keys, at any depth.

@@ -4,24 +4,24 @@
 
 pub(crate) mod apply;
 mod destroy;
-mod divergence;
-mod former_type;
-mod hidden_replacement;
+pub(crate) mod divergence;
+pub(crate) mod former_type;
+pub(crate) mod hidden_replacement;
 mod identity;
-mod identity_id;
+pub(crate) mod identity_id;
 mod invalid_utf8;
-mod new_secrets;
+pub(crate) mod new_secrets;
 mod plan;
 mod prior_state;
 mod provider_call;
 mod read;
 pub(crate) mod recovery;
-mod resend;
-mod rounded_numbers;
-mod takeover;
+pub(crate) mod resend;
+pub(crate) mod rounded_numbers;
+pub(crate) mod takeover;
 pub(crate) mod timeouts;
 mod upgrade_input;
-mod valid_inputs;
+pub(crate) mod valid_inputs;
 pub(crate) mod validate;
 
 use std::collections::HashSet;
@@ -39,9 +39,9 @@ use denobridge_core::{Call, Diagnostics, DynamicValue, Severity};
 use denobridge_hosts::pulumi_preview::{DiffInputs, RequestedReplacement};
 use denobridge_hosts::stored_objects::ProviderId;
 use denobridge_sdk_gen::{ComponentKind, ComponentNames, ObjectNames};
-use futures::StreamExt as _;
 use tokio_util::sync::CancellationToken;
 
+use self::invalid_utf8::warn_about_invalid_utf8;
 use self::timeouts::CustomTimeout;
 use crate::conventions::Conventions;
 use crate::deployment::{Deployment, ResourceProgress};
@@ -523,7 +523,7 @@ impl EngineRequest {
             .decode(ty)
             .map_err(|error| self.provider_error(&[format!("the provider returned an invalid object: {error}")]))?;
 
-        self.warn_about_invalid_utf8(value, &decoded);
+        warn_about_invalid_utf8(self, value, &decoded);
         Ok(decoded)
     }
 

@@ -8,6 +8,8 @@ use denobridge_core::planning::{self, Action, rules};
 use denobridge_core::provider::{ApplyResourceChangeRequest, PlanResourceChangeRequest};
 use denobridge_sdk_gen::{PropertyPath, ResourceId};
 
+use super::identity_id::id_from_identity;
+use super::rounded_numbers::warn_about_rounded_outputs;
 use super::{CAPABILITIES, EngineRequest, timeouts};
 use crate::assets;
 use crate::errors::RequestError;
@@ -190,7 +192,7 @@ impl EngineRequest {
             private_is_secret: state.private_is_secret,
             identity: self.encode_identity(state.identity.as_ref()),
         };
-        self.warn_about_rounded_outputs(&state.value);
+        warn_about_rounded_outputs(self, &state.value);
 
         let settings = self.secrets().settings.read().long().clone();
         let mut encoded = state::write(self.conventions(), &state.value, self.fields(), &metadata, &settings);
@@ -204,7 +206,7 @@ impl EngineRequest {
         });
 
         Ok(AppliedResource {
-            id: self.id_from_identity(state).unwrap_or_else(|| self.resource_id(&state.value)),
+            id: id_from_identity(self, state).unwrap_or_else(|| self.resource_id(&state.value)),
             output_errors: omitted.collect(),
             outputs: encoded.outputs,
         })

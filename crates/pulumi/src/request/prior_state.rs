@@ -14,6 +14,9 @@ use denobridge_sdk_gen::spelling::StoredSpelling;
 use denobridge_sdk_gen::{ComponentKind, PropertyPath};
 
 use super::EngineRequest;
+use super::former_type::{former_type, migrate_state};
+use super::takeover::{foreign_state, is_foreign};
+use super::upgrade_input::upgrade_input;
 use crate::errors::RequestError;
 use crate::inputs::unknown_properties::{self, UnknownProperty};
 use crate::inputs::{ignore_changes, stored_assets, unknowns};
@@ -77,11 +80,11 @@ impl EngineRequest {
         inputs: Option<&PropertyMap>,
     ) -> Result<PriorState, RequestError> {
         // Outputs that another resource type wrote need a state move instead of an upgrade.
-        if self.is_foreign(outputs) {
-            return self.foreign_state(outputs, old_inputs).await;
+        if is_foreign(self, outputs) {
+            return foreign_state(self, outputs, old_inputs).await;
         }
-        if let Some(former) = self.former_type(outputs) {
-            let moved = self.migrate_state(former, outputs).await?;
+        if let Some(former) = former_type(self, outputs) {
+            let moved = migrate_state(self, former, outputs).await?;
             let nothing = Value::null(moved.value.ty());
             let value = StoredScalars::of(outputs, old_inputs).mark_moved_secrets(moved.value, &nothing, self.fields());
             return Ok(PriorState { value, ..moved });
@@ -119,7 +122,7 @@ impl EngineRequest {
         }
 
         let (call, raw) =
-            if is_current { (call, stored.raw.clone()) } else { self.upgrade_input(call, outputs, &stored).await };
+            if is_current { (call, stored.raw.clone()) } else { upgrade_input(self, call, outputs, &stored).await };
         let request = UpgradeResourceStateRequest {
             type_name: Arc::clone(&self.type_name),
             version: stored.kept.schema_version,

@@ -10,39 +10,36 @@ use crate::translate::inputs;
 /// 2^53. Larger integers are rounded to a double, which may be this one.
 const FIRST_INEXACT_INTEGER: f64 = 9_007_199_254_740_992.0;
 
-impl EngineRequest {
-    /// Warns about each new or changed input that has a number which Pulumi may have rounded.
-    pub(crate) fn warn_about_rounded_inputs(&self, inputs: &PropertyMap, old_inputs: &PropertyMap) {
-        for (name, input) in inputs.iter().filter(|(_, input)| has_large_number(input)) {
-            if old_inputs.get(name).is_none_or(|old| old.without_secrets() != input.without_secrets()) {
-                let message = format!("`{name}` has a whole number above 2^53, which Pulumi may have rounded");
-                self.warn_once(&Hinted::new(message).or_hint("pass the exact number as a string"));
-            }
+/// Warns about each new or changed input that has a number which Pulumi may have rounded.
+pub(crate) fn warn_about_rounded_inputs(request: &EngineRequest, inputs: &PropertyMap, old_inputs: &PropertyMap) {
+    for (name, input) in inputs.iter().filter(|(_, input)| has_large_number(input)) {
+        if old_inputs.get(name).is_none_or(|old| old.without_secrets() != input.without_secrets()) {
+            let message = format!("`{name}` has a whole number above 2^53, which Pulumi may have rounded");
+            request.warn_once(&Hinted::new(message).or_hint("pass the exact number as a string"));
         }
     }
+}
 
-    /// Warns about each computed field of a state or a result that has a rounded integer.
-    pub(crate) fn warn_about_rounded_outputs(&self, object: &Value) {
-        for field in self.fields().fields().filter(|field| field.computed) {
-            if let Some(value) = object.attribute(&field.terraform) {
-                self.warn_if_rounded(format_args!("the output `{}`", field.pulumi), value);
-            }
+/// Warns about each computed field of a state or a result that has a rounded integer.
+pub(crate) fn warn_about_rounded_outputs(request: &EngineRequest, object: &Value) {
+    for field in request.fields().fields().filter(|field| field.computed) {
+        if let Some(value) = object.attribute(&field.terraform) {
+            warn_if_rounded(request, format_args!("the output `{}`", field.pulumi), value);
         }
     }
+}
 
-    /// Warns if `value` has an integer that loses digits in Pulumi's protocol, which only has doubles.
-    pub(crate) fn warn_if_rounded(&self, subject: impl std::fmt::Display, value: &Value) {
-        // The user cannot change the types of a bridged provider, and many of them return unused 64-bit IDs.
-        if self.is_bridged() || !has_rounded_integer(value) {
-            return;
-        }
-
-        // Quote no number, because it may be secret.
-        let token = &self.subject.token;
-        let message =
-            format!("{subject} of {token} has an integer above 2^53, so the program receives a rounded value");
-        self.warn_once(&Hinted::new(message).or_hint("make the script or provider return the value as a string"));
+/// Warns if `value` has an integer that loses digits in Pulumi's protocol, which only has doubles.
+pub(crate) fn warn_if_rounded(request: &EngineRequest, subject: impl std::fmt::Display, value: &Value) {
+    // The user cannot change the types of a bridged provider, and many of them return unused 64-bit IDs.
+    if request.is_bridged() || !has_rounded_integer(value) {
+        return;
     }
+
+    // Quote no number, because it may be secret.
+    let token = &request.subject.token;
+    let message = format!("{subject} of {token} has an integer above 2^53, so the program receives a rounded value");
+    request.warn_once(&Hinted::new(message).or_hint("make the script or provider return the value as a string"));
 }
 
 fn has_large_number(value: &PropertyValue) -> bool {

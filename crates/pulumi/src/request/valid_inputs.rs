@@ -11,46 +11,44 @@ use super::EngineRequest;
 use super::validate::CheckedInputs;
 use crate::property_value::PropertyMap;
 
-impl EngineRequest {
-    /// Returns the `refreshed` inputs, with the `old` value of each property whose change causes an error or a warning.
-    pub(crate) async fn without_rejected_drift(
-        &self,
-        refreshed: PropertyMap,
-        old: &PropertyMap,
-        state: &Value,
-    ) -> PropertyMap {
-        if refreshed == *old || self.count_diagnostics(&refreshed, state).await == 0 {
-            return refreshed;
-        }
-
-        let tolerated = self.count_diagnostics(old, state).await;
-        let mut accepted = old.clone();
-
-        for name in old.keys().filter(|name| refreshed.get(*name) != old.get(*name)) {
-            let mut candidate = accepted.clone();
-            match refreshed.get(name) {
-                Some(value) => candidate.insert(name.clone(), value.clone()),
-                None => candidate.remove(name),
-            };
-
-            if self.count_diagnostics(&candidate, state).await <= tolerated {
-                accepted = candidate;
-            }
-        }
-
-        accepted
+/// Returns the `refreshed` inputs, with the `old` value of each property whose change causes an error or a warning.
+pub(crate) async fn without_rejected_drift(
+    request: &EngineRequest,
+    refreshed: PropertyMap,
+    old: &PropertyMap,
+    state: &Value,
+) -> PropertyMap {
+    if refreshed == *old || count_diagnostics(request, &refreshed, state).await == 0 {
+        return refreshed;
     }
 
-    /// Validates inputs silently. Inputs that cannot reach the provider's validation have the highest count.
-    async fn count_diagnostics(&self, inputs: &PropertyMap, state: &Value) -> usize {
-        let validation = async {
-            let config = self.config_with_prior(inputs.clone(), state, &[]).ok()?;
-            planning::conform_config(&self.schema().ok()?.block, &config).ok()?;
+    let tolerated = count_diagnostics(request, old, state).await;
+    let mut accepted = old.clone();
 
-            let checked = CheckedInputs { config, own: Value::object::<&str>([]) };
-            self.speculative().validate(&checked).await.ok()
+    for name in old.keys().filter(|name| refreshed.get(*name) != old.get(*name)) {
+        let mut candidate = accepted.clone();
+        match refreshed.get(name) {
+            Some(value) => candidate.insert(name.clone(), value.clone()),
+            None => candidate.remove(name),
         };
 
-        validation.await.map_or(usize::MAX, |diagnostics| diagnostics.iter().count())
+        if count_diagnostics(request, &candidate, state).await <= tolerated {
+            accepted = candidate;
+        }
     }
+
+    accepted
+}
+
+/// Validates inputs silently. Inputs that cannot reach the provider's validation have the highest count.
+async fn count_diagnostics(request: &EngineRequest, inputs: &PropertyMap, state: &Value) -> usize {
+    let validation = async {
+        let config = request.config_with_prior(inputs.clone(), state, &[]).ok()?;
+        planning::conform_config(&request.schema().ok()?.block, &config).ok()?;
+
+        let checked = CheckedInputs { config, own: Value::object::<&str>([]) };
+        request.speculative().validate(&checked).await.ok()
+    };
+
+    validation.await.map_or(usize::MAX, |diagnostics| diagnostics.iter().count())
 }

@@ -9,8 +9,7 @@ use tokio_util::sync::CancellationToken;
 use super::subjects::HasSubject as _;
 use super::{InstanceState, NO_TIMEOUT};
 use crate::errors::RequestError;
-use crate::lifecycle::configure::{diff_config, track_changed_settings};
-use crate::lifecycle::replacing_settings::{mark_replacements, provider_record};
+use crate::lifecycle::{self, diff_config, mark_replacements, provider_record, track_changed_settings};
 use crate::property_value::wire;
 use crate::proto::pulumirpc::{
     CheckRequest, CheckResponse, ConfigureRequest, ConfigureResponse, DiffRequest, DiffResponse,
@@ -22,9 +21,9 @@ pub(super) async fn check(
     request: CheckRequest,
 ) -> Result<CheckResponse, RequestError> {
     let operation = instance.engine_request(PulumiMethod::CheckConfig, token, &request, NO_TIMEOUT).await?;
-    let (mut inputs, failures) = operation.check_config(wire::decode(request.news)?).await?;
+    let (mut inputs, failures) = lifecycle::check_config(&operation, wire::decode(request.news)?).await?;
 
-    operation.record_resource_types(&wire::decode(request.olds)?, &mut inputs);
+    lifecycle::record_resource_types(&operation, &wire::decode(request.olds)?, &mut inputs);
     Ok(CheckResponse { inputs: Some(wire::encode(&inputs)), failures })
 }
 
@@ -62,7 +61,7 @@ pub(super) async fn configure(
     let record = provider_record(request.id.unwrap_or_default(), &operation.package.served, &settings);
     instance.deployment.provider_progress().record = record;
 
-    operation.configure(settings).await?;
+    lifecycle::configure(&operation, settings).await?;
     instance.is_configured.store(true, Ordering::Relaxed);
 
     // Repeat the capabilities for engines that do not call Handshake.

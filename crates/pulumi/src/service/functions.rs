@@ -7,7 +7,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{InstanceState, NO_TIMEOUT};
 use crate::errors::RequestError;
-use crate::lifecycle::invoke::InvokeOutcome;
+use crate::lifecycle::{self, InvokeOutcome};
 use crate::property_value::wire;
 use crate::proto::pulumirpc::{InvokeRequest, InvokeResponse};
 use crate::request::EngineRequest;
@@ -28,7 +28,7 @@ pub(super) async fn invoke(
     }
 
     let arguments = wire::decode(request.args)?;
-    Ok(match operation.invoke(&arguments, &instance.leases).await? {
+    Ok(match lifecycle::invoke(&operation, &arguments, &instance.leases).await? {
         InvokeOutcome::Success(result) => {
             InvokeResponse { r#return: Some(wire::encode(&result)), failures: Vec::new() }
         }

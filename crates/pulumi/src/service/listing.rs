@@ -9,6 +9,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{InstanceState, NO_TIMEOUT};
 use crate::errors::RequestError;
+use crate::lifecycle;
 use crate::property_value::wire;
 use crate::proto::pulumirpc::list_response::{Computed, Continuation, Response};
 use crate::proto::pulumirpc::{ListRequest, ListResponse, list_response};
@@ -80,7 +81,7 @@ pub(super) async fn list(
 
     let query = wire::decode(request.query.take())?;
     let limit = if request.limit < 1 { i64::MAX } else { request.limit };
-    Ok(match operation.list_import_ids(&query, limit).await? {
+    Ok(match lifecycle::list_import_ids(&operation, &query, limit).await? {
         Some(results) => instance.pending_results.lock().next_page(results, &request),
         // The query or the provider's settings are unknown, so the results are unknown too.
         None => ListPage(vec![ListResponse { response: Some(Response::Computed(Computed {})) }]),

@@ -9,6 +9,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{InstanceState, NO_TIMEOUT};
 use crate::errors::RequestError;
+use crate::lifecycle;
 use crate::naming::autoname::AutonamingOptions;
 use crate::naming::legacy_names;
 use crate::property_value::wire;
@@ -38,7 +39,7 @@ pub(super) async fn check(
     let old_outputs = wire::decode(request.old_outputs.clone())?;
     let naming = AutonamingOptions::new(&request, old_inputs, old_outputs);
 
-    let (inputs, failures) = operation.check(wire::decode(request.news)?, &naming).await?;
+    let (inputs, failures) = lifecycle::check(&operation, wire::decode(request.news)?, &naming).await?;
     Ok(CheckResponse { inputs: Some(wire::encode(&inputs)), failures })
 }
 
@@ -57,12 +58,12 @@ pub(super) async fn diff(
     // Without a Check, the inputs come from the state and not from the program.
     let inputs = wire::decode(request.news)?;
     if operation.progress().checked {
-        operation.warn_about_name_conflicts(&inputs, &ignored);
+        lifecycle::warn_about_name_conflicts(&operation, &inputs, &ignored);
     }
     let inputs = legacy_names::migrate_input_names(operation.fields(), inputs);
 
     let edit = ResourceEdit { outputs: &outputs, old_inputs: &old_inputs, inputs: &inputs, ignored: &ignored };
-    operation.diff(&edit).await
+    lifecycle::diff(&operation, &edit).await
 }
 
 pub(super) async fn create(
@@ -75,7 +76,7 @@ pub(super) async fn create(
         .await?
         .with_preview(request.preview);
 
-    let created = operation.create(wire::decode(request.properties)?).await?;
+    let created = lifecycle::create(&operation, wire::decode(request.properties)?).await?;
     Ok(CreateResponse {
         id: created.id,
         properties: Some(wire::encode(&created.outputs)),
@@ -100,7 +101,7 @@ pub(super) async fn update(
     let inputs = legacy_names::migrate_input_names(operation.fields(), wire::decode(request.news)?);
 
     let edit = ResourceEdit { outputs: &outputs, old_inputs: &old_inputs, inputs: &inputs, ignored: &ignored };
-    let outputs = operation.update(&edit).await?;
+    let outputs = lifecycle::update(&operation, &edit).await?;
 
     let refresh_before_update = operation.package.options.refresh_before_update;
     Ok(UpdateResponse { properties: Some(wire::encode(&outputs)), refresh_before_update })
@@ -115,7 +116,7 @@ pub(super) async fn read(
     let properties = wire::decode(request.properties)?;
     let inputs = wire::decode(request.inputs)?;
 
-    let Some(result) = operation.read(&request.id, &properties, &inputs).await? else {
+    let Some(result) = lifecycle::read(&operation, &request.id, &properties, &inputs).await? else {
         // An empty response means that the resource does not exist.
         return Ok(ReadResponse::default());
     };
@@ -140,5 +141,5 @@ pub(super) async fn delete(
 
     // The engine issues a status token for each step of a deployment.
     let in_deployment = !request.resource_status_token.is_empty();
-    operation.delete(&outputs, &old_inputs, in_deployment).await
+    lifecycle::delete(&operation, &outputs, &old_inputs, in_deployment).await
 }

@@ -21,6 +21,7 @@
 pub mod analyzer;
 mod assets;
 mod changes;
+mod comparison;
 mod conventions;
 pub mod conversion;
 mod deployment;

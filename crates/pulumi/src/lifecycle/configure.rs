@@ -19,7 +19,7 @@ use crate::naming::python_names;
 use crate::property_value::{PropertyMap, PropertyValue, json};
 use crate::proto::pulumirpc::diff_response::DiffChanges;
 use crate::proto::pulumirpc::{CheckFailure, DiffResponse};
-use crate::replacement::cascade::CascadeTracker;
+use crate::replacement::CascadeTracker;
 use crate::request::validate::{CheckedInputs, check_failure};
 use crate::request::{CAPABILITIES, EngineRequest};
 use crate::secrets::copies::SecretInputs;

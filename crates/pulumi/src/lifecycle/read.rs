@@ -5,6 +5,7 @@ use denobridge_core::DynamicValue;
 use denobridge_core::cty::{Type, Value};
 
 use super::action::read_action;
+use super::valid_inputs::without_rejected_drift;
 use crate::conventions::{Conventions, GO_BRIDGE_MISSING_ID};
 use crate::deployment::RefreshStatus;
 use crate::errors::RequestError;
@@ -16,7 +17,6 @@ use crate::request::former_type::needs_rewrite;
 use crate::request::identity_id::{parse_short_identity, takes_id_from_identity, with_identity_attributes};
 use crate::request::recovery::{CurrentState, current_state, stored_status};
 use crate::request::takeover::is_foreign;
-use crate::request::valid_inputs::without_rejected_drift;
 use crate::resource::{AppliedResource, PriorState, ResourceEdit};
 use crate::state::{self, ResourceStatus, unconfirmed_inputs};
 use crate::translate::inputs;

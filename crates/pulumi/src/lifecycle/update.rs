@@ -5,19 +5,17 @@ use denobridge_core::planning::Action;
 
 use super::action::update_action;
 use super::ignored::read_ignored;
-use crate::assets;
+use crate::comparison::warn_if_id_changed;
 use crate::deployment::Damage;
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
-use crate::replacement::exposure;
-use crate::replacement::guard::{self, ObjectOrigin};
 use crate::request::EngineRequest;
-use crate::request::divergence::warn_if_id_changed;
 use crate::request::former_type::{needs_rewrite, rewrite_outputs};
 use crate::request::recovery::{CurrentState, current_state, may_finish_creation, stored_status};
 use crate::request::resend::with_unconfirmed_inputs;
 use crate::resource::{PriorState, ResourceEdit, ResourcePlan};
 use crate::state::ResourceStatus;
+use crate::{assets, replacement};
 
 pub(crate) async fn update(request: &EngineRequest, edit: &ResourceEdit<'_>) -> Result<PropertyMap, RequestError> {
     if request.is_action() {
@@ -103,16 +101,7 @@ pub(crate) async fn update(request: &EngineRequest, edit: &ResourceEdit<'_>) -> 
         applied.outputs
     };
 
-    request.with_progress(|progress| progress.stored = None);
-    let updated = ResourceEdit { outputs: &outputs, old_inputs: edit.inputs, ..*edit };
-    guard::protect(request, &updated, ObjectOrigin::Existing);
-
-    // The record of damage depends on the state, which has just changed.
-    match damage {
-        Some(Damage::New) => request.cascades().record(&[request.keys().record(&outputs, edit.inputs)]),
-        Some(Damage::Shown) => exposure::remove_record(&request.deployment, request.keys(), edit),
-        None => {}
-    }
+    replacement::record_update(request, edit, &outputs, damage);
     Ok(outputs)
 }
 

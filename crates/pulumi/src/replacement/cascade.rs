@@ -19,6 +19,7 @@ use crate::deployment::shared_state::{Cascade, CascadeId, DependentRisk, Event, 
 use crate::engine::EngineLog;
 use crate::property_value::PropertyMap;
 use crate::proto::pulumirpc::LogSeverity;
+use crate::request::EngineRequest;
 
 /// Tracks the replacements of a deployment, on behalf of the resource with this URN.
 pub(crate) struct CascadeTracker<'a> {
@@ -27,9 +28,13 @@ pub(crate) struct CascadeTracker<'a> {
     pub(crate) urn: &'a str,
 }
 
-impl CascadeTracker<'_> {
+impl<'a> CascadeTracker<'a> {
+    pub(crate) fn of(request: &'a EngineRequest) -> Self {
+        Self { deployment: &request.deployment, log: &request.engine, urn: &request.subject.urn }
+    }
+
     /// Starts the resource's replacement. The probes that follow belong to it.
-    pub(crate) fn begin(&self, parent: Parent, old: Option<ResourceKey>, is_gone: bool, outputs: ReplacedOutputs) {
+    pub(super) fn begin(&self, parent: Parent, old: Option<ResourceKey>, is_gone: bool, outputs: ReplacedOutputs) {
         let forecast = ReplacementForecast::new(outputs, None);
         self.deployment.objects.remove(self.urn);
         self.deployment.preview.mark_shown(self.urn);
@@ -46,18 +51,18 @@ impl CascadeTracker<'_> {
     }
 
     /// Returns the resource's replacement, if the engine has decided on one.
-    pub(crate) fn replacement(&self) -> Option<Replacement> {
+    pub(super) fn replacement(&self) -> Option<Replacement> {
         self.deployment.journal.state().replacement(self.urn)
     }
 
     /// Returns the risk to a dependent that is being probed.
-    pub(crate) fn risk(&self) -> DependentRisk {
+    pub(super) fn risk(&self) -> DependentRisk {
         let state = self.deployment.journal.state();
         state.probing_cascade().map(|cascade| cascade.parent.risk).unwrap_or_default()
     }
 
     /// Returns the resource whose existing object the engine deletes after the current probes, if there is one.
-    pub(crate) fn parent_to_delete(&self) -> Option<Parent> {
+    pub(super) fn parent_to_delete(&self) -> Option<Parent> {
         let state = self.deployment.journal.state();
         let parent = state.probing_cascade().map(|cascade| cascade.parent.clone()).unwrap_or_default();
 
@@ -67,7 +72,7 @@ impl CascadeTracker<'_> {
     }
 
     /// Returns the probes that kept a resource although its parent's object is deleted.
-    pub(crate) fn probes_before_deletion(&self, key: &ResourceKey) -> Vec<KeptDependent> {
+    pub(super) fn probes_before_deletion(&self, key: &ResourceKey) -> Vec<KeptDependent> {
         let state = self.deployment.journal.state();
         let probes = state.probes_of(key).into_iter();
 
@@ -78,7 +83,7 @@ impl CascadeTracker<'_> {
     }
 
     /// Returns `old_inputs` with unknowns in place of the parts of the probed `properties` that are certain to change.
-    pub(crate) fn predict(&self, old_inputs: &PropertyMap, properties: &[String]) -> PropertyMap {
+    pub(super) fn predict(&self, old_inputs: &PropertyMap, properties: &[String]) -> PropertyMap {
         let mut inputs = old_inputs.clone();
         if let Some(cascade) = self.deployment.journal.state().probing_cascade() {
             for (_, input) in inputs.iter_mut().filter(|(name, _)| properties.contains(name)) {
@@ -89,7 +94,7 @@ impl CascadeTracker<'_> {
     }
 
     /// Adds a dependent that the engine will delete first. `outputs` is `None` if its new object could not be planned.
-    pub(crate) fn replace_dependent(
+    pub(super) fn replace_dependent(
         &self,
         old: ResourceKey,
         is_remote: bool,
@@ -110,7 +115,7 @@ impl CascadeTracker<'_> {
     }
 
     /// Makes every plugin process check the resources that use this one.
-    pub(crate) fn mark_endangered(&self, reach: Reach) {
+    pub(super) fn mark_endangered(&self, reach: Reach) {
         // Released plugins reject a new event. This one matches no resource and has no record, so it is not announced.
         let dependent = KeptDependent { endangered: Some(self.urn.to_owned()), reach, ..KeptDependent::default() };
         self.deployment.journal.append(Event::DependentKept(dependent));
@@ -147,7 +152,7 @@ impl CascadeTracker<'_> {
     }
 
     /// Logs the kept dependents of a replacement, unless they were already announced.
-    pub(crate) fn announce(&self, id: CascadeId) {
+    pub(super) fn announce(&self, id: CascadeId) {
         {
             let state = self.deployment.journal.state();
             let cascade = state.cascade(id);
@@ -164,7 +169,7 @@ impl CascadeTracker<'_> {
     }
 
     /// Logs and records the kept dependents before the old object is deleted.
-    pub(crate) fn begin_deletion(&self, replacement: Replacement) {
+    pub(super) fn begin_deletion(&self, replacement: Replacement) {
         self.announce(replacement.cascade);
 
         {
@@ -180,7 +185,7 @@ impl CascadeTracker<'_> {
     }
 
     /// Makes later updates on this machine check whether the resources exist.
-    pub(crate) fn record(&self, keys: &[ResourceKey]) {
+    pub(super) fn record(&self, keys: &[ResourceKey]) {
         let Some(records) = self.deployment.records(self.urn) else { return };
         if let Err(error) = records.add(keys) {
             let problem = format!("failed to record the dependents that the next update must check: {error}");

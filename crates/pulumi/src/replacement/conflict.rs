@@ -53,7 +53,7 @@ enum AttributeChange {
 }
 
 /// An object and the plan of its replacement.
-pub(crate) struct ConflictDetector<'a> {
+pub(super) struct ConflictDetector<'a> {
     pub(super) fields: &'a ObjectNames,
     pub(super) id: Option<&'a str>,
     pub(super) old: &'a Value,
@@ -64,12 +64,12 @@ pub(crate) struct ConflictDetector<'a> {
 }
 
 impl<'a> ConflictDetector<'a> {
-    pub(crate) fn new(fields: &'a ObjectNames, old: &'a Value, id: Option<&'a str>, plan: &'a ResourcePlan) -> Self {
+    pub(super) fn new(fields: &'a ObjectNames, old: &'a Value, id: Option<&'a str>, plan: &'a ResourcePlan) -> Self {
         Self { fields, id, old, config: &plan.config, planned: &plan.planned, forced: &plan.requires_replace }
     }
 
     /// Splits the old object's outputs into those that the new object keeps and those that are certain to change.
-    pub(crate) fn replaced_outputs(&self) -> ReplacedOutputs {
+    pub(super) fn replaced_outputs(&self) -> ReplacedOutputs {
         let origin = self.id_origin();
         let mut staying = leaf_strings(self.planned);
         if origin == IdOrigin::StableInputs

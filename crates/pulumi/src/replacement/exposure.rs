@@ -11,20 +11,20 @@ use crate::resource::ResourceEdit;
 /// The reason to check whether a resource's object still exists.
 pub(crate) struct Exposure {
     /// Whether any loss happened before this deployment, in which case the preview saw the same result.
-    pub(crate) is_earlier: bool,
+    pub(super) is_earlier: bool,
     /// Whether this deployment deletes a dependency, so that its preview could not see every effect on the object.
     pub(crate) has_new_risk: bool,
     /// The resource only depends on the replaced one through its provider instance.
-    pub(crate) is_through_provider: bool,
+    pub(super) is_through_provider: bool,
     /// The URN of a dependency that this update recreated. Only set if the preview may not have listed this resource.
-    pub(crate) unpreviewed_parent: Option<String>,
+    pub(super) unpreviewed_parent: Option<String>,
     /// The record to remove if the object exists. `None` while a dependency has yet to be deleted.
     record: Option<(DependentRecords, ResourceKey)>,
 }
 
 impl Exposure {
     /// Returns `None` unless a probe in this deployment or a record of an earlier one names the resource.
-    pub(crate) fn find(deployment: &Deployment, keys: ResourceKeys<'_>, edit: &ResourceEdit<'_>) -> Option<Self> {
+    pub(super) fn find(deployment: &Deployment, keys: ResourceKeys<'_>, edit: &ResourceEdit<'_>) -> Option<Self> {
         let record = find_record(deployment, keys, edit);
         let state = deployment.journal.state();
         if record.is_none() && !state.has_kept_dependents() {
@@ -63,7 +63,7 @@ impl Exposure {
     }
 
     /// Removes the on-disk record once the object is known to exist, so that later updates skip the check.
-    pub(crate) fn resolve(&self) {
+    pub(super) fn resolve(&self) {
         if let Some((records, key)) = &self.record {
             records.remove(key);
         }
@@ -71,12 +71,12 @@ impl Exposure {
 }
 
 /// Returns `true` if a resource has an on-disk record.
-pub(crate) fn is_recorded(deployment: &Deployment, keys: ResourceKeys<'_>, edit: &ResourceEdit<'_>) -> bool {
+pub(super) fn is_recorded(deployment: &Deployment, keys: ResourceKeys<'_>, edit: &ResourceEdit<'_>) -> bool {
     find_record(deployment, keys, edit).is_some()
 }
 
 /// Removes the record of a resource that has been created or deleted.
-pub(crate) fn remove_record(deployment: &Deployment, keys: ResourceKeys<'_>, edit: &ResourceEdit<'_>) {
+pub(super) fn remove_record(deployment: &Deployment, keys: ResourceKeys<'_>, edit: &ResourceEdit<'_>) {
     if let Some((records, key)) = find_record(deployment, keys, edit) {
         records.remove(&key);
     }

@@ -15,6 +15,9 @@ use futures::FutureExt as _;
 use tokio::sync::Mutex;
 use tokio_util::sync::DropGuard;
 
+use super::cascade::CascadeTracker;
+use super::keys::ResourceKeys;
+use crate::assets;
 use crate::deployment::digest::Digest;
 use crate::deployment::live_objects::{
     DeletionOutcome, Fingerprint, FinishFn, LiveObject, Observation, PendingDeletion, RelatedResource,
@@ -24,7 +27,6 @@ use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
 use crate::request::EngineRequest;
 use crate::resource::{PriorState, ResourceEdit, ResourcePlan};
-use crate::{assets, lifecycle};
 
 /// How long to wait before confirming that an object is missing. A server can briefly fail to find a new object.
 const CONFIRMATION_DELAY: Duration = Duration::from_secs(1);
@@ -33,7 +35,7 @@ const REFRESH_HINT: &str = "run `pulumi up --refresh`";
 
 /// Where a guarded object comes from.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum ObjectOrigin {
+pub(super) enum ObjectOrigin {
     /// An earlier update created the object.
     Existing,
     /// This update created the object. `is_forced` is `true` if the provider required no replacement and an old object
@@ -42,31 +44,31 @@ pub(crate) enum ObjectOrigin {
 }
 
 /// Waits for running deletions with the same required inputs, and delays later ones until the result is dropped.
-pub(crate) async fn begin_creation(request: &EngineRequest, inputs: &PropertyMap) -> Option<DropGuard> {
+pub(super) async fn begin_creation(request: &EngineRequest, inputs: &PropertyMap) -> Option<DropGuard> {
     if request.is_state_only() {
         return None;
     }
 
     publish(request);
-    let required_inputs = request.keys().required_inputs(inputs);
+    let required_inputs = ResourceKeys::of(request).required_inputs(inputs);
     Some(request.deployment.objects.begin_creation(required_inputs).await)
 }
 
 /// Protects the object with the outputs and old inputs of `edit` from later deletions in this deployment.
-pub(crate) fn protect(request: &EngineRequest, edit: &ResourceEdit<'_>, origin: ObjectOrigin) {
+pub(super) fn protect(request: &EngineRequest, edit: &ResourceEdit<'_>, origin: ObjectOrigin) {
     // A resource that exists only in the state has no object that a deletion could damage.
     if request.is_state_only() {
         return;
     }
 
     // With parallel diffs, a probe can mark the object for replacement before the resource's own Diff ends.
-    let replacement = request.cascades().replacement();
+    let replacement = CascadeTracker::of(request).replacement();
     let is_created = origin != ObjectOrigin::Existing;
     if replacement.is_some() && !is_created {
         return;
     }
 
-    let keys = request.keys();
+    let keys = ResourceKeys::of(request);
     let fingerprint = keys.fingerprint(edit.outputs, edit.old_inputs);
     let replaces = replacement.and_then(|replacement| replacement.old).map(|old| old.state);
     let guarded = Arc::new(GuardedResource {
@@ -89,7 +91,8 @@ pub(crate) fn protect(request: &EngineRequest, edit: &ResourceEdit<'_>, origin: 
 /// Lets the deletions of other provider instances find this instance's objects and running creations.
 fn publish(request: &EngineRequest) {
     let deployment = &request.deployment;
-    let published = deployment.peers.publish(request.keys().type_prefix(), &deployment.journal, &deployment.objects);
+    let published =
+        deployment.peers.publish(ResourceKeys::of(request).type_prefix(), &deployment.journal, &deployment.objects);
     if let Err(error) = published {
         let message = format!(
             "failed to open a loopback port, so deletions by other provider instances are not checked: {error}"
@@ -99,7 +102,7 @@ fn publish(request: &EngineRequest) {
 }
 
 /// Describes the result of a read, for comparison with an object that another process has read.
-pub(crate) fn snapshot(
+pub(super) fn snapshot(
     request: &EngineRequest,
     current: &PriorState,
     inputs: &PropertyMap,
@@ -120,7 +123,7 @@ pub(crate) fn snapshot(
 
     Ok(ObjectSnapshot {
         identity: identity.map(|json| Digest::from_parts([json.to_string()])),
-        attributes: request.keys().attributes(&outputs),
+        attributes: ResourceKeys::of(request).attributes(&outputs),
         by_name: by_name.collect(),
     })
 }
@@ -185,7 +188,7 @@ impl GuardedResource {
         // because the user did not request a new object.
         let is_forced = self.origin == ObjectOrigin::Created { is_forced: true }
             && (request.deployment.command.replaces(&urn)
-                || (is_replacement && deletion.key.provider == request.keys().provider));
+                || (is_replacement && deletion.key.provider == ResourceKeys::of(request).provider));
         let related = RelatedResource { urn: urn.clone(), snapshot: may_be_same.then_some(snapshot), is_forced };
 
         let finish: FinishFn = Box::new(move |outcome| match outcome {
@@ -258,7 +261,7 @@ impl GuardedResource {
                                 object and its data";
                     Hinted::new(message).or_hint(hint).to_string()
                 })?;
-                lifecycle::ensure_same_outputs(&self.request, &self.outputs, &self.inputs, &before, &outputs).await?;
+                ensure_same_outputs(&self.request, &self.outputs, &self.inputs, &before, &outputs).await?;
             }
             Err(error) => self.warn_unchecked(&error),
         }
@@ -311,7 +314,7 @@ impl GuardedResource {
         self.request.warn_once(&format!(
             "deleting an old object also {damage} the object of {name:?}, so denobridge {action} it again"
         ));
-        lifecycle::ensure_same_outputs(&self.request, &self.outputs, &self.inputs, before, &outputs).await
+        ensure_same_outputs(&self.request, &self.outputs, &self.inputs, before, &outputs).await
     }
 
     async fn apply_update(&self, plan: ResourcePlan) -> Result<PropertyMap, RequestError> {
@@ -329,7 +332,7 @@ impl GuardedResource {
 
         let (outputs, problem) = match request.apply(plan, &self.inputs).await {
             Ok(created) => {
-                let has_same_id = request.keys().id(&created.outputs) == self.fingerprint.id;
+                let has_same_id = ResourceKeys::of(request).id(&created.outputs) == self.fingerprint.id;
                 if has_same_id || matches!(request.read_state(before).await, Ok(Some(_))) {
                     return Ok(created.outputs);
                 }
@@ -401,4 +404,40 @@ enum BaselineError {
     NotFound,
     #[error("the object {0}")]
     Damaged(&'static str),
+}
+
+/// Fails if applying a guarded object again changed its outputs, because Delete cannot return a new state.
+///
+/// A read and an apply can spell one value differently. An output therefore counts as unchanged if it equals either
+/// the stored one or the one that was read `before` the apply.
+async fn ensure_same_outputs(
+    request: &EngineRequest,
+    stored: &PropertyMap,
+    inputs: &PropertyMap,
+    before: &PriorState,
+    applied: &PropertyMap,
+) -> Result<(), String> {
+    let old = request.prior_state(stored, inputs).await.map_err(|error| error.to_string())?;
+    let new = request.prior_state(applied, inputs).await.map_err(|error| error.to_string())?;
+
+    let is_same_in = |state: &PriorState, name: &str| {
+        let values = state.value.attribute(name).zip(new.value.attribute(name));
+        values.is_none_or(|(old, new)| same_value(old, new))
+    };
+    let changed: Vec<_> = request
+        .fields()
+        .fields()
+        .filter(|field| !is_same_in(&old, &field.terraform) && !is_same_in(before, &field.terraform))
+        .map(|field| format!("`{}`", field.pulumi))
+        .collect();
+    if changed.is_empty() {
+        return Ok(());
+    }
+
+    let message = format!(
+        "applying {:?} again changed {}, but its state and its dependents still have the old values",
+        request.subject.name,
+        changed.join(", ")
+    );
+    Err(Hinted::new(message).or_hint("run `pulumi up --refresh` to update them").to_string())
 }

@@ -6,20 +6,32 @@ use crate::deployment::digest::{Digest, ResourceKey};
 use crate::deployment::forecast::interpolated_text;
 use crate::deployment::live_objects::Fingerprint;
 use crate::property_value::{PropertyMap, PropertyValue};
+use crate::request::EngineRequest;
 
 /// Computes the hashes of one resource.
 #[derive(Clone, Copy)]
-pub(crate) struct ResourceKeys<'a> {
-    pub(crate) urn: &'a str,
-    pub(crate) type_name: &'a str,
-    pub(crate) fields: &'a ObjectNames,
-    pub(crate) provider: Digest,
-    pub(crate) settings: Option<Digest>,
+pub(super) struct ResourceKeys<'a> {
+    pub(super) urn: &'a str,
+    pub(super) type_name: &'a str,
+    pub(super) fields: &'a ObjectNames,
+    pub(super) provider: Digest,
+    pub(super) settings: Option<Digest>,
 }
 
-impl ResourceKeys<'_> {
+impl<'a> ResourceKeys<'a> {
+    pub(super) fn of(request: &'a EngineRequest) -> Self {
+        let provider = request.deployment.provider_progress();
+        Self {
+            urn: &request.subject.urn,
+            type_name: &request.type_name,
+            fields: request.fields(),
+            provider: provider.instance,
+            settings: provider.settings,
+        }
+    }
+
     /// Returns the key that identifies a stored resource within one deployment.
-    pub(crate) fn stored(&self, outputs: &PropertyMap) -> ResourceKey {
+    pub(super) fn stored(&self, outputs: &PropertyMap) -> ResourceKey {
         self.resource_key(self.with_type(Digest::from_properties(outputs)))
     }
 
@@ -27,13 +39,13 @@ impl ResourceKeys<'_> {
     ///
     /// The key also covers the inputs. Their secret marks are narrower than those of outputs, so fewer values are
     /// omitted.
-    pub(crate) fn record(&self, outputs: &PropertyMap, old_inputs: &PropertyMap) -> ResourceKey {
+    pub(super) fn record(&self, outputs: &PropertyMap, old_inputs: &PropertyMap) -> ResourceKey {
         let outputs = self.attributes(&omit_secret_properties(outputs));
         let inputs = self.attributes(&omit_secret_properties(old_inputs));
         self.resource_key(Digest::from_parts([outputs, inputs]))
     }
 
-    pub(crate) fn fingerprint(&self, outputs: &PropertyMap, inputs: &PropertyMap) -> Fingerprint {
+    pub(super) fn fingerprint(&self, outputs: &PropertyMap, inputs: &PropertyMap) -> Fingerprint {
         Fingerprint {
             settings: self.settings,
             id: self.id(outputs),
@@ -43,7 +55,7 @@ impl ResourceKeys<'_> {
     }
 
     /// Hashes the type and ID. An object without an ID is identified by its non-secret outputs.
-    pub(crate) fn id(&self, outputs: &PropertyMap) -> Digest {
+    pub(super) fn id(&self, outputs: &PropertyMap) -> Digest {
         let id = self.fields.by_terraform("id").and_then(|field| outputs.get(&*field.pulumi));
         match id.and_then(|id| interpolated_text(id.plain())) {
             Some(id) => self.with_type(id),
@@ -52,13 +64,13 @@ impl ResourceKeys<'_> {
     }
 
     /// Hashes the type and all properties except metadata.
-    pub(crate) fn attributes(&self, properties: &PropertyMap) -> Digest {
+    pub(super) fn attributes(&self, properties: &PropertyMap) -> Digest {
         let attributes = properties.iter().filter(|(name, _)| !name.starts_with("__"));
         self.with_type(Digest::from_properties(attributes))
     }
 
     /// Hashes the type and the required inputs, or the optional inputs if none is required. Lists are excluded.
-    pub(crate) fn required_inputs(&self, inputs: &PropertyMap) -> Digest {
+    pub(super) fn required_inputs(&self, inputs: &PropertyMap) -> Digest {
         let (required, optional): (Vec<_>, Vec<_>) = inputs
             .iter()
             .filter(|(name, value)| !name.starts_with("__") && !matches!(value.plain(), PropertyValue::Array(_)))
@@ -68,7 +80,7 @@ impl ResourceKeys<'_> {
     }
 
     /// Returns the prefix that all resource types of the provider have.
-    pub(crate) fn type_prefix(&self) -> &str {
+    pub(super) fn type_prefix(&self) -> &str {
         self.type_name.split('_').next().unwrap_or_default()
     }
 

@@ -3,25 +3,31 @@
 use denobridge_core::cty::{Path, Value};
 use denobridge_core::schema::IdentitySchema;
 
+use super::cascade::CascadeTracker;
 use super::conflict::{Conflict, ConflictDetector};
+use super::keys::ResourceKeys;
 use crate::deployment::DeleteFirstReason;
+use crate::naming::autoname;
 use crate::options::ReplacementOrder;
-use crate::resource::ResourcePlan;
+use crate::property_value::PropertyMap;
+use crate::proto::pulumirpc::DiffResponse;
+use crate::request::EngineRequest;
+use crate::resource::{ResourceEdit, ResourcePlan};
 
 /// Attributes that make a provider generate a unique name.
 const NAME_PREFIX_ATTRIBUTES: [&str; 2] = ["name_prefix", "generate_name"];
 
 /// The properties of a resource type that determine whether its replacement deletes or creates first.
-pub(crate) struct OrderRules<'a> {
-    pub(crate) order: ReplacementOrder,
-    pub(crate) is_bridged: bool,
-    pub(crate) is_state_only: bool,
-    pub(crate) identity: Option<&'a IdentitySchema>,
+pub(super) struct OrderRules<'a> {
+    pub(super) order: ReplacementOrder,
+    pub(super) is_bridged: bool,
+    pub(super) is_state_only: bool,
+    pub(super) identity: Option<&'a IdentitySchema>,
 }
 
 impl OrderRules<'_> {
     /// Returns the reason to delete the old object before creating the one in `plan`, if there is one.
-    pub(crate) fn delete_first_reason(
+    pub(super) fn delete_first_reason(
         &self,
         plan: &ResourcePlan,
         detector: &ConflictDetector<'_>,
@@ -44,7 +50,7 @@ impl OrderRules<'_> {
 }
 
 /// Returns the hint for a creation that failed while the old object of its replacement still exists.
-pub(crate) fn conflict_hint(name: &str, deletes_first: Option<&DeleteFirstReason>) -> Option<String> {
+pub(super) fn conflict_hint(name: &str, deletes_first: Option<&DeleteFirstReason>) -> Option<String> {
     match deletes_first {
         None => Some(format!(
             "if this error is a conflict with the old object, set `deleteBeforeReplace: true` on {name:?}. That \
@@ -74,4 +80,60 @@ fn changes_name(plan: &ResourcePlan) -> bool {
         let folded = |state: &Value| name.find(state).and_then(Value::as_str).map(str::to_lowercase);
         plan.requires_replace.contains(&name) && folded(&plan.prior.value) != folded(&plan.planned)
     })
+}
+
+/// Returns the reason to delete `old` before creating its replacement, if there is one. `plan` is for the new
+/// `inputs`.
+pub(super) fn delete_first_reason(
+    request: &EngineRequest,
+    old: &Value,
+    plan: &ResourcePlan,
+    inputs: &PropertyMap,
+) -> Option<DeleteFirstReason> {
+    // An auto-named replacement gets a new name, so both objects can exist at once. If Check has not run, infer
+    // auto-naming from the inputs.
+    let is_auto_named = request
+        .with_progress(|progress| progress.checked.then_some(progress.auto_named))
+        .unwrap_or_else(|| autoname::has_generated_name(&request.subject.name, request.fields(), inputs));
+    if is_auto_named || request.package.served.package.names.creates_first(&request.type_name) {
+        return None;
+    }
+
+    let rules = OrderRules {
+        order: request.replacement_order(),
+        is_bridged: request.is_bridged(),
+        is_state_only: request.is_state_only(),
+        identity: request.identity_schema(),
+    };
+    let id = request.id_attribute(old);
+    rules.delete_first_reason(plan, &ConflictDetector::new(request.fields(), old, id.as_deref(), plan))
+}
+
+/// Returns the reason for a preview's Diff to delete first, if the update will do so in its parent's probe. The
+/// engine then probes the same chain of dependents in both phases.
+pub(super) fn deletion_with_parent(
+    request: &EngineRequest,
+    edit: &ResourceEdit<'_>,
+    response: &DiffResponse,
+) -> Option<DeleteFirstReason> {
+    let may_delete_first = match request.deployment.saved_plan() {
+        Some(plan) => plan.deletes_first(&request.subject.urn),
+        None => !request.deployment.is_applying(),
+    };
+    if !may_delete_first || request.package.served.package.names.creates_first(&request.type_name) {
+        return None;
+    }
+
+    let probes = CascadeTracker::of(request).probes_before_deletion(&ResourceKeys::of(request).stored(edit.outputs));
+    let is_probed = |name: &String| probes.iter().any(|probe| probe.properties.contains(name));
+
+    // Neither `replaceOnChanges` nor a script that requests a replacement names the cause.
+    let is_forced_by_parent = if response.replaces.iter().all(|name| name == "id") {
+        edit.changed_inputs().any(is_probed)
+    } else {
+        response.replaces.iter().any(is_probed)
+    };
+
+    let probe = probes.first().filter(|_| is_forced_by_parent)?;
+    Some(DeleteFirstReason::WithParent(probe.key.urn))
 }

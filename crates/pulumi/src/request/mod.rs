@@ -4,13 +4,10 @@
 
 pub(crate) mod apply;
 mod destroy;
-pub(crate) mod divergence;
 pub(crate) mod former_type;
-pub(crate) mod hidden_replacement;
 mod identity;
 pub(crate) mod identity_id;
 mod invalid_utf8;
-pub(crate) mod new_secrets;
 mod plan;
 mod prior_state;
 mod provider_call;
@@ -21,7 +18,6 @@ pub(crate) mod rounded_numbers;
 pub(crate) mod takeover;
 pub(crate) mod timeouts;
 mod upgrade_input;
-pub(crate) mod valid_inputs;
 pub(crate) mod validate;
 
 use std::collections::HashSet;
@@ -52,8 +48,6 @@ use crate::options::ReplacementOrder;
 use crate::package::LoadedPackage;
 use crate::property_value::PropertyMap;
 use crate::proto::pulumirpc::LogSeverity;
-use crate::replacement::cascade::CascadeTracker;
-use crate::replacement::keys::ResourceKeys;
 use crate::resource::Subject;
 use crate::secrets::ResourceSecrets;
 
@@ -105,7 +99,7 @@ pub(crate) struct EngineRequest {
     component: Option<Arc<ComponentNames>>,
     /// The operation name in messages and in `customTimeouts`, such as `create` or `read`.
     verb: &'static str,
-    engine: EngineLog,
+    pub(crate) engine: EngineLog,
     pub(crate) call: Call,
     pub(crate) limits: Timeouts,
     pub(crate) cancellation: CancellationToken,
@@ -294,21 +288,6 @@ impl EngineRequest {
 
     pub(crate) fn follows_go_bridge(&self) -> bool {
         self.replacement_order() == ReplacementOrder::GoBridge
-    }
-
-    pub(crate) fn cascades(&self) -> CascadeTracker<'_> {
-        CascadeTracker { deployment: &self.deployment, log: &self.engine, urn: &self.subject.urn }
-    }
-
-    pub(crate) fn keys(&self) -> ResourceKeys<'_> {
-        let provider = self.deployment.provider_progress();
-        ResourceKeys {
-            urn: &self.subject.urn,
-            type_name: &self.type_name,
-            fields: self.fields(),
-            provider: provider.instance,
-            settings: provider.settings,
-        }
     }
 
     /// Returns a copy of the resource's progress in the current deployment.

@@ -41,7 +41,7 @@ use crate::proto::pulumirpc::parameterize_request::Parameters;
 use crate::proto::pulumirpc::resource_provider_server::ResourceProvider;
 use crate::proto::pulumirpc::*;
 use crate::recording::{RecordedCall, RecordedResponse};
-use crate::replacement::cascade::CascadeTracker;
+use crate::replacement::CascadeTracker;
 use crate::request::{OperationContext, Timeouts};
 
 /// How long Cancel waits for logs to flush. The engine allows five seconds for Cancel.

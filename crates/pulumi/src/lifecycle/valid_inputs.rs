@@ -7,12 +7,12 @@
 use denobridge_core::cty::Value;
 use denobridge_core::planning;
 
-use super::EngineRequest;
-use super::validate::CheckedInputs;
 use crate::property_value::PropertyMap;
+use crate::request::EngineRequest;
+use crate::request::validate::CheckedInputs;
 
 /// Returns the `refreshed` inputs, with the `old` value of each property whose change causes an error or a warning.
-pub(crate) async fn without_rejected_drift(
+pub(super) async fn without_rejected_drift(
     request: &EngineRequest,
     refreshed: PropertyMap,
     old: &PropertyMap,

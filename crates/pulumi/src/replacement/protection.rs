@@ -5,6 +5,7 @@ use denobridge_core::planning::Action;
 use denobridge_hosts::pulumi_state::urn_name;
 use denobridge_hosts::stored_objects::protection::{PROTECT_MARK, Protection};
 
+use super::cascade::CascadeTracker;
 use super::protected_links::required_protection;
 use crate::deployment::reach::Reach;
 use crate::errors::RequestError;
@@ -23,7 +24,7 @@ pub(super) async fn ensure_unprotected(
         return Ok(());
     }
 
-    let Some(parent) = request.cascades().parent_to_delete() else { return Ok(()) };
+    let Some(parent) = CascadeTracker::of(request).parent_to_delete() else { return Ok(()) };
     if !may_force_replacement(request, edit).await? {
         return Ok(());
     }
@@ -129,7 +130,7 @@ fn reach(request: &EngineRequest, edit: &ResourceEdit<'_>, properties: &[String]
 
 /// In a preview, leaves the check to the resources that use this one. Warns if another plugin manages them.
 async fn continue_chain(request: &EngineRequest, protection: &Protection, reach: Reach) {
-    request.cascades().mark_endangered(reach);
+    CascadeTracker::of(request).mark_endangered(reach);
 
     for protected in protection.protected_through_other_plugins(&request.subject.urn) {
         let message = format!(

@@ -1,25 +1,27 @@
-//! Decides whether a dependent is deleted before its parent. See [`crate::replacement::cascade`].
+//! Decides whether a dependent is deleted before its parent. See [`super::cascade`].
 
-use super::check::replaced_outputs;
-use super::diff::{DiffOutcome, diff_against_state, diff_edit, empty_diff};
+use super::beginning::replaced_outputs;
+use super::cascade::CascadeTracker;
+use super::decision::{diff_against_state, diff_edit};
+use super::exposure;
+use super::keys::ResourceKeys;
 use super::protection::ensure_unprotected;
-use crate::deployment::DeleteFirstReason;
+use super::unpreviewed::{
+    ensure_deletion_previewed, is_unpreviewed, may_create_first, unpreviewed_deletion_error, warn_if_command_unreadable,
+};
+use crate::comparison::{DiffOutcome, empty_diff};
 use crate::deployment::shared_state::{DependentRisk, Event, KeptDependent};
 use crate::errors::RequestError;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::DiffResponse;
 use crate::proto::pulumirpc::diff_response::DiffChanges;
-use crate::replacement::exposure;
 use crate::request::EngineRequest;
-use crate::request::divergence::{
-    ensure_deletion_previewed, is_unpreviewed, may_create_first, unpreviewed_deletion_error, warn_if_command_unreadable,
-};
 use crate::request::recovery::{CurrentState, current_state, stored_status};
 use crate::resource::ResourceEdit;
 use crate::state::ResourceStatus;
 
 /// Responds to a probe, in which `properties` depend on a resource that the engine deletes first.
-pub(super) async fn diff_probe(
+pub(crate) async fn diff_probe(
     request: &EngineRequest,
     edit: &ResourceEdit<'_>,
     properties: Vec<String>,
@@ -29,7 +31,7 @@ pub(super) async fn diff_probe(
         ensure_deletion_previewed(request, cascade)?;
     }
 
-    let risk = request.cascades().risk();
+    let risk = CascadeTracker::of(request).risk();
     if risk != DependentRisk::Unpreviewed && request.follows_go_bridge() {
         let diff = diff_edit(request, edit, None).await?;
         if diff.is_replacement() {
@@ -43,7 +45,7 @@ pub(super) async fn diff_probe(
     // Never replace a resource that the command skips, because the engine would recreate it with its old inputs.
     let is_skipped = request.deployment.command.may_skip_dependent(&request.subject.urn);
     if !is_skipped {
-        let predicted = request.cascades().predict(edit.old_inputs, &properties);
+        let predicted = CascadeTracker::of(request).predict(edit.old_inputs, &properties);
 
         if let Some(diff) = find_replacement(request, edit, &predicted, &properties).await? {
             replace_with_parent(request, edit.outputs, &predicted, &diff).await;
@@ -57,7 +59,7 @@ pub(super) async fn diff_probe(
     if risk != DependentRisk::None {
         request.deployment.preview.mark_shown(&request.subject.urn);
 
-        let keys = request.keys();
+        let keys = ResourceKeys::of(request);
         request.deployment.journal.append(Event::DependentKept(KeptDependent {
             name: request.subject.name.clone(),
             token: Some(request.subject.token.clone()),
@@ -72,35 +74,6 @@ pub(super) async fn diff_probe(
     Ok(empty_diff())
 }
 
-/// Returns the reason for a preview's Diff to delete first, if the update will do so in its parent's probe. The
-/// engine then probes the same chain of dependents in both phases.
-pub(super) fn deletion_with_parent(
-    request: &EngineRequest,
-    edit: &ResourceEdit<'_>,
-    response: &DiffResponse,
-) -> Option<DeleteFirstReason> {
-    let may_delete_first = match request.deployment.saved_plan() {
-        Some(plan) => plan.deletes_first(&request.subject.urn),
-        None => !request.deployment.is_applying(),
-    };
-    if !may_delete_first || request.package.served.package.names.creates_first(&request.type_name) {
-        return None;
-    }
-
-    let probes = request.cascades().probes_before_deletion(&request.keys().stored(edit.outputs));
-    let is_probed = |name: &String| probes.iter().any(|probe| probe.properties.contains(name));
-
-    // Neither `replaceOnChanges` nor a script that requests a replacement names the cause.
-    let is_forced_by_parent = if response.replaces.iter().all(|name| name == "id") {
-        edit.changed_inputs().any(is_probed)
-    } else {
-        response.replaces.iter().any(is_probed)
-    };
-
-    let probe = probes.first().filter(|_| is_forced_by_parent)?;
-    Some(DeleteFirstReason::WithParent(probe.key.urn))
-}
-
 /// Returns the replacement that the `predicted` inputs force, or that the preview showed.
 async fn find_replacement(
     request: &EngineRequest,
@@ -112,7 +85,7 @@ async fn find_replacement(
     let saved_plan = request.deployment.saved_plan().filter(|_| request.deployment.is_applying());
     let is_previewed = match saved_plan {
         Some(plan) => plan.deletes_first(&request.subject.urn),
-        None => request.deployment.preview.replaces_with_parent(request.keys().stored(edit.outputs).urn),
+        None => request.deployment.preview.replaces_with_parent(ResourceKeys::of(request).stored(edit.outputs).urn),
     };
     if is_previewed {
         match previewed_replacement(request, edit, properties).await {
@@ -125,7 +98,7 @@ async fn find_replacement(
     // A dependent that the preview did not list waits for its own Diff, which can still create first.
     let is_unlisted = is_unpreviewed(request) && may_create_first(request);
     let may_change = predicted != edit.old_inputs || stored_status(request, edit.outputs)? == ResourceStatus::Tainted;
-    if is_unlisted || !may_change || request.cascades().risk() == DependentRisk::Unpreviewed {
+    if is_unlisted || !may_change || CascadeTracker::of(request).risk() == DependentRisk::Unpreviewed {
         return Ok(None);
     }
 
@@ -170,13 +143,13 @@ async fn replace_with_parent(request: &EngineRequest, outputs: &PropertyMap, inp
     // If the new object cannot be planned, record the replacement without a forecast.
     let replaced = replaced_outputs(&request.speculative(), outputs, inputs.clone()).await.ok();
 
-    let key = request.keys().stored(outputs);
-    request.cascades().replace_dependent(key, request.deletes_remote_object(), diff.is_gone, replaced);
+    let key = ResourceKeys::of(request).stored(outputs);
+    CascadeTracker::of(request).replace_dependent(key, request.deletes_remote_object(), diff.is_gone, replaced);
 }
 
 /// Returns the unknown inputs if this Diff is a probe. A probe differs from the old inputs only in top-level unknown
 /// values that Check did not receive.
-pub(super) fn probed_properties(edit: &ResourceEdit<'_>, unknown_in_check: &[String]) -> Option<Vec<String>> {
+pub(crate) fn probed_properties(edit: &ResourceEdit<'_>, unknown_in_check: &[String]) -> Option<Vec<String>> {
     let is_unknown = |value: &PropertyValue| matches!(value, PropertyValue::Unknown);
     let properties: Vec<_> =
         edit.inputs.iter().filter(|(_, value)| is_unknown(value)).map(|(name, _)| name.clone()).collect();

@@ -10,15 +10,15 @@ use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::Action;
 use denobridge_sdk_gen::Shape;
 
-use super::EngineRequest;
 use crate::changes::object_names;
 use crate::deployment::digest::Digest;
 use crate::property_value::PropertyValue;
+use crate::request::EngineRequest;
 use crate::resource::{PriorState, ResourceEdit};
 use crate::translate::outputs::element_shape;
 
 /// Warns about each property whose unknown values can turn a planned update into a replacement.
-pub(crate) async fn warn_of_hidden_replacements(request: &EngineRequest, prior: &PriorState, edit: &ResourceEdit<'_>) {
+pub(super) async fn warn_of_hidden_replacements(request: &EngineRequest, prior: &PriorState, edit: &ResourceEdit<'_>) {
     for field in request.fields().fields() {
         let name = &*field.pulumi;
         let Some(input) = edit.inputs.get(name).filter(|input| input.contains_unknown()) else { continue };
@@ -44,7 +44,7 @@ pub(crate) async fn warn_of_hidden_replacements(request: &EngineRequest, prior: 
 }
 
 /// Warns that `cause` can turn the planned update into a replacement.
-pub(crate) fn warn_of_possible_replacement(request: &EngineRequest, cause: &str) {
+pub(super) fn warn_of_possible_replacement(request: &EngineRequest, cause: &str) {
     let message = format!("{cause}, so the update of {:?} may require a replacement.", request.subject.name);
     request.warn_once(&Hinted::new(message).or_hint("set the `protect` option to prevent a replacement"));
 }

@@ -3,12 +3,15 @@
 use denobridge_core::hinted::Hinted;
 use denobridge_core::planning::Action;
 
+use super::cascade::CascadeTracker;
+use super::exposure::{self, Exposure};
+use super::guard::{self, ObjectOrigin};
+use super::keys::ResourceKeys;
 use super::protection::{endangered_inputs, is_replaced_if_unknown};
 use crate::deployment::Damage;
 use crate::deployment::reach::Reach;
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
-use crate::replacement::exposure::Exposure;
 use crate::request::EngineRequest;
 use crate::request::recovery::{CurrentState, outdated_inputs, read_or_warn};
 use crate::resource::{PriorState, ResourceEdit};
@@ -61,7 +64,7 @@ pub(super) async fn check_dependent(
     }
 
     // A preview runs before the deletion, so the drift that it sees has another cause.
-    let drift_key = request.keys().record(&drifted, &PropertyMap::new());
+    let drift_key = ResourceKeys::of(request).record(&drifted, &PropertyMap::new());
     let drift = format!("{}-{}", drift_key.urn, drift_key.state);
     let is_older = request.deployment.preview.has_shown(&drift) && !exposure.is_earlier;
     request.deployment.preview.mark_shown(&drift);
@@ -69,7 +72,7 @@ pub(super) async fn check_dependent(
     let message = Hinted::new(difference);
     if request.deployment.is_applying() && !is_older {
         request.with_progress(|progress| progress.damage = Some(Damage::New));
-        request.cascades().record(&[request.keys().record(edit.outputs, edit.old_inputs)]);
+        CascadeTracker::of(request).record(&[ResourceKeys::of(request).record(edit.outputs, edit.old_inputs)]);
 
         let hint = "a replaced dependency may have changed it. To preview the repair, run `pulumi up` on this \
             machine, or `pulumi up --refresh` on another";
@@ -88,14 +91,14 @@ pub(super) async fn check_dependent(
 /// Names a dependent that an update without a preview or a plan keeps, although a preview might replace it.
 ///
 /// An input that keeps its value, such as an ID that equals a name, is unknown only in a preview.
-pub(super) async fn warn_if_preview_might_replace(request: &EngineRequest, edit: &ResourceEdit<'_>) {
+pub(crate) async fn warn_if_preview_might_replace(request: &EngineRequest, edit: &ResourceEdit<'_>) {
     let urn = &request.subject.urn;
     let has_kept_dependents = request.deployment.journal.state().has_kept_dependents();
     if !has_kept_dependents || !request.deployment.lacks_preview() || request.deployment.command.replaces(urn) {
         return;
     }
 
-    let key = request.keys().stored(edit.outputs);
+    let key = ResourceKeys::of(request).stored(edit.outputs);
     let mut properties = endangered_inputs(request).await;
     for (_, probe) in request.deployment.journal.state().probes_of(&key) {
         properties.extend(probe.properties.iter().cloned());
@@ -104,7 +107,7 @@ pub(super) async fn warn_if_preview_might_replace(request: &EngineRequest, edit:
         return;
     }
 
-    request.cascades().mark_endangered(Reach::All);
+    CascadeTracker::of(request).mark_endangered(Reach::All);
 
     let message = format!(
         "{:?} depends on a replaced resource and is kept, although a preview might replace it.",
@@ -143,4 +146,25 @@ async fn drifted_inputs(
     let plan = request.speculative_plan(refreshed, edit.old_inputs.clone(), edit.ignored).await;
     let is_intact = plan.is_ok_and(|plan| plan.action == Action::NoOp);
     if is_intact { PropertyMap::new() } else { drifted }
+}
+
+/// Protects an updated object, which now has these `outputs`, and updates the record of its `damage`.
+pub(crate) fn record_update(
+    request: &EngineRequest,
+    edit: &ResourceEdit<'_>,
+    outputs: &PropertyMap,
+    damage: Option<Damage>,
+) {
+    request.with_progress(|progress| progress.stored = None);
+    let updated = ResourceEdit { outputs, old_inputs: edit.inputs, ..*edit };
+    guard::protect(request, &updated, ObjectOrigin::Existing);
+
+    // The record of damage depends on the state, which has just changed.
+    match damage {
+        Some(Damage::New) => {
+            CascadeTracker::of(request).record(&[ResourceKeys::of(request).record(outputs, edit.inputs)])
+        }
+        Some(Damage::Shown) => exposure::remove_record(&request.deployment, ResourceKeys::of(request), edit),
+        None => {}
+    }
 }

@@ -3,10 +3,10 @@
 //! The engine keeps the outputs of an unchanged resource. It only encrypts an output that the SDK lists, or whose whole
 //! input is secret, so nested secrets and their copies need an update.
 
-use super::EngineRequest;
-use super::former_type::rewrite_outputs;
 use crate::errors::RequestError;
 use crate::property_value::{PropertyMap, PropertyValue};
+use crate::request::EngineRequest;
+use crate::request::former_type::rewrite_outputs;
 use crate::resource::{PriorState, ResourceEdit};
 use crate::secrets::sensitive_inputs::mark_secret_inputs;
 use crate::state::go_bridge::DELTA;

@@ -13,38 +13,24 @@
 
 pub(crate) mod command;
 pub(crate) mod digest;
-pub(crate) mod forecast;
-pub(crate) mod journal;
-pub(crate) mod live_objects;
-mod peers;
+pub(crate) mod file_age;
 mod preview;
-pub(crate) mod reach;
-pub(crate) mod records;
 mod saved_plan;
 pub(crate) mod settings;
-pub(crate) mod shared_state;
-pub(crate) mod snapshot;
 
 use std::collections::{BTreeSet, HashMap};
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
 use denobridge_core::cty::Value;
-use denobridge_core::hinted::Hinted;
 use denobridge_hosts::plugins::pulumi;
-use denobridge_hosts::stored_objects::protection::Protection;
 use denobridge_sdk_gen::PropertyPath;
 use parking_lot::{Mutex, MutexGuard};
-use tokio::sync::OnceCell;
 
 use self::command::EngineCommand;
 use self::digest::Digest;
-use self::journal::Journal;
-use self::live_objects::ObjectRegistry;
-use self::peers::PeerGroup;
 pub(crate) use self::preview::PreviewedStep;
 use self::preview::{PreviewRecord, RunPreview};
-use self::records::DependentRecords;
 use self::saved_plan::SavedPlan;
 use self::settings::{ProviderRecord, SettingEntry};
 use crate::engine::EngineLog;
@@ -100,13 +86,10 @@ pub(crate) struct Deployment {
     provider: Mutex<ProviderProgress>,
     pub(crate) command: EngineCommand,
     pub(crate) sdk: SdkContext,
-    pub(crate) journal: Journal,
-    pub(crate) objects: Arc<ObjectRegistry>,
-    pub(crate) peers: PeerGroup,
     pub(crate) preview: PreviewRecord,
     saved_plan: OnceLock<Option<SavedPlan>>,
-    protection: OnceCell<Result<Protection, Hinted>>,
-    home: Option<PathBuf>,
+    /// `PULUMI_HOME`.
+    pub(crate) home: Option<PathBuf>,
 }
 
 /// The requests received so far for the provider instance.
@@ -220,12 +203,11 @@ impl Deployment {
         Self { command: host.command, sdk: host.sdk, home: host.home, preview, ..Self::default() }
     }
 
-    /// Connects to the other plugin processes that serve this engine and the stack of `urn`.
+    /// Opens the record that a preview and its update share for the stack of `urn`.
     pub(crate) fn join(&self, engine: &EngineLog, urn: &str) {
         if !urn.is_empty()
             && let Some(address) = engine.address()
         {
-            self.journal.join(|| format!("{address} {}", stack_digest(urn)));
             self.preview.join(&address, urn);
         }
     }
@@ -245,16 +227,6 @@ impl Deployment {
         self.saved_plan.get_or_init(|| SavedPlan::read(self.command.plan.as_ref()?)).as_ref()
     }
 
-    /// Reads the stack of `urn`, once.
-    pub(crate) async fn protection(&self, urn: &str) -> Result<&Protection, &Hinted> {
-        self.protection.get_or_init(|| Protection::read(urn)).await.as_ref()
-    }
-
-    /// Returns the on-disk records of the stack of `urn`.
-    pub(crate) fn records(&self, urn: &str) -> Option<DependentRecords> {
-        Some(DependentRecords::new(self.home.as_ref()?, stack_digest(urn)))
-    }
-
     /// Reads or updates the progress of a resource.
     pub(crate) fn with_progress<T>(&self, urn: &str, access: impl FnOnce(&mut ResourceProgress) -> T) -> T {
         access(self.resources.lock().entry(urn.to_owned()).or_default())
@@ -268,18 +240,6 @@ impl Deployment {
     pub(crate) fn provider_record(&self) -> ProviderRecord {
         self.provider_progress().record.clone()
     }
-
-    /// Disconnects from the other processes, and releases the objects, which refer back to the deployment.
-    pub(crate) fn close(&self) {
-        self.peers.close(&self.journal);
-        self.journal.leave();
-        self.objects.clear();
-    }
-}
-
-/// Hashes the stack and project names, which are the first two parts of a URN.
-fn stack_digest(urn: &str) -> Digest {
-    Digest::from_parts(urn.split("::").take(2))
 }
 
 /// The server's values of top-level attributes, by Terraform name.

@@ -19,7 +19,7 @@ use denobridge_process::inspect;
 use serde::{Deserialize, Serialize};
 
 use super::digest::Digest;
-use super::records::{DAY, age};
+use super::file_age::{DAY, age};
 
 /// One process's access to the record. The default value stands for a command without a preview.
 #[derive(Default)]

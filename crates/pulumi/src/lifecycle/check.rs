@@ -11,7 +11,7 @@ use crate::naming::autoname::AutonamingOptions;
 use crate::naming::legacy_names;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::CheckFailure;
-use crate::replacement::{self, CascadeTracker};
+use crate::replacement::{self, CascadeTracker, Replacements};
 use crate::request::EngineRequest;
 use crate::request::rounded_numbers::warn_about_rounded_inputs;
 use crate::request::takeover::{foreign_replacement_error, is_foreign};
@@ -22,11 +22,12 @@ use crate::translate::outputs;
 /// Validates inputs and returns them with generated names added and sensitive values marked secret.
 pub(crate) async fn check(
     request: &EngineRequest,
+    replacements: &Replacements,
     inputs: PropertyMap,
     naming: &AutonamingOptions,
 ) -> Result<(PropertyMap, Vec<CheckFailure>), RequestError> {
     request.register_secrets(&[&inputs]);
-    CascadeTracker::of(request).end_probes();
+    CascadeTracker::of(request, replacements).end_probes();
 
     // Diff warns for an existing resource, because only that request has its `ignoreChanges`.
     if naming.is_new() {
@@ -81,8 +82,8 @@ pub(crate) async fn check(
         // A second Check, without the old state, means that the engine has decided on a replacement.
         match previous {
             Some(old) if is_foreign(request, &old) => return Err(foreign_replacement_error(request)),
-            Some(old) => replacement::begin_replacement(request, &old, inputs.clone()).await?,
-            None => replacement::begin_targeted_replacement(request),
+            Some(old) => replacement::begin_replacement(request, replacements, &old, inputs.clone()).await?,
+            None => replacement::begin_targeted_replacement(request, replacements),
         }
     }
 

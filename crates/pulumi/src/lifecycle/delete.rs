@@ -2,7 +2,7 @@
 
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
-use crate::replacement;
+use crate::replacement::{self, Replacements};
 use crate::request::EngineRequest;
 use crate::request::takeover::{foreign_deletion_error, is_foreign};
 use crate::resource::ResourceEdit;
@@ -13,6 +13,7 @@ use crate::resource::ResourceEdit;
 /// From the engine, a Delete after a Create always refers to the replaced object.
 pub(crate) async fn delete(
     request: &EngineRequest,
+    replacements: &Replacements,
     outputs: &PropertyMap,
     old_inputs: &PropertyMap,
     in_deployment: bool,
@@ -31,9 +32,9 @@ pub(crate) async fn delete(
     let edit = ResourceEdit::unchanged(outputs, old_inputs);
     if !in_deployment {
         // Skip the guard, which would stop this client from deleting an object that it just created.
-        let Some(prior) = replacement::state_to_delete(request, &edit).await? else { return Ok(()) };
+        let Some(prior) = replacement::state_to_delete(request, replacements, &edit).await? else { return Ok(()) };
         return request.destroy(prior).await;
     }
 
-    replacement::delete_in_deployment(request, &edit).await
+    replacement::delete_in_deployment(request, replacements, &edit).await
 }

@@ -12,13 +12,17 @@ use crate::deployment::RefreshStatus;
 use crate::errors::RequestError;
 use crate::proto::pulumirpc::DiffResponse;
 use crate::proto::pulumirpc::diff_response::DiffChanges;
-use crate::replacement::{self, Exposure};
+use crate::replacement::{self, Exposure, Replacements};
 use crate::request::EngineRequest;
 use crate::request::former_type::former_type;
 use crate::request::takeover::is_foreign;
 use crate::resource::{ResourceEdit, ResourcePlan};
 
-pub(crate) async fn diff(request: &EngineRequest, edit: &ResourceEdit<'_>) -> Result<DiffResponse, RequestError> {
+pub(crate) async fn diff(
+    request: &EngineRequest,
+    replacements: &Replacements,
+    edit: &ResourceEdit<'_>,
+) -> Result<DiffResponse, RequestError> {
     if request.is_action() {
         return diff_action(request, edit.outputs, edit.old_inputs, edit.inputs.clone(), edit.ignored).await;
     }
@@ -29,7 +33,8 @@ pub(crate) async fn diff(request: &EngineRequest, edit: &ResourceEdit<'_>) -> Re
     // that dependent must be replaced too.
     let progress = request.progress();
     if let Some(properties) = replacement::probed_properties(edit, &progress.unknown_inputs) {
-        return replacement::diff_probe(&request.with_diff_inputs(DiffInputs::Probe), edit, properties).await;
+        return replacement::diff_probe(&request.with_diff_inputs(DiffInputs::Probe), replacements, edit, properties)
+            .await;
     }
 
     // A Diff that follows Read without a Check belongs to a refresh. The engine only displays its result.
@@ -48,7 +53,7 @@ pub(crate) async fn diff(request: &EngineRequest, edit: &ResourceEdit<'_>) -> Re
         reject_misspelled_paths(request, edit.ignored)?;
     }
 
-    let (mut diff, exposure) = replacement::decide(request, edit, progress.checked).await?;
+    let (mut diff, exposure) = replacement::decide(request, replacements, edit, progress.checked).await?;
     if progress.checked {
         diff = limit_to_preview(request, diff, edit, exposure.as_ref()).await?;
     }
@@ -71,13 +76,13 @@ pub(crate) async fn diff(request: &EngineRequest, edit: &ResourceEdit<'_>) -> Re
             request.flush_log().await;
         }
 
-        replacement::record_decision(request, edit, &mut diff, exposure.as_ref());
+        replacement::record_decision(request, replacements, edit, &mut diff, exposure.as_ref());
 
         if !diff.has_changes() {
             warn_about_removed_settings(request, edit).await;
         }
         if !diff.is_replacement() {
-            replacement::warn_if_preview_might_replace(request, edit).await;
+            replacement::warn_if_preview_might_replace(request, replacements, edit).await;
         }
     }
     Ok(diff.response)

@@ -5,19 +5,24 @@ use denobridge_core::planning::Action;
 
 use super::action::update_action;
 use super::ignored::read_ignored;
+use crate::assets;
 use crate::comparison::warn_if_id_changed;
 use crate::deployment::Damage;
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
+use crate::replacement::{self, Replacements};
 use crate::request::EngineRequest;
 use crate::request::former_type::{needs_rewrite, rewrite_outputs};
 use crate::request::recovery::{CurrentState, current_state, may_finish_creation, stored_status};
 use crate::request::resend::with_unconfirmed_inputs;
 use crate::resource::{PriorState, ResourceEdit, ResourcePlan};
 use crate::state::ResourceStatus;
-use crate::{assets, replacement};
 
-pub(crate) async fn update(request: &EngineRequest, edit: &ResourceEdit<'_>) -> Result<PropertyMap, RequestError> {
+pub(crate) async fn update(
+    request: &EngineRequest,
+    replacements: &Replacements,
+    edit: &ResourceEdit<'_>,
+) -> Result<PropertyMap, RequestError> {
     if request.is_action() {
         return update_action(request, edit.outputs, edit.inputs.clone()).await.map(|applied| applied.outputs);
     }
@@ -101,7 +106,7 @@ pub(crate) async fn update(request: &EngineRequest, edit: &ResourceEdit<'_>) -> 
         applied.outputs
     };
 
-    replacement::record_update(request, edit, &outputs, damage);
+    replacement::record_update(request, replacements, edit, &outputs, damage);
     Ok(outputs)
 }
 

@@ -4,10 +4,11 @@ use super::cascade::CascadeTracker;
 use super::conflict::ConflictDetector;
 use super::keys::ResourceKeys;
 use super::protected_links::checked_links;
+use super::tracking::Replacements;
+use super::tracking::forecast::ReplacedOutputs;
+use super::tracking::shared_state::{CheckedLinks, DependentRisk, Parent};
 use super::unpreviewed::{is_unpreviewed, may_create_first, unpreviewed_deletion_error, warn_if_command_unreadable};
 use crate::deployment::DeleteFirstReason;
-use crate::deployment::forecast::ReplacedOutputs;
-use crate::deployment::shared_state::{CheckedLinks, DependentRisk, Parent};
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
 use crate::request::EngineRequest;
@@ -16,6 +17,7 @@ use crate::translate::inputs;
 /// Starts a replacement, before the engine deletes anything. Fails if the new object cannot be planned.
 pub(crate) async fn begin_replacement(
     request: &EngineRequest,
+    replacements: &Replacements,
     old_outputs: &PropertyMap,
     inputs: PropertyMap,
 ) -> Result<(), RequestError> {
@@ -47,7 +49,7 @@ pub(crate) async fn begin_replacement(
         // A dependent can only block the deletion of an object that exists on a server.
         outputs = ReplacedOutputs::default();
     }
-    CascadeTracker::of(request).begin(
+    CascadeTracker::of(request, replacements).begin(
         parent,
         Some(ResourceKeys::of(request).stored(old_outputs)),
         progress.is_gone,
@@ -67,8 +69,8 @@ pub(crate) async fn begin_replacement(
 }
 
 /// Starts a replacement if `--replace` names the resource. The engine then sends one Check, without the old state.
-pub(crate) fn begin_targeted_replacement(request: &EngineRequest) {
-    let cascades = CascadeTracker::of(request);
+pub(crate) fn begin_targeted_replacement(request: &EngineRequest, replacements: &Replacements) {
+    let cascades = CascadeTracker::of(request, replacements);
     if request.deployment.command.replaces(&request.subject.urn) && cascades.replacement().is_none() {
         let is_gone = false;
         cascades.begin(as_parent(request, None), None, is_gone, ReplacedOutputs::default());

@@ -11,11 +11,12 @@
 use denobridge_core::hinted::Hinted;
 use denobridge_hosts::pulumi_state::{urn_name, urn_token};
 
+use super::tracking::forecast::{ReplacedOutputs, ReplacementForecast};
+use super::tracking::reach::Reach;
+use super::tracking::shared_state::{Cascade, CascadeId, DependentRisk, Event, KeptDependent, Parent, Replacement};
+use super::tracking::{Replacements, stack_records};
 use crate::deployment::Deployment;
 use crate::deployment::digest::{Digest, ResourceKey};
-use crate::deployment::forecast::{ReplacedOutputs, ReplacementForecast};
-use crate::deployment::reach::Reach;
-use crate::deployment::shared_state::{Cascade, CascadeId, DependentRisk, Event, KeptDependent, Parent, Replacement};
 use crate::engine::EngineLog;
 use crate::property_value::PropertyMap;
 use crate::proto::pulumirpc::LogSeverity;
@@ -24,23 +25,24 @@ use crate::request::EngineRequest;
 /// Tracks the replacements of a deployment, on behalf of the resource with this URN.
 pub(crate) struct CascadeTracker<'a> {
     pub(crate) deployment: &'a Deployment,
+    pub(crate) replacements: &'a Replacements,
     pub(crate) log: &'a EngineLog,
     pub(crate) urn: &'a str,
 }
 
 impl<'a> CascadeTracker<'a> {
-    pub(crate) fn of(request: &'a EngineRequest) -> Self {
-        Self { deployment: &request.deployment, log: &request.engine, urn: &request.subject.urn }
+    pub(crate) fn of(request: &'a EngineRequest, replacements: &'a Replacements) -> Self {
+        Self { deployment: &request.deployment, replacements, log: &request.engine, urn: &request.subject.urn }
     }
 
     /// Starts the resource's replacement. The probes that follow belong to it.
     pub(super) fn begin(&self, parent: Parent, old: Option<ResourceKey>, is_gone: bool, outputs: ReplacedOutputs) {
         let forecast = ReplacementForecast::new(outputs, None);
-        self.deployment.objects.remove(self.urn);
+        self.replacements.objects.remove(self.urn);
         self.deployment.preview.mark_shown(self.urn);
-        self.deployment.journal.append(Event::ReplacementBegan { parent, old, is_gone, forecast });
+        self.replacements.journal.append(Event::ReplacementBegan { parent, old, is_gone, forecast });
 
-        if let Some(error) = self.deployment.journal.error() {
+        if let Some(error) = self.replacements.journal.error() {
             let problem = format!(
                 "failed to share replacements with other provider instances, so their resources are not checked: \
                  {error}"
@@ -52,18 +54,18 @@ impl<'a> CascadeTracker<'a> {
 
     /// Returns the resource's replacement, if the engine has decided on one.
     pub(super) fn replacement(&self) -> Option<Replacement> {
-        self.deployment.journal.state().replacement(self.urn)
+        self.replacements.journal.state().replacement(self.urn)
     }
 
     /// Returns the risk to a dependent that is being probed.
     pub(super) fn risk(&self) -> DependentRisk {
-        let state = self.deployment.journal.state();
+        let state = self.replacements.journal.state();
         state.probing_cascade().map(|cascade| cascade.parent.risk).unwrap_or_default()
     }
 
     /// Returns the resource whose existing object the engine deletes after the current probes, if there is one.
     pub(super) fn parent_to_delete(&self) -> Option<Parent> {
-        let state = self.deployment.journal.state();
+        let state = self.replacements.journal.state();
         let parent = state.probing_cascade().map(|cascade| cascade.parent.clone()).unwrap_or_default();
 
         let replacement = parent.urn.as_ref().and_then(|urn| state.replacement(urn));
@@ -73,7 +75,7 @@ impl<'a> CascadeTracker<'a> {
 
     /// Returns the probes that kept a resource although its parent's object is deleted.
     pub(super) fn probes_before_deletion(&self, key: &ResourceKey) -> Vec<KeptDependent> {
-        let state = self.deployment.journal.state();
+        let state = self.replacements.journal.state();
         let probes = state.probes_of(key).into_iter();
 
         probes
@@ -85,7 +87,7 @@ impl<'a> CascadeTracker<'a> {
     /// Returns `old_inputs` with unknowns in place of the parts of the probed `properties` that are certain to change.
     pub(super) fn predict(&self, old_inputs: &PropertyMap, properties: &[String]) -> PropertyMap {
         let mut inputs = old_inputs.clone();
-        if let Some(cascade) = self.deployment.journal.state().probing_cascade() {
+        if let Some(cascade) = self.replacements.journal.state().probing_cascade() {
             for (_, input) in inputs.iter_mut().filter(|(name, _)| properties.contains(name)) {
                 *input = cascade.forecast.predict(input);
             }
@@ -102,29 +104,29 @@ impl<'a> CascadeTracker<'a> {
         outputs: Option<ReplacedOutputs>,
     ) {
         let forecast = outputs.map(|outputs| {
-            let state = self.deployment.journal.state();
+            let state = self.replacements.journal.state();
             ReplacementForecast::new(outputs, state.probing_cascade().map(|cascade| &cascade.forecast))
         });
 
-        self.deployment.objects.remove(self.urn);
+        self.replacements.objects.remove(self.urn);
         self.deployment.preview.mark_shown(self.urn);
         self.deployment.preview.mark_replaced_with_parent(old.urn);
 
         let urn = self.urn.to_owned();
-        self.deployment.journal.append(Event::DependentReplaced { urn, old, is_remote, is_gone, forecast });
+        self.replacements.journal.append(Event::DependentReplaced { urn, old, is_remote, is_gone, forecast });
     }
 
     /// Makes every plugin process check the resources that use this one.
     pub(super) fn mark_endangered(&self, reach: Reach) {
         // Released plugins reject a new event. This one matches no resource and has no record, so it is not announced.
         let dependent = KeptDependent { endangered: Some(self.urn.to_owned()), reach, ..KeptDependent::default() };
-        self.deployment.journal.append(Event::DependentKept(dependent));
+        self.replacements.journal.append(Event::DependentKept(dependent));
     }
 
     /// Adds a provider instance whose settings use the replaced resource.
     pub(crate) fn keep_provider(&self, instance: Digest) {
         if self.risk() != DependentRisk::None {
-            self.deployment.journal.append(Event::ProviderKept { name: urn_name(self.urn).to_owned(), instance });
+            self.replacements.journal.append(Event::ProviderKept { name: urn_name(self.urn).to_owned(), instance });
         }
     }
 
@@ -132,9 +134,9 @@ impl<'a> CascadeTracker<'a> {
     pub(crate) fn end_probes(&self) {
         self.announce_for_other_plugin();
 
-        let is_probing = self.deployment.journal.state().probing.is_some();
+        let is_probing = self.replacements.journal.state().probing.is_some();
         if is_probing {
-            self.deployment.journal.append(Event::ProbesEnded);
+            self.replacements.journal.append(Event::ProbesEnded);
         }
     }
 
@@ -143,7 +145,7 @@ impl<'a> CascadeTracker<'a> {
     /// They are normally logged by the parent's Create or Delete, which this plugin never receives.
     pub(crate) fn announce_for_other_plugin(&self) {
         let cascade = {
-            let state = self.deployment.journal.state();
+            let state = self.replacements.journal.state();
             state.probing.filter(|id| state.cascade(*id).parent.urn.is_none())
         };
         if let Some(cascade) = cascade {
@@ -154,7 +156,7 @@ impl<'a> CascadeTracker<'a> {
     /// Logs the kept dependents of a replacement, unless they were already announced.
     pub(super) fn announce(&self, id: CascadeId) {
         {
-            let state = self.deployment.journal.state();
+            let state = self.replacements.journal.state();
             let cascade = state.cascade(id);
             if cascade.is_announced {
                 return;
@@ -165,7 +167,7 @@ impl<'a> CascadeTracker<'a> {
             }
         }
 
-        self.deployment.journal.append(Event::DependentsAnnounced(id));
+        self.replacements.journal.append(Event::DependentsAnnounced(id));
     }
 
     /// Logs and records the kept dependents before the old object is deleted.
@@ -173,7 +175,7 @@ impl<'a> CascadeTracker<'a> {
         self.announce(replacement.cascade);
 
         {
-            let state = self.deployment.journal.state();
+            let state = self.replacements.journal.state();
             let cascade = state.cascade(replacement.cascade);
             if !cascade.has_started {
                 let keys: Vec<_> = cascade.kept.iter().filter_map(|dependent| dependent.record).collect();
@@ -181,12 +183,12 @@ impl<'a> CascadeTracker<'a> {
             }
         }
 
-        self.deployment.journal.append(Event::DeletionBegan(replacement.id));
+        self.replacements.journal.append(Event::DeletionBegan(replacement.id));
     }
 
     /// Makes later updates on this machine check whether the resources exist.
     pub(super) fn record(&self, keys: &[ResourceKey]) {
-        let Some(records) = self.deployment.records(self.urn) else { return };
+        let Some(records) = stack_records(self.deployment, self.urn) else { return };
         if let Err(error) = records.add(keys) {
             let problem = format!("failed to record the dependents that the next update must check: {error}");
             let hint = "make PULUMI_HOME writable, or run `pulumi up --refresh` after this update";

@@ -8,7 +8,7 @@ use denobridge_core::cty::{Path, Value, ValueKind};
 use denobridge_core::schema::IdentitySchema;
 use denobridge_sdk_gen::{Field, ObjectNames};
 
-use crate::deployment::forecast::{ReplacedOutputs, find_word};
+use super::tracking::forecast::{ReplacedOutputs, find_word};
 use crate::resource::ResourcePlan;
 
 /// The minimum length of an ID that counts as server-generated. A shorter ID, such as a serial number, can equal a

@@ -4,9 +4,10 @@ use super::cascade::CascadeTracker;
 use super::guard::{self, ObjectOrigin};
 use super::keys::ResourceKeys;
 use super::protected_links::ensure_previewed_links_unprotected;
+use super::tracking::Replacements;
+use super::tracking::shared_state::{Event, Replacement};
 use super::unpreviewed::warn_about_unpreviewed_replacement;
 use super::{exposure, order};
-use crate::deployment::shared_state::{Event, Replacement};
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
 use crate::request::EngineRequest;
@@ -17,16 +18,19 @@ const UNPREVIEWED_CONFLICT_HINT: &str =
     "the old object was not deleted. If it causes this error, run `pulumi up` again to preview its replacement";
 
 /// Returns the replacement that this creation belongs to, after reporting its dependents.
-pub(crate) async fn announce_creation(request: &EngineRequest) -> Result<Option<Replacement>, RequestError> {
-    let replacement = CascadeTracker::of(request).replacement();
+pub(crate) async fn announce_creation(
+    request: &EngineRequest,
+    replacements: &Replacements,
+) -> Result<Option<Replacement>, RequestError> {
+    let replacement = CascadeTracker::of(request, replacements).replacement();
     if let Some(replacement) = replacement {
         if request.is_preview() {
-            ensure_previewed_links_unprotected(request, replacement).await?;
+            ensure_previewed_links_unprotected(request, replacements, replacement).await?;
         }
         if request.progress().is_unpreviewed {
             warn_about_unpreviewed_replacement(request);
         }
-        CascadeTracker::of(request).announce(replacement.cascade);
+        CascadeTracker::of(request, replacements).announce(replacement.cascade);
         request.flush_log().await;
     }
 
@@ -36,16 +40,17 @@ pub(crate) async fn announce_creation(request: &EngineRequest) -> Result<Option<
 /// Applies the plan of a creation, and protects the new object from the deletions of this deployment.
 pub(crate) async fn apply_creation(
     request: &EngineRequest,
+    replacements: &Replacements,
     plan: ResourcePlan,
     inputs: &PropertyMap,
     replacement: Option<Replacement>,
 ) -> Result<AppliedResource, RequestError> {
     // The object has no ID to compare yet, so keep deletions with the same required inputs from running meanwhile.
-    let _creation_guard = guard::begin_creation(request, inputs).await;
+    let _creation_guard = guard::begin_creation(request, replacements, inputs).await;
     let applied =
         request.apply(plan, inputs).await.map_err(|failure| with_conflict_hint(request, failure, replacement))?;
     if let Some(replacement) = replacement {
-        request.deployment.journal.append(Event::Created(replacement.id));
+        replacements.journal.append(Event::Created(replacement.id));
     }
 
     // Protect the new object from later deletions. A replacement that Diff did not request was forced by the user.
@@ -55,7 +60,7 @@ pub(crate) async fn apply_creation(
 
     let created = ResourceEdit { ignored: &progress.ignored, ..ResourceEdit::unchanged(&applied.outputs, inputs) };
     exposure::remove_record(&request.deployment, ResourceKeys::of(request), &created);
-    guard::protect(request, &created, origin);
+    guard::protect(request, replacements, &created, origin);
 
     Ok(applied)
 }

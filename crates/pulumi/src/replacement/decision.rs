@@ -15,6 +15,7 @@ use super::guard::{self, ObjectOrigin};
 use super::keys::ResourceKeys;
 use super::order::{delete_first_reason, deletion_with_parent};
 use super::protection::ensure_chain_unprotected;
+use super::tracking::Replacements;
 use super::unpreviewed::{is_unpreviewed, may_create_first};
 use crate::comparison::{self, DiffOutcome, record_if_id_changed, state_only_update, stores_secret_in_plaintext};
 use crate::deployment::DeleteFirstReason;
@@ -37,17 +38,18 @@ const UNREADABLE_HINT: &str = "the object must be read to confirm that it needs 
 /// `is_checked` is `true` if the inputs come from the program and not from the state.
 pub(crate) async fn decide(
     request: &EngineRequest,
+    replacements: &Replacements,
     edit: &ResourceEdit<'_>,
     is_checked: bool,
 ) -> Result<(DiffOutcome, Option<Exposure>), RequestError> {
-    ensure_chain_unprotected(request, edit).await?;
+    ensure_chain_unprotected(request, replacements, edit).await?;
 
     // The object may have been lost with a replaced dependency. If recreating that dependency changed the inputs,
     // fail rather than apply a change that the preview may not have shown.
-    let exposure = Exposure::find(&request.deployment, ResourceKeys::of(request), edit);
+    let exposure = Exposure::find(&request.deployment, replacements, ResourceKeys::of(request), edit);
     let has_ignored_inputs = is_checked && !edit.ignored.is_empty();
     let planner = if has_ignored_inputs { &request.with_diff_inputs(DiffInputs::PartlyIgnored) } else { request };
-    let diff = diff_edit(planner, edit, exposure.as_ref()).await?;
+    let diff = diff_edit(planner, replacements, edit, exposure.as_ref()).await?;
     if diff.has_changes()
         && edit.has_changed_inputs()
         && !request.deployment.preview.has_step(&request.subject.urn)
@@ -62,6 +64,7 @@ pub(crate) async fn decide(
 /// Sets the final order in `diff`, and records the step of a resource that the program has registered.
 pub(crate) fn record_decision(
     request: &EngineRequest,
+    replacements: &Replacements,
     edit: &ResourceEdit<'_>,
     diff: &mut DiffOutcome,
     exposure: Option<&Exposure>,
@@ -73,7 +76,8 @@ pub(crate) fn record_decision(
 
     if diff.has_changes() {
         request.deployment.preview.mark_step(&request.subject.urn);
-        diff.deletes_first = deletion_with_parent(request, edit, &diff.response).or(diff.deletes_first.take());
+        diff.deletes_first =
+            deletion_with_parent(request, replacements, edit, &diff.response).or(diff.deletes_first.take());
     }
 
     // Only a replacement that the preview showed deletes an existing object first by default.
@@ -95,12 +99,13 @@ pub(crate) fn record_decision(
         progress.is_gone = diff.is_gone;
         progress.ignored = edit.ignored.to_vec();
     });
-    guard::protect(request, edit, ObjectOrigin::Existing);
+    guard::protect(request, replacements, edit, ObjectOrigin::Existing);
 }
 
 /// Compares the inputs with the object's state, reading the object first if the stored state may be outdated.
 pub(super) async fn diff_edit(
     request: &EngineRequest,
+    replacements: &Replacements,
     edit: &ResourceEdit<'_>,
     exposure: Option<&Exposure>,
 ) -> Result<DiffOutcome, RequestError> {
@@ -126,7 +131,7 @@ pub(super) async fn diff_edit(
     let mut current = current_state(request, &stored, edit, force_refresh).await?;
     if let Some(exposure) = exposure {
         // The object may have been deleted along with a replaced dependency.
-        current = check_dependent(request, current, edit, exposure).await?;
+        current = check_dependent(request, replacements, current, edit, exposure).await?;
     }
 
     let mut diff = match current {
@@ -142,7 +147,7 @@ pub(super) async fn diff_edit(
             }
             diff_against_state(request, refreshed, edit).await?
         }
-        CurrentState::Gone => return diff_missing(request, stored, edit, exposure).await,
+        CurrentState::Gone => return diff_missing(request, replacements, stored, edit, exposure).await,
     };
 
     // The engine displays no difference for a property that is in neither the old nor the new inputs.
@@ -240,12 +245,13 @@ async fn confirm_replacement(
 /// If the preview mentioned the resource, the diff recreates the object. Otherwise the next update does.
 async fn diff_missing(
     request: &EngineRequest,
+    replacements: &Replacements,
     stored: PriorState,
     edit: &ResourceEdit<'_>,
     exposure: Option<&Exposure>,
 ) -> Result<DiffOutcome, RequestError> {
     let name = &request.subject.name;
-    let obstacle = recreation_obstacle(request, edit, exposure)?;
+    let obstacle = recreation_obstacle(request, replacements, edit, exposure)?;
 
     // If the changed inputs require a replacement anyway, keep the diff and the order that the preview showed.
     if (exposure.is_some() || obstacle.is_some()) && edit.has_changed_inputs() {
@@ -256,7 +262,8 @@ async fn diff_missing(
     }
 
     if let Some(problem) = obstacle {
-        CascadeTracker::of(request).record(&[ResourceKeys::of(request).record(edit.outputs, edit.inputs)]);
+        CascadeTracker::of(request, replacements)
+            .record(&[ResourceKeys::of(request).record(edit.outputs, edit.inputs)]);
         let message = format!("{name:?} {problem}.");
         let hint = "run `pulumi up` on this machine to create it, or `pulumi up --refresh` on another";
         request.warn_once(&Hinted::new(message).or_hint(hint));
@@ -266,7 +273,8 @@ async fn diff_missing(
     // If this is a preview, its update needs the record to know that the loss is not new.
     let is_previewed = exposure.is_none_or(|exposure| exposure.is_earlier);
     if !is_previewed {
-        CascadeTracker::of(request).record(&[ResourceKeys::of(request).record(edit.outputs, edit.old_inputs)]);
+        CascadeTracker::of(request, replacements)
+            .record(&[ResourceKeys::of(request).record(edit.outputs, edit.old_inputs)]);
     }
 
     let absence = if request.deployment.provider_progress().has_changed_settings {
@@ -290,10 +298,11 @@ async fn diff_missing(
 /// Returns the reason why this update must not create a missing object.
 fn recreation_obstacle(
     request: &EngineRequest,
+    replacements: &Replacements,
     edit: &ResourceEdit<'_>,
     exposure: Option<&Exposure>,
 ) -> Result<Option<&'static str>, RequestError> {
-    let has_deleted_first = request.deployment.journal.state().has_deleted_first;
+    let has_deleted_first = replacements.journal.state().has_deleted_first;
     if request.deployment.command.follows_plan {
         // The plan has no step for an object that this update lost. The engine would refuse the replacement and
         // abandon the rest of the plan.

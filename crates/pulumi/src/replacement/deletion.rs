@@ -9,10 +9,11 @@ use super::exposure::{self, Exposure};
 use super::guard;
 use super::keys::ResourceKeys;
 use super::protected_links::ensure_links_unprotected;
+use super::tracking::Replacements;
+use super::tracking::live_objects::{DeletionOutcome, DeletionWatch, PendingDeletion, RelatedResource};
+use super::tracking::snapshot::ObjectSnapshot;
 use super::unpreviewed::ensure_deletion_previewed;
 use crate::comparison::with_changed_id_hint;
-use crate::deployment::live_objects::{DeletionOutcome, DeletionWatch, PendingDeletion, RelatedResource};
-use crate::deployment::snapshot::ObjectSnapshot;
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
 use crate::request::EngineRequest;
@@ -25,34 +26,38 @@ const DELETE_BLOCKED_HINT: &str = "if another resource prevents the deletion and
     `replaceWith` option, and run `pulumi up` once before the change that replaces this one";
 
 /// Deletes an object as a step of the engine's deployment.
-pub(crate) async fn delete_in_deployment(request: &EngineRequest, edit: &ResourceEdit<'_>) -> Result<(), RequestError> {
+pub(crate) async fn delete_in_deployment(
+    request: &EngineRequest,
+    replacements: &Replacements,
+    edit: &ResourceEdit<'_>,
+) -> Result<(), RequestError> {
     let ResourceEdit { outputs, old_inputs, .. } = *edit;
 
     // If this deletion is part of a replacement, report the resources that may be lost with the old object.
     let keys = ResourceKeys::of(request);
     let key = keys.stored(outputs);
-    let replacement = request.deployment.journal.state().replacement_of(keys.urn, &key);
+    let replacement = replacements.journal.state().replacement_of(keys.urn, &key);
     if let Some(replacement) = replacement.filter(|replacement| !replacement.is_created) {
-        ensure_deletion_previewed(request, replacement.cascade)?;
-        ensure_links_unprotected(request, replacement).await?;
+        ensure_deletion_previewed(request, replacements, replacement.cascade)?;
+        ensure_links_unprotected(request, replacements, replacement).await?;
     }
 
     request.with_progress(|progress| progress.deleted = true);
     if let Some(replacement) = replacement {
-        CascadeTracker::of(request).begin_deletion(replacement);
+        CascadeTracker::of(request, replacements).begin_deletion(replacement);
         request.flush_log().await;
     }
 
     // There is nothing to destroy if Diff or a new read finds that the object no longer exists.
     let is_gone = replacement.is_some_and(|replacement| replacement.is_gone);
-    if !is_gone && let Some(prior) = state_to_delete(request, edit).await? {
+    if !is_gone && let Some(prior) = state_to_delete(request, replacements, edit).await? {
         // Another resource may manage the same object, so guard the deletion unless it only affects the state.
         let result = if request.is_state_only() {
             request.with_requested_replacement().destroy(prior).await
         } else {
             let fingerprint = keys.fingerprint(outputs, old_inputs);
             let deletion = PendingDeletion { urn: keys.urn.to_owned(), key, fingerprint };
-            destroy_guarded(&request.with_requested_replacement(), prior, old_inputs, deletion).await
+            destroy_guarded(&request.with_requested_replacement(), replacements, prior, old_inputs, deletion).await
         };
 
         let result = result.map_err(|failure| with_changed_id_hint(request, failure));
@@ -70,12 +75,13 @@ pub(crate) async fn delete_in_deployment(request: &EngineRequest, edit: &Resourc
 /// Returns the object's current state, or `None` if a read finds that it no longer exists.
 pub(crate) async fn state_to_delete(
     request: &EngineRequest,
+    replacements: &Replacements,
     edit: &ResourceEdit<'_>,
 ) -> Result<Option<PriorState>, RequestError> {
     let stored = request.prior_state(edit.outputs, edit.old_inputs).await?;
 
-    let may_be_lost =
-        !request.is_state_only() && Exposure::find(&request.deployment, ResourceKeys::of(request), edit).is_some();
+    let may_be_lost = !request.is_state_only()
+        && Exposure::find(&request.deployment, replacements, ResourceKeys::of(request), edit).is_some();
     let force_refresh = false;
     let current = match current_state(request, &stored, edit, force_refresh).await {
         Ok(CurrentState::Stored(_)) if may_be_lost => read_or_warn(request, &stored).await?,
@@ -95,12 +101,13 @@ pub(crate) async fn state_to_delete(
 /// Deletes the object unless another resource manages it, then checks the related resources.
 async fn destroy_guarded(
     request: &EngineRequest,
+    replacements: &Replacements,
     prior: PriorState,
     inputs: &PropertyMap,
     mut deletion: PendingDeletion,
 ) -> Result<(), RequestError> {
     let is_ambiguous = |watches: &[DeletionWatch]| watches.iter().any(|watch| watch.report.is_ambiguous);
-    let mut watches = watch_related(request, &deletion).await?;
+    let mut watches = watch_related(request, replacements, &deletion).await?;
     let stored = ObjectSnapshot::stored(deletion.fingerprint.attributes);
     let mut owner = find_owner(&watches, &stored);
 
@@ -115,7 +122,7 @@ async fn destroy_guarded(
                 if is_ambiguous(&watches) {
                     drop(watches);
                     deletion.fingerprint.attributes = current.attributes;
-                    watches = watch_related(request, &deletion).await?;
+                    watches = watch_related(request, replacements, &deletion).await?;
                 }
                 owner = find_owner(&watches, &current);
             }
@@ -150,12 +157,12 @@ async fn destroy_guarded(
 /// Requests that every instance of the provider watches the objects that the deletion could affect.
 async fn watch_related(
     request: &EngineRequest,
+    replacements: &Replacements,
     deletion: &PendingDeletion,
 ) -> Result<Vec<DeletionWatch>, RequestError> {
-    let deployment = &request.deployment;
-    deployment
+    replacements
         .peers
-        .watch_deletion(ResourceKeys::of(request).type_prefix(), &deployment.journal, &deployment.objects, deletion)
+        .watch_deletion(ResourceKeys::of(request).type_prefix(), &replacements.journal, &replacements.objects, deletion)
         .await
         .map_err(|reason| request.provider_error(&[reason]))
 }

@@ -8,8 +8,9 @@ use super::exposure::{self, Exposure};
 use super::guard::{self, ObjectOrigin};
 use super::keys::ResourceKeys;
 use super::protection::{endangered_inputs, is_replaced_if_unknown};
+use super::tracking::Replacements;
+use super::tracking::reach::Reach;
 use crate::deployment::Damage;
-use crate::deployment::reach::Reach;
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
 use crate::request::EngineRequest;
@@ -20,6 +21,7 @@ use crate::translate::outputs;
 /// Returns the state to plan from. Damage only becomes part of the plan once a preview can show it.
 pub(super) async fn check_dependent(
     request: &EngineRequest,
+    replacements: &Replacements,
     current: CurrentState,
     edit: &ResourceEdit<'_>,
     exposure: &Exposure,
@@ -72,7 +74,8 @@ pub(super) async fn check_dependent(
     let message = Hinted::new(difference);
     if request.deployment.is_applying() && !is_older {
         request.with_progress(|progress| progress.damage = Some(Damage::New));
-        CascadeTracker::of(request).record(&[ResourceKeys::of(request).record(edit.outputs, edit.old_inputs)]);
+        CascadeTracker::of(request, replacements)
+            .record(&[ResourceKeys::of(request).record(edit.outputs, edit.old_inputs)]);
 
         let hint = "a replaced dependency may have changed it. To preview the repair, run `pulumi up` on this \
             machine, or `pulumi up --refresh` on another";
@@ -91,23 +94,27 @@ pub(super) async fn check_dependent(
 /// Names a dependent that an update without a preview or a plan keeps, although a preview might replace it.
 ///
 /// An input that keeps its value, such as an ID that equals a name, is unknown only in a preview.
-pub(crate) async fn warn_if_preview_might_replace(request: &EngineRequest, edit: &ResourceEdit<'_>) {
+pub(crate) async fn warn_if_preview_might_replace(
+    request: &EngineRequest,
+    replacements: &Replacements,
+    edit: &ResourceEdit<'_>,
+) {
     let urn = &request.subject.urn;
-    let has_kept_dependents = request.deployment.journal.state().has_kept_dependents();
+    let has_kept_dependents = replacements.journal.state().has_kept_dependents();
     if !has_kept_dependents || !request.deployment.lacks_preview() || request.deployment.command.replaces(urn) {
         return;
     }
 
     let key = ResourceKeys::of(request).stored(edit.outputs);
-    let mut properties = endangered_inputs(request).await;
-    for (_, probe) in request.deployment.journal.state().probes_of(&key) {
+    let mut properties = endangered_inputs(request, replacements).await;
+    for (_, probe) in replacements.journal.state().probes_of(&key) {
         properties.extend(probe.properties.iter().cloned());
     }
     if !is_replaced_if_unknown(request, edit, &properties).await.unwrap_or(true) {
         return;
     }
 
-    CascadeTracker::of(request).mark_endangered(Reach::All);
+    CascadeTracker::of(request, replacements).mark_endangered(Reach::All);
 
     let message = format!(
         "{:?} depends on a replaced resource and is kept, although a preview might replace it.",
@@ -151,18 +158,19 @@ async fn drifted_inputs(
 /// Protects an updated object, which now has these `outputs`, and updates the record of its `damage`.
 pub(crate) fn record_update(
     request: &EngineRequest,
+    replacements: &Replacements,
     edit: &ResourceEdit<'_>,
     outputs: &PropertyMap,
     damage: Option<Damage>,
 ) {
     request.with_progress(|progress| progress.stored = None);
     let updated = ResourceEdit { outputs, old_inputs: edit.inputs, ..*edit };
-    guard::protect(request, &updated, ObjectOrigin::Existing);
+    guard::protect(request, replacements, &updated, ObjectOrigin::Existing);
 
     // The record of damage depends on the state, which has just changed.
     match damage {
         Some(Damage::New) => {
-            CascadeTracker::of(request).record(&[ResourceKeys::of(request).record(outputs, edit.inputs)])
+            CascadeTracker::of(request, replacements).record(&[ResourceKeys::of(request).record(outputs, edit.inputs)])
         }
         Some(Damage::Shown) => exposure::remove_record(&request.deployment, ResourceKeys::of(request), edit),
         None => {}

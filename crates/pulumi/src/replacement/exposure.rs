@@ -2,10 +2,11 @@
 //! warned about them.
 
 use super::keys::ResourceKeys;
+use super::tracking::records::DependentRecords;
+use super::tracking::shared_state::{Cascade, DependentRisk};
+use super::tracking::{Replacements, stack_records};
 use crate::deployment::Deployment;
 use crate::deployment::digest::ResourceKey;
-use crate::deployment::records::DependentRecords;
-use crate::deployment::shared_state::{Cascade, DependentRisk};
 use crate::resource::ResourceEdit;
 
 /// The reason to check whether a resource's object still exists.
@@ -24,9 +25,14 @@ pub(crate) struct Exposure {
 
 impl Exposure {
     /// Returns `None` unless a probe in this deployment or a record of an earlier one names the resource.
-    pub(super) fn find(deployment: &Deployment, keys: ResourceKeys<'_>, edit: &ResourceEdit<'_>) -> Option<Self> {
+    pub(super) fn find(
+        deployment: &Deployment,
+        replacements: &Replacements,
+        keys: ResourceKeys<'_>,
+        edit: &ResourceEdit<'_>,
+    ) -> Option<Self> {
         let record = find_record(deployment, keys, edit);
-        let state = deployment.journal.state();
+        let state = replacements.journal.state();
         if record.is_none() && !state.has_kept_dependents() {
             return None;
         }
@@ -87,7 +93,7 @@ fn find_record(
     keys: ResourceKeys<'_>,
     edit: &ResourceEdit<'_>,
 ) -> Option<(DependentRecords, ResourceKey)> {
-    let records = deployment.records(keys.urn)?;
+    let records = stack_records(deployment, keys.urn)?;
     if records.is_empty() {
         return None;
     }

@@ -17,12 +17,13 @@ use tokio_util::sync::DropGuard;
 
 use super::cascade::CascadeTracker;
 use super::keys::ResourceKeys;
-use crate::assets;
-use crate::deployment::digest::Digest;
-use crate::deployment::live_objects::{
+use super::tracking::Replacements;
+use super::tracking::live_objects::{
     DeletionOutcome, Fingerprint, FinishFn, LiveObject, Observation, PendingDeletion, RelatedResource,
 };
-use crate::deployment::snapshot::{AttributeSnapshot, ObjectSnapshot};
+use super::tracking::snapshot::{AttributeSnapshot, ObjectSnapshot};
+use crate::assets;
+use crate::deployment::digest::Digest;
 use crate::errors::RequestError;
 use crate::property_value::PropertyMap;
 use crate::request::EngineRequest;
@@ -44,25 +45,34 @@ pub(super) enum ObjectOrigin {
 }
 
 /// Waits for running deletions with the same required inputs, and delays later ones until the result is dropped.
-pub(super) async fn begin_creation(request: &EngineRequest, inputs: &PropertyMap) -> Option<DropGuard> {
+pub(super) async fn begin_creation(
+    request: &EngineRequest,
+    replacements: &Replacements,
+    inputs: &PropertyMap,
+) -> Option<DropGuard> {
     if request.is_state_only() {
         return None;
     }
 
-    publish(request);
+    publish(request, replacements);
     let required_inputs = ResourceKeys::of(request).required_inputs(inputs);
-    Some(request.deployment.objects.begin_creation(required_inputs).await)
+    Some(replacements.objects.begin_creation(required_inputs).await)
 }
 
 /// Protects the object with the outputs and old inputs of `edit` from later deletions in this deployment.
-pub(super) fn protect(request: &EngineRequest, edit: &ResourceEdit<'_>, origin: ObjectOrigin) {
+pub(super) fn protect(
+    request: &EngineRequest,
+    replacements: &Replacements,
+    edit: &ResourceEdit<'_>,
+    origin: ObjectOrigin,
+) {
     // A resource that exists only in the state has no object that a deletion could damage.
     if request.is_state_only() {
         return;
     }
 
     // With parallel diffs, a probe can mark the object for replacement before the resource's own Diff ends.
-    let replacement = CascadeTracker::of(request).replacement();
+    let replacement = CascadeTracker::of(request, replacements).replacement();
     let is_created = origin != ObjectOrigin::Existing;
     if replacement.is_some() && !is_created {
         return;
@@ -84,15 +94,17 @@ pub(super) fn protect(request: &EngineRequest, edit: &ResourceEdit<'_>, origin: 
     let observe = Box::new(move |deletion| Arc::clone(&guarded).observe(deletion).boxed());
 
     // Register the object, so that deletions in this and other provider instances call `observe` first.
-    request.deployment.objects.insert(keys.urn, LiveObject { fingerprint, is_created, replaces, observe });
-    publish(request);
+    replacements.objects.insert(keys.urn, LiveObject { fingerprint, is_created, replaces, observe });
+    publish(request, replacements);
 }
 
 /// Lets the deletions of other provider instances find this instance's objects and running creations.
-fn publish(request: &EngineRequest) {
-    let deployment = &request.deployment;
-    let published =
-        deployment.peers.publish(ResourceKeys::of(request).type_prefix(), &deployment.journal, &deployment.objects);
+fn publish(request: &EngineRequest, replacements: &Replacements) {
+    let published = replacements.peers.publish(
+        ResourceKeys::of(request).type_prefix(),
+        &replacements.journal,
+        &replacements.objects,
+    );
     if let Err(error) = published {
         let message = format!(
             "failed to open a loopback port, so deletions by other provider instances are not checked: {error}"

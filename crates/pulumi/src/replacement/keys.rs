@@ -2,9 +2,9 @@
 
 use denobridge_sdk_gen::ObjectNames;
 
+use super::tracking::forecast::interpolated_text;
+use super::tracking::live_objects::Fingerprint;
 use crate::deployment::digest::{Digest, ResourceKey};
-use crate::deployment::forecast::interpolated_text;
-use crate::deployment::live_objects::Fingerprint;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::request::EngineRequest;
 

@@ -6,6 +6,7 @@ use denobridge_core::schema::IdentitySchema;
 use super::cascade::CascadeTracker;
 use super::conflict::{Conflict, ConflictDetector};
 use super::keys::ResourceKeys;
+use super::tracking::Replacements;
 use crate::deployment::DeleteFirstReason;
 use crate::naming::autoname;
 use crate::options::ReplacementOrder;
@@ -113,6 +114,7 @@ pub(super) fn delete_first_reason(
 /// engine then probes the same chain of dependents in both phases.
 pub(super) fn deletion_with_parent(
     request: &EngineRequest,
+    replacements: &Replacements,
     edit: &ResourceEdit<'_>,
     response: &DiffResponse,
 ) -> Option<DeleteFirstReason> {
@@ -124,7 +126,8 @@ pub(super) fn deletion_with_parent(
         return None;
     }
 
-    let probes = CascadeTracker::of(request).probes_before_deletion(&ResourceKeys::of(request).stored(edit.outputs));
+    let probes = CascadeTracker::of(request, replacements)
+        .probes_before_deletion(&ResourceKeys::of(request).stored(edit.outputs));
     let is_probed = |name: &String| probes.iter().any(|probe| probe.properties.contains(name));
 
     // Neither `replaceOnChanges` nor a script that requests a replacement names the cause.

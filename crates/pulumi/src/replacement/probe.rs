@@ -6,11 +6,12 @@ use super::decision::{diff_against_state, diff_edit};
 use super::exposure;
 use super::keys::ResourceKeys;
 use super::protection::ensure_unprotected;
+use super::tracking::Replacements;
+use super::tracking::shared_state::{DependentRisk, Event, KeptDependent};
 use super::unpreviewed::{
     ensure_deletion_previewed, is_unpreviewed, may_create_first, unpreviewed_deletion_error, warn_if_command_unreadable,
 };
 use crate::comparison::{DiffOutcome, empty_diff};
-use crate::deployment::shared_state::{DependentRisk, Event, KeptDependent};
 use crate::errors::RequestError;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::DiffResponse;
@@ -23,19 +24,20 @@ use crate::state::ResourceStatus;
 /// Responds to a probe, in which `properties` depend on a resource that the engine deletes first.
 pub(crate) async fn diff_probe(
     request: &EngineRequest,
+    replacements: &Replacements,
     edit: &ResourceEdit<'_>,
     properties: Vec<String>,
 ) -> Result<DiffResponse, RequestError> {
-    let probing = request.deployment.journal.state().probing;
+    let probing = replacements.journal.state().probing;
     if let Some(cascade) = probing {
-        ensure_deletion_previewed(request, cascade)?;
+        ensure_deletion_previewed(request, replacements, cascade)?;
     }
 
-    let risk = CascadeTracker::of(request).risk();
+    let risk = CascadeTracker::of(request, replacements).risk();
     if risk != DependentRisk::Unpreviewed && request.follows_go_bridge() {
-        let diff = diff_edit(request, edit, None).await?;
+        let diff = diff_edit(request, replacements, edit, None).await?;
         if diff.is_replacement() {
-            replace_with_parent(request, edit.outputs, edit.inputs, &diff).await;
+            replace_with_parent(request, replacements, edit.outputs, edit.inputs, &diff).await;
         }
         return Ok(diff.response);
     }
@@ -45,22 +47,22 @@ pub(crate) async fn diff_probe(
     // Never replace a resource that the command skips, because the engine would recreate it with its old inputs.
     let is_skipped = request.deployment.command.may_skip_dependent(&request.subject.urn);
     if !is_skipped {
-        let predicted = CascadeTracker::of(request).predict(edit.old_inputs, &properties);
+        let predicted = CascadeTracker::of(request, replacements).predict(edit.old_inputs, &properties);
 
-        if let Some(diff) = find_replacement(request, edit, &predicted, &properties).await? {
-            replace_with_parent(request, edit.outputs, &predicted, &diff).await;
+        if let Some(diff) = find_replacement(request, replacements, edit, &predicted, &properties).await? {
+            replace_with_parent(request, replacements, edit.outputs, &predicted, &diff).await;
             return Ok(diff.response);
         }
     }
 
-    ensure_unprotected(request, edit, &properties).await?;
+    ensure_unprotected(request, replacements, edit, &properties).await?;
 
     // The dependent is kept. Record it, so that a later request can check whether it was lost with its parent.
     if risk != DependentRisk::None {
         request.deployment.preview.mark_shown(&request.subject.urn);
 
         let keys = ResourceKeys::of(request);
-        request.deployment.journal.append(Event::DependentKept(KeptDependent {
+        replacements.journal.append(Event::DependentKept(KeptDependent {
             name: request.subject.name.clone(),
             token: Some(request.subject.token.clone()),
             key: keys.stored(edit.outputs),
@@ -77,6 +79,7 @@ pub(crate) async fn diff_probe(
 /// Returns the replacement that the `predicted` inputs force, or that the preview showed.
 async fn find_replacement(
     request: &EngineRequest,
+    replacements: &Replacements,
     edit: &ResourceEdit<'_>,
     predicted: &PropertyMap,
     properties: &[String],
@@ -98,11 +101,11 @@ async fn find_replacement(
     // A dependent that the preview did not list waits for its own Diff, which can still create first.
     let is_unlisted = is_unpreviewed(request) && may_create_first(request);
     let may_change = predicted != edit.old_inputs || stored_status(request, edit.outputs)? == ResourceStatus::Tainted;
-    if is_unlisted || !may_change || CascadeTracker::of(request).risk() == DependentRisk::Unpreviewed {
+    if is_unlisted || !may_change || CascadeTracker::of(request, replacements).risk() == DependentRisk::Unpreviewed {
         return Ok(None);
     }
 
-    match diff_edit(request, &ResourceEdit { inputs: predicted, ..*edit }, None).await {
+    match diff_edit(request, replacements, &ResourceEdit { inputs: predicted, ..*edit }, None).await {
         Ok(diff) if diff.is_replacement() && is_unpreviewed(request) => {
             Err(unpreviewed_deletion_error(request, &request.subject.name))
         }
@@ -139,12 +142,23 @@ async fn previewed_replacement(
 }
 
 /// Records that the engine deletes the resource before its parent, and forecasts its outputs from `inputs`.
-async fn replace_with_parent(request: &EngineRequest, outputs: &PropertyMap, inputs: &PropertyMap, diff: &DiffOutcome) {
+async fn replace_with_parent(
+    request: &EngineRequest,
+    replacements: &Replacements,
+    outputs: &PropertyMap,
+    inputs: &PropertyMap,
+    diff: &DiffOutcome,
+) {
     // If the new object cannot be planned, record the replacement without a forecast.
     let replaced = replaced_outputs(&request.speculative(), outputs, inputs.clone()).await.ok();
 
     let key = ResourceKeys::of(request).stored(outputs);
-    CascadeTracker::of(request).replace_dependent(key, request.deletes_remote_object(), diff.is_gone, replaced);
+    CascadeTracker::of(request, replacements).replace_dependent(
+        key,
+        request.deletes_remote_object(),
+        diff.is_gone,
+        replaced,
+    );
 }
 
 /// Returns the unknown inputs if this Diff is a probe. A probe differs from the old inputs only in top-level unknown

@@ -6,8 +6,9 @@ use denobridge_core::hinted::Hinted;
 use denobridge_hosts::pulumi_state::urn_name;
 use denobridge_hosts::stored_objects::protection::Protection;
 
+use super::tracking::Replacements;
+use super::tracking::shared_state::{CheckedLinks, Replacement};
 use crate::deployment::DeleteFirstReason;
-use crate::deployment::shared_state::{CheckedLinks, Replacement};
 use crate::errors::RequestError;
 use crate::request::EngineRequest;
 
@@ -26,10 +27,11 @@ pub(super) fn checked_links(request: &EngineRequest, deletes_first: Option<&Dele
 /// In a preview, fails if the update would delete the old object first, and endanger a protected resource.
 pub(super) async fn ensure_previewed_links_unprotected(
     request: &EngineRequest,
+    replacements: &Replacements,
     replacement: Replacement,
 ) -> Result<(), RequestError> {
     let (links, has_probes, has_provider_probe) = {
-        let state = request.deployment.journal.state();
+        let state = replacements.journal.state();
         let cascade = state.cascade(replacement.cascade);
         let has_provider_probe = !cascade.providers.is_empty();
         (cascade.parent.links, has_provider_probe || !cascade.kept.is_empty(), has_provider_probe)
@@ -44,8 +46,8 @@ pub(super) async fn ensure_previewed_links_unprotected(
     // The parent has reported an unreadable state already, unless the user waived that.
     let urn = &request.subject.urn;
     let protection = match reason {
-        Some(DeleteFirstReason::WithParent(_)) => request.deployment.protection(urn).await.ok(),
-        _ => required_protection(request, urn).await?,
+        Some(DeleteFirstReason::WithParent(_)) => replacements.protection(urn).await.ok(),
+        _ => required_protection(request, replacements, urn).await?,
     };
     let Some(protection) = protection else { return Ok(()) };
     let urn = protection.stored_urn(urn, &request.progress().stored_id);
@@ -59,9 +61,10 @@ pub(super) async fn ensure_previewed_links_unprotected(
 /// cascade also checks its parent, so that no dependent is deleted in vain.
 pub(super) async fn ensure_links_unprotected(
     request: &EngineRequest,
+    replacements: &Replacements,
     replacement: Replacement,
 ) -> Result<(), RequestError> {
-    let parent = request.deployment.journal.state().cascade(replacement.cascade).parent.clone();
+    let parent = replacements.journal.state().cascade(replacement.cascade).parent.clone();
     let own_links = if replacement.is_gone { CheckedLinks::None } else { checked_links(request, None) };
     if own_links == CheckedLinks::None && parent.links == CheckedLinks::None {
         return Ok(());
@@ -69,17 +72,18 @@ pub(super) async fn ensure_links_unprotected(
 
     let urn = &request.subject.urn;
     let parent_urn = parent.urn.as_ref().unwrap_or(urn);
-    let Some(protection) = required_protection(request, parent_urn).await? else { return Ok(()) };
+    let Some(protection) = required_protection(request, replacements, parent_urn).await? else { return Ok(()) };
 
     // After a rename, the state has the parent under the URN of its Delete request.
-    let is_parent = request.deployment.journal.state().is_parent(replacement);
+    let is_parent = replacements.journal.state().is_parent(replacement);
     ensure_no_protected_link(request, protection, if is_parent { urn } else { parent_urn }, parent.links, |_| true)?;
     ensure_no_protected_link(request, protection, urn, own_links, |_| true)
 }
 
 /// Reads the stack before the object of `replaced` is deleted. Returns `None` if no check applies.
 pub(super) async fn required_protection<'a>(
-    request: &'a EngineRequest,
+    request: &EngineRequest,
+    replacements: &'a Replacements,
     replaced: &str,
 ) -> Result<Option<&'a Protection>, RequestError> {
     let command = &request.deployment.command;
@@ -87,7 +91,7 @@ pub(super) async fn required_protection<'a>(
         return Ok(None);
     }
 
-    match request.deployment.protection(&request.subject.urn).await {
+    match replacements.protection(&request.subject.urn).await {
         Ok(protection) => Ok(Some(protection)),
         Err(_) if is_waived(replaced) => Ok(None),
         Err(reason) => {

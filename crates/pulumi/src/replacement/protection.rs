@@ -7,7 +7,8 @@ use denobridge_hosts::stored_objects::protection::{PROTECT_MARK, Protection};
 
 use super::cascade::CascadeTracker;
 use super::protected_links::required_protection;
-use crate::deployment::reach::Reach;
+use super::tracking::Replacements;
+use super::tracking::reach::Reach;
 use crate::errors::RequestError;
 use crate::property_value::PropertyValue;
 use crate::request::EngineRequest;
@@ -16,6 +17,7 @@ use crate::resource::ResourceEdit;
 /// Fails if deleting the parent can also delete a protected resource. `edit` has the probe's inputs.
 pub(super) async fn ensure_unprotected(
     request: &EngineRequest,
+    replacements: &Replacements,
     edit: &ResourceEdit<'_>,
     properties: &[String],
 ) -> Result<(), RequestError> {
@@ -24,13 +26,13 @@ pub(super) async fn ensure_unprotected(
         return Ok(());
     }
 
-    let Some(parent) = CascadeTracker::of(request).parent_to_delete() else { return Ok(()) };
+    let Some(parent) = CascadeTracker::of(request, replacements).parent_to_delete() else { return Ok(()) };
     if !may_force_replacement(request, edit).await? {
         return Ok(());
     }
 
     let urn = &request.subject.urn;
-    let Some(protection) = required_protection(request, parent.urn.as_ref().unwrap_or(urn)).await? else {
+    let Some(protection) = required_protection(request, replacements, parent.urn.as_ref().unwrap_or(urn)).await? else {
         return Ok(());
     };
     let Some(protected) = protected_at_risk(request, protection) else { return Ok(()) };
@@ -57,7 +59,7 @@ pub(super) async fn ensure_unprotected(
     }
 
     if !request.deployment.is_applying() {
-        continue_chain(request, protection, reach(request, edit, properties)).await;
+        continue_chain(request, replacements, protection, reach(request, edit, properties)).await;
     }
     Ok(())
 }
@@ -65,26 +67,27 @@ pub(super) async fn ensure_unprotected(
 /// In a preview, continues the check of [`ensure_unprotected`] for a resource that uses a kept dependent.
 pub(super) async fn ensure_chain_unprotected(
     request: &EngineRequest,
+    replacements: &Replacements,
     edit: &ResourceEdit<'_>,
 ) -> Result<(), RequestError> {
-    let is_safe = request.deployment.journal.state().endangered.is_empty();
+    let is_safe = replacements.journal.state().endangered.is_empty();
     if is_safe || request.deployment.is_applying() {
         return Ok(());
     }
 
-    let Some(protection) = protection_or_warn(request).await else { return Ok(()) };
+    let Some(protection) = protection_or_warn(request, replacements).await else { return Ok(()) };
     let Some(protected) = protected_at_risk(request, protection) else { return Ok(()) };
-    let endangered = endangered_inputs(request).await;
+    let endangered = endangered_inputs(request, replacements).await;
     if !is_replaced_if_unknown(request, edit, &endangered).await? {
         return Ok(());
     }
 
-    let reached = reached_inputs(request, protection, edit);
+    let reached = reached_inputs(request, replacements, protection, edit);
     let is_reached = reached == endangered || is_replaced_if_unknown(request, edit, &reached).await?;
 
     if protected != request.subject.urn {
         let reach = if is_reached { reach(request, edit, &reached) } else { Reach::Containing(Vec::new()) };
-        continue_chain(request, protection, reach).await;
+        continue_chain(request, replacements, protection, reach).await;
         return Ok(());
     }
 
@@ -103,8 +106,8 @@ pub(super) async fn ensure_chain_unprotected(
 }
 
 /// Reads the stack, and warns if that fails.
-async fn protection_or_warn(request: &EngineRequest) -> Option<&Protection> {
-    let protection = request.deployment.protection(&request.subject.urn).await;
+async fn protection_or_warn<'a>(request: &EngineRequest, replacements: &'a Replacements) -> Option<&'a Protection> {
+    let protection = replacements.protection(&request.subject.urn).await;
     if let Err(reason) = protection {
         let message = format!("continuing without checking `protect` on the dependents of a replacement: {reason}");
         request.engine_log().warn_once("", message);
@@ -129,8 +132,8 @@ fn reach(request: &EngineRequest, edit: &ResourceEdit<'_>, properties: &[String]
 }
 
 /// In a preview, leaves the check to the resources that use this one. Warns if another plugin manages them.
-async fn continue_chain(request: &EngineRequest, protection: &Protection, reach: Reach) {
-    CascadeTracker::of(request).mark_endangered(reach);
+async fn continue_chain(request: &EngineRequest, replacements: &Replacements, protection: &Protection, reach: Reach) {
+    CascadeTracker::of(request, replacements).mark_endangered(reach);
 
     for protected in protection.protected_through_other_plugins(&request.subject.urn) {
         let message = format!(
@@ -146,22 +149,27 @@ async fn continue_chain(request: &EngineRequest, protection: &Protection, reach:
 }
 
 /// Returns the inputs that use an endangered resource. Empty if the stack cannot be read.
-pub(super) async fn endangered_inputs(request: &EngineRequest) -> Vec<String> {
+pub(super) async fn endangered_inputs(request: &EngineRequest, replacements: &Replacements) -> Vec<String> {
     let urn = &request.subject.urn;
-    let is_safe = request.deployment.journal.state().endangered.is_empty();
+    let is_safe = replacements.journal.state().endangered.is_empty();
     if is_safe {
         return Vec::new();
     }
 
-    let Ok(protection) = request.deployment.protection(urn).await else { return Vec::new() };
-    let state = request.deployment.journal.state();
+    let Ok(protection) = replacements.protection(urn).await else { return Vec::new() };
+    let state = replacements.journal.state();
     let inputs = protection.dependent_inputs(urn).iter();
     inputs.filter(|(_, dependency)| state.endangered.contains_key(dependency)).map(|(name, _)| name.clone()).collect()
 }
 
 /// Returns the inputs that are within the [`Reach`] of an endangered resource.
-fn reached_inputs(request: &EngineRequest, protection: &Protection, edit: &ResourceEdit<'_>) -> Vec<String> {
-    let state = request.deployment.journal.state();
+fn reached_inputs(
+    request: &EngineRequest,
+    replacements: &Replacements,
+    protection: &Protection,
+    edit: &ResourceEdit<'_>,
+) -> Vec<String> {
+    let state = replacements.journal.state();
 
     let mut reached = Vec::new();
     for (name, dependency) in protection.dependent_inputs(&request.subject.urn) {

@@ -6,8 +6,9 @@
 use denobridge_core::hinted::Hinted;
 use denobridge_hosts::pulumi_state::urn_name;
 
+use super::tracking::Replacements;
+use super::tracking::shared_state::CascadeId;
 use crate::deployment::PreviewedStep;
-use crate::deployment::shared_state::CascadeId;
 use crate::errors::RequestError;
 use crate::options::ReplacementOrder;
 use crate::request::EngineRequest;
@@ -65,16 +66,20 @@ pub(super) fn warn_if_command_unreadable(request: &EngineRequest) {
 }
 
 /// Returns the name of the resource that started a replacement, if it must not delete first.
-fn unpreviewed_parent(request: &EngineRequest, cascade: CascadeId) -> Option<String> {
-    let state = request.deployment.journal.state();
+fn unpreviewed_parent(replacements: &Replacements, cascade: CascadeId) -> Option<String> {
+    let state = replacements.journal.state();
     let parent = &state.cascade(cascade).parent;
 
     parent.urn.as_deref().filter(|_| parent.is_unpreviewed).map(|urn| urn_name(urn).to_owned())
 }
 
 /// Stops a replacement that deletes first, unless the preview allowed for it.
-pub(super) fn ensure_deletion_previewed(request: &EngineRequest, cascade: CascadeId) -> Result<(), RequestError> {
-    match unpreviewed_parent(request, cascade) {
+pub(super) fn ensure_deletion_previewed(
+    request: &EngineRequest,
+    replacements: &Replacements,
+    cascade: CascadeId,
+) -> Result<(), RequestError> {
+    match unpreviewed_parent(replacements, cascade) {
         Some(name) => Err(unpreviewed_deletion_error(request, &name)),
         None => Ok(()),
     }

@@ -45,6 +45,7 @@ pub(super) async fn diff(
         mark_replacements(&mut response, &package.served, &old, &new, is_probe);
     }
 
+    instance.replacements.join(&instance.engine, &subject.urn);
     instance.deployment.join(&instance.engine, &subject.urn);
     track_changed_settings(&instance.cascades(&subject.urn), &response.diffs, &old, &new);
     Ok(response)

@@ -41,7 +41,7 @@ use crate::proto::pulumirpc::parameterize_request::Parameters;
 use crate::proto::pulumirpc::resource_provider_server::ResourceProvider;
 use crate::proto::pulumirpc::*;
 use crate::recording::{RecordedCall, RecordedResponse};
-use crate::replacement::CascadeTracker;
+use crate::replacement::{CascadeTracker, Replacements};
 use crate::request::{OperationContext, Timeouts};
 
 /// How long Cancel waits for logs to flush. The engine allows five seconds for Cancel.
@@ -57,6 +57,7 @@ pub(crate) struct InstanceState {
     engine: EngineLog,
     leases: LeaseManager,
     deployment: Arc<Deployment>,
+    replacements: Replacements,
     /// Cancels all running requests. Cancel replaces the token, because it can arrive before any other request.
     running: Mutex<CancellationToken>,
     tasks: TaskTracker,
@@ -77,6 +78,7 @@ impl InstanceState {
             engine,
             leases: LeaseManager::default(),
             deployment: Arc::new(Deployment::new(host)),
+            replacements: Replacements::default(),
             running: Mutex::default(),
             tasks: TaskTracker::new(),
             is_configured: AtomicBool::new(false),
@@ -125,11 +127,11 @@ impl InstanceState {
         running.cancel();
 
         self.cascades("").announce_for_other_plugin();
-        self.deployment.close();
+        self.replacements.close();
     }
 
     fn cascades<'a>(&'a self, urn: &'a str) -> CascadeTracker<'a> {
-        CascadeTracker { deployment: &self.deployment, log: &self.engine, urn }
+        CascadeTracker { deployment: &self.deployment, replacements: &self.replacements, log: &self.engine, urn }
     }
 
     async fn close_leases(&self) {

@@ -39,7 +39,8 @@ pub(super) async fn check(
     let old_outputs = wire::decode(request.old_outputs.clone())?;
     let naming = AutonamingOptions::new(&request, old_inputs, old_outputs);
 
-    let (inputs, failures) = lifecycle::check(&operation, wire::decode(request.news)?, &naming).await?;
+    let (inputs, failures) =
+        lifecycle::check(&operation, &instance.replacements, wire::decode(request.news)?, &naming).await?;
     Ok(CheckResponse { inputs: Some(wire::encode(&inputs)), failures })
 }
 
@@ -63,7 +64,7 @@ pub(super) async fn diff(
     let inputs = legacy_names::migrate_input_names(operation.fields(), inputs);
 
     let edit = ResourceEdit { outputs: &outputs, old_inputs: &old_inputs, inputs: &inputs, ignored: &ignored };
-    lifecycle::diff(&operation, &edit).await
+    lifecycle::diff(&operation, &instance.replacements, &edit).await
 }
 
 pub(super) async fn create(
@@ -76,7 +77,7 @@ pub(super) async fn create(
         .await?
         .with_preview(request.preview);
 
-    let created = lifecycle::create(&operation, wire::decode(request.properties)?).await?;
+    let created = lifecycle::create(&operation, &instance.replacements, wire::decode(request.properties)?).await?;
     Ok(CreateResponse {
         id: created.id,
         properties: Some(wire::encode(&created.outputs)),
@@ -101,7 +102,7 @@ pub(super) async fn update(
     let inputs = legacy_names::migrate_input_names(operation.fields(), wire::decode(request.news)?);
 
     let edit = ResourceEdit { outputs: &outputs, old_inputs: &old_inputs, inputs: &inputs, ignored: &ignored };
-    let outputs = lifecycle::update(&operation, &edit).await?;
+    let outputs = lifecycle::update(&operation, &instance.replacements, &edit).await?;
 
     let refresh_before_update = operation.package.options.refresh_before_update;
     Ok(UpdateResponse { properties: Some(wire::encode(&outputs)), refresh_before_update })
@@ -141,5 +142,5 @@ pub(super) async fn delete(
 
     // The engine issues a status token for each step of a deployment.
     let in_deployment = !request.resource_status_token.is_empty();
-    lifecycle::delete(&operation, &outputs, &old_inputs, in_deployment).await
+    lifecycle::delete(&operation, &instance.replacements, &outputs, &old_inputs, in_deployment).await
 }

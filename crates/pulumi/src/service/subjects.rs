@@ -53,11 +53,14 @@ impl InstanceState {
         };
 
         let context = self.operation_context(token, timeout);
-        if subject.is_provider() {
-            return Ok(EngineRequest::for_provider(method, package, subject, context));
-        }
+        let operation = if subject.is_provider() {
+            EngineRequest::for_provider(method, package, subject, context)
+        } else {
+            self.require_configured()?;
+            EngineRequest::for_resource(method, package, subject, context)?
+        };
 
-        self.require_configured()?;
-        EngineRequest::for_resource(method, package, subject, context)
+        self.replacements.join(&self.engine, &operation.subject.urn);
+        Ok(operation)
     }
 }

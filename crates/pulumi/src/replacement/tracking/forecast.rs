@@ -12,7 +12,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::digest::Digest;
+use crate::deployment::digest::Digest;
 use crate::property_value::{PropertyValue, ResourceReference, ResourceReferenceId};
 
 /// The old outputs of the resources that one replacement deletes.

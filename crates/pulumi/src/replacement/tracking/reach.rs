@@ -5,8 +5,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::digest::Digest;
 use super::forecast::{interpolated_text, splits_word};
+use crate::deployment::digest::Digest;
 use crate::property_value::PropertyValue;
 
 /// The inputs of other resources that an endangered resource puts at risk.

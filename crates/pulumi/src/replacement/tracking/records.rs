@@ -7,9 +7,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use std::{fs, io};
 
-use super::digest::{Digest, ResourceKey};
-
-pub(super) const DAY: Duration = Duration::from_secs(24 * 60 * 60);
+use crate::deployment::digest::{Digest, ResourceKey};
+use crate::deployment::file_age::{DAY, age};
 
 /// How long a record is stored if no update checks its resource, as after the removal of a stack.
 const RETENTION_PERIOD: Duration = DAY.saturating_mul(365);
@@ -80,10 +79,6 @@ impl DependentRecords {
             }
         }
     }
-}
-
-pub(super) fn age(path: &Path) -> Option<Duration> {
-    fs::metadata(path).ok()?.modified().ok()?.elapsed().ok()
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::digest::Digest;
+use crate::deployment::digest::Digest;
 
 /// An object as one provider instance describes it.
 #[derive(Clone, Debug, Default, Deserialize, Serialize)]

@@ -10,8 +10,8 @@ use std::path::{Path, PathBuf};
 
 use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 
-use super::digest::Digest;
 use super::shared_state::{Event, SharedState};
+use crate::deployment::digest::Digest;
 
 /// One process's access to the log. Without a file, events only reach this process.
 #[derive(Default)]
@@ -175,7 +175,7 @@ fn create_private_dir(dir: &Path) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::deployment::reach::Reach;
+    use crate::replacement::tracking::reach::Reach;
 
     #[test]
     fn events_outlive_their_writer() {

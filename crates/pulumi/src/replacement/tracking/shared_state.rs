@@ -7,10 +7,10 @@ use std::collections::HashMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::digest::{Digest, ResourceKey};
 use super::forecast::ReplacementForecast;
 use super::peers::Endpoint;
 use super::reach::Reach;
+use crate::deployment::digest::{Digest, ResourceKey};
 
 /// An entry in the [`Journal`](super::journal::Journal).
 #[derive(Debug, Deserialize, Serialize)]

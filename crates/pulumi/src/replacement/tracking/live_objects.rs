@@ -8,8 +8,8 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
-use super::digest::{Digest, ResourceKey};
 use super::snapshot::ObjectSnapshot;
+use crate::deployment::digest::{Digest, ResourceKey};
 
 /// The number of new objects with the same ID that a deletion can check without using the shared budget.
 const CHECKS_PER_DELETION: usize = 2;

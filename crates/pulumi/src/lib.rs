@@ -12,11 +12,16 @@
 //! several. The server calls the `Provider` trait as Terraform core would, so providers behave the same under both
 //! tools.
 //!
-//! - `service` handles gRPC, `lifecycle` maps each RPC to provider calls, and `engine` sends logs to the user.
-//! - `request` has the provider calls that the RPCs share. `changes`, `inputs`, `naming`, `replacement` and `secrets`
-//!   support them, and `deployment` holds the state between requests.
+//! Modules only depend on the layers below them:
+//!
+//! - `service` handles gRPC, and [`conversion`] converts stored resources without an engine.
+//! - `lifecycle` has one function for each RPC.
+//! - `replacement` has the rules for replacements, their dependents and `protect`.
+//! - `comparison` plans an edit for Diff, and `import_inputs` finds the inputs of an imported object.
+//! - `request` has the context of a request and the provider calls, and `deployment` holds the state between requests.
+//! - `resource`, `changes`, `inputs`, `naming` and `secrets` work on one resource's values. `engine` sends logs.
 //! - `property_value` defines Pulumi values and their encoding; `translate` converts them to and from Terraform values.
-//! - `state` defines how resources are stored in Pulumi state, and [`conversion`] converts them without an engine.
+//!   `state` defines how resources are stored in Pulumi state.
 
 pub mod analyzer;
 mod assets;

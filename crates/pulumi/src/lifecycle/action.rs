@@ -13,7 +13,6 @@ use denobridge_core::{CallError, Diagnostics, DynamicValue};
 use denobridge_sdk_gen::{Field, PropertyPath, PropertyStep};
 use futures::StreamExt as _;
 
-use super::read::ReadResult;
 use crate::changes::detailed_diff::{ChangeKind, DetailedDiff};
 use crate::errors::RequestError;
 use crate::naming::legacy_names;
@@ -22,7 +21,7 @@ use crate::proto::pulumirpc::DiffResponse;
 use crate::proto::pulumirpc::diff_response::DiffChanges;
 use crate::request::validate::take_pulumi_inputs;
 use crate::request::{CAPABILITIES, EngineRequest};
-use crate::resource::{AppliedResource, PriorState};
+use crate::resource::{AppliedResource, PriorState, ReadResult};
 use crate::translate::{inputs, outputs};
 use crate::{assets, state};
 

@@ -10,13 +10,13 @@ use denobridge_sdk_gen::{Field, ObjectNames, PropertyPath, PropertyStep, Shape};
 
 use super::check::warn_about_name_conflicts;
 use super::removed_settings::removed_entries;
-use super::removed_types::RESOURCE_TYPES;
+use super::settings::{ENGINE_KEYS, RESOURCE_TYPES, decoded_setting, is_engine_key, parse_json_setting};
 use crate::assets;
 use crate::changes::detailed_diff::{ChangeKind, DetailedDiff};
 use crate::deployment::digest::Digest;
 use crate::errors::{MissingSetting, RequestError};
 use crate::naming::python_names;
-use crate::property_value::{PropertyMap, PropertyValue, json};
+use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::diff_response::DiffChanges;
 use crate::proto::pulumirpc::{CheckFailure, DiffResponse};
 use crate::replacement::CascadeTracker;
@@ -25,9 +25,6 @@ use crate::request::{CAPABILITIES, EngineRequest};
 use crate::secrets::copies::SecretInputs;
 use crate::secrets::sensitive_inputs::mark_secret_inputs;
 use crate::translate::{TranslateError, TranslateErrorKind};
-
-/// Configuration keys that belong to the engine.
-const ENGINE_KEYS: [&str; 4] = ["version", "pluginDownloadURL", "pluginChecksums", "parameterization"];
 
 /// The Terraform version reported to providers: the first that supports every feature of the `Provider` trait.
 const TERRAFORM_VERSION: &str = "1.14.0";
@@ -246,11 +243,6 @@ fn missing_settings<'a>(request: &'a EngineRequest, config: &Value) -> Vec<&'a F
         .collect()
 }
 
-/// Returns `true` if a configuration key is the engine's bookkeeping.
-pub(super) fn is_engine_key(name: &str) -> bool {
-    ENGINE_KEYS.contains(&name) || name.starts_with("__")
-}
-
 /// Compares configurations. No change replaces the provider, unless the package declares that.
 pub(crate) fn diff_config(old: &PropertyMap, new: &PropertyMap) -> DiffResponse {
     let mut detailed = DetailedDiff::default();
@@ -328,14 +320,6 @@ fn is_same_setting(before: &PropertyValue, after: &PropertyValue) -> bool {
     }
 }
 
-/// Returns the value that a setting encodes if it is a JSON string, or else the setting itself.
-pub(super) fn decoded_setting(value: &PropertyValue) -> PropertyValue {
-    match value {
-        PropertyValue::String(text) => parse_json_setting(text).unwrap_or_else(|_| value.clone()),
-        other => other.clone(),
-    }
-}
-
 /// Marks sensitive settings as secret. A JSON string that contains a sensitive or secret value becomes entirely secret.
 fn mark_secret_settings(mut settings: PropertyMap, names: &ObjectNames) -> PropertyMap {
     for (name, value) in &mut settings {
@@ -373,11 +357,6 @@ fn decode_typed_setting(value: &PropertyValue, shape: &Shape) -> Result<Property
         },
         other => Ok(other.clone()),
     }
-}
-
-fn parse_json_setting(text: &str) -> Result<PropertyValue, &'static str> {
-    let value = denobridge_core::cty::json::parse(text.as_bytes()).map_err(|_| "expected valid JSON")?;
-    json::decode_value(value).map_err(|_| "the JSON contains an invalid Pulumi property value")
 }
 
 #[cfg(test)]

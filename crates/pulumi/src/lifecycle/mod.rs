@@ -1,4 +1,7 @@
 //! The RPC handlers. Each maps one Pulumi request to the `Provider` calls that Terraform core would make.
+//!
+//! A handler is a function of an [`EngineRequest`](crate::request::EngineRequest). It leaves the rules for dependents
+//! and `protect` to [`crate::replacement`].
 
 mod action;
 mod check;
@@ -14,6 +17,7 @@ mod read;
 mod removed_settings;
 mod removed_types;
 mod replacing_settings;
+mod settings;
 mod update;
 mod valid_inputs;
 
@@ -24,7 +28,7 @@ pub(crate) use self::delete::delete;
 pub(crate) use self::diff::diff;
 pub(crate) use self::invoke::{InvokeOutcome, has_result, invoke, list_events, list_import_ids};
 pub(crate) use self::read::read;
-pub use self::removed_types::RESOURCE_TYPES;
 pub(crate) use self::removed_types::record_resource_types;
 pub(crate) use self::replacing_settings::{mark_replacements, provider_record};
+pub use self::settings::RESOURCE_TYPES;
 pub(crate) use self::update::update;

@@ -17,14 +17,9 @@ use crate::request::former_type::needs_rewrite;
 use crate::request::identity_id::{parse_short_identity, takes_id_from_identity, with_identity_attributes};
 use crate::request::recovery::{CurrentState, current_state, stored_status};
 use crate::request::takeover::is_foreign;
-use crate::resource::{AppliedResource, PriorState, ResourceEdit};
+use crate::resource::{AppliedResource, PriorState, ReadResult, ResourceEdit};
 use crate::state::{self, ResourceStatus, unconfirmed_inputs};
 use crate::translate::inputs;
-
-pub(crate) struct ReadResult {
-    pub(crate) applied: AppliedResource,
-    pub(crate) inputs: PropertyMap,
-}
 
 /// Reads a resource. Returns `None` if it does not exist.
 ///

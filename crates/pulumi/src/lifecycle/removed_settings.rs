@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use denobridge_core::hinted::Hinted;
 
-use super::configure::{decoded_setting, is_engine_key};
+use super::settings::{decoded_setting, is_engine_key};
 use crate::deployment::RefreshStatus;
 use crate::deployment::settings::SettingEntry;
 use crate::property_value::{PropertyMap, PropertyValue};

@@ -6,12 +6,10 @@
 use denobridge_core::hinted::Hinted;
 
 use super::configure::diff_config;
+use super::settings::RESOURCE_TYPES;
 use crate::property_value::{PropertyMap, PropertyValue};
 use crate::proto::pulumirpc::diff_response::DiffChanges::DiffNone;
 use crate::request::EngineRequest;
-
-/// The provider input that lists the tokens of a script package's resources. The engine never displays it.
-pub const RESOURCE_TYPES: &str = "__types";
 
 /// Adds the package's resource types to `inputs`, and warns about those that only `old_inputs` has.
 pub(crate) fn record_resource_types(request: &EngineRequest, old_inputs: &PropertyMap, inputs: &mut PropertyMap) {

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use denobridge_sdk_gen::{Field, Shape};
 
-use super::configure::decoded_setting;
+use super::settings::decoded_setting;
 use crate::ServedPackage;
 use crate::deployment::digest::Digest;
 use crate::deployment::settings::ProviderRecord;

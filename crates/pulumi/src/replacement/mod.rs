@@ -8,7 +8,8 @@
 //! | Check | [`CascadeTracker::end_probes`], then [`begin_replacement`] or [`begin_targeted_replacement`] |
 //! | Diff of a probe | [`probed_properties`], [`diff_probe`] |
 //! | Diff of a refresh | [`diff_against_state`] |
-//! | Diff | [`decide`], [`defers_replacement`] or [`record_kept`], [`record_decision`], [`warn_if_preview_might_replace`] |
+//! | Diff of an edit | [`decide`], then [`defers_replacement`] or [`record_kept`] |
+//! | End of that Diff | [`record_decision`], [`warn_if_preview_might_replace`] |
 //! | Create | [`announce_creation`], [`apply_creation`] |
 //! | Update | [`record_update`] |
 //! | Delete | [`delete_in_deployment`], or [`state_to_delete`] for a client other than the engine |

@@ -1,4 +1,4 @@
-//! Reports the results of an update that the preview could not show.
+//! Defers, stops or reports a replacement that the preview did not show.
 //!
 //! An update can change an output that its plan showed as unchanged. Terraform leaves the dependents for its next plan,
 //! but Pulumi passes the new value to them at once, which can replace one.

@@ -52,7 +52,7 @@ impl EngineRequest {
     }
 
     /// Like [`Self::decode_identity`], but fails on an invalid identity.
-    pub(crate) fn decode_valid_identity(
+    pub(super) fn decode_valid_identity(
         &self,
         response: Option<&DynamicValue>,
         may_be_unknown: bool,

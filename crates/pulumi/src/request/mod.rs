@@ -1,6 +1,7 @@
 //! The context of one engine request: its target, timeouts, cancellation and error reporting.
 //!
-//! The submodules make the provider calls that several RPC handlers share.
+//! [`EngineRequest`] also makes the provider calls that several RPC handlers share: validate, upgrade, plan, apply,
+//! read and destroy. The rules around those calls, such as [`recovery`] and [`takeover`], are functions.
 
 pub(crate) mod apply;
 mod destroy;
@@ -16,7 +17,7 @@ pub(crate) mod recovery;
 pub(crate) mod resend;
 pub(crate) mod rounded_numbers;
 pub(crate) mod takeover;
-pub(crate) mod timeouts;
+mod timeouts;
 mod upgrade_input;
 pub(crate) mod validate;
 
@@ -315,12 +316,12 @@ impl EngineRequest {
     }
 
     /// Returns the operation name in messages.
-    pub(crate) fn verb(&self) -> &'static str {
+    fn verb(&self) -> &'static str {
         self.verb
     }
 
     /// Returns the `customTimeouts` value for the operation.
-    pub(crate) fn custom_timeout(&self) -> CustomTimeout {
+    fn custom_timeout(&self) -> CustomTimeout {
         CustomTimeout { verb: self.verb, limit: self.limits.timeout }
     }
 
@@ -371,7 +372,7 @@ impl EngineRequest {
         }
     }
 
-    pub(crate) fn format_message(&self, reason: &str) -> String {
+    fn format_message(&self, reason: &str) -> String {
         let message = self.translate_message(reason);
         if self.has_plain_messages {
             return message;
@@ -487,7 +488,7 @@ impl EngineRequest {
         self.provider_error(&[reason.into()])
     }
 
-    pub(crate) fn format_violations(&self, violations: &[Violation]) -> Vec<String> {
+    fn format_violations(&self, violations: &[Violation]) -> Vec<String> {
         dedup_messages(violations.iter().map(|violation| format_violation(violation, self.fields())))
     }
 

@@ -155,7 +155,7 @@ impl EngineRequest {
         self.speculative().plan(prior.clone(), config).await
     }
 
-    pub(crate) fn plan_request(&self, prior: &PriorState, proposed: Value, config: Value) -> PlanResourceChangeRequest {
+    pub(super) fn plan_request(&self, prior: &PriorState, proposed: Value, config: Value) -> PlanResourceChangeRequest {
         PlanResourceChangeRequest {
             type_name: Arc::clone(&self.type_name),
             prior_state: prior.value.clone().into(),
@@ -168,7 +168,7 @@ impl EngineRequest {
         }
     }
 
-    pub(crate) fn apply_request(
+    pub(super) fn apply_request(
         &self,
         prior: &PriorState,
         planned: Value,

@@ -104,7 +104,7 @@ impl EngineRequest {
     }
 
     /// Describes the user's timeout if it has expired.
-    pub(crate) fn timeout_message(&self) -> Option<String> {
+    pub(super) fn timeout_message(&self) -> Option<String> {
         let timeout = self.limits.timeout?;
         if Instant::now() < self.deadline? {
             return None;

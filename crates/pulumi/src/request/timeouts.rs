@@ -28,7 +28,7 @@ pub(crate) struct CustomTimeout {
 
 impl CustomTimeout {
     /// Adds this operation's timeout to private data. SDKv2 reads a deletion's timeout from there, not from the state.
-    pub(crate) fn add_to_private_data(&self, private: &Bytes) -> Bytes {
+    pub(super) fn add_to_private_data(&self, private: &Bytes) -> Bytes {
         if let Some(limit) = self.limit
             && let Ok(nanoseconds) = i64::try_from(limit.as_nanos())
             && let Ok(mut json) = serde_json::from_slice::<serde_json::Value>(private)
@@ -69,12 +69,12 @@ impl CustomTimeout {
 }
 
 /// Returns the program's original `timeouts` if a value was merged into it.
-pub(crate) fn original_timeouts(is_merged: bool, value: &Value) -> Option<Value> {
+pub(super) fn original_timeouts(is_merged: bool, value: &Value) -> Option<Value> {
     if is_merged { value.attribute(TIMEOUTS).cloned() } else { None }
 }
 
 /// Restores the program's original `timeouts` in a state.
-pub(crate) fn restore_timeouts(value: Value, original: Option<&Value>) -> Value {
+pub(super) fn restore_timeouts(value: Value, original: Option<&Value>) -> Value {
     match original {
         Some(original) if value.attribute(TIMEOUTS).is_some() => value.with_attribute(TIMEOUTS, original.clone()),
         _ => value,

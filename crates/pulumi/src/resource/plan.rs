@@ -1,4 +1,4 @@
-//! A plan, and the result of applying one.
+//! A plan, and the results of an apply and of a read.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -69,4 +69,10 @@ pub(crate) struct AppliedResource {
     pub(crate) outputs: PropertyMap,
     /// An error message for each output that had to be omitted.
     pub(crate) output_errors: Vec<String>,
+}
+
+/// An object that Read has found, and its inputs.
+pub(crate) struct ReadResult {
+    pub(crate) applied: AppliedResource,
+    pub(crate) inputs: PropertyMap,
 }

@@ -16,7 +16,7 @@ const UNFINISHED_SCRIPT_KEY: &str = "unfinished";
 pub(crate) struct PriorState {
     pub(crate) value: Value,
     pub(crate) private: Bytes,
-    /// See [`state::StateMetadata::private_is_secret`].
+    /// See [`crate::state::StateMetadata::private_is_secret`].
     pub(crate) private_is_secret: bool,
     /// The resource identity, if available.
     pub(crate) identity: Option<Value>,

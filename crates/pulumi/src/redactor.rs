@@ -10,7 +10,7 @@ use denobridge_core::mask::Secrets;
 use parking_lot::RwLock;
 
 use crate::errors::PROPERTY_LABEL;
-use crate::property_value::{PropertyMap, PropertyValue, collect_secrets};
+use crate::property_value::{PropertyMap, collect_secrets};
 use crate::state::META;
 use crate::state::go_bridge::DELTA;
 use crate::state::own::SENSITIVE_META;
@@ -85,6 +85,7 @@ impl Redactor {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::property_value::PropertyValue;
 
     #[test]
     fn short_secrets_are_scoped_to_operation() {

@@ -18,7 +18,6 @@ use super::{
     ResourceReferenceId,
 };
 use crate::proto::Struct;
-pub use crate::proto::object::MAX_RECORD_NESTING;
 
 /// The key that identifies a special object.
 pub const SIGNATURE_KEY: &str = "4dabf18193072939515e22adb298388d";
@@ -29,6 +28,13 @@ pub const SIGNATURE_KEY: &str = "4dabf18193072939515e22adb298388d";
 /// The raw state of a dynamic value includes its type, which takes two JSON levels per value level. The JSON parser
 /// accepts 128 levels.
 pub const MAX_NESTING: usize = 60;
+
+/// The maximum depth of state metadata (names with two leading underscores), which can take several levels per value
+/// level. Go's protobuf decoder accepts more than 3,000.
+pub const MAX_RECORD_NESTING: usize = 400;
+
+// The protobuf decoder must keep enough levels for `decode` to detect excessive nesting.
+const _: () = assert!(crate::proto::MAX_VALUE_DEPTH == MAX_RECORD_NESTING + 2);
 
 pub(super) mod signature {
     pub(crate) const SECRET: &str = "1b47061264138c4ac30d75fd1eb44270";

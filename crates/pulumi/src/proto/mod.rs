@@ -1,7 +1,8 @@
 //! Wire types of Pulumi's plugin protocol, generated from `proto/pulumi`. Nothing outside this crate sees them.
 
-pub(crate) mod object;
+mod object;
 
+pub(crate) use object::MAX_VALUE_DEPTH;
 pub use object::Struct;
 
 /// Package `pulumirpc`: the provider and engine services.

@@ -28,13 +28,9 @@ mod tags {
     pub(super) const LIST_VALUE: u32 = 6;
 }
 
-/// The maximum depth of state metadata (names with two leading underscores), which can take several levels per value
-/// level. Go's protobuf decoder accepts more than 3,000.
-pub const MAX_RECORD_NESTING: usize = 400;
-
 /// The depth beyond which the decoder drops values. It exceeds the limit of `wire::decode`, so that function still
 /// detects and reports excessive nesting.
-const MAX_VALUE_DEPTH: usize = MAX_RECORD_NESTING + 2;
+pub(crate) const MAX_VALUE_DEPTH: usize = 402;
 
 /// An object with its entries in order of name.
 #[derive(Clone, Debug, Default, PartialEq)]

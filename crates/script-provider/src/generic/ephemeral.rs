@@ -10,10 +10,8 @@ use serde_json::Value as Json;
 
 use super::{schema, script};
 use crate::client::{SCRIPT_ATTRIBUTES, Script, ScriptMethod, attribute, values};
+use crate::lifecycle::PRIVATE;
 use crate::lifecycle::ephemeral::{self, open_failure, renew_failure};
-
-/// The private data key for the script's run settings. `renew` and `close` receive no configuration.
-const SETTINGS_KEY: &str = "script";
 
 /// The generic ephemeral resource.
 pub(crate) struct ScriptEphemeralResource;
@@ -52,13 +50,13 @@ async fn open(context: &Context, config: Value, private: &mut PrivateData) -> Re
 
     let settings: Json =
         SCRIPT_ATTRIBUTES.iter().map(|name| (*name, values::to_json(attribute(&config, name)))).collect();
-    private.set(SETTINGS_KEY, &settings).map_err(|error| ScriptMethod::Open.error(error.to_string()))?;
+    PRIVATE.script_settings.set(private, &settings).map_err(|error| ScriptMethod::Open.error(error.to_string()))?;
 
     ephemeral::open(context, &script, config, private).await
 }
 
 fn stored_script(context: &Context, method: ScriptMethod, private: &PrivateData) -> Result<Script, Diagnostic> {
-    let settings: Json = ephemeral::load_required(private, SETTINGS_KEY, method)?;
+    let settings = ephemeral::load_required(private, &PRIVATE.script_settings, method)?;
     let object = values::from_json(&settings).map_err(|error| method.error(error.to_string()))?;
 
     script::of_object(context, method, &object)

@@ -14,9 +14,9 @@ use denobridge_framework::{Context, Outcome, PrivateData, PrivateDataError};
 
 use super::object::{self, STATE_ATTRIBUTES, WRITE_ONLY_VERSION, props_json, write_only_json};
 use super::write_only::{self, ChangeStatus};
-use super::{partial_create, recovery, write_only_plan};
+use super::{PRIVATE, partial_create, recovery, write_only_plan};
 use crate::client::diagnostics::append_note;
-use crate::client::protocol::{CreateRequest, DeleteRequest, Origin, UpdateRequest};
+use crate::client::protocol::{CreateRequest, DeleteRequest, UpdateRequest};
 use crate::client::response::{DiagnosticCode, InvalidResponse, Response};
 use crate::client::{Scope, Script, ScriptCall, ScriptMethod, attribute};
 
@@ -196,7 +196,7 @@ async fn call_update(
         current_sensitive_state: object::to_json(&prior, "sensitive_state"),
         next_write_only_props,
         write_only_changed: reports_change.then_some(is_write_only_changed),
-        origin: Origin::load(private),
+        origin: PRIVATE.origin.load(private),
         unfinished: is_new.then_some(true),
     };
     let call = script.call(context, &request, Scope::of(&planned).redacting(&config).with_prior(&prior));

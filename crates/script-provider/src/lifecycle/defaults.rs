@@ -12,36 +12,31 @@ use denobridge_framework::{Context, Outcome, PrivateData};
 
 use super::apply::Attempt;
 use super::recovery::Existing;
-use super::{ExtraFields, apply, partial_create};
+use super::{ExtraFields, PRIVATE, apply, partial_create};
 use crate::client::{Script, ScriptMethod, attribute};
-
-/// The private data key for the object's current defaults.
-pub(crate) const APPLIED_KEY: &str = "default_props";
-/// The private data key for the defaults from `modifyPlan`. They are stored separately, because a failed update must
-/// keep the current defaults.
-const PLANNED_KEY: &str = "planned_default_props";
 
 /// Discards the defaults of an earlier plan.
 pub(crate) fn clear_planned(private: &mut PrivateData) {
-    private.remove(PLANNED_KEY);
+    PRIVATE.planned_defaults.remove(private);
 }
 
 pub(crate) fn store_planned(private: &mut PrivateData, defaults: &ExtraFields) -> Result<(), Diagnostic> {
-    if defaults.is_empty() && !private.contains(APPLIED_KEY) {
+    if defaults.is_empty() && !PRIVATE.applied_defaults.exists(private) {
         return Ok(());
     }
-    private.set(PLANNED_KEY, defaults).map_err(|error| ScriptMethod::ModifyPlan.error(error.to_string()))
+    PRIVATE.planned_defaults.set(private, defaults).map_err(|error| ScriptMethod::ModifyPlan.error(error.to_string()))
 }
 
 /// Returns the defaults that the object will have after the planned change.
 pub(crate) fn planned_defaults(private: &PrivateData) -> ExtraFields {
-    let key = if private.contains(PLANNED_KEY) { PLANNED_KEY } else { APPLIED_KEY };
-    ExtraFields::load(private, key)
+    let entry =
+        if PRIVATE.planned_defaults.exists(private) { PRIVATE.planned_defaults } else { PRIVATE.applied_defaults };
+    entry.load_or_default(private)
 }
 
 /// Returns a copy of `object` with the stored defaults added to its props.
 pub(crate) fn with_stored_defaults(object: &Value, private: &PrivateData) -> Value {
-    with_defaults(object, &ExtraFields::load(private, APPLIED_KEY))
+    with_defaults(object, &PRIVATE.applied_defaults.load_or_default(private))
 }
 
 /// Returns a copy of `object` with the planned defaults added to its props.
@@ -103,18 +98,18 @@ pub(super) fn commit(mut outcome: Outcome, planned: &Value, private: &mut Privat
     // because `props` must stay as planned.
     if let Some(object) = outcome.state.take() {
         outcome.state = Some(object.with_attribute("props", attribute(planned, "props").clone()));
-        if let Err(error) = planned_defaults(private).store(private, APPLIED_KEY) {
+        if let Err(error) = planned_defaults(private).store(private, &PRIVATE.applied_defaults) {
             outcome.diagnostics.push(error);
         }
     }
 
-    private.remove(PLANNED_KEY);
+    PRIVATE.planned_defaults.remove(private);
     outcome
 }
 
 pub(super) async fn read(context: &Context, script: &Script, request: Read<'_>) -> Result<Outcome, Diagnostic> {
     let Read { state, private } = request;
-    let defaults = ExtraFields::load(private, APPLIED_KEY);
+    let defaults = PRIVATE.applied_defaults.load_or_default(private);
     let mut outcome =
         super::read::read(context, script, Read { state: with_defaults(&state, &defaults), private }).await?;
 

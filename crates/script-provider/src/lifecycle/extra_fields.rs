@@ -8,6 +8,7 @@ use denobridge_framework::PrivateData;
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
+use super::private_data::Entry;
 use crate::client::values;
 
 /// Extra field values, each with its path. A path step is a field name or an array index.
@@ -56,16 +57,12 @@ impl ExtraFields {
         }
     }
 
-    pub(crate) fn load(private: &PrivateData, key: &str) -> Self {
-        private.get(key).ok().flatten().unwrap_or_default()
-    }
-
-    pub(crate) fn store(&self, private: &mut PrivateData, key: &str) -> Result<(), Diagnostic> {
-        private.remove(key);
+    pub(crate) fn store(&self, private: &mut PrivateData, entry: &Entry<Self>) -> Result<(), Diagnostic> {
+        entry.remove(private);
         if self.is_empty() {
             return Ok(());
         }
-        private.set(key, self).map_err(|error| Diagnostic::error("Failed to store default values", error.to_string()))
+        entry.set(private, self).map_err(|error| Diagnostic::error("Failed to store default values", error.to_string()))
     }
 
     /// Replaces the path of each field.

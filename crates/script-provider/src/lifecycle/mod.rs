@@ -12,10 +12,10 @@ mod extra_fields;
 pub(crate) mod function;
 pub(crate) mod list;
 pub(crate) mod object;
-mod origin;
 pub(crate) mod outside_changes;
 mod partial_create;
 pub(crate) mod plan;
+pub(crate) mod private_data;
 mod read;
 pub(crate) mod recovery;
 pub(crate) mod takeover;
@@ -31,13 +31,11 @@ use denobridge_framework::{Context, Outcome, PrivateData};
 use crate::client::diagnostics::append_note;
 use crate::client::{Script, ScriptMethod, attribute};
 
-pub(crate) use defaults::{APPLIED_KEY as APPLIED_DEFAULTS_KEY, needs_update, planned_defaults};
+pub(crate) use defaults::{needs_update, planned_defaults};
 pub(crate) use extra_fields::ExtraFields;
 pub(crate) use plan::PlanResponse;
+pub(crate) use private_data::PRIVATE;
 pub(crate) use write_only::{DETECT_WRITE_ONLY_CHANGES, copy_hashes};
-
-/// The private data key that marks an imported object until its first read. That read sends null for missing props.
-const IMPORTED_KEY: &str = "imported";
 
 pub(crate) async fn read(context: &Context, script: &Script, request: Read<'_>) -> Outcome {
     recovery::forget_records(context, script, &request.state);
@@ -77,12 +75,12 @@ pub(crate) async fn delete(context: &Context, script: &Script, request: Delete<'
 
 /// Marks the object as imported but not yet read.
 pub(crate) fn mark_imported(private: &mut PrivateData) -> Result<(), Diagnostic> {
-    private.set(IMPORTED_KEY, &true).map_err(|error| ScriptMethod::Read.error(error.to_string()))
+    PRIVATE.imported.set(private, &true).map_err(|error| ScriptMethod::Read.error(error.to_string()))
 }
 
 /// Returns `true` if the object was imported and has not been read yet.
 pub(crate) fn is_imported(private: &PrivateData) -> bool {
-    private.contains(IMPORTED_KEY)
+    PRIVATE.imported.exists(private)
 }
 
 /// Returns `true` if the object's creation failed, so that its outputs may be incomplete.

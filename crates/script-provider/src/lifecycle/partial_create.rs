@@ -9,14 +9,14 @@ use denobridge_core::{Diagnostics, Severity};
 use denobridge_deno::lifecycle::Lifecycle;
 use denobridge_framework::{PlanEdit, PlanKind, PrivateData, PrivateDataError};
 
-const KEY: &str = "unfinished";
+use super::PRIVATE;
 
 pub(crate) fn mark(private: &mut PrivateData, lifecycle: Lifecycle) -> Result<(), PrivateDataError> {
     if !lifecycle.updates {
         private.mark_unrepairable();
         return Ok(());
     }
-    private.set(KEY, &true)
+    PRIVATE.unfinished.set(private, &true)
 }
 
 /// Adds a hint on keeping the object to the last error of an interrupted `create`.
@@ -39,11 +39,11 @@ pub(crate) fn explain_interruption(diagnostics: Diagnostics, id: &str, lifecycle
 }
 
 pub(crate) fn clear(private: &mut PrivateData) {
-    private.remove(KEY);
+    PRIVATE.unfinished.remove(private);
 }
 
 pub(crate) fn is_marked(private: &PrivateData) -> bool {
-    private.contains(KEY)
+    PRIVATE.unfinished.exists(private)
 }
 
 /// Forces an update if the object is marked as partially created. Returns `true` if an update was forced.

@@ -12,7 +12,7 @@ use serde_json::{Value as Json, json};
 
 use super::object::{self, STATE_ATTRIBUTES, WRITE_ONLY_VERSION, props_json};
 use super::write_only::{self, ChangeStatus};
-use super::{ExtraFields, defaults, outside_changes, partial_create, unknown_settings, write_only_plan};
+use super::{ExtraFields, PRIVATE, defaults, outside_changes, partial_create, unknown_settings, write_only_plan};
 use crate::client::protocol::{ModifyPlanRequest, Origin, PlanType};
 use crate::client::response::Response;
 use crate::client::runtime::file_version;
@@ -287,7 +287,7 @@ fn modify_plan_request(plan: &PlanEdit) -> ModifyPlanRequest {
     let current_props =
         if prior.is_null() { Json::Null } else { props_json(&defaults::with_stored_defaults(prior, &plan.private)) };
 
-    let origin = Origin::load(&plan.private);
+    let origin = PRIVATE.origin.load(&plan.private);
     let list_names = || Vec::from_iter(write_only_plan::value_names(attribute(plan.config(), "write_only_props")));
 
     ModifyPlanRequest {

@@ -8,7 +8,7 @@ use denobridge_framework::{Context, Outcome};
 use serde_json::Value as Json;
 
 use super::object::{self, props_json};
-use super::{IMPORTED_KEY, partial_create, unknown_settings};
+use super::{PRIVATE, partial_create, unknown_settings};
 use crate::client::protocol::ReadRequest;
 use crate::client::response::Response;
 use crate::client::{Scope, Script, ScriptCall, ScriptMethod, attribute, revision, values};
@@ -16,10 +16,10 @@ use crate::client::{Scope, Script, ScriptCall, ScriptMethod, attribute, revision
 pub(super) async fn read(context: &Context, script: &Script, request: Read<'_>) -> Result<Outcome, Diagnostic> {
     let Read { state, private } = request;
     let props = attribute(&state, "props");
-    let imported_without_props = props.is_null() && private.contains(IMPORTED_KEY);
+    let imported_without_props = props.is_null() && PRIVATE.imported.exists(private);
 
     // While provider settings are unknown, a refresh can fall back to the stored state, but an import has none.
-    if private.contains(IMPORTED_KEY) {
+    if PRIVATE.imported.exists(private) {
         if script.depends_on_unknown_settings(context).await {
             return Err(unknown_settings::import_error());
         }
@@ -28,7 +28,7 @@ pub(super) async fn read(context: &Context, script: &Script, request: Read<'_>) 
     }
 
     if !script.lifecycle(context, ScriptMethod::Read).await?.reads {
-        if private.contains(IMPORTED_KEY) {
+        if PRIVATE.imported.exists(private) {
             let problem = Hinted::new("has no \"read\" method, so it cannot import an object.")
                 .or_hint("add a \"read\" method to the script");
             return Err(script.contract_violation(ScriptMethod::Read, problem.spaced()));
@@ -63,7 +63,7 @@ pub(super) async fn read(context: &Context, script: &Script, request: Read<'_>) 
     diagnostics.extend(rounding_warning(props, &response));
 
     // An import ID may hold more than the object's ID. Any later change of the ID would replace the dependents.
-    if !private.contains(IMPORTED_KEY) {
+    if !PRIVATE.imported.exists(private) {
         diagnostics.extend(changed_id_warning(&call, &response, &state));
     } else if let Some(id) = response.id().map_err(|error| call.invalid_response(&error))? {
         match with_confirmed_id(context, script, refreshed, &id).await {
@@ -73,7 +73,7 @@ pub(super) async fn read(context: &Context, script: &Script, request: Read<'_>) 
     }
 
     // A successful read completes an import, and shows that a partially created object is readable.
-    private.remove(IMPORTED_KEY);
+    PRIVATE.imported.remove(private);
     partial_create::clear(private);
     Ok(Outcome { state: Some(refreshed), diagnostics })
 }

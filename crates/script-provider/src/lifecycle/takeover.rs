@@ -15,13 +15,10 @@ use denobridge_framework::erased::{Move, MoveSource, Read};
 use denobridge_framework::{Context, Outcome, PrivateData, PrivateDataError};
 use serde_json::Value as Json;
 
-use super::{read, write_only};
+use super::{PRIVATE, read, write_only};
 use crate::client::{Script, ScriptMethod, attribute};
 
 pub(crate) use triggers::changed_triggers_warning;
-
-/// The private data key for the ID of an object that has been moved but not yet adopted.
-const PENDING_KEY: &str = "takeover_id";
 
 /// The resource types that only run provisioners. Their attributes, such as `triggers`, do not describe an object.
 pub(crate) const PROVISIONER_TYPES: [&str; 2] = ["null_resource", "terraform_data"];
@@ -47,7 +44,7 @@ pub(crate) fn begin(request: &mut Move<'_>) -> Result<(), Diagnostic> {
 
     let to_error = |error: PrivateDataError| Diagnostic::error(ERROR_SUMMARY, error.to_string());
     triggers::store(request.private, &request.state).map_err(to_error)?;
-    request.private.set(PENDING_KEY, &id).map_err(to_error)
+    PRIVATE.takeover_id.set(request.private, &id).map_err(to_error)
 }
 
 /// Warns about the moved `outputs` that Terraform will print. A move does not report which values were sensitive.
@@ -86,7 +83,7 @@ pub(crate) fn pending_id(prior: &Value, private: &PrivateData) -> Option<Value> 
         return None;
     }
 
-    private.get::<String>(PENDING_KEY).ok().flatten().map(Value::string)
+    PRIVATE.takeover_id.load(private).map(Value::string)
 }
 
 /// Completes a takeover. The object is assumed to have the configured write-only props, like all other props.
@@ -94,8 +91,8 @@ pub(crate) fn finish(private: &mut PrivateData, write_only_props: &Value) -> Res
     write_only::store_hash(private, write_only_props)
         .map_err(|error| Diagnostic::error(ERROR_SUMMARY, error.to_string()))?;
 
-    triggers::clear(private);
-    private.remove(PENDING_KEY);
+    PRIVATE.takeover_triggers.remove(private);
+    PRIVATE.takeover_id.remove(private);
     Ok(())
 }
 

@@ -3,7 +3,7 @@
 //!
 //! A change is planned as a new version. If the user configures the version, only its change counts.
 //!
-//! The Go provider stores a plain SHA-256 under [`LEGACY_HASH_KEY`]. That hash is used until the props change.
+//! The Go provider stores a plain SHA-256 in another entry. That hash is used until the props change.
 
 use std::num::NonZeroU32;
 
@@ -13,11 +13,11 @@ use denobridge_core::cty::{Number, Type, Value};
 use denobridge_core::planning::same_value;
 use denobridge_framework::{PlanEdit, PrivateData, PrivateDataError};
 use ring::pbkdf2;
-use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 use sha2::{Digest as _, Sha256};
 
 use super::object::WRITE_ONLY_VERSION;
+use super::private_data::{PRIVATE, SaltedHash};
 use crate::client::attribute;
 use crate::client::runtime::ScriptRunner;
 use crate::client::values;
@@ -29,24 +29,10 @@ pub(crate) const DETECT_WRITE_ONLY_CHANGES: &str = "detect_write_only_changes";
 pub(crate) const VERSION_DESCRIPTION: &str = "The version of the write-only values. If set, only its change counts as \
     a change of those values. By default, it increments when they change.";
 
-const SALTED_HASH_KEY: &str = "write_only_props_digest";
-const LEGACY_HASH_KEY: &str = "write_only_props_hash";
 /// The number of PBKDF2 rounds. Each hash, and therefore each guess, takes about five milliseconds.
 const PBKDF2_ROUNDS: u32 = 10_000;
 /// The maximum number of rounds for a stored hash, so that a forged state cannot cause unbounded work.
 const MAX_PBKDF2_ROUNDS: u32 = PBKDF2_ROUNDS * 100;
-
-#[derive(Serialize, Deserialize)]
-struct SaltedHash {
-    salt: String,
-    rounds: u32,
-    hash: String,
-}
-
-#[derive(Serialize, Deserialize)]
-struct LegacyHash {
-    hash: String,
-}
 
 /// Whether the write-only props changed since their last applied change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -148,12 +134,12 @@ pub(crate) fn detect_change(private: &PrivateData, props: &Value) -> Result<Chan
         return Ok(ChangeStatus::Unknown);
     }
 
-    let is_unchanged = if let Some(stored) = private.get::<SaltedHash>(SALTED_HASH_KEY)? {
+    let is_unchanged = if let Some(stored) = PRIVATE.write_only_hash.try_load(private)? {
         // A corrupt salt counts as a change, so that the next update replaces the hash.
         let Ok(salt) = STANDARD.decode(&stored.salt) else { return Ok(ChangeStatus::Changed) };
         let rounds = stored.rounds.min(MAX_PBKDF2_ROUNDS);
         !props.is_null() && salted_hash(&salt, rounds, props) == stored.hash
-    } else if let Some(stored) = private.get::<LegacyHash>(LEGACY_HASH_KEY)? {
+    } else if let Some(stored) = PRIVATE.legacy_write_only_hash.try_load(private)? {
         !props.is_null() && legacy_hash(props) == stored.hash
     } else {
         // No hash is stored for an object without write-only props.
@@ -165,9 +151,9 @@ pub(crate) fn detect_change(private: &PrivateData, props: &Value) -> Result<Chan
 
 /// Stores the hash of the props that the script received.
 pub(crate) fn store_hash(private: &mut PrivateData, props: &Value) -> Result<(), PrivateDataError> {
-    private.remove(LEGACY_HASH_KEY);
+    PRIVATE.legacy_write_only_hash.remove(private);
     if props.is_null() {
-        private.remove(SALTED_HASH_KEY);
+        PRIVATE.write_only_hash.remove(private);
         return Ok(());
     }
 
@@ -175,14 +161,14 @@ pub(crate) fn store_hash(private: &mut PrivateData, props: &Value) -> Result<(),
     rand::fill(&mut salt);
 
     let hash = salted_hash(&salt, PBKDF2_ROUNDS, props);
-    private.set(SALTED_HASH_KEY, &SaltedHash { salt: STANDARD.encode(salt), rounds: PBKDF2_ROUNDS, hash })
+    PRIVATE.write_only_hash.set(private, &SaltedHash { salt: STANDARD.encode(salt), rounds: PBKDF2_ROUNDS, hash })
 }
 
 /// Copies the stored hashes when an object moves to another resource type.
 pub(crate) fn copy_hashes(from: &PrivateData, into: &mut PrivateData) -> Result<(), PrivateDataError> {
-    for key in [SALTED_HASH_KEY, LEGACY_HASH_KEY] {
-        if let Some(hash) = from.get::<Json>(key)? {
-            into.set(key, &hash)?;
+    for entry in [PRIVATE.write_only_hash.untyped(), PRIVATE.legacy_write_only_hash.untyped()] {
+        if let Some(hash) = entry.try_load(from)? {
+            entry.set(into, &hash)?;
         }
     }
     Ok(())
@@ -298,7 +284,11 @@ mod tests {
         {
             let mut private = PrivateData::default();
             let salt = STANDARD.encode("0123456789abcdef");
-            private.set(SALTED_HASH_KEY, &json!({ "salt": salt, "rounds": rounds, "hash": hash })).unwrap();
+            PRIVATE
+                .write_only_hash
+                .untyped()
+                .set(&mut private, &json!({ "salt": salt, "rounds": rounds, "hash": hash }))
+                .unwrap();
             assert_eq!(detect_change(&private, &secret_props("one")), Ok(ChangeStatus::Unchanged), "{rounds} rounds");
             assert_eq!(detect_change(&private, &secret_props("two")), Ok(ChangeStatus::Changed), "{rounds} rounds");
         }
@@ -309,11 +299,11 @@ mod tests {
         let mut private = PrivateData::default();
         let hash =
             Sha256::digest(br#"{"token":"s3cret-one"}"#).iter().map(|byte| format!("{byte:02x}")).collect::<String>();
-        private.set(LEGACY_HASH_KEY, &json!({ "hash": hash })).unwrap();
+        PRIVATE.legacy_write_only_hash.untyped().set(&mut private, &json!({ "hash": hash })).unwrap();
         assert_eq!(detect_change(&private, &secret_props("s3cret-one")), Ok(ChangeStatus::Unchanged));
         assert_eq!(detect_change(&private, &secret_props("s3cret-two")), Ok(ChangeStatus::Changed));
         store_hash(&mut private, &secret_props("s3cret-two")).unwrap();
-        assert!(!private.contains(LEGACY_HASH_KEY));
+        assert!(!PRIVATE.legacy_write_only_hash.exists(&private));
     }
 
     #[test]

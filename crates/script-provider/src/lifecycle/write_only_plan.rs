@@ -10,12 +10,11 @@ use denobridge_core::cty::{Path, Value};
 use denobridge_core::hinted::Hinted;
 use denobridge_framework::{PlanEdit, PlanKind, PrivateData};
 
+use super::PRIVATE;
 use super::object::WRITE_ONLY_VERSION;
 use super::plan::is_attribute_changed;
 use super::write_only::{configured_version, lacks_record};
 use crate::client::ScriptMethod;
-
-const PLANNED_NAMES_KEY: &str = "planned_write_only_names";
 
 const LACKED_SUMMARY: &str = "The plan lacked a write-only value";
 const LACKED_MESSAGE: &str = "Terraform passed a write-only value to the apply, but not to the plan.";
@@ -62,41 +61,38 @@ pub(crate) fn plan_warning(plan: &PlanEdit, props: &Value, updates: bool) -> Opt
 
 /// Stores the names of the values in `props` until the update is applied.
 pub(crate) fn store_names(plan: &mut PlanEdit, props: &Value) -> Result<(), Diagnostic> {
-    plan.private.remove(PLANNED_NAMES_KEY);
+    PRIVATE.planned_write_only_names.remove(&mut plan.private);
     if plan.kind() != PlanKind::Update || !plan.has_changes() || !props.is_known() {
         return Ok(());
     }
 
-    let stored = plan.private.set(PLANNED_NAMES_KEY, &value_names(props));
+    let stored = PRIVATE.planned_write_only_names.set(&mut plan.private, &value_names(props));
     stored.map_err(|error| ScriptMethod::ModifyPlan.error(error.to_string()))
 }
 
 /// Returns `true` if the plan had no write-only value, but the apply has one in `props`.
 pub(super) fn is_ignored(private: &PrivateData, props: &Value) -> bool {
-    planned_names(private).is_some_and(|names| names.is_empty()) && !value_names(props).is_empty()
+    PRIVATE.planned_write_only_names.load(private).is_some_and(|names| names.is_empty())
+        && !value_names(props).is_empty()
 }
 
 /// Fails if `props` has a value that the plan lacked. The update would write it, although the user may have ignored it.
 pub(super) fn ensure_planned(private: &mut PrivateData, props: &Value) -> Result<(), Diagnostic> {
-    if planned_names(private).is_none_or(|planned| value_names(props).is_subset(&planned)) {
+    if PRIVATE.planned_write_only_names.load(private).is_none_or(|planned| value_names(props).is_subset(&planned)) {
         return Ok(());
     }
 
-    private.remove(PLANNED_NAMES_KEY);
+    PRIVATE.planned_write_only_names.remove(private);
     let message = format!("{LACKED_MESSAGE} The update would send it, so nothing was changed.");
     Err(Diagnostic::error(LACKED_SUMMARY, Hinted::new(message).or_hint(IGNORE_CHANGES_HINT).spaced()))
 }
 
 /// Removes the stored names. Returns a warning if `props` has a value that the plan lacked.
 pub(crate) fn finish_apply(private: &mut PrivateData, props: &Value) -> Option<Diagnostic> {
-    let planned = planned_names(private)?;
-    private.remove(PLANNED_NAMES_KEY);
+    let planned = PRIVATE.planned_write_only_names.load(private)?;
+    PRIVATE.planned_write_only_names.remove(private);
 
     (!value_names(props).is_subset(&planned)).then(|| ignore_changes_warning(LACKED_SUMMARY, LACKED_MESSAGE))
-}
-
-fn planned_names(private: &PrivateData) -> Option<BTreeSet<String>> {
-    private.get(PLANNED_NAMES_KEY).ok().flatten()
 }
 
 /// Returns the names of the fields that are set. A value that is not an object counts as one unnamed field.
@@ -125,12 +121,15 @@ mod tests {
         for (planned, applied, is_unchanged, warns) in cases {
             let props = Value::object(applied.iter().map(|name| (*name, Value::string("secret"))));
             let mut private = PrivateData::default();
-            private.set(PLANNED_NAMES_KEY, &planned).unwrap();
+            PRIVATE
+                .planned_write_only_names
+                .set(&mut private, &planned.iter().map(ToString::to_string).collect())
+                .unwrap();
 
             assert_eq!(is_ignored(&private, &props), is_unchanged, "{planned:?}");
             assert_eq!(ensure_planned(&mut private.clone(), &props).is_err(), warns, "{planned:?}");
             assert_eq!(finish_apply(&mut private, &props).is_some(), warns, "{planned:?}");
-            assert!(!private.contains(PLANNED_NAMES_KEY));
+            assert!(!PRIVATE.planned_write_only_names.exists(&private));
         }
     }
 }

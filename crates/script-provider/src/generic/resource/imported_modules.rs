@@ -12,19 +12,16 @@ use denobridge_core::hinted::Hinted;
 use denobridge_framework::{Context, PlanEdit, PlanKind, PrivateData};
 use denobridge_process::files::without_dots;
 use reqwest::Url;
-use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 use tokio::sync::Mutex;
 
 use super::script_digest::{self, DETECT_SCRIPT_CHANGES};
 use crate::client::runtime::{FileVersion, file_version};
 use crate::client::{Script, attribute};
+use crate::lifecycle::PRIVATE;
 use denobridge_deno::ScriptSpec;
 use denobridge_deno::command::ConfigurationFile;
 use denobridge_deno::imports::local_modules;
-
-/// The private data key for the modules of the last applied script.
-const KEY: &str = "imported_modules";
 
 /// The timeout for `deno info`, which only reads local files.
 const RESOLVE_TIMEOUT: Duration = Duration::from_secs(30);
@@ -33,7 +30,7 @@ const RESOLVE_TIMEOUT: Duration = Duration::from_secs(30);
 const DIGEST_BYTES: usize = 8;
 
 /// The digest of each local module, by its URL relative to the script.
-#[derive(Clone, Default, Serialize, Deserialize)]
+#[derive(Clone, Default)]
 pub(crate) struct ImportedModules(BTreeMap<String, String>);
 
 /// The modules of each version of a script, so that the script's resources share one run of `deno info`.
@@ -83,19 +80,14 @@ impl ImportedModules {
 
     /// Replaces the stored modules.
     pub(super) fn store(&self, private: &mut PrivateData) {
-        if self.0.is_empty() {
-            private.remove(KEY);
-            return;
-        }
-
         // A map of strings is always valid JSON, and the key is not reserved.
-        let _ = private.set(KEY, self);
+        let _ = PRIVATE.imported_modules.store_or_remove(private, &self.0);
     }
 
     /// Returns `true` if an update that does not call the script must record the modules, because
     /// `detect_script_changes` changed. Otherwise the stored ones remain, since such an update applies no edit.
     pub(super) fn is_toggled(object: &Value, private: &PrivateData) -> bool {
-        !private.contains(KEY) || !script_digest::is_enabled(object)
+        !PRIVATE.imported_modules.exists(private) || !script_digest::is_enabled(object)
     }
 }
 
@@ -105,7 +97,7 @@ pub(super) fn edit_warning(plan: &PlanEdit) -> Option<Diagnostic> {
         return None;
     }
 
-    let ImportedModules(stored) = plan.private.get(KEY).ok()??;
+    let stored = PRIVATE.imported_modules.load(&plan.private)?;
     let path = attribute(plan.planned(), "path").as_str()?;
     let script = without_dots(&script_digest::local_file(path)?);
 

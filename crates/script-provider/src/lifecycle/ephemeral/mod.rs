@@ -10,20 +10,16 @@ use denobridge_core::{Diagnostic, Diagnostics, Severity};
 use denobridge_framework::erased::{OpenResult, RenewResult};
 use denobridge_framework::{Context, PrivateData, PrivateDataError};
 use denobridge_hosts::tool::Tool;
+use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 
 use super::object::props_json;
+use super::private_data::{Entry, PRIVATE};
 use crate::client::protocol::{CloseRequest, OpenRequest, RenewRequest};
 use crate::client::{Scope, Script, ScriptMethod};
 
 pub(crate) use leases::LeaseTable;
-
-/// Private data keys: the script's data and the lease ID.
-mod key {
-    pub(super) const DATA: &str = "data";
-    pub(super) const LEASE: &str = "lease";
-}
 
 pub(crate) fn open_failure(diagnostics: impl Into<Diagnostics>) -> OpenResult {
     OpenResult { diagnostics: diagnostics.into(), ..OpenResult::default() }
@@ -115,7 +111,7 @@ async fn renew_lease(
 
     let data = response.get("privateData").cloned();
     if let Some(data) = &data {
-        private.set(key::DATA, data).map_err(|error| ScriptMethod::Renew.error(error.to_string()))?;
+        PRIVATE.lease_data.set(private, data).map_err(|error| ScriptMethod::Renew.error(error.to_string()))?;
     }
     script.runner.leases.record_renewal(&lease.key, data);
 
@@ -179,13 +175,13 @@ struct Lease {
 
 impl Lease {
     fn read(private: &PrivateData, method: ScriptMethod) -> Result<Self, Diagnostic> {
-        let data = private.get(key::DATA).map_err(|error| method.error(error.to_string()))?;
-        Ok(Self { key: load_required(private, key::LEASE, method)?, data: data.unwrap_or_default() })
+        let data = PRIVATE.lease_data.try_load(private).map_err(|error| method.error(error.to_string()))?;
+        Ok(Self { key: load_required(private, &PRIVATE.lease_key, method)?, data: data.unwrap_or_default() })
     }
 
     fn write(&self, private: &mut PrivateData) -> Result<(), PrivateDataError> {
-        private.set(key::LEASE, &self.key)?;
-        private.set(key::DATA, &self.data)
+        PRIVATE.lease_key.set(private, &self.key)?;
+        PRIVATE.lease_data.set(private, &self.data)
     }
 
     /// Returns the script's latest private data, if any, and a scope that redacts it.
@@ -200,12 +196,12 @@ impl Lease {
 }
 
 /// Reads a value that `open` stored in the private data.
-pub(crate) fn load_required<T: DeserializeOwned>(
+pub(crate) fn load_required<T: Serialize + DeserializeOwned>(
     private: &PrivateData,
-    key: &str,
+    entry: &Entry<T>,
     method: ScriptMethod,
 ) -> Result<T, Diagnostic> {
-    let value = private.get(key).map_err(|error| method.error(error.to_string()))?;
+    let value = entry.try_load(private).map_err(|error| method.error(error.to_string()))?;
     value.ok_or_else(|| method.error("The private data of the ephemeral resource is missing."))
 }
 

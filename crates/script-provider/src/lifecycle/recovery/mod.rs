@@ -33,7 +33,7 @@ use self::resume::{Resumption, Subject};
 use self::search::{Found, Match, search};
 use super::apply::Attempt;
 use super::object::{STATE_ATTRIBUTES, WRITE_ONLY_VERSION};
-use super::{apply, defaults, write_only};
+use super::{PRIVATE, apply, defaults, write_only};
 use crate::client::diagnostics::append_note;
 use crate::client::{Script, ScriptMethod, ZOD_ISSUE_SUMMARY, attribute};
 
@@ -49,9 +49,6 @@ pub(crate) use search::{Comparison, UnreadableProp};
 
 pub(crate) const ADOPT_VARIABLE: &str = "DENOBRIDGE_ADOPT";
 pub(crate) const EXISTS_SUMMARY: &str = "The object already exists";
-
-/// The private data key for the ID of a planned object. Terraform passes it on to the plan of a replacement.
-const PLANNED_ID_KEY: &str = "planned_id";
 
 /// The reason to refuse an object whose outputs are incomplete.
 const LOST_OUTPUT: &str = "a required output cannot be recovered";
@@ -111,7 +108,7 @@ pub(crate) fn record_plan(context: &Context, script: &Script, plan: &mut PlanEdi
         None if !script.adopts() => return Ok(()),
         None => {}
     }
-    plan.private.set(PLANNED_ID_KEY, &id).map_err(|error| ScriptMethod::ModifyPlan.error(error.to_string()))
+    PRIVATE.planned_id.set(&mut plan.private, &id).map_err(|error| ScriptMethod::ModifyPlan.error(error.to_string()))
 }
 
 /// Returns the scope of a script's records, except under Pulumi, whose server guards each replacement by itself.
@@ -130,13 +127,13 @@ pub(super) fn record_existence(context: &Context, script: &Script, object: &Valu
 
 /// Returns `true` if Terraform plans a create that replaces an object, as after `-replace`.
 pub(crate) fn is_replacement(plan: &PlanEdit) -> bool {
-    plan.prior().is_null() && plan.private.contains(PLANNED_ID_KEY)
+    plan.prior().is_null() && PRIVATE.planned_id.exists(&plan.private)
 }
 
 /// Removes the mark of [`record_plan`], and returns the ID of the object that was planned.
 pub(crate) fn take_planned_id(private: &mut PrivateData) -> Option<String> {
-    let id = private.get(PLANNED_ID_KEY).ok().flatten();
-    private.remove(PLANNED_ID_KEY);
+    let id = PRIVATE.planned_id.load(private);
+    PRIVATE.planned_id.remove(private);
     id
 }
 

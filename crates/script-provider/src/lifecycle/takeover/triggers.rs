@@ -13,8 +13,7 @@ use serde_json::Value as Json;
 use sha2::{Digest as _, Sha256};
 
 use crate::client::values;
-
-const KEY: &str = "takeover_triggers";
+use crate::lifecycle::PRIVATE;
 
 /// The attributes that make a resource run again.
 const TRIGGER_ATTRIBUTES: [&str; 2] = ["triggers", "triggers_replace"];
@@ -34,16 +33,12 @@ pub(super) fn store(private: &mut PrivateData, state: &Json) -> Result<(), Priva
         collect(name, if is_wrapped { &stored["value"] } else { stored }, &mut digests);
     }
 
-    if digests.is_empty() { Ok(()) } else { private.set(KEY, &digests) }
-}
-
-pub(super) fn clear(private: &mut PrivateData) {
-    private.remove(KEY);
+    if digests.is_empty() { Ok(()) } else { PRIVATE.takeover_triggers.set(private, &digests) }
 }
 
 /// Warns about the old triggers whose values appear nowhere in `config`.
 pub(crate) fn changed_triggers_warning(private: &PrivateData, config: &Value) -> Option<Diagnostic> {
-    let former: Digests = private.get(KEY).ok()??;
+    let former = PRIVATE.takeover_triggers.load(private)?;
 
     let mut configured = Digests::new();
     collect("", &values::to_json(config), &mut configured);

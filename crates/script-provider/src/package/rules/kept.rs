@@ -3,14 +3,13 @@
 use std::collections::BTreeSet;
 
 use denobridge_core::cty::Value;
-use serde::{Deserialize, Serialize};
 
 use super::positions::{Children, Visit, walk};
 use super::{Comparator, SchemaNode};
 
 /// The positions of the server-chosen props that the last create or update had in its configuration.
-#[derive(Debug, Default, Deserialize, Serialize)]
-pub(in crate::package) struct KeptRecord(BTreeSet<String>);
+#[derive(Debug, Default)]
+pub(in crate::package) struct KeptRecord(pub BTreeSet<String>);
 
 impl KeptRecord {
     /// Returns the record for `state`, the result of applying `config`.

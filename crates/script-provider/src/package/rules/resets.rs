@@ -6,15 +6,14 @@
 use std::collections::BTreeMap;
 
 use denobridge_core::cty::Value;
-use serde::{Deserialize, Serialize};
 
 use super::positions::{Children, Position, walk};
 use super::tree::{ABSENT, child_keys, map_children};
 use super::{Comparator, SchemaNode};
 
 /// Whether the last create or update had each `x-reset` prop in its configuration, by [`Position`].
-#[derive(Debug, Default, Deserialize, Serialize)]
-pub(in crate::package) struct ResetRecord(BTreeMap<String, bool>);
+#[derive(Debug, Default)]
+pub(in crate::package) struct ResetRecord(pub BTreeMap<String, bool>);
 
 impl ResetRecord {
     /// Returns the record for `state`, the result of applying `config`.

@@ -13,9 +13,10 @@ use denobridge_hosts::tool::Tool;
 use sha2::{Digest as _, Sha256};
 
 use super::super::PackageData;
+use super::attribute;
 use super::upgrade_spelling::without_nulls;
-use super::{attribute, private_data};
 use crate::client::values;
+use crate::lifecycle::private_data::{Entry, PRIVATE};
 use crate::package::schema::{Property, Shape};
 
 /// The variable that lists the settings whose new values replace the recorded ones.
@@ -130,18 +131,16 @@ pub(super) fn check(context: &Context, state: &Value, private: &mut PrivateData)
 
 /// Removes the records of the object that a create replaces.
 pub(super) fn clear(private: &mut PrivateData) {
-    private.remove(SettingsRecord::ACCOUNT.key);
-    private.remove(SettingsRecord::SERVER.key);
+    PRIVATE.account_settings.remove(private);
+    PRIVATE.server_settings.remove(private);
 }
 
 /// The entry of an object's private data that holds the [`Hashes`] of some settings.
-pub(super) struct SettingsRecord {
-    key: &'static str,
-}
+pub(super) struct SettingsRecord(Entry<Hashes>);
 
 impl SettingsRecord {
-    pub(super) const ACCOUNT: Self = Self { key: "provider_settings" };
-    pub(super) const SERVER: Self = Self { key: "server_settings" };
+    pub(super) const ACCOUNT: Self = Self(PRIVATE.account_settings);
+    pub(super) const SERVER: Self = Self(PRIVATE.server_settings);
 
     /// Returns the settings that are known, not secret, and recorded with another value.
     pub(super) fn find_changed<'s>(
@@ -149,7 +148,7 @@ impl SettingsRecord {
         settings: &'s [AccountSetting],
         private: &PrivateData,
     ) -> Vec<&'s AccountSetting> {
-        let hashes = self.load(private);
+        let hashes = self.0.load_or_default(private);
         let differs = |setting: &&AccountSetting| {
             let pair = setting.hash.as_ref().zip(hashes.get(&setting.script_path));
             pair.is_some_and(|(current, recorded)| current != recorded)
@@ -159,7 +158,7 @@ impl SettingsRecord {
 
     /// Records `settings`. An unset or unknown setting keeps its entry, and a secret or unlisted one loses it.
     pub(super) fn store(&self, settings: &[AccountSetting], private: &mut PrivateData) -> Result<(), Diagnostic> {
-        let previous = self.load(private);
+        let previous = self.0.load_or_default(private);
 
         let mut hashes = Hashes::new();
         for setting in settings.iter().filter(|setting| !setting.is_secret) {
@@ -168,15 +167,7 @@ impl SettingsRecord {
             }
         }
 
-        if hashes.is_empty() {
-            private.remove(self.key);
-            return Ok(());
-        }
-        private_data::store(private, self.key, &hashes)
-    }
-
-    fn load(&self, private: &PrivateData) -> Hashes {
-        private.get(self.key).ok().flatten().unwrap_or_default()
+        self.0.store_or_remove(private, &hashes)
     }
 }
 

@@ -13,12 +13,12 @@ use super::super::diagnostics;
 use super::super::layout::{OmittedProps, WRITE_ONLY_VERSION};
 use super::change::ObjectChange;
 use super::read::{has_library_issues, into_warning};
-use super::{TypedResource, attribute, private_data};
+use super::{TypedResource, attribute, hidden_values};
 use crate::client::protocol::Origin;
 use crate::client::{Script, ScriptMethod};
-use crate::lifecycle;
 use crate::lifecycle::recovery::{self, Comparison, Created};
 use crate::lifecycle::write_only::{lacks_record, store_hash};
+use crate::lifecycle::{self, PRIVATE};
 use crate::package::rules::{
     Comparator, FunctionCache, Planner, SchemaNode, merge_outputs, restore_unreadable_values, visible_part,
     with_generated_defaults,
@@ -81,7 +81,7 @@ impl TypedResource {
         }
 
         let layout = &self.component.layout;
-        let stored_fields = private_data::load_fields(layout, &prior, private);
+        let stored_fields = hidden_values::load_fields(layout, &prior, private);
         let next_fields = layout.to_fields(&planned);
         let mut operation = Operation { user_config, config, prior, planned, stored_fields, next_fields };
 
@@ -97,7 +97,9 @@ impl TypedResource {
         prior: &Value,
         private: &mut PrivateData,
     ) -> Result<Value, Diagnostics> {
-        if !private_data::take_planned_resets(private) {
+        let has_resets = PRIVATE.planned_resets.exists(private);
+        PRIVATE.planned_resets.remove(private);
+        if !has_resets {
             return Ok(config.clone());
         }
 
@@ -204,7 +206,7 @@ impl TypedResource {
     /// Starts the private data of a created or adopted object.
     fn record_creation(&self, is_adopted: bool, private: &mut PrivateData, diagnostics: &mut Diagnostics) {
         let origin = if is_adopted { Origin::Import } else { Origin::Create };
-        diagnostics.extend(origin.store(private).err());
+        diagnostics.extend(PRIVATE.origin.store(private, &origin).err());
         diagnostics.extend(self.record_unreadable_props(is_adopted, private).err());
         diagnostics.extend(self.start_created_props(is_adopted, private).err());
     }
@@ -269,11 +271,11 @@ impl TypedResource {
         let layout = &self.component.layout;
 
         let visible = visible_part(&layout.rules.root(), &layout.to_fields(planned), fields);
-        diagnostics.extend(private_data::store_hidden_values(private, &visible, fields).err());
+        diagnostics.extend(hidden_values::store(private, &visible, fields).err());
 
         // After a reset, the server chooses the prop's value again.
         let reset_props = &layout.omitted_props(user_config) - &layout.omitted_props(config);
-        diagnostics.extend(private_data::store_omitted_props(private, &(omitted | &reset_props)).err());
+        diagnostics.extend(PRIVATE.omitted_props.store_or_remove(private, &(omitted | &reset_props)).err());
         diagnostics.extend(self.store_records(context, user_config, fields, private).await.err());
 
         visible

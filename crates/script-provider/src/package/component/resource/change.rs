@@ -4,8 +4,8 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_core::planning::mark_sensitive;
 use denobridge_framework::PrivateData;
 
-use super::{TypedResource, attribute, private_data};
-use crate::lifecycle::{self, object};
+use super::{TypedResource, attribute, hidden_values};
+use crate::lifecycle::{self, PRIVATE, object};
 use crate::package::component::layout::{OmittedProps, WRITE_ONLY_VERSION};
 use crate::package::rules::{strip_pending_fields, with_readable_nested_defaults, with_static_defaults};
 
@@ -42,7 +42,7 @@ impl TypedResource {
     /// Converts a stored object to the script's format, including the fields kept in private data.
     pub(super) fn stored_to_object(&self, object: &Value, private: &PrivateData, omitted: &OmittedProps) -> Value {
         let layout = &self.component.layout;
-        let fields = private_data::load_fields(layout, object, private);
+        let fields = hidden_values::load_fields(layout, object, private);
         let object = layout.with_fields(object, &fields);
         self.to_object(&object, omitted)
     }
@@ -62,7 +62,7 @@ impl TypedResource {
 
         // Leave an unconfigured prop to the server if its planned value is unknown, or if the server has always chosen
         // it and `modifyPlan` supplied no default.
-        let prior_omitted = private_data::load_omitted_props(private);
+        let prior_omitted = PRIVATE.omitted_props.load_or_default(private);
         let defaults = lifecycle::planned_defaults(private).apply_to(&Value::null(Type::Dynamic));
         let without_default = layout.missing_props(&defaults);
         let mut omitted = layout.omitted_props(config);
@@ -105,7 +105,7 @@ impl TypedResource {
         } else {
             // Keep a prop that the user configured before or configures now, so that the script sees its old value.
             let still_omitted = &prior_omitted & &omitted;
-            let stored = layout.with_fields(prior, &private_data::load_fields(layout, prior, private));
+            let stored = layout.with_fields(prior, &hidden_values::load_fields(layout, prior, private));
             strip_pending(convert(&stored, &still_omitted))
         };
 

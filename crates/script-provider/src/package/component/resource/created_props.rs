@@ -9,28 +9,26 @@ use denobridge_core::Diagnostic;
 use denobridge_core::cty::Value;
 use denobridge_framework::{PlanEdit, PrivateData};
 
+use super::TypedResource;
 use super::renamed_records::find_property;
-use super::{TypedResource, private_data};
-
-/// The private data key for the paths of the props that a create or an update has set. A refresh never changes it.
-const KEY: &str = "created_props";
+use crate::lifecycle::PRIVATE;
 
 impl TypedResource {
     /// Starts the record of a new object. A replacement may have received the record of the old one.
     pub(super) fn start_created_props(&self, is_adopted: bool, private: &mut PrivateData) -> Result<(), Diagnostic> {
-        private.remove(KEY);
+        PRIVATE.created_props.remove(private);
         if is_adopted || self.component.layout.tracks_write_only_props() {
             return Ok(());
         }
-        private_data::store(private, KEY, &BTreeSet::<String>::new())
+        PRIVATE.created_props.store(private, &BTreeSet::new())
     }
 
     /// Adds the props of a written object to its record, if it has one.
     pub(super) fn extend_created_props(&self, object: &Value, private: &mut PrivateData) -> Result<(), Diagnostic> {
-        let Some(mut paths) = load(private) else { return Ok(()) };
+        let Some(mut paths) = PRIVATE.created_props.load(private) else { return Ok(()) };
 
         paths.extend(self.list_props(object).present);
-        private_data::store(private, KEY, &paths)
+        PRIVATE.created_props.store(private, &paths)
     }
 
     /// Returns `true` if the configuration has a write-only value, and the object was created without one.
@@ -38,7 +36,10 @@ impl TypedResource {
         if self.component.layout.write_only_props(plan.config()).is_null() {
             return false;
         }
-        load(&plan.private).is_some_and(|paths| paths.iter().all(|path| self.is_stored_prop(path)))
+        PRIVATE
+            .created_props
+            .load(&plan.private)
+            .is_some_and(|paths| paths.iter().all(|path| self.is_stored_prop(path)))
     }
 
     /// Returns `true` if a dotted path is the current or former name of a prop outside `writeOnly`.
@@ -50,13 +51,4 @@ impl TypedResource {
         let prop = field.filter(|field| layout.props.iter().any(|prop| prop.script == field.script));
         prop.and_then(|prop| names.try_fold(prop, |parent, name| find_property(&parent.shape, name))).is_some()
     }
-}
-
-/// Returns `true` if the object is known to have been created. Not every such object has a record.
-pub(super) fn is_recorded(private: &PrivateData) -> bool {
-    private.contains(KEY)
-}
-
-fn load(private: &PrivateData) -> Option<BTreeSet<String>> {
-    private.get(KEY).ok().flatten()
 }

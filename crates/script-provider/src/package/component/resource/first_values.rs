@@ -11,11 +11,9 @@ use denobridge_core::cty::Value;
 use denobridge_core::planning::same_value;
 use denobridge_framework::PrivateData;
 
-use super::{TypedResource, attribute, private_data};
+use super::{TypedResource, attribute};
+use crate::lifecycle::PRIVATE;
 use crate::package::schema::Property;
-
-/// The private data key for the names of those props, at any depth.
-pub(super) const KEY: &str = "created_unreadable";
 
 impl TypedResource {
     /// Starts the record of a new object. A replacement may have received the record of the old one.
@@ -24,13 +22,13 @@ impl TypedResource {
         is_adopted: bool,
         private: &mut PrivateData,
     ) -> Result<(), Diagnostic> {
-        private.remove(KEY);
+        PRIVATE.created_unreadable.remove(private);
 
         let names = BTreeSet::from_iter(self.component.layout.props.iter().flat_map(unreadable_names));
         if is_adopted || names.is_empty() {
             return Ok(());
         }
-        private_data::store(private, KEY, &BTreeSet::from_iter(names.iter().map(|name| &**name)))
+        PRIVATE.created_unreadable.store(private, &names.iter().map(ToString::to_string).collect())
     }
 
     /// Returns the names of the unreadable props whose first value counts as a change. `planned` has the defaults from
@@ -41,7 +39,7 @@ impl TypedResource {
         configured: &Value,
         planned: &Value,
     ) -> Vec<Arc<str>> {
-        let recorded: BTreeSet<String> = private.get(KEY).ok().flatten().unwrap_or_default();
+        let recorded = PRIVATE.created_unreadable.load_or_default(private);
         let is_configured = |prop: &&Property| {
             let value = attribute(planned, &prop.script);
             !value.is_wholly_known() || same_value(attribute(configured, &prop.script), value)

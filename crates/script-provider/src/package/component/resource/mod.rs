@@ -6,11 +6,11 @@ mod change;
 mod contents;
 mod created_props;
 mod first_values;
+mod hidden_values;
 mod lost_props;
 mod move_state;
 mod plan;
 mod portable_hashes;
-mod private_data;
 mod read;
 mod recovery;
 mod renamed_records;
@@ -44,7 +44,8 @@ use denobridge_framework::{Context, ErasedResource, Outcome, PlanEdit, PlanKind,
 
 use super::{Component, ComponentName};
 use crate::client::{ScriptMethod, UnconfiguredRunner, attribute};
-use crate::{generic, lifecycle};
+use crate::generic;
+use crate::lifecycle::{self, PRIVATE};
 
 pub(in crate::package) struct TypedResource {
     pub component: Component,
@@ -177,7 +178,7 @@ impl ErasedResource for TypedResource {
             Err(errors) => return errors,
         };
 
-        let omitted = private_data::load_omitted_props(&private);
+        let omitted = PRIVATE.omitted_props.load_or_default(&private);
         let prior = self.stored_to_object(&stored, &private, &omitted);
         if lifecycle::takeover::is_unadopted(&prior) {
             return lifecycle::takeover::deletion_warning().into();

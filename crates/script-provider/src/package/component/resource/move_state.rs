@@ -7,10 +7,9 @@ use denobridge_framework::erased::{Move, Upgrade};
 use denobridge_framework::{Context, ErasedResource, Outcome, PrivateData};
 use serde_json::{Map, Value as Json};
 
-use super::stripped_props::PROP_RECORD_KEY;
-use super::{TypedResource, attribute, private_data};
+use super::{TypedResource, attribute};
 use crate::generic::{self, ScriptResource};
-use crate::lifecycle;
+use crate::lifecycle::{self, PRIVATE};
 use crate::package::schema::TypeMismatch;
 
 const MOVE_FAILED: &str = "Failed to move resource";
@@ -38,8 +37,8 @@ pub(super) async fn move_within_package(
 
     // A provider that the package replaced has the same prefix, and may have another format of private data.
     *private = PrivateData::decode(&source_private).unwrap_or_default();
-    private.remove(super::first_values::KEY);
-    let is_foreign = resource.host_strips_attributes && !private.contains(PROP_RECORD_KEY);
+    PRIVATE.created_unreadable.remove(private);
+    let is_foreign = resource.host_strips_attributes && !PRIVATE.prop_names.exists(private);
 
     let mut outcome = resource.upgrade_state(context, Upgrade { version, state }).await?;
     if let Some(object) = outcome.state.as_ref().filter(|_| is_foreign) {
@@ -79,7 +78,7 @@ pub(super) fn move_from_generic(resource: &TypedResource, request: Move<'_>) -> 
         return Err(to_error(format!("The stored state does not match the schema of the target type:{list}")));
     }
 
-    private_data::store_omitted_props(request.private, &omitted)?;
+    PRIVATE.omitted_props.store_or_remove(request.private, &omitted)?;
 
     // Keep the hashes of the write-only props, so that the next plan can tell whether those props changed.
     if let Ok(source) = PrivateData::decode(&request.source_private) {

@@ -9,10 +9,10 @@ use denobridge_framework::{Context, PlanEdit, PlanKind};
 
 use super::super::diagnostics;
 use super::super::layout::WRITE_ONLY_VERSION;
-use super::{TypedResource, attribute, private_data};
+use super::{TypedResource, attribute, hidden_values};
 use crate::client::{ScriptMethod, values};
 use crate::lifecycle::plan::{ScriptEdits, plan_with_script, plan_writes};
-use crate::lifecycle::{self, DETECT_WRITE_ONLY_CHANGES, PlanResponse, object, write_only_plan};
+use crate::lifecycle::{self, DETECT_WRITE_ONLY_CHANGES, PRIVATE, PlanResponse, object, write_only_plan};
 use crate::package::rules::{
     Comparator, Planner, SchemaNode, merge_outputs, visible_part, with_fallback, with_preserved_values,
 };
@@ -47,7 +47,7 @@ impl TypedResource {
 
         // A delete has no attributes to plan, but `modifyPlan` may still report diagnostics.
         if plan.kind() == PlanKind::Delete {
-            let omitted = private_data::load_omitted_props(&plan.private);
+            let omitted = PRIVATE.omitted_props.load_or_default(&plan.private);
             let prior = self.stored_to_object(&prior, &plan.private, &omitted);
             let (_, response) = self.plan_object(context, plan, object::null(), prior, object::null()).await?;
             return Ok(response.diagnostics);
@@ -194,7 +194,7 @@ impl TypedResource {
         let layout = &self.component.layout;
         let stored = layout.to_fields(plan.prior());
         let fields = layout.to_fields(config);
-        let prior = private_data::load_fields(layout, plan.prior(), &plan.private);
+        let prior = hidden_values::load_fields(layout, plan.prior(), &plan.private);
         let omits_unreadable = self.omits_unreadable_defaults(plan.prior(), &plan.private);
 
         let draft = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {

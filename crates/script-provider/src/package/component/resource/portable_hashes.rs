@@ -9,14 +9,9 @@ use denobridge_core::Diagnostic;
 use denobridge_core::cty::Value;
 use denobridge_framework::{Context, PrivateData};
 
-use super::{TypedResource, attribute, private_data};
+use super::{TypedResource, attribute};
+use crate::lifecycle::PRIVATE;
 use crate::package::schema::Property;
-
-/// The private data key for the [`PortableHashes`].
-const PORTABLE_HASHES_KEY: &str = "portable_hashes";
-
-/// The portable hash of each stored hash.
-type PortableHashes = BTreeMap<String, String>;
 
 impl TypedResource {
     /// Returns the current hash of a prop's contents, or `stored` if they are unchanged.
@@ -28,7 +23,7 @@ impl TypedResource {
         stored: Option<&str>,
         private: &PrivateData,
     ) -> Result<Option<String>, Diagnostic> {
-        let record = load(private);
+        let record = PRIVATE.portable_hashes.load_or_default(private);
         let portable = stored.and_then(|stored| record.get(stored));
         let expected = portable.map(String::as_str).or(stored);
 
@@ -43,7 +38,7 @@ impl TypedResource {
         object: &Value,
         private: &mut PrivateData,
     ) -> Result<(), Diagnostic> {
-        let mut record = load(private);
+        let mut record = PRIVATE.portable_hashes.load_or_default(private);
 
         for property in self.component.layout.contents_props() {
             let Some(stored) = stored_hash(object, property) else { continue };
@@ -53,7 +48,7 @@ impl TypedResource {
 
             if let Some(portable) = self.portable_hash(context, object, property, stored).await {
                 record.insert(stored.to_owned(), portable);
-                private_data::store(private, PORTABLE_HASHES_KEY, &record)?;
+                PRIVATE.portable_hashes.store(private, &record)?;
             }
         }
         Ok(())
@@ -66,8 +61,8 @@ impl TypedResource {
         planned: &Value,
         private: &mut PrivateData,
     ) -> Result<(), Diagnostic> {
-        let earlier = load(private);
-        let mut record = PortableHashes::new();
+        let earlier = PRIVATE.portable_hashes.load_or_default(private);
+        let mut record = BTreeMap::new();
 
         for property in self.component.layout.contents_props() {
             // The prior hash stays in the state if the update fails.
@@ -81,7 +76,7 @@ impl TypedResource {
             }
         }
 
-        private_data::store(private, PORTABLE_HASHES_KEY, &record)
+        PRIVATE.portable_hashes.store(private, &record)
     }
 
     /// Returns `None` if the contents changed or cannot be read. The plan reports both.
@@ -104,8 +99,4 @@ impl TypedResource {
 
 fn stored_hash<'v>(object: &'v Value, property: &Property) -> Option<&'v str> {
     attribute(object, &property.hash_attribute()).as_str()
-}
-
-fn load(private: &PrivateData) -> PortableHashes {
-    private.get(PORTABLE_HASHES_KEY).ok().flatten().unwrap_or_default()
 }

@@ -11,10 +11,10 @@ use denobridge_framework::{Context, Outcome, PrivateData};
 
 use super::super::diagnostics;
 use super::super::layout::OmittedProps;
-use super::{TypedResource, attribute, private_data};
+use super::{TypedResource, attribute, hidden_values};
 use crate::client::protocol::Origin;
 use crate::client::{self, ScriptMethod};
-use crate::lifecycle;
+use crate::lifecycle::{self, PRIVATE};
 use crate::package::rules::{
     Comparator, FunctionCache, SchemaNode, find_reset_props, merge_remote, visible_part, with_fallback,
 };
@@ -37,7 +37,7 @@ impl TypedResource {
             return Ok(Outcome::of(state));
         }
 
-        let omitted = private_data::load_omitted_props(private);
+        let omitted = PRIVATE.omitted_props.load_or_default(private);
         let mut object = self.stored_to_object(&state, private, &omitted);
         if is_imported {
             // After an import, only the ID is known.
@@ -79,7 +79,7 @@ impl TypedResource {
 
         // Merge the response into the stored fields, so that only real differences appear as drift.
         let prior_state = if is_imported { &null } else { &state };
-        let prior = private_data::load_fields(layout, prior_state, private);
+        let prior = hidden_values::load_fields(layout, prior_state, private);
         let merge = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
             let remote = self.remote_fields(comparator, &result, &omitted);
             (merge_remote(comparator, root, &prior, &remote), find_reset_props(comparator, root, &prior, &remote))
@@ -90,10 +90,10 @@ impl TypedResource {
 
         let visible = visible_part(&layout.rules.root(), &layout.to_fields(prior_state), &full);
         self.store_settings(context, private)?;
-        private_data::store_omitted_props(private, &omitted)?;
-        private_data::store_hidden_values(private, &visible, &full)?;
+        PRIVATE.omitted_props.store_or_remove(private, &omitted)?;
+        hidden_values::store(private, &visible, &full)?;
         if is_imported {
-            Origin::Import.store(private)?;
+            PRIVATE.origin.store(private, &Origin::Import)?;
         }
 
         let object = self.with_builtin_attributes(layout.with_fields(&state, &visible), &result);
@@ -116,7 +116,7 @@ impl TypedResource {
         object: &Value,
         private: &PrivateData,
     ) -> Result<Option<Value>, Diagnostics> {
-        let omitted = private_data::load_omitted_props(private);
+        let omitted = PRIVATE.omitted_props.load_or_default(private);
         let state = self.stored_to_object(object, private, &omitted);
 
         let script = self.component.script.configured(context, ScriptMethod::Read)?;

@@ -5,9 +5,8 @@ use denobridge_framework::PrivateData;
 use serde_json::Value as Json;
 
 use super::TypedResource;
-use super::private_data::{self, HIDDEN_VALUES_KEY, KEPT_RECORD_KEY, RESET_RECORD_KEY};
 use super::renames::normalize;
-use crate::lifecycle::{APPLIED_DEFAULTS_KEY, ExtraFields};
+use crate::lifecycle::PRIVATE;
 use crate::package::schema::{Property, Shape};
 
 impl TypedResource {
@@ -18,24 +17,24 @@ impl TypedResource {
         }
 
         let rename = |name: String| find_property(root, &name).map_or(name, |found| found.terraform.to_string());
-        let omitted = private_data::load_omitted_props(private).into_iter().map(rename).collect();
-        private_data::store_omitted_props(private, &omitted)?;
+        let omitted = PRIVATE.omitted_props.load_or_default(private).into_iter().map(rename).collect();
+        PRIVATE.omitted_props.store_or_remove(private, &omitted)?;
 
-        for key in [HIDDEN_VALUES_KEY, APPLIED_DEFAULTS_KEY] {
-            ExtraFields::load(private, key).map_paths(|steps| rename_steps(root, steps)).store(private, key)?;
+        for entry in [PRIVATE.hidden_values, PRIVATE.applied_defaults] {
+            entry.load_or_default(private).map_paths(|steps| rename_steps(root, steps)).store(private, &entry)?;
         }
 
-        for key in [RESET_RECORD_KEY, KEPT_RECORD_KEY] {
-            let record: Json = match private.get(key) {
-                Ok(Some(Json::Object(entries))) => {
-                    entries.into_iter().map(|(position, entry)| (rename_position(root, &position), entry)).collect()
+        for entry in [PRIVATE.configured_resets.untyped(), PRIVATE.configured_computed.untyped()] {
+            let record: Json = match entry.load(private) {
+                Some(Json::Object(entries)) => {
+                    entries.into_iter().map(|(position, value)| (rename_position(root, &position), value)).collect()
                 }
-                Ok(Some(Json::Array(positions))) => {
+                Some(Json::Array(positions)) => {
                     positions.iter().filter_map(Json::as_str).map(|position| rename_position(root, position)).collect()
                 }
                 _ => continue,
             };
-            private_data::store(private, key, &record)?;
+            entry.store(private, &record)?;
         }
         Ok(())
     }

@@ -5,7 +5,7 @@ use denobridge_core::cty::{Path, Value};
 use denobridge_core::planning::same_value;
 use denobridge_framework::{Context, PlanEdit, PrivateData};
 
-use super::{TypedResource, attribute, private_data};
+use super::{TypedResource, attribute, hidden_values};
 use crate::lifecycle::planned_defaults;
 use crate::package::rules::{Comparator, SchemaNode, with_fallback};
 
@@ -20,7 +20,7 @@ impl TypedResource {
         stored: &PrivateData,
     ) -> Result<Vec<Path>, Diagnostics> {
         let layout = &self.component.layout;
-        let prior = planned_defaults(stored).apply_to(&private_data::load_fields(layout, plan.prior(), stored));
+        let prior = planned_defaults(stored).apply_to(&hidden_values::load_fields(layout, plan.prior(), stored));
         let configured = layout.to_fields(config);
         let next = planned_defaults(&plan.private).apply_to(&configured);
         let tracked = self.tracked_unreadable_props(stored, &configured, &next);

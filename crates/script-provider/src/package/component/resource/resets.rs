@@ -7,8 +7,8 @@ use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::{Context, PlanEdit, PlanKind, PrivateData};
 
 use super::super::diagnostics;
-use super::{TypedResource, private_data};
-use crate::lifecycle;
+use super::{TypedResource, hidden_values};
+use crate::lifecycle::{self, PRIVATE};
 use crate::package::rules::{Comparator, KeptRecord, ResetRecord, Resetter, SchemaNode};
 
 impl TypedResource {
@@ -26,7 +26,7 @@ impl TypedResource {
 
             // A reset never replaces an object, even if only `modifyPlan` knows that the prop is immutable.
             if attempt.requires_replace().is_empty() {
-                private_data::mark_planned_resets(&mut attempt.private)?;
+                PRIVATE.planned_resets.store(&mut attempt.private, &true)?;
                 *plan = attempt;
                 return Ok(diagnostics);
             }
@@ -43,13 +43,13 @@ impl TypedResource {
         config: Value,
     ) -> Result<Diagnostics, Diagnostics> {
         let layout = &self.component.layout;
-        let record = private_data::load_kept_record(&plan.private);
+        let record = KeptRecord(PRIVATE.configured_computed.load_or_default(&plan.private));
         if plan.kind() != PlanKind::Update || record.is_empty() {
             return self.plan_config(context, plan, config).await;
         }
 
         let configured = layout.to_fields(&config);
-        let stored = private_data::load_fields(layout, plan.prior(), &plan.private);
+        let stored = hidden_values::load_fields(layout, plan.prior(), &plan.private);
         let find = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
             record.removed_props(comparator, root, &stored, &configured)
         };
@@ -76,11 +76,11 @@ impl TypedResource {
         }
 
         let configured = layout.to_fields(config);
-        let stored = private_data::load_fields(layout, prior, private);
-        let record = private_data::load_reset_record(private);
+        let stored = hidden_values::load_fields(layout, prior, private);
+        let record = ResetRecord(PRIVATE.configured_resets.load_or_default(private));
 
         // This list also covers an object that is older than the keyword.
-        let omitted = private_data::load_omitted_props(private);
+        let omitted = PRIVATE.omitted_props.load_or_default(private);
 
         let reset = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
             let resetter = Resetter { comparator, record: &record, was_omitted: &|name| omitted.contains(name) };
@@ -108,7 +108,7 @@ impl TypedResource {
         let object = layout.with_fields(config, fields);
         let (record, kept) = self.evaluate_with_fallback(context, &[config, &object], build).await;
 
-        private_data::store_kept_record(private, &kept)?;
-        private_data::store_reset_record(private, &record)
+        PRIVATE.configured_computed.store_or_remove(private, &kept.0)?;
+        PRIVATE.configured_resets.store_or_remove(private, &record.0)
     }
 }

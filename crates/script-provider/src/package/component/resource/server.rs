@@ -12,9 +12,9 @@ use denobridge_framework::{Context, PrivateData};
 
 use super::super::PackageData;
 use super::account::{self, AccountSetting, SettingsRecord};
-use super::{TypedResource, attribute, private_data};
+use super::{TypedResource, attribute, hidden_values};
 use crate::client::ScriptMethod;
-use crate::lifecycle;
+use crate::lifecycle::{self, PRIVATE};
 use crate::package::rules::{Comparator, SchemaNode, merge_remote};
 
 impl TypedResource {
@@ -65,7 +65,7 @@ impl TypedResource {
     /// Returns `true` if `read` finds the object with its stored props and `x-stable` outputs.
     async fn is_as_stored(&self, context: &Context, state: &Value, private: &PrivateData) -> Result<bool, Diagnostics> {
         let layout = &self.component.layout;
-        let omitted = private_data::load_omitted_props(private);
+        let omitted = PRIVATE.omitted_props.load_or_default(private);
         let object = self.stored_to_object(state, private, &omitted);
 
         let script = self.component.script.configured(context, ScriptMethod::Read)?;
@@ -75,7 +75,7 @@ impl TypedResource {
         }
         let Some(found) = outcome.state else { return Ok(false) };
 
-        let stored = private_data::load_fields(layout, state, private).without_marks_deep();
+        let stored = hidden_values::load_fields(layout, state, private).without_marks_deep();
         let compare = |comparator: Comparator<'_>, root: &SchemaNode<'_>| {
             let remote = self.remote_fields(comparator, &found, &omitted);
             let actual = merge_remote(comparator, root, &stored, &remote).without_marks_deep();

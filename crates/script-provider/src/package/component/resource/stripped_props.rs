@@ -8,27 +8,15 @@ use denobridge_core::cty::{Type, Value};
 use denobridge_core::hinted::Hinted;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::{Context, Outcome, PrivateData};
-use serde::{Deserialize, Serialize};
 
+use super::TypedResource;
 use super::lost_props::{LOST_PROPS_SUMMARY, LostProps, split_path};
 use super::renamed_records::rename_position;
 use super::renames::{RENAMES_VARIABLE, normalize};
-use super::{TypedResource, private_data};
 use crate::client;
 use crate::client::values;
-use crate::lifecycle;
-
-pub(super) const PROP_RECORD_KEY: &str = "prop_names";
-
-/// The paths of an object's props, with and without a value.
-#[derive(Deserialize, Serialize)]
-struct PropRecord {
-    version: i64,
-    present: BTreeSet<String>,
-    unset: BTreeSet<String>,
-    /// The outputs that have a value.
-    outputs: BTreeSet<String>,
-}
+use crate::lifecycle::private_data::PropRecord;
+use crate::lifecycle::{self, PRIVATE};
 
 impl TypedResource {
     /// Records the props of the object that an operation returns.
@@ -38,7 +26,7 @@ impl TypedResource {
             let outputs = self.output_names(|output| !client::attribute(state, &output.terraform).is_null());
 
             let record = PropRecord { version: self.schema.version, present, unset: &unset | &missing, outputs };
-            outcome.diagnostics.extend(private_data::store(private, PROP_RECORD_KEY, &record).err());
+            outcome.diagnostics.extend(PRIVATE.prop_names.store(private, &record).err());
         }
         outcome
     }
@@ -61,7 +49,7 @@ impl TypedResource {
     }
 
     fn load_record(&self, private: &PrivateData) -> Option<PropRecord> {
-        let record: PropRecord = private.get(PROP_RECORD_KEY).ok()??;
+        let record = PRIVATE.prop_names.load(private)?;
 
         // After a change of version, the upgrade received the whole state.
         (self.host_strips_attributes && record.version == self.schema.version).then_some(record)
@@ -98,7 +86,7 @@ impl TypedResource {
 
     /// Fails if `read` may have missed an object because of a new prop, and the state is too old to have a record.
     pub(super) fn check_unrecorded_absence(&self, state: &Value, private: &PrivateData) -> Result<(), Diagnostic> {
-        if !self.host_strips_attributes || private.contains(PROP_RECORD_KEY) || lifecycle::is_imported(private) {
+        if !self.host_strips_attributes || PRIVATE.prop_names.exists(private) || lifecycle::is_imported(private) {
             return Ok(());
         }
 

@@ -11,9 +11,9 @@ use super::super::diagnostics;
 use super::super::layout::{OmittedProps, WRITE_ONLY_VERSION};
 use super::super::script::has_unknown_settings;
 use super::read::into_warning;
-use super::{TypedResource, attribute, private_data};
+use super::{TypedResource, attribute, hidden_values};
 use crate::client::ScriptMethod;
-use crate::lifecycle::{DETECT_WRITE_ONLY_CHANGES, takeover, write_only};
+use crate::lifecycle::{DETECT_WRITE_ONLY_CHANGES, PRIVATE, takeover, write_only};
 use crate::package::rules::{Comparator, Planner, SchemaNode, visible_part, with_fallback};
 
 /// The result of adopting the configured props.
@@ -127,8 +127,8 @@ impl TypedResource {
             object = object.with_attribute(name.clone(), value.clone());
         }
 
-        private_data::store_omitted_props(private, &layout.omitted_props(&config))?;
-        private_data::store_hidden_values(private, &visible, &fields)?;
+        PRIVATE.omitted_props.store_or_remove(private, &layout.omitted_props(&config))?;
+        hidden_values::store(private, &visible, &fields)?;
         self.store_records(context, &config, &fields, private).await?;
         takeover::finish(private, &layout.write_only_props(&config))?;
         Ok(Outcome { state: Some(object), diagnostics })

@@ -8,15 +8,16 @@ use denobridge_core::hinted::Hinted;
 use denobridge_core::{Diagnostic, Diagnostics};
 use denobridge_framework::{Context, PlanEdit, PrivateData};
 
-use super::{TypedResource, created_props};
+use super::TypedResource;
 use crate::client::ScriptMethod;
 use crate::client::protocol::Origin;
+use crate::lifecycle::PRIVATE;
 use crate::package::rules::{Comparator, SchemaNode, find_unrecorded_defaults};
 
 impl TypedResource {
     /// Returns `true` if an update must not fill in the defaults of unreadable props.
     pub(super) fn omits_unreadable_defaults(&self, prior: &Value, private: &PrivateData) -> bool {
-        self.needs_origin && !prior.is_null() && Origin::load(private) == Some(Origin::Import)
+        self.needs_origin && !prior.is_null() && PRIVATE.origin.load(private) == Some(Origin::Import)
     }
 
     /// Records the user's declaration that an imported object has no values which the state lacks.
@@ -26,13 +27,18 @@ impl TypedResource {
         }
 
         let script = self.component.script.configured(context, ScriptMethod::ModifyPlan)?;
-        if script.has_no_secrets(plan.prior()) { Origin::CompleteImport.store(&mut plan.private) } else { Ok(()) }
+        if script.has_no_secrets(plan.prior()) {
+            PRIVATE.origin.store(&mut plan.private, &Origin::CompleteImport)
+        } else {
+            Ok(())
+        }
     }
 
     /// Warns about each default that `update` will receive in place of a value that the state lacks.
     pub(super) async fn unrecorded_default_warnings(&self, context: &Context, plan: &PlanEdit) -> Diagnostics {
         let is_updated = !plan.prior().is_null() && plan.requires_replace().is_empty() && self.lifecycle().updates;
-        let is_created = Origin::is_create(&plan.private) || created_props::is_recorded(&plan.private);
+        let is_created =
+            PRIVATE.origin.load(&plan.private) == Some(Origin::Create) || PRIVATE.created_props.exists(&plan.private);
         let may_be_imported = self.lifecycle().reads && !is_created;
         if !is_updated || !may_be_imported || self.needs_origin {
             return Diagnostics::new();
